@@ -10,7 +10,7 @@
  * - the systemd unit that these commands install  `components/host/templates/unit.service`
  * - the outputs, such as peers and voters         `components/fleet/resources/outputs.ts`
  *
- * docs/internals/architecture.md follows a run from here to a host.
+ * ARCHITECTURE.md follows a run from here to a host.
  */
 
 import { Fleet } from "./components/program/component";

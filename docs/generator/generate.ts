@@ -13,6 +13,7 @@ import { faultsPage } from "./pages/faults";
 import { findingsPage } from "./pages/findings";
 import { inventoryPage } from "./pages/inventory";
 import { inventorySchema } from "./pages/inventorySchema";
+import { metricsList } from "./pages/metrics";
 import { publicPage } from "./pages/public";
 import { groupTable, settingsTable, withConfigSection } from "./pages/settings";
 import { settingTypes } from "./pages/settingTypes";
@@ -31,6 +32,7 @@ const FILES: Readonly<Record<string, (current: string) => string>> = {
   "docs/reference/inventory.schema.json": inventorySchema,
   "docs/reference/public.md": () => publicPage(),
   "docs/reference/findings.md": findingsPage,
+  "docs/reference/metrics.txt": metricsList,
   "docs/troubleshoot/ringrift.md": faultsPage,
 };
 
@@ -58,7 +60,10 @@ async function main(options: readonly string[]): Promise<number> {
   let stale = 0;
   for (const [file, render] of Object.entries(FILES)) {
     const current = readPage(file);
-    const text = await format(render(current), { filepath: file, printWidth: 100 });
+    const raw = render(current);
+    const text = file.endsWith(".txt")
+      ? raw
+      : await format(raw, { filepath: file, printWidth: 100 });
     if (current === text) continue;
     stale += 1;
     if (options.includes("--check")) {

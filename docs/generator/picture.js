@@ -4,7 +4,7 @@
  * usage: COMMAND | node docs/generator/picture.js 'typed command' > picture.svg
  *
  * The picture in lab.md, without the line that names the lab's folder:
- * npm run --silent lab | tail -n +2 | node docs/generator/picture.js 'npm run lab' > docs/internals/lab.svg
+ * npm run --silent lab | tail -n +2 | node docs/generator/picture.js 'npm run lab' > lab/lab.svg
  */
 
 const { stripVTControlCharacters } = require("node:util");

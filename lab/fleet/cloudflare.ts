@@ -22,7 +22,7 @@ export type Checksums = Readonly<Record<keyof typeof ARCHITECTURES, string>>;
 export interface CloudflareLab {
   /** Ends in /client/v4. */
   readonly apiUrl: string;
-  /** URL for faults, limits and the journal; see docs/internals/lab.md. */
+  /** URL for faults, limits and the journal; see lab/README.md. */
   readonly adminUrl: string;
   /** Has all permissions. */
   readonly apiToken: string;

@@ -13,7 +13,7 @@ const without = (object: Json, key: string): Json =>
   Object.fromEntries(Object.entries(object).filter(([name]) => name !== key));
 
 /**
- * Intended differences: what the real CLI stores or prints and the embedded engine does not. docs/internals/engine.md gives
+ * Intended differences: what the real CLI stores or prints and the embedded engine does not. lab/engine/COMPARISON.md gives
  * the reasons.
  */
 const onlyReal: ((object: Json) => Json)[] = [

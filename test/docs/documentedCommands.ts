@@ -22,9 +22,11 @@ export function documentedCommands(): DocumentedCommand[] {
     "README.md",
     "CONTRIBUTING.md",
     "lab/engine/README.md",
+    "lab/engine/COMPARISON.md",
+    "lab/README.md",
     ...filesIn("docs", ".md").filter((page) => !NOT_TO_RUN.test(page)),
   ];
-  const workflows = filesIn("cli/init/github", ".yml");
+  const workflows = [...filesIn("cli/init/github", ".yml"), "examples/gitlab-ci.yml"];
   return [
     ...documents.flatMap((file) => commandsOfMarkdown(file, read(file))),
     ...workflows.flatMap((file) => told(file, commandsOfYaml(read(file)), true)),

@@ -16,11 +16,13 @@ import {
 } from "./pages";
 import { itUnless } from "../skip";
 
-const manual = filesIn("docs", ".md");
+const manual = filesIn("docs", ".md").filter((page) => !page.startsWith("docs/decisions/"));
 const pages = [
-  ...["README.md", "CHANGELOG.md", "CONTRIBUTING.md"],
-  ...["lab/daemon/README.md", "lab/engine/README.md", "test/compat/README.md"],
-  ...manual,
+  ...["README.md", "ARCHITECTURE.md", "CHANGELOG.md", "CONTRIBUTING.md"],
+  ...["lab/README.md", "lab/daemon/README.md", "test/compat/README.md"],
+  ...["cli", "components", "docs", "hosts", "lab/engine", "payload", "test/bench"].flatMap(
+    (folder) => filesIn(folder, ".md"),
+  ),
 ];
 
 /** Named by workflows and messages of earlier versions; they only point to their successors. */
@@ -30,6 +32,11 @@ const FORMER_PAGES = ["docs/install.md", "docs/pull-requests.md"];
 const mistakesIn = (files: readonly string[], find: (file: string) => readonly string[]) =>
   files.flatMap((file) => find(file).map((mistake) => `${file}: ${mistake}`));
 const broken = (targets: readonly string[]) => targets.filter((one) => !leadsSomewhere(one));
+
+/** The index links each former name to today's page. */
+const [, moved = ""] = read("docs/README.md").split("## Pages that have moved");
+const lost = (targets: readonly string[]) =>
+  broken(targets).filter((target) => !moved.includes(`[${target.replace("docs/", "")}](`));
 
 describe("the checks", () => {
   it("find a fence that is too long, or not closed", () => {
@@ -85,22 +92,23 @@ describe("messages, comments and templates", () => {
       .trimEnd()
       .split("\n");
     expect(files.length).toBeGreaterThan(50);
-    expect(mistakesIn(files, (file) => broken(pagesNamedIn(read(file))))).toEqual([]);
+    expect(mistakesIn(files, (file) => lost(pagesNamedIn(read(file))))).toEqual([]);
+  });
+
+  it("of released versions still lead to a page and its heading", () => {
+    expect(lost(read("test/docs/releasedLinks.txt").trimEnd().split("\n"))).toEqual([]);
   });
 });
 
 describe("the manual", () => {
   it("has every page in its index", () => {
     const listed = linksOf("docs/README.md");
-    const unlisted = manual.filter(
-      (page) => !listed.includes(page) && !/^docs\/(README|decisions\/\d)/.test(page),
-    );
+    const unlisted = manual.filter((page) => !listed.includes(page) && page !== "docs/README.md");
     expect(unlisted).toEqual(FORMER_PAGES);
   });
 
   it("has every page in one of its parts, except the runbook, which alerts link to", () => {
-    const folders = [...PARTS, "decisions"];
-    const outside = manual.filter((page) => !folders.includes(page.split("/")[1] ?? ""));
+    const outside = manual.filter((page) => !PARTS.includes(page.split("/")[1] ?? ""));
     expect(outside).toEqual(["docs/README.md", ...FORMER_PAGES, "docs/runbook.md"]);
   });
 });

@@ -6,10 +6,7 @@ import { dirname, join } from "node:path";
 export const ROOT = join(__dirname, "..", "..");
 
 /** The folders of docs/, in a reader's order. */
-export const PARTS = [
-  ...["start", "operate", "network", "security", "troubleshoot"],
-  ...["reference", "internals"],
-];
+export const PARTS = ["start", "operate", "network", "security", "troubleshoot", "reference"];
 
 export const read = (file: string): string => readFileSync(join(ROOT, file), "utf8");
 

@@ -33,13 +33,13 @@ describe("the README", () => {
     const files = pathsOf(diagramIn(readme));
     expect(files).toContain("components/tunnels/resources/tunnel.ts");
     expect(pathsOf(read("index.ts"))).toEqual(files);
-    expect(diagramIn(read("docs/internals/architecture.md"))).toBe(diagramIn(readme));
+    expect(diagramIn(read("ARCHITECTURE.md"))).toBe(diagramIn(readme));
   });
 
   it("has the figures of the benchmark, with the version that was measured", () => {
     const speed = readme.split("\n## Speed\n")[1]?.split("\n## ")[0] ?? "";
     const figures = speed.match(/\d+\.\d s/g) ?? [];
-    const measured = read("docs/internals/performance.md");
+    const measured = read("docs/reference/performance.md");
     expect(figures).toHaveLength(6);
     expect(speed).toContain(`Version ${/p2p-fleet ([\d.]+) on/.exec(measured)?.[1]} `);
     expect(figures.filter((figure) => !measured.includes(` ${figure} |`))).toEqual([]);

@@ -2,8 +2,8 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { SECRETS } from "../../components/fleet/settings/secrets";
 
-it("docs/reference/secrets.md says where every secret setting is stored", () => {
-  const page = readFileSync(join(__dirname, "../../docs/reference/secrets.md"), "utf8");
+it("docs/security/secrets.md says where every secret setting is stored", () => {
+  const page = readFileSync(join(__dirname, "../../docs/security/secrets.md"), "utf8");
   const table = page.split("## Where secrets are stored")[1]?.split("\n## ")[0] ?? "";
   expect(SECRETS.filter((name) => !table.includes(`\`p2p:${name}\``))).toEqual([]);
 });

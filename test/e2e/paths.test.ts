@@ -16,7 +16,7 @@ import { isSoak } from "./soak";
 
 // A mesh over the tailnet and tunnels, on systemd machines with a TUN device and on containers without one: every
 // daemon knows each node by one address, and a failed path restarts no daemon. Not covered: elections of the real
-// daemon, QUIC and the real edge (docs/internals/lab.md). The soak: nine hosts, every cut, flapping
+// daemon, QUIC and the real edge (lab/README.md). The soak: nine hosts, every cut, flapping
 // paths, a running fleet that enables paths, a host that leaves, and disabling paths again.
 
 const why = whyNoLab(machineFacts());

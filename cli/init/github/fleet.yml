@@ -40,8 +40,8 @@ jobs:
         run: npm ci
       - run: npx fleet ci check --stack STACK_NAME
 
-  # The pull request's own code runs here with these secrets, before anybody has reviewed it: give this environment a key
-  # and a tag that reach no more than a preview must. After a merge, it says what differs from the review.
+  # The pull request's own code runs here, with root on every host and the stack's secrets. Whoever can push a branch
+  # gets both, unless "fleet-preview" has required reviewers. After a merge, this job says what differs from the review.
   preview:
     if: >-
       !failure() && !cancelled() && vars.FLEET_CI == 'on' && (github.event_name == 'push' ||

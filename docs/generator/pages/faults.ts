@@ -28,9 +28,9 @@ ${sections.join("\n\n")}
 
 ## Evaluation and promotion
 
-These faults decide which model wins. We cannot verify that, so we offer no edit. They have to be mended together: each hides
+These faults decide which model wins. A _gate_ is a check that a candidate has to pass to be promoted, and a _configuration_ is a board with a number of players. We cannot test whether the better model wins, so we offer no edit. The faults have to be mended together: each hides
 others, and mending only some can promote a model without any match, or end all promotions.
-\`p2p:ringrift.evaluations\` is withheld while the deployed code has \`${WRONG_FILE}\`.
+The loop's evaluations are not sent to the daemon while the deployed code has \`${WRONG_FILE}\`.
 
 ${items.join("\n")}
 

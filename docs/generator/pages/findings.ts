@@ -43,11 +43,7 @@ export function findingsPage(): string {
 
 # Findings
 
-Messages of \`fleet check\` about the [inventory](inventory.md). Codes are stable. All findings of a file are shown at once,
-unless an error of the whole file prevents further checks. Each has its line and column:
-\`distributed_hosts.yaml:41:15 hosts.gpu-7.ssh_port: expected an integer from 1 to 65535, got "22x"\`. A value from a merge key
-(\`<<\`) is reported at its host. Texts of the file are quoted, cut at 60 characters, and without raw control
-characters.
+\`fleet check\` reports each mistake in the [inventory](inventory.md) with its line, its column and a code. The tables say what has to be true to avoid each code.
 
 ${sections.join("\n\n")}
 

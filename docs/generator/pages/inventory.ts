@@ -27,21 +27,11 @@ export function inventoryPage(): string {
 
 # The inventory
 
-\`distributed_hosts.yaml\` lists every host of the fleet. It is read as the daemon reads it, with PyYAML: YAML 1.1 with
-anchors, aliases and merge keys (\`<<\`); a byte order mark and any line ends are accepted. What the daemon cannot read is an
-error, and a value that it reads differently from what people expect is a warning ([below](#what-needs-quotes)). The file may
-have up to 5 MB; [the findings](findings.md) have the other limits. \`fleet check\` prints all mistakes, \`fleet plan\` what would be
-done with every host.
+\`distributed_hosts.yaml\` lists every host of the fleet. Start from [the example](../../examples/distributed_hosts.yaml).
+\`fleet check\` prints [all mistakes](findings.md), and \`fleet plan\` shows which hosts would be deployed. Editors can complete the keys from [the JSON Schema](inventory.schema.json).
 
-Values are read as they are written, by the type of their key: \`vast_instance_id: 007\` is the text \`007\`, and
-\`gpu: no\` is the text \`no\`; a warning says that the daemon reads a number and a boolean there. Null and an empty text mean the same as an absent key. Keys marked **New key.** are this
-project's own; all of them are optional, and other readers of the file ignore them. A team may have used some of these names for
-something else, so for those a value that does not fit is ignored with the warning \`value-ignored\` ([findings](findings.md)).
-
-Editors with the YAML language server complete and describe the keys if the file begins with
-\`# yaml-language-server: $schema=node_modules/p2p-fleet/docs/reference/inventory.schema.json\`, as that of \`fleet init\` does.
-
-The [README](../../README.md) has a complete example.
+The daemon reads the same file, as YAML 1.1, so you can use anchors and merge keys (\`<<\`). Keys marked **New key.** are optional, and only p2p-fleet reads them.
+A _coordinator_ is a host that may lead. A host is in _relay mode_ if others cannot connect to it, and reach it through [a relay](../network/relay.md).
 
 ## What needs quotes
 
@@ -75,62 +65,12 @@ The name has 1 to 63 letters, digits, \`.\`, \`_\` or \`-\`, with a letter or di
 
 ${schemaTable(HOST_SCHEMA)}
 
-Booleans are \`true\` or \`false\`. \`yes\`, \`no\`, \`on\` and \`off\` are understood, with a warning, because readers of YAML 1.1 and
-1.2 disagree about them. Ports and numbers are decimal without leading zeros: \`22:30\` or
-\`022\` would be a different number to PyYAML.
-
 These keys belong to the daemon and other tools; they are ignored here, without a finding: ${codeList(FOREIGN_HOST_KEYS)}.
 
-## Deploy, skip or refuse
+## Which hosts are deployed
 
-| Case | Action |
-| --- | --- |
-| An error finding at the host | refused, with the finding as reason |
-| \`status\` is ${codeList(INACTIVE_WORDS)} | skip |
-| \`p2p_enabled\` is \`false\` or not set | skip |
-| \`role: proxy\` | skip |
-| No \`ringrift_path\` | skip |
-| \`p2p_managed: false\`, and an active \`status\` | member: [self-managed](../operate/self-managed.md) |
-| \`ssh_host\` is the loopback, and \`p2p:controller\` names another host or none | skip |
-| \`p2p_managed: installer\` | deployed through its installer |
-| A Mac without \`p2p_managed\` | member, with a warning |
-| Otherwise, if \`status\` is ${codeList(ACTIVE_WORDS)} or absent | deploy |
-
-The first matching row applies. A status is case-insensitive, and surrounding blanks are ignored. A host with any other
-status is refused. \`status: retired\` also uninstalls our software from the host. A skipped host can still be a jump host.
-
-## Voters
-
-The declared voters are the unique entries of \`p2p_voters\`; without that key, the hosts with \`p2p_voter: true\`.
-Empty entries are ignored. The quorum is floor(n / 2) + 1 of the declared voters, whether they can vote or not. A voter is
-effective when it is deployed and others can reach it over at least one of \`p2p_discovery.methods\`; relaying does not count.
-Where there are path forwarders ([paths](../network/paths.md)), its own \`p2p_methods\` decide, and tunnels and tailnet that the
-stack makes count too.
-The margin is the number of effective voters minus the quorum: at 0 the loss of one more voter ends the quorum, below 0 there
-is none. Every other declared voter is rejected with its reason:
-
-| Reason | Meaning |
-| --- | --- |
-| \`no such host\` | no host of the file has the name |
-| \`refused: …\` | the host has errors |
-| \`status: …\`, \`p2p_enabled: false\`, … | the host is skipped |
-| \`localhost, unroutable\` | its only address is the loopback |
-| \`unroutable: …\` | it has no tailnet address, tunnel or public address that one of the methods uses |
-
-## Peers, relays and addresses
-
-Every node gets the effective voters and the relays, without itself. A relay is a deployed host with
-\`relay_capable: true\` that is not in relay mode and that others can reach. Without one, the voters relay. A host is in relay mode when \`nat_blocked\` or
-\`force_relay_mode\` is true; a \`false\` of the other flag does not cancel it.
-
-A host's direct address is \`p2p_public_host\`, else \`ssh_host\`. Neither is offered to others where it is the loopback, a
-tailnet address, an address that several hosts have in \`ssh_host\` (a gateway), or where the host is a container or in relay
-mode. \`ssh_host\` is also not offered where it is a private address, a gateway name of Vast.ai or RunPod, or behind
-\`ssh_jump\`; a fleet within one private network sets \`p2p_public_host\`.
-
-## Speed
-
-With eight findings for every host, \`fleet check\` takes 1.1 s of processor time for 500 hosts, and 5 s and 250 MB for 5,000;
-with one finding for each of 500 hosts it takes 0.8 s (\`/usr/bin/time\`, Node 20, two busy cores).
+A host is deployed if it has \`p2p_enabled: true\` and a \`ringrift_path\`, and its \`status\` is ${codeList(ACTIVE_WORDS)} or not set.
+Runs skip a host whose status is ${codeList(INACTIVE_WORDS)}. Only \`retired\` also uninstalls our software.
+A host with an error in its entry is left unchanged, and the others are still deployed.
 `;
 }

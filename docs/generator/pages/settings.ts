@@ -36,7 +36,7 @@ function typeOf({ type, anyOf = [] }: Documented): string | undefined {
 
 function fallbackOf({ default: value, unset }: Documented, isRequired: boolean): string {
   if (unset !== undefined) return unset;
-  if (value === undefined) return isRequired ? "required" : "none";
+  if (value === undefined || value === "") return isRequired ? "required" : "none";
   if (Array.isArray(value)) return `\`[${value.join(", ")}]\``;
   return `\`${typeof value === "object" ? JSON.stringify(value) : String(value)}\``;
 }

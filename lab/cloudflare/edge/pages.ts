@@ -13,7 +13,7 @@ const plain = (status: number, body: string): Page => ({ status, body });
 export const NO_CONNECTOR = plain(530, "error code: 1033\n");
 /** The record points to an address that the lab does not have: error 1016. */
 export const NO_ORIGIN = plain(530, "error code: 1016\n");
-/** There is no record for this name; see docs/internals/lab.md. */
+/** There is no record for this name; see lab/README.md. */
 export const NO_RECORD = plain(404, "error code: 1001\n");
 export const BAD_GATEWAY = plain(502, "error code: 502\n");
 export const TIMED_OUT = plain(524, "error code: 524\n");

@@ -12,7 +12,7 @@
  * Default: 10, 50 and 100 hosts with systemd, then 50 and 200 containers; 3 rounds. What takes more than 180 s is done once.
  * Containers have no service manager, so more of them fit on a machine; only plain ssh and this project look at those.
  *
- * Writes its results into docs/internals/performance.md, replacing older ones of the same kind, and redraws the picture.
+ * Writes its results into docs/reference/performance.md, replacing older ones of the same kind, and redraws the picture.
  */
 
 import { execFileSync } from "node:child_process";
@@ -91,7 +91,7 @@ async function rounds(
 }
 
 async function writeReport(results: readonly Result[]): Promise<void> {
-  const file = join(projectRoot(), "docs", "internals", "performance");
+  const file = join(projectRoot(), "docs", "reference", "performance");
   const { page, picture } = reportOf(readFileSync(`${file}.md`, "utf8"), results);
   writeFileSync(`${file}.md`, await format(page, { parser: "markdown" }));
   writeFileSync(`${file}.svg`, picture);

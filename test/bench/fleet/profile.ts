@@ -1,4 +1,4 @@
-/** The section of docs/internals/performance.md that says where the time of a preview goes. */
+/** The section of docs/reference/performance.md that says where the time of a preview goes. */
 
 import { median } from "../median";
 import { type Result } from "./result";

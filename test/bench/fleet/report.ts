@@ -1,4 +1,4 @@
-/** docs/internals/performance.md and its picture. Results of other scenarios, fleet sizes and tools are kept. */
+/** docs/reference/performance.md and its picture. Results of other scenarios, fleet sizes and tools are kept. */
 
 import { availableParallelism } from "node:os";
 import { VERSION } from "../../../components/version";

@@ -12,7 +12,7 @@ export interface Signing {
   readonly secret?: string;
 }
 
-/** A second implementation of request signing, written from the protocol's description in docs/internals/paths-protocol.md. */
+/** A second implementation of request signing, written from the protocol's description in payload/forwarder/README.md. */
 export function identityOf(own: number, signing: Signing = {}): string {
   const { method = "GET", target = "/x", sender: name = "a", receiver = "b", body = "0" } = signing;
   const number = String(signing.number ?? own);

@@ -7,7 +7,7 @@ import { until } from "../../../lab/fleet/until";
 import { describeUnless } from "../../skip";
 import { pinned, tracesOf, unpin } from "./traces";
 
-// Not covered: systems with only control groups v2, and systemd as the machine's own PID 1 (docs/internals/lab.md describes how
+// Not covered: systems with only control groups v2, and systemd as the machine's own PID 1 (lab/README.md describes how
 // they were tested), because this depends on the test machine.
 
 // The first run fills the cache: packages, base root, wheels.

@@ -7,7 +7,7 @@ import { TAILNET_URL, tailnetSettings } from "../../../lab/fleet/tailnet";
 import { until } from "../../../lab/fleet/until";
 import { pinned, tracesOf, unpin } from "../hosts/traces";
 
-// docs/internals/lab.md lists what is not covered: the control server is the lab's own, and only the nodes are real.
+// lab/README.md lists what is not covered: the control server is the lab's own, and only the nodes are real.
 
 const why = whyNoLab(machineFacts());
 const onLab = why === null ? describe : describe.skip;

@@ -1,0 +1,36 @@
+# The fleet's jobs for GitLab. Read docs/operate/pull-requests.md first: the job preview has root on every host.
+default:
+  image: pulumi/pulumi-nodejs
+  before_script: [npm ci]
+.hosts:
+  before_script:
+    - npm ci
+    - chmod 400 "$FLEET_SSH_KEY" && eval "$(ssh-agent -s)" && ssh-add "$FLEET_SSH_KEY" # a variable of the type File
+check:
+  rules:
+    - if: $CI_PIPELINE_SOURCE == "merge_request_event"
+  script: [npx fleet check --stack prod, npx fleet plan --stack prod]
+preview:
+  extends: .hosts
+  rules:
+    - if: $CI_MERGE_REQUEST_SOURCE_PROJECT_ID && $CI_MERGE_REQUEST_SOURCE_PROJECT_ID == $CI_MERGE_REQUEST_PROJECT_ID
+  script: [npx fleet ci preview --stack prod]
+preview-merged:
+  extends: .hosts
+  rules:
+    - if: $CI_PIPELINE_SOURCE == "push" && $CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH
+  script: [npx fleet ci preview --stack prod --allow-red]
+up:
+  extends: .hosts
+  needs: [preview-merged] # without it, the job could be started before the preview, or after a failed one
+  rules:
+    - if: $CI_PIPELINE_SOURCE == "push" && $CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH
+      when: manual
+  environment: fleet
+  resource_group: fleet
+  script: [npx fleet ci guard, npx fleet up --stack prod --yes]
+drift:
+  extends: .hosts
+  rules:
+    - if: $CI_PIPELINE_SOURCE == "schedule"
+  script: [npx fleet ci drift --stack prod]
