@@ -177,7 +177,8 @@ function rowOf(host: HostPlan, { voters }: FleetPlan): string[] {
     isDeployed ? (host.relay ? `${host.transport.kind}+relay` : host.transport.kind) : "-",
     isDeployed ? paintExposure(host.exposure) : "-",
     voter,
-    host.reason,
+    // Elsewhere "absent" means uninstalled. The JSON keeps the word, because scripts may compare it.
+    host.reason.replace("status: absent,", "no status,"),
   ];
 }
 

@@ -40,6 +40,11 @@ it.each(["check", "plan"] as const)(
   },
 );
 
+it("fleet plan does not call a host without a status absent", async () => {
+  const { stdout } = await fleet(["plan", EXAMPLE], "", ROOT);
+  expect(stdout).toMatch(/^hub-1 .* no status/m);
+});
+
 it("a run without an inventory says what to copy", () => {
   const config = { ...readConfig(stackSource()), inventory: "missing.yaml" };
   const scope = { prefix: "", nonce: "1", lastOutputs: {} };
