@@ -5,7 +5,7 @@ import { parse } from "yaml";
 import { renderStackFile } from "../../cli/init/stackFile";
 import { enableNew } from "../../cli/sync/enableNew";
 import { makeKeys, pinOf, startServer } from "../components/ssh/sshServer";
-import { fleetAsync, root } from "./run";
+import { fleetAsync } from "./run";
 import { syncAndWrite } from "./syncRun";
 
 const FLEET = `p2p_voters: [hub]
