@@ -1,11 +1,28 @@
 /**
- * Records of the Pulumi SDK that nobody reads, and that take processor time with many hosts: where each
+ * Records of the Pulumi SDK that nobody reads, and that take processor time with many hosts: where each promise and each
  * resource was made, and four debug messages for each resource, which the CLI drops without --debug.
  */
 const { sdkModule } = require("./sdkModule.js");
 
+/** Makes `object[name]` run without a stack trace. Another version of the SDK may do it otherwise. */
+function withoutTrace(object, name) {
+  const original = object[name];
+  if (typeof original !== "function") return;
+  object[name] = (...args) => {
+    const { stackTraceLimit } = Error;
+    Error.stackTraceLimit = 0;
+    try {
+      return original(...args);
+    } finally {
+      Error.stackTraceLimit = stackTraceLimit;
+    }
+  };
+}
+
 /** @param {string} from a file beside which the SDK is installed */
 exports.skipRecords = (from) => {
+  if (!process.env.PULUMI_DEBUG_PROMISE_LEAKS)
+    withoutTrace(sdkModule(from, "runtime/debuggable.js"), "debuggablePromise");
   const { Resource } = sdkModule(from, "resource.js");
   if (typeof Resource?.callsites === "function") Resource.callsites = () => [];
   // Newer versions of the SDK take the trace here.

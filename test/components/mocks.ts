@@ -5,15 +5,11 @@ import * as pulumi from "@pulumi/pulumi";
 import { type PhaseRunner } from "../../components/host/connector";
 import { parseVerdict } from "../../components/host/verdict";
 
-// As in a real run, the SDK takes no stack trace for each resource.
+// As in a real run, the SDK takes no stack trace for each promise. Under jest these also cost the reading of source maps.
 const { skipRecords } = createRequire(__filename)("../../bin/runtime/sdkRecords.js") as {
   skipRecords: (from: string) => void;
 };
 skipRecords(__filename);
-// It also takes one for each promise, which under jest costs the reading of source maps.
-Object.assign(createRequire(__filename)("@pulumi/pulumi/runtime/debuggable") as object, {
-  debuggablePromise: (promise: unknown) => promise,
-});
 
 export interface Registered {
   readonly type: string;

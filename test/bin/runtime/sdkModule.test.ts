@@ -17,6 +17,7 @@ describe("the changes to the SDK", () => {
     const script = `const sdk = (name) => require("@pulumi/pulumi/" + name);
       const members = () => [
         sdk("runtime/resource.js").registerResource,
+        sdk("runtime/debuggable.js").debuggablePromise,
         sdk("resource.js").Resource.callsites,
         sdk("log").debug,
         sdk("runtime/closure/v8Hooks.js").isInitializedAsync,
@@ -25,7 +26,7 @@ describe("the changes to the SDK", () => {
       process.env.FLEET_SKIP_SDK_DEBUG = "1";
       require(${JSON.stringify(preload)});
       console.log(JSON.stringify(members().map((now, at) => [typeof before[at], now !== before[at]])));`;
-    expect(run(root, "--eval", script)).toEqual(Array(4).fill(["function", true]));
+    expect(run(root, "--eval", script)).toEqual(Array(5).fill(["function", true]));
   });
 
   it("take effect in the oldest version", () => {
