@@ -17,6 +17,7 @@ import { metricsList } from "./pages/metrics";
 import { publicPage } from "./pages/public";
 import { groupTable, settingsTable, withConfigSection } from "./pages/settings";
 import { settingTypes } from "./pages/settingTypes";
+import { reasonsPage } from "./pages/reasons";
 
 /**
  * Path below the project's folder → its new text, made from the present one. npm and the tests start this script in
@@ -33,6 +34,7 @@ const FILES: Readonly<Record<string, (current: string) => string>> = {
   "docs/reference/public.md": () => publicPage(),
   "docs/reference/findings.md": findingsPage,
   "docs/reference/metrics.txt": metricsList,
+  "docs/troubleshoot/reasons.md": reasonsPage,
   "docs/troubleshoot/ringrift.md": faultsPage,
 };
 

@@ -129,10 +129,9 @@ const RUN_BY: Readonly<Record<string, { readonly test?: string; readonly why?: s
     ]),
   ),
   ...Object.fromEntries(
-    ["run test:quick", "run test:all", "run test:unit", "run test:soak"].map((part) => [
-      `npm ${part}`,
-      { why: "runs these tests" },
-    ]),
+    ["run test:quick", "run test:all", "run test:unit", "run test:soak", "run coverage"].map(
+      (part) => [`npm ${part}`, { why: "runs these tests" }],
+    ),
   ),
 };
 
