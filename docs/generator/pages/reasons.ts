@@ -14,11 +14,12 @@ const SECTIONS: Readonly<Record<Condition["light"], string>> = {
   green: "Codes that leave a run green",
 };
 
-/** Turns the pages that a message names into links, and its settings and flags into code. */
+/** Turns the pages that a message names into links, and its commands, settings and flags into code. */
 function marked(text: string): string {
   return text
-    .replace(/`[^`]*`|p2p:\w+(\.\w+)*|--[a-z-]+|\b[a-z2]+_[a-z_]+\b/g, (word) =>
-      word.startsWith("`") ? word : `\`${word}\``,
+    .replace(
+      /`[^`]*`|(?<!-)\bfleet \w+( --replace)?( HOST)?|(?<=[Rr]un )up\b|p2p:\w+(\.\w+)*|--[a-z-]+|\b[a-z2]+_[a-z_]+\b/g,
+      (word) => (word.startsWith("`") ? word : `\`${word}\``),
     )
     .replace(/\bdocs\/([\w/-]+\.md(#[\w-]+)?)/gi, "[$1](../$1)");
 }
