@@ -26,8 +26,8 @@ import { sightingOf } from "./sighting";
 const MEMBER_OUTDATED = condition({
   code: "member-outdated",
   light: "yellow",
-  text: "A self-managed node lacks its current folder, or something else that the reason names.",
-  remedy: "install its folder there, and run up again",
+  text: "A host that you install yourself is not up to date.",
+  remedy: "run its installer there, or fleet install HOST for a Mac",
 });
 
 /** The folders of these versions install no data guard. */

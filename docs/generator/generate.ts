@@ -34,7 +34,8 @@ const FILES: Readonly<Record<string, (current: string) => string>> = {
   "docs/reference/public.md": () => publicPage(),
   "docs/reference/findings.md": findingsPage,
   "docs/reference/metrics.txt": metricsList,
-  "docs/troubleshoot/reasons.md": reasonsPage,
+  "docs/troubleshoot/reasons.md": (page) => reasonsPage(page, ["policy", "red", "yellow"]),
+  "docs/troubleshoot/problems.md": (page) => reasonsPage(page, ["green"]),
   "docs/troubleshoot/ringrift.md": faultsPage,
 };
 

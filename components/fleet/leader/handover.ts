@@ -13,7 +13,8 @@ export const OLD_LEADER_WAITS = condition({
   light: "policy",
   scope: "restart",
   text: "The old leader goes on leading until the new one is ready.",
-  remedy: "mend the new leader, or install its folder, and run up again",
+  remedy:
+    "fix the new leader's error, or run its installer if it is self-managed; then run up again",
 });
 
 export const NEW_LEADER_WAITS = condition({
@@ -21,7 +22,8 @@ export const NEW_LEADER_WAITS = condition({
   light: "policy",
   scope: "lead",
   text: "The new leader waits for the old one to stop, or for its data.",
-  remedy: "mend the old leader, or install its folder, and run up again",
+  remedy:
+    "fix the old leader's error, or run its installer if it is self-managed; then run up again",
 });
 
 export interface HandoverHost {

@@ -24,7 +24,7 @@ export const WAITS_FOR_HOST = condition({
   light: "policy",
   scope: "restart",
   text: "Another host has to change first.",
-  remedy: "mend the host that the reason names, and run up again",
+  remedy: "fix the host that the reason names, and run up again",
 });
 
 export const ROLLOUT_STOPPED = condition({
@@ -49,5 +49,6 @@ export const VOTE_NEEDED = condition({
   scope: "restart",
   alert: "QuorumMarginZero",
   text: "The voters would lose their quorum while this one restarts.",
-  remedy: "bring the other voters back, or use --allow-quorum-loss",
+  remedy:
+    "bring back or replace the voter that is down, or accept the interruption with --allow-quorum-loss",
 });

@@ -62,7 +62,7 @@ export const SERVICE_DOWN = condition({
   code: "service-down",
   light: "red",
   alert: "TeamServiceDown",
-  text: "One of your services has crashed or waits. Only a pass of repair changes its colour for that.",
+  text: "One of your services has crashed or waits. This affects the colour of fleet repair, but not of fleet up.",
   remedy: "fleet logs HOST --service NAME has its output, and fleet up starts one that is stopped",
 });
 

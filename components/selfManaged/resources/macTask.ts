@@ -16,7 +16,7 @@ const MAC_NOT_ASKED = condition({
   code: "mac-not-asked",
   light: "policy",
   scope: "host",
-  text: "The host is a Mac, which runs install only on request.",
+  text: "The host is a Mac, and you have not allowed runs to change it.",
   remedy: "write p2p_managed: installer in its entry",
 });
 

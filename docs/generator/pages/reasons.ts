@@ -1,4 +1,4 @@
-/** Writes the tables of docs/troubleshoot/reasons.md from the catalogue of conditions. */
+/** Writes the tables of docs/troubleshoot/reasons.md and problems.md from the catalogue of conditions. */
 
 // Loading the program and the features fills the catalogue.
 import "../../../components/program/program";
@@ -11,14 +11,14 @@ const SECTIONS: Readonly<Record<Condition["light"], string>> = {
   policy: "Hosts that count against `p2p:policy`",
   red: "Other reasons for red",
   yellow: "Other reasons for yellow",
-  green: "Codes that leave a run green",
+  green: "Codes",
 };
 
 /** Turns the pages that a message names into links, and its commands, settings and flags into code. */
 function marked(text: string): string {
   return text
     .replace(
-      /`[^`]*`|(?<!-)\bfleet \w+( --replace)?( HOST)?|(?<=[Rr]un )up\b|p2p:\w+(\.\w+)*|--[a-z-]+|\b[a-z2]+_[a-z_]+\b/g,
+      /`[^`]*`|(?<!-)\bfleet \w+( --[a-z-]+| HOST| NAME)*|(?<=[Rr]un )up\b|p2p:\w+(\.\w+)*|--[a-z-]+|\b[a-z2]+_[a-z_]+\b(: installer)?/g,
       (word) => (word.startsWith("`") ? word : `\`${word}\``),
     )
     .replace(/\bdocs\/([\w/-]+\.md(#[\w-]+)?)/gi, "[$1](../$1)");
@@ -30,11 +30,11 @@ function rowOf({ code, text, remedy, alert }: Condition): string[] {
   return [`\`${code}\``, `${marked(text)} ${marked(sentence)}.${link}`];
 }
 
-export function reasonsPage(current: string): string {
+export function reasonsPage(current: string, lights: readonly Condition["light"][]): string {
   const all = [...catalogue().values()].sort((a, b) => (a.code < b.code ? -1 : 1));
-  const sections = Object.entries(SECTIONS).map(([light, title]) => {
+  const sections = lights.map((light) => {
     const rows = all.filter((entry) => entry.light === light).map(rowOf);
-    return `## ${title}\n\n${table(["Code", "What it means, and what to do"], rows)}`;
+    return `## ${SECTIONS[light]}\n\n${table(["Code", "What it means, and what to do"], rows)}`;
   });
   return [current.split(MARK)[0], MARK, ...sections].join("\n\n");
 }
