@@ -44,13 +44,14 @@ export function convergeCommand(name: keyof typeof COMMANDS): Command {
       .action(async (args: string[], { details, limit, message, cwd, dryRun }: Options) => {
         applyLimit({ limit });
         const { runProgram } = await import("./runProgram");
+        const isDry = dryRun ?? hasSwitch(parseArguments(args), "n");
         const words = [
-          ...(dryRun ? forPreview(args) : args),
+          ...(isDry ? forPreview(args) : args),
           ...(message === undefined ? [] : ["--message", message]),
           ...(cwd === undefined ? [] : ["--cwd", cwd]),
           ...(details ? ["--details"] : []),
         ];
-        process.exitCode = (await runProgram(dryRun ? "preview" : name, words)).code;
+        process.exitCode = (await runProgram(isDry ? "preview" : name, words)).code;
       })
   );
 }
@@ -62,8 +63,18 @@ interface Options extends LimitOptions {
   readonly cwd?: string;
 }
 
-/** Leaves out the switches that only answer or skip the question of `pulumi up`. */
-const forPreview = (args: readonly string[]): string[] =>
-  parseArguments(args).flatMap((one) => (hasSwitch([one], "yes", "skip-preview") ? [] : one.words));
+/** `pulumi preview` knows none of these switches. */
+const ONLY_FOR_UP = ["yes", "skip-preview", "continue-on-error", "n"];
+
+/** Leaves those switches out, also from a group such as `-ys prod`. */
+function forPreview(args: readonly string[]): string[] {
+  return parseArguments(args).flatMap(({ words, names, value }) => {
+    const kept = names.filter((name) => !ONLY_FOR_UP.includes(name));
+    if (kept.length === names.length) return words;
+    return kept.map((name) =>
+      name === names.at(-1) && value !== undefined ? `--${name}=${value}` : `--${name}`,
+    );
+  });
+}
 
 const passedOn = (flags: string): Option => new Option(flags).hideHelp();

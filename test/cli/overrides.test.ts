@@ -19,6 +19,8 @@ async function started(line: string): Promise<string> {
 it.each([
   ["up --yes --end-jobs -s prod", "up --yes -s prod P2P_END_JOBS=true"],
   ["preview --installed studio --chown", "preview P2P_INSTALLED=studio P2P_CHOWN=true"],
+  ["up -n -ys prod", "preview --stack=prod"],
+  ["up -yn", "preview"],
   ["up -m --end-jobs", "up --message --end-jobs"],
   ["up --yes --skip-preview -n --diff", "preview --diff"],
 ])("runs `fleet %s` as `%s`", async (line, expected) => expect(await started(line)).toBe(expected));

@@ -40,6 +40,12 @@ describe("hosts without the data guard", () => {
     expect([unguarded(), stack.hosts.started]).toEqual([[], []]);
   });
 
+  it("are named if they refuse it after its trial", async () => {
+    holdAll();
+    stack.hosts.moreFacts = () => ({ lacksDataGuard: true });
+    expect((await stack.up()).said).toContain("the new guard has failed its trial on the host");
+  });
+
   it("are named if it cannot be written", async () => {
     holdAll();
     stack.hosts.faults.set("h5", "full disk");

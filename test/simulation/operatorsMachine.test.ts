@@ -57,6 +57,7 @@ describe("a node that only the hosts list", () => {
     await stack.up();
     stack.hosts.faults.clear();
     expect((await stack.preview()).said).not.toMatch(LEAVES);
+    expect((await stack.preview({ P2P_LIMIT: "h4" })).said).not.toMatch(LEAVES);
   });
 });
 

@@ -10,7 +10,7 @@ type Phase = "prepare" | "secrets" | "join" | "activate";
 const PHASES: Readonly<Record<Hold["scope"], readonly Phase[]>> = {
   host: ["prepare", "secrets", "join", "activate"],
   // `prepare` writes `preferred_leader`, with which a daemon would lead after its next crash.
-  lead: ["prepare", "secrets", "activate"],
+  lead: ["prepare", "activate"],
   restart: ["activate"],
   join: ["join"],
 };
@@ -22,9 +22,8 @@ function stoppedPhases(
 ): readonly Phase[] {
   if (scope !== "join" && isReplaced(facts)) return PHASES.host;
   // When paths are turned off, `prepare` removes the daemon's forwarder.
-  return PHASES[
-    scope === "restart" && (handover === "to" || together === "paths") ? "lead" : scope
-  ];
+  const isJoint = scope === "restart" && (handover === "to" || together === "paths");
+  return isJoint ? [...PHASES.lead, "secrets"] : PHASES[scope];
 }
 
 /** Returns whether a command would run but for its holds. That is not known of a host that was not probed or meant. */

@@ -5,6 +5,7 @@ import { isGoneWord } from "../../../hosts/status";
 import { type Facts } from "../../host/facts";
 import { condition } from "../conditions/catalogue";
 import { type Notice, notice } from "../report/notice";
+import { matchesLimit } from "../limit";
 
 const INVENTORY_CUT = condition({
   code: "inventory-cut",
@@ -37,18 +38,21 @@ export function wasDeployed(host: LastHost | undefined): boolean {
 /**
  * Adds to the last run's hosts the nodes that the hosts list, because a state may be new or outdated. What workers list
  * counts only if neither a voter nor the leader has answered: they are less trusted, and miss more runs.
- * @param seen the hosts that this run may change
+ * @param limit only the lists of these hosts count, because the run replaces no other
  */
 export function withListed(
   plan: FleetPlan,
   last: Readonly<Record<string, LastHost>>,
   seen: readonly (readonly [string, Facts | undefined])[],
+  limit: readonly string[],
 ): Record<string, LastHost> {
   const core = seen.filter(
     ([name, facts]) =>
       facts?.release.current && (name === plan.coordinator || plan.voters.declared.includes(name)),
   );
-  const listed = (core.length > 0 ? core : seen).flatMap(([, facts]) => facts?.listedNodes ?? []);
+  const listed = (core.length > 0 ? core : seen)
+    .filter(([name]) => matchesLimit(name, limit))
+    .flatMap(([, facts]) => facts?.listedNodes ?? []);
   const running = [...new Set(listed)].filter((name) => last[name]?.state !== "absent");
   return { ...last, ...Object.fromEntries(running.map((name) => [name, { deployed: true }])) };
 }

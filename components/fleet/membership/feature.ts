@@ -101,8 +101,7 @@ class Membership implements FeatureRun {
 
   notices(): Notice[] {
     const { config, plan, previous, partial } = this.start;
-    const within = [...this.seen].filter(([name]) => matchesLimit(name, config.limit));
-    const known = withListed(plan, previous.hosts, within);
+    const known = withListed(plan, previous.hosts, [...this.seen], config.limit);
     const voters = [...(previous.voters ?? []), ...plan.voters.declared];
     const renames = [...this.seen].flatMap(([name, facts]) => {
       const former = formerName(name, facts, plan);

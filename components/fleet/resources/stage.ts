@@ -4,7 +4,7 @@
  */
 
 import { allowsDowngrade, FORMAT } from "../../version";
-import { nonceOf } from "../commandDecision";
+import { nonceOf, factsOf } from "../commandDecision";
 import { matchesLimit } from "../limit";
 import { NO_DATA_GUARD } from "../../host/notes/disk";
 import { packAgent } from "../../host/agent";
@@ -14,6 +14,7 @@ import { briefStageScript, packContent, type Phase, stageScript } from "../../ho
 import { UNREACHABLE } from "../conditions/probe";
 import { holdTask } from "../conditions/resources";
 import { hold } from "../conditions/hold";
+import { withoutGpuCheck } from "../../host/probe/types";
 import { progress } from "./progress";
 import { type Task } from "./task";
 
@@ -117,16 +118,19 @@ export function guardHeldHosts(
   connector: Connector,
   { limit, isPreview }: { readonly limit: readonly string[]; readonly isPreview: boolean },
 ): Promise<Task[]> {
-  const guard = async ({ name, connection }: Task): Promise<string> => {
+  const guard = async ({ name, connection, target }: Task): Promise<string> => {
     if (!matchesLimit(name, limit)) return `${NO_DATA_GUARD}; run up with this host`;
     if (isPreview) return "up installs the data guard, although the host is held";
     const failure = await connector.stage(connection, {
       ...stageScript(),
       deadline: STAGE_DEADLINE,
     });
-    return failure === undefined
-      ? "the data guard was installed, although the host is held"
-      : `${NO_DATA_GUARD}; it could not be installed: ${failure}`;
+    if (failure !== undefined) return `${NO_DATA_GUARD}; it could not be installed: ${failure}`;
+    // The staging also succeeds if the host has tried the guard and refused it.
+    const again = target && (await connector.probe([withoutGpuCheck(target)])).get(name);
+    return factsOf(again)?.lacksDataGuard
+      ? `${NO_DATA_GUARD}; the new guard has failed its trial on the host`
+      : "the data guard was installed, although the host is held";
   };
   const isDue = (task: Task): boolean =>
     task.facts?.lacksDataGuard === true &&

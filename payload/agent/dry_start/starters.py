@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 
-from agent.dry_start.trial import PASSED, Trial, daemon_user
+from agent.dry_start.trial import PASSED, Refused, Trial, daemon_user
 from agent.paths import CURRENT, LOG_DIR, PYTHON, SECRET_ENV, SUPERVISOR, SWITCH
 from agent.system import files, inspection
 
@@ -55,6 +55,15 @@ def check_launcher(text: str) -> None:
             release["manager"] = None
         trial.write("release.json", json.dumps(release))
         trial.run(["/bin/sh", "-c", WITH_LIMIT, launcher])
+
+
+def working_launcher(text: str) -> str:
+    """Returns this launcher, or the one in use if it is refused, so that a rollback still works."""
+    try:
+        check_launcher(text)
+    except Refused:
+        return files.text_of(LAUNCHER) or text
+    return text
 
 
 def check_runner(path: str, text: str, user: str) -> None:

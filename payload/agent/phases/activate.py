@@ -94,6 +94,7 @@ def end_drain(run: Run) -> None:
 def store(spec: dict, service) -> "tuple | None":
     """Stores the release, and tries the files that a switch to it would replace, while the daemon still runs."""
     content = spec["release"]
+    starters.check_launcher(release.TEXT)
     result = release.store(spec["digest"], content)
     service_own.check_starter()
     units.check(service, content["service"], starters.LAUNCHER, content["user"])

@@ -173,17 +173,17 @@ def store(digest, release):
     if intact(digest):
         update_launcher(digest)
         return None
-    starters.check_launcher(TEXT)
+    wanted = dict(content(release), run=(starters.working_launcher(TEXT), "0755"))
     before = "edited" if os.path.isdir(folder) else "absent"
     files.make_dirs(RELEASES)
     if before == "edited":
-        for name, (data, mode) in content(release).items():
+        for name, (data, mode) in wanted.items():
             files.put("%s/%s" % (folder, name), data, mode)
     else:
         aside = folder + ".new"
         shutil.rmtree(aside, ignore_errors=True)
         os.mkdir(aside)
-        for name, (data, mode) in content(release).items():
+        for name, (data, mode) in wanted.items():
             files.put("%s/%s" % (aside, name), data, mode)
         os.rename(aside, folder)
     for path in filter(closed, folders(digest)):
@@ -195,8 +195,7 @@ def store(digest, release):
 
 def update_launcher(digest: "str | None") -> None:
     if digest and os.path.isdir("%s/%s" % (RELEASES, digest)):
-        starters.check_launcher(TEXT)
-        files.put("%s/%s/run" % (RELEASES, digest), TEXT, "0755")
+        files.put("%s/%s/run" % (RELEASES, digest), starters.working_launcher(TEXT), "0755")
 
 
 def switch(digest):

@@ -23,7 +23,7 @@ from agent.release import (
     switch_journal,
     versions,
 )
-from agent.services import handover, services, team_control, team_services
+from agent.services import handover, service_own, services, team_control, team_services
 from agent.source import checkout, git, next_source, obstacles
 from agent.system import mounts
 from agent.takeover import ownership, way_back
@@ -292,7 +292,7 @@ def begin(switch: dict[str, Any], service: Any) -> None:
     # What earlier versions of the agent have written to start the daemon ignores a journal.
     for digest in {release.current(), switch["target"]["digest"], switch["fallback"]["digest"]}:
         release.update_launcher(digest)
-    if service.manager == "own":
+    if service.manager == "own" and not service_own.refusal():
         service.update_starter()
     commit, former = switch["target"]["commit"], switch["fallback"]["commit"]
     if commit and former and commit != former and not switch["head"]:

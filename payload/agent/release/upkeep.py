@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 
 from agent import state
+from agent.dry_start import starters
 from agent.journal import Run
 from agent.paths import CURRENT, SERVICE
 from agent.release import launcher, release
@@ -120,7 +121,8 @@ def update_starters() -> tuple[str, str] | None:
     service_own.check_starter()
     outdated = outdated_starters()
     if LAUNCHER in outdated:
-        release.update_launcher(release.current())
+        starters.check_launcher(launcher.TEXT)
+        files.put(LAUNCHER, launcher.TEXT, "0755")
     if service_own.START in outdated:
         service_own.Own().update_starter()
     return ("outdated", ", ".join(outdated)) if outdated else None

@@ -1,7 +1,6 @@
 /** Makes the plan from the results of a preview. Pure. */
 
 import { commitOf } from "../../../host/restart";
-import { matchesLimit } from "../../limit";
 import { droppedHosts, withListed } from "../../membership/dropped";
 import { type NodeEntry } from "../../nodes/list";
 import { groupBy } from "../../report/groupBy";
@@ -28,11 +27,9 @@ export function makePlan(
     const result = end.results.get(task.name);
     return result && task.skipped === undefined ? [plannedPart(task, result)] : [];
   });
-  const within = tasks.some(({ prepare }) => prepare.decision.kind === "needed")
-    ? tasks.filter(({ name }) => matchesLimit(name, config.limit))
-    : [];
-  const seen = within.map(({ name, facts }) => [name, facts] as const);
-  const dropped = droppedHosts(plan, withListed(plan, previous.hosts, seen)).filter(
+  const writesLists = tasks.some(({ prepare }) => prepare.decision.kind === "needed");
+  const seen = writesLists ? tasks.map(({ name, facts }) => [name, facts] as const) : [];
+  const dropped = droppedHosts(plan, withListed(plan, previous.hosts, seen, config.limit)).filter(
     (name) => !(name in outputs.hosts) && !tasks.some(({ formerName }) => formerName === name),
   );
   const entries = [
