@@ -1,6 +1,6 @@
 /** Looks at the daemons and checkouts of a lab's hosts, from within the hosts. */
 
-import { type Machine } from "../hosts/machine";
+import { groupOf, type Machine } from "../hosts/machine";
 import { type Lab } from "./lab";
 
 /** Runs a script as the daemon's user. @returns its output, or null if it fails */
@@ -9,7 +9,12 @@ export async function inCheckout(
   machine: Machine,
   script: string,
 ): Promise<string | null> {
-  const asUser = ["setpriv", `--reuid=${machine.user}`, `--regid=${machine.user}`, "--init-groups"];
+  const asUser = [
+    "setpriv",
+    `--reuid=${machine.user}`,
+    `--regid=${groupOf(machine)}`,
+    "--init-groups",
+  ];
   const shell = ["sh", "-c", `cd "$1" && ${script}`, "sh", machine.checkout ?? "."];
   const { code, stdout } = await lab.inside(machine.name, [...asUser, ...shell]);
   return code === 0 ? stdout : null;

@@ -5,7 +5,7 @@ import { existsSync, realpathSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { insideHost, type LabHandle } from "../hosts/boot";
 import { PYTHON_MOUNT } from "../hosts/container";
-import { isAlive } from "../hosts/machine";
+import { groupOf, isAlive } from "../hosts/machine";
 import { LabError } from "./labError";
 import { run } from "./run";
 import { type SharedPython } from "./sharedPython";
@@ -78,8 +78,9 @@ export function describePython({ minor, hasTorch }: Omit<SharedPython, "folder">
  */
 export async function checkPythonOnHosts(lab: LabHandle, python: SharedPython): Promise<void> {
   const hosts = lab.record.machines.filter(isAlive);
-  for (const [user, name] of new Map(hosts.map((host) => [host.user, host.name]))) {
-    const asUser = ["setpriv", `--reuid=${user}`, `--regid=${user}`, "--init-groups"];
+  for (const host of new Map(hosts.map((one) => [one.user, one])).values()) {
+    const { user, name } = host;
+    const asUser = ["setpriv", `--reuid=${user}`, `--regid=${groupOf(host)}`, "--init-groups"];
     const argv = insideHost(lab, name, [...asUser, `${PYTHON_MOUNT}/bin/python`, ...ARGUMENTS]);
     const { stdout, stderr } = await run(argv, { timeout: 60_000 });
     const about = parseDescription(stdout);

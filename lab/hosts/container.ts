@@ -1,7 +1,7 @@
 import { type LabCache } from "../fleet/cache";
 import { type SharedPython } from "../fleet/sharedPython";
 import { applesAccounts, applesShell } from "../mac/files";
-import { type Machine } from "./machine";
+import { groupOf, type Machine } from "./machine";
 
 /** Paths of one host within the lab's mount namespace. */
 export interface HostPaths {
@@ -174,7 +174,7 @@ export function ownScript(machine: Machine, paths: HostPaths): string {
   if (user !== "root") {
     const own = [`/home/${user}`, ...(checkout === null ? [] : [checkout])].map(quote).join(" ");
     lines.push(
-      `chroot ${quote(paths.root)} chown -R ${quote(`${user}:${machine.kind === "mac" ? "staff" : user}`)} ${own}`,
+      `chroot ${quote(paths.root)} chown -R ${quote(`${user}:${groupOf(machine)}`)} ${own}`,
     );
   }
   return lines.join("\n");

@@ -138,3 +138,9 @@ export function readMachines(inventory: string, facts: string, file = "inventory
 export function isAlive(machine: Machine): boolean {
   return machine.kind !== "dead";
 }
+
+/** Returns the primary group of the host's user. */
+export function groupOf({ kind, user }: Machine): string {
+  if (kind !== "mac") return user;
+  return user === "root" ? "wheel" : "staff";
+}
