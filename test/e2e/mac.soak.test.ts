@@ -96,6 +96,7 @@ describeUnless(whyNoLab(machineFacts()))("a Mac that leads", () => {
     await startOldFleet(fleet.lab, silent);
     await fleet.setSecret("p2p:fleetSecret", "0123456789abcdef".repeat(4));
     fleet.configure("p2p:source", { repository: REPOSITORY, commit: first });
+    fleet.configure("p2p:relay", "on");
     // The only voter never has a vote to spare.
     fleet.configure("p2p:allowQuorumLoss", true);
     untouched = await traces();
@@ -157,7 +158,6 @@ describeUnless(whyNoLab(machineFacts()))("a Mac that leads", () => {
 
   it("is taken over, and is then in order", async () => {
     fleet.configure("p2p:takeover", true);
-    fleet.configure("p2p:relay", "on");
     fleet.configure("p2p:services", {
       idle: { command: "sleep 86399", hosts: "leader", startSeconds: 1 },
     });
@@ -211,7 +211,9 @@ describeUnless(whyNoLab(machineFacts()))("a Mac that leads", () => {
     expect(await install("wrong")).toMatch(/^1: .*sudo has refused/);
     expect(await head()).toBe("First");
     expect(await install()).toMatch(/^0: .*its daemon is healthy/);
-    expect(await run("status")).toMatch(/heard by .* disk \d+ % full/);
+    // Its peers need a moment to hear from the restarted daemon.
+    const isHeard = async () => /heard by .* disk \d+ % full/.test(await run("status"));
+    expect(await until(isHeard, 120_000, 3000)).toBe(true);
     ship(commit("Bad", "import os; os.pipe2"));
     await up();
     expect(await install()).toMatch(/^1: .*pipe2.*the previous release is back/);
