@@ -1,5 +1,5 @@
 """A short run of fuzz.py. Another seed, or a longer run: see there."""
-import sys, unittest
+import os, sys, unittest
 
 sys.dont_write_bytecode = True
 
