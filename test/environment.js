@@ -27,12 +27,15 @@ function bindBuiltIns(context) {
   runInContext(`const { ${BUILT_INS} } = globalThis;`, context);
 }
 
+/** macOS 14 has no C.UTF-8. */
+const LOCALE = process.platform === "darwin" ? "en_US.UTF-8" : "C.UTF-8";
+
 module.exports = class PlainEnvironment extends TestEnvironment {
   constructor(...given) {
     for (const name of ["FORCE_COLOR", "LANG", "LANGUAGE"]) delete process.env[name];
     leaveCertificatesToNpm(process.env);
     // If there is no Pulumi CLI, tests build it, and access only package registries.
-    const plain = { NO_COLOR: "1", LC_ALL: "C.UTF-8", FLEET_PULUMI_DOWNLOAD: "off" };
+    const plain = { NO_COLOR: "1", LC_ALL: LOCALE, FLEET_PULUMI_DOWNLOAD: "off" };
     // Pulumi's CLI collects garbage less often, which saves a tenth of a small run's processor time.
     Object.assign(process.env, plain, { GOGC: "400" });
     process.env.SOAK = given[1].testPath.endsWith(".soak.test.ts") ? "1" : "";
