@@ -13,6 +13,7 @@ import { smallLab } from "./smallLab";
 jest.setTimeout(900_000);
 
 const HOSTS = ["h1", "h2", "c1", "c2"];
+const JOBS_OF_MAC = "launchctl list | awk '/p2p-(node|forwarder)/ { print $1 }'";
 const PROGRAMS = "^[^ ]*python (scripts/p2p_orchestrator|-IB [^ ]*/forwarder).py";
 
 describeUnless(whyNoLab(machineFacts()))("a run with another version", () => {
@@ -32,7 +33,8 @@ fs.readFileSync = (path, ...rest) => ${JSON.stringify(edits)}
   async function restart(host: string): Promise<void> {
     const succeeds = async (script: string) =>
       (await fleet.lab.inside(host, ["sh", "-c", script])).code === 0;
-    expect(await succeeds(`kill -KILL $(pgrep -f '${PROGRAMS}')`)).toBe(true);
+    const pids = host === "h1" ? JOBS_OF_MAC : `pgrep -f '${PROGRAMS}'`;
+    expect(await succeeds(`kill -KILL $(${pids})`)).toBe(true);
     const ask = "curl -sf 127.0.0.1:8770/health && curl -sf 127.0.0.1:8778/ready";
     await eventually(async () => (await succeeds(ask)) || undefined, 300);
   }
