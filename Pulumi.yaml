@@ -21,7 +21,7 @@ config:
     description: "The host on which the program runs; only that one may have ssh_host: localhost."
   probe:
     default: "on"
-    description: Probe every host first. off shows and changes nothing on any host.
+    description: Probe every host first. With off, a run neither inspects nor changes any host.
   probeParallel:
     type: integer
     default: 64
@@ -44,8 +44,8 @@ config:
     type: string
     default: program
     description: >-
-      Who runs a host's commands: this program over its own SSH connections, or the command plugin. The plugin
-      waits for no training, and a lost session fails its run.
+      Who runs a host's commands: this program over its own SSH connections, or the command plugin. With the
+      plugin, a run cannot wait for training to end, and one lost SSH session fails the whole run.
   showInputs:
     type: boolean
     default: false
@@ -66,7 +66,8 @@ config:
   healthSeconds:
     type: integer
     default: 120
-    description: A release that is not healthy by then is rolled back to the previous one.
+    description: >-
+      A release that is not healthy after this many seconds is rolled back to the previous one.
   stopSeconds:
     type: integer
     default: 20
@@ -83,13 +84,13 @@ config:
     type: integer
     default: 120
     description: >-
-      Once a voter has restarted, the others must count it again within this time, or the rollout stops.
+      Once a voter has restarted, the other voters must see it as alive within this time, or the rollout stops.
   takeover:
     type: boolean
     default: false
     description: >-
-      Disable old units, cron lines and starters of the daemon (recorded, and restored on leaving), and log a
-      machine's own tailscaled in again.
+      Lets a run disable the units, cron lines and scripts that start an old daemon; uninstalling restores
+      them. A run may also log a machine's own tailscaled in again.
   state:
     type: string
     default: present
@@ -115,7 +116,7 @@ config:
     type: boolean
     default: false
     description: >-
-      Make the daemons require p2p:clusterToken, once every deployed host can have its file.
+      Make the daemons require p2p:clusterToken, as soon as the token can be delivered to every deployed host.
   firewall:
     default: "on"
     description: >-
@@ -171,8 +172,9 @@ config:
   ringrift:
     default: ""
     description: >-
-      true stands for RingRift's training loop, the daemon's variables and the rules for copies. Your own
-      entries override them (docs/operate/services.md). Keys: loop (true), evaluations (true).
+      true turns on the defaults for RingRift's training loop, the daemon's variables and the rules for
+      copies. Your own entries override them (docs/operate/services.md). Keys: loop (true), evaluations
+      (true).
   copies:
     type: object
     default: {}
@@ -182,9 +184,9 @@ config:
   standby:
     default: ""
     description: >-
-      The voter that keeps a copy of the leader's data: its name, or a mapping with host. With it, a move
-      takes the data along (docs/operate/standby.md). Keys: host (required), interval (60), maxAge (600),
-      generations (24), keepDays (14), games (false), databases ([]), files ([]), maxDatabase (1G).
+      The voter that keeps a copy of the leader's data: its name, or a mapping with host. If it is set, moving
+      the leader also moves the data (docs/operate/standby.md). Keys: host (required), interval (60), maxAge
+      (600), generations (24), keepDays (14), games (false), databases ([]), files ([]), maxDatabase (1G).
   env:
     type: object
     default: {}

@@ -8,7 +8,7 @@ export interface Settings {
   readonly inventory?: Input<string>;
   /** The host on which the program runs; only that one may have `ssh_host: localhost`. */
   readonly controller?: Input<string>;
-  /** Probe every host first. `off` shows and changes nothing on any host. */
+  /** Probe every host first. With `off`, a run neither inspects nor changes any host. */
   readonly probe?: Input<boolean | "true" | "on" | "false" | "off">;
   /** Maximum number of concurrent probes and scripts. */
   readonly probeParallel?: Input<number>;
@@ -18,7 +18,7 @@ export interface Settings {
   readonly limit?: Input<string | readonly string[]>;
   /** Workers that are restarted at the same time. */
   readonly maxParallel?: Input<number>;
-  /** Who runs a host's commands: this program over its own SSH connections, or the `command` plugin. The plugin waits for no training, and a lost session fails its run. */
+  /** Who runs a host's commands: this program over its own SSH connections, or the `command` plugin. With the plugin, a run cannot wait for training to end, and one lost SSH session fails the whole run. */
   readonly commandRunner?: Input<"program" | "plugin">;
   /** Show the changes of the commands' `stdin` in `pulumi preview --diff`. They are hidden by default, because the plan says what changes. */
   readonly showInputs?: Input<boolean>;
@@ -45,7 +45,7 @@ export interface Settings {
       readonly maxFailed?: Input<number | `${number}%`>;
     }>;
   }>;
-  /** A release that is not healthy by then is rolled back to the previous one. */
+  /** A release that is not healthy after this many seconds is rolled back to the previous one. */
   readonly healthSeconds?: Input<number>;
   /** Time between SIGTERM and SIGKILL when the daemon is stopped. A change restarts the daemons. */
   readonly stopSeconds?: Input<number>;
@@ -60,9 +60,9 @@ export interface Settings {
     /** Restart hosts although that ends their training. `P2P_END_JOBS` sets it for one run. */
     readonly endJobs?: Input<boolean>;
   }>;
-  /** Once a voter has restarted, the others must count it again within this time, or the rollout stops. */
+  /** Once a voter has restarted, the other voters must see it as alive within this time, or the rollout stops. */
   readonly voterReturnSeconds?: Input<number>;
-  /** Disable old units, cron lines and starters of the daemon (recorded, and restored on leaving), and log a machine's own tailscaled in again. */
+  /** Lets a run disable the units, cron lines and scripts that start an old daemon; uninstalling restores them. A run may also log a machine's own tailscaled in again. */
   readonly takeover?: Input<boolean>;
   /** `absent` uninstalls our software from every host. */
   readonly state?: Input<"present" | "absent">;
@@ -77,7 +77,7 @@ export interface Settings {
   readonly aptMirror?: Input<string>;
   /** The daemon's copy of the inventory: `without-ssh`, `whole` or `none`. */
   readonly inventoryCopy?: Input<"without-ssh" | "whole" | "none">;
-  /** Make the daemons require `p2p:clusterToken`, once every deployed host can have its file. */
+  /** Make the daemons require `p2p:clusterToken`, as soon as the token can be delivered to every deployed host. */
   readonly requireAuth?: Input<boolean>;
   /** Who may reach the daemons besides the fleet itself: `on`, `off` (no rules), or `{allow, hosts}` ([docs/security/overview.md](docs/security/overview.md)). */
   readonly firewall?: Input<
@@ -118,7 +118,7 @@ export interface Settings {
     readonly enabled?: Input<boolean>;
     /** Version of tailscale and tailscaled. */
     readonly version: Input<string>;
-    /** Checksum of the vendor's static archive by machine type. Hosts download it from the vendor, or below `p2p:mirror`. */
+    /** Checksum of the vendor's static archive by machine type. Hosts download it from the vendor, or from your mirror if `p2p:mirror` is set. */
     readonly sha256: Input<{
       readonly x86_64?: Input<string>;
       readonly aarch64?: Input<string>;
@@ -128,7 +128,7 @@ export interface Settings {
     /** Lifetime of the single-use key with which a host joins. */
     readonly keyMinutes?: Input<number>;
     readonly policy?: Input<{
-      /** `false`: the policy is managed elsewhere. The run warns of rules that open containers' loopback. */
+      /** `false`: the policy is managed elsewhere. The run warns about rules that expose ports on a container's loopback interface. */
       readonly manage?: Input<boolean>;
       /** Path of your own policy file (HuJSON) that ours is merged into. */
       readonly base?: Input<string>;
@@ -143,7 +143,7 @@ export interface Settings {
         readonly users?: Input<readonly Input<string>[]>;
       }>;
     }>;
-    /** Key classes for start scripts, `<name>: {days: 90, ephemeral: false}`. */
+    /** Reusable auth keys for start scripts, one for each name: `<name>: {days: 90, ephemeral: false}`. */
     readonly classes?: Input<
       Readonly<
         Record<
@@ -173,7 +173,7 @@ export interface Settings {
     readonly zone: Input<string>;
     /** The zone's id. */
     readonly zoneId?: Input<string>;
-    /** `version`, and `sha256` by machine type. Hosts download it from the vendor, or below `p2p:mirror`. */
+    /** `version`, and `sha256` by machine type. Hosts download it from the vendor, or from your mirror if `p2p:mirror` is set. */
     readonly cloudflared: Input<{
       readonly version: Input<string>;
       readonly sha256: Input<{
@@ -183,11 +183,11 @@ export interface Settings {
     }>;
     /** Template of a node's name. A node's `p2p_url` in the zone overrides it. */
     readonly hostname?: Input<string>;
-    /** Label of the shared entry; `false` for none. */
+    /** First part of the DNS name that the voters share (the entry); `false` for none. */
     readonly entry?: Input<false | string>;
     /** Only requests with the fleet's service token are accepted. */
     readonly access?: Input<boolean>;
-    /** Number of the service token; see rotation. */
+    /** Raise this number to replace the service token. */
     readonly accessGeneration?: Input<number>;
     /** `false` drops old service tokens at once. */
     readonly accessOverlap?: Input<boolean>;
@@ -195,11 +195,11 @@ export interface Settings {
     readonly accessDuration?: Input<string>;
     /** `p2p` allows only the URL paths of the P2P protocol; `all` allows every path, also the daemon's admin requests. */
     readonly paths?: Input<"p2p" | "all">;
-    /** `auto`, `http2` or `quic` between connector and edge. Containers use `http2` where it says `auto`. */
+    /** `auto`, `http2` or `quic` between cloudflared and Cloudflare. With `auto`, containers use `http2`. */
     readonly protocol?: Input<"auto" | "http2" | "quic">;
-    /** A higher number gives every tunnel a new secret; see rotation. */
+    /** A higher number gives every tunnel a new secret. */
     readonly tokenGeneration?: Input<number>;
-    /** `<node>: {tunnel, record}`: ids of existing ones that are taken over. */
+    /** `<node>: {tunnel, record}`: IDs of an existing tunnel and DNS record for the stack to take over. */
     readonly adopt?: Input<
       Readonly<
         Record<
@@ -211,7 +211,7 @@ export interface Settings {
         >
       >
     >;
-    /** `{tunnel, record}` of the entry. */
+    /** `{tunnel, record}`: IDs of an existing tunnel and DNS record to take over for the voters' shared name. */
     readonly adoptEntry?: Input<{
       readonly tunnel?: Input<string>;
       readonly record?: Input<string>;
@@ -259,7 +259,7 @@ export interface Settings {
         readonly enabled?: Input<boolean>;
         /** `own`: the forwarders of relay-capable hosts relay the traffic. `nats`, `redis`, `rabbitmq`: a broker of that kind does. */
         readonly kind?: Input<"own" | "nats" | "redis" | "rabbitmq">;
-        /** With `kind: nats`: `{version, sha256: {x86_64, aarch64}}` of the nats-server that relay-capable hosts run. They download it from the vendor, or below `p2p:mirror`. */
+        /** With `kind: nats`: `{version, sha256: {x86_64, aarch64}}` of the nats-server that relay-capable hosts run. They download it from the vendor, or from your mirror if `p2p:mirror` is set. */
         readonly nats?: Input<{
           readonly version: Input<string>;
           readonly sha256: Input<{
@@ -281,7 +281,7 @@ export interface Settings {
   >;
   /** Nodes fetch models and training data from each other, through the forwarders ([docs/operate/transfers.md](docs/operate/transfers.md)). */
   readonly transfers?: Input<boolean | "true" | "on" | "false" | "off">;
-  /** `true` stands for RingRift's training loop, the daemon's variables and the rules for copies. Your own entries override them ([docs/operate/services.md](docs/operate/services.md#ringrifts-defaults)). */
+  /** `true` turns on the defaults for RingRift's training loop, the daemon's variables and the rules for copies. Your own entries override them ([docs/operate/services.md](docs/operate/services.md#ringrifts-defaults)). */
   readonly ringrift?: Input<
     | "on"
     | "true"
@@ -322,19 +322,19 @@ export interface Settings {
       >
     >
   >;
-  /** The voter that keeps a copy of the leader's data: its name, or a mapping with `host`. With it, a move takes the data along ([docs/operate/standby.md](docs/operate/standby.md)). */
+  /** The voter that keeps a copy of the leader's data: its name, or a mapping with `host`. If it is set, moving the leader also moves the data ([docs/operate/standby.md](docs/operate/standby.md)). */
   readonly standby?: Input<
     | string
     | {
         /** A voter that does not train. */
         readonly host: Input<string>;
-        /** Seconds between two passes. */
+        /** Seconds between two copies. */
         readonly interval?: Input<number>;
         /** Seconds after which the copy is stale. */
         readonly maxAge?: Input<number>;
         /** Generations of the databases that are kept, one for each hour with a change. */
         readonly generations?: Input<number>;
-        /** Days for which a file is kept that the leader no longer has. */
+        /** How many days the standby keeps a file after it has vanished from the leader. */
         readonly keepDays?: Input<number>;
         /** Also copy `data/games/canonical_*.db`. */
         readonly games?: Input<boolean>;
@@ -342,7 +342,7 @@ export interface Settings {
         readonly databases?: Input<readonly Input<string>[]>;
         /** Patterns for further files, without generations. */
         readonly files?: Input<readonly Input<string>[]>;
-        /** A larger database, other than of games, is not copied. */
+        /** A database above this size is not copied, unless it holds games. */
         readonly maxDatabase?: Input<string>;
       }
   >;
@@ -450,7 +450,7 @@ export interface Settings {
   readonly monitoring?: Input<{
     /** `false` turns it off without deleting the settings. */
     readonly enabled?: Input<boolean>;
-    /** `{version, sha256: {x86_64, aarch64}}` of Prometheus, 3.5.0 or newer. Monitors download it from the vendor, or below `p2p:mirror`. */
+    /** `{version, sha256: {x86_64, aarch64}}` of Prometheus, 3.5.0 or newer. Monitors download it from the vendor, or from your mirror if `p2p:mirror` is set. */
     readonly prometheus: Input<{
       readonly version: Input<string>;
       readonly sha256: Input<{
@@ -481,23 +481,23 @@ export interface Settings {
     /** Additional integrations in Alertmanager's syntax, such as `pagerduty_configs`. */
     readonly receiver?: Input<Readonly<Record<string, Input<readonly unknown[]>>>>;
     readonly alerts?: Input<{
-      /** A node is over a limit of the daemon: `NodeGetsNoWork`. */
+      /** Minutes that a node may exceed a limit of the daemon before the alert `NodeGetsNoWork`. */
       readonly noWorkMinutes?: Input<number>;
-      /** A GPU is below 10 %: `GpuIdle`. */
+      /** Minutes that GPU use may stay below 10 % before the alert `GpuIdle`. */
       readonly gpuIdleMinutes?: Input<number>;
-      /** Jobs are counted while the GPU is below 5 %: `JobsStalled`. */
+      /** Minutes that jobs may run with GPU use below 5 % before the alert `JobsStalled`. */
       readonly stalledMinutes?: Input<number>;
-      /** The leader gets no new game: `NoNewResults`. */
+      /** Minutes without a new game on the leader before the alert `NoNewResults`. */
       readonly gameMinutes?: Input<number>;
-      /** The leader gets no new model: `NoNewResults`. */
+      /** Minutes without a new model on the leader before the alert `NoNewResults`. */
       readonly modelMinutes?: Input<number>;
-      /** No training file changes at the leader: `NoNewResults`. */
+      /** Minutes without a changed training file on the leader before the alert `NoNewResults`. */
       readonly trainingFileMinutes?: Input<number>;
-      /** No promoted model changes at the leader: `NoNewResults`. */
+      /** Minutes without a changed promoted model on the leader before the alert `NoNewResults`. */
       readonly promotedModelMinutes?: Input<number>;
-      /** Jobs fail or wait, and none is completed: `NothingCompletes`. */
+      /** Minutes that jobs may fail or wait, with none completed, before the alert `NothingCompletes`. */
       readonly completionMinutes?: Input<number>;
-      /** A claimed job may be without a process: `JobAbandoned`. */
+      /** Minutes that a claimed job may have no process before the alert `JobAbandoned`. */
       readonly claimMinutes?: Input<number>;
     }>;
   } | null>;
@@ -522,9 +522,9 @@ export interface Secrets {
   readonly discordWebhook?: Input<string>;
   /** Shared secret of the forwarders, unless `identity` is `required`. Setting it enables `paths` if the tailnet, tunnels or the relay are on. */
   readonly fleetSecret?: Input<string>;
-  /** Secret from which every node's certificate is derived; it reaches no host. It enables `paths` like `fleetSecret`: [docs/security/identity.md](docs/security/identity.md). */
+  /** Secret from which every node's certificate is derived; it is never sent to a host. Like `fleetSecret`, setting it enables `paths`: [docs/security/identity.md](docs/security/identity.md). */
   readonly identitySecret?: Input<string>;
-  /** Service token for the entry of a mesh whose tunnels are not this stack's: [docs/reference/forwarders.md](docs/reference/forwarders.md). */
+  /** Cloudflare service token with which this stack's hosts join a fleet that another stack manages: [docs/reference/forwarders.md](docs/reference/forwarders.md). */
   readonly joinAccess?: Input<string>;
   /** Logins for the proxies of hosts' entries, as `http://user:password@host:port`, separated by spaces: [docs/network/proxies.md](docs/network/proxies.md). */
   readonly proxyLogins?: Input<string>;

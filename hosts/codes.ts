@@ -85,7 +85,7 @@ const rules = {
   },
   "tunnel-collision": {
     severity: "error",
-    rule: "No two deployed hosts have the same tunnel name, upper and lower case being alike, and none has the entry's.",
+    rule: "No two deployed hosts have the same tunnel name, ignoring case, and none has the name that the voters share.",
   },
   // One host: it is deployed, but should be checked.
   "device-collision": {
@@ -102,7 +102,7 @@ const rules = {
   },
   "value-ignored": {
     severity: "warning",
-    rule: "`p2p_managed`, `p2p_env`, `p2p_proxy`, `p2p_key_generation` and `provider_scope` have their types. A team may have used these names before they had a meaning, so another value is ignored.",
+    rule: "`p2p_managed`, `p2p_env`, `p2p_proxy`, `p2p_key_generation` and `provider_scope` have values of the documented types. Any other value is ignored, because your inventory may have used these keys before p2p-fleet did.",
   },
   "price-unreadable": {
     severity: "warning",
@@ -147,11 +147,11 @@ const rules = {
   },
   "unnamed-source": {
     severity: "warning",
-    rule: "A host that has only the direct path, or depends on a broker, has its own address, which the other hosts' firewall rules can contain.",
+    rule: "A host that has only the direct path, or depends on a broker, has an IP address of its own, so that the other hosts' firewalls can admit it.",
   },
   "relay-target": {
     severity: "warning",
-    rule: "`relay_primary` and its successors name deployed hosts with `relay_capable: true` that are not in relay mode themselves.",
+    rule: "The keys from `relay_primary` to `relay_quaternary` name deployed hosts with `relay_capable: true` that are not in relay mode themselves.",
   },
   "relay-voters": {
     severity: "warning",
@@ -163,7 +163,7 @@ const rules = {
   },
   "coordinator-second": {
     severity: "warning",
-    rule: "One deployed host has `role: coordinator`. Of several, `preferred_leader` chooses the one that leads: two would both lead permanently.",
+    rule: "One deployed host has `role: coordinator`. If several have it, `preferred_leader` chooses the one that leads, because two daemons started as coordinators would both lead permanently.",
   },
   "preferred-leader": {
     severity: "warning",
@@ -175,7 +175,7 @@ const rules = {
   },
   "coordinator-votes": {
     severity: "warning",
-    rule: "The host that leads is a voter: the voters grant their lease to nobody else.",
+    rule: "The host that leads is a voter: the voters confirm no other host as the leader.",
   },
   // Voters and references.
   "voter-unknown": {
@@ -205,7 +205,7 @@ const rules = {
   },
   "no-peers": {
     severity: "error",
-    rule: "In a fleet of several hosts every host has a peer to start from.",
+    rule: "In a fleet of several hosts every host has at least one peer to contact when it starts.",
   },
   "dangling-reference": {
     severity: "warning",
@@ -242,7 +242,7 @@ const rules = {
   },
   "repo-root": {
     severity: "info",
-    rule: "`ringrift_path` names the ai-service directory; a repository root is completed.",
+    rule: "`ringrift_path` names the ai-service directory; if it names the repository's root, `/ai-service` is appended.",
   },
   "user-in-host": { severity: "info", rule: "`ssh_host` holds no user." },
   "host-key-missing": {
@@ -253,7 +253,7 @@ const rules = {
   // The stack's settings file.
   "setting-outside-config": {
     severity: "warning",
-    rule: "In `Pulumi.<stack>.yaml` and `Pulumi.yaml`, every `p2p:` setting is below `config:`; Pulumi ignores one beside it, or one without its prefix.",
+    rule: "In `Pulumi.<stack>.yaml` and `Pulumi.yaml`, every `p2p:` setting is below `config:`; Pulumi ignores a setting outside `config:`, or one without its prefix.",
   },
 } as const satisfies Record<string, Rule>;
 

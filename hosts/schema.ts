@@ -41,7 +41,7 @@ export const HOST_SCHEMA = {
     type: "host name or IP address",
     default: "required, unless `p2p_managed` is false",
     description:
-      "Where the controller logs in; `user@host` is split. `localhost` is deployed only where `p2p:controller` names the host.",
+      "Where the controller logs in; `user@host` also sets the user. A host at `localhost` is deployed only if `p2p:controller` names it.",
   }),
   ssh_port: key(is.integer(1, 65_535), {
     type: "integer, 1 to 65535",
@@ -77,13 +77,13 @@ export const HOST_SCHEMA = {
     type: "path",
     default: "none: not deployed",
     description:
-      "The ai-service directory on the host; a repository root is completed with `/ai-service`, `~` is the login user's home.",
+      "The ai-service directory on the host; if you give the repository's root, `/ai-service` is appended. `~` is the login user's home.",
   }),
   venv_activate: key(is.text(), {
     type: "text",
     default: "the system's python3",
     description:
-      "`source <venv>/bin/activate` names the interpreter. Never run as shell; anything else means the system's python3.",
+      "`source <venv>/bin/activate` names the interpreter. The text is never run in a shell, and any other form selects the system's python3.",
   }),
   status: key(is.word(), {
     type: "word",
@@ -100,7 +100,8 @@ export const HOST_SCHEMA = {
   note: key(is.note(), {
     type: "text",
     default: "none",
-    description: "For people. On an active host, words such as `terminated` give a warning.",
+    description:
+      "A comment for people to read. On an active host, words such as `terminated` give a warning.",
   }),
   p2p_enabled: bool(
     "Whether the daemon runs on the host. Only `true` deploys.",
@@ -110,7 +111,7 @@ export const HOST_SCHEMA = {
     type: "boolean, or installer",
     default: "true, except on macOS",
     description:
-      "`false`: no run logs in; its team installs it from a folder. `installer`: a Mac that runs install ([self-managed](../operate/self-managed.md)). **New key.**",
+      "`false`: no run logs in; you install the host yourself from a folder. `installer`: the host is a Mac, and each run starts the installer on it over SSH ([self-managed](../operate/self-managed.md)). **New key.**",
   }),
   p2p_port: key(is.integer(1, 65_533), {
     type: "integer, 1 to 65533",
@@ -213,13 +214,14 @@ export const HOST_SCHEMA = {
   training_enabled: key(is.daemonFlag(), {
     type: "boolean",
     default: "true, except on the leader",
-    description: "The daemon's key. A host with a `gpu` that trains and has no torch gets a note.",
+    description:
+      "The daemon reads this key. The recap adds a note if a host has a `gpu` and may train, but lacks torch.",
   }),
   selfplay_enabled: key(is.daemonFlag(), {
     type: "boolean",
     default: "true, except on the leader",
     description:
-      "The daemon's key. A host that neither plays nor trains is [meant to be idle](../reference/status.md#nodes-that-are-meant-to-be-idle).",
+      "The daemon reads this key. A host that neither plays nor trains is [meant to be idle](../reference/status.md#nodes-that-are-meant-to-be-idle).",
   }),
   ...instanceIds,
   provider_scope: key(is.text(), {
@@ -265,7 +267,7 @@ export const DISCOVERY_SCHEMA = {
   cloudflare_endpoint: key(is.httpsUrl(), {
     type: "https URL",
     default: "none",
-    description: "The fleet's shared entry, served by the voters.",
+    description: "The URL that the voters share at Cloudflare (the entry).",
   }),
 } as const satisfies Record<string, z.ZodType>;
 
@@ -294,12 +296,13 @@ export const FLEET_SCHEMA = {
     type: "text",
     default: "none",
     description:
-      "The time of a [failover](../operate/failover.md#after-a-failover) that no longer overrules this file. **New key.**",
+      "The time of a [failover](../operate/failover.md#after-a-failover) to undo. The leader that this file names then leads again. **New key.**",
   },
   elo_sync: {
     type: "mapping",
     default: "none",
-    description: "Only `coordinator`, a host name, is used: that node leads if it may.",
+    description:
+      "Only `coordinator`, a host name, is used: that host leads if it is a coordinator and `preferred_leader` does not choose another.",
   },
 } as const satisfies Record<string, is.KeyDoc>;
 

@@ -31,7 +31,7 @@ export const STANDBY_BEHIND = condition({
   code: "standby-behind",
   light: "yellow",
   alert: "StandbyFileBehind",
-  text: "The standby lacks the newest version of a file.",
+  text: "The standby lacks a file's newest version.",
   remedy:
     "a restore would lack the leader's version; see docs/troubleshoot/messages.md#when-a-copy-fails",
 });

@@ -23,7 +23,7 @@ import { describeFailover } from "./text";
 const FAILED_OVER = condition({
   code: "failed-over",
   light: "yellow",
-  text: "The standby leads in place of the inventory's leader.",
+  text: "A failover has made the standby lead.",
   remedy: "make it the inventory's leader with fleet leader",
 });
 

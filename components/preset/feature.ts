@@ -10,7 +10,7 @@ import { type SecondLoop, secondLoop, suppliesLoop } from "./secondLoop";
 const SECOND_LOOP = condition({
   code: "second-loop",
   light: "yellow",
-  text: "A training loop of your own runs on the leader.",
+  text: "Your own training loop runs on the leader.",
   remedy: "stop and disable it, or set p2p:ringrift.loop to false",
 });
 

@@ -26,7 +26,7 @@ import { sightingOf } from "./sighting";
 const MEMBER_OUTDATED = condition({
   code: "member-outdated",
   light: "yellow",
-  text: "A host that you install yourself is not up to date.",
+  text: "A host that you install yourself is outdated.",
   remedy: "run its installer there, or fleet install HOST for a Mac",
 });
 

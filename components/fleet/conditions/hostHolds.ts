@@ -31,7 +31,7 @@ const SSH_OVER_TAILNET = condition({
   code: "ssh-over-tailnet",
   light: "policy",
   scope: "host",
-  text: "The change would cut the tailnet address by which the run reaches the host.",
+  text: "The change would cut the run's SSH connection over the tailnet.",
   remedy: "give the host another ssh_host for one run",
 });
 

@@ -28,7 +28,7 @@ export const HOST_KEY_CHANGED = condition({
   light: "policy",
   scope: "host",
   cause: "unreachable",
-  text: "The host shows another SSH key than the recorded one.",
+  text: "The host's SSH key has changed.",
   remedy: "find out why, and only then run fleet trust --replace HOST",
 });
 
@@ -37,7 +37,7 @@ export const PROBE_OFF = condition({
   light: "policy",
   scope: "host",
   cause: "unreachable",
-  text: "No host was asked, so none is changed.",
+  text: "No host was probed, so none is changed.",
   remedy: "turn p2p:probe on",
 });
 

@@ -23,7 +23,7 @@ export const NOT_WORKING = condition({
   code: "not-working",
   light: "yellow",
   alert: "PathLost",
-  text: "A path, a relay or a monitor carries no traffic.",
+  text: "A path, relay or monitor carries no traffic.",
   remedy: "docs/troubleshoot/network.md#causes-of-failed-checks has the remedy for each cause",
 });
 

@@ -12,7 +12,7 @@ export const OLD_LEADER_WAITS = condition({
   code: "old-leader-waits",
   light: "policy",
   scope: "restart",
-  text: "The old leader goes on leading until the new one is ready.",
+  text: "The old leader stays until the new one is ready.",
   remedy:
     "fix the new leader's error, or run its installer if it is self-managed; then run up again",
 });

@@ -20,7 +20,7 @@ export const PARTIAL_RUN = condition({
   light: "yellow",
   scope: "host",
   cause: "limited",
-  text: "A change concerns all hosts, and this run leaves some out.",
+  text: "This run omits hosts that a fleet-wide change needs.",
   remedy: "run up without --limit, --target or --exclude",
 });
 

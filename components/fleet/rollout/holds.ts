@@ -31,7 +31,7 @@ export const ROLLOUT_STOPPED = condition({
   code: "rollout-stopped",
   light: "policy",
   scope: "restart",
-  text: "An earlier host has failed, so the rollout stopped.",
+  text: "Another host's failure stopped the rollout.",
   remedy: "read that host's error, and fix or revert the change",
 });
 
@@ -48,7 +48,7 @@ export const VOTE_NEEDED = condition({
   light: "policy",
   scope: "restart",
   alert: "QuorumMarginZero",
-  text: "The voters would lose their quorum while this one restarts.",
+  text: "Restarting this voter would break the quorum.",
   remedy:
     "bring back or replace the voter that is down, or accept the interruption with --allow-quorum-loss",
 });

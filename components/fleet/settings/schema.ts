@@ -52,7 +52,7 @@ export const SETTINGS = z.object({
       "The host on which the program runs; only that one may have `ssh_host: localhost`.",
   }),
   probe: onOff(true).meta({
-    description: "Probe every host first. `off` shows and changes nothing on any host.",
+    description: "Probe every host first. With `off`, a run neither inspects nor changes any host.",
   }),
   probeParallel: count(64, 1024).meta({
     description: "Maximum number of concurrent probes and scripts.",
@@ -71,7 +71,7 @@ export const SETTINGS = z.object({
   }),
   commandRunner: choice("program", "plugin").meta({
     description:
-      "Who runs a host's commands: this program over its own SSH connections, or the `command` plugin. The plugin waits for no training, and a lost session fails its run.",
+      "Who runs a host's commands: this program over its own SSH connections, or the `command` plugin. With the plugin, a run cannot wait for training to end, and one lost SSH session fails the whole run.",
   }),
   showInputs: flag(false).meta({
     description:
@@ -86,7 +86,8 @@ export const SETTINGS = z.object({
     unset: `\`${DEFAULT_POLICY.maxUnreachable}\`, \`${DEFAULT_POLICY.maxFailed}\``,
   }),
   healthSeconds: count(120, 800).meta({
-    description: "A release that is not healthy by then is rolled back to the previous one.",
+    description:
+      "A release that is not healthy after this many seconds is rolled back to the previous one.",
   }),
   stopSeconds: count(20, 60).meta({
     description:
@@ -99,11 +100,11 @@ export const SETTINGS = z.object({
   }),
   voterReturnSeconds: count(120, 3600).meta({
     description:
-      "Once a voter has restarted, the others must count it again within this time, or the rollout stops.",
+      "Once a voter has restarted, the other voters must see it as alive within this time, or the rollout stops.",
   }),
   takeover: flag(false).meta({
     description:
-      "Disable old units, cron lines and starters of the daemon (recorded, and restored on leaving), and log a machine's own tailscaled in again.",
+      "Lets a run disable the units, cron lines and scripts that start an old daemon; uninstalling restores them. A run may also log a machine's own tailscaled in again.",
   }),
   state: choice("present", "absent").meta({
     description: "`absent` uninstalls our software from every host.",
@@ -127,7 +128,7 @@ export const SETTINGS = z.object({
   }),
   requireAuth: flag(false).meta({
     description:
-      "Make the daemons require `p2p:clusterToken`, once every deployed host can have its file.",
+      "Make the daemons require `p2p:clusterToken`, as soon as the token can be delivered to every deployed host.",
   }),
   firewall: firewall.meta({
     description:

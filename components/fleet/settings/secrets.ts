@@ -8,9 +8,9 @@ export const SECRET_MEANINGS = {
   fleetSecret:
     "Shared secret of the forwarders, unless `identity` is `required`. Setting it enables `paths` if the tailnet, tunnels or the relay are on.",
   identitySecret:
-    "Secret from which every node's certificate is derived; it reaches no host. It enables `paths` like `fleetSecret`: [docs/security/identity.md](docs/security/identity.md).",
+    "Secret from which every node's certificate is derived; it is never sent to a host. Like `fleetSecret`, setting it enables `paths`: [docs/security/identity.md](docs/security/identity.md).",
   joinAccess:
-    "Service token for the entry of a mesh whose tunnels are not this stack's: [docs/reference/forwarders.md](docs/reference/forwarders.md).",
+    "Cloudflare service token with which this stack's hosts join a fleet that another stack manages: [docs/reference/forwarders.md](docs/reference/forwarders.md).",
   proxyLogins:
     "Logins for the proxies of hosts' entries, as `http://user:password@host:port`, separated by spaces: [docs/network/proxies.md](docs/network/proxies.md).",
   receiverSecret:

@@ -12,7 +12,7 @@ const MANAGER_KEPT = condition({
   code: "manager-kept",
   light: "policy",
   scope: "host",
-  text: "A script that does other work too runs the old daemon.",
+  text: "The old daemon's start script also runs other programs.",
   remedy: "take the daemon out of that script",
 });
 
@@ -28,7 +28,7 @@ const FOLDER_UNUSABLE = condition({
   code: "folder-unusable",
   light: "policy",
   scope: "host",
-  text: "The new daemon could not enter its folder, or write there.",
+  text: "The new daemon's folder is inaccessible or read-only.",
   remedy: "open the folder to its user, or choose another ringrift_path",
 });
 

@@ -25,7 +25,7 @@ import { type Authorities } from "./authorities";
 const CERTIFICATE_MISSING = condition({
   code: "certificate-missing",
   light: "yellow",
-  text: "Certificates are required, and some running nodes have none.",
+  text: "Some running nodes lack a required certificate.",
   remedy: "run up on those hosts, or set p2p:identity to both until then",
 });
 

@@ -17,7 +17,7 @@ const REPAIRS_SPENT = condition({
   code: "repairs-spent",
   light: "policy",
   scope: "host",
-  text: "Repair has mended the host as often as it may in a day.",
+  text: "The host has reached its daily repair limit.",
   remedy: "find the cause with fleet why HOST, and run fleet up",
 });
 

@@ -16,7 +16,7 @@ const MAC_NOT_ASKED = condition({
   code: "mac-not-asked",
   light: "policy",
   scope: "host",
-  text: "The host is a Mac, and you have not allowed runs to change it.",
+  text: "You have not allowed runs to change this Mac.",
   remedy: "write p2p_managed: installer in its entry",
 });
 

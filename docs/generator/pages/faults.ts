@@ -1,6 +1,6 @@
 /** docs/troubleshoot/ringrift.md: the known faults of the team's code, and the edits that we offer. */
 
-import { adviceFor, idsOf, OLD_PATCH_HARM, whyUnmended } from "../../../components/ringrift/advice";
+import { adviceFor, idsOf, OLD_PATCH_HARM } from "../../../components/ringrift/advice";
 import { FAULTS, RATING_SCAN, WRONG_FILE } from "../../../components/ringrift/faults";
 
 export function faultsPage(): string {
@@ -22,7 +22,7 @@ The recap and \`fleet doctor\` report these faults in the deployed code. Each is
 ## Edits
 
 \`fleet lab rehearse --checkout FOLDER --patch\` prints these edits for \`git apply\`, or nothing if one of them does not fit.
-The patch keeps to this rule: ${whyUnmended(withheld)}.
+While your code has the fault \`${RATING_SCAN}\`, the patch leaves out the edits for ${idsOf(withheld).join(" and ")}, and you should not make them either. With them, a long training would replace the leader's candidate, and the scan could promote that model without playing a single game.
 
 ${sections.join("\n\n")}
 
@@ -38,7 +38,7 @@ ${items.join("\n")}
 
 A run is yellow while the code has ${OLD_PATCH_HARM}.
 
-1. Take all of it back, with \`git revert COMMIT\` or \`git apply --reverse edits.patch\`. This revives \`${RATING_SCAN}\`.
+1. Revert the whole patch, with \`git revert COMMIT\` or \`git apply --reverse edits.patch\`. This brings back the fault \`${RATING_SCAN}\`.
 2. Apply today's patch, and ship the result with \`fleet deploy\`.
 3. Check every champion that was promoted in the meantime.
 `;

@@ -13,12 +13,12 @@ const MEANING: readonly {
   {
     severity: "error",
     title: "Errors",
-    text: "A host with an error is refused; the others are not affected. With an error of the whole file there is no plan. Errors about voters, relays or coordinators do not change the plan. `fleet check` exits with 1.",
+    text: "A host with an error is refused; the others are not affected. If the error concerns the whole file, no host is deployed. Errors about voters, relays or coordinators do not change which hosts are deployed. `fleet check` exits with 1.",
   },
   {
     severity: "warning",
     title: "Warnings",
-    text: "The host is treated as the message says; check it.",
+    text: "The message says how the host will be treated. Check that this is what you want.",
   },
   {
     severity: "info",

@@ -9,7 +9,7 @@ export function publicPage(surface: PublicSurface = publicSurface()): string {
 
 From 0.4.0 on, versions are semantic; earlier releases all called themselves 0.1.0. What is on this page, the inventory's keys ([inventory](inventory.md)) and the JSON that commands
 print ([JSON](json.md)) keep working within a major version; everything else may change at any time.
-The tests run a project of every release on today's code, with the stack and the hosts that the release left behind. The
+For every earlier release, the tests run today's code on a project, a stack and hosts as that release left them. The
 [changelog](../../CHANGELOG.md) lists the exceptions in 0.2.0 and 0.3.0 under "Breaking", with their remedies.
 
 ## Commands
@@ -33,8 +33,8 @@ ${rows(surface.outputs)}
 
 \`require("p2p-fleet")\` is the program: an asynchronous function without arguments that returns the outputs.
 \`Fleet\` is the same as a component, \`new Fleet(name, args, opts)\`, with the types \`FleetArgs\` and \`FleetOutputs\`: the settings are
-its arguments, and the outputs its properties ([the component](component.md)). Of the package's files, \`policy/\` is given to \`--policy-pack\`, and \`bin/preload.js\` to node (\`nodeargs\` in Pulumi.yaml); the others
-are its own.
+its arguments, and the outputs its properties ([the component](component.md)). Of the package's files, \`policy/\` is given to \`--policy-pack\`, and \`bin/preload.js\` to node (\`nodeargs\` in Pulumi.yaml); all other files
+are internal.
 `;
 }
 

@@ -21,7 +21,7 @@ const MACHINE_TAKEN = condition({
   light: "policy",
   scope: "host",
   prevails: true,
-  text: "The entry leads to the machine of another node.",
+  text: "The entry's SSH address belongs to another host.",
   remedy: "correct its ssh_host and ssh_port",
 });
 

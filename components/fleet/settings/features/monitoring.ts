@@ -39,15 +39,42 @@ function minutes(fallback: number, description: string) {
 
 /** These settings say how long a condition lasts before its alert fires. */
 export const workAlerts = mapping({
-  noWorkMinutes: minutes(10, "A node is over a limit of the daemon: `NodeGetsNoWork`."),
-  gpuIdleMinutes: minutes(30, "A GPU is below 10 %: `GpuIdle`."),
-  stalledMinutes: minutes(10, "Jobs are counted while the GPU is below 5 %: `JobsStalled`."),
-  gameMinutes: minutes(120, "The leader gets no new game: `NoNewResults`."),
-  modelMinutes: minutes(1440, "The leader gets no new model: `NoNewResults`."),
-  trainingFileMinutes: minutes(1440, "No training file changes at the leader: `NoNewResults`."),
-  promotedModelMinutes: minutes(4320, "No promoted model changes at the leader: `NoNewResults`."),
-  completionMinutes: minutes(60, "Jobs fail or wait, and none is completed: `NothingCompletes`."),
-  claimMinutes: minutes(10, "A claimed job may be without a process: `JobAbandoned`."),
+  noWorkMinutes: minutes(
+    10,
+    "Minutes that a node may exceed a limit of the daemon before the alert `NodeGetsNoWork`.",
+  ),
+  gpuIdleMinutes: minutes(
+    30,
+    "Minutes that GPU use may stay below 10 % before the alert `GpuIdle`.",
+  ),
+  stalledMinutes: minutes(
+    10,
+    "Minutes that jobs may run with GPU use below 5 % before the alert `JobsStalled`.",
+  ),
+  gameMinutes: minutes(
+    120,
+    "Minutes without a new game on the leader before the alert `NoNewResults`.",
+  ),
+  modelMinutes: minutes(
+    1440,
+    "Minutes without a new model on the leader before the alert `NoNewResults`.",
+  ),
+  trainingFileMinutes: minutes(
+    1440,
+    "Minutes without a changed training file on the leader before the alert `NoNewResults`.",
+  ),
+  promotedModelMinutes: minutes(
+    4320,
+    "Minutes without a changed promoted model on the leader before the alert `NoNewResults`.",
+  ),
+  completionMinutes: minutes(
+    60,
+    "Minutes that jobs may fail or wait, with none completed, before the alert `NothingCompletes`.",
+  ),
+  claimMinutes: minutes(
+    10,
+    "Minutes that a claimed job may have no process before the alert `JobAbandoned`.",
+  ),
 }).prefault({});
 
 export type WorkAlerts = z.output<typeof workAlerts>;
@@ -56,7 +83,7 @@ export const monitoring = feature({
   // The first release with long support that reads changed rules by itself.
   prometheus: archive("3.13.7", 3, 5).meta({
     description:
-      "`{version, sha256: {x86_64, aarch64}}` of Prometheus, 3.5.0 or newer. Monitors download it from the vendor, or below `p2p:mirror`.",
+      "`{version, sha256: {x86_64, aarch64}}` of Prometheus, 3.5.0 or newer. Monitors download it from the vendor, or from your mirror if `p2p:mirror` is set.",
   }),
   // The first release that can wait for every alert after its start.
   alertmanager: archive("0.35.1", 0, 30).meta({

@@ -41,7 +41,7 @@ const keys = {
   }),
   nats: optional(nats).meta({
     description:
-      "With `kind: nats`: `{version, sha256: {x86_64, aarch64}}` of the nats-server that relay-capable hosts run. They download it from the vendor, or below `p2p:mirror`.",
+      "With `kind: nats`: `{version, sha256: {x86_64, aarch64}}` of the nats-server that relay-capable hosts run. They download it from the vendor, or from your mirror if `p2p:mirror` is set.",
     unset: "your own server at `p2p:relayUrl`",
   }),
   redis: debian(REDIS, "5:7.0.15-1~deb12u10, 7.0 or newer").meta({

@@ -28,7 +28,7 @@ const forms = z.union(
 export const ringriftSettings = {
   ringrift: optional(forms).meta({
     description:
-      "`true` stands for RingRift's training loop, the daemon's variables and the rules for copies. Your own entries override them ([docs/operate/services.md](docs/operate/services.md#ringrifts-defaults)).",
+      "`true` turns on the defaults for RingRift's training loop, the daemon's variables and the rules for copies. Your own entries override them ([docs/operate/services.md](docs/operate/services.md#ringrifts-defaults)).",
     unset: "off",
   }),
 };

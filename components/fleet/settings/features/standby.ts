@@ -22,19 +22,19 @@ const patterns = z.preprocess(
 const standby = mapping(
   {
     host: text(NAME, HOST).meta({ description: "A voter that does not train." }),
-    interval: count(60, 86_400).meta({ description: "Seconds between two passes." }),
+    interval: count(60, 86_400).meta({ description: "Seconds between two copies." }),
     maxAge: count(600, 604_800).meta({ description: "Seconds after which the copy is stale." }),
     generations: count(24, 1000).meta({
       description: "Generations of the databases that are kept, one for each hour with a change.",
     }),
     keepDays: count(14, 3650).meta({
-      description: "Days for which a file is kept that the leader no longer has.",
+      description: "How many days the standby keeps a file after it has vanished from the leader.",
     }),
     games: flag(false).meta({ description: "Also copy `data/games/canonical_*.db`." }),
     databases: patterns.meta({ description: "Patterns for further SQLite databases." }),
     files: patterns.meta({ description: "Patterns for further files, without generations." }),
     maxDatabase: size("1G").meta({
-      description: "A larger database, other than of games, is not copied.",
+      description: "A database above this size is not copied, unless it holds games.",
     }),
   },
   EITHER,
@@ -50,7 +50,7 @@ const named = text(NAME, HOST).transform((host) => standby.parse({ host }));
 export const standbySettings = {
   standby: optional(z.union([named, standby], EITHER)).meta({
     description:
-      "The voter that keeps a copy of the leader's data: its name, or a mapping with `host`. With it, a move takes the data along ([docs/operate/standby.md](docs/operate/standby.md)).",
+      "The voter that keeps a copy of the leader's data: its name, or a mapping with `host`. If it is set, moving the leader also moves the data ([docs/operate/standby.md](docs/operate/standby.md)).",
     unset: "none; a new leader starts without the data",
   }),
 };

@@ -16,7 +16,7 @@ export const tailnet = feature({
     .refine((sums) => sums.x86_64 !== null || sums.aarch64 !== null, ONE_CHECKSUM)
     .meta({
       description:
-        "Checksum of the vendor's static archive by machine type. Hosts download it from the vendor, or below `p2p:mirror`.",
+        "Checksum of the vendor's static archive by machine type. Hosts download it from the vendor, or from your mirror if `p2p:mirror` is set.",
     }),
   loginServer: optional(text(/^https?:\/\/[^\s/@]+$/, "a URL without a path or a login")).meta({
     description: "URL of another control server.",
@@ -28,7 +28,7 @@ export const tailnet = feature({
   policy: mapping({
     manage: flag(true).meta({
       description:
-        "`false`: the policy is managed elsewhere. The run warns of rules that open containers' loopback.",
+        "`false`: the policy is managed elsewhere. The run warns about rules that expose ports on a container's loopback interface.",
     }),
     base: optional(text(/./, "a path")).meta({
       description: "Path of your own policy file (HuJSON) that ours is merged into.",
@@ -65,7 +65,8 @@ export const tailnet = feature({
         .prefault({}),
     )
     .meta({
-      description: "Key classes for start scripts, `<name>: {days: 90, ephemeral: false}`.",
+      description:
+        "Reusable auth keys for start scripts, one for each name: `<name>: {days: 90, ephemeral: false}`.",
       unset: "none",
     }),
   dns: mapping({

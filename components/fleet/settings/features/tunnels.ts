@@ -62,7 +62,7 @@ export const cloudflare = feature({
     "version and sha256 of the release that hosts run",
   ).meta({
     description:
-      "`version`, and `sha256` by machine type. Hosts download it from the vendor, or below `p2p:mirror`.",
+      "`version`, and `sha256` by machine type. Hosts download it from the vendor, or from your mirror if `p2p:mirror` is set.",
   }),
   hostname: text(/\{node\}/, "a template with {node} in it, such as {node}.{zone}")
     .default("{node}.{zone}")
@@ -72,12 +72,15 @@ export const cloudflare = feature({
   entry: z
     .union([z.literal(false), z.string().min(1, LABEL)], LABEL)
     .default("p2p")
-    .meta({ description: "Label of the shared entry; `false` for none." }),
+    .meta({
+      description:
+        "First part of the DNS name that the voters share (the entry); `false` for none.",
+    }),
   access: flag(true).meta({
     description: "Only requests with the fleet's service token are accepted.",
   }),
   accessGeneration: count(1, 1_000_000).meta({
-    description: "Number of the service token; see rotation.",
+    description: "Raise this number to replace the service token.",
   }),
   accessOverlap: flag(true).meta({ description: "`false` drops old service tokens at once." }),
   accessDuration: text(/^[1-9]\d*h$/, "a duration in hours such as 8760h")
@@ -91,16 +94,21 @@ export const cloudflare = feature({
   }),
   protocol: choice("auto", "http2", "quic").meta({
     description:
-      "`auto`, `http2` or `quic` between connector and edge. Containers use `http2` where it says `auto`.",
+      "`auto`, `http2` or `quic` between cloudflared and Cloudflare. With `auto`, containers use `http2`.",
   }),
   tokenGeneration: count(1, 1_000_000).meta({
-    description: "A higher number gives every tunnel a new secret; see rotation.",
+    description: "A higher number gives every tunnel a new secret.",
   }),
   adopt: z.record(z.string(), adoption, "a mapping of nodes").default({}).meta({
-    description: "`<node>: {tunnel, record}`: ids of existing ones that are taken over.",
+    description:
+      "`<node>: {tunnel, record}`: IDs of an existing tunnel and DNS record for the stack to take over.",
     unset: "none",
   }),
-  adoptEntry: adoption.meta({ description: "`{tunnel, record}` of the entry.", unset: "none" }),
+  adoptEntry: adoption.meta({
+    description:
+      "`{tunnel, record}`: IDs of an existing tunnel and DNS record to take over for the voters' shared name.",
+    unset: "none",
+  }),
 }).transform((settings, context) => {
   if (settings === null) return null;
   const { access, accessGeneration, accessOverlap, accessDuration, ...rest } = settings;
