@@ -72,7 +72,7 @@ it("the service token and an account's API token at Cloudflare make a run yellow
     [
       "the fleet's service token expires on 2027-01-01: set p2p:cloudflare.accessGeneration to 3",
       "Cloudflare's API token expires on 2027-01-20: extend it, or set a new one as cloudflare:apiToken",
-    ].map((reason) => ({ light: "yellow", reason, isRenewal: true })),
+    ].map((reason) => ({ light: "yellow", code: "secret-expires", reason, isRenewal: true })),
   );
 });
 

@@ -67,9 +67,7 @@ describeUnless(whyNoLab(machineFacts()))("a fleet that is in use", () => {
 
   /** Runs the commands with which the last output has ended. The manual has to show each of them. */
   async function follow(count = Infinity): Promise<void> {
-    const block = [...said.matchAll(/:\n((?: {2}(?:\w+=true )?(?:npx|pulumi) .*\n)+)/g)].at(
-      -1,
-    )?.[1];
+    const block = [...said.matchAll(/:\n((?: {2}(?:npx|pulumi) .*\n)+)/g)].at(-1)?.[1];
     if (block === undefined) throw new Error(`no next step in:\n${said}`);
     for (const line of block.trim().split(/\n +/).slice(0, count)) {
       for (const command of line.split(" && "))

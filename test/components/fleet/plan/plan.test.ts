@@ -59,7 +59,9 @@ it("begins with what cannot be undone, and marks the hosts that were not probed"
 
 it("starts from what the hosts run, whatever the state says", async () => {
   const stack = await installed(4);
-  expect(await terminal(stack)).toMatch(/^Plan: no changes to the fleet\.\nFleet: green/);
+  expect(await terminal(stack)).toMatch(
+    /^Plan: no changes to the fleet\.\nExpected after up:\nFleet: green/,
+  );
   const { outputs } = stack;
   stack.settings = { ...SETTINGS, env: { THREADS: "16" }, limit: "h4" };
   await stack.up();

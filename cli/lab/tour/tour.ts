@@ -2,14 +2,14 @@
 
 import { join } from "node:path";
 import { Command } from "commander";
-import { deploy } from "../../cli/deploy/run";
-import { foreground } from "../../cli/foreground";
-import { runProgram } from "../../cli/runProgram";
-import { runPulumi } from "../../cli/stack/pulumi";
-import { projectRoot } from "../../components/projectRoot";
-import { canCreateNamespaces, machineFacts, whyNoLab } from "../fleet/machineCheck";
-import { serveConnector } from "../simulation/bridge";
-import { SimulatedHosts } from "../simulation/hosts";
+import { deploy } from "../../deploy/run";
+import { foreground } from "../../foreground";
+import { runProgram } from "../../runProgram";
+import { runPulumi } from "../../stack/pulumi";
+import { projectRoot } from "../../../components/projectRoot";
+import { canCreateNamespaces, machineFacts, whyNoLab } from "../../../lab/fleet/machineCheck";
+import { serveConnector } from "../../../lab/simulation/bridge";
+import { SimulatedHosts } from "../../../lab/simulation/hosts";
 import { startApis } from "./apis";
 import { resourceLines, serviceLines } from "./declared";
 import { commit, enterNewProject, exampleInventory, STACK } from "./project";

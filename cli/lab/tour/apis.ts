@@ -4,9 +4,9 @@ import { once } from "node:events";
 import { createServer, type Server } from "node:http";
 import { type AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
-import { Account } from "../cloudflare/account/account";
-import { apiServer } from "../cloudflare/api/server";
-import { Connectors } from "../cloudflare/edge/connectors";
+import { Account } from "../../../lab/cloudflare/account/account";
+import { apiServer } from "../../../lab/cloudflare/api/server";
+import { Connectors } from "../../../lab/cloudflare/edge/connectors";
 
 const API_TOKEN = "tour".padEnd(40, "0");
 const SHA256 = { x86_64: "0".repeat(64) };

@@ -1,7 +1,7 @@
 /** Describes what the program has declared, from the stack's state and from what the hosts were sent. */
 
-import { runPulumi } from "../../cli/stack/pulumi";
-import { type SimulatedHost } from "../simulation/host";
+import { runPulumi } from "../../stack/pulumi";
+import { type SimulatedHost } from "../../../lab/simulation/host";
 import { STACK } from "./project";
 
 interface Resource {
