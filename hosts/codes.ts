@@ -119,7 +119,7 @@ const rules = {
   },
   "misspelt-key": {
     severity: "warning",
-    rule: "No unknown key is similar to a known one, or another tool's name for it.",
+    rule: "An unknown key must not look like a misspelling of one of ours, or be another tool's name for one.",
   },
   "misplaced-host": {
     severity: "warning",

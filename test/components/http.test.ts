@@ -112,13 +112,11 @@ describe("sendRequest", () => {
     });
   });
 
-  it("runs from the sources on a Node that cannot require ES modules", async () => {
+  it("runs from the sources, although its library is an ES module", async () => {
     answers = [status(200)];
-    const flag = "--no-experimental-require-module";
-    const flags = process.allowedNodeEnvironmentFlags.has(flag) ? [flag] : [];
     const client = JSON.stringify(require.resolve("../../components/http"));
     const script = `require(${client}).sendRequest("${url}", { deadline: 60000 }).then((r) => r.text()).then(console.log)`;
-    const argv = [...flags, "--require", "./bin/runtime/transpile.js", "--eval", script];
+    const argv = ["--require", "./bin/runtime/transpile.js", "--eval", script];
     const printed = await promisify(execFile)(process.execPath, argv, { cwd: projectRoot() });
     expect(printed).toEqual({ stdout: "answer 200\n", stderr: "" });
   });

@@ -32,7 +32,7 @@ function ruleTable(severity: Severity): string {
   const rows = codes
     .filter((code) => CODES[code].severity === severity)
     .map((code) => [`\`${code}\``, CODES[code].rule]);
-  return table(["Code", "Rule"], rows);
+  return table(["Code", "The rule that is broken"], rows);
 }
 
 export function findingsPage(): string {
@@ -49,7 +49,7 @@ ${sections.join("\n\n")}
 
 ## Words of \`status\`
 
-- Active: ${codeList(ACTIVE_WORDS)}, and no status at all.
+- A host is active with the status ${codeList(ACTIVE_WORDS)}, or without a status.
 - Inactive, the host is skipped: ${codeList(INACTIVE_WORDS)}.
 - Any other word is \`status-unknown\`, and the host is refused.
 `;

@@ -32,7 +32,7 @@ ${rows(surface.outputs)}
 ## Exported
 
 \`require("p2p-fleet")\` is the program: an asynchronous function without arguments that returns the outputs.
-\`Fleet\` is the same as a component, \`new Fleet(name, args, opts)\`, with the types \`FleetArgs\` and \`FleetOutputs\`: the settings are
+\`Fleet\` offers the same program as a Pulumi component, \`new Fleet(name, args, opts)\`, with the types \`FleetArgs\` and \`FleetOutputs\`: the settings are
 its arguments, and the outputs its properties ([the component](component.md)). Of the package's files, \`policy/\` is given to \`--policy-pack\`, and \`bin/preload.js\` to node (\`nodeargs\` in Pulumi.yaml); all other files
 are internal.
 `;

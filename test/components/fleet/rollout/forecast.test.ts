@@ -57,7 +57,13 @@ it("warns of a release that has failed before", () => {
   const retried = task({ release: { ...sound.release, good: "older", failed } });
   expect([retryNotices(endOf(task())), retryNotices(endOf(retried))]).toEqual([
     [],
-    [{ light: "yellow", reason: "this release has failed on h1; up is red if it fails again" }],
+    [
+      {
+        light: "yellow",
+        code: "release-failed-before",
+        reason: "this release has failed on h1; up is red if it fails again",
+      },
+    ],
   ]);
 });
 

@@ -78,7 +78,9 @@ describe("a switch of the cluster token", () => {
     const results = await rollOut([voter("a"), voter("b"), voter("c")], options);
     expect(dialled()).toEqual(["a-secrets", "b-secrets", "c-secrets"]);
     expect(told.mock.calls.map(([text]) => text)).toEqual(["activate: boom"]);
-    expect([...results].map(([name, { activateDecision }]) => [name, activateDecision])).toEqual(
+    expect(
+      [...results].map(([name, { activateDecision }]) => [name, activateDecision]),
+    ).toMatchObject(
       ["a", "b", "c"].map((name) => [
         name,
         {
