@@ -1,6 +1,6 @@
 /**
  * What ssh2 lacks for a login: certificates, and the host's answer to a key of an agent. This file alone relies on
- * ssh2's internals. The package's version is exact, and test/components/ssh/certificates.test.ts logs in to a real sshd.
+ * ssh2's internals. The package's version is exact, and test/components/ssh/certificates.slow.test.ts logs in to a real sshd.
  */
 
 import { type Client, type ParsedKey } from "ssh2";

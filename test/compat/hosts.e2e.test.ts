@@ -13,7 +13,7 @@ const why = whyNoLab(machineFacts());
 const withLab = why === null ? describe : describe.skip;
 const title =
   why === null ? "the hosts of a release" : `the hosts of a release (skipped here: ${why})`;
-// CI tries the hosts of the newest release. projects.test.ts opens the stacks of all releases.
+// CI tries the hosts of the newest release. projects.slow.test.ts opens the stacks of all releases.
 const projects = versions()
   .slice(isSoak ? 0 : -1)
   .flatMap(projectsOf)

@@ -18,7 +18,7 @@ const PARTS = [
 const ELSEWHERE: readonly string[] = [
   // Need monitors: test/cli/monitors.slow.test.ts.
   "--history",
-  // Need a tailnet: test/cli/orphans.test.ts and provisioning.test.ts.
+  // Need a tailnet: test/cli/orphans.slow.test.ts and provisioning.test.ts.
   "onstart",
   "onstart-env",
   // Needs a forge: test/cli/workflowRun.soak.test.ts.

@@ -12,7 +12,7 @@ const DIRECTORY = join(__dirname, "rules");
 const FILES = readdirSync(DIRECTORY).sort();
 /** Too large for the repository; generated below. */
 const GENERATED: readonly Code[] = ["file-too-large"];
-/** Not about the inventory; test/cli/init.test.ts shows them. */
+/** Not about the inventory; test/cli/init.slow.test.ts shows them. */
 const OF_STACKS: readonly Code[] = ["setting-outside-config"];
 
 /** Rules about tunnels and devices apply only if these are enabled. */

@@ -1,3 +1,3 @@
 /** Runs the long form of these tests. */
 
-import "./wholeTruth.test";
+import "./wholeTruth.slow.test";

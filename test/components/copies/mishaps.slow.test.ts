@@ -1,7 +1,7 @@
 /**
  * Seeded mishaps between three real forwarders, copiers and starters. After each one, no host has lost a newer file or a
  * confirmed row, every confirmed file of games or a champion is on some host, and no receiver has a broken model. A disk is
- * full by its limit; test_month.py counts the bytes.
+ * full by its limit; test_month_slow.py counts the bytes.
  */
 
 import { type ChildProcess, spawnSync } from "node:child_process";

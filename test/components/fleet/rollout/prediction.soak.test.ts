@@ -1,3 +1,3 @@
 /** Runs the long form of these tests. */
 
-import "./prediction.test";
+import "./prediction.slow.test";

@@ -105,7 +105,7 @@ it("Discord finds nothing but text", () =>
   }));
 
 describe("YAML", () => {
-  // test/hosts/pyyaml.test.ts asks the daemon's reader.
+  // test/hosts/pyyaml.slow.test.ts asks the daemon's reader.
   it.each(["1.1", "1.2"] as const)("%s reads every text back", (version) =>
     check(anyText, (text) => {
       const value = { [text]: [text], value: text };

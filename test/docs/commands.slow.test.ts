@@ -80,11 +80,11 @@ describe("the documented commands", () => {
 
 /** Prefix of a command → the test that runs it as documented, or the reason why there is none. */
 const RUN_BY: Readonly<Record<string, { readonly test?: string; readonly why?: string }>> = {
-  "fleet completion": { why: "test/cli/completion.test.ts runs it in a shell" },
+  "fleet completion": { why: "test/cli/completion.slow.test.ts runs it in a shell" },
   ...Object.fromEntries(
     ["check", "ci check", "import", "init", "leader", "plan", "sync"].map((part) => [
       `fleet ${part}`,
-      { test: "test/docs/commands.test.ts" },
+      { test: "test/docs/commands.slow.test.ts" },
     ]),
   ),
   ...Object.fromEntries(
@@ -105,18 +105,18 @@ const RUN_BY: Readonly<Record<string, { readonly test?: string; readonly why?: s
   "fleet repair": { why: "needs a confirmed up: test/e2e/repair.soak.test.ts runs it" },
   "fleet install": { why: "needs a Mac: test/e2e/mac.soak.test.ts runs it" },
   "fleet lab": { test: "test/e2e/installed.test.ts" },
-  "fleet enable": { test: "test/cli/enable.test.ts" },
+  "fleet enable": { test: "test/cli/enable.slow.test.ts" },
   "fleet secrets": { test: "test/cli/secrets.slow.test.ts" },
-  "fleet orphans": { test: "test/cli/orphans.test.ts" },
+  "fleet orphans": { test: "test/cli/orphans.slow.test.ts" },
   "fleet pin": { test: "test/cli/pin.slow.test.ts" },
   "fleet silence": { test: "test/cli/monitors.slow.test.ts" },
   "fleet why": { test: "test/cli/why.slow.test.ts" },
-  "fleet upgrade": { test: "test/cli/upgrade.test.ts" },
+  "fleet upgrade": { test: "test/cli/upgrade.slow.test.ts" },
   pulumi: { test: "test/e2e/documentedPulumi.soak.test.ts" },
   "npm ci": { why: "test/test.sh runs it before the tests" },
   "npm install": { why: "test/package installs the same package, with linked dependencies" },
   "npm ls": { why: "only reads the project of a user" },
-  "npm start": { why: "test/simulation/tour.test.ts runs it as an ordinary user" },
+  "npm start": { why: "test/simulation/tour.slow.test.ts runs it as an ordinary user" },
   "npm pack": { why: "test/package packs and installs the package" },
   "npm run lab": { why: "is fleet lab up, which test/e2e/installed.test.ts runs" },
   "npm run compat:record": { why: "changes the checkout; test/compat runs what it has recorded" },

@@ -1,3 +1,3 @@
 /** Runs the months of mishaps with more seeds. */
 
-import "./units.test";
+import "./month.slow.test";

@@ -32,7 +32,7 @@ import { Box } from "../host/box";
 import { NO_SETTINGS } from "../noSettings";
 import { describeUnless } from "../../skip";
 
-// Runs what a voter sends to a new node in an empty container. startKey.test.ts covers the transfer.
+// Runs what a voter sends to a new node in an empty container. startKey.slow.test.ts covers the transfer.
 const FLEET = `p2p_voters: [h1]
 hosts:
   h1: {ssh_host: 192.0.2.7, status: ready, p2p_enabled: true, ringrift_path: ~/ringrift/ai-service}
