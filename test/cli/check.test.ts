@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { fleet as fleetIn } from "./run";
+import { fleet as fleetIn } from "./inProcess";
 
 /** Outside any project, so that no stack is taken. */
 const fleet = (args: readonly string[], input = "") => fleetIn(args, input, tmpdir());

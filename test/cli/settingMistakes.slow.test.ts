@@ -39,11 +39,11 @@ describe("a mistake in a setting that the command does not need", () => {
     "restart hub --yes --json",
     "drain hub --yes --json",
     "sync hetzner --from list.json --json",
-  ])("is a warning for fleet %s", async (command) => {
+  ])("is a warning for fleet %s", (command) => {
     configure("  team:owner: us\n");
-    const sound = await here(command);
+    const sound = here(command);
     configure(UNNEEDED);
-    const { code, stdout, stderr } = await here(command);
+    const { code, stdout, stderr } = here(command);
     const keysOf = (text: string) => Object.keys(JSON.parse(text || "{}") as object);
     expect([code, keysOf(stdout)]).toEqual([sound.code, keysOf(sound.stdout)]);
     for (const key of [
@@ -75,9 +75,9 @@ describe("a mistake in a setting that it needs", () => {
     ["restart hub --yes", "p2p:maxParallel: many"],
     ["rollback --yes", "p2p:limt: hub"],
     ["drain hub --yes", "p2p:shard: {voters: gone}"],
-  ])("stops fleet %s: %s", async (command, line) => {
+  ])("stops fleet %s: %s", (command, line) => {
     configure(`  team:owner: us\n  ${line}\n`);
-    const { code, stdout, stderr } = await here(command);
+    const { code, stdout, stderr } = here(command);
     expect([code, stdout]).toEqual([2, ""]);
     expect(stderr).toContain(`fleet: Pulumi.prod.yaml: ${line.split(": ")[0]}`);
   });

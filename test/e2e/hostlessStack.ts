@@ -148,6 +148,8 @@ export abstract class HostlessStack {
       PULUMI_SKIP_UPDATE_CHECK: "true",
       PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION: "true",
       PULUMI_BACKEND_URL: `file://${join(this.folder, "state")}`,
+      // This is for further stacks that a test makes.
+      PULUMI_CONFIG_PASSPHRASE: "passphrase of a test",
       ...CHEAP_NODE,
       FLEET_LAB: this.folder,
       ...this.environment,

@@ -8,7 +8,7 @@ from agent import state
 from agent.dry_start import starters
 from agent.journal import Run
 from agent.paths import CURRENT, SERVICE
-from agent.release import launcher, release
+from agent.release import launcher
 from agent.services import descent, oom, program_text, service_own, services, support
 from agent.system import files, inspection, machine
 
