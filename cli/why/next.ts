@@ -2,13 +2,13 @@
 
 import { type NodeState } from "../../components/fleet/report/state";
 import { GPU_REMEDY } from "../../components/host/facts/gpu";
-import { remedyOf } from "../../components/fleet/work/text";
 import { type Problem } from "../../components/fleet/work/types";
 import { type KeyFault } from "../../components/ssh/failure";
 import { shellWord } from "../../hosts/finding";
 import { type InventoryOptions } from "../remote/target";
 import { REMEDIES } from "../status/problems";
 import { LIST_APIS } from "../sync/fetchPages";
+import { OBSTACLES } from "../../components/fleet/work/obstacles";
 import { type Explanation, mayHaveStopped, type Obstacle } from "./explain";
 
 export interface NextStep {
@@ -219,29 +219,19 @@ function forProblem(
   return step(`${remedy}; to read its log`, commands.onHost("logs"));
 }
 
-function forObstacle(
-  { kind, text }: Obstacle,
-  explanation: Explanation,
-  commands: Commands,
-): NextStep {
+function forObstacle({ kind }: Obstacle, explanation: Explanation, commands: Commands): NextStep {
   switch (kind) {
     case "cut-off":
-      return step("read why its paths fail", commands.onHost("logs"));
+      return step(OBSTACLES[kind].remedy, commands.onHost("logs"));
     case "leader":
       return step("the fleet needs one leader; to see who follows whom", commands.fleet("leader"));
     case "old-leader":
-      return step(
-        "a daemon learns of a move within minutes; if it does not, restart it",
-        commands.onHost("restart"),
-      );
+      return step(OBSTACLES[kind].remedy, commands.onHost("restart"));
     case "role":
-      return step(
-        "to let it work, give it another role in the inventory, run up, then",
-        commands.onHost("restart"),
-      );
+      return step(`${OBSTACLES[kind].remedy}, run up, then`, commands.onHost("restart"));
     case "queue":
       return step(
-        "after an up with this host, restart the leader",
+        OBSTACLES[kind].remedy,
         commands
           .inVotersStack()
           .fleet("restart", explanation.leader?.leaders[0] ?? explanation.host),
@@ -252,12 +242,12 @@ function forObstacle(
       return step("to let it take work again", commands.onHost("drain", "--end"));
     case "disk":
       return step(
-        `${remedyOf({ kind, text })}; to see the disks`,
+        `${OBSTACLES[kind].remedy}; to see the disks`,
         commands.onHost("ssh", "df", "-h"),
       );
     case "memory":
       return step(
-        `${remedyOf({ kind, text })}; to see the largest processes`,
+        `${OBSTACLES[kind].remedy}; to see the largest processes`,
         commands.onHost(
           "ssh",
           explanation.service?.manager === "launchd"
@@ -266,6 +256,6 @@ function forObstacle(
         ),
       );
     case "memory-installed":
-      return step(`${remedyOf({ kind, text })}, then`, commands.withStack("up"));
+      return step(`${OBSTACLES[kind].remedy}, then`, commands.withStack("up"));
   }
 }

@@ -2,7 +2,7 @@
 
 import { hostList } from "../fleet/report/hostList";
 import { type Feature } from "../fleet/resources/feature";
-import { gpuNotes } from "../host/facts/gpu";
+import { gpuNotes, GPU_REMEDY } from "../host/facts/gpu";
 import { condition } from "../fleet/conditions/catalogue";
 import { notice } from "../fleet/report/notice";
 
@@ -11,7 +11,7 @@ const GPU_FAILS = condition({
   light: "yellow",
   alert: "GpuUnavailable",
   text: "A GPU is missing or broken.",
-  remedy: "repair it, or correct gpu in the host's entry",
+  remedy: GPU_REMEDY,
 });
 
 const SHOWN_HOSTS = 6;

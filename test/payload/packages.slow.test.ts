@@ -126,6 +126,19 @@ for name in sys.argv[1:]:
     expect(loaded.filter((name) => slow.includes(name))).toEqual([]);
   });
 
+  it("keep the text of every module that a probe or a release reads beside its code", () => {
+    const script = `import sys
+from importlib.machinery import SourceFileLoader as Loader
+asked, read = set(), Loader.get_source
+Loader.get_source = lambda self, name: asked.add(name.split(".")[-1] + ".py") or read(self, name)
+import agent.main, agent.phases.prepare, agent.phases.activate
+from agent.phases.stage import READ_AS_TEXT
+from agent.python import guards
+for guard in guards.ALL: guard.source()
+print(len(asked) > 0, *asked.difference(READ_AS_TEXT))`;
+    expect(python(["-Bc", script], PAYLOAD)).toEqual({ status: 0, stdout: "True\n", stderr: "" });
+  });
+
   it("pass the watchdog's own tests", () => {
     const done = python(["-B", "-m", "unittest", "discover"], join(__dirname, "watchdog"));
     expect(done.stderr).toMatch(/\nOK\n$/);

@@ -2,15 +2,20 @@ import { execFileSync } from "node:child_process";
 import { REMEDIES } from "../../cli/status/problems";
 import { catalogue } from "../../components/fleet/conditions/catalogue";
 import { renderText } from "../../components/fleet/report/text";
+import "../../components/fleet/work/obstacles";
 import { read } from "../docs/pages";
 import { SimulatedStack, sourceAt, withoutWaiting } from "./stack";
 
 withoutWaiting();
 
 it("has every condition of the sources, with a remedy and with an alert that exists", () => {
-  const found = execFileSync("grep", ["-rhA1", "= condition({", "components", "cli"], {
-    encoding: "utf8",
-  });
+  const found = execFileSync(
+    "grep",
+    ["-rhA1", "--include=*.ts", " condition({", "components", "cli"],
+    {
+      encoding: "utf8",
+    },
+  );
   const codes = [...found.matchAll(/code: "(.*)"/g)].map(([, code]) => code);
   expect([...catalogue().keys()].sort()).toEqual(codes.sort());
   expect(codes).toEqual(expect.arrayContaining(Object.keys(REMEDIES)));

@@ -38,7 +38,7 @@ export class SimulatedStack<Hosts extends Connector = SimulatedHosts> {
   /** The inventory's entries by name. */
   entries: Record<string, Entry>;
   leader = "h1";
-  /** Settings, without `p2p:`. Those that end with `Secret` or `Token` are encrypted. */
+  /** Settings, without `p2p:`. Those that end with `Secret` or `Token`, and `secretEnv`, are encrypted. */
   settings: Record<string, unknown> = {};
   /** The outputs of the last `up`. */
   outputs: Partial<CommonOutputs> & Record<string, unknown> = {};
@@ -93,6 +93,7 @@ export class SimulatedStack<Hosts extends Connector = SimulatedHosts> {
     Object.assign(process.env, variables);
     try {
       const outputs = await convergeFleet(this.config(), FEATURES, undefined, this.hosts);
+      checkCodes(outputs.recap);
       if (!isPreview) this.outputs = { ...outputs };
       const said = [...messages, renderText(outputs.recap, 1000)].join(" ").replace(/\s+/g, " ");
       return { recap: outputs.recap, outputs, said, registered };
@@ -106,7 +107,9 @@ export class SimulatedStack<Hosts extends Connector = SimulatedHosts> {
   private config() {
     const text = (value: unknown) => (typeof value === "string" ? value : JSON.stringify(value));
     const values = Object.entries(this.settings).map(([key, value]) => [`p2p:${key}`, text(value)]);
-    const secrets = values.flatMap(([key = ""]) => (/(Secret|Token)$/.test(key) ? [key] : []));
+    const secrets = values.flatMap(([key = ""]) =>
+      /(Secret|Token|secretEnv)$/.test(key) ? [key] : [],
+    );
     pulumi.runtime.setAllConfig(Object.fromEntries(values), secrets);
     const hosts = Object.entries(this.entries).map(([name, entry]) => [
       name,
@@ -116,6 +119,14 @@ export class SimulatedStack<Hosts extends Connector = SimulatedHosts> {
     const scope = { prefix: "", nonce: String(++this.runs), lastOutputs: this.outputs };
     return { ...readConfig({ ...stackSource(), inventoryText }), scope };
   }
+}
+
+/** Fails any test whose run is yellow or red without a code, or has a host in trouble without one. */
+function checkCodes({ light, conditions = [], groups }: Recap): void {
+  const troubled = groups.filter(({ kind }) => /fail|held|block|defer|isolat|^un/.test(kind));
+  const isExplained = ({ code }: { code?: string }) => conditions.some((one) => one.code === code);
+  if ((light !== "green" && conditions.length === 0) || !troubled.every(isExplained))
+    throw new Error(`a ${light} run lacks a code: ${JSON.stringify({ conditions, groups })}`);
 }
 
 /** Returns a line for each command of a run, which says whether it runs, waits or is in order. */

@@ -1,19 +1,12 @@
 /** Puts a node's work into words. Pure. */
 
 import { describeAge } from "../../age";
-import { CAP_PERCENT, CLEAN_UP_PERCENT } from "../../ringrift/cleanUp";
 import { hostList } from "../report/hostList";
 import { GPU_STALLED_PERCENT, jobCount } from "./judge";
 import { type NoWorkCause, type WorkStatus } from "./types";
+import { OBSTACLES } from "./obstacles";
 
 const SHOWN_HOSTS = 6;
-
-const REMEDIES: Readonly<Record<NoWorkCause["kind"], string>> = {
-  disk: `delete old games and checkpoints, or raise RINGRIFT_P2P_DISK_WARNING_THRESHOLD in p2p:env to at most ${CAP_PERCENT} (the daemon deletes games from ${CLEAN_UP_PERCENT} %)`,
-  memory: "end what holds the memory; the daemon accepts no limit above 75 %",
-  "memory-installed":
-    "lower RINGRIFT_P2P_MIN_MEMORY_GB in p2p:env, or set selfplay_enabled and training_enabled to false for the host",
-};
 
 const EXCUSES: Readonly<Record<NonNullable<WorkStatus["excused"]>, string>> = {
   drained: "drained",
@@ -22,7 +15,7 @@ const EXCUSES: Readonly<Record<NonNullable<WorkStatus["excused"]>, string>> = {
 };
 
 export function remedyOf({ kind }: NoWorkCause): string {
-  return REMEDIES[kind];
+  return OBSTACLES[kind].remedy;
 }
 
 /**

@@ -1,7 +1,8 @@
 /** Writes the tables of docs/troubleshoot/reasons.md and problems.md from the catalogue of conditions. */
 
-// Loading the program and the features fills the catalogue.
+// Loading these modules fills the catalogue.
 import "../../../components/program/program";
+import "../../../components/fleet/work/obstacles";
 import { catalogue, type Condition } from "../../../components/fleet/conditions/catalogue";
 import { table } from "./markdown";
 

@@ -94,6 +94,26 @@ function edit(stack: SimulatedStack, dice: Dice, step: number): void {
   if (dice.chance(0.2)) delete stack.entries[dice.pick(WORKERS)];
 }
 
+/** Has the values of further settings that reach the hosts. */
+const VALUES: Readonly<Record<string, readonly unknown[]>> = {
+  clusterToken: ["a".repeat(32), "b".repeat(32)],
+  secretEnv: [{ KEY: "one" }, { KEY: "two" }],
+  limits: [{}, { memory: "8G" }],
+  requirements: [[], ["numpy"]],
+  watchdog: ["off", {}],
+  providerAccess: [true, false],
+  proxy: ["none", "http://proxy.example:3128"],
+  firewall: ["off", { allow: ["192.0.2.0/24"] }],
+  inventoryCopy: ["none", "without-ssh"],
+  services: ["8G", "16G"].map((memory) => ({ sync: { command: "sync", hosts: "h*", memory } })),
+  rollout: [{ drainSeconds: 60 }],
+};
+
+function vary({ settings }: SimulatedStack, dice: Dice): void {
+  for (const [name, values] of Object.entries(VALUES))
+    if (dice.chance(0.25)) settings[name] = dice.pick(values);
+}
+
 function disturb(
   { hosts }: SimulatedStack,
   dice: Dice,
@@ -169,6 +189,7 @@ it.each([...new Set([...seeds, UNSHOWN_REMOVAL])])(
       releases.push(snapshot(stack).map(({ active }) => active));
       if (dice.chance(0.3)) Object.assign(stack, JSON.parse(dice.pick(checkouts)));
       edit(stack, dice, step);
+      if (seed !== UNSHOWN_REMOVAL) vary(stack, dice);
       disturb(stack, dice, dice.pick(releases));
       const { screens, effects } = await deployed(stack, dice.pick(COMMITS));
       for (const medium of ["terminal", "deploy", "comment"]) {
