@@ -14,9 +14,13 @@ export function requestOf(host: DeployHostPlan): FactsRequest {
   const nothing = renderAbsent(name);
   return {
     ...factsRequest(nothing, nothing, null),
-    ...{ aiServicePath, interpreter: interpreter.path, user: connection.user },
-    ...{ manager: supervisor, startScript: startScriptOf(host, supervisor) },
-    ...{ address: reachableFromItself(listen), port },
+    aiServicePath,
+    interpreter: interpreter.path,
+    user: connection.user,
+    manager: supervisor,
+    startScript: startScriptOf(host, supervisor),
+    address: reachableFromItself(listen),
+    port,
     trains: host.trains ?? false,
     // No content has this digest, so the probe returns the text.
     files: host.coordinator ? [{ path: FORMER_LEADERS, digest: "none", staged: false }] : [],

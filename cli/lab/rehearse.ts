@@ -112,7 +112,12 @@ async function rehearseOnLab(options: RehearseOptions): Promise<void> {
     process.exit(130);
   });
   const result = await rehearse({
-    ...{ id: options.id, checkout, python, rounds, diskPercent, progress: shown },
+    id: options.id,
+    checkout,
+    python,
+    rounds,
+    diskPercent,
+    progress: shown,
     edits: options.edit === true,
     longTraining: options.longTraining === true,
     losesLeader: options.loseLeader === true,

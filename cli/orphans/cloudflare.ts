@@ -55,8 +55,12 @@ function accessOrphans({ access }: Survey, scope: CloudflareScope): Orphan[] {
         return isOurs && !managed.has(id) && isOld(created_at, now);
       })
       .map((one) => ({
-        ...{ kind, id: one.id, name: one.name, since: one.created_at ?? null },
-        ...{ effect: effect(one), isOurs: true },
+        kind,
+        id: one.id,
+        name: one.name,
+        since: one.created_at ?? null,
+        effect: effect(one),
+        isOurs: true,
       }));
   return [
     ...left(access?.apps ?? [], "application", ({ destinations }) => {
@@ -81,8 +85,12 @@ function recordOrphans({ records, usage }: Survey, scope: CloudflareScope): Orph
       return isOurs && !managed.has(id) && isOld(created_on, now);
     })
     .map(({ id, name, created_on }) => ({
-      ...{ kind: "DNS record" as const, id, name, since: created_on ?? null },
-      ...{ effect: `takes the name${quota}`, isOurs: true },
+      kind: "DNS record" as const,
+      id,
+      name,
+      since: created_on ?? null,
+      effect: `takes the name${quota}`,
+      isOurs: true,
     }));
 }
 
@@ -105,8 +113,12 @@ async function tunnelOrphans(
     if (isOurs === false) continue;
     const { id, name, created_at } = tunnel;
     orphans.push({
-      ...{ kind: "tunnel", id, name, since: created_at ?? null },
-      ...{ effect: "takes the name", isOurs: isOurs === true },
+      kind: "tunnel",
+      id,
+      name,
+      since: created_at ?? null,
+      effect: "takes the name",
+      isOurs: isOurs === true,
     });
   }
   return orphans;

@@ -29,7 +29,9 @@ export function deviceOrphans(devices: readonly Device[], scope: TailnetScope): 
   return left
     .filter(({ isConnected, lastSeen }) => !isConnected && isOld(lastSeen, now))
     .map((device) => ({
-      ...{ kind: "device" as const, id: device.id, name: device.name || device.hostname },
+      kind: "device" as const,
+      id: device.id,
+      name: device.name || device.hostname,
       since: device.lastSeen || null,
       effect: `counts as a device, and uses the name ${device.name.split(".")[0] || device.hostname}`,
       isOurs: isOurs(device, own, scope),
@@ -61,7 +63,10 @@ export function keyOrphans(keys: readonly AuthKey[], scope: TailnetScope): Orpha
     if (name === undefined || managed.has(id) || isOver || !isOld(created, now)) return [];
     return [
       {
-        ...{ kind: "auth key" as const, id, name: description ?? id, since: created ?? null },
+        kind: "auth key" as const,
+        id,
+        name: description ?? id,
+        since: created ?? null,
         effect: `lets devices in${expires ? ` until ${expires.slice(0, 10)}` : ""}`,
         isOurs: own.has(name),
       },

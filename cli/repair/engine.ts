@@ -67,7 +67,12 @@ export async function runUnattended(
   const argv = [
     command,
     ...COMMANDS[kind],
-    ...["--stack", stack, "--non-interactive", "--suppress-outputs", "--message", PASS_MESSAGE],
+    "--stack",
+    stack,
+    "--non-interactive",
+    "--suppress-outputs",
+    "--message",
+    PASS_MESSAGE,
     ...(command.endsWith(LAB_LAUNCHER) ? [] : FLEET_ONLY),
   ];
   const folder = mkdtempSync(join(tmpdir(), "fleet-repair-"));

@@ -115,7 +115,10 @@ export function withReleases(
 async function read(ask: AskMonitor, node: string, start: number, end: number, step: number) {
   const query = `{__name__=~"${NAMES.join("|")}",job="node",node=${JSON.stringify(node)}}`;
   const words = new URLSearchParams({
-    ...{ query, start: String(start), end: String(end), step: String(step) },
+    query,
+    start: String(start),
+    end: String(end),
+    step: String(step),
   });
   const path = `/api/v1/query_range?${words.toString()}`;
   return matrix.parse(await ask({ port: PROMETHEUS_PORT, method: "GET", path })).data.result;

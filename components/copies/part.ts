@@ -42,7 +42,11 @@ function renderRule(host: Receiver, name: string, rule: CopyRule) {
   const { files, into, interval, maxDatabase, quota } = rule;
   const exclude = withoutConversions(files, rule.exclude).slice(0, MAX_PATTERNS);
   return {
-    ...{ name, files, exclude, interval, maxDatabase },
+    name,
+    files,
+    exclude,
+    interval,
+    maxDatabase,
     ...(into === null ? {} : { into, quota }),
     ...(receives(host, rule) ? {} : { needsGpu: true }),
   };

@@ -23,7 +23,13 @@ export function standbyRules(settings: StandbySettings, former: readonly string[
     maxDatabase: 2 ** 40,
   };
   return {
-    ...{ host, databases, lasting, generations, maxAge, keepDays, former },
+    host,
+    databases,
+    lasting,
+    generations,
+    maxAge,
+    keepDays,
+    former,
     rule: { name: "standby_data", files, exclude: EXCLUDE, interval, maxDatabase },
     games: settings.games ? games : null,
   };

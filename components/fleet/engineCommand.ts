@@ -73,7 +73,8 @@ export function readEngineCommand(
   const printsDiff = isOn("diff") && !isOn("json") && !hasPolicies && !usesPlan;
   const selects = hasVariable || targets.length + excluded.length > 0;
   return {
-    ...{ skipsUpdates: false, usesPlan },
+    skipsUpdates: false,
+    usesPlan,
     ...(isOn("refresh") && { refreshes: true }),
     ...(printsDiff && { printsDiff }),
     ...(selects && { selection: { targets, excluded, isExact } }),

@@ -10,17 +10,50 @@ export interface Argument {
 }
 
 const LETTERS: Readonly<Record<string, string>> = {
-  ...{ t: "target", x: "exclude", s: "stack", C: "cwd", m: "message", c: "config" },
-  ...{ p: "parallel", v: "verbose", y: "yes", f: "skip-preview", d: "debug", r: "refresh" },
-  ...{ j: "json", e: "emoji" },
+  t: "target",
+  x: "exclude",
+  s: "stack",
+  C: "cwd",
+  m: "message",
+  c: "config",
+  p: "parallel",
+  v: "verbose",
+  y: "yes",
+  f: "skip-preview",
+  d: "debug",
+  r: "refresh",
+  j: "json",
+  e: "emoji",
 };
 
 /** These options take the next word as their value, unless they have one after `=`. */
 const WITH_VALUE: ReadonlySet<string> = new Set([
-  ...["target", "target-replace", "replace", "exclude", "stack", "cwd", "message", "config"],
-  ...["config-file", "parallel", "verbose", "plan", "save-plan", "policy-pack", "import-file"],
-  ...["policy-pack-config", "secrets-provider", "color", "client", "exec-kind", "exec-agent"],
-  ...["event-log", "tracing", "profiling", "memprofilerate", "otel-traces"],
+  "target",
+  "target-replace",
+  "replace",
+  "exclude",
+  "stack",
+  "cwd",
+  "message",
+  "config",
+  "config-file",
+  "parallel",
+  "verbose",
+  "plan",
+  "save-plan",
+  "policy-pack",
+  "import-file",
+  "policy-pack-config",
+  "secrets-provider",
+  "color",
+  "client",
+  "exec-kind",
+  "exec-agent",
+  "event-log",
+  "tracing",
+  "profiling",
+  "memprofilerate",
+  "otel-traces",
 ]);
 
 /** Reads `--target X`, `--target=X`, `-t X`, `-tX`, `-t=X` and `-yt X`. */

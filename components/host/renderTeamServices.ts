@@ -26,9 +26,16 @@ function renderTeamService(service: TeamService, release: Release): ReleasedServ
   const { name, program, memory, startSeconds } = service;
   const { manager, user, launch, secrets } = release;
   const runner = {
-    ...{ name: installedName(name), argv: [VENV_PYTHON, "-IB", RUNNER], environment: {}, user },
-    ...{ tools: [], files: [], secrets: {} },
-    ...{ ready: null, readySeconds: startSeconds, cutsOff: false },
+    name: installedName(name),
+    argv: [VENV_PYTHON, "-IB", RUNNER],
+    environment: {},
+    user,
+    tools: [],
+    files: [],
+    secrets: {},
+    ready: null,
+    readySeconds: startSeconds,
+    cutsOff: false,
   };
   const rendered = renderSupport(manager, runner, { tools: [], files: [] });
   const limits = unitLines({ memory, processes: null });

@@ -45,7 +45,9 @@ export function renderAlertmanager(options: AlertmanagerOptions): string {
         {
           matchers: ['alertname="Watchdog"'],
           receiver: watchdog ? "watchdog" : "nobody",
-          ...{ group_wait: "0s", group_interval: "30s", repeat_interval: "30s" },
+          group_wait: "0s",
+          group_interval: "30s",
+          repeat_interval: "30s",
         },
         { matchers: [`alertname=~"${silent.join("|")}"`], receiver: "nobody" },
         // Not urgent: once a day is enough.

@@ -68,8 +68,14 @@ export const monitoringFeature: Feature = async ({ config, plan }, before = []) 
       repairMinutes: config.repair?.silentMinutes,
     });
   const optionsOf = (name: string): MonitorOptions => ({
-    ...{ settings, mirror: config.mirror, reach, targets, secrets },
-    ...{ rules: rulesOf(name), paired, scraped: { monitors: names, watched } },
+    settings,
+    mirror: config.mirror,
+    reach,
+    targets,
+    secrets,
+    rules: rulesOf(name),
+    paired,
+    scraped: { monitors: names, watched },
   });
   const options = new Map(names.map((name) => [name, optionsOf(name)]));
   const texts = monitors.flatMap((host) => Object.values(monitorTexts(host, optionsOf(host.name))));

@@ -130,7 +130,10 @@ export function monitorPart(host: DeployHostPlan, options: MonitorOptions): Host
     ],
     services: [alertmanagerService(user, secrets), prometheusService(user, settings)],
     secrets: Object.entries(secrets).map(([path, { text, digest }]): SecretFile => ({
-      ...{ path, content: text, digest, owner: user },
+      path,
+      content: text,
+      digest,
+      owner: user,
     })),
   };
 }
@@ -207,7 +210,12 @@ function alertmanagerService(user: string, secrets: MonitorOptions["secrets"]): 
 
 function service(name: string, user: string, port: number): Omit<SupportService, "argv"> {
   return {
-    ...{ name, user, tools: [name], files: [], secrets: {}, environment: {} },
+    name,
+    user,
+    tools: [name],
+    files: [],
+    secrets: {},
+    environment: {},
     ready: { url: `http://127.0.0.1:${port}/-/ready` },
     // Prometheus reads what it had not written out yet.
     readySeconds: 120,

@@ -50,7 +50,8 @@ export function pathsOf(
   const active: Record<string, number> = {};
   for (const [, path] of via) if (path !== null) active[path] = (active[path] ?? 0) + 1;
   const base = {
-    ...{ active, peers: Object.fromEntries(via) },
+    active,
+    peers: Object.fromEntries(via),
     unreachable: via.filter(([, path]) => path === null).map(([name]) => name),
     silent: watched.filter(([, peer]) => isSilent(peer)).map(([name]) => name),
     relays: paths.relays,

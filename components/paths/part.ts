@@ -77,8 +77,16 @@ export function forwarderPart(host: DeployHostPlan, options: PartOptions): HostP
       {
         name: FORWARDER_SERVICE,
         argv: [
-          ...[VENV_PYTHON, "-IB", FORWARDER],
-          ...["--settings", SETTINGS, "--nodes", NODES, "--state", STATE, "--own-address"],
+          VENV_PYTHON,
+          "-IB",
+          FORWARDER,
+          "--settings",
+          SETTINGS,
+          "--nodes",
+          NODES,
+          "--state",
+          STATE,
+          "--own-address",
           ...libraries.flatMap(({ name }) => ["--library", toolPath(name)]),
         ],
         environment: { PYTHONUNBUFFERED: "1" },

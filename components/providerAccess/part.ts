@@ -70,8 +70,11 @@ export function withoutProviders(
   const own: HostPart = {
     ...EMPTY_PART,
     files: Object.keys(PROVIDER_COMMANDS).map((name) => ({
-      ...{ path: `${STAND_INS}/${name}`, staged: true, digest: sha256(program) },
-      ...{ mode: "0755", owner: "root" },
+      path: `${STAND_INS}/${name}`,
+      staged: true,
+      digest: sha256(program),
+      mode: "0755",
+      owner: "root",
     })),
     ...(fromDaemon ? { path: [STAND_INS], environment: allAs(emptied, NO_KEY_FOR_DAEMON) } : {}),
   };

@@ -72,7 +72,10 @@ async function brokersOnRelays(
   });
   const serverOn = ({ host, tls }: (typeof relays)[number]) =>
     serverPart(host, {
-      ...{ kind: broker.kind, settings, mirror: config.mirror, aptMirror: config.aptMirror },
+      kind: broker.kind,
+      settings,
+      mirror: config.mirror,
+      aptMirror: config.aptMirror,
       users: nodes.map((node) => userAt(host.name, node)),
       // Only with identities: an existing Redis server would restart for it.
       adminPassword: generations ? passwordAt(secret, host.name, "p2p:admin") : undefined,

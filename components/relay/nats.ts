@@ -29,7 +29,8 @@ export function natsProgram(
   // It speaks first.
   const greets = `import socket; socket.create_connection(("127.0.0.1", ${port}), 3).recv(4) == b"INFO" or exit(1)`;
   return {
-    ...{ tool: natsTool(archive, mirror), environment: {} },
+    tool: natsTool(archive, mirror),
+    environment: {},
     files: [programFile(START, readSource("components/relay/nats.sh"))],
     argv: [START, toolPath("nats-server"), configFile, usersFile],
     secrets: { [configFile]: renderNats(options, basename(usersFile)) },

@@ -53,7 +53,10 @@ export function serverPart({ connection }: DeployHostPlan, options: ServerPartOp
   const { user } = connection;
   const certificateFile = certificateFileOf(kind);
   const program = programOf(options, {
-    ...{ port, certificateFile, users: options.users, owner: user },
+    port,
+    certificateFile,
+    users: options.users,
+    owner: user,
     configFile: `/etc/ringrift/relay-${kind}.conf`,
   });
   const secretFiles = (texts: Readonly<Record<string, string>>): SecretFile[] =>
@@ -65,8 +68,12 @@ export function serverPart({ connection }: DeployHostPlan, options: ServerPartOp
     files: program.files,
     services: [
       {
-        ...{ name: `relay-${kind}`, user, tools: [program.tool.name] },
-        ...{ argv: program.argv, environment: program.environment, ready: program.ready },
+        name: `relay-${kind}`,
+        user,
+        tools: [program.tool.name],
+        argv: program.argv,
+        environment: program.environment,
+        ready: program.ready,
         files: program.files.map(({ path }) => path),
         secrets: Object.fromEntries(secrets.map(({ path, digest }) => [path, digest])),
         readySeconds: program.readySeconds,

@@ -83,8 +83,11 @@ export function debianTool(name: string, options: DebianOptions): Tool {
   const { version, mirror, libraries, member } = options;
   const packages = [...options.packages.map((one) => `${one}=${version}`), ...libraries];
   const source: PackagesSource = {
-    ...{ url: `apt:${packages[0] ?? ""}`, sha256: sha256(JSON.stringify(packages)) },
-    ...{ packages, mirror, member },
+    url: `apt:${packages[0] ?? ""}`,
+    sha256: sha256(JSON.stringify(packages)),
+    packages,
+    mirror,
+    member,
   };
   return { name, version: withoutEpoch(version), sources: { x86_64: source, aarch64: source } };
 }

@@ -23,8 +23,23 @@ const START = `${FOLDER}/start`;
 const [NAMES_PORT, PARTS_PORT] = [18_776, 18_777];
 /** Parts of Erlang that the package needs. */
 const ERLANG = [
-  ...["base", "asn1", "crypto", "eldap", "ftp", "inets", "mnesia", "os-mon", "parsetools"],
-  ...["public-key", "runtime-tools", "snmp", "ssl", "syntax-tools", "tftp", "tools", "xmerl"],
+  "base",
+  "asn1",
+  "crypto",
+  "eldap",
+  "ftp",
+  "inets",
+  "mnesia",
+  "os-mon",
+  "parsetools",
+  "public-key",
+  "runtime-tools",
+  "snmp",
+  "ssl",
+  "syntax-tools",
+  "tftp",
+  "tools",
+  "xmerl",
 ].map((part) => `erlang-${part}`);
 
 /** @param mirror Debian mirror; null: the host's own package sources */
@@ -37,7 +52,10 @@ export function rabbitProgram(
   const definitionsFile = configFile.replace(/[^/]*$/, "relay-definitions.json");
   return {
     tool: debianTool(NAME, {
-      ...{ version, mirror, packages: [NAME], libraries: ERLANG },
+      version,
+      mirror,
+      packages: [NAME],
+      libraries: ERLANG,
       member: "usr/lib/rabbitmq/bin/rabbitmq-server",
     }),
     argv: [START, rootOf(NAME, version), definitionsFile],
@@ -69,12 +87,18 @@ export function renderRabbit(
     MANAGED,
     "listeners.tcp = none",
     host === undefined ? `listeners.ssl.default = ${port}` : `listeners.ssl.1 = ${host}:${port}`,
-    ...[`ssl_options.certfile = ${certificateFile}`, `ssl_options.keyfile = ${certificateFile}`],
-    ...["ssl_options.verify = verify_none", "ssl_options.fail_if_no_peer_cert = false"],
+    `ssl_options.certfile = ${certificateFile}`,
+    `ssl_options.keyfile = ${certificateFile}`,
+    "ssl_options.verify = verify_none",
+    "ssl_options.fail_if_no_peer_cert = false",
     `load_definitions = ${definitionsFile}`,
-    ...["heartbeat = 20", `max_message_size = ${LARGEST}`],
-    ...["vm_memory_high_watermark.absolute = 512MB", "disk_free_limit.absolute = 50MB"],
-    ...["log.file = false", "log.console = true", "log.console.level = warning"],
+    "heartbeat = 20",
+    `max_message_size = ${LARGEST}`,
+    "vm_memory_high_watermark.absolute = 512MB",
+    "disk_free_limit.absolute = 50MB",
+    "log.file = false",
+    "log.console = true",
+    "log.console.level = warning",
     "",
   ].join("\n");
 }
@@ -84,13 +108,18 @@ export function renderDefinitions(users: ServerOptions["users"]): string {
   return JSON.stringify({
     vhosts: [{ name: "/" }],
     users: users.map(({ node, password }) => ({
-      ...{ name: node, password_hash: passwordHash(node, password), tags: "" },
+      name: node,
+      password_hash: passwordHash(node, password),
+      tags: "",
       hashing_algorithm: "rabbit_password_hashing_sha256",
     })),
     permissions: users.map(({ node }) => ({ user: node, vhost: "/", ...permissionsOf(node) })),
     topic_permissions: users.map(({ node }) => ({
-      ...{ user: node, vhost: "/", exchange: "p2p.nodes" },
-      ...{ read: `^(${mailboxWord(node)}|all)\\.[*]$`, write: `^[^.]+\\.${mailboxWord(node)}$` },
+      user: node,
+      vhost: "/",
+      exchange: "p2p.nodes",
+      read: `^(${mailboxWord(node)}|all)\\.[*]$`,
+      write: `^[^.]+\\.${mailboxWord(node)}$`,
     })),
   });
 }

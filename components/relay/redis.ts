@@ -32,7 +32,9 @@ export function redisProgram(
   );
   return {
     tool: debianTool(NAME, {
-      ...{ version, mirror, member: "usr/bin/redis-server" },
+      version,
+      mirror,
+      member: "usr/bin/redis-server",
       packages: ["redis-server", "redis-tools"],
       libraries: ["libatomic1", "libjemalloc2", "liblzf1"],
     }),
@@ -79,10 +81,14 @@ export function renderRedis(
   return [
     MANAGED,
     `bind ${host}`,
-    ...["port 0", `tls-port ${port}`, "tls-auth-clients no"],
-    ...[`tls-cert-file ${certificateFile}`, `tls-key-file ${certificateFile}`],
+    "port 0",
+    `tls-port ${port}`,
+    "tls-auth-clients no",
+    `tls-cert-file ${certificateFile}`,
+    `tls-key-file ${certificateFile}`,
     // Nothing is kept: messages only pass through.
-    ...['save ""', "appendonly no"],
+    'save ""',
+    "appendonly no",
     `maxclients ${maxClients}`,
     `client-output-buffer-limit pubsub ${MAX_WAITING_BYTES} ${MAX_WAITING_BYTES} 0`,
     "tcp-keepalive 20",

@@ -31,7 +31,9 @@ export function planPlaceholder(
     // Never dialled: the container makes the connection.
     ssh_host: "192.0.2.1",
     ...given,
-    ...{ provider, p2p_enabled: true, p2p_number: LARGEST_NUMBER },
+    provider,
+    p2p_enabled: true,
+    p2p_number: LARGEST_NUMBER,
   };
   const alone = loadInventory(JSON.stringify({ hosts: { [name]: entry } }), "selfProvisioning");
   const mistakes = mistakesIn(alone.findings, `hosts.${name}.`);

@@ -61,7 +61,9 @@ export const STANDBY_FILES = {
   files: [...MODELS.files, ...TRAINING.files],
   games: ["data/games/canonical_*.db"],
   exclude: [
-    ...["*backup*", "*.tmp.*", "tmp*"],
+    "*backup*",
+    "*.tmp.*",
+    "tmp*",
     ...[EXPORTS, CONVERSIONS].map((name) => `data/training/${name}`),
   ],
 } as const;

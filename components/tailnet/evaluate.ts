@@ -21,8 +21,14 @@ interface Rule {
 
 /** Address ranges that contain every device: all of a tailnet's addresses, or all addresses. */
 const EVERYBODY: readonly string[] = [
-  ...["*", "autogroup:danger-all", "autogroup:tagged"],
-  ...["0.0.0.0/0", "::/0", "[::]/0", "100.64.0.0/10", "fd7a:115c:a1e0::/48"],
+  "*",
+  "autogroup:danger-all",
+  "autogroup:tagged",
+  "0.0.0.0/0",
+  "::/0",
+  "[::]/0",
+  "100.64.0.0/10",
+  "fd7a:115c:a1e0::/48",
 ];
 
 const texts = (value: unknown): string[] =>

@@ -53,8 +53,16 @@ export function rejectDuplicates(
 }
 
 const SECTIONS = [
-  ...["acls", "grants", "groups", "hosts", "ipsets", "nodeAttrs", "ssh", "sshTests"],
-  ...["tagOwners", "tests"],
+  "acls",
+  "grants",
+  "groups",
+  "hosts",
+  "ipsets",
+  "nodeAttrs",
+  "ssh",
+  "sshTests",
+  "tagOwners",
+  "tests",
 ];
 
 /** Normalizes a section's name. Like Tailscale, it accepts the older spellings `ACLs` and `TagOwners`. */

@@ -199,8 +199,13 @@ function absentGoal(
   const isVoter = host.action === "deploy" && host.voter;
   const contents = new Map<string, string>();
   return {
-    ...{ name: host.name, target, isVoter, contents },
-    ...{ prepare: spec, activate, secrets: undefined },
+    name: host.name,
+    target,
+    isVoter,
+    contents,
+    prepare: spec,
+    activate,
+    secrets: undefined,
   };
 }
 

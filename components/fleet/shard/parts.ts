@@ -25,7 +25,8 @@ export function stacksOfHosts(
   const kept = new Set([
     ...plan.voters.declared,
     ...monitors.map(({ name }) => name),
-    ...[plan.coordinator, controller],
+    plan.coordinator,
+    controller,
   ]);
   const table = Object.entries(shard.stacks).sort(([a], [b]) => (a < b ? -1 : 1));
   const sharing = table.flatMap(([name, patterns]) => (patterns.length === 0 ? [name] : []));

@@ -16,9 +16,21 @@ import { type SecretName } from "../settings/secrets";
  * fit.
  */
 const OWN: ReadonlySet<string> = new Set([
-  ...["inventory", "probe", "probeParallel", "probeSeconds", "limit", "maxParallel", "policy"],
-  ...["allowQuorumLoss", "healthSeconds", "voterReturnSeconds", "takeover", "state", "shard"],
-  ...["rollout", "stopSeconds"],
+  "inventory",
+  "probe",
+  "probeParallel",
+  "probeSeconds",
+  "limit",
+  "maxParallel",
+  "policy",
+  "allowQuorumLoss",
+  "healthSeconds",
+  "voterReturnSeconds",
+  "takeover",
+  "state",
+  "shard",
+  "rollout",
+  "stopSeconds",
 ]);
 
 /** Every stack needs these secrets. Those of the monitors stay with the voters. */

@@ -239,7 +239,8 @@ export class TailnetRun {
         classKeys: made.map(({ key, expires, id }) => ({
           class: key.class,
           generation: key.generation,
-          ...{ id, expires },
+          id,
+          expires,
         })),
         policy: state ?? previous.policy,
         dns: this.dns?.memory ?? null,

@@ -120,16 +120,23 @@ export class AccessGuard {
       api.putAccess(accountId, kind, id, body);
     for (const [generation, id] of tokens)
       await put("service_tokens", id, {
-        ...{ name: this.access.nameOf(generation), duration: settings.duration, enabled: true },
+        name: this.access.nameOf(generation),
+        duration: settings.duration,
+        enabled: true,
       });
     await put("policies", policy, {
-      ...{ name: this.access.nameOf(), decision: "non_identity", session_duration: "24h" },
+      name: this.access.nameOf(),
+      decision: "non_identity",
+      session_duration: "24h",
       include: generations.map((one) => ({ service_token: { token_id: tokens.get(one) } })),
     });
     for (const [number, id] of applications)
       await put("apps", id, {
-        ...{ name: this.access.nameOf(number), type: "self_hosted", session_duration: "24h" },
-        ...{ app_launcher_visible: true, http_only_cookie_attribute: true },
+        name: this.access.nameOf(number),
+        type: "self_hosted",
+        session_duration: "24h",
+        app_launcher_visible: true,
+        http_only_cookie_attribute: true,
         destinations: (groups[number] ?? []).map((uri) => ({ type: "public", uri })),
         policies: [{ id: policy, precedence: 1 }],
       });

@@ -88,8 +88,13 @@ export class FleetAccess implements TunnelAccessControl {
     const { accountId, zone } = settings;
     this.guard = new AccessGuard({
       scope: this.args.scope,
-      ...{ accountId, zone, objects, mark },
-      ...{ settings: access, previous: memory, found: survey?.access ?? null },
+      accountId,
+      zone,
+      objects,
+      mark,
+      settings: access,
+      previous: memory,
+      found: survey?.access ?? null,
     });
     for (const line of this.guard.drift.lines) announce(`p2p:cloudflare: ${line}`);
     if (this.guard.drift.lines.length > 0) noteOwnWork();

@@ -50,7 +50,9 @@ export class TunnelOwnership {
     const goal = (key: string, hostname: string, adoption: Wanted["adoption"]): Wanted => {
       const { record } = this.args.previous?.tunnels[key] ?? {};
       return {
-        ...{ key, hostname, adoption },
+        key,
+        hostname,
+        adoption,
         known: {
           tunnel: this.tunnelRegistration(key, adoption.tunnel).id,
           record: this.recordRegistration(key, adoption.record).id ?? record ?? null,
@@ -143,7 +145,9 @@ export class TunnelOwnership {
     const { accountId, zone, zoneId } = settings;
     try {
       this.survey = await surveyAccount(api, {
-        ...{ accountId, zone, zoneId },
+        accountId,
+        zone,
+        zoneId,
         rulesOf: Object.values(previous?.tunnels ?? {}).map(({ id }) => id),
         withAccess: settings.access !== null || (previous?.access ?? null) !== null,
       });

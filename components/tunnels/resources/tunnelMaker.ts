@@ -52,7 +52,10 @@ export class TunnelMaker {
     const { key, hostname } = wanted;
     await this.keepSecret(key, wanted.known.tunnel);
     const made = await makeTunnel(maker.api, maker.survey, {
-      ...{ accountId, wanted, secret: this.secretOf(key), hasSecret: this.hasSecret(key) },
+      accountId,
+      wanted,
+      secret: this.secretOf(key),
+      hasSecret: this.hasSecret(key),
     });
     const left = this.asLeft(key);
     if (left && hasOtherRules(left, maker.survey))

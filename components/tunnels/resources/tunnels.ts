@@ -294,7 +294,10 @@ class Tunnels implements FleetTunnels {
     const id = made?.id ?? registration.id;
     this.registered.set(key, {
       tunnel: this.component(key, hostname, port, { ...registration, id }, false),
-      ...{ id: id ?? undefined, hostname, port, record: null },
+      id: id ?? undefined,
+      hostname,
+      port,
+      record: null,
       wanted: why === undefined ? wanted : null,
       mayHaveOld: made?.mayHaveOld ?? !this.maker.hasSecret(key),
       mayBeTakenOver: this.args.others !== undefined && !registration.isInState,
@@ -305,7 +308,12 @@ class Tunnels implements FleetTunnels {
     const registration = this.ownership.tunnelRegistration(key);
     const tunnel = this.component(key, hostname, port, registration, true);
     this.registered.set(key, {
-      ...{ tunnel, id: registration.id ?? undefined, hostname, port, record: null, wanted: null },
+      tunnel,
+      id: registration.id ?? undefined,
+      hostname,
+      port,
+      record: null,
+      wanted: null,
       mayHaveOld: !this.maker.hasSecret(key),
     });
     return tunnel;
@@ -321,7 +329,9 @@ class Tunnels implements FleetTunnels {
     const { settings, secret, scope } = this.args;
     const node = nodeOfKey(key);
     const args = {
-      ...{ accountId: settings.accountId, zoneId: this.zoneId ?? "", hostname },
+      accountId: settings.accountId,
+      zoneId: this.zoneId ?? "",
+      hostname,
       secret: tunnelSecret(secret, key, settings.tokenGeneration),
       rules: ingressRules(hostname, port, settings.paths),
       comment: recordComment(secret, hostname),
