@@ -125,7 +125,8 @@ for (const [title, start, obstacle] of [
         });
         const [probe, runPhase] = [hosts.probe.bind(hosts), hosts.runPhase.bind(hosts)];
         hosts.probe = (targets, options = {}) => {
-          target = targets.find(({ name }) => name === "h2") ?? target;
+          target =
+            targets.find(({ name, request }) => name === "h2" && !request.daemonOnly) ?? target;
           return probe(targets, options);
         };
         hosts.runPhase = async (connection, phase, stdin) => {
@@ -168,7 +169,7 @@ for (const [title, start, obstacle] of [
         stack.settings["env"] = { THREADS: "2" };
         const { said } = await stack.preview();
         delete stack.settings["env"];
-        expect(said).toContain("Changed values: h2: THREADS: (not set) → 2 Fleet:");
+        expect(said).toContain("Changed values: h2: THREADS: (not set) → 2 Expected after up:");
       });
 
       it("refuse a command whose details were not staged", async () => {

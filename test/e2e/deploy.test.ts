@@ -43,7 +43,7 @@ it("ships a branch", async () => {
   expect(await stack.command(...words)).toMatchObject({
     code: 0,
     stdout: expect.stringMatching(
-      /^Plan: [^]*adds 1 commit.*\n.*Second\nFleet: green\n(Note: .*\n(  .*\n)*)*\nDeployed trial \(\w+\) to all 3 hosts/,
+      /^Plan: [^]*adds 1 commit.*\n.*Second\nExpected after up:\nFleet: green\n(Note: .*\n(  .*\n)*)*\nDeployed trial \(\w+\) to all 3 hosts/,
     ),
   });
   expect(file()).toBe(before.replace(stack.first, commit));

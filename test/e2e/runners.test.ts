@@ -154,10 +154,10 @@ onLab(title, () => {
     expect(worker).toBeGreaterThan(voter);
   });
 
-  describe.each(RUNNERS)("with the %s", (runner) => {
-    beforeAll(() => fleet.configure("p2p:commandRunner", runner));
+  if (isSoak)
+    describe.each(RUNNERS)("with the %s", (runner) => {
+      beforeAll(() => fleet.configure("p2p:commandRunner", runner));
 
-    if (isSoak)
       it("rolls a bad commit back, and shows the failure in the canary's row", async () => {
         const before = await Promise.all(HOSTS.map(running));
         select("broken");
@@ -170,7 +170,6 @@ onLab(title, () => {
         expect(await Promise.all(HOSTS.map(running))).toEqual(before);
       });
 
-    if (isSoak)
       it("ships a new commit, where a lost session fails one host and drops nothing from the state", async () => {
         const urns = async () => (await commands()).map(({ urn }) => urn).sort();
         const before = await urns();
@@ -188,7 +187,7 @@ onLab(title, () => {
         await eventually(async () => (await running(CANARY)) === runner || undefined, 600);
         expect(await Promise.all(HOSTS.map(running))).toEqual(HOSTS.map(() => runner));
       });
-  });
+    });
 
   if (isSoak)
     it("skips hosts outside --target, also a voter that the quorum would hold", async () => {
