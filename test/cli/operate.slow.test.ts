@@ -396,6 +396,24 @@ TIME                  COMMIT   OPERATOR  OUTCOME
   });
 });
 
+it.each(["rollback", "restart", "drain"])(
+  "only plans a dry run of %s, also with --yes",
+  async (part) => {
+    for (const name of NAMES) deploy(name, BAD, OLD, "2026-01-02T00:00:00Z");
+    const { code, stdout } = await fleet(part, "--limit", "w1", "-n", "--yes", "--json");
+    expect([code, JSON.parse(stdout)]).toMatchObject([
+      0,
+      { confirmed: false, hosts: [{ host: "w1", outcome: "planned" }] },
+    ]);
+  },
+);
+
+it("shows only the hosts of a limit in status, and still counts all voters", async () => {
+  const { stdout } = await fleet("status", "--limit", "w1", "--json");
+  expect(JSON.parse(stdout)).toMatchObject({ hosts: [{ host: "w1" }], voters: { alive: 3 } });
+  expect((await fleet("status", "--limit", "nobody")).code).toBe(2);
+});
+
 it.each(["rollback", "restart", "drain"])("the documented fleet %s runs", async (part) => {
   for (const name of NAMES) deploy(name, BAD, OLD, "2026-01-02T00:00:00Z");
   for (const [, , ...words] of commandsToRun("fleet", part)) {

@@ -3,6 +3,9 @@
 import { documentedCommands } from "./documentedCommands";
 import { mistakeIn } from "./fleetParser";
 
+/** The parser accepts these commands without hosts, because `--limit` may name them instead. */
+const LACKS_HOSTS = /^fleet (restart|drain)( --(?!limit).*)?$/;
+
 /** Placeholders: hosts, files and words in capitals. */
 export type Names = Readonly<Record<string, string>>;
 
@@ -25,7 +28,8 @@ export function commandsToRun(program: string, part: string, names: Names = {}):
         ),
     );
   const isWhole = (words: readonly string[]): boolean =>
-    program !== "fleet" || mistakeIn({ words, isWhole: true }) === undefined;
+    program !== "fleet" ||
+    (!LACKS_HOSTS.test(words.join(" ")) && mistakeIn({ words, isWhole: true }) === undefined);
   const found = [...new Map(all.map((words) => [JSON.stringify(words), words])).values()].filter(
     isWhole,
   );

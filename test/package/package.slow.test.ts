@@ -66,7 +66,12 @@ describe("the installed package", () => {
   it("has a compiled version of every program that it starts", () => {
     const folders = ["bin", "cli", "lab", "policy"];
     const call = '(bundle|bundled|bundlePath)\\("[^"]+"';
-    const found = spawnSync("grep", ["-rhoE", call, ...folders], { cwd: root, encoding: "utf8" });
+    // The tour and its simulated hosts run only in a checkout.
+    const unpacked = ["--exclude-dir=tour", "--exclude-dir=simulation"];
+    const found = spawnSync("grep", ["-rhoE", ...unpacked, call, ...folders], {
+      cwd: root,
+      encoding: "utf8",
+    });
     const entries = [...found.stdout.matchAll(/"(.+)\.ts"/g)].map(([, entry = ""]) => entry);
     expect(entries).toContain("cli/main");
     expect(files).toEqual(

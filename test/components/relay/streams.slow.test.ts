@@ -1,7 +1,7 @@
 import { createHash, randomBytes } from "node:crypto";
 import { eventually } from "../../eventually";
 import { cleanUp, raw } from "../paths/forwarders";
-import { isAt, type Member, relayed } from "./relayed";
+import { isAt, type Member, PATIENT, relayed } from "./relayed";
 
 jest.setTimeout(180_000);
 let members: Record<string, Member>;
@@ -9,6 +9,7 @@ const member = (name: string) => members[name] as Member;
 
 beforeAll(async () => {
   members = await relayed({
+    own: PATIENT,
     handle: (request, response) => {
       if (request.url !== "/digest") return false;
       const hash = createHash("sha256");
