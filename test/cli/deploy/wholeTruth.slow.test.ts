@@ -100,7 +100,7 @@ const VALUES: Readonly<Record<string, readonly unknown[]>> = {
   secretEnv: [{ KEY: "one" }, { KEY: "two" }],
   limits: [{}, { memory: "8G" }],
   requirements: [[], ["numpy"]],
-  watchdog: ["off", {}],
+  watchdog: ["off", 600],
   providerAccess: [true, false],
   proxy: ["none", "http://proxy.example:3128"],
   firewall: ["off", { allow: ["192.0.2.0/24"] }],

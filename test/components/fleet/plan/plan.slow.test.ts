@@ -66,7 +66,7 @@ it("starts from what the hosts run, whatever the state says", async () => {
   stack.settings = { ...SETTINGS, env: { THREADS: "16" }, limit: "h4" };
   await stack.up();
   Object.assign(stack, { outputs, settings: SETTINGS });
-  expect(await terminal(stack)).toContain("Changed values:\n  h4: THREADS: 16 → 4\nFleet");
+  expect(await terminal(stack)).toContain("Changed values:\n  h4: THREADS: 16 → 4\nExpected");
 });
 
 it("shows a value as it was written, on one line", async () => {
