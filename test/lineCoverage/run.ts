@@ -39,7 +39,10 @@ function measureTypeScript(): void {
   ]);
 }
 
-const MEASURES: Readonly<Record<string, () => void>> = { python: measurePython, typescript: measureTypeScript };
+const MEASURES: Readonly<Record<string, () => void>> = {
+  python: measurePython,
+  typescript: measureTypeScript,
+};
 const chosen = process.argv.length > 2 ? process.argv.slice(2) : Object.keys(MEASURES);
 if (chosen.every((name) => Object.hasOwn(MEASURES, name))) {
   mkdirSync("coverage", { recursive: true });
