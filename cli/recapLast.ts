@@ -12,7 +12,7 @@ import { engineEnvironment } from "../components/fleet/engineCommand";
 import { hasSwitch, parseArguments } from "../components/fleet/pulumiArguments";
 import { type RunRecap } from "../components/fleet/report/commits";
 import { failsPreview, type Recap } from "../components/fleet/report/report";
-import { type RetryWith } from "../components/fleet/report/text";
+import { type RetryWith } from "../components/fleet/report/advice";
 import { recapWithFlags } from "../components/fleet/overrides";
 import { remediesFor } from "../components/fleet/conditions/catalogue";
 import { PULUMI_FAILED } from "../components/fleet/conditions/run";

@@ -121,7 +121,7 @@ function torch(situation: Situation): Check {
       `commit the list of ${PAGE}#3-torch, then: ${commands(situation, `${SET} p2p:requirements requirements-jobs.txt`, "fleet deploy")}`,
     );
   const notes = (outputs["recap"] as Recap | undefined)?.notes ?? [];
-  const without = notes.find(({ note }) => note === NO_TORCH)?.hosts;
+  const without = notes.find(({ note }) => note === NO_TORCH.text)?.hosts;
   if (without) return lacks(`the last up found none on ${hostList(without, SHOWN_HOSTS)}`);
   if (requirements && "file" in requirements)
     return ok("torch", `packages come from ${requirements.file}, which this check does not read`);

@@ -9,7 +9,7 @@ import { describeLeadership } from "../../components/fleet/leader/leadershipText
 import { ALIKE, patternOf } from "../../components/fleet/report/foldRecap";
 import { groupBy } from "../../components/fleet/report/groupBy";
 import { hostList } from "../../components/fleet/report/hostList";
-import { NO_CONTACT } from "../../components/fleet/report/noContact";
+import { describeNoContact } from "../../components/fleet/report/noContact";
 import { minute } from "../../components/fleet/report/text";
 import { linkNotes } from "../../components/fleet/work/links";
 import { type Problem } from "../../components/fleet/work/types";
@@ -104,7 +104,7 @@ function fleetConcerns(status: FleetStatus, { command, forHosts }: Adviser): Con
   const concerns: Concern[] = [];
   if (voters.noContact) {
     const advice = "the fleet itself may be healthy; to ask again";
-    concerns.push(concern(NO_CONTACT[voters.noContact], advice, command("status")));
+    concerns.push(concern(describeNoContact(voters.noContact), advice, command("status")));
   } else if (voters.alive < voters.quorum) {
     const text = `no quorum: it takes ${voters.quorum} of the ${voters.declared} voters, and ${voters.alive} ${voters.alive === 1 ? "is" : "are"} alive`;
     const down = hosts.find(({ voter, state }) => voter && state !== "HEALTHY");

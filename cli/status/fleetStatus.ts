@@ -44,6 +44,8 @@ import { type OpenNames } from "../../components/tunnels/openNames";
 import { judgeWork, leaderLimits } from "../../components/fleet/work/judge";
 import { type WorkStatus } from "../../components/fleet/work/types";
 import { probeProgress } from "../progress";
+import { textsOf } from "../../components/host/notes/note";
+import { STATES } from "../../components/fleet/conditions/states";
 import { type RepairStatus } from "./lastPass";
 import { type HostRelease, hostRelease, type Rollout } from "./rollout";
 import {
@@ -60,6 +62,8 @@ import { sightingOf, statusOf } from "../../components/selfManaged/sighting";
 export interface HostStatus extends NodeStatus, HostRound, HostRelease {
   readonly host: string;
   readonly provider: string;
+  /** The code of the condition behind its state; left out if it is healthy. */
+  readonly code?: string;
   /** The price in the inventory, or null if it is unknown. */
   readonly price?: Price | null;
   /** Since when it has this state (ISO 8601); null if unknown. */
@@ -227,7 +231,9 @@ export function judgeFleet(
   const failed = groupChecks(failedChecks(seen));
   const leader = found.length === 0 ? undefined : leaderStatus(seen, plan);
   return {
-    hosts,
+    hosts: hosts.map((host) =>
+      host.state === "HEALTHY" ? host : { ...host, code: STATES[host.state].code },
+    ),
     voters: {
       declared: declared.length,
       alive,
@@ -307,8 +313,8 @@ function warningsOf(
     ...(facts.lacksDataGuard ? [`${NO_DATA_GUARD}: run up`] : []),
     ...startWarnings(facts),
     ...diskWarnings(facts),
-    ...jobWarnings(host, facts),
-    ...volumeWarnings(facts),
+    ...textsOf(jobWarnings(host, facts)),
+    ...textsOf(volumeWarnings(facts)),
     ...uncheckedTorch(facts),
   ];
 }

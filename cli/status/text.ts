@@ -9,7 +9,7 @@ import { isBroken } from "../../components/fleet/leader/leadership";
 import { describeLeadership } from "../../components/fleet/leader/leadershipText";
 import { describePaths, lastOf, type PathsStatus } from "../../components/paths/health";
 import { describeRelayed } from "../../components/relay/relayed";
-import { NO_CONTACT, NOBODY_ASKED } from "../../components/fleet/report/noContact";
+import { NOBODY_ASKED, describeNoContact } from "../../components/fleet/report/noContact";
 import { minute } from "../../components/fleet/report/text";
 import { describeUnmanaged } from "../../components/rentals/unmanaged";
 import { type OpenNames } from "../../components/tunnels/openNames";
@@ -58,7 +58,7 @@ export function renderStatus(status: FleetStatus, width: number): string {
   const { declared, alive, quorum, margin, noContact } = voters;
   const votes = `${alive} of ${declared} alive, quorum ${quorum}, margin ${margin}`;
   return [
-    ...(noContact ? [...labelled("contact", [NO_CONTACT[noContact]], width), ""] : []),
+    ...(noContact ? [...labelled("contact", [describeNoContact(noContact)], width), ""] : []),
     renderTable(foldColumns([header, ...rows], FOLDED, width), width),
     "",
     renderProviders(hosts, width),

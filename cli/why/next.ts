@@ -9,6 +9,7 @@ import { type InventoryOptions } from "../remote/target";
 import { REMEDIES } from "../status/problems";
 import { LIST_APIS } from "../sync/fetchPages";
 import { OBSTACLES } from "../../components/fleet/work/obstacles";
+import { STATES } from "../../components/fleet/conditions/states";
 import { type Explanation, mayHaveStopped, type Obstacle } from "./explain";
 
 export interface NextStep {
@@ -129,6 +130,7 @@ function forUnhealthy(
   explanation: Explanation,
   commands: Commands,
 ): NextStep {
+  const { remedy } = STATES[state];
   switch (state) {
     case "UNTRUSTED":
       return step(
@@ -139,21 +141,21 @@ function forUnhealthy(
       return forUnreachable(explanation, commands);
     case "SLOW":
     case "DEGRADED":
-      return step("log in and look", commands.onHost("ssh"));
+      return step(remedy, commands.onHost("ssh"));
     case "BLOCKED":
-      return step("stop the process that holds the port, then", commands.up());
+      return step(`${remedy}, then`, commands.up());
     case "NOT STARTED":
-      return step("install and start the daemon", commands.up());
+      return step(remedy, commands.up());
     case "CRASHED":
       return explanation.lastError?.includes("ModuleNotFoundError")
         ? step("install what is missing; other modules go into p2p:requirements", commands.up())
-        : step("read why it ends", commands.onHost("logs"));
+        : step(remedy, commands.onHost("logs"));
     case "STARTING":
-      return step("watch its start", commands.onHost("logs", "-f"));
+      return step(remedy, commands.onHost("logs", "-f"));
     case "ISOLATED":
-      return step("read why it reaches no peer", commands.onHost("logs"));
+      return step(remedy, commands.onHost("logs"));
     case "NOT ANSWERING":
-      return step("restart the daemon", commands.onHost("restart"));
+      return step(remedy, commands.onHost("restart"));
   }
 }
 

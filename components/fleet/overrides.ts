@@ -40,12 +40,17 @@ export function withFlags(hint: string): string {
     });
 }
 
-/** Returns a copy of a recap in which every hint has flags. The plan is left as it is, because it quotes the user's values. */
-export function recapWithFlags<T extends object>(recap: T): T {
+/** Returns a copy of a recap in which every hint has flags. The plan and the errors quote users and hosts, and so stay as they are. */
+export function recapWithFlags<T extends { readonly groups: readonly { readonly kind: string }[] }>(
+  recap: T,
+): T {
   const copy = JSON.parse(JSON.stringify(recap), (_, value: unknown) =>
     typeof value === "string" ? withFlags(value) : value,
   ) as T;
-  return "plan" in recap ? { ...copy, plan: recap.plan } : copy;
+  const groups = recap.groups.map((group, index) =>
+    group.kind === "failed" ? group : copy.groups[index],
+  );
+  return { ...copy, groups, ...("plan" in recap && { plan: recap.plan }) };
 }
 
 export const isSet = (name: string): boolean => ["1", "true"].includes(process.env[name] ?? "");

@@ -5,11 +5,14 @@ import { sshProgram, transfersPart } from "./part";
 import { sha256 } from "../host/digest";
 import { type Feature, type FeatureRun } from "../fleet/resources/feature";
 
+const SHORT_NOTICE = "models will not reach the leader: see docs/operate/transfers.md";
+
 export const transfersFeature: Feature = ({ config }): Promise<FeatureRun> => {
   if (!carriesTransfers(config)) {
     const notice = config.state === "present" ? transfersNotice(config) : undefined;
     return Promise.resolve({
-      notices: () => (notice === undefined ? [] : [{ light: "green", reason: notice }]),
+      notices: () =>
+        notice === undefined ? [] : [{ light: "green", reason: notice, short: SHORT_NOTICE }],
     });
   }
   const program = sshProgram();

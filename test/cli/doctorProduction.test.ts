@@ -78,7 +78,10 @@ it.each([
   [
     { requirements: "jobs.txt" },
     {
-      outputs: { repair: { confirmed: {} }, recap: { notes: [{ note: NO_TORCH, hosts: ["c1"] }] } },
+      outputs: {
+        repair: { confirmed: {} },
+        recap: { notes: [{ note: NO_TORCH.text, hosts: ["c1"] }] },
+      },
     },
     /the last up found none on c1/,
   ],

@@ -1,5 +1,5 @@
 import { runProgram } from "../../cli/runProgram";
-import { withFlags } from "../../components/fleet/overrides";
+import { recapWithFlags, withFlags } from "../../components/fleet/overrides";
 import { fleet } from "./inProcess";
 
 jest.mock("../../cli/runProgram", () => ({ runProgram: jest.fn() }));
@@ -43,6 +43,14 @@ it.each([
   ["with P2P_INSTALLED=studio npx fleet up", "with npx fleet up --installed studio"],
   ["P2P_CHOWN=true P2P_LIMIT=w1 pulumi up", "P2P_CHOWN=true P2P_LIMIT=w1 pulumi up"],
 ])("shows `%s` as `%s`", (hint, shown) => expect(withFlags(hint)).toBe(shown));
+
+it("leaves a host's error as it is, also if it quotes a variable", () => {
+  const groups = ["failed", "held"].map((kind) => ({ kind, detail: "P2P_CHOWN=true" }));
+  expect(recapWithFlags({ groups }).groups.map(({ detail }) => detail)).toEqual([
+    "P2P_CHOWN=true",
+    "--chown",
+  ]);
+});
 
 it.each(["restart", "drain a --limit b"])(
   "refuses `fleet %s`, whose hosts are unclear",

@@ -1,12 +1,13 @@
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
-import { notesOf } from "../../components/fleet/resources/warnings";
+import { notesOf } from "../../components/fleet/report/warnings";
 import { Lab } from "../../lab/fleet/lab";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { until } from "../../lab/fleet/until";
 import { comparePrepare } from "../../components/host/compare";
 import { renderAbsent } from "../../components/host/render";
 import { type FirewallSpec } from "../../components/host/spec";
+import { textsOf } from "../../components/host/notes/note";
 import { AgentOnLab } from "./agentOnLab";
 import { inside, listen, openPorts, wishFor } from "./firewallLab";
 
@@ -317,7 +318,7 @@ ip6tables -A INPUT -s 2001:db8::/32 -j DROP`,
     expect(verdict).toMatchObject({ ok: true, notes: [] });
     const facts = await agent.facts(request);
     expect(comparePrepare(spec, facts)).toEqual([]);
-    expect(notesOf({ prepare: spec, activate }, facts)).toContainEqual(
+    expect(textsOf(notesOf({ prepare: spec, activate }, facts))).toContainEqual(
       expect.stringMatching(/^no firewall of ours: this container may not have one/),
     );
   });

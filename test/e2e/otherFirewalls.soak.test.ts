@@ -3,13 +3,14 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stringify } from "yaml";
-import { notesOf } from "../../components/fleet/resources/warnings";
+import { notesOf } from "../../components/fleet/report/warnings";
 import { Lab } from "../../lab/fleet/lab";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { comparePrepare } from "../../components/host/compare";
 import { renderAbsent } from "../../components/host/render";
 import { type FirewallSpec } from "../../components/host/spec";
 import { describeUnless } from "../skip";
+import { textsOf } from "../../components/host/notes/note";
 import { AgentOnLab } from "./agentOnLab";
 import { inside, listen, openPorts, wishFor } from "./firewallLab";
 
@@ -131,7 +132,7 @@ ${setUp}`,
     };
     await agent.stage();
     expect(await heal()).toMatchObject({ ok: true });
-    expect(notesOf({ prepare, activate }, await agent.facts(request))).toEqual([
+    expect(textsOf(notesOf({ prepare, activate }, await agent.facts(request)))).toEqual([
       `${name} is active too: it must let in the same addresses as p2p:firewall, because our rules only block`,
     ]);
     expect(await theirs(other)).toBe(before);

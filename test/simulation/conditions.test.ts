@@ -3,6 +3,7 @@ import { REMEDIES } from "../../cli/status/problems";
 import { catalogue } from "../../components/fleet/conditions/catalogue";
 import { renderText } from "../../components/fleet/report/text";
 import "../../components/fleet/work/obstacles";
+import "../../components/fleet/conditions/states";
 import { read } from "../docs/pages";
 import { SimulatedStack, sourceAt, withoutWaiting } from "./stack";
 
@@ -53,4 +54,15 @@ it("shows all holds of a host at once, each with its code and its remedy", async
 
   const overridden = await stack.up({ P2P_ALLOW_DOWNGRADE: "true", P2P_END_JOBS: "true" });
   expect([overridden.recap.light, stack.hosts.started]).toEqual(["green", ["w1"]]);
+});
+
+it("shortens a standing note, and keeps its whole text for --details and the JSON", async () => {
+  const stack = new SimulatedStack(["h1"]);
+  stack.hosts.moreFacts = (_, { service }) => ({ service: service && { ...service, boot: null } });
+  await stack.up();
+  const { recap, said } = await stack.up();
+  expect(said).toContain("h1: not started at boot: no usable start script");
+  expect(said).toContain("models will not reach the leader: see docs/operate/transfers.md");
+  expect(renderText(recap, 200, undefined, true)).toContain("or it is no shell script");
+  expect(recap.notices?.join()).toContain("nor training data the workers");
 });

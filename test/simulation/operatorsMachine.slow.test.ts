@@ -76,6 +76,7 @@ describe("a run that loses its network", () => {
     const { said, recap } = await stack.up();
     expect(said).toContain("Fleet: red (no host answers, so check this machine's network and VPN");
     expect(said).toContain("Voters: unknown: no host could be asked Leader: unknown");
+    expect(said).toMatch(/Codes: .*no-contact/);
     expect(recap.voters).not.toHaveProperty("alive");
   });
 

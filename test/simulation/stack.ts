@@ -13,6 +13,7 @@ import { FEATURES } from "../../components/program/features";
 import { type Registered, startStrictMocks } from "../components/mocks";
 import { SimulatedHosts } from "../../lab/simulation/hosts";
 import { type Entry, entryOf } from "../../lab/simulation/inventory";
+import { SECRETS } from "../../components/fleet/settings/secrets";
 
 export interface SimulatedRun {
   readonly recap: Recap;
@@ -38,7 +39,7 @@ export class SimulatedStack<Hosts extends Connector = SimulatedHosts> {
   /** The inventory's entries by name. */
   entries: Record<string, Entry>;
   leader = "h1";
-  /** Settings, without `p2p:`. Those that end with `Secret` or `Token`, and `secretEnv`, are encrypted. */
+  /** The settings, whose `p2p:` may be left out. The secret ones are encrypted. */
   settings: Record<string, unknown> = {};
   /** The outputs of the last `up`. */
   outputs: Partial<CommonOutputs> & Record<string, unknown> = {};
@@ -106,10 +107,11 @@ export class SimulatedStack<Hosts extends Connector = SimulatedHosts> {
 
   private config() {
     const text = (value: unknown) => (typeof value === "string" ? value : JSON.stringify(value));
-    const values = Object.entries(this.settings).map(([key, value]) => [`p2p:${key}`, text(value)]);
-    const secrets = values.flatMap(([key = ""]) =>
-      /(Secret|Token|secretEnv)$/.test(key) ? [key] : [],
-    );
+    const values = Object.entries(this.settings).map(([key, value]) => [
+      key.includes(":") ? key : `p2p:${key}`,
+      text(value),
+    ]);
+    const secrets = SECRETS.map((name) => `p2p:${name}`);
     pulumi.runtime.setAllConfig(Object.fromEntries(values), secrets);
     const hosts = Object.entries(this.entries).map(([name, entry]) => [
       name,

@@ -34,11 +34,13 @@ const CAUSES: readonly (readonly [Cause, RegExp])[] = [
   ["timed out", /within [\d.]+ s|timed out|timeout|deadline exceeded|nothing was heard/i],
 ];
 
+/** Forwarders of every release report a connection's timeout with these words, so they are part of the format. */
+const NO_CONNECTION = "no connection within";
+
 export function causeOf(check: Pick<OpenCheck, "kind" | "name" | "state" | "reason">): Cause {
   const { kind, name, state, reason } = check;
   // Both hosts answer over SSH, so something drops the packets.
-  if (kind === "path" && name === "direct" && reason.startsWith("no connection within"))
-    return "filtered";
+  if (kind === "path" && name === "direct" && reason.startsWith(NO_CONNECTION)) return "filtered";
   const [cause] = CAUSES.find(([, pattern]) => pattern.test(reason)) ?? [];
   return cause ?? (state === "untried" ? "not tried" : "failed");
 }

@@ -5,7 +5,8 @@ import { type RunRecap } from "../report/commits";
 import { foldRecap } from "../report/foldRecap";
 import { hostList } from "../report/hostList";
 import { type OutcomeKind, allReasons } from "../report/outcome";
-import { type Recap, type RetryWith } from "../report/report";
+import { type Recap } from "../report/report";
+import { type RetryWith } from "../report/advice";
 import { renderText } from "../report/text";
 import { planLines } from "./text";
 

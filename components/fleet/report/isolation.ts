@@ -5,12 +5,12 @@ import { condition } from "../conditions/catalogue";
 import { type Outcome } from "./outcome";
 import { isAlive } from "../quorum";
 
-const NO_PEER = condition({
+export const NO_PEER = condition({
   code: "isolated",
   light: "policy",
   alert: "DaemonIsolated",
   text: "The daemon reaches no other daemon.",
-  remedy: "run fleet why HOST",
+  remedy: "read in its log why it reaches no peer",
 });
 
 /** A daemon should have found its first peer within this many seconds, which are four heartbeats. */

@@ -4,7 +4,8 @@ import { describeCheck } from "../checks/text";
 import { foldRecap } from "./foldRecap";
 import { hostList } from "./hostList";
 import { cell, inline, fenced } from "./markdownText";
-import { adviceOf, describeVoters, type Recap } from "./report";
+import { describeVoters, type Recap } from "./report";
+import { adviceOf } from "./advice";
 
 /** One line names at most this many hosts. */
 const SHOWN_HOSTS = 12;

@@ -1,14 +1,30 @@
 /** Recognizes that this machine reaches no host, and so knows nothing about the fleet. Pure. */
 
 import { type ProbeResult } from "../../host/probe/types";
+import { type Condition, condition } from "../conditions/catalogue";
 
 /** Says what to suspect on this machine. */
 export type NoContact = "network" | "login";
 
-export const NO_CONTACT: Readonly<Record<NoContact, string>> = {
-  network: "no host answers, so check this machine's network and VPN first",
-  login: "no host accepts the login, so check this machine's SSH key and agent first",
+export const NO_CONTACT: Readonly<Record<NoContact, Condition & { readonly reason: string }>> = {
+  network: condition({
+    code: "no-contact",
+    light: "policy",
+    reason: "no host answers",
+    text: "No host answers, but the fleet may be healthy.",
+    remedy: "check this machine's network and VPN first",
+  }),
+  login: condition({
+    code: "no-login",
+    light: "policy",
+    reason: "no host accepts the login",
+    text: "No host accepts the login.",
+    remedy: "check this machine's SSH key and agent first",
+  }),
 };
+
+export const describeNoContact = (kind: NoContact): string =>
+  `${NO_CONTACT[kind].reason}, so ${NO_CONTACT[kind].remedy}`;
 
 export const NOBODY_ASKED = "unknown: no host could be asked";
 

@@ -23,6 +23,8 @@ export function notice(
 
 interface Remark {
   readonly reason: string;
+  /** Stands for a green notice's reason in recaps without `--details`. */
+  readonly short?: string;
   /** No run can mend it, so `fleet repair` reports it, also to the chat. */
   readonly isForOperator?: true;
   /** A pass of `fleet repair` reports it also when the run is not red. */

@@ -2,14 +2,13 @@
 
 import { type VoterPlan } from "../../../hosts/plan/types";
 import { type FailedCheck } from "../checks/text";
-import { forAllHosts, withOverrides, withFlags } from "../overrides";
 import { PROBE_OFF } from "../conditions/probe";
 import { remediesFor, type Remedy } from "../conditions/catalogue";
+import { type Note } from "../../host/notes/note";
 import { type BadCommit } from "./badCommit";
 import { groupBy } from "./groupBy";
-import { hostList } from "./hostList";
 import { type Leadership } from "../leader/leadership";
-import { NO_CONTACT, NOBODY_ASKED, type NoContact } from "./noContact";
+import { NO_CONTACT, NOBODY_ASKED, type NoContact, describeNoContact } from "./noContact";
 import { type Debt, type Outcome, type OutcomeKind } from "./outcome";
 import { type Judgement } from "./policy";
 import { limitFor } from "./retry";
@@ -61,6 +60,8 @@ export interface Recap {
   readonly notes: readonly { readonly note: string; readonly hosts: readonly string[] }[];
   /** Notes about the whole fleet; missing in the recap of an older version. */
   readonly notices?: readonly string[];
+  /** The notes and notices that have a short form; left out if none has. */
+  readonly shortForms?: readonly Note[];
   /** The next step of a takeover; left out if none is under way. */
   readonly next?: NextStep;
   /** The reasons that no run can mend; left out if there are none. */
@@ -79,7 +80,14 @@ export interface Recap {
 
 export interface RecapInput extends Pick<
   Recap,
-  "version" | "leader" | "notices" | "next" | "forOperator" | "failedChecks" | "badCommit"
+  | "version"
+  | "leader"
+  | "notices"
+  | "shortForms"
+  | "next"
+  | "forOperator"
+  | "failedChecks"
+  | "badCommit"
 > {
   readonly outcomes: readonly Outcome[];
   readonly debts: Readonly<Record<string, Debt>>;
@@ -154,12 +162,18 @@ export function makeRecap(input: RecapInput): Recap {
   const reasonsOfHosts = outcomes.flatMap((outcome) => [outcome, ...(outcome.also ?? [])]);
   const conditions = remediesFor([
     ...(judgement.codes ?? []),
+    noContact && NO_CONTACT[noContact].code,
     ...reasonsOfHosts.map(({ code }) => code),
   ]);
+  const shortForms = groupBy(
+    (input.shortForms ?? []).filter(({ short }) => short !== undefined),
+    ({ text }) => text,
+    ([first]) => first,
+  );
   return {
     version: input.version,
     light,
-    reasons: noContact ? [NO_CONTACT[noContact], ...reasons] : reasons,
+    reasons: noContact ? [describeNoContact(noContact), ...reasons] : reasons,
     ...(conditions.length > 0 && { conditions }),
     voters: {
       declared: declared.length,
@@ -191,6 +205,7 @@ export function makeRecap(input: RecapInput): Recap {
       }),
     ).sort((a, b) => compare(a.note, b.note)),
     notices,
+    ...(shortForms.length > 0 && { shortForms }),
     ...(input.next && { next: input.next }),
     ...(input.forOperator?.length ? { forOperator: input.forOperator } : {}),
     ...(input.failedChecks?.length ? { failedChecks: input.failedChecks } : {}),
@@ -245,54 +260,6 @@ export function describeVoters({ voters }: { readonly voters: Votes }): string {
 /** Returns whether `fleet preview` fails. A preview that has asked no host knows of none that is missing. */
 export function failsPreview({ light, groups }: Pick<Recap, "light" | "groups">): boolean {
   return light === "red" && !groups.some(({ code }) => code === PROBE_OFF.code);
-}
-
-/** A longer limit is not printed, but read from the stack's outputs, which have all hosts. */
-const MAX_LIMIT_LENGTH = 300;
-
-/** Commands for working with the stack. */
-export interface RetryWith {
-  readonly up: string;
-  /** Prints the stack's outputs; null where there is no such command. */
-  readonly outputs: string | null;
-  /** `up` is Pulumi's own command, which has no `--limit`. */
-  readonly isPulumi?: true;
-}
-
-const PLAIN: RetryWith = { up: "pulumi up", outputs: "npx fleet outputs", isPulumi: true };
-
-/** Returns the recap's last words and a command for copying, or null if nothing is left to do. */
-export function adviceOf(
-  recap: Pick<Recap, "retry" | "badCommit" | "next">,
-  commands: RetryWith = PLAIN,
-): NextStep | null {
-  if (recap.badCommit) {
-    const { commit, hosts } = recap.badCommit;
-    const text = `Commit ${commit.slice(0, 7)} failed on ${hostList(hosts, 3)}. Fix or revert it, set p2p:source to that commit, and run:`;
-    return { text, command: withFlags(forAllHosts(commands.up)) };
-  }
-  if (recap.next) return recap.next;
-  const command = retryCommand(recap, commands);
-  return command === null ? null : { text: "To try again:", command };
-}
-
-/** Returns the command that retries the pending and failed hosts, or null if there are none. */
-export function retryCommand(
-  { retry }: Pick<Recap, "retry">,
-  { up, outputs, isPulumi }: RetryWith = PLAIN,
-): string | null {
-  if (retry === null) return null;
-  const limited = (hosts: string): string =>
-    withFlags(withOverrides(isPulumi ? `P2P_LIMIT=${hosts} ${up}` : `${up} --limit ${hosts}`));
-  return retry.length <= MAX_LIMIT_LENGTH || outputs === null
-    ? limited(quoted(retry))
-    : // `&&`, because `up` with an empty limit, after a failed first command, would mean every host.
-      `limit=$(${outputs} --format retry) && ${limited('"$limit"')}`;
-}
-
-/** Quotes a limit, so that the shell does not expand patterns or special characters in names. */
-function quoted(text: string): string {
-  return /^[\w.,-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
 }
 
 const compare = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);

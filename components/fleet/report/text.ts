@@ -8,12 +8,11 @@ import { ALIKE, foldRecap } from "./foldRecap";
 import { groupBy } from "./groupBy";
 import { hostList } from "./hostList";
 import { describeTimes } from "./progress";
-import { adviceOf, describeVoters, type Recap, type RetryWith } from "./report";
-import { shortNote } from "./shortNotes";
+import { describeVoters, type Recap } from "./report";
+import { adviceOf, type RetryWith } from "./advice";
 import { type Reason } from "./outcome";
 
 export { wrap } from "../../columns";
-export { type RetryWith } from "./report";
 
 /** At most this many groups of one kind, or entries of any other list, are shown. The JSON has all of them. */
 const SHOWN_GROUPS = 6;
@@ -77,11 +76,14 @@ function brief(recap: Recap): Recap {
       hosts: [...new Set(members.flatMap(({ hosts }) => hosts))].sort(),
     }));
   const groups = recap.groups.map((group) => ({ ...group, detail: group.summary ?? group.detail }));
-  const notes = recap.notes.map(({ note, hosts }) => ({ note: shortNote(note), hosts }));
+  const shortForms = new Map(recap.shortForms?.map(({ text, short }) => [text, short]));
+  const shortened = (text: string): string => shortForms.get(text) ?? text;
+  const notes = recap.notes.map(({ note, hosts }) => ({ note: shortened(note), hosts }));
   return {
     ...recap,
     groups: merged(groups, ({ kind, detail, also }) => JSON.stringify([kind, detail, also])),
     notes: merged(notes, ({ note }) => note),
+    notices: recap.notices?.map(shortened),
   };
 }
 
@@ -107,7 +109,7 @@ function notesOf({ notes, notices = [] }: Recap, width: number, details: boolean
         details ? `${named(hosts)}: ${note}` : noteLine(note, hosts, width),
       ),
     ...(shown < notes.length ? [`and ${notes.length - shown} more: --details shows all`] : []),
-    ...(details ? notices : notices.map(shortNote)),
+    ...notices,
   ];
   if (entries.length === 0) return [];
   return ["Notes:", ...entries.flatMap((entry) => wrap(entry, width, "  ", "    "))];

@@ -3,10 +3,9 @@
 import { isLoopback } from "../../../hosts/checkedInventory";
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { type Task } from "./task";
-import { listenOf, notesOf } from "./warnings";
+import { listenOf, whyUnguarded } from "../report/warnings";
 
 const EVERYWHERE: ReadonlySet<string> = new Set(["0.0.0.0/0", "::/0"]);
-const NOTE = "exposed: ";
 
 /**
  * Returns the reason for each exposed host: those that a preview calls exposed, and those whose firewall is open.
@@ -31,9 +30,9 @@ export function exposedHosts(
 function whyOpen(task: Pick<Task, "prepare" | "activate" | "facts">): string | undefined {
   const [prepare, activate] = [task.prepare.spec, task.activate.spec];
   if (prepare.state !== "present" || activate.state !== "present") return undefined;
-  const note = notesOf({ prepare, activate }, task.facts).find((one) => one.startsWith(NOTE));
-  if (note !== undefined) return `${note.slice(NOTE.length)}; turn p2p:paths on`;
   if (isLoopback(listenOf(activate))) return undefined;
+  const unguarded = whyUnguarded(prepare, activate, task.facts);
+  if (unguarded !== undefined) return `${unguarded}; turn p2p:paths on`;
   const { ipv4 = [], ipv6 = [] } = prepare.firewall ?? {};
   const open = [...ipv4, ...ipv6].find((range) => EVERYWHERE.has(range));
   return open && `${open} may reach the daemon; name addresses in p2p:firewall.allow`;

@@ -12,7 +12,7 @@ import { clusterTokenPath } from "../../host/names";
 import { type ActivateSpec } from "../../host/spec";
 import { keyedSecret } from "./secretText";
 import { type HostGoal, type GoalOptions, withTokens } from "./goals";
-import { listenOf } from "./warnings";
+import { listenOf } from "../report/warnings";
 import { warn } from "../plan/resources/previewLog";
 
 /**

@@ -12,11 +12,12 @@ import { TRAINS } from "../rollout/holds";
 import { PORT_TAKEN } from "../conditions/hostHolds";
 import { reasonsOf } from "../conditions/hold";
 import { condition } from "../conditions/catalogue";
+import { type Note, textsOf } from "../../host/notes/note";
 import { failureOf } from "./commandResult";
 import { restarts, type Task, type TaskResult } from "./task";
 import { TRAINING } from "../rollout/resources/runningWork";
 import { START_STEP } from "../takeover/succession";
-import { notesOf } from "./warnings";
+import { notesOf } from "../report/warnings";
 import { type Member } from "../member";
 
 const STEP_FAILED = condition({
@@ -78,6 +79,10 @@ function idle(host: HostPlan): { kind: OutcomeKind; detail: string } {
   return { kind, detail: host.reason };
 }
 
+/** Returns the notes that follow from a host's probe. */
+export const standingNotes = ({ prepare, activate, facts }: Task): Note[] =>
+  notesOf({ prepare: prepare.spec, activate: activate.spec }, facts);
+
 function endOf(
   task: Task,
   result: TaskResult,
@@ -87,10 +92,9 @@ function endOf(
   const results = [result.prepare, result.secrets, result.join, result.activate];
   const all = results.flatMap((one) => (one.kind === "verdict" ? [one.verdict] : []));
   const verdicts = all.filter(({ outcome }) => outcome !== "deferred");
-  const asked = { prepare: task.prepare.spec, activate: task.activate.spec };
   const notes = [
     ...new Set([
-      ...notesOf(asked, task.facts),
+      ...textsOf(standingNotes(task)),
       ...more,
       ...verdicts.flatMap((verdict) => currentNotes(verdict, result)),
     ]),

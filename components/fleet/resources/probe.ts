@@ -68,7 +68,15 @@ export async function checkContact(
   const reached = goals.filter(({ name }) => factsOf(probes.get(name)));
   if (!reached.some(({ name }) => isLost(results.get(name)))) return findNoContact(probes.values());
   const again = reached.map((goal) => ({ ...goal, target: daemonOnly(goal.target) }));
-  return findNoContact((await probe(again, start)).values());
+  // One answer is enough, and a host that has kept its connection will most likely give it.
+  const witness = again.filter(({ name }) => !isLost(results.get(name))).slice(0, 1);
+  const first = await probe(witness, start);
+  if ([...first.values()].some(factsOf)) return undefined;
+  const others = await probe(
+    again.filter(({ name }) => !first.has(name)),
+    start,
+  );
+  return findNoContact([...first.values(), ...others.values()]);
 }
 
 /** Returns whether a host's connection has failed while the agent was copied, or during a command. */

@@ -31,7 +31,7 @@ import {
 } from "./feature";
 import { TOKEN_MISSING } from "./fleetToken";
 import { judgeLeader, type LeaderVerdict } from "../leader/resources/recap";
-import { outcomesOf, withMember } from "./outcomes";
+import { outcomesOf, withMember, standingNotes } from "./outcomes";
 import { type FleetOutputs, planOutputs } from "./outputs";
 import { fatalCommandWarnings } from "../report/fatalCommands";
 import { predictLeader, retryNotices } from "./predictedEnd";
@@ -141,6 +141,10 @@ export async function report(
     notices: notices.flatMap(({ light, reason, command }) =>
       light === "green" && !command ? [reason] : [],
     ),
+    shortForms: [
+      ...[...tasks.values()].flatMap(standingNotes),
+      ...notices.map(({ reason: text, short }) => ({ text, short })),
+    ],
     next: notices.flatMap(({ reason: text, command }) => (command ? [{ text, command }] : []))[0],
   });
   const commits = hostCommits(end, outcomes, previous.hosts);

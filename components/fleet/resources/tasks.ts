@@ -14,7 +14,7 @@ import { holdsOf } from "../conditions/hostHolds";
 import { holdTask } from "../conditions/resources";
 import { type FleetConfig } from "./config";
 import { type Task } from "../rollout/resources/rollout";
-import { joinWarnings, warningsOf } from "./warnings";
+import { joinWarnings, warningsOf } from "../report/warnings";
 import { type HostGoal } from "./goals";
 
 /**

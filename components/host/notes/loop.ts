@@ -5,6 +5,7 @@ import { type Facts } from "../facts";
 import { type ReleasedService } from "../spec";
 import { teamName } from "../serviceNames";
 import { LOOP_GUARDS } from "../../ringrift/loopGuards";
+import { type Note } from "./note";
 
 /** payload/agent/takeover/old_loops.py has the same. */
 const LOOP = /(?<![\w.-])(master_loop\.py|scripts\.master_loop)(?![\w.-])/;
@@ -44,7 +45,7 @@ export function loopDanger(variables: Variables): string | undefined {
 export function loopNotes(
   { ownLoops = [] }: Pick<Facts, "ownLoops">,
   services: readonly ReleasedService[] = [],
-): string[] {
+): Note[] {
   const ours = services.find(({ program }) => isLoop(program.argv));
   // A loop is found both as a process and as the job that starts it. The process has the true variables.
   const running = ownLoops.filter(({ kind }) => kind === "process");
@@ -65,5 +66,5 @@ export function loopNotes(
     "It rents and destroys machines with any provider's command or key that it finds: only a loop in p2p:services runs without them",
     ...(danger ? [`It ${danger}`] : []),
   ];
-  return [sentences.join(". ")];
+  return [{ text: sentences.join(". "), short: `${sentences[0]}; --details says more` }];
 }

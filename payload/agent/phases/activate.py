@@ -140,4 +140,4 @@ def activate(run, spec):
     # A unit is enabled when it is installed.
     fact = service.manager != "systemd" and service.fact()
     if fact and not fact["enabled"]:
-        run.note("not started at boot: " + (fact["boot"] or "this container runs no start script known to us, or it is no shell script"))
+        run.note("not started at boot: " + (fact["boot"] or "there is no start script, or it is no shell script"))

@@ -28,6 +28,8 @@ describe("D a degraded host", () => {
     expect(decide(probe)).toMatchObject({
       kind: "waiting",
       cause: "unreachable",
+      code: "unreachable",
+      scope: "host",
       why: "degraded: u is neither root nor has passwordless sudo",
     });
   });
@@ -52,6 +54,8 @@ describe("a host outside p2p:limit", () => {
     expect(decideWork(ready, true, () => drift, "now")).toMatchObject({
       kind: "waiting",
       cause: "limited",
+      code: "limited",
+      scope: "host",
       why: "held: outside p2p:limit",
     });
   });

@@ -1,9 +1,10 @@
-import { notesOf } from "../../../components/fleet/resources/warnings";
+import { notesOf } from "../../../components/fleet/report/warnings";
 import { compareActivate } from "../../../components/host/compare";
 import { type Facts, type OldDaemon } from "../../../components/host/facts";
 import { type ActivatePresent } from "../../../components/host/spec";
 import { renderActivate, renderPrepare } from "../../../components/host/render";
 import { factsInOrder } from "../../../lab/simulation/factsInOrder";
+import { textsOf } from "../../../components/host/notes/note";
 import { planOf } from "./plans";
 
 const options = { inventory: null, clusterToken: null };
@@ -52,10 +53,10 @@ describe("D a daemon that another tool set up", () => {
 
   it("gives a note without takeover", () => {
     const facts = factsInOrder(prepare, activate, old({ "--peers": "192.0.2.99:8770" }));
-    expect(notesOf({ prepare, activate }, facts)).toEqual([
+    expect(textsOf(notesOf({ prepare, activate }, facts))).toEqual([
       "ringrift-p2p.service runs the daemon; p2p:takeover: true puts our service in its place, with one restart; " +
         `--peers becomes ${peers} (now 192.0.2.99:8770)`,
     ]);
-    expect(notesOf({ prepare, activate: takeover }, facts)).toEqual([]);
+    expect(textsOf(notesOf({ prepare, activate: takeover }, facts))).toEqual([]);
   });
 });

@@ -23,6 +23,7 @@ import { parseFacts, parseVerdict, type Verdict } from "../../../components/host
 import { describeUnless } from "../../skip";
 import { Box } from "../host/box";
 import { planOf } from "../host/plans";
+import { textsOf } from "../../../components/host/notes/note";
 
 // The tests end on their own; this limit only allows for a busy machine.
 jest.setTimeout(900_000);
@@ -130,9 +131,9 @@ describeUnless(obstacle)("jobs in a container", () => {
   afterAll(() => box.destroy());
 
   it("names a host that trains and has no torch, in its first run and later", () => {
-    expect(up()).toEqual([NO_TORCH]);
-    expect(jobWarnings(plan, facts())).toEqual([NO_TORCH]);
-    expect(jobWarnings({ trains: false }, facts())).toEqual([]);
+    expect(up()).toEqual([NO_TORCH.text]);
+    expect(textsOf(jobWarnings(plan, facts()))).toEqual([NO_TORCH.text]);
+    expect(textsOf(jobWarnings({ trains: false }, facts()))).toEqual([]);
   });
 
   it("moves a running daemon to the image's Python and variables, and replaces pydantic 1", () => {

@@ -15,6 +15,7 @@ import { serviceWarnings } from "../../../components/fleet/settings/features/ser
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { factsInOrder } from "../../../lab/simulation/factsInOrder";
 import { planOf } from "../host/plans";
+import { textsOf } from "../../../components/host/notes/note";
 import { readServices, specsWith } from "./read";
 
 const LEADER = planOf({ name: "h1", coordinator: true, forwarded: true });
@@ -154,13 +155,13 @@ describe("warnings", () => {
 
   it("name a loop that the team runs itself", () => {
     const facts = { ownLoops: [{ kind: "unit" as const, id: "old.service", variables: {} }] };
-    expect(loopNotes(facts)).toEqual([
+    expect(textsOf(loopNotes(facts))).toEqual([
       expect.stringMatching(
         /^unit old.service runs a training loop .* left alone.* rents and destroys machines .* only a loop in p2p:services.* VAST_IDLE_ENABLED=false/,
       ),
     ]);
     const { services } = specsWith(LEADER, RINGRIFT_SERVICES).activate.release;
-    expect(loopNotes(facts, services)[0]).toContain("training-loop does not start until");
+    expect(textsOf(loopNotes(facts, services))[0]).toContain("training-loop does not start until");
   });
 
   it("name the hosts that cannot limit memory or close ports", () => {

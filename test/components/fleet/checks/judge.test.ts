@@ -1,3 +1,4 @@
+import { execFileSync } from "node:child_process";
 import {
   type CheckedFacts,
   failedChecks,
@@ -121,4 +122,15 @@ it("reports an outage of 500 hosts in one entry", () => {
     failedChecks(fleetOf({ ...workers, v1: blind, v2: blind })),
   );
   expect([only?.hosts.length, others]).toEqual([500, []]);
+});
+
+it("calls the direct path filtered if the real forwarder's connection times out", () => {
+  const program = `import asyncio
+from forwarder.http import dial
+try:
+    asyncio.run(dial._told(asyncio.sleep(60), 0.01))
+except dial.Failed as error:
+    print(error)`;
+  const reason = execFileSync("python3", ["-Bc", program], { cwd: "payload", encoding: "utf8" });
+  expect(causeOf({ kind: "path", name: "direct", state: "failed", reason })).toBe("filtered");
 });

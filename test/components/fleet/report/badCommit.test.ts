@@ -1,5 +1,5 @@
 import { findBadCommit, type Trial } from "../../../../components/fleet/report/badCommit";
-import { adviceOf } from "../../../../components/fleet/report/report";
+import { adviceOf } from "../../../../components/fleet/report/advice";
 
 const NEW = "1a2b3c4d5e";
 

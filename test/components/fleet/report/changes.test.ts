@@ -87,10 +87,21 @@ describe("the recap on a terminal", () => {
     ],
     providers: [],
     notes: [
-      { note: NO_TORCH, hosts: ["a", "b"] },
+      { note: NO_TORCH.text, hosts: ["a", "b"] },
       { note: "no firewall of ours: this container may not have one", hosts },
     ],
     notices: ["models will not reach the leader, nor training data the workers: turn on …"],
+    shortForms: [
+      NO_TORCH,
+      {
+        text: "no firewall of ours: this container may not have one",
+        short: "no firewall of ours; only the health port is open",
+      },
+      {
+        text: "models will not reach the leader, nor training data the workers: turn on …",
+        short: "models will not reach the leader: see docs/operate/transfers.md",
+      },
+    ],
     debts: [],
     paid: [],
     retry: null,
@@ -111,7 +122,7 @@ describe("the recap on a terminal", () => {
   it("has all files and whole notes with --details", () => {
     const text = renderText(recap, 80, undefined, true).replace(/\s+/g, " ");
     expect(text).toContain(files);
-    expect(text).toContain(NO_TORCH);
+    expect(text).toContain(NO_TORCH.text);
   });
 });
 

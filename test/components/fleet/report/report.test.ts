@@ -4,11 +4,8 @@ import {
   type Outcome,
   type OutcomeKind,
 } from "../../../../components/fleet/report/outcome";
-import {
-  makeRecap,
-  type RecapInput,
-  retryCommand,
-} from "../../../../components/fleet/report/report";
+import { makeRecap, type RecapInput } from "../../../../components/fleet/report/report";
+import { retryCommand } from "../../../../components/fleet/report/advice";
 import { renderText } from "../../../../components/fleet/report/text";
 
 const outcomes: Outcome[] = [

@@ -1,5 +1,5 @@
 import { matchesLimit } from "../../../../components/fleet/limit";
-import { retryCommand } from "../../../../components/fleet/report/report";
+import { retryCommand } from "../../../../components/fleet/report/advice";
 import { limitFor } from "../../../../components/fleet/report/retry";
 
 const FLEET = ["h1", "h2", "runpod-1", "vast-a-1", "vast-a-2", "vast-a-3", "vast-b-1"];

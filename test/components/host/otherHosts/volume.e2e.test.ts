@@ -4,6 +4,7 @@ import { existsSync } from "node:fs";
 import { volumeWarnings } from "../../../../components/host/notes/volume";
 import { fromDebian } from "../../../payload/otherPrograms";
 import { describeInBox, SETTLED } from "../boxAgent";
+import { textsOf } from "../../../../components/host/notes/note";
 
 const KEY = "/etc/ssh/ssh_host_ed25519_key";
 const NEW_KEYS = `mkdir -p /etc/ssh; rm -f /etc/ssh/ssh_host_*; ssh-keygen -q -t ed25519 -N "" -f ${KEY}`;
@@ -35,8 +36,8 @@ LD_LIBRARY_PATH=$(echo /opt/bindfs/lib/*-linux-gnu) /opt/bindfs/usr/bin/bindfs $
     expect(host().converge()).toEqual(SETTLED);
     const facts = host().facts();
     expect(facts.source?.dirty).toBe(false);
-    expect(volumeWarnings(facts)).toHaveLength(isExposed ? 1 : 0);
-    expect(notes).toEqual(volumeWarnings(facts));
+    expect(textsOf(volumeWarnings(facts))).toHaveLength(isExposed ? 1 : 0);
+    expect(notes).toEqual(textsOf(volumeWarnings(facts)));
 
     host().sh(`${NEW_KEYS}; /root/onstart.sh; ssh-keygen -y -f ${KEY}`);
     expect(host().sh(`stat -c '%a %U' ${KEY}; cat ${KEY}`)).toBe(`600 root\n${key}`);

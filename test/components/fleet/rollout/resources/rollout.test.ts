@@ -186,6 +186,8 @@ describe("rollOut", () => {
     expect(results.get("w2")?.activateDecision).toMatchObject({
       kind: "waiting",
       cause: "held",
+      code: "rollout-stopped",
+      scope: "restart",
       why: "held: canary w1 failed",
     });
     expect(results.get("v1")?.activateDecision).toEqual(results.get("w2")?.activateDecision);
@@ -198,6 +200,8 @@ describe("rollOut", () => {
     expect(results.get("w1")?.activateDecision).toMatchObject({
       kind: "waiting",
       cause: "held",
+      code: "unprepared",
+      scope: "restart",
       why: "held: prepare failed",
     });
   });

@@ -109,6 +109,8 @@ describe("a switch of the cluster token", () => {
     expect(results.get("w")?.activateDecision).toMatchObject({
       kind: "waiting",
       cause: "held",
+      code: "rollout-stopped",
+      scope: "restart",
       why: "held: token b failed",
     });
   });

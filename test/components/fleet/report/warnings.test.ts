@@ -1,9 +1,10 @@
-import { joinWarnings, notesOf } from "../../../../components/fleet/resources/warnings";
+import { joinWarnings, notesOf } from "../../../../components/fleet/report/warnings";
 import { type Facts } from "../../../../components/host/facts";
 import { renderActivate, renderPrepare } from "../../../../components/host/render";
 import { type FirewallSpec } from "../../../../components/host/spec";
 import { factsInOrder } from "../../../../lab/simulation/factsInOrder";
 import { planOf } from "../../host/plans";
+import { textsOf } from "../../../../components/host/notes/note";
 
 const FIREWALL: FirewallSpec = { ports: [8770], interfaces: ["lo"], ipv4: [], ipv6: [] };
 const specs = (listen: string, firewall: FirewallSpec | null) => {
@@ -24,17 +25,17 @@ describe("D a daemon that others can reach", () => {
   const unable = told({ able: false, backend: null, state: "absent" });
 
   it("is reported when the host may lack the rules that the plan relies on", () => {
-    expect(notesOf(specs("0.0.0.0", FIREWALL), unable)).toEqual([
+    expect(textsOf(notesOf(specs("0.0.0.0", FIREWALL), unable))).toEqual([
       "exposed: port 8770 listens on 0.0.0.0, and this container may not have a firewall",
     ]);
   });
 
   it("is not reported when it listens on loopback, has rules, or a finding already says it", () => {
     const notExposed = [expect.stringMatching(/^no firewall of ours: /)];
-    expect(notesOf(specs("127.0.0.1", FIREWALL), unable)).toEqual(notExposed);
-    expect(notesOf(specs("0.0.0.0", FIREWALL), told({}))).toEqual([]);
-    expect(notesOf(specs("0.0.0.0", FIREWALL), undefined)).toEqual([]);
-    expect(notesOf(specs("0.0.0.0", null), unable)).toEqual([]);
+    expect(textsOf(notesOf(specs("127.0.0.1", FIREWALL), unable))).toEqual(notExposed);
+    expect(textsOf(notesOf(specs("0.0.0.0", FIREWALL), told({})))).toEqual([]);
+    expect(textsOf(notesOf(specs("0.0.0.0", FIREWALL), undefined))).toEqual([]);
+    expect(textsOf(notesOf(specs("0.0.0.0", null), unable))).toEqual([]);
   });
 });
 
@@ -54,20 +55,20 @@ describe("D the warning before a first join", () => {
 
 describe("notes about a host's firewall", () => {
   it("are empty when only ours is active", () => {
-    expect(notesOf(specs("127.0.0.1", FIREWALL), told({}))).toEqual([]);
+    expect(textsOf(notesOf(specs("127.0.0.1", FIREWALL), told({})))).toEqual([]);
   });
 
   it("name other active firewalls, which must allow the same addresses", () => {
-    expect(notesOf(specs("127.0.0.1", FIREWALL), told({ managers: ["ufw", "firewalld"] }))).toEqual(
-      [
-        "ufw is active too: it must let in the same addresses as p2p:firewall, because our rules only block",
-        "firewalld is active too: it must let in the same addresses as p2p:firewall, because our rules only block",
-      ],
-    );
+    expect(
+      textsOf(notesOf(specs("127.0.0.1", FIREWALL), told({ managers: ["ufw", "firewalld"] }))),
+    ).toEqual([
+      "ufw is active too: it must let in the same addresses as p2p:firewall, because our rules only block",
+      "firewalld is active too: it must let in the same addresses as p2p:firewall, because our rules only block",
+    ]);
   });
 
   it("explain what it means that a container cannot have a firewall", () => {
-    expect(notesOf(specs("127.0.0.1", FIREWALL), told({ able: false }))).toEqual([
+    expect(textsOf(notesOf(specs("127.0.0.1", FIREWALL), told({ able: false })))).toEqual([
       expect.stringMatching(
         /^no firewall of ours: .*CAP_NET_ADMIN.*; its daemon is reached over the loopback alone.*; the daemon's health port \(its own \+ 2\) stays open/,
       ),

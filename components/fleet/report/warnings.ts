@@ -1,7 +1,7 @@
 /** Words the warnings and notes about a host. Pure. */
 
 import { type CommandDecision } from "../commandDecision";
-import { refusalOf } from "../report/work";
+import { refusalOf } from "./work";
 import { isLoopback } from "../../../hosts/checkedInventory";
 import { gpuNotes } from "../../host/facts/gpu";
 import { isYielded } from "../../host/compare";
@@ -10,11 +10,17 @@ import { displacedNotes } from "../../host/notes/displaced";
 import { type Competitor, type Facts } from "../../host/facts";
 import { jobWarnings } from "../../host/notes/jobs";
 import { oldDaemonNote } from "../../host/oldDaemon";
-import { type ActivatePresent, type ActivateSpec, type PrepareSpec } from "../../host/spec";
+import {
+  type ActivatePresent,
+  type ActivateSpec,
+  type PrepareSpec,
+  type PreparePresent,
+} from "../../host/spec";
 import { volumeWarnings } from "../../host/notes/volume";
 import { proxyNotes } from "../../host/notes/proxy";
 import { loopNotes } from "../../host/notes/loop";
 import { tailnetNotes } from "../../host/join";
+import { abridged, type Note } from "../../host/notes/note";
 
 export interface HostSpecs {
   readonly prepare: PrepareSpec;
@@ -36,15 +42,27 @@ export function warningsOf(
   return [...new Set([...waiting, ...takeover])];
 }
 
+/** `activate` reports the same text: payload/agent/phases/activate.py. */
+const NO_START_SCRIPT: Note = {
+  text: "not started at boot: there is no start script, or it is no shell script",
+  short: "not started at boot: no usable start script",
+};
+
+const NO_FIREWALL: Note = {
+  text:
+    "no firewall of ours: this container may not have one (CAP_NET_ADMIN is missing); its daemon is reached over " +
+    "the loopback alone, that is over the tailnet in userspace mode, its tunnel or the path forwarder; the daemon's " +
+    "health port (its own + 2) stays open, and tells whoever reaches the container its name, role and uptime",
+  short: "no firewall of ours; only the health port is open",
+};
+
 /** Returns the recap's notes about a host: what is worth knowing, but is no drift. */
-export function notesOf(specs: HostSpecs, facts: Facts | undefined): string[] {
+export function notesOf(specs: HostSpecs, facts: Facts | undefined): Note[] {
   if (!facts) return [];
   const { service, competitors } = facts;
   const isTakenOver = specs.activate.state === "present" && specs.activate.takeover;
   return [
-    ...(service !== null && service.boot === null && service.state !== "absent"
-      ? ["not started at boot: there is no start script, or it is no shell script"]
-      : []),
+    ...(service?.boot === null && service.state !== "absent" ? [NO_START_SCRIPT] : []),
     ...foreignFileNotes(specs, facts),
     ...oldDaemonNotes(specs, facts),
     ...(isTakenOver ? [] : competitors).map(
@@ -60,7 +78,7 @@ export function notesOf(specs: HostSpecs, facts: Facts | undefined): string[] {
     ...gpuNotes(facts.gpu),
     ...proxyNotes(specs.prepare, facts),
     ...[refusalOf(facts)].filter((note) => note !== null),
-  ];
+  ].map((note) => (typeof note === "string" ? { text: note } : note));
 }
 
 function dependentsNote({ id, dependents = [] }: Competitor): string[] {
@@ -74,39 +92,44 @@ function oldDaemonNotes({ activate }: HostSpecs, { oldDaemon }: Facts): string[]
   return [oldDaemonNote(activate, oldDaemon)];
 }
 
-function ownLoopNotes({ activate }: HostSpecs, facts: Facts): string[] {
+function ownLoopNotes({ activate }: HostSpecs, facts: Facts): Note[] {
   return activate.state === "present" ? loopNotes(facts, activate.release.services) : [];
 }
 
-function foreignFileNotes({ prepare }: HostSpecs, { files }: Facts): string[] {
+function foreignFileNotes({ prepare }: HostSpecs, { files }: Facts): Note[] {
   if (prepare.state !== "present") return [];
   return prepare.files
     .filter((file) => isYielded(file, files[file.path]))
     .map(({ path }) => {
       const name = path.replace(`${prepare.aiServicePath}/`, "");
-      return `${name} was edited by hand and is kept; a leader gets its lease only if the voters' addresses are in it (docs/reference/daemon.md)`;
+      return abridged(
+        `${name} was edited by hand and is kept`,
+        "; a leader gets its lease only if the voters' addresses are in it (docs/reference/daemon.md)",
+      );
     });
 }
 
-function firewallNotes({ prepare, activate }: HostSpecs, { firewall }: Facts): string[] {
+function firewallNotes({ prepare, activate }: HostSpecs, facts: Facts): Note[] {
+  const { firewall } = facts;
   if (firewall === null || prepare.state !== "present" || activate.state !== "present") return [];
   if (firewall.able)
-    return firewall.managers.map(
-      (name) =>
-        `${name} is active too: it must let in the same addresses as p2p:firewall, because our rules only block`,
-    );
-  const listen = listenOf(activate);
-  if (isLoopback(listen))
-    return [
-      "no firewall of ours: this container may not have one (CAP_NET_ADMIN is missing); its daemon is reached over " +
-        "the loopback alone, that is over the tailnet in userspace mode, its tunnel or the path forwarder; the daemon's " +
-        "health port (its own + 2) stays open, and tells whoever reaches the container its name, role and uptime",
-    ];
-  // The plan assumed that the port is closed. Where no rules are wanted, a finding of the inventory reports the open port.
-  const port = activate.health.port;
-  return prepare.firewall === null
-    ? []
-    : [`exposed: port ${port} listens on ${listen}, and this container may not have a firewall`];
+    return firewall.managers.map((name) => ({
+      text: `${name} is active too: it must let in the same addresses as p2p:firewall, because our rules only block`,
+      short: `${name} is active too, and must admit the fleet`,
+    }));
+  if (isLoopback(listenOf(activate))) return [NO_FIREWALL];
+  const why = whyUnguarded(prepare, activate, facts);
+  return why === undefined ? [] : [{ text: `exposed: ${why}` }];
+}
+
+/** Says that a port is open which the plan took for closed. Where no rules are wanted, a finding of the inventory does. */
+export function whyUnguarded(
+  prepare: PreparePresent,
+  activate: ActivatePresent,
+  facts: Facts | undefined,
+): string | undefined {
+  if (prepare.firewall === null || facts?.firewall?.able !== false) return undefined;
+  return `port ${activate.health.port} listens on ${listenOf(activate)}, and this container may not have a firewall`;
 }
 
 /** Returns the warnings about a host's tailnet. They list the changes of `join`, whose diff is secret as a whole. */

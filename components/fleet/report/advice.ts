@@ -1,0 +1,53 @@
+/** Chooses the command with which a recap ends. */
+
+import { forAllHosts, withFlags, withOverrides } from "../overrides";
+import { hostList } from "./hostList";
+import { type NextStep, type Recap } from "./report";
+
+/** A longer limit is not printed, but read from the stack's outputs, which have all hosts. */
+const MAX_LIMIT_LENGTH = 300;
+
+/** Commands for working with the stack. */
+export interface RetryWith {
+  readonly up: string;
+  /** Prints the stack's outputs; null where there is no such command. */
+  readonly outputs: string | null;
+  /** `up` is Pulumi's own command, which has no `--limit`. */
+  readonly isPulumi?: true;
+}
+
+const PLAIN: RetryWith = { up: "pulumi up", outputs: "npx fleet outputs", isPulumi: true };
+
+/** Returns the recap's last words and a command for copying, or null if nothing is left to do. */
+export function adviceOf(
+  recap: Pick<Recap, "retry" | "badCommit" | "next">,
+  commands: RetryWith = PLAIN,
+): NextStep | null {
+  if (recap.badCommit) {
+    const { commit, hosts } = recap.badCommit;
+    const text = `Commit ${commit.slice(0, 7)} failed on ${hostList(hosts, 3)}. Fix or revert it, set p2p:source to that commit, and run:`;
+    return { text, command: withFlags(forAllHosts(commands.up)) };
+  }
+  if (recap.next) return recap.next;
+  const command = retryCommand(recap, commands);
+  return command === null ? null : { text: "To try again:", command };
+}
+
+/** Returns the command that retries the pending and failed hosts, or null if there are none. */
+export function retryCommand(
+  { retry }: Pick<Recap, "retry">,
+  { up, outputs, isPulumi }: RetryWith = PLAIN,
+): string | null {
+  if (retry === null) return null;
+  const limited = (hosts: string): string =>
+    withFlags(withOverrides(isPulumi ? `P2P_LIMIT=${hosts} ${up}` : `${up} --limit ${hosts}`));
+  return retry.length <= MAX_LIMIT_LENGTH || outputs === null
+    ? limited(quoted(retry))
+    : // `&&`, because `up` with an empty limit, after a failed first command, would mean every host.
+      `limit=$(${outputs} --format retry) && ${limited('"$limit"')}`;
+}
+
+/** Quotes a limit, so that the shell does not expand patterns or special characters in names. */
+function quoted(text: string): string {
+  return /^[\w.,-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
+}
