@@ -9,14 +9,13 @@ import { join } from "node:path";
 import { parse, stringify } from "yaml";
 import { deploy } from "../../../cli/deploy/run";
 import { runProgram } from "../../../cli/runProgram";
-import { type NodeList } from "../../../components/fleet/nodes/list";
-import { NODES } from "../../../components/host/forwarderNames";
 import { commitOf } from "../../../components/host/restart";
 import { type ActivatePresent } from "../../../components/host/spec";
 import { recapOf, screensOf } from "../../components/fleet/plan/screens";
 import { isSoak } from "../../e2e/soak";
 import { Dice } from "../../prediction";
 import { SimulatedStack, withoutWaiting } from "../../simulation/stack";
+import { type Effect, effectsSince, shows, snapshot } from "../../components/fleet/plan/effects";
 import { Repository } from "./repository";
 
 jest.mock("../../../cli/runProgram", () => ({ runProgram: jest.fn() }));
@@ -37,51 +36,6 @@ const COMMITS = [
   repository.commit("Two"),
   repository.commit("Try", "trial"),
 ];
-
-/** Holds a section's title, a host, and a part of what the plan has to say about the host there. */
-type Effect = readonly [section: string, host: string, text: string];
-
-/** Returns what the hosts have, from which the effects of a run are found without the product's help. */
-function snapshot({ hosts }: SimulatedStack) {
-  return HOSTS.map((name) => {
-    const host = hosts.host(name);
-    const services = [...(host.prepared?.services ?? []), ...(host.active?.release.services ?? [])];
-    const { nodes = {} } = JSON.parse(host.text(NODES) ?? "{}") as Partial<NodeList>;
-    return { name, active: host.active, isTraining: host.fault === "training", services, nodes };
-  });
-}
-
-function effectsSince(before: ReturnType<typeof snapshot>, stack: SimulatedStack): Effect[] {
-  const effects: Effect[] = stack.hosts.started.map((name) => ["Restarts", name, ""]);
-  const lose = (host: string, text: string) => effects.push(["Cannot be undone", host, text]);
-  const after = snapshot(stack);
-  for (const [index, { name, active, isTraining, services }] of before.entries()) {
-    const now = after[index]!;
-    if (active && isTraining && !now.isTraining) lose(name, "these jobs end: training");
-    if (active && !now.active) lose(name, "leaves the fleet");
-    for (const service of now.active ? services : []) {
-      const kept = now.services.find((one) => one.name === service.name);
-      const shown = service.name.replace("team-", "");
-      if (!kept) lose(name, `${shown}: removed`);
-      // The agent restarts a service whose stored description or unit it has had to write.
-      else if (JSON.stringify(kept) !== JSON.stringify(service))
-        effects.push(["Restarts", name, `service ${shown}`]);
-    }
-  }
-  for (const [name, { fingerprint }] of Object.entries(before[0]!.nodes))
-    if (after[0]!.nodes[name]?.fingerprint !== fingerprint) lose(name, "certificate is revoked");
-  return effects;
-}
-
-function shows(screen: string, [section, host, text]: Effect): boolean {
-  const [, body = ""] = new RegExp(`^${section}:\\n((?: .*\\n)+)`, "m").exec(screen) ?? [];
-  return body.split(/^ {2}(?! )/m).some((entry) => {
-    const hosts = entry.slice(0, entry.indexOf(":")).split(", ");
-    // An empty text stands for the daemon's start, which a service's restart must not satisfy.
-    const says = text === "" ? /(start|install)$/m.test(entry) : entry.includes(text);
-    return hosts.includes(host) && says;
-  });
-}
 
 function edit(stack: SimulatedStack, dice: Dice, step: number): void {
   const { settings } = stack;
@@ -140,7 +94,7 @@ async function deployed(stack: SimulatedStack, commit: string) {
     const file = verb === "up" ? FILE : args[args.indexOf("--config-file") + 1]!;
     const { config } = parse(readFileSync(file, "utf8")) as { config: Record<string, unknown> };
     stack.settings["source"] = config["p2p:source"];
-    const before = snapshot(stack);
+    const before = snapshot(stack, HOSTS);
     const result = await recapOf(stack, verb);
     if (!screens["comment"]) Object.assign(screens, screensOf(result));
     effects.push(...effectsSince(before, stack));
@@ -180,13 +134,13 @@ it.each([...new Set([...seeds, UNSHOWN_REMOVAL])])(
       policy: { maxUnreachable: "100%" },
     };
     await stack.up();
-    expect(snapshot(stack)[0]?.nodes["h6"]?.fingerprint).toBeDefined();
+    expect(snapshot(stack, HOSTS)[0]?.nodes["h6"]?.fingerprint).toBeDefined();
     const checkouts: string[] = [];
     const releases = [];
     let seen = 0;
     for (let step = 1; step <= STEPS; step++) {
       checkouts.push(JSON.stringify({ entries: stack.entries, settings: stack.settings }));
-      releases.push(snapshot(stack).map(({ active }) => active));
+      releases.push(snapshot(stack, HOSTS).map(({ active }) => active));
       if (dice.chance(0.3)) Object.assign(stack, JSON.parse(dice.pick(checkouts)));
       edit(stack, dice, step);
       if (seed !== UNSHOWN_REMOVAL) vary(stack, dice);
