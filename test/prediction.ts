@@ -15,6 +15,15 @@ export class Dice {
     return this.next() < share;
   }
 
+  /** Returns a function that draws the items in a random order, and none again before all have had their turn. */
+  deck<T>(items: readonly T[]): () => T {
+    const left: T[] = [];
+    return () => {
+      if (left.length === 0) left.push(...items);
+      return left.splice(Math.floor(this.next() * left.length), 1)[0] as T;
+    };
+  }
+
   pick<T>(items: readonly T[]): T {
     return items[Math.floor(this.next() * items.length)] as T;
   }

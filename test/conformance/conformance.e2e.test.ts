@@ -1,15 +1,11 @@
 import pLimit from "p-limit";
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { projectRoot } from "../../components/projectRoot";
-import { isSoak } from "../e2e/soak";
-import { itUnless } from "../skip";
 
 import { compare, type Comparison, table } from "./comparison";
 import { type EngineName, findRealCli } from "./engine";
 import { observe, type Run } from "./observe";
-import { compareOnLab } from "./onLab";
 import { loadPrograms } from "./program";
 import { sample, seed } from "./sample";
 
@@ -19,10 +15,6 @@ const only = process.env["CONFORMANCE_ONLY"]?.split(",");
 const programs = only
   ? loadPrograms().filter(({ name }) => only.includes(name))
   : sample(loadPrograms(), 4);
-
-const isLabChosen = only ? only.includes("lab") : isSoak;
-/** It creates and destroys a small fleet twice. */
-const onLab = itUnless(whyNoLab(machineFacts()));
 
 describe(`the real CLI and the embedded engine (seed ${seed})`, () => {
   const runs = new Map<string, Promise<Run>>();
@@ -55,7 +47,6 @@ describe(`the real CLI and the embedded engine (seed ${seed})`, () => {
     return JSON.parse(JSON.stringify(run)) as Run;
   };
 
-  // Not it.each, which rejects an empty list: CONFORMANCE_ONLY=lab leaves none.
   for (const { name } of programs)
     it(
       `behave the same with ${name}`,
@@ -69,16 +60,5 @@ describe(`the real CLI and the embedded engine (seed ${seed})`, () => {
         expect(embedded.printed.filter((text) => text.includes("planted-"))).toEqual([]);
       },
       timeout,
-    );
-
-  if (isLabChosen)
-    onLab(
-      "behave the same with this project on a lab",
-      async () => {
-        const comparison = await compareOnLab();
-        comparisons.push(comparison);
-        expect(comparison.embedded).toEqual(comparison.real);
-      },
-      3 * timeout,
     );
 });

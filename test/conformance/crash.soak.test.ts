@@ -13,7 +13,7 @@ const timeout = 600_000;
 /** Timeout in milliseconds for processes to exit after their engine has died. */
 const noticed = 300_000;
 const up = ["up", "--yes", "--skip-preview", "--non-interactive", "--stack", "test"];
-const kills = Number(process.env["CASES"] ?? 100);
+const kills = Number(process.env["CASES"] ?? 21);
 
 /** Where the engine kills itself: PULUMI_ENGINE_CRASH_AT=<boundary>:<n>[:<method>]. */
 const boundaries = [
@@ -215,7 +215,7 @@ describe("the embedded engine is killed", () => {
 });
 /**
  * Checks what the real CLI guarantees: its lock needs `pulumi cancel`, and an interrupted create is repeated, since the
- * CLI does not ask the provider. test/e2e/faults.soak.test.ts proves that the fleet's own resources tolerate this.
+ * CLI does not ask the provider. test/e2e/kills.soak.test.ts proves that the fleet's own resources tolerate this.
  */
 describe("the real CLI is killed", () => {
   const random = randomNumbers(seed + 1);

@@ -23,7 +23,10 @@ interface Found {
 }
 
 const FIRST_SEED = Number(process.env["SEED"] ?? 1);
-const SEEDS = Array.from({ length: isSoak ? 20 : 1 }, (_, index) => FIRST_SEED + index);
+const SEEDS = Array.from(
+  { length: Number(process.env["CASES"] ?? (isSoak ? 6 : 1)) },
+  (_, index) => FIRST_SEED + index,
+);
 
 let stack: CloudflareStack;
 
@@ -144,6 +147,8 @@ function change(dice: Dice, step: number): void {
   if (dice.chance(0.6)) stack.hosts[`g${step + 1}`] = {};
 }
 
+const nextWay = new Dice(FIRST_SEED).deck(["limit", "target", "documented", "exclude"] as const);
+
 it.each(SEEDS)("takes nothing from the hosts outside a random run, seed %d", async (seed) => {
   const dice = new Dice(seed);
   for (let step = 1; step <= 2; step++) {
@@ -151,7 +156,7 @@ it.each(SEEDS)("takes nothing from the hosts outside a random run, seed %d", asy
     change(dice, step);
     const outside = [...new Set([dice.pick(before), dice.pick(before)])];
     const inside = Object.keys(stack.hosts).filter((name) => !outside.includes(name));
-    const way = dice.pick(["limit", "target", "documented", "exclude"] as const);
+    const way = nextWay();
     if (way === "limit") stack.environment["P2P_LIMIT"] = inside.join();
     const words = {
       limit: [],

@@ -8,7 +8,8 @@ import { type LabFleet } from "./labFleet";
 import { withSharedLab } from "./sharedLab";
 
 const SEED = Number(process.env["SEED"] ?? 1);
-const STEPS = Number(process.env["STEPS"] ?? 40);
+/** Ten steps have every fault and change. components/fleet/rollout/prediction.soak.test.ts has hundreds, on simulated hosts. */
+const STEPS = Number(process.env["STEPS"] ?? 10);
 const VOTERS = ["h1", "h2", "h3"];
 const HOSTS = [...VOTERS, "h4", "h5"];
 const UNIT = "ringrift-p2p-node";
@@ -62,10 +63,14 @@ async function recapOf(fleet: LabFleet, kind: "preview" | "up") {
   return { code, recap: JSON.parse(readFileSync(file, "utf8")) as Recap };
 }
 
-async function compareStep(fleet: LabFleet, dice: Dice, step: number): Promise<void> {
+const dice = new Dice(SEED);
+const nextFault = dice.deck(Object.keys(FAULTS));
+const nextChange = dice.deck(Object.keys(CHANGES));
+
+async function compareStep(fleet: LabFleet, step: number): Promise<void> {
   const broken = [...new Set([dice.pick(HOSTS), dice.pick(HOSTS)])];
-  const faults = broken.map((host) => [dice.pick(Object.keys(FAULTS)), host] as const);
-  const [change, changed] = [dice.pick(Object.keys(CHANGES)), dice.pick(HOSTS)];
+  const faults = broken.map((host) => [nextFault(), host] as const);
+  const [change, changed] = [nextChange(), dice.pick(HOSTS)];
   for (const [fault, host] of faults) await FAULTS[fault]?.(fleet, host, step);
   CHANGES[change]?.(fleet, changed, step);
   const settings = {
@@ -92,8 +97,6 @@ async function compareStep(fleet: LabFleet, dice: Dice, step: number): Promise<v
 
 describe("on a lab", () => {
   withSharedLab("a preview", { hosts: HOSTS, voters: VOTERS }, (lab) => {
-    const dice = new Dice(SEED);
-
     beforeAll(async () => {
       await CHANGES["leader"]?.(lab(), "h1", 0);
       await lab().mustUp();
@@ -109,6 +112,6 @@ describe("on a lab", () => {
     });
 
     for (let step = 1; step <= STEPS; step++)
-      it(`predicts its up after step ${step}`, () => compareStep(lab(), dice, step));
+      it(`predicts its up after step ${step}`, () => compareStep(lab(), step));
   });
 });

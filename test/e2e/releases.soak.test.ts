@@ -11,7 +11,7 @@ import { type Commit, type HostRelease, HOSTS, ReleasesLab, VOTERS, WORKERS } fr
 // Not covered: a power cut that loses unwritten disk blocks, since a killed lab host keeps its page cache.
 
 const seed = Number(process.env["RELEASE_SEED"] ?? Date.now() % 1_000_000);
-const kills = planKills(seed, Number(process.env["CASES"] ?? 20));
+const kills = planKills(seed, Number(process.env["CASES"] ?? 8));
 
 const BAD: { commit: Commit; reason: RegExp; starts: number }[] = [
   { commit: "broken", reason: /RuntimeError: cannot start/, starts: 1 },

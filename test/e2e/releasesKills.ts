@@ -5,6 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { AGENT_LOG } from "../../components/host/names";
 import { until } from "../../lab/fleet/until";
 import { randomNumbers } from "../conformance/random";
+import { Dice } from "../prediction";
 import { type Commit, HOSTS, type ReleasesLab, WORKERS } from "./releasesLab";
 import { killRun } from "./runProcesses";
 
@@ -32,17 +33,21 @@ export interface Kill {
   readonly delay: number;
 }
 
-/** The first three use the commit that cannot start, one on each supervisor, and one of them kills the run. */
+/**
+ * The first three use the commit that cannot start, one on each supervisor, and one of them kills the run. Eight have
+ * every commit and every moment.
+ */
 export function planKills(seed: number, count: number): Kill[] {
   const random = randomNumbers(seed);
   const pick = <T>(list: readonly T[]): T => list[Math.floor(random() * list.length)] as T;
   const later = ["good", "late", "good", "broken", "uninstallable", "late"] as const;
+  const nextBadMoment = new Dice(seed).deck<Moment>([...SWITCH, "checkout back"]);
   return Array.from({ length: count }, (_, index) => {
     const release = index < 3 ? "broken" : (later[(index - 3) % later.length] ?? "good");
     const worker = index < 3 ? (WORKERS[(seed + index) % 3] ?? "") : pick(WORKERS);
     const host = release === "good" ? pick(HOSTS) : worker;
-    const moments: readonly Moment[] = release === "good" ? SWITCH : [...SWITCH, "checkout back"];
-    const moment = release === "uninstallable" ? "prepare" : pick(moments);
+    const moment =
+      release === "uninstallable" ? "prepare" : release === "good" ? pick(SWITCH) : nextBadMoment();
     const victim = (index < 3 ? index === 1 : random() < 1 / 3) ? "run" : "host";
     const delay = Math.round(random() * MOMENTS[moment]);
     const name = `${victim} killed ${delay} ms after "${moment}" of the ${release} commit on ${host}`;

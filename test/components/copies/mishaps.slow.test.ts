@@ -319,7 +319,8 @@ const MISHAPS = [
   "copyByHand",
 ] as const;
 
-it.each(isSoak ? [1, 2, 3, 4, 5] : [1])("loses nothing with seed %i", async (seed) => {
+// Each of these seeds has found a fault. month.soak.test.ts has many more, with a simulated clock.
+it.each(isSoak ? [1, 3, 5] : [1])("loses nothing with seed %i", async (seed) => {
   const random = randomNumbers(seed);
   const pick = <T>(items: readonly T[]): T => items[Math.floor(random() * items.length)] as T;
   const fleet = new Fleet(await startNodes(...NAMES), pick);

@@ -3,11 +3,9 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { boundToLogin, logsText } from "../../../components/host/operatorText";
-import { readSource } from "../../../components/host/sources";
-import { isSoak } from "../../e2e/soak";
 import { eventually } from "../../eventually";
-import { fromCondaForge } from "../../payload/otherPrograms";
 import { describeUnless, NEEDS_LINUX } from "../../skip";
+import { make, renew } from "./renewKeys";
 
 const sh = (command: string, input = "") =>
   spawnSync("sh", ["-c", command], { input, encoding: "utf8" });
@@ -56,27 +54,7 @@ describe("logsText", () => {
 });
 
 describeUnless(NEEDS_LINUX)("new SSH host keys", () => {
-  const script = readSource("components/host/templates/renew-host-keys.sh");
-  const make = (type: string, name = type) =>
-    `ssh-keygen -q -N "" -t ${type} -f ssh_host_${name}_key\n`;
   const UNKNOWN = "echo private > ssh_host_future_key\n";
-
-  /** Renews the keys that `setup` makes, and waits until the old ones are back. */
-  async function renew(setup: string, programs = ".") {
-    const cwd = mkdtempSync(join(tmpdir(), "keys-"));
-    const PATH = `${programs}:${process.env["PATH"]}`;
-    const env = { PATH, KEYS: cwd, PATIENCE: "0.5", SSHD_PID: join(cwd, "none") };
-    const run = (text: string) => spawnSync("sh", ["-ec", text], { cwd, env, encoding: "utf8" });
-    expect(run(setup).status).toBe(0);
-    const contents = () => run("ls; cat ssh_host_*").stdout;
-    const before = contents();
-    const { status, stdout, stderr } = run(script);
-    const lines = (stdout + stderr).replaceAll(cwd, "").trim().split("\n");
-    expect(lines.filter((line) => before.includes(line))).toEqual([]);
-    await eventually(() => contents() === before || undefined);
-    rmSync(cwd, { recursive: true });
-    return [status, ...lines.map((line) => line.replace(/ AAAA.*/, ""))];
-  }
 
   it("are reverted unless a login with them succeeds", async () => {
     expect(await renew(make("ed25519"))).toEqual([0, "ssh-ed25519"]);
@@ -99,11 +77,4 @@ describeUnless(NEEDS_LINUX)("new SSH host keys", () => {
       expect.stringContaining("no host key"),
     ]);
   });
-
-  if (isSoak)
-    it("include the new kind of OpenSSH 10.5", async () => {
-      const setup = make("ed25519") + make("mldsa44-ed25519", "mldsa44_ed25519");
-      const result = await renew(setup, `${fromCondaForge("openssh", "10.5p1")}/bin`);
-      expect(result).toEqual([0, "ssh-ed25519", expect.stringMatching(/^ssh-mldsa44/)]);
-    });
 });

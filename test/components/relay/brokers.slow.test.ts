@@ -1,6 +1,5 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { projectRoot } from "../../../components/projectRoot";
-import { isSoak } from "../../e2e/soak";
 import { eventually } from "../../eventually";
 import { answers as reaches, certified } from "../paths/certified";
 import { cleanUp, link, temporaryFolder } from "../paths/forwarders";
@@ -68,25 +67,23 @@ describe.each<Kind>(["nats", "redis", "rabbitmq"])("%s as the relay", (kind) => 
     expect((await post("/start_job", Buffer.from("{}"))).status).toBe(403);
   });
 
-  // Only Redis resumes streams.
-  if (isSoak || kind === "redis")
-    it("never lets a body that was cut look whole", async () => {
-      const wire = await link(server.port);
-      const url = server.url.replace(/\d+$/, String(wire.port));
-      const halves = new Halves();
-      const { near, far } = (await relayed({
-        nodes: ["near", "far"],
-        brokers: { [relay]: { kind, loginOf: () => ({ url }) } },
-        own: CUT_SETTINGS,
-        handle: halves.handle,
-      })) as { near: Member; far: Member };
-      await halves.expectEveryCutNoticed({
-        near: near.forwarder,
-        far: far.forwarder,
-        to: near.at("far"),
-        wire,
-      });
+  it("never lets a body that was cut look whole", async () => {
+    const wire = await link(server.port);
+    const url = server.url.replace(/\d+$/, String(wire.port));
+    const halves = new Halves();
+    const { near, far } = (await relayed({
+      nodes: ["near", "far"],
+      brokers: { [relay]: { kind, loginOf: () => ({ url }) } },
+      own: CUT_SETTINGS,
+      handle: halves.handle,
+    })) as { near: Member; far: Member };
+    await halves.expectEveryCutNoticed({
+      near: near.forwarder,
+      far: far.forwarder,
+      to: near.at("far"),
+      wire,
     });
+  });
 
   const skipped = released ? "" : " (skipped here: no Git history)";
   (released ? it : it.skip)(`connects to a forwarder of the last release${skipped}`, async () => {

@@ -11,7 +11,6 @@ import {
   stageScript,
 } from "../../../components/host/remoteText";
 import { parseFacts, parseVerdict, type Verdict } from "../../../components/host/verdict";
-import { isSoak } from "../../e2e/soak";
 import { describeUnless } from "../../skip";
 import { Box } from "../host/box";
 import { planOf } from "../host/plans";
@@ -112,16 +111,15 @@ cat running; rm running`);
     expect(started()).toBe("one 4.0");
   });
 
-  if (isSoak)
-    it("comes back when the agent is killed in a switch", () => {
-      const { prepare, activate } = specsOf("two");
-      run("prepare", prepare);
-      box.sh(
-        `python3 -B /tmp/killAfter.py ${agentDir()} venv agent || true`,
-        JSON.stringify(activate),
-      );
-      expect(started()).toBe("one 4.0");
-    });
+  it("comes back when the agent is killed in a switch", () => {
+    const { prepare, activate } = specsOf("two");
+    run("prepare", prepare);
+    box.sh(
+      `python3 -B /tmp/killAfter.py ${agentDir()} venv agent || true`,
+      JSON.stringify(activate),
+    );
+    expect(started()).toBe("one 4.0");
+  });
 
   it("restarts with new code and packages, and goes back with a rollback", () => {
     const specs = specsOf("two");

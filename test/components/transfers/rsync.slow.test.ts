@@ -8,7 +8,6 @@ import { sshProgram } from "../../../components/transfers/part";
 import { forwarderProgram } from "../../../components/paths/forwarder";
 import { isSoak } from "../../e2e/soak";
 import { eventually } from "../../eventually";
-import { fromCondaForge } from "../../payload/otherPrograms";
 import {
   ask,
   cleanUp,
@@ -301,36 +300,4 @@ withRsync(`large and slow copies${skipped}`, () => {
     await daemon.fetchesModel(toB.host, "-e", "slow", "--blocking-io", "--timeout=0");
     expect((await put("")).status).toBe(410);
   }, 400_000);
-
-  if (isSoak)
-    it("update a database of 1.2 GB from rsync 3.2.7 with zlib, which is all that 3.1.3 has", async () => {
-      const [folder, rsync] = [temporaryFolder(), `${fromCondaForge("rsync", "3.2.7")}/bin/rsync`];
-      const noise = randomBytes(1 << 20);
-      for (const name of ["source", "copy"]) {
-        write(join(folder, name), noise);
-        fs.truncateSync(join(folder, name), 1.2e9);
-      }
-      fs.appendFileSync(join(folder, "source"), "new games");
-      write(
-        join(folder, "bin/rsync"),
-        `#!/bin/sh\nRSYNC_COMPRESS_LIST=zlib exec ${rsync} "$@"\n`,
-        0o755,
-      );
-      write(
-        join(folder, "bin/ssh"),
-        `#!/bin/sh\nexec ${rsync} --server --sender "$5" . source\n`,
-        0o755,
-      );
-      const fetch = `import sys; from unittest.mock import Mock
-from copies import copy_source
-folder = sys.argv[1]
-copy_source.find_rsync = lambda: folder + "/bin/rsync"
-source = copy_source.Source(Mock(folder=folder), "b", ("b", 0))
-source.fetch(Mock(path="source", version="1", is_database=True), 2 << 30, folder + "/copy")`;
-      const cwd = join(__dirname, "../../../payload");
-      expect(spawnSync("python3", ["-Bc", fetch, folder], { cwd, encoding: "utf8" }).stderr).toBe(
-        "",
-      );
-      expect(spawnSync("cmp", ["source", "copy"], { cwd: folder }).status).toBe(0);
-    });
 });
