@@ -120,11 +120,11 @@ class Trash:
             log(f"{one.file} is no longer kept: {why}")
 
     def _places(self, files: list[KeptFile]) -> list[str]:
-        """Returns where these files are, with the previous versions of paths that end with them."""
+        """Returns where these files are, with the previous versions that have no successor."""
         paths = {one.path for one in files} - {one.path for one in set(self.files) - set(files)}
-        gone = [path for path in paths if not os.path.exists(f"{self._store.latest}/{path}")]
-        previous = [self.place(PREVIOUS, path) for path in gone]
-        return [*filter(os.path.exists, previous), *(self.place(one.file) for one in files)]
+        pairs = [(self.place(PREVIOUS, path), f"{self._store.latest}/{path}") for path in paths]
+        previous = [old for old, new in pairs if os.path.exists(old) and not may_replace(old, new)]
+        return [*previous, *(self.place(one.file) for one in files)]
 
     def make_room(self, needed: int) -> None:
         """Frees so many bytes by discarding files early, or none. Nothing goes during a loss."""

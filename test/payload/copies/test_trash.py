@@ -266,6 +266,24 @@ class Space(WithClock):
             self.write(SAMPLES, 2)
             self.assertIsNone(self.copy()["error"])
 
+    def shrink_samples(self):
+        for percent in (5, 1):
+            self.write(SAMPLES, percent)
+            self.copy()
+
+    def test_the_kept_version_of_a_shrunken_training_file_gives_way_at_the_cap(self):
+        self.shrink_samples()
+        self.fill(84.5)
+        self.write(CHAMPION, 2)
+        self.assertIsNone(self.copy()["error"])
+        self.assertEqual(self.fact()["purged"]["paths"], [SAMPLES])
+
+    def test_the_kept_version_of_a_shrunken_file_frees_its_room_when_it_expires(self):
+        self.shrink_samples()
+        before = self.percent()
+        self.copy(15 * DAY)
+        self.assertEqual(round(before - self.percent()), 5)
+
     def test_nothing_goes_for_games_of_which_the_leader_can_make_no_snapshot(self):
         self.write(SAMPLES, 2)
         self.copy()
