@@ -112,7 +112,11 @@ def prepare(folder: NodeFolder, programs: dict[str, str]) -> dict[str, Any]:
 
 
 def install(folder: NodeFolder, end_jobs: bool, only_checks: bool) -> None:
-    print_notes(mac_checks.old_managers(folder) if folder.is_mac else [])
+    if folder.is_mac:
+        # The notes start Python as the daemon's user, who has to exist.
+        preflight.check_identity(folder)
+        preflight.check_machine(folder)
+        print_notes(mac_checks.old_managers(folder))
     programs = check(folder, end_jobs, rehearses=only_checks)
     if only_checks:
         print_notes(mac_checks.outlook(folder))

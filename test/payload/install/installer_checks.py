@@ -27,6 +27,7 @@ import mac_network
 import new_hosts
 import rehearsal
 import shell_texts
+import steps
 
 from agent import state
 from agent.system import shell
@@ -141,6 +142,16 @@ class Checks(unittest.TestCase):
         ):
             problem = next(mac_checks.daemon_problems(self.folder, False))
         self.assertRegex(problem, "node.plist.*p2p:takeover")
+
+    def test_a_wrong_user_is_named_also_while_an_old_daemon_runs(self):
+        self.folder.prepare["python"].update(user="no-such-user", interpreter="python3")
+        old = mock.patch("agent.takeover.succession.first_daemon", lambda: {"pid": os.getpid()})
+        on_mac = mock.patch("agent.takeover.old_environment.IS_MAC", True)
+        found = {"competitors": [], "keptManagers": []}
+        survey = mock.patch("agent.takeover.competitors.survey", lambda: found)
+        with old, on_mac, survey, mock.patch("os.geteuid", lambda: 0):
+            with self.assertRaisesRegex(InstallError, "there is no user no-such-user"):
+                steps.install(self.folder, end_jobs=False, only_checks=True)
 
     def test_a_text_that_sh_cannot_parse_is_named(self):
         with mock.patch.object(pwd, "getpwnam", return_value=pwd.getpwuid(0)):
