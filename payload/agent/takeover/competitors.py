@@ -1,5 +1,5 @@
 """Finds and reports old managers of the daemon. With takeover it disables them, and leaving restores them."""
-import os
+import errno, os
 from agent import state
 from agent.network import ports
 from agent.paths import START_SCRIPTS
@@ -9,13 +9,24 @@ from agent.takeover import commands, dependents, old_jobs, old_lines, old_proces
 
 CRONTABS = ["/etc/crontab", "/etc/cron.d/*", "/var/spool/cron/crontabs/*", "/var/spool/cron/*", "/usr/lib/cron/tabs/*"]
 STARTERS = ["/etc/rc.local", "/root/.bashrc", "/root/.profile", "/root/.bash_profile", "/home/*/.bashrc", "/home/*/.profile", "/home/*/.bash_profile"] + START_SCRIPTS
+STARTERS += ["/Users/*/" + name for name in (".bashrc", ".profile", ".bash_profile", ".zshrc", ".zprofile")]
+
+
+def readable_text(path: str) -> str:
+    """Returns no text for a file that macOS withholds even from root, such as a profile that is linked into iCloud."""
+    try:
+        return files.text_of(path)
+    except PermissionError as error:
+        if error.errno != errno.EPERM:
+            raise
+        return ""
 
 
 def lines(kind, patterns):
     """Lines of crontabs and start scripts that start the daemon or a watcher of it."""
     found = []
     for path in sorted({path for pattern in patterns for path in files.matching(pattern) if os.path.isfile(path)}):
-        for number, reading in old_lines.managers(kind, path, files.text_of(path)).items():
+        for number, reading in old_lines.managers(kind, path, readable_text(path)).items():
             place = "%s:%d" % (path, number + 1)
             # The whole line may contain tokens, so only the script's name is reported.
             found.append({"kind": kind, "id": place, "detail": "starts " + reading.manages, **commands.other_work(reading.others, place)})

@@ -43,7 +43,7 @@ def in_crontab(path: str, text: str) -> dict[int, Reading]:
 
 def in_script(path: str, text: str) -> dict[int, Reading]:
     """Reads each command, with the folder and the variables that those before it have set."""
-    home = os.path.dirname(path) if path.startswith("/home/") else "/root"
+    home = os.path.dirname(path) if path.startswith(("/home/", "/Users/")) else "/root"
     found, index, before = {}, 0, Reading("", home, home)
     before.functions = shell_text.functions_in(text)
     for group in commands(text):
@@ -61,7 +61,8 @@ def disabled(kind: str, path: str, text: str) -> str:
     """Comments out the commands that do nothing but manage the daemon."""
     chosen = {index for index, one in managers(kind, path, text).items() if not one.others}
     if kind != "cron":
-        return without_commands(text, chosen)
+        # A Mac's profile may be valid for zsh or a newer bash, although Apple's bash rejects it.
+        return without_commands(text, chosen, path.startswith("/Users/") or parses(text))
     lines = enumerate(text.split("\n"))
     return "\n".join(COMMENT + line if index in chosen else line for index, line in lines)
 
@@ -88,9 +89,9 @@ def parses(text: str) -> bool:
     return bool(shell.run(check, stdin=text.encode("utf-8", "replace"), quiet=True)[0] == 0)
 
 
-def without_commands(text: str, first_lines: set[int]) -> str:
+def without_commands(text: str, first_lines: set[int], was_valid: bool) -> str:
     """Comments whole commands out, in a way that leaves the script valid."""
-    groups, was_valid = commands(text), parses(text)
+    groups = commands(text)
     for at, group in enumerate(groups):
         if sum(map(len, groups[:at])) not in first_lines:
             continue

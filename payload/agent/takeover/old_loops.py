@@ -72,7 +72,7 @@ def configured() -> list[dict[str, Any]]:
     for kind, patterns in STARTERS.items():
         paths = {path for pattern in patterns for path in files.matching(pattern)}
         for path in filter(os.path.isfile, sorted(paths)):
-            text = files.text_of(path)
+            text = competitors.readable_text(path)
             code = "\n".join(filter(may_start, text.split("\n"))) if search(text) else ""
             if search(code):
                 found.append(entry(kind, os.path.basename(path) if kind == "unit" else path, code))

@@ -1,5 +1,6 @@
 """What a takeover takes for a manager of the daemon, and what it checks before a stop."""
 
+import errno
 import os
 import pwd
 import subprocess
@@ -14,7 +15,17 @@ from private import needs_root
 
 from agent import paths, state
 from agent.journal import Run
-from agent.takeover import commands, old_lines, old_units, ownership, succession, way_back
+from agent.system import files
+from agent.takeover import (
+    commands,
+    competitors,
+    old_lines,
+    old_loops,
+    old_units,
+    ownership,
+    succession,
+    way_back,
+)
 
 DAEMON = "python3 scripts/p2p_orchestrator.py --node-id $(hostname)"
 
@@ -100,6 +111,41 @@ class Managers(InFolder):
         with mock.patch.multiple(old_units, **folders):
             names = sorted(Path(name).stem for name in old_units.unit_files())
         self.assertEqual(names, ["own", "p2p", "p2p@a", "same"])
+
+
+class OnMac(InFolder):
+    def setUp(self):
+        super().setUp()
+        matching = files.matching
+        below_top = mock.patch.object(files, "matching", lambda one: matching(f"{self.top}{one}"))
+        below_top.start()
+        self.addCleanup(below_top.stop)
+
+    def starters(self):
+        return [one["id"] for one in competitors.lines("starter", competitors.STARTERS)]
+
+    def test_the_profiles_of_its_users_are_searched(self):
+        names = (".bash_profile", ".zprofile", ".zshrc")
+        profiles = [self.write("Users/ann/" + name, f"nohup {DAEMON} &") for name in names]
+        self.assertEqual(self.starters(), [path + ":1" for path in profiles])
+
+    def test_a_profile_finds_scripts_in_its_own_home(self):
+        (reading,) = old_lines.in_script("/Users/ann/.zshrc", DAEMON).values()
+        self.assertEqual(reading.variables["HOME"], "/Users/ann")
+
+    def test_a_profile_that_macos_withholds_fails_no_probe(self):
+        self.write("Users/ann/.zshrc")
+        with mock.patch.object(files, "read", side_effect=OSError(errno.EPERM, "in iCloud")):
+            self.assertEqual((self.starters(), old_loops.configured()), ([], []))
+
+    def test_a_profile_that_only_zsh_can_parse_keeps_its_structure(self):
+        path = "/Users/ann/.zshrc"
+        text = "for file (~/.zsh/*(N)) source $file\n"
+        text += f"if ! pgrep -f p2p_orchestrator.py; then\n  {DAEMON} &!\nfi\n"
+        edited = old_lines.disabled("starter", path, text)
+        self.assertNotIn(old_lines.COMMENT, edited)
+        self.assertEqual(old_lines.managers("starter", path, edited), {})
+        self.assertEqual(old_lines.restored(edited), text)
 
 
 class Successors(InFolder):
