@@ -86,11 +86,7 @@ export class SimulatedStack<Hosts extends Connector = SimulatedHosts> {
         .mockImplementation((...said: unknown[]) => void messages.push(...said)),
     );
     const registered = await startStrictMocks(
-      // A provider gives an imported resource the last part of its import ID.
-      (_type, name, inputs, id) => ({
-        id: id?.split("/").at(-1) || `${name}-id`,
-        state: { ...inputs, stdout: "" },
-      }),
+      (_type, name, inputs) => ({ id: `${name}-id`, state: { ...inputs, stdout: "" } }),
       isPreview,
     );
     this.registered = registered;

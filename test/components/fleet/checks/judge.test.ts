@@ -132,5 +132,5 @@ try:
 except dial.Failed as error:
     print(error)`;
   const reason = execFileSync("python3", ["-Bc", program], { cwd: "payload", encoding: "utf8" });
-  expect(causeOf({ kind: "path", name: "direct", state: "failed", reason })).toBe("filtered");
+  expect(causeOf({ kind: "path", name: "direct", state: "fails", reason })).toBe("filtered");
 });

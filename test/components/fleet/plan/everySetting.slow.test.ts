@@ -21,7 +21,7 @@ const NATS = { kind: "nats", nats: pin("2.10.29") };
 const vast = { ringrift_path: "/srv/ringrift/ai-service" };
 const RULE = { from: "leader", to: "workers", files: ["models/*.pth"] };
 /** `beforeEach` adds the account and the address of its API. */
-const cloudflare = {};
+const [cloudflare, rotated] = [{}, { tokenGeneration: 2 }];
 const TUNNELS = { cloudflare, cloudflareSecret: TWO_SECRETS[0], clusterToken: TWO_SECRETS[1] };
 
 /** Has each setting's successive values, and the other settings that it needs. */
@@ -83,8 +83,7 @@ const CHANGES: Record<string, readonly [values: readonly unknown[], needs?: obje
   receiverSecret: [TWO_SECRETS, MONITORS],
   tailnet: [[pin("1.102.2"), pin("1.102.3"), undefined], TAILNET],
   tailnetAuthKey: [["tskey-auth-k1-one", "tskey-auth-k2-two"], TAILNET],
-  cloudflare: [[cloudflare, undefined], TUNNELS],
-  cloudflareSecret: [TWO_SECRETS, TUNNELS],
+  cloudflare: [[cloudflare, rotated, undefined], TUNNELS],
 };
 
 /** These choose the hosts of a run, or say how the controller works. */
@@ -95,14 +94,16 @@ const OF_THE_RUN =
 withoutWaiting();
 beforeEach(async () => {
   const apis = await startApis();
-  Object.assign(cloudflare, apis["p2p:cloudflare"], { access: false });
+  for (const value of [cloudflare, rotated])
+    Object.assign(value, apis["p2p:cloudflare"], { access: false });
   for (const name of ["cloudflare:baseUrl", "cloudflare:apiToken"])
     Object.assign(TUNNELS, { [name]: apis[name] });
 });
 
 it("has values for every setting", () => {
   const all = [...Object.keys(SETTINGS.shape), ...SECRETS];
-  expect([...Object.keys(CHANGES), ...OF_THE_RUN].sort()).toEqual(all.sort());
+  // Pulumi's mocks keep no state, which a new `cloudflareSecret` needs. `tokenGeneration` does the same to a host.
+  expect([...Object.keys(CHANGES), ...OF_THE_RUN, "cloudflareSecret"].sort()).toEqual(all.sort());
 });
 
 it.each(Object.entries(CHANGES))(
