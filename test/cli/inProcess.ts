@@ -9,10 +9,16 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { PassThrough } from "node:stream";
 import { text } from "node:stream/consumers";
+import pLimit from "p-limit";
 import { main } from "../../cli/main";
 import { type fleet as fleetProcess, root } from "./run";
 
-export async function fleet(
+/** A command takes over the process's streams and folder, so calls wait for each other. */
+const oneAtATime = pLimit(1);
+
+export const fleet: typeof runHere = (...given) => oneAtATime(() => runHere(...given));
+
+async function runHere(
   args: readonly string[],
   input = "",
   cwd = root,

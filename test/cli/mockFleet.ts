@@ -12,6 +12,7 @@ import { type ActivatePresent, type PreparePresent } from "../../components/host
 import { type Note, NOTES_FOLDER } from "../../components/repair/notes";
 import { factsInOrder } from "../../lab/simulation/factsInOrder";
 import { makeKeys, pinOf, startServer, type TestServer } from "../components/ssh/sshServer";
+import { fleet } from "./inProcess";
 
 export const VOTERS = ["v1", "v2", "v3"];
 export const NAMES = [...VOTERS, "w1", "w2"];
@@ -51,6 +52,11 @@ export class MockFleet {
   /** Where the gateway forwards to: a host's `address:port` → that of its server here. */
   readonly standIns: Record<string, string> = {};
   private readonly servers: TestServer[] = [];
+
+  /** Runs `fleet` for these hosts, in the test's own process. */
+  run(args: readonly string[], env: NodeJS.ProcessEnv = {}): ReturnType<typeof fleet> {
+    return fleet(args, "", this.folder, { XDG_CACHE_HOME: this.folder, ...env });
+  }
 
   async start(): Promise<void> {
     const [operator, keys] = [makeKeys(), makeKeys()];

@@ -25,8 +25,7 @@ const env = {
   XDG_CACHE_HOME: hosts.folder,
   GITHUB_ACTOR: "ada",
 };
-const fleetWith = (more: object, ...args: string[]) =>
-  run([process.execPath, BIN, ...args], { cwd: hosts.folder, env: { ...env, ...more } });
+const fleetWith = (more: object, ...args: string[]) => hosts.run(args, { ...env, ...more });
 const fleet = (...args: string[]) => fleetWith({}, ...args);
 const flat = (output: string) => output.replace(/\s+/g, " ");
 

@@ -1,19 +1,13 @@
 /** `fleet restart --service` against SSH servers in this process. */
 
-import { join } from "node:path";
 import { type Report } from "../../cli/operate/results";
 import { type TeamServiceFact } from "../../components/host/facts/teamServices";
 import { run } from "../../lab/fleet/run";
 import { commandsToRun } from "../docs/commandsToRun";
 import { MockFleet } from "./mockFleet";
-import { root } from "./run";
 
 const hosts = new MockFleet();
-const fleet = (...args: string[]) =>
-  run([process.execPath, join(root, "bin", "fleet.js"), ...args], {
-    cwd: hosts.folder,
-    env: { PATH: process.env["PATH"], NO_COLOR: "1", XDG_CACHE_HOME: hosts.folder },
-  });
+const fleet = (...args: string[]) => hosts.run(args);
 
 function give(host: string, condition: TeamServiceFact["condition"]): void {
   const rest = { why: "v1 leads now", exits: 0, since: null, leaderOnly: true, installed: null };

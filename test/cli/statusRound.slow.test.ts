@@ -10,7 +10,6 @@ import { WORKING } from "../components/fleet/work/cases";
 import { viewOf } from "../components/fleet/work/problemCases";
 import { mistakeIn } from "../docs/fleetParser";
 import { healthy, MockFleet } from "./mockFleet";
-import { root } from "./run";
 
 const hosts = new MockFleet();
 beforeAll(() => hosts.start());
@@ -18,10 +17,7 @@ beforeEach(() => hosts.reset());
 afterAll(() => hosts.close());
 
 async function fleet(...args: string[]) {
-  const { code, stdout } = await run([process.execPath, join(root, "bin", "fleet.js"), ...args], {
-    cwd: hosts.folder,
-    env: { PATH: process.env["PATH"], NO_COLOR: "1", XDG_CACHE_HOME: hosts.folder },
-  });
+  const { code, stdout } = await hosts.run(args);
   return { code, stdout, flat: stdout.replace(/\s+/g, " ") };
 }
 

@@ -25,11 +25,7 @@ let original: string;
 /** An sshd that closes every connection. */
 const broken = createServer((socket) => socket.end().resume());
 
-const fleet = (...args: string[]) =>
-  run([process.execPath, join(root, "bin", "fleet.js"), ...args], {
-    cwd: hosts.folder,
-    env: { PATH: process.env["PATH"], NO_COLOR: "1", XDG_CACHE_HOME: hosts.folder },
-  });
+const fleet = (...args: string[]) => hosts.run(args);
 const flat = (text: string): string => text.replace(/\s+/g, " ");
 
 /** Also checks that the next command is one that `fleet` accepts. */
