@@ -243,7 +243,8 @@ export const STRICT_KEYS: ReadonlySet<string> = new Set(
   `ssh_host ssh_port ssh_user ssh_key ssh_host_key ssh_jump ringrift_path venv_activate status role note p2p_enabled
    p2p_port p2p_public_host p2p_public_port p2p_url p2p_number p2p_methods p2p_voter tailscale_ip tailscale_ipv6
    is_container needs_userspace_tailscale is_ephemeral nat_blocked force_relay_mode relay_capable relay_primary
-   relay_secondary relay_tertiary relay_quaternary supervisor provider gpu`.split(/\s+/),
+   relay_secondary relay_tertiary relay_quaternary supervisor provider gpu
+   vast_instance_id runpod_id nebius_id vultr_id hetzner_id aws_instance_id`.split(/\s+/),
 );
 
 /** Keys of a host that only the daemon or other tools use; they cause no finding. */

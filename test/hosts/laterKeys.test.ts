@@ -72,3 +72,15 @@ it.each(["3x", "TODO"])("p2p_key_generation: %s does not bring a revoked key bac
   const { host, codes } = load(`p2p_key_generation: ${value}`, planOptionsOf(settings));
   expect([host?.action, codes]).toEqual(["refused", ["invalid-value"]]);
 });
+
+it.each([
+  "vast_instance_id",
+  "runpod_id",
+  "nebius_id",
+  "vultr_id",
+  "hetzner_id",
+  "aws_instance_id",
+])("refuses a host whose %s is a placeholder or no text, as 0.6.0 did", (key) => {
+  for (const value of ["<fill-in>", "[a, b]"])
+    expect([value, load(`${key}: ${value}`).host?.action]).toEqual([value, "refused"]);
+});
