@@ -116,7 +116,15 @@ export function renderOutputs(outputs: StackOutputs, format: Format, host?: stri
  */
 function recapOf({ recap }: StackOutputs): Recap {
   if (recap === undefined) throw new UsageError("the stack has no recap yet", "run pulumi up");
-  return recap;
+  return recap.version?.startsWith("0.6.")
+    ? { ...recap, groups: recap.groups.map(withCommandLine) }
+    : recap;
+}
+
+/** Marks the command in a hold of 0.6.0, which stored no `line`. A command that is cut or wrapped is not safe to paste. */
+function withCommandLine(group: Recap["groups"][number]): Recap["groups"][number] {
+  const [, line] = /run as root there: (.+)/.exec(group.detail) ?? [];
+  return group.kind === "held" && line ? { ...group, line } : group;
 }
 
 function renderNodeConfs(files: Readonly<Record<string, string>>, host?: string): string {
