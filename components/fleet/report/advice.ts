@@ -1,5 +1,6 @@
 /** Chooses the command with which a recap ends. */
 
+import { matchesLimit, splitPatterns } from "../limit";
 import { forAllHosts, withFlags, withOverrides } from "../overrides";
 import { hostList } from "./hostList";
 import { type NextStep, type Recap } from "./report";
@@ -16,11 +17,13 @@ export interface RetryWith {
   readonly isPulumi?: true;
 }
 
+type Pending = Pick<Recap, "retry"> & Partial<Pick<Recap, "groups">>;
+
 const PLAIN: RetryWith = { up: "pulumi up", outputs: "npx fleet outputs", isPulumi: true };
 
 /** Returns the recap's last words and a command for copying, or null if nothing is left to do. */
 export function adviceOf(
-  recap: Pick<Recap, "retry" | "badCommit" | "next">,
+  recap: Pending & Pick<Recap, "badCommit" | "next">,
   commands: RetryWith = PLAIN,
 ): NextStep | null {
   if (recap.badCommit) {
@@ -35,12 +38,20 @@ export function adviceOf(
 
 /** Returns the command that retries the pending and failed hosts, or null if there are none. */
 export function retryCommand(
-  { retry }: Pick<Recap, "retry">,
+  { retry, groups = [] }: Pending,
   { up, outputs, isPulumi }: RetryWith = PLAIN,
 ): string | null {
   if (retry === null) return null;
+  // Unreachable and blocked hosts are retried even if they were outside the limit, where no override was meant to apply.
+  const [retried, limit] = [splitPatterns(retry), splitPatterns(process.env["P2P_LIMIT"] ?? "")];
+  const goesFurther = groups
+    .flatMap(({ hosts }) => hosts)
+    .some((host) => matchesLimit(host, retried) && !matchesLimit(host, limit));
+  const overrides = goesFurther ? {} : process.env;
   const limited = (hosts: string): string =>
-    withFlags(withOverrides(isPulumi ? `P2P_LIMIT=${hosts} ${up}` : `${up} --limit ${hosts}`));
+    withFlags(
+      withOverrides(isPulumi ? `P2P_LIMIT=${hosts} ${up}` : `${up} --limit ${hosts}`, overrides),
+    );
   return retry.length <= MAX_LIMIT_LENGTH || outputs === null
     ? limited(quoted(retry))
     : // `&&`, because `up` with an empty limit, after a failed first command, would mean every host.
