@@ -198,6 +198,29 @@ describe("the leader", () => {
     expect([flagged(), await stack.pending()]).toEqual([["h2"], []]);
   });
 
+  it("is not promised to step down once its entry is deleted", async () => {
+    stack.hosts.faults.set("h1", "off");
+    stack.leader = "h2";
+    expect((await stack.up()).said).toContain("makes it step down");
+    delete stack.entries["h1"];
+    stack.voters = ["h2", "h3", "h4"];
+    const { said } = await stack.up();
+    expect(said).not.toContain("makes it step down");
+    expect(said).toContain("if the machine returns, stop its daemon yourself");
+    expect((await stack.up()).said).not.toContain("the old leader");
+  });
+
+  it("is not taken for a lost old leader when it is renamed", async () => {
+    stack.hosts.moreFacts = (name) =>
+      name === "h0" ? { installation: { machine: "one", nodes: ["h1"], checkout: null } } : {};
+    const { h1 = {}, ...others } = stack.entries;
+    stack.entries = { ...others, h0: h1 };
+    [stack.leader, stack.voters] = ["h0", ["h0", "h2", "h3"]];
+    const { said } = await stack.preview();
+    expect(said).toContain("h1 is renamed to h0");
+    expect(said).not.toContain("still has its flag");
+  });
+
   it("stays where it is in a run that leaves the old one out", async () => {
     stack.leader = "h2";
     await stack.up({ P2P_LIMIT: "h2" });

@@ -1,6 +1,7 @@
 /** Keeps exactly one leader: adds its part to the hosts, orders a move, and has the stack remember it. */
 
 import * as pulumi from "@pulumi/pulumi";
+import { isGone } from "../../../hosts/plan/action";
 import { type Notice, notice } from "../report/notice";
 import { condition } from "../conditions/catalogue";
 import { holdTask } from "../conditions/resources";
@@ -95,14 +96,19 @@ function inHandover(task: Task, { from, to, held }: Handover): Task {
 
 function noticesOf(start: RunStart, former: readonly FormerLeader[], end: RunEnd): string[] {
   const { config, plan, previous } = start;
+  const renamed = [...end.tasks.values()].map(({ formerName }) => formerName);
   const outOfReach = former.filter(
-    ({ host }) => !end.tasks.get(host)?.facts && !end.members?.get(host)?.isCurrent,
+    ({ host }) =>
+      !end.tasks.get(host)?.facts && !end.members?.get(host)?.isCurrent && !renamed.includes(host),
   );
-  const warnings = outOfReach.map(({ host, stepsDown }) =>
-    stepsDown && config.paths
+  const warnings = outOfReach.map(({ host, stepsDown }) => {
+    // The fleet no longer admits its forwarder, which therefore may never hear of the new leader.
+    if (isGone(plan.hosts.get(host)))
+      return `${host}, the old leader, still has its flag, but has left the fleet: if the machine returns, stop its daemon yourself`;
+    return stepsDown && config.paths
       ? `${host}, the old leader, still has its flag; its path forwarder makes it step down when it returns`
-      : formerLeaderWarning(host, true),
-  );
+      : formerLeaderWarning(host, true);
+  });
   const isMove = former.length > 0 && previous.leader?.node !== plan.coordinator;
   if (!isMove || plan.coordinator === null) return warnings;
   if (config.inventoryCopy === "none")
