@@ -282,6 +282,7 @@ class TheRelaysPages(unittest.TestCase):
         hub = types.SimpleNamespace(mailboxes={b"a": None, b"r1": None})
         self.pages = relay_pages.RelayPages(types.SimpleNamespace(hub=hub))
 
+    @unittest.mock.patch("time.monotonic", lambda: 0.0)
     def test_limit_each_sender_separately_and_remember_a_limited_number(self):
         taken = [self.pages._rate("a").take() for _ in range(relay_pages.BURST + 5)]
         self.assertEqual((taken[0], taken[-1]), (True, False))
