@@ -11,7 +11,7 @@ export const NO_CONTACT: Readonly<Record<NoContact, Condition & { readonly reaso
     code: "no-contact",
     light: "policy",
     reason: "no host answers",
-    text: "No host answers, but the fleet may be healthy.",
+    text: "No host answers, although all may be healthy.",
     remedy: "check this machine's network and VPN first",
   }),
   login: condition({
