@@ -1,3 +1,8 @@
-/** Runs the long form of these tests. */
+import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
+import { describeUnless } from "../skip";
+import { takeoverTests } from "./takeoverWalk";
 
-import "./takeover.test";
+describeUnless(whyNoLab(machineFacts()))(
+  "a fleet that is in use, and that a Linux machine leads",
+  () => takeoverTests("linux"),
+);
