@@ -1,3 +1,41 @@
-/** Runs the long form of these tests. */
+import { randomBytes } from "node:crypto";
+import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
+import { describeUnless } from "../skip";
+import { bootTunnelLab, isSettled, startTunnels, url, ZONE } from "./tunnelFleet";
+import { type TunnelLab } from "./tunnelLab";
 
-import "./tunnels.test";
+describeUnless(whyNoLab(machineFacts()))("tunnels on a lab", () => {
+  let lab: TunnelLab;
+  const fleet = () => lab.fleet;
+
+  beforeAll(async () => {
+    lab = await bootTunnelLab();
+    await startTunnels(lab);
+  });
+
+  afterAll(async () => {
+    await (lab as TunnelLab | undefined)?.down();
+  });
+
+  it("accept every request while the service token is rotated", async () => {
+    const stop = `/tmp/stop-${randomBytes(3).toString("hex")}`;
+    const urls = ["h2", "c2", "p2p"].map(url).join(" ");
+    const watching = fleet().lab.ssh("h1", `python3 /root/client.py watch ${stop} ${urls}`);
+    lab.set(["accessGeneration"], 2);
+    const first = await fleet().mustUp();
+    expect(first).toMatch(/service token 1 stays valid until every host has token 2/);
+    expect((await lab.state()).serviceTokens).toHaveLength(2);
+    await fleet().mustUp();
+    expect((await lab.state()).serviceTokens.map(({ name }) => name)).toEqual([
+      expect.stringContaining(`p2p ${ZONE} 2 `),
+    ]);
+    await fleet().on("h1", `touch ${stop}`);
+    const { asked, failures } = JSON.parse((await watching).stdout) as {
+      asked: number;
+      failures: string[];
+    };
+    expect(failures).toEqual([]);
+    expect(asked).toBeGreaterThan(0);
+    expect(await isSettled(lab)).toBe(true);
+  });
+});

@@ -1,10 +1,18 @@
-import { randomBytes } from "node:crypto";
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { until } from "../../lab/fleet/until";
-import { isSoak } from "./soak";
-import { TunnelLab } from "./tunnelLab";
+import {
+  bootTunnelLab,
+  isSettled,
+  NODES,
+  NOTHING,
+  startTunnels,
+  url,
+  VOTERS,
+  ZONE,
+} from "./tunnelFleet";
+import { type TunnelLab } from "./tunnelLab";
 
 // Not covered: the real Cloudflare; its API, edge, DNS and connector are stand-ins here.
 
@@ -13,12 +21,6 @@ const onLab = why === null ? describe : describe.skip;
 const title = why === null ? "tunnels on a lab" : `tunnels on a lab (skipped here: ${why})`;
 
 jest.setTimeout(900_000);
-
-const ZONE = "fleet.example";
-const NODES = ["c2", "h1", "h2"];
-const VOTERS = ["h1", "h2"];
-const NOTHING = /Resources:\n\s+\d+ unchanged\n/;
-const url = (name: string): string => `https://${name}.${ZONE}/health`;
 
 onLab(title, () => {
   let lab: TunnelLab;
@@ -43,25 +45,18 @@ onLab(title, () => {
     await until(are, 120_000, 300);
     expect(seen).toEqual(wanted);
   };
-  const settled = async (): Promise<boolean> => {
-    const { code, stdout } = await fleet().pulumi("preview", "--expect-no-changes");
-    return code === 0 && NOTHING.test(stdout);
-  };
 
   beforeAll(async () => {
-    lab = await TunnelLab.up({ hosts: NODES, voters: VOTERS });
-    fleet().environment = { LAB_CLOUDFLARE_BACKOFF_MS: "20" };
-    await fleet().mustUp();
-    await Promise.all(["h1", "h2"].map((host) => lab.installClient(host)));
+    lab = await bootTunnelLab();
+    await startTunnels(lab);
   });
 
   afterAll(async () => {
     await (lab as TunnelLab | undefined)?.down();
   });
 
-  it("have nothing to change in a second up and a preview", async () => {
+  it("have nothing to change in a second up", async () => {
     expect(await fleet().mustUp()).toMatch(NOTHING);
-    expect(await settled()).toBe(true);
   });
 
   it("lead each name to its own node, also in a bare container, and the entry to a voter", async () => {
@@ -105,7 +100,7 @@ onLab(title, () => {
     expect(preview.stdout).toMatch(/cloudflared/);
     await fleet().mustUp();
     await answering({ h1: "h1", h2: "h2" });
-    expect(await settled()).toBe(true);
+    expect(await isSettled(lab)).toBe(true);
   });
 
   it("keep every secret out of argv, journal, output and state", async () => {
@@ -131,7 +126,7 @@ onLab(title, () => {
     look("h1 journal", await fleet().on("h1", "journalctl --no-pager -q"));
     look("outputs", JSON.stringify(await fleet().outputs()));
     look("export", (await fleet().pulumi("stack", "export")).stdout);
-    look("up", await fleet().mustUp());
+    look("all runs so far", fleet().said);
     const state = join(fleet().lab.directory.path, "state");
     for (const file of readdirSync(state, { recursive: true, encoding: "utf8" })) {
       const path = join(state, file);
@@ -140,36 +135,13 @@ onLab(title, () => {
     expect(leaks).toEqual([]);
   });
 
-  if (isSoak)
-    it("accept every request while the service token is rotated", async () => {
-      const stop = `/tmp/stop-${randomBytes(3).toString("hex")}`;
-      const urls = ["h2", "c2", "p2p"].map(url).join(" ");
-      const watching = fleet().lab.ssh("h1", `python3 /root/client.py watch ${stop} ${urls}`);
-      lab.set(["accessGeneration"], 2);
-      const first = await fleet().mustUp();
-      expect(first).toMatch(/service token 1 stays valid until every host has token 2/);
-      expect((await lab.state()).serviceTokens).toHaveLength(2);
-      await fleet().mustUp();
-      expect((await lab.state()).serviceTokens.map(({ name }) => name)).toEqual([
-        expect.stringContaining(`p2p ${ZONE} 2 `),
-      ]);
-      await fleet().on("h1", `touch ${stop}`);
-      const { asked, failures } = JSON.parse((await watching).stdout) as {
-        asked: number;
-        failures: string[];
-      };
-      expect(failures).toEqual([]);
-      expect(asked).toBeGreaterThan(0);
-      expect(await settled()).toBe(true);
-    });
-
   it("are deleted with their host: connector first, then the name and the tunnel", async () => {
     fleet().edit(["hosts", "c2", "status"], "retired");
     await fleet().mustUp();
     const names = [...VOTERS, "p2p"].map((name) => `${name}.${ZONE}`).sort();
     expect(await lab.names()).toEqual({ tunnels: names, records: names });
     expect(await fleet().on("c2", "ls /opt | grep -c ringrift-p2p || true")).toBe("0");
-    expect(await settled()).toBe(true);
+    expect(await isSettled(lab)).toBe(true);
   });
 
   it("are all deleted when the fleet is removed", async () => {
