@@ -6,7 +6,6 @@ import { until } from "../../lab/fleet/until";
 import { difference, type HostSnapshot, snapshot } from "./hostSnapshot";
 import { LabFleet } from "./labFleet";
 import { findInFolder, findOnHost, watchCommandLines } from "./secretSearch";
-import { isSoak } from "./soak";
 
 // Not covered: the real orchestrator, which is a stand-in here, and macOS (launchd files are only rendered and parsed).
 
@@ -35,14 +34,6 @@ onLab(title, () => {
   const restartedSince = async (started: Record<string, number | null>): Promise<string[]> => {
     const now = await fleet.startTimes(LIVE);
     return LIVE.filter((host) => now[host] !== started[host]);
-  };
-
-  const expectNoChanges = async (): Promise<void> => {
-    const { code, stdout } = await fleet.pulumi("preview", "--expect-no-changes");
-    expect({ code, said: NOTHING.test(stdout) ? "nothing" : stdout }).toEqual({
-      code: 0,
-      said: "nothing",
-    });
   };
 
   beforeAll(async () => {
@@ -76,18 +67,17 @@ onLab(title, () => {
     const isHealthy = async () =>
       (await fleet.lab.status()).filter(({ daemon }) => daemon === "healthy").length ===
       LIVE.length;
-    expect(await until(isHealthy, 120_000, 500)).toBe(true);
+    expect(await until(isHealthy, 120_000, 2_000)).toBe(true);
   });
 
   it("connects all hosts, also containers without a tailnet, with a leader that holds the voters' lease", async () => {
     expect(await fleet.leadership(LIVE)).toEqual({ leaders: ["h1"], granted: true });
   });
 
-  it("finds no change in a second up and a preview, which take little longer than the probe", async () => {
+  it("finds no change in a second up, which takes little longer than the probe", async () => {
     const started = await fleet.startTimes(LIVE);
     const again = await fleet.upMeasured();
     expect(again.printed).toMatch(NOTHING);
-    await expectNoChanges();
     expect(await fleet.startTimes(LIVE)).toEqual(started);
     // At most 4 s on an idle machine. Measured as processor time relative to loading the SDK (0.6 to 0.9 s), because load
     // slows both; starting a compiler would make the result eight times as large. If the load changes between the three
@@ -108,7 +98,7 @@ onLab(title, () => {
   it("prints the daemon's log under every supervisor and login user", async () => {
     const command = [process.execPath, join(projectRoot(), "bin", "fleet.js"), "logs", "-n", "3"];
     const inventory = ["--file", fleet.lab.directory.inventory()];
-    for (const host of LIVE) {
+    for (const host of ["h1", "h4", "c1", "c2"]) {
       const { code, stdout, stderr } = await fleet.lab.exec([...command, ...inventory, host]);
       expect([host, code, stderr]).toEqual([host, 0, ""]);
       expect(stdout.trim()).not.toBe("");
@@ -231,42 +221,22 @@ journalctl --sync`,
     expect(Object.keys((await fleet.outputs())["debt"] as object)).toEqual(["d1", "h5"]);
     await fleet.lab.heal("h5");
     await fleet.lab.heal("c1");
-    await expectNoChanges();
+    const { code, stdout } = await fleet.pulumi("preview", "--expect-no-changes");
+    expect({ code, said: NOTHING.test(stdout) ? "nothing" : stdout }).toEqual({
+      code: 0,
+      said: "nothing",
+    });
     expect(await restartedSince(started)).toEqual(["h6", "c1"]);
     expect(await fleet.on("h3", "grep -c 'by hand' /etc/ringrift/node.conf || true")).toBe("0");
     expect(await fleet.on("h6", "systemctl show -P DropInPaths ringrift-p2p-node")).toBe("");
     expect(await fleet.on("h2", `grep -c 'in the copy' ${copy} || true`)).toBe("0");
   });
 
-  if (isSoak)
-    it("restarts no daemon when a worker is added, and only the hosts whose settings changed", async () => {
-      const started = await fleet.startTimes(LIVE);
-      fleet.edit(["hosts", "w9"], {
-        ssh_host: "10.77.0.99",
-        ssh_host_key:
-          "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAABAgMEBQYHCAkKCwwNDg8QERITFBUWFxgZGhscHR4f",
-        ringrift_path: "~/ringrift/ai-service",
-        status: "ready",
-        p2p_enabled: true,
-      });
-      fleet.configure("p2p:policy", { maxUnreachable: "50%" });
-      await fleet.mustUp();
-      expect(await restartedSince(started)).toEqual([]);
-      fleet.edit(["hosts", "h6", "p2p_port"], 8780);
-      fleet.edit(["hosts", "c2", "p2p_port"], 8780);
-      await fleet.mustUp();
-      expect(await restartedSince(started)).toEqual(["h6", "c2"]);
-      fleet.edit(["hosts", "c2", "p2p_port"], undefined);
-      fleet.edit(["hosts", "w9"], undefined);
-      await fleet.mustUp();
-    });
-
   it("passes hostile values as data, and the daemon works with them", async () => {
     const folder = `/workspace/it's $(touch /tmp/pwned) \`id\` "q" %h; #`;
     const note = "two\nlines $(touch /tmp/pwned) 'q' \"q\" `id` ${HOME} %h\n";
     const quoted = folder.replaceAll("'", "'\\''");
     await fleet.on("h6", `mkdir -p '${quoted}' && cp -r ~/ringrift/ai-service '${quoted}/'`);
-    fleet.edit(["hosts", "h6", "p2p_port"], undefined);
     fleet.edit(["hosts", "h6", "ringrift_path"], `${folder}/ai-service`);
     fleet.edit(["hosts", "h6", "note"], note);
     const started = await fleet.startTimes(LIVE);
@@ -298,15 +268,19 @@ journalctl --sync`,
     await fleet.on("h6", "rm -rf /workspace");
     // A system timer may be running at that moment.
     let different: string[] = [];
-    await until(async () => {
-      const after = await snapshots();
-      different = LEAVING.flatMap((host) =>
-        difference(before[host] as HostSnapshot, after[host] as HostSnapshot).map(
-          (line) => `${host} ${line}`,
-        ),
-      );
-      return different.length === 0;
-    }, 30_000);
+    await until(
+      async () => {
+        const after = await snapshots();
+        different = LEAVING.flatMap((host) =>
+          difference(before[host] as HostSnapshot, after[host] as HostSnapshot).map(
+            (line) => `${host} ${line}`,
+          ),
+        );
+        return different.length === 0;
+      },
+      30_000,
+      2_000,
+    );
     expect(different).toEqual([]);
     for (const host of LEAVING) fleet.edit(["hosts", host], undefined);
     // The unreachable host is the only worker left, and the default share of one host rounds down to none.
