@@ -55,10 +55,14 @@ export async function watchCommandLines<T>(
 ): Promise<{ result: T; looks: number; seen: string[] }> {
   const seen = new Set<string>();
   let looks = 0;
+  let firstSeen = new Map<string, number>();
   const look = (): void => {
     looks += 1;
-    for (const name of readdirSync("/proc")) {
-      if (!/^\d+$/.test(name)) continue;
+    const pids = readdirSync("/proc").filter((name) => /^\d+$/.test(name));
+    firstSeen = new Map(pids.map((pid) => [pid, firstSeen.get(pid) ?? looks]));
+    for (const [name, first] of firstSeen) {
+      // Most processes are old and keep their command line, so those are read only at every tenth look.
+      if (looks - first > 20 && looks % 10 !== 0) continue;
       try {
         const words = readFileSync(`/proc/${name}/cmdline`, "utf8");
         if (words.includes(text)) seen.add(words.replaceAll("\0", " "));
