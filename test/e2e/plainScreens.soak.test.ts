@@ -1,3 +1,3 @@
-/** Runs the long form of these tests. */
+/** Runs these tests with 45 hosts. */
 
 import "./plainScreens.test";

@@ -88,8 +88,7 @@ it("adds at most six lines for each updated resource with --diff", async () => {
   expect(screen).toContain(`all ${HOSTS} hosts: THREADS: 4 → 8`);
 });
 
-if (isSoak)
-  it("shows the commands' inputs again with p2p:showInputs", async () => {
-    stack.config = { "p2p:env": { THREADS: "8" }, "p2p:showInputs": true };
-    expect(await stack.screen("preview", "--diff")).toMatch(/THREADS *: "4" => "8"/);
-  });
+it("shows the commands' inputs again with p2p:showInputs", async () => {
+  stack.config = { "p2p:env": { THREADS: "8" }, "p2p:showInputs": true };
+  expect(await stack.screen("preview", "--diff")).toMatch(/THREADS *: "4" => "8"/);
+});

@@ -11,7 +11,6 @@ import { until } from "../../lab/fleet/until";
 import { rootFromOutside } from "../../lab/hosts/boot";
 import { LabFleet } from "./labFleet";
 import { smallLab } from "./smallLab";
-import { isSoak } from "./soak";
 
 const why = whyNoLab(machineFacts());
 const onLab = why === null ? describe : describe.skip;
@@ -184,16 +183,15 @@ ls /usr/lib/python3.11/EXTERNALLY-MANAGED; python3 -m pip --version`,
     expect(preview.stdout).toMatch(new RegExp(`${setting}: absent → as written`));
   });
 
-  if (isSoak)
-    it("only lists differing versions when no source is set", async () => {
-      fleet.configure("p2p:source", undefined);
-      await fleet.mustUp();
-      const { h1: commit = "" } = await heads();
-      await fleet.on("c2", "git -C ~/ringrift checkout -q HEAD~1");
-      const preview = await fleet.pulumi("preview", "--expect-no-changes");
-      expect(preview.code).toBe(0);
-      expect(preview.stdout + preview.stderr).toContain(
-        `checkout at ${commit.slice(0, 12)}, one of 2 versions`,
-      );
-    });
+  it("only lists differing versions when no source is set", async () => {
+    fleet.configure("p2p:source", undefined);
+    await fleet.mustUp();
+    const { h1: commit = "" } = await heads();
+    await fleet.on("c2", "git -C ~/ringrift checkout -q HEAD~1");
+    const preview = await fleet.pulumi("preview", "--expect-no-changes");
+    expect(preview.code).toBe(0);
+    expect(preview.stdout + preview.stderr).toContain(
+      `checkout at ${commit.slice(0, 12)}, one of 2 versions`,
+    );
+  });
 });
