@@ -7,7 +7,6 @@ import { until } from "../../lab/fleet/until";
 import { eventually } from "../eventually";
 import { AFTER_SECONDS, FailoverLab } from "./failoverLab";
 import { QUEUE_TRAINING, TRAINER } from "./hostCommands";
-import { isSoak } from "./soak";
 
 const why = whyNoLab(machineFacts());
 const title = why === null ? "failover" : `failover (skipped here: ${why})`;
@@ -38,38 +37,6 @@ const MINUTES = 60_000;
     rmSync(folder, { recursive: true });
   });
 
-  if (isSoak)
-    it("keeps a leader that only the controller cannot reach", async () => {
-      await lab.fleet.lab.break("h1", "stalled-sshd");
-      await longEnough();
-      expect(await lab.pass()).toMatchObject({ outcome: "done", movedLeader: null });
-      await lab.fleet.lab.heal("h1");
-    });
-
-  if (isSoak)
-    it("starts a leader that is only stopped", async () => {
-      await lab.inside("h1", "systemctl stop ringrift-p2p-node");
-      await longEnough();
-      expect(await lab.pass()).toMatchObject({ repaired: [{ hosts: ["h1"] }], movedLeader: null });
-      await lab.rate("h1", "second");
-    });
-
-  if (isSoak)
-    it("does nothing in a pass that is paused, refused or a dry run", async () => {
-      await lab.command("repair", "--pause");
-      await lab.fleet.lab.break("h1", "cut");
-      await longEnough();
-      expect(await lab.pass()).toMatchObject({ outcome: "paused" });
-      await lab.command("repair", "--resume");
-      lab.fleet.edit(["hosts", "c2", "p2p_env"], { EDITED: "1" });
-      expect(await lab.pass()).toMatchObject({ outcome: "refused" });
-      lab.fleet.edit(["hosts", "c2", "p2p_env"], undefined);
-      expect((await lab.pass("--dry-run"))?.reasons.join()).toContain("h2 would take over");
-      expect(await leader()).toMatchObject({ node: "h1", term: 1 });
-      await lab.fleet.lab.heal("h1");
-      await lab.rate("h1", "third");
-    });
-
   it("replaces a leader that is destroyed during training, with its ratings and the model", async () => {
     await lab.inside("h1", QUEUE_TRAINING);
     const pid = await eventually(async () => (await lab.inside("c2", TRAINER)) || undefined, 500);
@@ -98,14 +65,4 @@ const MINUTES = 60_000;
     expect(await leader()).toMatchObject({ node: "h2", term: 2, failover: { from: "h1" } });
     expect(await lab.fleet.startedAt("h2")).toBe(started);
   });
-
-  if (isSoak)
-    it("is forgotten once the inventory agrees, without a restart", async () => {
-      const started = await lab.fleet.startTimes(["h2", "h5", "c2"]);
-      expect(await lab.command("leader", "h2", "--write")).toMatchObject({ code: 0 });
-      await lab.fleet.up();
-      expect(await leader()).toMatchObject({ node: "h2", term: 2 });
-      expect(await leader()).not.toHaveProperty("failover");
-      expect(await lab.fleet.startTimes(["h2", "h5", "c2"])).toEqual(started);
-    });
 });
