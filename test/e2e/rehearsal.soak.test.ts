@@ -1,3 +1,23 @@
-/** Runs the long form of these tests. */
+import { Lab } from "../../lab/fleet/lab";
+import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
+import { describeUnless } from "../skip";
+import { LAST, rehearse, ROUND } from "./rehearse";
 
-import "./rehearsal.test";
+const ID = "rehsoak";
+
+describeUnless(whyNoLab(machineFacts()))("the rehearsal", () => {
+  afterAll(() => Lab.find(ID)?.down());
+
+  it("goes round twice with a long training, and once more after the loss of the leader", async () => {
+    const { code, stderr, states } = await rehearse(
+      ID,
+      "--rounds",
+      "2",
+      "--long-training",
+      "--lose-leader",
+    );
+    expect(code === 0 ? "" : stderr).toBe("");
+    const links = [...ROUND, ...ROUND, "loss of the leader", ...ROUND.slice(0, 4), LAST];
+    expect(states).toEqual(links.map((link) => [link, "ok"]));
+  });
+});

@@ -10,23 +10,12 @@ import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { inCheckout } from "../../lab/fleet/onHosts";
 import { survivesCleanUp } from "../../lab/rehearsal/cleanUp";
 import { LEADER, observe, STANDBY, TRAINER } from "../../lab/rehearsal/hosts";
-import { LINKS } from "../../lab/rehearsal/links";
 import { judgeProviders } from "../../lab/rehearsal/providers";
-import { type Rehearsal } from "../../lab/rehearsal/report";
 import { configOf } from "../../lab/rehearsal/rounds";
-import { fleetAsync, root } from "../cli/run";
-import { isSoak } from "./soak";
+import { root } from "../cli/run";
+import { LAST, rehearse, ROUND } from "./rehearse";
 
 const ID = "rehtest";
-const ROUND = LINKS.map(({ name }) => name);
-const LAST = "no call to a provider";
-
-async function rehearse(...options: string[]) {
-  const words = ["lab", "rehearse", "--id", ID, "--json", ...options];
-  const { code, stdout, stderr } = await fleetAsync(words, root, process.env);
-  const links = stdout === "" ? [] : (JSON.parse(stdout) as Rehearsal).links;
-  return { code, stderr, states: links.map(({ link, state }) => [link, state]) };
-}
 
 function on(host: string, script: string): Promise<string | null> {
   const lab = Lab.attach(ID);
@@ -40,7 +29,7 @@ const title = why === null ? "the rehearsal" : `the rehearsal (skipped here: ${w
   afterAll(() => Lab.find(ID)?.down());
 
   it("goes round, and no program calls a provider although the hosts have keys", async () => {
-    const { code, stderr, states } = await rehearse("--keep", "--fill-disk");
+    const { code, stderr, states } = await rehearse(ID, "--keep", "--fill-disk");
     expect(code === 0 ? "" : stderr).toBe("");
     expect(states).toEqual([...ROUND, "clean-up", LAST].map((link) => [link, "ok"]));
   });
@@ -83,19 +72,6 @@ const title = why === null ? "the rehearsal" : `the rehearsal (skipped here: ${w
   describe("on a new lab", () => {
     beforeEach(() => Lab.find(ID)?.down());
 
-    if (isSoak)
-      it("goes round twice with a long training, and once more after the loss of the leader", async () => {
-        const { code, stderr, states } = await rehearse(
-          "--rounds",
-          "2",
-          "--long-training",
-          "--lose-leader",
-        );
-        expect(code === 0 ? "" : stderr).toBe("");
-        const links = [...ROUND, ...ROUND, "loss of the leader", ...ROUND.slice(0, 4), LAST];
-        expect(states).toEqual(links.map((link) => [link, "ok"]));
-      });
-
     it("bridges what a known fault stops, and goes on to the workers", async () => {
       const checkout = mkdtempSync(join(tmpdir(), "faulty-"));
       cpSync(join(root, "lab/daemon"), checkout, { recursive: true });
@@ -106,7 +82,7 @@ const title = why === null ? "the rehearsal" : `the rehearsal (skipped here: ${w
         join(folder, "gauntlet_executor.py"),
         "no_model_path\nreturn False\nlogger.info\n",
       );
-      const { code, states } = await rehearse("--checkout", checkout).finally(() =>
+      const { code, states } = await rehearse(ID, "--checkout", checkout).finally(() =>
         rmSync(checkout, { recursive: true }),
       );
       const stateOf = (link: string) => (/evaluation|promotion/.test(link) ? "bridged" : "ok");
