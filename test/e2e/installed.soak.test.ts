@@ -1,3 +1,159 @@
-/** Runs the long form of these tests. */
+/** The tutorial after its first chapter, and docs/start/production.md, with the installed package. */
 
-import "./installed.test";
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type Check } from "../../cli/doctor/check";
+import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
+import { fillMonitoringCache } from "../../lab/fleet/monitoringCache";
+import { MIRROR } from "../../lab/fleet/network";
+import { silent } from "../../lab/fleet/progress";
+import { TAILNET_URL } from "../../lab/fleet/tailnet";
+import { until } from "../../lab/fleet/until";
+import { installPackage } from "../package/installed";
+import { describeUnless } from "../skip";
+import { type LabFleet } from "./labFleet";
+import { giveTemplates } from "./monitoringLab";
+import { linesOf, type Reader } from "./reader";
+import { Receiver } from "./receiver";
+import { chapter, HUBS, RENTED, Tutorial } from "./tutorial";
+
+const MINUTES = 60_000;
+jest.setTimeout(30 * MINUTES);
+
+describeUnless(whyNoLab(machineFacts()))("the tutorial", () => {
+  const installation = mkdtempSync(join(tmpdir(), "installed-"));
+  const hosts = [...HUBS, RENTED];
+  const tutorial = new Tutorial(hosts, true);
+  let fleet: LabFleet;
+  let reader: Reader;
+
+  const expectNoChanges = () => reader.paste("npx fleet preview --expect-no-changes");
+
+  beforeAll(async () => {
+    installPackage(installation);
+    await tutorial.start(installation);
+    ({ fleet, reader } = tutorial);
+    await reader.paste(...chapter(1).slice(0, 5));
+    expect(await fleet.leadership(HUBS)).toEqual({ leaders: ["hub-1"], granted: true });
+  });
+  afterAll(async () => {
+    await tutorial.down();
+    rmSync(installation, { recursive: true });
+  });
+
+  it("adds the tailnet", async () => {
+    reader.configure(["p2p:mirror"], MIRROR);
+    reader.configure(["p2p:packageIndex"], new URL("/simple/", MIRROR).href);
+    reader.configure(["p2p:rollout"], { soakSeconds: 2 });
+    reader.configure(["p2p:tailnet"], { loginServer: TAILNET_URL });
+    reader.environment["TAILSCALE_BASE_URL"] = TAILNET_URL;
+    reader.environment["TAILSCALE_API_KEY"] = fleet.lab.tailnet()?.apiKey ?? "";
+    await reader.paste(...chapter(2));
+    expect(await reader.paste("grep -c 'tailscale_ip: 100' distributed_hosts.yaml")).toBe("3\n");
+  });
+
+  it("adds a rented container", async () => {
+    const ssh_host = fleet.lab.machine(RENTED).address;
+    const list = [{ id: 4711003, actual_status: "running", ssh_host, ssh_port: 22 }];
+    writeFileSync(join(reader.home, "vast.json"), JSON.stringify(list));
+    reader.replacements["sync vast"] = "sync vast --from ~/vast.json";
+    const [sync = "", up = "", ...more] = chapter(3);
+    expect(more).toEqual([]);
+    await reader.paste(sync);
+    const restart = `the leader hub-1 last, so that its queue gives work to ${RENTED}`;
+    expect(await reader.paste("npx fleet preview")).toContain(`up restarts ${restart}`);
+    expect(await reader.paste(up)).toContain(`up has restarted ${restart}`);
+    // It needs no GPU, and only the container may claim it.
+    const job = JSON.stringify({ work_type: "tournament", config: { target_node: RENTED } });
+    const queue = (path: string) => fleet.on("hub-1", `curl -sf 127.0.0.1:8770/work/${path}`);
+    await queue(`add -H 'content-type: application/json' -d '${job}'`);
+    const isServed = async () => /"attempts": [1-9]/.test(await queue("history"));
+    expect(await until(isServed, 5 * MINUTES, 2_000)).toBe(true);
+    await expectNoChanges();
+    expect(await fleet.leadership(hosts)).toEqual({ leaders: ["hub-1"], granted: true });
+  });
+
+  it("adds monitors, which report to the dead man's switch", async () => {
+    const cache = await fillMonitoringCache(silent);
+    await giveTemplates(fleet, join(cache, "share"), HUBS);
+    symlinkSync(join(cache, "prometheus"), join(fleet.lab.directory.mirror(), "prometheus"));
+    const receiver = await Receiver.start(fleet.lab);
+    try {
+      reader.secrets["p2p:slackWebhook"] = receiver.url("/slack");
+      reader.secrets["p2p:watchdogUrl"] = receiver.url("/watchdog");
+      await reader.paste(...chapter(4));
+      expect(await until(() => receiver.told("/watchdog").length > 0, 10 * MINUTES)).toBe(true);
+    } finally {
+      receiver.stop();
+    }
+  });
+
+  it("ships a branch and takes it back, with one command each", async () => {
+    const second = tutorial.commit("second", "trial");
+    reader.replacements["BRANCH"] = "trial";
+    // The reader's --yes answers the first question, and this the second.
+    reader.replacements["fleet rollback"] = "fleet rollback --write";
+    expect([chapter(5).length, chapter(6).length]).toEqual([1, 1]);
+    await reader.paste(...chapter(5));
+    expect(await tutorial.commitsOnHosts()).toEqual(hosts.map(() => second));
+    await reader.paste(...chapter(6));
+    expect(await tutorial.commitsOnHosts()).toEqual(hosts.map(() => tutorial.firstCommit));
+    await expectNoChanges();
+  });
+
+  it(
+    "leads on to production, where the doctor misses nothing",
+    async () => {
+      const step = (number: number) => linesOf("docs/start/production.md", `${number}.`);
+      const [doctor = ""] = step(7);
+      const lacking = async () => {
+        const { checks } = JSON.parse((await reader.run(`${doctor} --json`)).stdout) as {
+          checks: Check[];
+        };
+        return checks.flatMap(({ name, status }) => (status === "failed" ? [name] : []));
+      };
+      expect(await lacking()).toEqual([
+        "network",
+        "torch",
+        "standby",
+        "repair",
+        "timer",
+        "failover",
+      ]);
+
+      const {
+        apiUrl = "",
+        apiToken = "",
+        accountId = "",
+        zone = "",
+      } = fleet.lab.cloudflare() ?? {};
+      mkdirSync(join(reader.home, "bucket"));
+      Object.assign(reader.replacements, {
+        "s3://BUCKET": "file://$HOME/bucket",
+        ACCOUNT_ID: accountId,
+        "zone example.com": `zone ${zone}`,
+      });
+      reader.secrets["cloudflare:apiToken"] = apiToken;
+      reader.configure(["cloudflare:baseUrl"], apiUrl);
+      await reader.paste(...step(1));
+      await expectNoChanges();
+      await reader.paste(...step(2));
+
+      // The lab's index has no torch.
+      writeFileSync(
+        join(tutorial.folder, "RingRift", "ai-service", "requirements-jobs.txt"),
+        "psutil\n",
+      );
+      const third = tutorial.commit("third");
+      // This machine's systemd is not the lab's, so one pass stands in for the timer.
+      reader.replacements["sudo systemctl enable --now fleet-repair.timer"] = "npx fleet repair";
+      await reader.paste(...[3, 4, 5, 6].flatMap(step));
+      expect(await tutorial.commitsOnHosts()).toEqual(hosts.map(() => third));
+      expect(await lacking()).toEqual([]);
+      await reader.paste(doctor);
+      expect(await fleet.leadership(hosts)).toEqual({ leaders: ["hub-1"], granted: true });
+    },
+    90 * MINUTES,
+  );
+});

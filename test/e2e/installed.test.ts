@@ -1,16 +1,18 @@
-/** The README's quick start and the tutorial, with the installed package. */
+/** The README's quick start and the tutorial's first chapter, with the installed package. */
 
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { LabDirectory } from "../../lab/fleet/labDirectory";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
+import { until } from "../../lab/fleet/until";
 import { projectRoot } from "../../components/projectRoot";
 import { commandsToRun } from "../docs/commandsToRun";
 import { commandsOfMarkdown } from "../docs/documentedCommands";
 import { installed, installPackage } from "../package/installed";
+import { linesOf } from "./reader";
 import { smallLab } from "./smallLab";
-import { tutorialTests } from "./tutorial";
+import { chapter, HUBS, Tutorial } from "./tutorial";
 
 const why = whyNoLab(machineFacts());
 const onLab = why === null ? describe : describe.skip;
@@ -151,6 +153,28 @@ onLab(title, () => {
       expect(await lab("down")).toMatchObject({ code: 0 });
     });
 
-    describe("the tutorial", () => tutorialTests(folder));
+    describe("the tutorial", () => {
+      const tutorial = new Tutorial(HUBS);
+      beforeAll(() => tutorial.start(folder));
+      afterAll(() => tutorial.down());
+
+      it("leads from an ssh_config to three healthy hosts in five commands, without an edit", async () => {
+        const { fleet, reader, firstCommit } = tutorial;
+        const lines = chapter(1);
+        const first = lines.slice(0, 5);
+        expect(
+          linesOf("README.md", "Your own fleet").map((line) => line.replace(/ +#.*/, "")),
+        ).toEqual([linesOf("docs/start/tutorial.md", "Install").at(-1), ...first]);
+        await reader.paste(...first);
+        expect(await tutorial.commitsOnHosts()).toEqual(HUBS.map(() => firstCommit));
+        expect(await fleet.leadership(HUBS)).toEqual({ leaders: ["hub-1"], granted: true });
+        const [status = "", why = ""] = lines.slice(5);
+        expect(lines).toHaveLength(7);
+        // Exit code 0: every node is healthy, with one leader.
+        const isHealthy = async () => (await reader.run(status)).code === 0;
+        expect(await until(isHealthy, 300_000, 5_000)).toBe(true);
+        expect(await reader.paste(why)).toMatch(/hub-2.*HEALTHY/s);
+      });
+    });
   });
 });
