@@ -1,4 +1,4 @@
-/** What `fleet doctor --production` finds. test/e2e/tutorial.ts follows the page that it belongs to. */
+/** What `fleet doctor --production` finds. test/e2e/installed.soak.test.ts follows the page that it belongs to. */
 
 import { stringify } from "yaml";
 import { askOfPasses } from "../../cli/doctor/lastRuns";

@@ -99,7 +99,7 @@ const RUN_BY: Readonly<Record<string, { readonly test?: string; readonly why?: s
       { test: "test/cli/operate.slow.test.ts" },
     ]),
   ),
-  "fleet deploy": { test: "test/e2e/deploy.test.ts" },
+  "fleet deploy": { test: "test/e2e/deploy.soak.test.ts" },
   "fleet doctor": { test: "test/cli/doctor.slow.test.ts" },
   "fleet ci guard": { why: "needs a forge: test/cli/workflowRun.soak.test.ts runs the workflow" },
   "fleet repair": { why: "needs a confirmed up: test/e2e/repair.soak.test.ts runs it" },
@@ -154,7 +154,7 @@ describe("the documented commands that contact nobody", () => {
   // In this order, because the first command creates the project.
   it.each(["init", "check", "plan", "import", "ci check"])("fleet %s", (part) => {
     const names = { FILE: "hosts.ini", FOLDER: "another" };
-    // test/e2e/tutorial.ts runs the command that needs a repository.
+    // test/e2e/installed.test.ts runs the command that needs a repository.
     const commands = commandsToRun("fleet", part, names).filter(
       (words) => !words.includes("--repository") && !words.includes(LAB_SSH_CONFIG),
     );

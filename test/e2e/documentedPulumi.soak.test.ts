@@ -34,7 +34,7 @@ const NOT_RUN: Readonly<Record<string, string>> = {
   ),
   ...Object.fromEntries(
     ["stack export --file state.json", "login s3://BUCKET", "stack import --file state.json"].map(
-      (text) => [text, "needs a second backend: test/e2e/tutorial.ts"],
+      (text) => [text, "needs a second backend: test/e2e/installed.soak.test.ts"],
     ),
   ),
   "up --plan FILE": "needs a saved plan: test/e2e/pulumiOptions.soak.test.ts",
