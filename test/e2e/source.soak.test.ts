@@ -1,3 +1,0 @@
-/** Runs the long form of these tests. */
-
-import "./source.test";
