@@ -1,29 +1,15 @@
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
-import { projectRoot } from "../../components/projectRoot";
 import { until } from "../../lab/fleet/until";
 import { randomNumbers } from "../conformance/random";
 import { describeUnless } from "../skip";
 import { Cuts } from "./cuts";
 import { lastRecap, recapWith } from "./failedChecks";
 import { type LabFleet } from "./labFleet";
-import {
-  CLOCK_FAST,
-  CLOCK_RIGHT,
-  cut,
-  DIRECT,
-  EVERY_PATH,
-  FOLDER,
-  HURRY,
-  ISOLATE,
-  JOIN,
-  LOOK,
-  MEND,
-  setLeader,
-} from "./monitoringFaults";
+import { FIRST, isQuiet, PSUTIL, SECOND, startMonitored } from "./monitoredFleet";
 import {
   HOSTS as ALL_HOSTS,
   monitoringLab,
@@ -31,30 +17,21 @@ import {
   queryOn,
   withReceiver,
 } from "./monitoringLab";
-import { preferLab } from "./preferLab";
-import { type Message, type Receiver } from "./receiver";
-import { isSoak } from "./soak";
+import { type Receiver } from "./receiver";
 import { breakHosts, expectVerdicts, faultsFor, KINDS, type Round } from "./verdicts";
 
 // The real Prometheus and Alertmanager on two hosts of a lab; a fake receiver stands in for Slack, Discord and the dead
-// man's switch, so their handling of messages is not covered. All faults are injected at once, each on its own host, to
-// share the waiting time. Delays of minutes are shortened on the monitors (HURRY): promtool's tests (test/lab/monitoring)
-// cover the rules' real delays.
+// man's switch, so their handling of messages is not covered.
 
 /** How long the healthy fleet is watched, with the real delays. */
 const QUIET_MINUTES = Number(process.env["MONITORING_QUIET_MINUTES"] ?? 0);
 jest.setTimeout(1_800_000 + QUIET_MINUTES * 60_000);
 
-/** The long tests need no bare container. */
-const HOSTS = ALL_HOSTS.filter((host) => !isSoak || host !== "c2");
+/** h5 is of the same kind as h6. */
+const HOSTS = ALL_HOSTS.filter((host) => host !== "h5");
 const seed = Number(process.env["FAULT_SEED"] ?? Date.now() % 1_000_000);
 
-const [FIRST, SECOND] = MONITORS;
 const SERVICES = ["exporter", "prometheus", "alertmanager"];
-
-const PSUTIL = /No module named 'psutil'/;
-
-const asOver = (title: string): string => title.replace(/^\d+ ×/, "OK:");
 
 describeUnless(whyNoLab(machineFacts()))("monitoring", () => {
   let fleet: LabFleet;
@@ -62,56 +39,16 @@ describeUnless(whyNoLab(machineFacts()))("monitoring", () => {
   const folder = mkdtempSync(join(tmpdir(), "monitoring-lab-"));
 
   const query = (host: string, expression: string) => queryOn(fleet, host, expression);
-  const alerts = async (host: string) => {
-    const found = await query(host, 'ALERTS{alertstate="firing"}');
-    return found.map(({ metric }) => metric["alertname"] ?? "").sort();
-  };
   const pids = (host: string) => {
     const units = SERVICES.map((name) => `ringrift-p2p-${name}`).join(" ");
     return fleet.on(host, `systemctl show -p MainPID --value ${units} | grep .`);
   };
-  /** The `fleet` command, run on this machine in the lab's network. */
-  const command = async (...args: string[]) => {
-    const argv = [process.execPath, join(projectRoot(), "bin/fleet.js"), ...args];
-    const { stdout, stderr } = await fleet.lab.exec(argv, { cwd: folder });
-    return stdout || stderr;
-  };
-  const onEach = (hosts: readonly string[], line: string) =>
-    Promise.all(hosts.map((host) => fleet.on(host, line)));
-  /** Whether a monitor's Alertmanager knows that its Prometheus does not answer. */
-  const isBlind = async (host: string) => {
-    const url = "http://127.0.0.1:9093/api/v2/alerts?filter=alertname%3DPrometheusSilent";
-    return (await fleet.on(host, `curl -s -m 20 '${url}'`)).includes("PrometheusSilent");
-  };
-  const isQuiet = async (host: string) =>
-    (await alerts(host)).join() === (host === FIRST ? "Watchdog" : "StandBy,Watchdog");
-
-  const hasReportedEveryEnd = () => {
-    const last = new Map(receiver.told("/slack").map(({ title }) => [asOver(title), title]));
-    return [...last].every(([over, title]) => title === over);
-  };
-
-  /** Waits for each of the messages. @returns all messages received until then, except those about `left` */
-  const heard = async (wanted: readonly string[], from: number, left = /^$/) => {
-    const told = () => receiver.told("/slack", from).filter(({ title }) => !left.test(title));
-    const titles = () => told().map((message) => message.title);
-    await until(() => wanted.every((one) => titles().includes(one)), 1_200_000, 500);
-    return told();
-  };
-  const expectOnce = (told: readonly Message[], wanted: readonly string[], speaker: string) => {
-    expect(told.map((message) => message.title).sort()).toEqual([...wanted].sort());
-    const address = fleet.lab.machine(speaker).address;
-    expect(new Set(told.map((message) => message.from))).toEqual(new Set([address]));
-  };
 
   beforeAll(async () => {
-    fleet = await monitoringLab(folder, isSoak ? ["cloudflare"] : [], HOSTS);
-    // The monitors report a lost quorum if the daemons start half a minute after them.
-    preferLab(fleet.lab.id);
+    fleet = await monitoringLab(folder, [], HOSTS);
     receiver = await withReceiver(fleet);
     fleet.edit(["hosts", "h6", "status"], "offline");
-    await fleet.mustUp();
-    await fleet.stopQuickly(HOSTS);
+    await startMonitored(fleet, receiver, HOSTS);
   });
 
   afterAll(async () => {
@@ -136,206 +73,13 @@ describeUnless(whyNoLab(machineFacts()))("monitoring", () => {
 
   it("sends no alert for a healthy fleet, and reports to the dead man's switch", async () => {
     for (const host of MONITORS)
-      expect([host, await until(() => isQuiet(host), 300_000, 2_000)]).toEqual([host, true]);
+      expect([host, await until(() => isQuiet(fleet, host), 300_000, 2_000)]).toEqual([host, true]);
     const from = receiver.messages.length;
     const signs = () => receiver.told("/watchdog", from).map((message) => message.from);
     expect(await until(() => new Set(signs()).size === 2, 180_000, 1_000)).toBe(true);
     await sleep(QUIET_MINUTES * 60_000);
     expect(receiver.messages.filter(({ path }) => path !== "/watchdog")).toEqual([]);
   });
-
-  /** The shortened delays are reported as manual changes too, until the next `up`. */
-  const CHANGED = ["1 × Drift at aws", "1 × Drift at hetzner"];
-  /** A host that is cut off has lost two paths, and may be told of in two messages. */
-  const PATHS = /PathLost/;
-  const FAULTS = [
-    "1 × ClockOff at aws",
-    "1 × CutOff at nebius",
-    "1 × DaemonCrashLoop at nebius",
-    "1 × DaemonHung at nebius",
-    "1 × DaemonNotRunning at aws",
-    "1 × DiskNearlyFull at nebius",
-    "1 × Drift at nebius",
-    "1 × ExporterDown at vast",
-    "1 × QuorumMarginZero",
-    "1 × SeveralLeaders",
-    "1 × StorageFails at nebius",
-  ];
-
-  if (isSoak)
-    it("tells of every fault once, with its reason, and once when it is over", async () => {
-      const from = receiver.messages.length;
-      await onEach(MONITORS, `${HURRY}; ${LOOK}`);
-      await Promise.all([fleet.on("h3", CLOCK_FAST), fleet.on("h6", setLeader(true))]);
-      await fleet.lab.break("h4", "daemon-missing-module");
-      await fleet.on("h4", LOOK);
-      await fleet.on("h3", "systemctl stop ringrift-p2p-node");
-      await fleet.on("h5", "systemctl kill -s STOP ringrift-p2p-node");
-      await fleet.lab.break("h5", "disk-full");
-      await fleet.on("h5", LOOK);
-      await fleet.on("h6", cut(EVERY_PATH));
-      await fleet.on("c1", "supervisorctl stop ringrift-p2p-exporter");
-      const all = [...CHANGED, ...FAULTS];
-      const told = await heard(all, from, PATHS);
-      expectOnce(told, all, FIRST);
-      const texts = new Map(told.map((message) => [message.title, message.text]));
-      expect(texts.get("1 × DaemonCrashLoop at nebius")).toMatch(
-        /^• h4: daemon started \d+ times in 5 min, .*No module named 'psutil'\n.*#daemoncrashloop$/,
-      );
-      expect(texts.get("1 × SeveralLeaders")).toContain("h1 h6 lead at the same time");
-      expect(texts.get("1 × ClockOff at aws")).toMatch(/h3: the clock is off by [45](\.\d+)?s/);
-      for (const name of ["alertmanager", "prometheus", "rules"])
-        expect(texts.get("1 × Drift at hetzner")).toContain(`${FOLDER}/${name}.yml`);
-      expect(
-        receiver
-          .told("/discord", from)
-          .map((message) => message.title)
-          .filter((one) => !PATHS.test(one))
-          .sort(),
-      ).toEqual([...all].sort());
-
-      const page = join(folder, "page.html");
-      const table = await command("status", "--html", page, fleet.lab.inventory);
-      for (const text of [table, readFileSync(page, "utf8").replaceAll("&#39;", "'")])
-        expect(text).toMatch(/h4\b[^]*CRASHED[^]*No\s+module\s+named\s+'psutil'/);
-
-      await fleet.lab.heal("h4");
-      await fleet.lab.heal("h5");
-      await fleet.on("h3", `systemctl start ringrift-p2p-node; ${CLOCK_RIGHT}`);
-      await fleet.on("h5", `systemctl kill -s CONT ringrift-p2p-node; ${LOOK}`);
-      await fleet.on("h6", `${MEND}; ${setLeader(false)}`);
-      await fleet.on("c1", "supervisorctl start ringrift-p2p-exporter");
-      const over = FAULTS.map(asOver);
-      expectOnce(await heard([...all, ...over], from, PATHS), [...all, ...over], FIRST);
-      expect(receiver.told("/slack", from).at(-1)?.text).toMatch(/, over after (\d+m)?\d+s\n/);
-    });
-
-  if (isSoak)
-    it("still says everything once when the monitor that speaks is gone", async () => {
-      const GONE = [
-        "1 × DaemonNotRunning at aws",
-        "1 × DaemonNotRunning at hetzner",
-        "1 × OtherMonitorDown",
-        "1 × ProviderDown at nebius",
-        "1 × QuorumLost",
-        "2 × ServiceNotReady at hetzner",
-      ];
-      const inventory = ["--file", fleet.lab.inventory];
-      const silenced = await command("silence", "vast", "1h", "it moves", ...inventory);
-      expect(silenced).toMatch(/provider=vast .* it moves/);
-      const from = receiver.messages.length;
-      // The exporter is stopped first, because it might see one service stopped and the other still running.
-      await fleet.on(
-        FIRST,
-        `systemctl stop ringrift-p2p-exporter
-      systemctl stop ringrift-p2p-prometheus ringrift-p2p-alertmanager; systemctl start ringrift-p2p-exporter`,
-      );
-      await onEach([FIRST, "h3"], "systemctl stop ringrift-p2p-node");
-      for (const host of ["h4", "h5", "h6", "c1"]) await fleet.lab.break(host, "cut");
-      // The second monitor repeats all active alerts when it takes over.
-      const all = [...CHANGED, ...GONE];
-      expectOnce(await heard(all, from), all, SECOND);
-      // Dependent alerts are active but inhibited.
-      expect(await alerts(SECOND)).toContain("NodeDown");
-      for (const host of ["h4", "h5", "h6", "c1"]) await fleet.lab.heal(host);
-      await onEach([FIRST, "h3"], "systemctl start ringrift-p2p-node");
-      // The monitor and its services recover together, and then the first monitor sends the messages itself.
-      const over = GONE.filter((one) => !/Monitor|Service/.test(one)).map(asOver);
-      expectOnce(await heard([...all, ...over], from), [...all, ...over], SECOND);
-      await fleet.mustUp();
-      const told = await heard(["OK: OtherMonitorDown"], from);
-      expect(told.map((message) => message.title)).toContain("OK: OtherMonitorDown");
-      await command("silence", "vast", "--end", ...inventory);
-      expect(await command("silence", ...inventory)).not.toContain("it moves");
-      expect(await command("status", "--history", "h4", fleet.lab.inventory)).toMatch(
-        /NOT HEALTHY +ModuleNotFoundError: No module named\s+'psutil'/,
-      );
-    });
-
-  if (isSoak)
-    it("warns before something fails, and when a monitor has lost its Prometheus", async () => {
-      const tokenFor = async (accessDuration: string) => {
-        const settings = fleet.config<object>("p2p:cloudflare");
-        fleet.configure("p2p:cloudflare", { ...settings, accessDuration });
-        await fleet.mustUp();
-      };
-      const EARLY = [
-        "1 × OneFailureFromCutOff at nebius",
-        "1 × OtherMonitorDown",
-        "1 × PathLost at nebius",
-        "1 × SecretExpires",
-        "1 × ServiceNotReady at aws",
-      ];
-      await tokenFor("120h");
-      await onEach(MONITORS, LOOK);
-      await until(async () => (await isQuiet(FIRST)) && (await isQuiet(SECOND)), 300_000, 2_000);
-      // Alertmanager may still report the end of earlier faults. It never does if their monitor was down.
-      await until(hasReportedEveryEnd, 90_000, 500);
-      const from = receiver.messages.length;
-      await onEach(MONITORS, `${HURRY}; ${LOOK}`);
-      await fleet.on("h6", cut(DIRECT));
-      await fleet.on(SECOND, `systemctl stop ringrift-p2p-prometheus; ${LOOK}`);
-      // Alertmanager was reloaded while the drift of the shortened delays ended, and does not repeat it for hours.
-      const drift = /Drift/;
-      expectOnce(await heard(EARLY, from, drift), EARLY, FIRST);
-      // Its own Alertmanager knows, and says nothing, because the other monitor does.
-      expect(await until(() => isBlind(SECOND), 120_000, 1_000)).toBe(true);
-
-      await fleet.on("h6", MEND);
-      await fleet.on(SECOND, `systemctl start ringrift-p2p-prometheus; ${LOOK}`);
-      expect(await until(async () => !(await isBlind(SECOND)), 120_000, 1_000)).toBe(true);
-      await tokenFor("8760h");
-      await onEach(MONITORS, LOOK);
-      const all = [...EARLY, ...EARLY.map(asOver)];
-      expectOnce(await heard(all, from, drift), all, FIRST);
-    });
-
-  if (isSoak)
-    it("tells of a host that is down, a daemon without peers or a package, and of no leader", async () => {
-      const LAST = [
-        "1 × DaemonIsolated at nebius",
-        "1 × DaemonMissingModule at vast",
-        "1 × NodeDown at nebius",
-        "1 × NoLeader",
-      ];
-      const from = receiver.messages.length;
-      await onEach(MONITORS, `${HURRY}; ${LOOK}`);
-      // Supervisord waits a second longer after each start, so with the short window the crash loop ends after some ten minutes.
-      await fleet.lab.break("c1", "daemon-missing-module");
-      await fleet.lab.break("h5", "cut");
-      await fleet.on("h6", ISOLATE);
-      await fleet.on(FIRST, setLeader(false));
-      const told = await heard(LAST, from);
-      expect(told.map(({ title }) => title)).toEqual(expect.arrayContaining(LAST));
-      expect(told.find(({ title }) => title.includes("MissingModule"))?.text).toMatch(PSUTIL);
-
-      await fleet.on(FIRST, setLeader(true));
-      await fleet.on("h6", JOIN);
-      await fleet.lab.heal("h5");
-      await fleet.lab.heal("c1");
-      await fleet.on("c1", "supervisorctl restart ringrift-p2p-node");
-      const over = LAST.map(asOver);
-      const titles = (await heard(over, from)).map(({ title }) => title);
-      expect(titles).toEqual(expect.arrayContaining(over));
-    });
-
-  if (isSoak)
-    it("tells that the scheduled preview finds changes, and when it finds none", async () => {
-      const from = receiver.messages.length;
-      // Also a manual change that the preview finds.
-      await onEach(MONITORS, HURRY);
-      const drift = await fleet.command("ci", "drift", "--stack", "lab");
-      expect(drift).toMatchObject({ code: 7, stderr: expect.not.stringMatching(/^fleet:/m) });
-      const name = /^1 × PreviewDrift/;
-      const told = await receiver.heard("/slack", name, 600, from);
-      expect(told?.text).toMatch(/2 hosts/);
-      await fleet.mustUp();
-      expect((await fleet.command("ci", "drift", "--stack", "lab")).code).toBe(0);
-      const over = await receiver.heard("/slack", /^OK: PreviewDrift/, 600, from);
-      expect(over?.text).toMatch(/, over after /);
-      const titles = receiver.told("/slack", from).map(({ title }) => title);
-      expect(titles.filter((title) => name.test(title))).toHaveLength(1);
-    });
 
   it("takes less than 30 MB of memory and 1% of a core on a host", async () => {
     // Average since its start, including the lab's boot.
@@ -351,29 +95,31 @@ describeUnless(whyNoLab(machineFacts()))("monitoring", () => {
   });
 
   // The faults stay, so later tests can only use the voters. The alert's delays are the real ones.
-  if (!isSoak)
-    it(`tells of a missing module under supervisord, and agrees with preview and status on three more faults (seed ${seed})`, async () => {
-      const random = randomNumbers(seed);
-      const drawn = Object.entries(KINDS).map(([host, user]) => {
-        const faults = faultsFor(user);
-        return [host, faults[Math.floor(random() * faults.length)]];
-      });
-      const round = { ...Object.fromEntries(drawn), c1: "daemon-missing-module" } as Round;
-      await breakHosts(fleet, round);
-      await expectVerdicts(fleet, FIRST, round);
-      // A crash loop inhibits the other alert, as soon as it is counted.
-      const title = /^1 × Daemon(CrashLoop|MissingModule) at vast$/;
-      expect((await receiver.heard("/slack", title, 600))?.text).toMatch(PSUTIL);
+  it(`tells of a missing module under supervisord, and agrees with preview and status on three more faults (seed ${seed})`, async () => {
+    const random = randomNumbers(seed);
+    const drawn = Object.entries(KINDS).map(([host, user]) => {
+      const faults = faultsFor(user);
+      return [host, faults[Math.floor(random() * faults.length)]];
     });
+    const round = { ...Object.fromEntries(drawn), c1: "daemon-missing-module" } as Round;
+    await breakHosts(fleet, round);
+    await expectVerdicts(fleet, FIRST, round);
+    // A crash loop inhibits the other alert, as soon as it is counted.
+    const title = /^1 × Daemon(CrashLoop|MissingModule) at vast$/;
+    expect((await receiver.heard("/slack", title, 600))?.text).toMatch(PSUTIL);
+  });
 
   // After the tests of messages, because it raises alerts.
-  if (!isSoak)
-    it("names a host that a monitor cannot read", async () => {
-      const cuts = new Cuts(fleet.lab, FIRST);
-      await cuts.set(`ip saddr ${cuts.address(SECOND)} ip daddr ${cuts.address("h3")}`);
-      const named = new RegExp(
-        `Not working:.* monitor ${SECOND} to [^:]*h3[^:]*: (no route|timed out)`,
-      );
-      expect(await recapWith(named, () => fleet.pulumi("preview"))).toMatch(named);
-    });
+  it("names a host that a monitor cannot read", async () => {
+    const cuts = new Cuts(fleet.lab, FIRST);
+    await cuts.set(`ip saddr ${cuts.address(SECOND)} ip daddr ${cuts.address("h3")}`);
+    // A preview costs much more than a query, so it runs only once the monitor has noticed.
+    const hasNoticed = async () =>
+      (await query(SECOND, 'up{job="node",node="h3"} == 0')).length > 0;
+    expect(await until(hasNoticed, 300_000, 2_000)).toBe(true);
+    const named = new RegExp(
+      `Not working:.* monitor ${SECOND} to [^:]*h3[^:]*: (no route|timed out)`,
+    );
+    expect(await recapWith(named, () => fleet.pulumi("preview"))).toMatch(named);
+  });
 });
