@@ -238,8 +238,9 @@ describeUnless(whyNoLab(machineFacts()))("monitoring of a fleet with faults", ()
       "1 × NoLeader",
     ];
     const from = receiver.messages.length;
-    await onEach(MONITORS, `${HURRY}; ${LOOK}`);
-    // Supervisord waits a second longer after each start, so with the short window the crash loop ends after some ten minutes.
+    // The crash loop, which the first test covers, would inhibit the alert about the module for some ten minutes.
+    const noCrashLoop = `sed -i '/expr: increase(p2p_daemon_starts_total/s/> 2.5/> 999/' ${FOLDER}/rules.yml`;
+    await onEach(MONITORS, `${noCrashLoop}; ${HURRY}; ${LOOK}`);
     await fleet.lab.break("c1", "daemon-missing-module");
     await fleet.lab.break("h5", "cut");
     await fleet.on("h6", ISOLATE);
