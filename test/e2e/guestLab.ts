@@ -100,7 +100,7 @@ export class GuestLab {
       const own = await this.mesh.get<{ node_id: string }>(host, "http://127.0.0.1:8770/health");
       return own?.node_id === node && (await this.mesh.status("h1"))?.all_peers[node]?.is_alive;
     };
-    if (!(await until(async () => Boolean(await isNode()), 600_000, 500)))
+    if (!(await until(async () => Boolean(await isNode()), 600_000, 2_000)))
       throw new Error(
         (await this.fleet.lab.inside(host, ["sh", "-c", "tail -n 40 /var/log/p2p-*.log"])).stdout,
       );
