@@ -13,6 +13,7 @@ import { addContainer, MeshLab } from "./meshLab";
 import { joinThroughEntry } from "./newcomer";
 import { Observer, restarts, summary, withoutQuorum } from "./observer";
 import { PathTrials } from "./pathTrials";
+import { preferLab } from "./preferLab";
 import { smallLab } from "./smallLab";
 
 // The paths have their default settings, because test/bench/README.md states the times that this file prints.
@@ -49,6 +50,7 @@ describeUnless(whyNoLab(machineFacts()))("paths between nine hosts", () => {
     addContainer(files, "c3", "10.77.0.23");
     addContainer(files, OUTSIDER, "10.77.0.24", { p2p_enabled: false });
     fleet = await LabFleet.up({ ...files, with: ["tailnet", "cloudflare"] });
+    preferLab(fleet.lab.id);
     mesh = new MeshLab(fleet, HOSTS, VOTERS);
     trials = new PathTrials(mesh);
     await fleet.stopQuickly(HOSTS);

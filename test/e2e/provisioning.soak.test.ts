@@ -4,6 +4,7 @@ import { describeUnless } from "../skip";
 import { startWithUserData } from "./cloudInit";
 import { FIRST, GuestLab, MOST_SECONDS } from "./guestLab";
 import { type LabFleet } from "./labFleet";
+import { preferLab } from "./preferLab";
 
 jest.setTimeout(1_800_000);
 
@@ -24,6 +25,7 @@ describeUnless(whyNoLab(machineFacts()))("machines that start by themselves", ()
   beforeAll(async () => {
     await lab.boot();
     fleet = lab.fleet;
+    preferLab(fleet.lab.id);
     await lab.converge("required");
   });
   afterAll(() => lab.down());
