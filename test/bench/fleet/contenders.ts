@@ -27,6 +27,9 @@ export interface Contender {
   readonly roll?: () => readonly Command[];
   /** Fetches the latest commit, and checks it out and restarts in the waves of `roll`. */
   readonly ship?: () => readonly Command[];
+  /** These run before and after each of its runs, and are not timed. */
+  readonly enter?: () => readonly Command[];
+  readonly leave?: () => readonly Command[];
 }
 
 export type Action = Exclude<keyof Contender, "name">;
@@ -149,7 +152,7 @@ export function ours(
   { lab, names }: BenchLab,
   cli: string,
   { flags = [], isPlain = false, checkout }: Variant = {},
-): Required<Contender> {
+): Required<Omit<Contender, "enter" | "leave">> {
   const saving = names.length < SAVE_ONCE_HOSTS ? {} : { [SAVE_ONCE]: "true" };
   const settings = isPlain ? {} : { ...PARALLELISM, ...saving, FLEET_SKIP_SDK_DEBUG: "1" };
   const commands = (...words: string[]): readonly Command[] => {

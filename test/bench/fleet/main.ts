@@ -7,7 +7,8 @@
  *
  * `fleet status` against plain ssh alone: npm run bench -- fleet 50 --only status --without pyinfra,Ansible
  *
- * `--against` adds the program of another checkout of this project, with its node_modules, under its commit ID.
+ * `--against` adds the program of another checkout of this project, with its node_modules, under its commit ID. The
+ * hosts get that version before each of its runs, and this one afterwards, so that no timed run includes an upgrade.
  * `--only` takes beginnings of scenario names. `--without pyinfra:nothing` leaves a tool out of one scenario.
  * Default: 10, 50 and 100 hosts with systemd, then 50 and 200 containers; 3 rounds. What takes more than 180 s is done once.
  * Containers have no service manager, so more of them fit on a machine; only plain ssh and this project look at those.
@@ -65,6 +66,7 @@ async function rounds(
   for (let round = 0; round < count; round += 1)
     for (const contender of able) {
       if ((runs.get(contender.name)?.[0]?.seconds ?? 0) > TOO_LONG) continue;
+      if (contender.enter) await measure(bench.lab, contender.enter(), say);
       await scenario.prepare?.(bench);
       await settled(bench.lab);
       const commands = contender[scenario.does]?.() ?? [];
@@ -81,6 +83,7 @@ async function rounds(
       say(
         `${bench.names.length} hosts, ${scenario.name}: ${contender.name} ${one.seconds.toFixed(1)} s`,
       );
+      if (contender.leave) await measure(bench.lab, contender.leave(), say);
     }
   return [...runs].map(([contender, measured]) => ({
     hosts: bench.names.length,
@@ -113,7 +116,11 @@ function variants(bench: BenchLab, cli: string, against: string | undefined): Co
   if (against === undefined) return own;
   const commit = execFileSync("git", ["-C", against, "rev-parse", "--short", "HEAD"]).toString();
   const other = ours(bench, cli, { checkout: resolve(against) });
-  return [...own, { ...other, status: undefined, name: `${OURS} of ${commit.trim()}` }];
+  const switches = { enter: other.apply, leave: ours(bench, cli).apply };
+  return [
+    ...own,
+    { ...other, ...switches, status: undefined, name: `${OURS} of ${commit.trim()}` },
+  ];
 }
 
 function isLeftOut(without: readonly string[], tool: string, scenario: Scenario): boolean {
