@@ -11,7 +11,6 @@ import { FORMAT } from "../../components/version";
 import { type Facts } from "../../components/host/facts";
 import { type HistoryEntry } from "../../components/host/facts/history";
 import { type RunningJob } from "../../components/host/facts/jobs";
-import { run } from "../../lab/fleet/run";
 import { commandsToRun } from "../docs/commandsToRun";
 import { eventually } from "../eventually";
 import { BAD, healthy, MockFleet, NAMES, OLD, OLDER } from "./mockFleet";

@@ -2,7 +2,6 @@
 
 import { type Report } from "../../cli/operate/results";
 import { type TeamServiceFact } from "../../components/host/facts/teamServices";
-import { run } from "../../lab/fleet/run";
 import { commandsToRun } from "../docs/commandsToRun";
 import { MockFleet } from "./mockFleet";
 

@@ -5,7 +5,6 @@ import { join } from "node:path";
 import { type FleetStatus } from "../../cli/status/fleetStatus";
 import { type Facts } from "../../components/host/facts";
 import { type WorkFact } from "../../components/host/facts/work";
-import { run } from "../../lab/fleet/run";
 import { WORKING } from "../components/fleet/work/cases";
 import { viewOf } from "../components/fleet/work/problemCases";
 import { mistakeIn } from "../docs/fleetParser";

@@ -12,12 +12,10 @@ import { type Explanation } from "../../cli/why/explain";
 import { type NextStep } from "../../cli/why/next";
 import { type Facts } from "../../components/host/facts";
 import { type WorkFact } from "../../components/host/facts/work";
-import { run } from "../../lab/fleet/run";
 import { makeKeys, pinOf } from "../components/ssh/sshServer";
 import { commandsToRun } from "../docs/commandsToRun";
 import { mistakeIn } from "../docs/fleetParser";
 import { healthy, MockFleet, NAMES, VOTERS } from "./mockFleet";
-import { root } from "./run";
 
 const hosts = new MockFleet();
 const inventory = join(hosts.folder, "distributed_hosts.yaml");
