@@ -4,6 +4,7 @@ import unittest
 from unittest import mock
 
 import private  # noqa: F401
+
 from agent.takeover import commands, old_lines
 
 # These are the commands of /etc/crontab and /etc/cron.d/e2scrub_all in Debian and Ubuntu.
