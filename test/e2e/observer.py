@@ -1,4 +1,4 @@
-"""Checks from outside, ten times a second, which nodes answer /health under their own name.
+"""Checks from outside, at a fixed interval, which nodes answer /health under their own name.
 
 usage: observer.py INTERVAL_SECONDS TIMEOUT_SECONDS NODE=ADDRESS:PORT[@NAMESPACE]...
 

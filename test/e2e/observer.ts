@@ -16,7 +16,8 @@ export interface Sample {
   readonly late: readonly string[];
 }
 
-const INTERVAL_SECONDS = 0.1;
+/** A restart takes longer than this, and more frequent polls slow down the run that is observed. */
+const INTERVAL_SECONDS = 0.25;
 /** Timeout in which a running daemon answers even on a busy machine. */
 const TIMEOUT_SECONDS = 20;
 

@@ -53,6 +53,7 @@ class Resources:
     def __init__(self, own: NodeInfo, folder: Path) -> None:
         self._own = own
         self._folder = folder
+        self._process = psutil.Process()
         own.memory_gb = int(knobs.text("MEMORY_GB"))
         # Asked once: a GPU that answers later stays unused until the daemon restarts.
         own.gpu_name = first_gpu()
@@ -62,7 +63,7 @@ class Resources:
 
     def refresh(self) -> None:
         """Lab hosts share the machine's memory, so only this process counts as memory in use."""
-        resident = psutil.Process().memory_info().rss
+        resident = self._process.memory_info().rss
         self._own.memory_percent = min(100.0, 100 * resident / (self._own.memory_gb * GIB))
         try:
             disk = shutil.disk_usage(self._folder)
