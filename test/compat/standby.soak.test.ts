@@ -1,18 +1,18 @@
 /** The last release's own code deploys a fleet with a standby, and today's code upgrades it on disks that are 80 % full. */
 
 import { randomBytes } from "node:crypto";
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { projectRoot } from "../../components/projectRoot";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { linkProgram, programCommands } from "../../lab/fleet/program";
-import { run, runChecked } from "../../lab/fleet/run";
+import { run } from "../../lab/fleet/run";
 import { until } from "../../lab/fleet/until";
 import { LabFleet } from "../e2e/labFleet";
 import { smallLab } from "../e2e/smallLab";
 import { hasReleased } from "../e2e/teamProject";
 import { describeUnless } from "../skip";
+import { unpackCommit } from "../history";
 import { recordOf, versions } from "./releases";
 
 const VERSION = versions().at(-1) ?? "";
@@ -48,10 +48,7 @@ describeUnless(why)(`a fleet of ${VERSION} with a standby`, () => {
 
   async function upWithRelease(): Promise<void> {
     const source = join(folder, "release");
-    mkdirSync(source);
-    const unpack = `git -C "$1" archive ${recordOf(VERSION)?.commit} | tar -x -C "$2"`;
-    await runChecked("git", ["sh", "-c", unpack, "sh", projectRoot(), source]);
-    symlinkSync(join(projectRoot(), "node_modules"), join(source, "node_modules"));
+    await unpackCommit(recordOf(VERSION)!.commit, source);
     const { argv, env, cwd } = programCommands(fleet.lab, ["up", "--yes", "--skip-preview"]).at(
       -1,
     )!;

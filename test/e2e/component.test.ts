@@ -1,29 +1,18 @@
 /** `new Fleet` from the installed package, on the real CLI. */
 
-import { spawnSync } from "node:child_process";
-import {
-  cpSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from "node:fs";
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { projectRoot } from "../../components/projectRoot";
 import { recordedOutputs } from "../../cli/stack/fleetOutputs";
 import { LAB_ACCOUNT_ID, LAB_ZONE } from "../../lab/cloudflare/names";
-import { runChecked } from "../../lab/fleet/run";
 import { API_TOKEN, Loopback } from "../lab/cloudflare/loopback";
 import { installPackage } from "../package/installed";
+import { unpackCommit, hasCommit } from "../history";
 import { example, OwnProgram } from "./ownProgram";
 
 /** The last release without the component. */
 const RELEASED = "79b2d2c";
-const hasHistory =
-  spawnSync("git", ["cat-file", "-e", `${RELEASED}^{commit}`], { cwd: projectRoot() }).status === 0;
+const hasHistory = hasCommit(RELEASED);
 
 jest.setTimeout(600_000);
 
@@ -203,10 +192,7 @@ describe("the component, with hosts that cannot be logged in to", () => {
 
   (hasHistory ? it : it.skip)("is all that is added to a stack of the last release", async () => {
     const released = join(stack.folder, "released");
-    mkdirSync(released);
-    const unpack = 'git -C "$1" archive "$2" | tar -x -C "$3"';
-    await runChecked("git", ["sh", "-c", unpack, "sh", projectRoot(), RELEASED, released]);
-    symlinkSync(join(projectRoot(), "node_modules"), join(released, "node_modules"));
+    await unpackCommit(RELEASED, released);
     cloudflare = await Loopback.start();
     stack.hosts = { h1: {}, h2: {} };
     stack.environment = { CLOUDFLARE_API_TOKEN: API_TOKEN };

@@ -1,14 +1,14 @@
 /** A team's project on a lab's hosts and the real CLI, as created by `npm install` and `fleet init`. */
 
-import { spawnSync } from "node:child_process";
-import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse, parseDocument } from "yaml";
 import { labEngine } from "../../lab/fleet/labEngine";
 import { pulumiEnv } from "../../lab/fleet/program";
 import { projectRoot } from "../../components/projectRoot";
-import { runChecked, type RunOptions, type RunResult } from "../../lab/fleet/run";
+import { type RunOptions, type RunResult } from "../../lab/fleet/run";
 import { installPackage } from "../package/installed";
+import { unpackCommit, hasCommit } from "../history";
 import { type LabFleet } from "./labFleet";
 
 const STACK = "prod";
@@ -18,8 +18,7 @@ const RELEASED = "040e7e4cbc10101d950f7bb8121caeddf181b3b0";
 
 /** False in a copy without the Git history. */
 export function hasReleased(): boolean {
-  const look = ["cat-file", "-e", `${RELEASED}^{commit}`];
-  return spawnSync("git", look, { cwd: projectRoot() }).status === 0;
+  return hasCommit(RELEASED);
 }
 
 export class TeamProject {
@@ -57,10 +56,7 @@ export class TeamProject {
    * @param folder to create for its checkout
    */
   async upWithReleased(folder: string): Promise<void> {
-    mkdirSync(folder);
-    const unpack = 'git -C "$1" archive "$2" | tar -x -C "$3"';
-    await runChecked("git", ["sh", "-c", unpack, "sh", projectRoot(), RELEASED, folder]);
-    symlinkSync(join(projectRoot(), "node_modules"), join(folder, "node_modules"));
+    await unpackCommit(RELEASED, folder);
     for (const name of [`Pulumi.${STACK}.yaml`, "distributed_hosts.yaml"])
       cpSync(join(this.folder, name), join(folder, name));
     const up = ["pulumi", "up", "--cwd", folder, "--yes", "--skip-preview", "--suppress-outputs"];

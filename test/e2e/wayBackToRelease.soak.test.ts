@@ -1,6 +1,6 @@
 /** From a release to this version and back, with the release's own code, on hosts with tunnels and a tailnet. */
 
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
+import { cpSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { projectRoot } from "../../components/projectRoot";
@@ -9,11 +9,11 @@ import { cloudflareSettings } from "../../lab/fleet/cloudflare";
 import { labEngine } from "../../lab/fleet/labEngine";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { stackConfig } from "../../lab/fleet/program";
-import { runChecked } from "../../lab/fleet/run";
 import { tailnetSettings } from "../../lab/fleet/tailnet";
 import { eventually } from "../eventually";
 import { installPackage } from "../package/installed";
 import { describeUnless } from "../skip";
+import { unpackCommit } from "../history";
 import { LabFleet } from "./labFleet";
 import { smallLab } from "./smallLab";
 import { TailnetLab } from "./tailnetLab";
@@ -66,10 +66,7 @@ describeUnless(why)(`the way back to ${RELEASE}`, () => {
 
   async function installRelease(): Promise<void> {
     const source = join(files, "source");
-    mkdirSync(source);
-    const unpack = 'git -C "$1" archive "$2" | tar -x -C "$3"';
-    await runChecked("git", ["sh", "-c", unpack, "sh", projectRoot(), RELEASE, source]);
-    symlinkSync(join(projectRoot(), "node_modules"), join(source, "node_modules"));
+    await unpackCommit(RELEASE, source);
     installPackage(join(files, "old"), source);
     cpSync(packageIn("project"), packageIn("new"), { recursive: true });
     await sh(`npm install ${packageIn("old")}`);

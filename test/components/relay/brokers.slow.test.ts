@@ -1,9 +1,10 @@
-import { execFileSync, spawnSync } from "node:child_process";
+import { execFileSync } from "node:child_process";
 import { projectRoot } from "../../../components/projectRoot";
 import { eventually } from "../../eventually";
 import { answers as reaches, certified } from "../paths/certified";
 import { cleanUp, link, temporaryFolder } from "../paths/forwarders";
 import { CUT_SETTINGS, Halves } from "../paths/halves";
+import { hasCommit } from "../../history";
 import { type Broker, type Kind, ownServer } from "./brokerServers";
 import { isAt, type Member, relayed } from "./relayed";
 
@@ -15,7 +16,7 @@ jest.setTimeout(240_000);
 /** Its forwarder has clients of its own for all brokers. */
 const RELEASED = "79b2d2c";
 const git = ["-C", projectRoot()];
-const released = spawnSync("git", [...git, "cat-file", "-e", `${RELEASED}^{commit}`]).status === 0;
+const released = hasCommit(RELEASED);
 
 function releasedForwarder(): string {
   const folder = temporaryFolder();
