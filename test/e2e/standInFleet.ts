@@ -1,5 +1,5 @@
 /**
- * Fifty hosts for the unmodified program: SSH servers in this process that answer as the agent on each host would. They
+ * Fifty hosts for the unmodified program: SSH servers in this process, each in front of a simulated host. They
  * are behind jump hosts on loopback, so that the inventory has realistic addresses, but no other machine is contacted.
  */
 
@@ -9,16 +9,15 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { Server, type ServerChannel, utils } from "ssh2";
 import { stringify } from "yaml";
-import { makeGoals } from "../../components/fleet/resources/goals";
-import { readConfig } from "../../components/fleet/resources/config";
-import { loadInventory } from "../../hosts/inventory";
 import { projectRoot } from "../../components/projectRoot";
 import { pulumiEnv } from "../../lab/fleet/program";
 import { run, type RunResult } from "../../lab/fleet/run";
-import { type Facts } from "../../components/host/facts";
-import { factsInOrder } from "../../lab/simulation/factsInOrder";
 import { makeKeys, pinOf } from "../components/ssh/sshServer";
-import { NO_SETTINGS } from "../components/noSettings";
+import { type ProbeTarget } from "../../components/host/probe/types";
+import { type Phase } from "../../components/host/remoteText";
+import { factsOf } from "../../lab/simulation/facts";
+import { type Answer, SimulatedHost } from "../../lab/simulation/host";
+import { SimulatedHosts } from "../../lab/simulation/hosts";
 
 export interface Engine {
   readonly name: string;
@@ -32,15 +31,21 @@ const GATEWAYS = 10;
 const NOT_LINKED: ReadonlySet<string> = new Set([".git", ".cache", "Pulumi.lab.yaml"]);
 
 const hostName = (index: number): string => `gpu-${index + 1}`;
+const addressOf = (index: number): string => `198.51.100.${index + 1}`;
 
 export class StandInFleet {
-  /** Hosts whose daemon is down until it is activated. */
-  readonly down = new Set<string>();
+  readonly #world = new SimulatedHosts();
+  readonly faults = this.#world.faults;
   readonly #folder = mkdtempSync(join(tmpdir(), "stand-in-fleet-"));
   readonly #operator = makeKeys();
   readonly #hostKey = makeKeys();
   readonly #gateways: Server[] = [];
-  #facts: ReadonlyMap<string, Facts> = new Map();
+  readonly #hosts = new Map(
+    Array.from({ length: HOSTS }, (_, index) => [
+      addressOf(index),
+      new SimulatedHost(hostName(index), pinOf(this.#hostKey), this.#world),
+    ]),
+  );
 
   private constructor(private readonly engine: Engine) {}
 
@@ -104,7 +109,6 @@ export class StandInFleet {
       "p2p:providerAccess": true,
     };
     writeFileSync(join(project, "Pulumi.lab.yaml"), stringify({ config }));
-    this.#facts = soundFacts(text);
     await this.run([this.pulumi, "stack", "select", "lab", "--create", "--non-interactive"]);
   }
 
@@ -113,7 +117,7 @@ export class StandInFleet {
     const hosts = Array.from({ length: HOSTS }, (_, index) => [
       hostName(index),
       {
-        ssh_host: `198.51.100.${index + 1}`,
+        ssh_host: addressOf(index),
         tailscale_ip: `100.64.0.${index + 1}`,
         ...login,
         ssh_jump: `jump-${(index % GATEWAYS) + 1}`,
@@ -141,7 +145,8 @@ export class StandInFleet {
     return (server.address() as AddressInfo).port;
   }
 
-  private server(): Server {
+  /** Without a host, this is a jump host, which runs no commands. */
+  private server(host?: SimulatedHost): Server {
     const allowed = utils.parseKey(this.#operator.public);
     if (allowed instanceof Error) throw allowed;
     return new Server({ hostKeys: [this.#hostKey.private] }, (client) => {
@@ -155,16 +160,21 @@ export class StandInFleet {
         if (isAllowed) context.accept();
         else context.reject(["publickey"]);
       });
-      client.on("tcpip", (accept) => void this.server().injectSocket(accept() as never));
+      client.on(
+        "tcpip",
+        (accept, _reject, { destIP }) =>
+          void this.server(this.#hosts.get(destIP)).injectSocket(accept() as never),
+      );
+      if (!host) return;
       client.on("session", (accept) => {
         accept().on("exec", (acceptExec, _reject, { command }) =>
-          this.answer(acceptExec(), command),
+          this.answer(host, acceptExec(), command),
         );
       });
     });
   }
 
-  private answer(channel: ServerChannel, command: string): void {
+  private answer(host: SimulatedHost, channel: ServerChannel, command: string): void {
     let stdin = "";
     channel.on("error", () => undefined);
     channel.on("data", (chunk: Buffer) => (stdin += chunk.toString()));
@@ -175,43 +185,28 @@ export class StandInFleet {
       return;
     }
     channel.on("end", () => {
-      channel.write(`${JSON.stringify(this.reply(command, stdin))}\n`);
-      channel.exit(0);
-      channel.end();
+      void this.reply(host, command, stdin).then((reply) => {
+        channel.write(`${JSON.stringify(reply)}\n`);
+        channel.exit(0);
+        channel.end();
+      });
     });
   }
 
-  private reply(command: string, stdin: string): object {
+  private async reply(host: SimulatedHost, command: string, stdin: string): Promise<object> {
     const phase = /(facts|stage|prepare|activate)\b(?!.*\b(facts|stage|prepare|activate)\b)/.exec(
       command,
     )?.[1];
-    const said = JSON.parse(stdin.trimEnd().split("\n").at(-1) ?? "") as {
-      node?: string;
-      want?: { node: string };
-    };
-    const node = said.node ?? said.want?.node ?? "";
-    const sound = this.#facts.get(node);
-    if (phase === "facts" && sound) {
-      if (!this.down.has(node)) return sound;
-      const service = sound.service && { ...sound.service, state: "failed", detail: "failed" };
-      const lastError = "ModuleNotFoundError: No module named 'psutil'";
-      return { ...sound, service, lastError, port: [], health: null, status: null };
+    const request: unknown = JSON.parse(stdin.trimEnd().split("\n").at(-1) ?? "");
+    if (phase === "facts") {
+      const running = [...this.#hosts.values()].filter((one) => one.answers);
+      return factsOf(host, request as ProbeTarget["request"], { running, isNew: false });
     }
-    if (phase === "activate") this.down.delete(node);
-    return { phase, node, ok: true, steps: phase === "activate" ? ["service restart"] : [] };
+    if (phase !== "stage")
+      return { phase, node: host.name, ...(await host.run(phase as Phase, request as Answer)) };
+    const { digest, contents } = request as { digest: string; contents: Record<string, string> };
+    host.agent = digest;
+    host.receive(contents);
+    return { phase, node: host.name, ok: true, steps: [] };
   }
-}
-
-/** Facts of hosts that need no changes. */
-function soundFacts(inventory: string): Map<string, Facts> {
-  const { plan } = loadInventory(inventory, "hosts.yaml");
-  if (!plan) throw new Error("no plan");
-  const config = { ...readConfig(NO_SETTINGS), firewall: null };
-  const wishes = makeGoals(plan, { config, inventory: null, token: null, firewall: () => null });
-  return new Map(
-    wishes.map(({ name, prepare, activate }) => {
-      if (prepare.state !== "present" || activate.state !== "present") throw new Error(name);
-      return [name, factsInOrder(prepare, activate)];
-    }),
-  );
 }

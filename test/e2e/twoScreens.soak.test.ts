@@ -15,7 +15,7 @@ const real = presentPulumi();
 const engines: Engine[] = real === null ? [] : [{ name: "the real CLI", pulumi: real }];
 engines.push({ name: "the embedded engine", pulumi: undefined });
 
-describe.each(engines)("D the output for 50 hosts, on $name", (engine) => {
+describe.each(engines)("the output for 50 hosts, on $name", (engine) => {
   let fleet: StandInFleet;
   beforeAll(async () => {
     fleet = await StandInFleet.start(engine);
@@ -26,7 +26,7 @@ describe.each(engines)("D the output for 50 hosts, on $name", (engine) => {
     const first = await fleet.fleet("up", "--stack", "lab", "--yes", "--skip-preview");
     expect([first.code, first.stderr]).toEqual([0, expect.any(String)]);
     const changed = ["gpu-12", "gpu-24", "gpu-36"];
-    for (const host of changed) fleet.down.add(host);
+    for (const host of changed) fleet.faults.set(host, "stopped");
     for (const [args, kind, summary] of [
       [["preview", "--stack", "lab"], "planned", ""],
       [["up", "--stack", "lab", "--yes"], "Time: .*\nchanged", " +started\n"],
