@@ -28,18 +28,22 @@ describeUnless(whyNoLab(machineFacts()))("a relay with faults", () => {
   let fleet: LabFleet;
   let mesh: MeshLab;
   let lab: RelayLab;
+  /** The recoveries of the current test that took too long. */
+  let late: string[];
 
-  /** Measurements above the limit so far. */
-  const late = () =>
-    Object.entries(measured).filter(
-      ([name, value]) => /killed|dead/.test(name) && Number(value) > MOST_SECONDS,
-    );
+  /** Waits for contact between two hidden hosts, and records how long that took. */
+  async function recover(fault: string): Promise<void> {
+    const seconds = await lab.contact("c2", "c3");
+    measured[fault] = seconds;
+    if (seconds > MOST_SECONDS) late.push(`${fault}: ${seconds} s`);
+  }
 
   beforeAll(async () => {
     await relayed.start(HIDDEN);
     ({ fleet, mesh, lab } = relayed);
     await mesh.whole();
   });
+  beforeEach(() => void (late = []));
   afterAll(async () => {
     await cleanUp();
     await relayed.down();
@@ -76,15 +80,15 @@ describeUnless(whyNoLab(machineFacts()))("a relay with faults", () => {
     const before = await fleet.startTimes(HOSTS);
     for (const relay of RELAYS) {
       await lab.killForwarder(relay);
-      measured[`forwarder of ${relay} killed`] = await lab.contact("c2", "c3");
+      await recover(`forwarder of ${relay} killed`);
     }
     for (const relay of RELAYS) {
       await lab.cutOff(relay);
-      measured[`${relay} dead`] = await lab.contact("c2", "c3");
+      await recover(`${relay} dead`);
       await lab.cut();
       await mesh.whole();
     }
-    expect(late()).toEqual([]);
+    expect(late).toEqual([]);
     expect(await fleet.startTimes(HOSTS)).toEqual(before);
   });
 
@@ -102,12 +106,12 @@ describeUnless(whyNoLab(machineFacts()))("a relay with faults", () => {
       await relayed.switchTo(kind);
       const kill = `systemctl kill -s KILL ringrift-p2p-relay-${kind}`;
       await Promise.all(RELAYS.map((relay) => fleet.on(relay, kill)));
-      measured[`both ${kind} servers killed`] = await lab.contact("c2", "c3");
+      await recover(`both ${kind} servers killed`);
       await lab.cutOff("h1");
-      measured[`h1 dead, ${kind}`] = await lab.contact("c2", "c3");
+      await recover(`h1 dead, ${kind}`);
       await lab.cut();
       await mesh.whole();
-      expect(late()).toEqual([]);
+      expect(late).toEqual([]);
       expect(await serversOf(fleet, "h1")).toEqual(own);
     },
   );
@@ -123,16 +127,16 @@ describeUnless(whyNoLab(machineFacts()))("a relay with faults", () => {
     await fleet.mustUp();
     // The relay is now the only path between the two.
     await lab.cutOff(...RELAYS);
-    measured[`relays dead, own ${kind}`] = await lab.contact("c2", "c3");
+    await recover(`relays dead, own ${kind}`);
     await relayed.carry(`own ${kind}`, "c3");
     await server.kill();
     await server.start();
-    measured[`own ${kind} killed`] = await lab.contact("c2", "c3");
+    await recover(`own ${kind} killed`);
     await lab.cut();
     await mesh.whole();
     await server.kill();
-    measured[`own ${kind} dead`] = await lab.contact("c2", "c3");
-    expect(late()).toEqual([]);
+    await recover(`own ${kind} dead`);
+    expect(late).toEqual([]);
   });
 
   it("names a relay that is dead and a path that is filtered, in a yellow recap", async () => {
