@@ -148,8 +148,8 @@ describeUnless(whyNoLab(machineFacts()))("support services", () => {
       expect(changed(await agent.run("prepare", first))).toEqual([]);
       expect(changed(await agent.run("secrets", secrets))).toEqual([]);
       const stable = (services: typeof before) =>
-        // The detail contains the uptime.
-        Object.values(services).map((fact) => ({ ...fact, detail: "" }));
+        // The detail contains the uptime, and the start time moves when the clock is set. The PID shows a restart.
+        Object.values(services).map((fact) => ({ ...fact, detail: "", startedAt: 0 }));
       expect(stable((await look()).services)).toEqual(stable(before));
     });
 
