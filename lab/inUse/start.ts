@@ -15,6 +15,7 @@ import { PYTHON_MOUNT } from "../hosts/container";
 import { type HostFile } from "../hosts/files";
 import { homeOf, isAlive, type Machine } from "../hosts/machine";
 import { launchAgent, loadAgent, managerOf, script, SETTINGS, unit } from "./managers";
+import { joinByHand, type OwnDevices } from "./tailnet";
 
 const START_SECONDS = 600;
 const FIRST_ROUND_SECONDS = 120;
@@ -27,15 +28,18 @@ const HOSTS_FOR_LOOP = 4;
  * Starts a daemon on every host that the inventory deploys, and returns once all answer.
  * @throws LabError "failed"
  */
-export async function startOldFleet(lab: Lab, { step }: Progress): Promise<void> {
-  const inventory = readFileSync(lab.inventory, "utf8");
-  const plan = loadInventory(inventory, lab.inventory).plan as FleetPlan;
+export async function startOldFleet(lab: Lab, progress: Progress): Promise<void> {
+  const { step } = progress;
+  const read = (): string => readFileSync(lab.inventory, "utf8");
+  const plan = loadInventory(read(), lab.inventory).plan as FleetPlan;
   const hosts = lab.machines.filter(
     (one) => isAlive(one) && plan.hosts.get(one.name)?.action === "deploy",
   );
+  const devices: OwnDevices = lab.tailnet()
+    ? await joinByHand(lab, hosts, plan.coordinator, progress)
+    : new Map();
   const copy =
-    inventoryCopy(inventory, plan, { copy: "whole", isForwarded: false, hasTransfers: false }) ??
-    "";
+    inventoryCopy(read(), plan, { copy: "whole", isForwarded: false, hasTransfers: false }) ?? "";
   const start = async (machine: Machine): Promise<void> => {
     const { name, user, checkout, kind } = machine;
     const manager = managerOf(machine, hosts);
@@ -45,7 +49,7 @@ export async function startOldFleet(lab: Lab, { step }: Progress): Promise<void>
       ...manager.files,
       ...deployerFiles(lab),
       ...(isLeader ? [] : keyFiles(lab, machine)),
-      settingsOf(lab, machine, plan, manager.isNamed || isLeader),
+      settingsOf(lab, machine, plan, manager.isNamed || isLeader, devices),
       { path: `${checkout}/config/distributed_hosts.yaml`, content: copy },
       ...(hasLoop ? [loopJob(lab, machine)] : []),
     ];
@@ -114,16 +118,25 @@ function writing({ path, content, mode = 0o644 }: HostFile): string {
 const pythonOf = ({ record }: Lab): string =>
   record.python ? `${PYTHON_MOUNT}/bin/python` : "/usr/bin/python3";
 
-function settingsOf(lab: Lab, machine: Machine, plan: FleetPlan, isNamed: boolean): HostFile {
+function settingsOf(
+  lab: Lab,
+  machine: Machine,
+  plan: FleetPlan,
+  isNamed: boolean,
+  devices: OwnDevices,
+): HostFile {
+  const addressOf = ({ name, address }: Machine): string => devices.get(name)?.address ?? address;
+  const proxy = devices.get(machine.name)?.proxy;
   const voters = lab.machines.filter(({ name }) => plan.voters.declared.includes(name));
   const variables = {
     CODE: machine.checkout ?? "",
     PYTHONPATH: machine.checkout ?? "",
     PYTHON: pythonOf(lab),
-    ADDRESS: machine.address,
-    SEEDS: voters.map(({ address, port }) => `${address}:${port}`).join(","),
+    ADDRESS: addressOf(machine),
+    SEEDS: voters.map((voter) => `${addressOf(voter)}:${voter.port}`).join(","),
     RINGRIFT_P2P_VOTERS: plan.voters.declared.join(","),
     RINGRIFT_IS_COORDINATOR: String(machine.name === plan.coordinator),
+    ...(proxy && { RINGRIFT_SOCKS_PROXY: proxy }),
     ...(isNamed && { OLD_ID: machine.name }),
   };
   const lines = Object.entries(variables).map(([name, value]) => `${name}=${shellWord(value)}\n`);

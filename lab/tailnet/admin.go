@@ -14,6 +14,7 @@ func (a *admin) routes(mux *http.ServeMux) {
 	mux.HandleFunc("GET /lab/status", a.status)
 	mux.HandleFunc("POST /lab/faults", a.setFaults)
 	mux.HandleFunc("POST /lab/api-keys", a.setAPIKeys)
+	mux.HandleFunc("POST /lab/what-if", a.whatIf)
 }
 
 func (a *admin) status(w http.ResponseWriter, _ *http.Request) {

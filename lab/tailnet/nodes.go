@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 	"regexp"
@@ -29,6 +30,7 @@ type node struct {
 	// given keeps the name when the device's own changes.
 	given     bool
 	tags      []string
+	user      string // empty: the configured user, who is the only admin
 	ephemeral bool
 	// authorized is only ever false when the API says so.
 	authorized bool
@@ -46,8 +48,8 @@ func (n *node) isOnline() bool               { return n.stream != nil }
 func (t *tailnet) entityOf(n *node) entity {
 	e := entity{tags: n.tags, addrs: n.addrs}
 	if len(n.tags) == 0 {
-		e.user = t.config.User
-		e.isAdmin = true
+		e.user = cmp.Or(n.user, t.config.User)
+		e.isAdmin = e.user == t.config.User
 	}
 	return e
 }

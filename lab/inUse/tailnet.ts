@@ -1,0 +1,210 @@
+/** Puts a lab's hosts and the operator's machine on the tailnet, as a team does by hand: one person's devices, without tags. */
+
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { startInLab } from "../fleet/background";
+import { withLabValues } from "../fleet/inventoryCopy";
+import { type Lab } from "../fleet/lab";
+import { LabError } from "../fleet/labError";
+import { LAB_ADDRESS, LAB_NET, MIRROR } from "../fleet/network";
+import { type Progress } from "../fleet/progress";
+import { runChecked } from "../fleet/run";
+import { TAILNET_URL } from "../fleet/tailnet";
+import { leaderOf } from "../hosts/boot";
+import { enterLab } from "../fleet/enter";
+import { type Machine } from "../hosts/machine";
+import { unit } from "./managers";
+
+/** A host's own device. */
+export interface OwnDevice {
+  readonly address: string;
+  /** The URL of its tailscaled's proxy, if that has one. */
+  readonly proxy?: string;
+}
+
+export type OwnDevices = ReadonlyMap<string, OwnDevice>;
+
+const PROXY = "localhost:1055";
+const TAILSCALED = "/usr/local/bin/tailscaled --no-logs-no-support --statedir=/var/lib/tailscale";
+
+/**
+ * Joins the machines, and writes their addresses into the lab's inventory. Every second container gets a proxy, but not the last.
+ * @throws LabError "failed"
+ */
+export async function joinByHand(
+  lab: Lab,
+  hosts: readonly Machine[],
+  leader: string | null,
+  { step }: Progress,
+): Promise<OwnDevices> {
+  const key = await personalKey(lab);
+  const programs = lab.directory.file("tailnet/programs");
+  mkdirSync(programs);
+  const archive = join(lab.directory.mirror(), "stable", archiveOf(lab));
+  await runChecked("unpacking Tailscale", [
+    "tar",
+    "-xzf",
+    archive,
+    "--strip-components=1",
+    "-C",
+    programs,
+  ]);
+  await joinBeside(lab, "laptop", [], key);
+  const userspace = hosts.filter(({ kind, tun }) => kind !== "mac" && !tun).reverse();
+  const joined = hosts.map(async (machine): Promise<[string, OwnDevice]> => {
+    const hasProxy = userspace.indexOf(machine) % 2 === 1;
+    const name = `box-${machine.address.split(".").slice(2).join("-")}`;
+    const address =
+      machine.kind === "mac"
+        ? await joinBeside(lab, name, inNetworkOf(lab, machine), key)
+        : await joinOnHost(lab, machine, name, hasProxy, key);
+    if (machine.name === leader) await closePorts(lab, machine);
+    const mode = userspace.includes(machine) ? `, ${hasProxy ? "with" : "without"} a proxy` : "";
+    step(`${machine.name}: is on the tailnet as ${name}${mode}`);
+    return [machine.name, { address, ...(hasProxy && { proxy: `socks5://${PROXY}` }) }];
+  });
+  const devices = new Map(await Promise.all(joined));
+  const inventory = withLabValues(readFileSync(lab.inventory, "utf8"), (host) => {
+    const address = devices.get(host)?.address;
+    return {
+      tailscale_ip: address,
+      ...(host === leader && address && { ssh_host: address, p2p_public_host: null }),
+    };
+  });
+  writeFileSync(lab.inventory, inventory);
+  return devices;
+}
+
+function archiveOf(lab: Lab): string {
+  return (
+    readdirSync(join(lab.directory.mirror(), "stable")).find((name) => name.endsWith(".tgz")) ?? ""
+  );
+}
+
+async function personalKey(lab: Lab): Promise<string> {
+  const wanted = {
+    capabilities: { devices: { create: { reusable: true, preauthorized: true } } },
+    expirySeconds: 3600,
+  };
+  const curl = [
+    "curl",
+    "-fsS",
+    "--noproxy",
+    "*",
+    "--config",
+    "-",
+    "-HContent-Type: application/json",
+    "--data",
+    JSON.stringify(wanted),
+  ];
+  const answer = await runChecked(
+    "creating an auth key",
+    lab.argv([...curl, `${TAILNET_URL}/api/v2/tailnet/-/keys`]),
+    {
+      input: `user = "${lab.tailnet()?.apiKey}:"`,
+    },
+  );
+  return (JSON.parse(answer) as { key: string }).key;
+}
+
+/** Returns a script that logs in with the key on its stdin, and prints the device's address. */
+function loginScript(client: string, name: string, more = ""): string {
+  const flags = `--timeout=240s --login-server=${TAILNET_URL} --hostname=${name} --accept-dns=false ${more}`;
+  // `cat` makes a pipe of stdin, which may be a socket that cannot be opened by a name.
+  return `cat | ${client} up ${flags} --auth-key=file:/dev/stdin >&2 && ${client} ip -4`;
+}
+
+/** Runs this machine's copy of tailscaled in a network of the lab. Like the app on a Mac, it has no command on a host. */
+async function joinBeside(
+  lab: Lab,
+  name: string,
+  enter: readonly string[],
+  key: string,
+): Promise<string> {
+  const file = (path: string): string => lab.directory.file(`tailnet/${path}`);
+  const socket = file(`${name}.sock`);
+  const tailscaled = [
+    file("programs/tailscaled"),
+    "--no-logs-no-support",
+    `--statedir=${file(name)}`,
+    `--socket=${socket}`,
+  ];
+  // tailscaled must change neither this machine's resolv.conf nor, through /run, its resolver.
+  const confined = [
+    "unshare",
+    "--mount",
+    "sh",
+    "-ec",
+    CONFINE,
+    "sh",
+    "env",
+    "-i",
+    "PATH=/nonexistent",
+  ];
+  await startInLab(
+    name,
+    lab.init,
+    file(`${name}.log`),
+    [...enter, ...confined, ...tailscaled],
+    socket,
+  );
+  const login = loginScript(
+    `${file("programs/tailscale")} --socket=${socket}`,
+    name,
+    "--netfilter-mode=off",
+  );
+  return (
+    await runChecked(`joining ${name}`, enterLab(lab.init, "inside", ["sh", "-c", login]), {
+      input: key,
+    })
+  ).trim();
+}
+
+const CONFINE =
+  'for folder in /etc /run/dbus; do [ ! -d $folder ] || mount -t tmpfs none $folder; done; exec "$@"';
+
+async function joinOnHost(
+  lab: Lab,
+  machine: Machine,
+  name: string,
+  hasProxy: boolean,
+  key: string,
+): Promise<string> {
+  const command = [
+    TAILSCALED,
+    ...(machine.tun ? [] : ["--tun=userspace-networking"]),
+    ...(hasProxy ? [`--socks5-server=${PROXY}`] : []),
+  ].join(" ");
+  const { path, content } = unit("tailscaled", `ExecStart=${command}`);
+  const script = [
+    `curl -fsS ${MIRROR}/stable/${archiveOf(lab)} | tar -xz --strip-components=1 -C /usr/local/bin`,
+    machine.kind === "systemd"
+      ? `echo '${content}' > ${path}; systemctl enable --quiet --now tailscaled`
+      : `setsid -f ${command} > /var/log/tailscaled.log 2>&1 < /dev/null`,
+    "for _ in $(seq 600); do [ ! -S /run/tailscale/tailscaled.sock ] || break; sleep 0.2; done",
+    `echo ${key} | (${loginScript("tailscale", name)})`,
+  ];
+  const { code, stdout, stderr } = await lab.ssh(machine.name, "sudo -H bash -e", {
+    input: script.join("\n"),
+  });
+  if (code !== 0)
+    throw new LabError("failed", `${machine.name}: does not join the tailnet. ${stderr}`);
+  return stdout.trim();
+}
+
+/** Returns the words before a command that runs within the lab, to move it into a host's network. */
+function inNetworkOf(lab: Lab, { name }: Machine): string[] {
+  return ["nsenter", `--net=/proc/${leaderOf(lab, name)}/ns/net`, "--"];
+}
+
+/** Lets no TCP server of the host answer outside the tailnet, except sshd to `fleet lab ssh`. The host still dials out. */
+async function closePorts(lab: Lab, machine: Machine): Promise<void> {
+  const rules = [
+    `rule add priority 100 to ${LAB_ADDRESS} ipproto tcp sport 22 lookup main`,
+    `rule add priority 101 to ${LAB_NET} ipproto tcp sport 1-32767 blackhole`,
+  ];
+  const argv = enterLab(lab.init, "inside", [...inNetworkOf(lab, machine), "ip", "-batch", "-"]);
+  await runChecked(`closing the ports of ${machine.name}`, argv, {
+    input: `${rules.join("\n")}\n`,
+  });
+}
