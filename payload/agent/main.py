@@ -110,7 +110,7 @@ def leave(run: Run, spec: dict) -> None:
     if running_jobs.may_restart(run, spec, None):
         # The checkout stays, so it has to be whole.
         switching.recover(run, False)
-        absent.absent(run, spec.get("oldDaemon"))
+        absent.absent(run, spec.get("oldDaemon"), spec.get("keepsOwnLogin", False))
 
 
 def guard(doing, action, request):

@@ -155,7 +155,7 @@ def uninstall(folder: NodeFolder, end_jobs: bool) -> None:
     stage(folder, {})
     # The installer refuses another node's Mac, and advises this command.
     node = (folder.is_mac and installation.release_node()) or folder.node
-    request = {"state": "absent", "node": node, "endJobs": end_jobs}
+    request = {"state": "absent", "node": node, "endJobs": end_jobs, "keepsOwnLogin": True}
     verdict = run_agent(folder, "activate", {**request, "oldDaemon": folder.activate["health"]})
     report(verdict)
     if verdict.get("oldDaemonAnswers") is False:

@@ -22,7 +22,7 @@ from agent.takeover import competitors, holdings, old_environment, old_loops, ol
 # One file for each table of iptables' `recent` match, with which `ufw limit` counts connections.
 RECENT_TABLES = "/proc/net/xt_recent"
 # The installer manages none of these on a Mac.
-ONLY_ON_LINUX = ("firewall", "hostKeys", "needrestart", "proxy", "tailnet", "tailnetFolder")
+ONLY_ON_LINUX = ("firewall", "hostKeys", "needrestart", "ownTailscaled", "proxy", "tailnet", "tailnetFolder")
 
 
 def guarded(facts, name, look):
@@ -218,7 +218,10 @@ def collect(request, modules, packed):
         guarded(facts, "codeFaults", lambda: code_faults.fact(request["aiServicePath"], request["faults"]))
     # Also on a host that is to leave.
     if request.get("tailnet") or state.load()["tailnet"]:
+        from agent.network import own_tailscaled, ssh_session
         guarded(facts, "tailnet", lambda: tailnet.fact(request["node"]))
+        guarded(facts, "ownTailscaled", own_tailscaled.fact)
+        guarded(facts, "sshSession", ssh_session.fact)
     guarded(facts, "managers", competitors.survey)
     facts.update(facts.pop("managers", {}))
     if request.get("takeover") and not facts["port"]:

@@ -1,5 +1,5 @@
 """tailscaled's status on this host, for probes, and the logout when the host leaves."""
-import json, os
+import json, os, time
 from agent import state
 from agent.journal import Failed
 from agent.paths import BASE, TAILNET_VOLUME
@@ -11,6 +11,8 @@ from agent.system.shell import last_words, run
 # tailscaled's default socket, so that people can use `tailscale status`, and a tailscaled of the system is found.
 SOCKET = "/run/tailscale/tailscaled.sock"
 OURS = BASE + "/bin/tailscaled"
+# The pauses before further attempts to log out, in seconds. A busy tailscaled may lose its connection to the control server.
+LOGOUT_PAUSES = (2, 5)
 
 
 def cli():
@@ -62,7 +64,8 @@ def fact(node=""):
         told.update(backend=status.get("BackendState"), version=(status.get("Version") or "").split("-")[0], tun=status.get("TUN"))
         told.update(health=[str(line) for line in status.get("Health") or []][:8])
         prefs = ask("debug", "prefs")
-        told.update(loginServer=prefs.get("ControlURL"), acceptDns=prefs.get("CorpDNS"))
+        told.update(loginServer=prefs.get("ControlURL"), acceptDns=prefs.get("CorpDNS"), runsSsh=bool(prefs.get("RunSSH")))
+        told.update(hadLogin=bool((prefs.get("Config") or {}).get("NodeID")))
         if told["backend"] in ("Running", "Starting", "Stopped"):
             told.update(
                 nodeId=own.get("ID") or told["nodeId"], name=(own.get("DNSName") or "").rstrip(".") or None, hostname=prefs.get("Hostname") or own.get("HostName"),
@@ -90,10 +93,12 @@ def leave(for_good=False, node=""):
     if found["backend"] is None:
         # The controller deletes the device anyway.
         return "joined", "its tailscaled does not answer; not logged out"
-    code, output = run([cli(), "--socket=" + SOCKET, "logout"], timeout=40)
-    if code:
-        raise Failed("tailscale logout: %s" % last_words(output))
-    return "joined as %s" % (found["name"] or found["nodeId"]), "logged out"
+    for pause in (0,) + LOGOUT_PAUSES:
+        time.sleep(pause)
+        code, output = run([cli(), "--socket=" + SOCKET, "logout"], timeout=40)
+        if not code:
+            return "joined as %s" % (found["name"] or found["nodeId"]), "logged out"
+    raise Failed("tailscale logout: %s" % last_words(output))
 
 
 def forget(node=""):

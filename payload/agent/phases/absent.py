@@ -18,13 +18,13 @@ def check_owner(node: str) -> None:
         raise Failed("the installation here belongs to %s, not to %s; nothing was removed" % (owners[0], node))
 
 
-def absent(run, old_daemon: "dict | None" = None):
+def absent(run, old_daemon: "dict | None" = None, keeps_own_login: bool = False):
     run.step("timers", deadman.disarm_all)
     own_identity(run)
     # Connectors first. What the controller's own connection may depend on comes last.
     support.remove_all(run, only=lambda spec: not spec.get("cutsOff"))
     # While its tailscaled still runs.
-    run.step("tailnet", tailnet.leave, True, run.node)
+    run.step("tailnet", tailnet.leave, not keeps_own_login, run.node)
     run.step("ssh host keys", host_keys.forget, run.node)
     for service in services.here():
         run.step(service.manager, service.remove)

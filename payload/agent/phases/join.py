@@ -10,6 +10,8 @@ CONTROL_SERVER = "https://controlplane.tailscale.com"
 LOGGED_OUT = (None, "NoState", "NeedsLogin")
 # `tailscale up` refuses to reset settings silently, and prints the full command that would keep them. It begins like this.
 COMPLETE = "\ttailscale up "
+JOIN_BY_HAND = ". Headscale takes tags only from the key: create a key with these tags, and run this on the host: %s up --reset --login-server=%s --auth-key=KEY"
+LOCKED_OUT = "tailnet lock shuts the new device out until it is signed; `tailscale lock status` on the host prints the command for that"
 
 
 def join(run_, spec):
@@ -19,12 +21,22 @@ def join(run_, spec):
     if not run_.step("tailscaled", lambda: found.append(wait(answers, READY_SECONDS))):
         return blame_proxy(run_, spec)
     before = found[0]
+    spec = as_wanted(spec, before)
     needs_login = before["backend"] in LOGGED_OUT or wrong(before, spec)
     if needs_login or differs(before, spec):
         if not run_.step("login" if needs_login else "settings", log_in, spec, before, needs_login):
             return blame_proxy(run_, spec)
-    if not run_.step("device", confirm, spec, run_, needs_login):
+    # A device that the team has joined stays theirs, also when we log it in again to tag it.
+    is_new = needs_login and (before["ours"] or before["backend"] in LOGGED_OUT and not spec.get("ownLogin"))
+    if not run_.step("device", confirm, spec, run_, is_new):
         blame_proxy(run_, spec)
+
+
+def as_wanted(spec: dict, device: dict) -> dict:
+    """Returns the spec with the present values of whatever the team's own device keeps."""
+    if spec.get("keepsName") and device["hostname"]:
+        spec = dict(spec, hostname=device["hostname"])
+    return dict(spec, tags=None, loginServer=None) if spec.get("ownLogin") == "keep" else spec
 
 
 def blame_proxy(run_: Run, spec: dict) -> None:
@@ -41,7 +53,11 @@ def answers():
 def wrong(told, spec):
     """Differences that only a new login can fix."""
     server = spec["loginServer"]
-    return told["backend"] == "Running" and (told["tags"] != sorted(spec["tags"]) or (server is not None and told["loginServer"] != server))
+    return told["backend"] == "Running" and (has_other_tags(told, spec) or (server is not None and told["loginServer"] != server))
+
+
+def has_other_tags(told: dict, spec: dict) -> bool:
+    return spec["tags"] is not None and told["tags"] != sorted(spec["tags"])
 
 
 def differs(told, spec):
@@ -82,6 +98,8 @@ def log_in(spec, before, needs_login):
     others = other_settings(argv, output) if code else []
     if others:
         code, output = up(argv + others, key if needs_login else None)
+    if code and spec["loginServer"] and "requested tags" in output:
+        raise Failed(reason(output, code) + JOIN_BY_HAND % (client[0], spec["loginServer"]))
     if code:
         raise Failed(reason(output, code))
     return before["backend"] or "none", "Running"
@@ -145,6 +163,8 @@ def confirm(spec, run_, is_new):
     memory = {"nodeId": told["nodeId"], "login": is_new or state.load()["tailnet"].get("login", False)}
     state.update(tailnet=memory)
     run_.more["tailnet"] = {key: told[key] for key in ("name", "addresses", "tags", "keyExpiry")}
-    if told["tags"] != sorted(spec["tags"]):
+    if any("locked out" in line for line in told["health"]):
+        run_.note(LOCKED_OUT)
+    if has_other_tags(told, spec):
         raise Failed("the device has the tags %s instead of %s" % (",".join(told["tags"]) or "none", ",".join(sorted(spec["tags"]))))
     return None

@@ -41,10 +41,11 @@ NUMBERS = {
 class Way:
     """One path to one node. `relay` is the name of the one over which it leads; each relay is a path of its own."""
 
-    __slots__ = ("kind", "host", "port", "tls", "socks", "relay", "shown")
+    __slots__ = ("kind", "host", "port", "tls", "socks", "relay", "shown", "tailscaled")
 
-    def __init__(self, kind, host, port, tls, socks, relay=None):
+    def __init__(self, kind, host, port, tls, socks, relay=None, tailscaled=None):
         self.kind, self.host, self.port, self.tls, self.socks, self.relay = kind, host, port, tls, socks, relay
+        self.tailscaled = tailscaled
         self.shown = "over " + relay if relay else "https://" + host if tls else "%s:%d" % (host, port)
 
     def same(self, other):
@@ -221,7 +222,7 @@ def _node(name, body, methods, own, devices):
             ways.append(Way(kind, *values.host_port(address, "%s.%s" % (where, kind), inbound), False, None))
         elif own.tailnet != "none":
             host, at = values.host_port(address, "%s.%s" % (where, kind), inbound)
-            ways.append(Way(kind, host, at, False, own.socks if own.tailnet == "userspace" else None))
+            ways.append(Way(kind, host, at, False, own.socks if own.tailnet == "userspace" else None, tailscaled=own.tailscaled))
     return Node(name, int(number), port, values.flag(body.get("watch", False), where + ".watch"), ways, device, relays, read_listing(body, where))
 
 

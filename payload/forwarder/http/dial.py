@@ -1,7 +1,8 @@
 """Opens a connection along a path: plain, through SOCKS5, or TLS with the certificate checked."""
-import asyncio, ipaddress, socket, ssl, time
+import asyncio, ipaddress, os, socket, ssl, time
 from asyncio import sslproto
-from forwarder.http import http_proxy
+from forwarder.http import http_proxy, tailscaled_dial
+from forwarder.routing.tailnet_devices import socket_path
 
 # Bytes of a buffer that Python 3.11 and newer keep for each encrypted connection: their own choice is eight times as large.
 sslproto.SSLProtocol.max_size = 32 << 10
@@ -105,7 +106,13 @@ class Dialler:
             try:
                 await loop.sock_connect(sock, way.socks)
             except OSError as error:
-                raise Failed("the SOCKS proxy does not answer: %s" % _words(error))
+                path = socket_path(way.tailscaled)
+                if not os.path.exists(path):
+                    raise Failed("the SOCKS proxy does not answer: %s" % _words(error))
+                # A tailscaled that the host's owner has started may have no proxy.
+                sock.close()
+                sock = await tailscaled_dial.connect(path, way.host, way.port)
+                return (await loop.create_connection(make, sock=sock))[1]
             await loop.sock_sendall(sock, b"\x05\x01\x00")
             if await _exactly(loop, sock, 2) != b"\x05\x00":
                 raise Failed("the SOCKS proxy requires a login")

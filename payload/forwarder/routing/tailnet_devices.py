@@ -27,10 +27,14 @@ def read(data):
     return [_device(peer) for peer in peers.values() if isinstance(peer, dict)] if isinstance(peers, dict) else []
 
 
+def socket_path(configured: "str | None") -> str:
+    """Returns the path of tailscaled's socket, which need not exist."""
+    return configured or next((name for name in SOCKETS if os.path.exists(name)), SOCKETS[0])
+
+
 async def ask(path=None):
     """What tailscaled says. @param path its socket @raises OSError, ValueError, asyncio.TimeoutError"""
-    path = path or next((name for name in SOCKETS if os.path.exists(name)), SOCKETS[0])
-    return await asyncio.wait_for(_ask(path), SECONDS)
+    return await asyncio.wait_for(_ask(socket_path(path)), SECONDS)
 
 
 async def _ask(path):

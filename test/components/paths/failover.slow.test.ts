@@ -229,7 +229,7 @@ describe("D the tailnet with userspace networking", () => {
     recorders.push(socks);
     const mesh = await pair({
       waysToB: (inbound) => ({ tailscale: `127.0.0.1:${inbound}` }),
-      own: { tailnet: "userspace", socks: `127.0.0.1:${socks.port}` },
+      own: { tailnet: "userspace", socks: `127.0.0.1:${socks.port}`, tailscaled: "/nowhere" },
     });
     expect((await post(mesh)).status).toBe(200);
     expect(new Set(socks.requests)).toEqual(new Set([`127.0.0.1:${mesh.b.inbound}`]));

@@ -317,6 +317,18 @@ describe("D probeHost, stalled connections", () => {
       ),
     ],
     [
+      "during a check of Tailscale SSH",
+      () =>
+        sshFor({ stall: "auth", ident: "Tailscale", banner: "Visit https://login.example/a/1\n" }),
+      {
+        class: "unreachable",
+        kind: "login-refused",
+        keyFault: "tailscale-ssh",
+        reason:
+          "Tailscale SSH asks for a check in a browser; the tailnet's policy needs an ssh rule that accepts this login; it said: Visit https://login.example/a/1",
+      },
+    ],
+    [
       "in the middle of the answer",
       () => sshFor({ run: (c) => c.write('{"at":') }),
       degraded(NO_ANSWER),

@@ -1,0 +1,57 @@
+"""Finds out how the host's owner has started tailscaled, from the arguments of its process."""
+
+from __future__ import annotations
+
+import os
+import re
+
+from agent.paths import BASE
+from agent.release.running_jobs import is_in_container
+from agent.system import inspection
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import TypedDict
+
+    class Mode(TypedDict):
+        userspace: bool
+        # The host and port of its SOCKS5 proxy, or None if it has none.
+        socks: str | None
+
+
+# A proxy that listens on one of these answers at localhost.
+LOCAL_HOSTS = ("", "0.0.0.0", "[::]", "127.0.0.1", "[::1]")
+
+
+def flag_of(argv: list[str], name: str) -> str:
+    """Returns a flag's value as Go reads it: with one dash or two, and the last one counts."""
+    value = ""
+    for word, following in zip(argv, [*argv[1:], ""]):
+        flag, equals, attached = word.partition("=")
+        if flag in (f"-{name}", f"--{name}"):
+            value = attached if equals else following
+    return value
+
+
+def mode_of(argv: list[str]) -> Mode:
+    is_userspace = flag_of(argv, "tun") == "userspace-networking"
+    # With port 0, the port differs at every start, so no daemon can be told of it.
+    proxy = re.fullmatch(r"([\w.:\[\]-]*):([1-9]\d*)", flag_of(argv, "socks5-server"))
+    if not proxy:
+        return {"userspace": is_userspace, "socks": None}
+    host = "localhost" if proxy[1] in LOCAL_HOSTS else proxy[1]
+    return {"userspace": is_userspace, "socks": f"{host}:{proxy[2]}"}
+
+
+def fact() -> Mode | None:
+    """Returns None while no tailscaled runs besides ours. Of several, one with a proxy counts."""
+    modes = [
+        mode_of(argv)
+        for pid, argv in inspection.processes()
+        if os.path.basename(argv[0]) == "tailscaled"
+        and not argv[0].startswith(BASE + "/")
+        # Tailscale SSH starts such a child for each session.
+        and argv[1:2] != ["be-child"]
+        and not is_in_container(pid)
+    ]
+    return max(modes, key=lambda mode: mode["socks"] is not None, default=None)
