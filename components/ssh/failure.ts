@@ -3,8 +3,11 @@ import { singleLine } from "../untrusted";
 /** How a connection was turned away, if a limit could have done it: by a firewall, or by sshd before its banner. */
 export type Rejection = "refused" | "dropped" | "busy";
 
-/** Why the operator's key is of no use: its certificate has expired, or the login needs what only `ssh` can do. */
-export type KeyFault = "expired" | "needs-ssh";
+/**
+ * Why the operator's key is of no use: its certificate has expired, the login needs what only `ssh` can do, or the
+ * tailnet's policy decides instead.
+ */
+export type KeyFault = "expired" | "needs-ssh" | "tailscale-ssh";
 
 /** Begins the reason of `host-key-changed`. The recap keeps only the reason, so its readers look for this. */
 export const KEY_CHANGED = "the host key has changed";

@@ -17,7 +17,7 @@ import { algorithmsOf, fingerprint, type HostKey, hostKeyFromWire } from "./host
 import { DEADLINE } from "./limits";
 import { saying } from "./output";
 import { AgentKeys } from "./sshAgent";
-import { allowCertificates, onRefusal, type Refusal } from "./userAuth";
+import { allowCertificates, onRefusal, type Refusal, softwareOf } from "./userAuth";
 
 /** A message names this many certificates at most, because an agent collects one with every renewal. */
 const SHOWN_CERTIFICATES = 2;
@@ -96,6 +96,11 @@ export async function login(
   try {
     await until("ready", "during the login");
   } catch (error) {
+    if (error instanceof DialFailure && said !== "" && softwareOf(client) === "Tailscale")
+      throw DialFailure.loginRefused(
+        `Tailscale SSH ${error.kind === "stalled" ? "asks for a check in a browser" : `refuses ${user}`}; the tailnet's policy needs an ssh rule that accepts this login${saying(said)}`,
+        "tailscale-ssh",
+      );
     const isRefused = error instanceof DialFailure && error.kind === "login-refused";
     if (isRefused && !otherDemand(refusals) && (await credential.hasAgentMore?.()))
       throw DialFailure.loginRefused(`${error.message}; ${MORE_IN_AGENT}`, error.keyFault);

@@ -31,6 +31,11 @@ function protocolOf(client: Client): Protocol {
   return (client as unknown as { _protocol: Protocol })._protocol;
 }
 
+/** Returns the name that the server has given its software, such as `OpenSSH_9.6p1`. */
+export function softwareOf(client: Client): string | undefined {
+  return (client as unknown as { _remoteVer?: string })._remoteVer;
+}
+
 /**
  * Lets the client log in with a CertifiedKey. The request has to name the certificate's algorithm, and the signature
  * that of the key. ssh2 writes the same name in both places, so the signed request is put together here.

@@ -38,6 +38,8 @@ export interface ServerOptions {
   readonly refuse?: () => boolean;
   /** Banner shown before the login. */
   readonly banner?: string;
+  /** The name of the server's software. */
+  readonly ident?: string;
   readonly forwards?: boolean;
   /** Requested address → `address:port` of this machine that replaces it. */
   readonly standIns?: Readonly<Record<string, string>>;
@@ -68,7 +70,11 @@ export async function startServer(options: ServerOptions): Promise<TestServer> {
   const allowed = utils.parseKey(options.operator.public);
   if (allowed instanceof Error) throw allowed;
   const server = new Server(
-    { hostKeys: options.hostKeys.map((keys) => keys.private), banner: options.banner },
+    {
+      hostKeys: options.hostKeys.map((keys) => keys.private),
+      banner: options.banner,
+      ident: options.ident,
+    },
     (client) => {
       client.on("error", () => undefined);
       client.on("authentication", (context) => {
