@@ -62,7 +62,7 @@ export interface Settings {
   }>;
   /** Once a voter has restarted, the other voters must see it as alive within this time, or the rollout stops. */
   readonly voterReturnSeconds?: Input<number>;
-  /** Lets a run disable the units, cron lines and scripts that start an old daemon; uninstalling restores them. A run may also log a machine's own tailscaled in again. */
+  /** Lets a run disable the units, cron lines and scripts that start an old daemon; uninstalling restores them. A run may also start a machine's own tailscaled if it was stopped with `tailscale down`. */
   readonly takeover?: Input<boolean>;
   /** `absent` uninstalls our software from every host. */
   readonly state?: Input<"present" | "absent">;
@@ -127,6 +127,8 @@ export interface Settings {
     readonly loginServer?: Input<string>;
     /** Lifetime of the single-use key with which a host joins. */
     readonly keyMinutes?: Input<number>;
+    /** Host patterns (`lambda-*,h2`). Where you have joined such a host yourself, its device is logged in again with the fleet's tags, which no run can undo. */
+    readonly tagHosts?: Input<string | readonly string[]>;
     readonly policy?: Input<{
       /** `false`: the policy is managed elsewhere. The run warns about rules that expose ports on a container's loopback interface. */
       readonly manage?: Input<boolean>;
@@ -137,7 +139,7 @@ export interface Settings {
       /** Who may give the fleet's tags to a device. */
       readonly owners?: Input<readonly Input<string>[]>;
       readonly ssh?: Input<{
-        /** Who reaches SSH on the hosts over the tailnet. */
+        /** Who reaches SSH on the tagged hosts over the tailnet. */
         readonly from?: Input<readonly Input<string>[]>;
         /** Login names for Tailscale SSH. */
         readonly users?: Input<readonly Input<string>[]>;

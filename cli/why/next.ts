@@ -188,6 +188,11 @@ function forUnreachable(explanation: Explanation, commands: Commands): NextStep 
 
 function forRefusedLogin(fault: KeyFault | undefined, commands: Commands): NextStep {
   if (fault === "expired") return step("renew the SSH certificate, then", commands.onHost("why"));
+  if (fault === "tailscale-ssh")
+    return step(
+      "open the check's link if there is one, or let an ssh rule of the tailnet's policy accept this login without a check, then",
+      commands.onHost("why"),
+    );
   // `fleet ssh` may succeed here, and so would prove nothing.
   if (fault === "needs-ssh")
     return step(

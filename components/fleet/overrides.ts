@@ -6,6 +6,8 @@ import { DOWNGRADE_VARIABLE } from "../version";
 export const CHOWN = "P2P_CHOWN";
 export const LEAVE_DATA = "P2P_LEAVE_DATA";
 export const ALLOW_CUT_OFF = "P2P_ALLOW_CUT_OFF";
+/** Ends the reason of a hold that this variable lifts. */
+export const CUT_OFF_OVERRIDE = `${ALLOW_CUT_OFF}=true overrides this for one run`;
 export const ALLOW_NO_TORCH = "P2P_ALLOW_NO_TORCH";
 /** Unlike the others, this variable has a value: the names of nodes. */
 export const INSTALLED_VARIABLE = "P2P_INSTALLED";
@@ -14,7 +16,7 @@ export const INSTALLED_VARIABLE = "P2P_INSTALLED";
 export const OVERRIDES: Readonly<Record<string, string>> = {
   [CHOWN]: "give the old daemon's files to the new daemon's user",
   [LEAVE_DATA]: "move a daemon to another folder without its data",
-  [ALLOW_CUT_OFF]: "go ahead although some daemons lose contact with the leader",
+  [ALLOW_CUT_OFF]: "go ahead although nodes lose contact, or the run its SSH over the tailnet",
   [ALLOW_NO_TORCH]: "take over a host whose new daemon would lack torch",
   [DOWNGRADE_VARIABLE]: "change a stack or hosts that a newer p2p-fleet has written",
   P2P_ALLOW_QUORUM_LOSS: "restart voters even if that breaks the quorum",

@@ -17,6 +17,10 @@ export interface JoinSpec {
   /** This is null for Tailscale's own server. */
   readonly loginServer: string | null;
   readonly acceptDns: boolean;
+  /** Says whether a device that the team has joined stays as it is, or is logged in again with the tags. @default it is the fleet's */
+  readonly ownLogin?: "keep" | "replace";
+  /** True if the device keeps the name that it has. @default false */
+  readonly keepsName?: boolean;
 }
 
 const LOGGED_OUT: readonly string[] = ["NeedsLogin", "NoState"];
@@ -31,7 +35,7 @@ export function compareJoin(spec: JoinSpec, { tailnet }: Facts): Drift[] {
   if (!tailnet) return [drift("login", "joined", "no tailscale")];
   if (tailnet.backend === null) {
     // `prepare` repairs its services; the login can be checked once tailscaled answers again.
-    if (tailnet.joined) return [];
+    if (tailnet.joined || spec.ownLogin) return [];
     return [drift("login", "joined", tailnet.error ?? "tailscaled does not answer")];
   }
   if (LOGGED_OUT.includes(tailnet.backend))
@@ -52,7 +56,7 @@ export function compareJoin(spec: JoinSpec, { tailnet }: Facts): Drift[] {
     else found.push(drift("login server", spec.loginServer ?? "", tailnet.loginServer ?? "none"));
   }
   // Other nodes find the device by its name.
-  if (tailnet.hostname !== spec.hostname)
+  if (!spec.keepsName && tailnet.hostname !== spec.hostname)
     found.push(drift("hostname", spec.hostname, tailnet.hostname ?? "none"));
   // The DNS setting of the system's own tailscaled is left to its owner.
   if (tailnet.ours && tailnet.acceptDns !== spec.acceptDns)
@@ -64,6 +68,7 @@ type TailnetFact = NonNullable<Facts["tailnet"]>;
 
 /** Returns whether the device's tags or login server differ, which only a new login can fix. */
 function isAnotherLogin(spec: JoinSpec, tailnet: TailnetFact): boolean {
+  if (spec.ownLogin === "keep") return false;
   const server = spec.loginServer;
   return (
     [...tailnet.tags].sort().join() !== [...spec.tags].sort().join() ||
@@ -81,8 +86,8 @@ export function needsKey(spec: JoinSpec, { tailnet }: Facts): boolean {
 /** Returns whether we have joined the host to our tailnet, and it no longer belongs there. */
 export function isLeaving(spec: PrepareSpec, { tailnet }: Facts): boolean {
   if (!tailnet?.joined) return false;
-  // The system's own tailscaled is only logged out if we logged it in, and only when the host leaves.
-  if (!tailnet.ours) return tailnet.loggedIn && spec.state === "absent";
+  // The system's own tailscaled is only logged out if we logged it in, and only when the host is retired.
+  if (!tailnet.ours) return tailnet.loggedIn && spec.state === "absent" && !spec.keepsOwnLogin;
   return spec.state === "absent" || !spec.services.some(({ name }) => name === TAILSCALED);
 }
 
@@ -94,11 +99,19 @@ export function compareLeaving(spec: PrepareSpec, facts: Facts): Drift[] {
   return [{ what: "tailnet login", want: "none", is }];
 }
 
-/** Returns whether the controller connects to the host's tailnet address or name. */
-export function isOverTailnet({ host }: Connection, { tailnet }: Facts): boolean {
-  const names = [tailnet?.name, ...(tailnet?.addresses ?? [])].map((name) => name?.toLowerCase());
-  const dialled = host.toLowerCase().replace(/\.$/, "");
-  return names.includes(dialled) || isTailnetIPv4(host) || isTailnetIPv6(host);
+/** Returns whether the run's SSH session uses the tailnet. The spelling of `ssh_host` decides only if the host cannot tell. */
+export function isOverTailnet({ host }: Connection, { tailnet, sshSession }: Facts): boolean {
+  return sshSession ? sshSession.tailnetPeer !== null : looksLikeTailnet(host, tailnet?.name);
+}
+
+/** Returns whether a dialled host is a tailnet address, or this MagicDNS name in its long or short form. */
+export function looksLikeTailnet(host: string, name: string | null | undefined): boolean {
+  return isNameOf(host, name) || isTailnetIPv4(host) || isTailnetIPv6(host);
+}
+
+export function isNameOf(host: string, name: string | null | undefined): boolean {
+  const whole = name?.toLowerCase();
+  return [whole, whole?.split(".")[0]].includes(host.toLowerCase().replace(/\.$/, ""));
 }
 
 /** Warns of a restart of tailscaled on a host that is reached through it. */
@@ -139,9 +152,11 @@ export function joinHold(
   const { tailnet } = facts;
   if (tailnet?.backend === "Stopped" && !tailnet.ours && !tailnet.joined && !options.takeover)
     return "its own tailscaled is logged in and stopped (tailscale down); run tailscale up or tailscale logout there, or set p2p:takeover to start it";
+  if (spec.ownLogin === "keep" && needsKey(spec, facts))
+    return "its own device is logged out; run tailscale up there, or add the host to p2p:tailnet.tagHosts to log it in with the fleet's tags";
   const isRunning = tailnet?.backend === "Running" || tailnet?.backend === "Starting";
   if (!tailnet || !isRunning || !needsKey(spec, facts)) return undefined;
-  if (!tailnet.ours && !options.takeover)
+  if (!tailnet.ours && !options.takeover && spec.ownLogin !== "replace")
     return `its own tailscaled is logged in with the tags ${tailnet.tags.join(",") || "none"}; p2p:takeover logs it in again`;
   if (options.overTailnet)
     return "the new login would cut the tailnet address it is reached by; give it another ssh_host for that run";
@@ -154,6 +169,11 @@ function isRenamed({ backend, name, hostname }: TailnetFact): boolean {
   return backend === "Running" && Boolean(label && hostname) && label !== hostname?.toLowerCase();
 }
 
+/** Returns whether tailnet lock shuts the device out. It runs and is online then, so only its health tells. */
+export function isLockedOut(tailnet: TailnetFact | null | undefined): boolean {
+  return tailnet?.health.some((line) => line.includes("locked out")) ?? false;
+}
+
 /** Returns the notes about a device that are no drift. */
 export function tailnetNotes({ tailnet }: Facts): string[] {
   if (!tailnet) return [];
@@ -161,6 +181,7 @@ export function tailnetNotes({ tailnet }: Facts): string[] {
     ...(tailnet.backend === "NeedsMachineAuth"
       ? ["the device waits for approval in the tailnet's admin console"]
       : []),
+    ...(isLockedOut(tailnet) ? ["tailnet lock shuts the device out until it is signed"] : []),
     ...(isRenamed(tailnet)
       ? [
           `the tailnet calls it ${tailnet.name}, not ${tailnet.hostname}: another device has that name (see fleet sync tailscale), or it was renamed in the admin console`,

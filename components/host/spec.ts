@@ -274,6 +274,8 @@ export interface PreparePresent {
 export interface Absent {
   readonly state: "absent";
   readonly node: string;
+  /** True if the system's own tailscaled stays logged in, even if we have logged it in. @default false */
+  readonly keepsOwnLogin?: boolean;
   /** Says where and how long to wait for a daemon that ran at the takeover. @default none is waited for */
   readonly oldDaemon?: { readonly port: number; readonly deadlineSeconds: number };
 }

@@ -1,6 +1,5 @@
 /** README.txt of a node's folder, for whoever installs it. Pure. */
 
-import { deviceName } from "../../hosts/plan/deviceName";
 import { type DeployHostPlan } from "../../hosts/plan/types";
 import { TAILSCALED } from "../host/names";
 import { type PreparePresent } from "../host/spec";
@@ -27,12 +26,11 @@ export function renderReadme(
   return `${lines.join("\n")}\n`;
 }
 
-/** Returns how to join the tailnet. Other nodes find the device by its name, and the policy admits it by its tags. */
-function tailnetLines({ name, authKey }: DeployHostPlan): string[] {
+/** Returns how to join the tailnet. The machine may be a person's own, so it gets no tags, which would take it from them. */
+function tailnetLines({ name }: DeployHostPlan): string[] {
   return [
     "",
-    "The fleet has a tailnet. Install Tailscale on this machine, and join it as follows:",
-    "",
-    `  tailscale up --hostname=${deviceName(name)} --advertise-tags=${authKey.tags.join(",")}`,
+    "The fleet has a tailnet. If this machine is not on it yet, install Tailscale and log in as usual.",
+    `Write the address that \`tailscale ip -4\` prints into the inventory, as tailscale_ip of ${name}, and run up.`,
   ];
 }

@@ -15,6 +15,13 @@ const deviceSchema = z.object({
   hostname: text(300).default(""),
   addresses: z.array(z.string()).default([]),
   tags: z.array(z.string()).default([]),
+  /** The login of the person who has added the device. It gives a tagged device no rights. */
+  user: text(300).nullish(),
+  os: z.string().nullish(),
+  /** The approved routes of a subnet router or an exit node. */
+  enabledRoutes: z.array(z.string()).nullish(),
+  /** True if it runs Tailscale SSH. */
+  sshEnabled: z.boolean().nullish(),
   lastSeen: z.string().nullish(),
   connectedToControl: z.boolean().nullish(),
   isExternal: z.boolean().nullish(),
@@ -218,14 +225,27 @@ export class TailnetApi {
     };
   }
 
+  /** Returns whether the tailnet's settings say that the policy is kept elsewhere, as with GitOps. */
+  async isPolicyExternal(): Promise<boolean> {
+    const response = await this.http.request("GET", this.path("settings"), "policy_file");
+    return z.object({ aclsExternallyManagedOn: z.literal(true) }).safeParse(await jsonOf(response))
+      .success;
+  }
+
+  /** Returns the tailnet's own devices. */
   async devices(): Promise<Device[]> {
+    return (await this.allDevices()).filter(({ isExternal }) => isExternal !== true);
+  }
+
+  /** Returns the devices, with those that other tailnets share with this one. */
+  async allDevices(): Promise<Device[]> {
     const response = await this.http.request(
       "GET",
       this.path("devices?fields=all"),
       "devices:core",
     );
     const parsed = z.object({ devices: z.array(deviceSchema) }).safeParse(await jsonOf(response));
-    if (parsed.success) return parsed.data.devices.filter(({ isExternal }) => isExternal !== true);
+    if (parsed.success) return parsed.data.devices;
     throw new TailnetApiError("the Tailscale API gave a list of devices that cannot be read", 200);
   }
 

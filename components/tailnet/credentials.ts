@@ -7,7 +7,8 @@ import { maskLogins } from "../../hosts/logins";
 export type Credentials =
   | { readonly kind: "key"; readonly key: string }
   | { readonly kind: "oauth"; readonly id: string; readonly secret: string }
-  | { readonly kind: "identity"; readonly id: string; readonly token: string };
+  | { readonly kind: "identity"; readonly id: string; readonly token: string }
+  | { readonly kind: "audience"; readonly id: string; readonly audience: string };
 
 export interface ApiAccess {
   /** The API's scheme and host. */
@@ -23,6 +24,8 @@ const VARIABLES = {
   oauthClientId: ["TAILSCALE_OAUTH_CLIENT_ID", "OAUTH_CLIENT_ID"],
   oauthClientSecret: ["TAILSCALE_OAUTH_CLIENT_SECRET", "OAUTH_CLIENT_SECRET"],
   identityToken: ["TAILSCALE_IDENTITY_TOKEN", "IDENTITY_TOKEN"],
+  identityTokenEnvironmentVariableName: [],
+  audience: ["TAILSCALE_AUDIENCE"],
   tailnet: ["TAILSCALE_TAILNET"],
   baseUrl: ["TAILSCALE_BASE_URL"],
 } as const;
@@ -42,7 +45,10 @@ export function apiAccess(
   directory = ".",
 ): ApiAccess | null {
   const value = (setting: Setting): string | undefined => {
-    const fromEnvironment = VARIABLES[setting].map((name) => environment[name]).find(Boolean);
+    const named = setting === "identityToken" && configured.identityTokenEnvironmentVariableName;
+    const fromEnvironment = (named ? [named] : VARIABLES[setting])
+      .map((name) => environment[name])
+      .find(Boolean);
     const text = configured[setting] || fromEnvironment;
     return text?.startsWith("file:")
       ? readFileSync(resolve(directory, text.slice(5)), "utf8").trim()
@@ -67,5 +73,7 @@ function credentialsOf(value: (setting: Setting) => string | undefined): Credent
     );
   if (key !== undefined) return { kind: "key", key };
   if (id !== undefined && secret !== undefined) return { kind: "oauth", id, secret };
-  return id !== undefined && token !== undefined ? { kind: "identity", id, token } : null;
+  if (id !== undefined && token !== undefined) return { kind: "identity", id, token };
+  const audience = value("audience");
+  return id !== undefined && audience !== undefined ? { kind: "audience", id, audience } : null;
 }

@@ -1,10 +1,13 @@
 /** Decides what to do with the tailnet's policy: nothing, write it, or report that a person has to decide. Pure. */
 
 import { createHash } from "node:crypto";
-import { BASE_POLICY, isUntouched } from "./basePolicy";
-import { failingTests } from "./evaluate";
-import { formatDigest, readPolicy } from "./hujson";
+import { readRules } from "./access/rules";
+import { isUntouched, withoutAllowAll } from "./defaultPolicy";
+import { type Breach, failingTests } from "./evaluate";
+import { canonical, formatDigest, readPolicy, valueOf } from "./hujson";
 import { foreignPart, isOurs, mergePolicy, type PolicyPart, otherOwners } from "./mergePolicy";
+import { SSH_PORT } from "./policy";
+import { type Outside, replacementAdvice } from "./wideRules";
 
 /** Name of the live policy in messages. */
 export const LIVE = "the tailnet's policy";
@@ -19,6 +22,8 @@ export interface PolicyQuestion {
   readonly existing: "refuse" | "adopt" | "overwrite";
   /** State of the last finished run; null if unknown. */
   readonly last: PolicyState | null;
+  /** @default there are no subnets, and SSH has its usual port */
+  readonly outside?: Outside;
 }
 
 export interface PolicyState {
@@ -49,16 +54,8 @@ export function decidePolicy(question: PolicyQuestion): PolicyDecision {
   const text = mergePolicy(start.text, part, start.name);
   const tests = part.tests.map(({ value }) => value);
   const breaches = failingTests(text, tests, start.name);
-  if (breaches.length > 0) {
-    const described = breaches
-      .slice(0, 3)
-      .map(({ what, rule }) => (rule ? `${what} by ${rule}` : what));
-    const more = breaches.length > 3 ? `, and ${breaches.length - 3} more` : "";
-    return {
-      kind: "held",
-      why: `${start.name} would fail the fleet's tests: ${described.join("; ")}${more}; narrow those rules, nothing was written`,
-    };
-  }
+  if (breaches.length > 0)
+    return { kind: "held", why: whyFailing(breaches, text, start.name, question) };
   const memory = {
     foreign: digest(foreignPart(text, part, start.name)),
     base: question.base && formatDigest(question.base.text),
@@ -86,6 +83,37 @@ function closingNotes({ text, name }: { readonly text: string; readonly name: st
   ];
 }
 
+/** Describes failed tests. It names the rules by their places in the team's text, because the merged one is not written. */
+function whyFailing(
+  breaches: readonly Breach[],
+  merged: string,
+  name: string,
+  question: PolicyQuestion,
+): string {
+  const own = name === question.base?.path ? question.base.text : question.live;
+  const entriesOf = (text: string) =>
+    readRules(text, name).map(({ place, node }) => ({
+      place,
+      entry: node && canonical(valueOf(node)),
+    }));
+  const [ofMerged, ofOwn] = [entriesOf(merged), entriesOf(own)];
+  const found = breaches.map(({ what, rule }) => {
+    const entry = ofMerged.find(({ place }) => place === rule)?.entry;
+    return { what, place: entry && ofOwn.find((one) => one.entry === entry)?.place };
+  });
+  const described = found
+    .slice(0, 3)
+    .map(({ what, place }) => (place ? `${what} by ${place}` : what));
+  const more = found.length > 3 ? `, and ${found.length - 3} more` : "";
+  const places = found.flatMap(({ place }) => place ?? []);
+  const advice = replacementAdvice(own, name, places, outsideOf(question)).join(", and ");
+  return `${name} would fail the fleet's tests: ${described.join("; ")}${more}; narrow those rules, nothing was written${advice && `. To keep all access outside the fleet, ${advice}`}`;
+}
+
+function outsideOf({ part, outside }: PolicyQuestion): Outside {
+  return outside ?? { fleetTags: Object.keys(part.tagOwners), peers: [], sshPorts: [SSH_PORT] };
+}
+
 type Start =
   | {
       readonly text: string;
@@ -96,18 +124,19 @@ type Start =
   | { readonly why: string };
 
 /** Chooses the text into which the fleet's part is merged, or says why there is none. */
-function startOf({ live, base, part, existing, last }: PolicyQuestion): Start {
+function startOf(question: PolicyQuestion): Start {
+  const { live, base, part, existing, last } = question;
   const fromLive = { text: live, name: LIVE, overwrite: true, notes: [] };
   const fromBase = base && { text: base.text, name: base.path, overwrite: true, notes: [] };
+  const adopted = () => ({ ...fromLive, text: withoutAllowAll(live, LIVE, outsideOf(question)) });
   if (isUntouched(live)) {
     // A person may have saved the same text, which only the API can tell when the policy is written.
     const overwrite = existing !== "refuse";
-    if (fromBase) return { ...fromBase, overwrite };
-    return { text: BASE_POLICY, name: "the built-in base policy", overwrite, notes: [] };
+    return { ...(fromBase ?? adopted()), overwrite };
   }
   // Marks are comments, which may have been removed: a policy that contains all of our entries counts as ours too.
   if (!isOurs(live, LIVE) && mergePolicy(live, part, LIVE) !== live) {
-    if (existing === "adopt" || (existing === "overwrite" && !fromBase)) return fromLive;
+    if (existing === "adopt" || (existing === "overwrite" && !fromBase)) return adopted();
     if (existing === "overwrite" && fromBase) return fromBase;
     return {
       why: "the tailnet has a policy that somebody else wrote; nothing was written: set p2p:tailnet policy.existing to adopt (ours is merged into it) or overwrite (policy.base replaces it)",

@@ -116,6 +116,15 @@ export function removeEntry(text: string, list: Node, index: number): string {
   return ranges.reduce((result, [start, end]) => cut(result, start, end), text);
 }
 
+/**
+ * Puts other entries in the place of one.
+ * @param items texts without a trailing comma
+ */
+export function replaceEntry(text: string, entry: Node, items: readonly string[]): string {
+  const lines = items.join(",\n").replaceAll("\n", eolOf(text) + indentOf(text, entry.offset));
+  return text.slice(0, entry.offset) + lines + text.slice(endOf(entry));
+}
+
 /** Removes a range, and its line if nothing else is left on it. */
 function cut(text: string, start: number, end: number): string {
   const rest = text.slice(0, start) + text.slice(end);

@@ -5,7 +5,9 @@
 
 import { type DeployHostPlan } from "../../hosts/plan/types";
 import { LIVE } from "./decidePolicy";
-import { whoReaches } from "./evaluate";
+import { Policy } from "./access/policy";
+import { rulesTo, whoReaches } from "./evaluate";
+import { type Outside, replacementAdvice } from "./wideRules";
 
 /** A port that no rule names: if it is reachable, all ports are. */
 const ANY_PORT = 61_717;
@@ -56,4 +58,21 @@ export function bypassingRules(userspace: readonly DeployHostPlan[], policy: str
       `tailnet: its policy opens port ${port} of ${tag} by ${rule.place}: in userspace networking that leads to the daemons of ${hosts} around their forwarders, and they record these peers as 127.0.0.1; close it (docs/network/paths.md)`,
     ];
   });
+}
+
+/** Returns the replacements for the team's rules that open every port of these hosts' tags by a wildcard. */
+export function wideRuleAdvice(
+  userspace: readonly DeployHostPlan[],
+  text: string,
+  outside: Outside,
+): string[] {
+  const policy = new Policy(text, LIVE);
+  const tags = new Set(userspace.flatMap((host) => host.authKey.tags));
+  const places = [...tags].flatMap((tag) =>
+    rulesTo(policy, tag, ANY_PORT).map(({ place }) => place),
+  );
+  return replacementAdvice(text, LIVE, places, outside).map(
+    (advice) =>
+      `tailnet: its policy opens every port of the containers' loopback. To close them, ${advice}`,
+  );
 }

@@ -23,7 +23,15 @@ import { isLeaving } from "../host/join";
 import { type Credential, renewalNotices } from "../renewals/notice";
 import { hostsDialledOverTailnet } from "./leftDevices";
 import { type KnownDevices } from "../fleet/state/tailnet";
-import { withNetworking } from "./part";
+import { planFleet } from "../../hosts/plan/planFleet";
+import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
+import { type Notice } from "../fleet/report/notice";
+import { type GoalOptions } from "../fleet/resources/goals";
+import { planOptionsOf } from "../fleet/settings/planOptions";
+import { stackName } from "../fleet/takeover/feature";
+import { ownMode, withNetworking, withOwnTailscaled } from "./networking";
+import { guardLogouts } from "./resources/logouts";
+import { tailscaledNotices, teamDeviceNotices } from "./resources/notices";
 import { deleteAbandonedDevices } from "./resources/abandoned";
 import { deleteLeftDevices } from "./resources/devices";
 import { TailnetRun } from "./resources/run";
@@ -34,6 +42,7 @@ export const tailnetFeature: Feature = async (start, before = []) => {
   const tailnet = await beginTailnet(start, config.tailnet);
   let leftDevices: KnownDevices = {};
   let credentials: readonly Credential[] = [];
+  const notices: Notice[] = [];
   return {
     async finish(end) {
       await deleteLeftDevices(end.tasks, end.results, config);
@@ -42,24 +51,30 @@ export const tailnetFeature: Feature = async (start, before = []) => {
         end,
         await revocationsIn(start, before, end),
       );
+      notices.push(
+        ...tailscaledNotices(start, end),
+        ...teamDeviceNotices(start, end, tailnet.team, stackName()),
+      );
     },
     expiries: tailnet.expiries(),
     part: (host, machine) => tailnet.part(host, machine),
     extend: (options) => ({
       ...options,
-      correctPlan: withNetworking,
+      correctPlan: planCorrection(start),
       join: (host) => tailnet.join(host),
     }),
-    register(tasks) {
+    revise: (seen) => tailnet.revise(seen),
+    publish: () => tailnet.updatePolicy(),
+    async register(tasks) {
       if (isChangeHeld(before)) tailnet.holdPolicy("while the hosts' changes are held");
       else if (tasks.some((task) => partial.leavesOut(task.name) && movesPort(task))) {
         partial.postpone("the tailnet's policy gets the new ports");
         tailnet.holdPolicy("until a complete run");
       }
       credentials = tailnet.credentials(tasks);
-      return tailnet.register(tasks);
+      return tailnet.register(await tailnet.review(tasks, !isChangeHeld(before)));
     },
-    notices: () => renewalNotices(credentials, start.now),
+    notices: () => [...tailnet.notices, ...notices, ...renewalNotices(credentials, start.now)],
     addresses: (end) => ({ devices: deviceAddresses(devicesOf(end, previous.devices)) }),
     async outputs(end, { hosts, p2pDiscovery }) {
       const devices = devicesOf(end, previous.devices);
@@ -68,11 +83,12 @@ export const tailnetFeature: Feature = async (start, before = []) => {
         { ...host, tailnet: devices[name] ?? keptDevice(name, start, end) ?? null },
       ]);
       const outputs = await tailnet.outputs();
-      const sshHosts = await sshHostsOf(start, hosts);
+      const sshHosts = await sshHostsOf(start, end, hosts);
       return {
         ...outputs,
         tailnet: {
           ...outputs.tailnet,
+          ...tailnet.team.state(end),
           ...(Object.keys(leftDevices).length === 0 ? {} : { leftDevices }),
           ...(sshHosts.length === 0 ? {} : { sshHosts }),
         },
@@ -84,26 +100,53 @@ export const tailnetFeature: Feature = async (start, before = []) => {
 };
 
 /** Runs with `p2p:tailnet` turned off: all hosts have to leave in the same run, and their devices are deleted. */
-function withoutTailnet({ config, partial }: RunStart): FeatureRun {
+function withoutTailnet(start: RunStart): FeatureRun {
+  const { config, partial } = start;
+  let notices: Notice[] = [];
   const leaves = ({ facts, prepare }: Task): boolean =>
     config.state === "present" && facts !== undefined && isLeaving(prepare.spec, facts);
   return {
+    extend: (options) => ({ ...options, correctPlan: planCorrection(start) }),
     register: (tasks) =>
       Promise.resolve(
-        partial.splits(tasks, leaves) ? partial.holdAll("p2p:tailnet is turned off", tasks) : tasks,
+        partial.splits(tasks, leaves)
+          ? partial.holdAll("p2p:tailnet is turned off", tasks)
+          : guardLogouts(tasks, start.plan),
       ),
-    finish: ({ tasks, results }) => deleteLeftDevices(tasks, results, config),
+    finish(end) {
+      notices = tailscaledNotices(start, end);
+      return deleteLeftDevices(end.tasks, end.results, config);
+    },
+    notices: () => notices,
+  };
+}
+
+/** Returns the function that fits a host's plan to the way in which it really reaches the tailnet. */
+function planCorrection({
+  config,
+  plan,
+  inventory: { fleet },
+}: RunStart): GoalOptions["correctPlan"] {
+  let offTailnet: FleetPlan | undefined;
+  return (planned, machine) => {
+    const host = config.tailnet ? withNetworking(planned, machine) : planned;
+    return withOwnTailscaled(host, ownMode(machine, config.tailnet !== null), () => {
+      const options = planOptionsOf({ ...config, failedOver: plan.failover });
+      offTailnet ??= fleet ? planFleet(fleet, { ...options, avoidsTailnet: true }) : plan;
+      return offTailnet.hosts.get(host.name) as DeployHostPlan;
+    });
   };
 }
 
 function beginTailnet(
-  { config, plan, previous, partial, now }: RunStart,
+  start: RunStart,
   settings: NonNullable<RunStart["config"]["tailnet"]>,
 ): Promise<TailnetRun> {
+  const { config, plan, previous, partial, now } = start;
   const deviceTags = Object.fromEntries(
     Object.entries(previous.devices).map(([host, device]) => [host, device?.tags ?? []]),
   );
-  return TailnetRun.begin({
+  return TailnetRun.begin(start, {
     config,
     directory: config.origin.directory,
     settings,
@@ -123,13 +166,20 @@ function keptDevice(name: string, { plan, previous, partial }: RunStart, { tasks
 }
 
 /** Returns the hosts that SSH reaches over the tailnet. They are recorded only if nodes have identities. */
-async function sshHostsOf(start: RunStart, hosts: CommonOutputs["hosts"]): Promise<string[]> {
+async function sshHostsOf(
+  start: RunStart,
+  { tasks }: RunEnd,
+  hosts: CommonOutputs["hosts"],
+): Promise<string[]> {
   const { plan, part, previous } = start;
   const known = previous.tailnet.sshHosts;
   const hasIdentity = (await openAuthorities(start)).mode !== "off";
   // While a run is held, dropped hosts stay in the outputs.
   const dropped = known?.filter((name) => name in hosts && !plan.hosts.has(name)) ?? [];
-  return [...(hasIdentity ? hostsDialledOverTailnet(part, known) : []), ...dropped];
+  return [
+    ...(hasIdentity ? hostsDialledOverTailnet(part, known, (name) => tasks.get(name)?.facts) : []),
+    ...dropped,
+  ];
 }
 
 /** Returns whether the host's daemon runs, and nothing listens on the port that it is to have. */

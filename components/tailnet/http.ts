@@ -59,7 +59,7 @@ export class TailnetHttp {
     this.authorization ??=
       credentials.kind === "key"
         ? Promise.resolve(`Basic ${Buffer.from(`${credentials.key}:`).toString("base64")}`)
-        : this.exchange().then((token) => `Bearer ${token}`);
+        : this.exchange(credentials).then((token) => `Bearer ${token}`);
     const { accept = "application/json", headers: others, ...rest } = more;
     const headers = { accept, authorization: await this.authorization, ...others };
     const response = await this.send(path, { method, headers, ...rest });
@@ -68,12 +68,8 @@ export class TailnetHttp {
   }
 
   /** Exchanges a client's secret, or a workload's identity token, for an access token that is valid for an hour. */
-  private async exchange(): Promise<string> {
-    const { credentials } = this.access;
-    const [path, form] =
-      credentials.kind === "identity"
-        ? ["/oauth/token-exchange", { client_id: credentials.id, jwt: credentials.token }]
-        : ["/oauth/token", clientForm(credentials)];
+  private async exchange(credentials: ClientCredentials): Promise<string> {
+    const [path, form] = await tokenRequest(credentials, this.deadline);
     const response = await this.send(path, { method: "POST", body: new URLSearchParams(form) });
     if (!response.ok) throw await refusal(response, "");
     const parsed = z
@@ -107,10 +103,42 @@ export class TailnetHttp {
   }
 }
 
-function clientForm(credentials: ApiAccess["credentials"]): Record<string, string> {
-  if (credentials.kind !== "oauth") return {};
-  const { id, secret } = credentials;
-  return { grant_type: "client_credentials", client_id: id, client_secret: secret };
+type ClientCredentials = Exclude<ApiAccess["credentials"], { kind: "key" }>;
+
+/** Returns the path and the form with which a client asks for an access token. */
+async function tokenRequest(
+  client: ClientCredentials,
+  deadline: number,
+): Promise<[string, Record<string, string>]> {
+  if (client.kind === "oauth")
+    return [
+      "/oauth/token",
+      { grant_type: "client_credentials", client_id: client.id, client_secret: client.secret },
+    ];
+  const jwt = client.kind === "identity" ? client.token : await jobToken(client.audience, deadline);
+  return ["/oauth/token-exchange", { client_id: client.id, jwt }];
+}
+
+/** Asks GitHub Actions for the job's identity token. Tailscale's provider also asks AWS and Google Cloud. */
+async function jobToken(audience: string, deadline: number): Promise<string> {
+  const { ACTIONS_ID_TOKEN_REQUEST_URL: address = "", ACTIONS_ID_TOKEN_REQUEST_TOKEN: token } =
+    process.env;
+  if (!URL.canParse(address) || !token)
+    throw new TailnetApiError(
+      "tailscale:audience works only in GitHub Actions, with the permission id-token: write. Elsewhere, remove it, and put an identity token into TAILSCALE_IDENTITY_TOKEN",
+      null,
+    );
+  const url = new URL(address);
+  url.searchParams.set("audience", audience);
+  const fail = (why: string): never => {
+    throw new TailnetApiError(`GitHub gave no identity token for Tailscale: ${why}`, null);
+  };
+  const headers = { authorization: `Bearer ${token}` };
+  const response = await sendRequest(url.href, { headers, deadline }).catch((error: unknown) =>
+    fail(whyNoAnswer(error)),
+  );
+  const answer = z.object({ value: z.string() }).safeParse(await jsonOf(response));
+  return answer.data?.value ?? fail(`it answered ${response.status}`);
 }
 
 export async function jsonOf(response: Response): Promise<unknown> {

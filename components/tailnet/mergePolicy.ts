@@ -139,13 +139,26 @@ export function otherOwners(text: string, part: PolicyPart, name: string): strin
   });
 }
 
+/** Returns the marked entries of a policy. */
+export function markedPart(text: string, name: string): PolicyPart {
+  const root = parseHujson(text, name);
+  const entriesOf = (key: ListName): OwnedEntry[] => {
+    const list = section(root, key, "array", name);
+    return (list?.children ?? []).flatMap((entry, index) => {
+      const why = list && markOf(text, list, index)?.slice(MARK.length).trim();
+      return why === undefined
+        ? []
+        : [{ why, value: Object(valueOf(entry)) as OwnedEntry["value"] }];
+    });
+  };
+  const lists = Object.fromEntries(LISTS.map((key) => [key, entriesOf(key)]));
+  return { tagOwners: {}, ...(lists as Record<ListName, OwnedEntry[]>) };
+}
+
 /** Returns whether the policy contains marked entries. */
 export function isOurs(text: string, name: string): boolean {
-  const root = parseHujson(text, name);
-  return LISTS.some((key) => {
-    const list = section(root, key, "array", name);
-    return list?.children?.some((_, index) => isMarked(text, list, index)) ?? false;
-  });
+  const part = markedPart(text, name);
+  return LISTS.some((key) => part[key].length > 0);
 }
 
 /** Returns the normalized text of everything in a policy that is not ours. */

@@ -1,12 +1,13 @@
 /** Files and services for the tailnet: tailscale, tailscaled, and the daemon's proxy settings. */
 
-import { type DeployHostPlan, type Networking } from "../../hosts/plan/types";
+import { type DeployHostPlan } from "../../hosts/plan/types";
 import { VOLUME } from "../../hosts/providers";
 import { downloadUrl } from "../host/pinnedPrograms";
 import { isForeign, type Machine } from "../host/machine";
 import { EMPTY_PART, SOCKS_CLIENT } from "../host/hostPart";
 import { BASE, TAILSCALED, toolPath } from "../host/names";
 import { type HostPart, type Tool } from "../host/spec";
+import { networkingOf, ownMode, PROXY, proxyVariables } from "./networking";
 
 /** The socket is at tailscaled's default, so that `tailscale status` works without options. */
 export const TAILNET_SOCKET = "/run/tailscale/tailscaled.sock";
@@ -14,8 +15,6 @@ export const TAILNET_SOCKET = "/run/tailscale/tailscaled.sock";
  * The folder for tailscaled's state on a rented container's volume, because everything else is lost with the container.
  */
 export const TAILNET_VOLUME = `${VOLUME}/.ringrift-p2p`;
-/** SOCKS5 and HTTP proxy of userspace networking (the daemon's own default port). */
-export const PROXY = "localhost:1055";
 
 /** Time limit for tailscaled to answer on its socket, in seconds. */
 const READY_SECONDS = 30;
@@ -25,15 +24,6 @@ export interface TailnetPartOptions {
   readonly sha256: { readonly x86_64: string | null; readonly aarch64: string | null };
   /** Base URL of a mirror; null: the vendor's own. */
   readonly mirror: string | null;
-}
-
-/** Chooses a TUN device if one can be opened. Before the first probe, the inventory's value decides. */
-export function networkingOf(
-  host: DeployHostPlan,
-  machine: Pick<Machine, "tun"> | undefined,
-): Networking {
-  if (!machine) return host.networking;
-  return machine.tun ? "tun" : "userspace";
 }
 
 /**
@@ -51,8 +41,10 @@ export function tailnetPart(
   options: TailnetPartOptions,
 ): HostPart {
   const isUserspace = networkingOf(host, machine) === "userspace";
+  const { socks } = ownMode(machine, true) ?? { socks: PROXY };
   // With a path forwarder, only the forwarder uses the proxy, not the daemon.
-  const through = isUserspace && !host.forwarded ? userspacePart(options.version) : EMPTY_PART;
+  const through =
+    isUserspace && !host.forwarded && socks ? userspacePart(socks, options.version) : EMPTY_PART;
   if (isForeign(machine)) return through;
   const directory = stateDirectory(host, machine);
   return {
@@ -97,33 +89,16 @@ export function tailnetPart(
 }
 
 /** Makes the daemon use the proxy, because without a TUN device there is no route into the tailnet. */
-function userspacePart(version: string): HostPart {
+function userspacePart(proxy: string, version: string): HostPart {
   return {
     ...EMPTY_PART,
     pythonWanted: SOCKS_CLIENT,
     environment: {
-      ...USERSPACE_ENVIRONMENT,
+      ...proxyVariables(proxy),
       // A restart of tailscaled also restarts the proxy, and the daemon with it.
       P2P_FLEET_TAILSCALED: version,
     },
   };
-}
-
-/** The daemon's variables for userspace networking. */
-const USERSPACE_ENVIRONMENT: Readonly<Record<string, string>> = {
-  RINGRIFT_NEEDS_USERSPACE_TAILSCALE: "true",
-  RINGRIFT_SOCKS_PROXY: "socks5://localhost:1055",
-  RINGRIFT_TAILSCALE_SOCKS_PORT: "1055",
-};
-
-/** Returns a host's plan with the networking that the probe found, whatever the inventory says. */
-export function withNetworking(host: DeployHostPlan, machine: Machine | undefined): DeployHostPlan {
-  const networking = networkingOf(host, machine);
-  if (networking === host.networking) return host;
-  const environment = Object.entries(host.environment).filter(
-    ([name]) => USERSPACE_ENVIRONMENT[name] === undefined,
-  );
-  return { ...host, networking, environment: Object.fromEntries(environment) };
 }
 
 function tool(name: string, { version, sha256, mirror }: TailnetPartOptions): Tool {

@@ -15,7 +15,17 @@ export const VOTER_TAG = "tag:p2p-voters";
  */
 export const OUTSIDE_TAG = "tag:p2p-outside";
 
-const SSH_PORT = 22;
+export const SSH_PORT = 22;
+
+/** A device that the team has joined, which the policy admits by its addresses. */
+export interface AdmittedDevice {
+  readonly host: string;
+  readonly addresses: readonly string[];
+  /** True if it has or gets the fleet's tags, and so lacks its owner's access. */
+  readonly isTagged: boolean;
+  /** True if the daemon's own port has to stay closed, because it would lead past the forwarder. */
+  readonly hidesDaemon: boolean;
+}
 
 export interface PolicyOptions {
   /** Who may assign the fleet's tags to devices. @default ["autogroup:admin"] */
@@ -30,6 +40,8 @@ export interface PolicyOptions {
   readonly moreTags: readonly string[];
   /** Tags of skipped hosts' devices, which stay reachable on the fleet's ports. @default none */
   readonly keptTags?: readonly string[];
+  /** @default none */
+  readonly admitted?: readonly AdmittedDevice[];
 }
 
 export function policyPart(plan: FleetPlan, options: PolicyOptions): PolicyPart {
@@ -37,9 +49,15 @@ export function policyPart(plan: FleetPlan, options: PolicyOptions): PolicyPart 
   const kept = (options.keptTags ?? []).filter((tag) => !deployed.includes(tag));
   const tags = fleetTags(plan, [...options.moreTags, ...kept]);
   const ports = portsOf(plan, options.morePorts, kept);
+  const { admitted = [] } = options;
+  const grants = [
+    ...daemonGrants(plan, tags, ports, admitted),
+    ...oldDaemonGrants(plan, admitted),
+    ...sshGrants(tags, options),
+  ];
   return {
     tagOwners: Object.fromEntries([...tags, OUTSIDE_TAG].map((tag) => [tag, options.owners])),
-    grants: tags.length === 0 ? [] : [...daemonGrants(tags, ports), ...sshGrants(tags, options)],
+    grants: tags.length === 0 ? [] : grants,
     ssh: tags.length === 0 || options.sshFrom.length === 0 ? [] : [sshRule(tags, options)],
     tests: tags.length === 0 ? [] : policyTests(plan, tags, ports),
     sshTests: tags.map((tag) => ({
@@ -61,11 +79,40 @@ function portsOf(plan: FleetPlan, more: readonly number[], kept: readonly string
   return new Map(sorted.map(([port, tags]) => [port, [...tags].sort()]));
 }
 
-function daemonGrants(tags: readonly string[], ports: Ports): OwnedEntry[] {
+const addressesOf = (devices: readonly AdmittedDevice[]): string[] =>
+  [...new Set(devices.flatMap(({ addresses }) => addresses))].sort();
+
+function daemonGrants(
+  plan: FleetPlan,
+  tags: readonly string[],
+  ports: Ports,
+  admitted: readonly AdmittedDevice[],
+): OwnedEntry[] {
+  const listensOn = (port: number) =>
+    admitted.filter((device) => {
+      const host = plan.hosts.get(device.host);
+      return host?.action !== "deploy" || host.networkPort === port;
+    });
   return [...ports].map(([port, to]) => ({
     why: `every node reaches the daemons on ${port}`,
-    value: { src: tags, dst: to, ip: [`tcp:${port}`] },
+    value: {
+      src: [...tags, ...addressesOf(admitted)],
+      dst: [...to, ...addressesOf(listensOn(port))],
+      ip: [`tcp:${port}`],
+    },
   }));
+}
+
+/** Tags outlast the fleet, and the team's old daemons have no forwarders. Ours listen only on the loopback meanwhile. */
+function oldDaemonGrants(plan: FleetPlan, admitted: readonly AdmittedDevice[]): OwnedEntry[] {
+  const hosts = deployedHosts(plan).filter(
+    ({ name, forwarded }) => forwarded && admitted.some(({ host }) => host === name),
+  );
+  const ip = [...new Set(hosts.map(({ port }) => `tcp:${port}`))].sort();
+  const dst = addressesOf(admitted.filter(({ hidesDaemon }) => !hidesDaemon));
+  if (ip.length === 0 || dst.length === 0 || !admitted.some(({ isTagged }) => isTagged)) return [];
+  const why = "your own devices reach each other's daemons that have no forwarder";
+  return [{ why, value: { src: addressesOf(admitted), dst, ip } }];
 }
 
 function sshGrants(tags: readonly string[], { sshFrom }: PolicyOptions): OwnedEntry[] {

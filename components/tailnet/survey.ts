@@ -10,6 +10,8 @@ export interface Survey {
   /** Text of the policy file. */
   readonly policy: ApiResult<string>;
   readonly devices: ApiResult<readonly Device[]>;
+  /** The devices that other tailnets share with this one. @default none */
+  readonly sharedIn?: readonly Device[];
   /** Whether auth keys can be made. */
   readonly keys: ApiResult<true>;
   /** IDs of keys for start scripts that are no longer valid. */
@@ -38,15 +40,17 @@ export async function surveyTailnet(
     const dns = withDns ? nothing : null;
     return { policy: nothing, devices: nothing, keys: nothing, goneKeys: nothing, dns };
   }
-  const [policy, devices, keys, goneKeys, dns, ownExpiry] = await Promise.all([
+  const [policy, all, keys, goneKeys, dns, ownExpiry] = await Promise.all([
     resultOf(api.policy()),
-    resultOf(api.devices()),
+    resultOf(api.allDevices()),
     resultOf(api.allowsKeys()),
     resultOf(api.goneKeys(keyIds)),
     withDns ? resultOf(api.dns()) : null,
     api.ownExpiry(),
   ]);
-  return { policy, devices, keys, goneKeys, dns, ownExpiry };
+  const sharedIn = "why" in all ? [] : all.value.filter(({ isExternal }) => isExternal);
+  const devices = "why" in all ? all : { value: all.value.filter(({ isExternal }) => !isExternal) };
+  return { policy, devices, sharedIn, keys, goneKeys, dns, ownExpiry };
 }
 
 /** Returns a request's result, or the API's reason why there is none. */

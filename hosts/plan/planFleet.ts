@@ -7,6 +7,7 @@ import {
   hostnameOf,
   hostPort,
   isRelayed,
+  NO_ADDRESSES,
   peerAddress,
   planPath,
   relayReason,
@@ -46,6 +47,8 @@ export interface PlanOptions {
   readonly env?: Readonly<Record<string, string>>;
   /** The failover that the stack remembers. @default none */
   readonly failover?: Failover;
+  /** Plans for daemons that cannot dial into the tailnet: each gets a peer's other address, if it has one. @default false */
+  readonly avoidsTailnet?: boolean;
 }
 
 /**
@@ -87,6 +90,7 @@ export function planFleet(fleet: CheckedInventory, options: PlanOptions = {}): F
     inboundPort: options.paths?.inboundPort ?? null,
     firewall: options.firewall === undefined ? FIREWALL_ON : options.firewall,
     env: options.env ?? {},
+    avoidsTailnet: options.avoidsTailnet === true,
     daemonMethods: options.tunnels?.access
       ? fleet.methods.filter((method) => method !== "cloudflare")
       : fleet.methods,
@@ -140,6 +144,7 @@ interface Context {
   readonly inboundPort: number | null;
   readonly firewall: FirewallSettings | null;
   readonly env: Readonly<Record<string, string>>;
+  readonly avoidsTailnet: boolean;
   /** Paths that a daemon can use without a forwarder. */
   readonly daemonMethods: FleetPlan["methods"];
 }
@@ -178,7 +183,7 @@ function planDeployment(
     context.isRelayOn && needsMailbox && methods.includes("relay")
       ? mailboxesOf(host, context)
       : [];
-  const viewer = { addresses, port: host.port };
+  const viewer = { addresses: context.avoidsTailnet ? NO_ADDRESSES : addresses, port: host.port };
   const isForwarded = context.inboundPort !== null;
   const networkPort = context.inboundPort ?? host.port;
   // Userspace networking delivers to 127.0.0.1; a container's other addresses belong to its provider's network.

@@ -86,7 +86,10 @@ export class SimulatedStack<Hosts extends Connector = SimulatedHosts> {
         .mockImplementation((...said: unknown[]) => void messages.push(...said)),
     );
     const registered = await startStrictMocks(
-      (_type, name, inputs) => ({ id: `${name}-id`, state: { ...inputs, stdout: "" } }),
+      (_type, name, inputs) => ({
+        id: `${name}-id`,
+        state: { ...inputs, stdout: "", key: `key of ${name}` },
+      }),
       isPreview,
     );
     this.registered = registered;

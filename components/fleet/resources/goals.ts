@@ -5,7 +5,7 @@ import { type DeployHostPlan, type FleetPlan, type HostPlan } from "../../../hos
 import { factsRequest } from "../../host/compare";
 import { sha256 } from "../../host/digest";
 import { type Facts } from "../../host/facts";
-import { MAC, type Machine } from "../../host/machine";
+import { MAC, type Machine, machineOf } from "../../host/machine";
 import { renderAbsent, renderActivate, renderPrepare, renderSecrets } from "../../host/render";
 import {
   type ActivateSpec,
@@ -117,9 +117,11 @@ export function presentGoal(
     proxy,
     machines,
   }: GoalOptions,
-  facts: (Machine & Partial<Pick<Facts, "secrets">>) | undefined = machines?.[planned.name],
+  facts: (Machine & Partial<Pick<Facts, "secrets" | "release">>) | undefined = machines?.[
+    planned.name
+  ],
 ): HostGoal {
-  const machine = planned.byInstaller ? MAC : facts;
+  const machine = planned.byInstaller ? MAC : facts && machineOf(facts, machines?.[planned.name]);
   const host = correctPlan?.(planned, machine) ?? planned;
   const join = planned.byInstaller ? undefined : joinOf?.(host);
   const parts = partsOf?.(host, machine) ?? [];
@@ -147,7 +149,7 @@ export function presentGoal(
   const secrets = rendered.files.length === 0 ? undefined : rendered;
   const request = {
     ...factsRequest(prepare, activate, secrets ?? null),
-    tailnet: join !== undefined,
+    tailnet: joinOf !== undefined || host.addresses.tailscale !== null,
     ...(host.gpus ? { gpus: host.gpus } : {}),
     proxy: proxy?.(host),
   };
@@ -182,7 +184,10 @@ function absentGoal(
   connection: ProbeTarget["connection"],
   { healthSeconds }: FleetConfig,
 ): HostGoal {
-  const spec = renderAbsent(host.name);
+  const spec = {
+    ...renderAbsent(host.name),
+    ...(host.action === "deploy" && { keepsOwnLogin: true }),
+  };
   // Nobody needs the old daemon of a retired host.
   const activate =
     host.action === "deploy"

@@ -127,9 +127,9 @@ export class P2pHost {
     { spec, decision }: Step<JoinSpec>,
     key: pulumi.Output<string> | null,
   ): Promise<CommandResult> {
-    if (decision.kind === "waiting")
-      return this.run(this.call("join", stdinOf({}, decision)), decision);
     // Pulumi masks the words of a secret input everywhere in its output, so there are no others than the key.
+    if (decision.kind === "waiting")
+      return this.run(this.call("join", JSON.stringify({ waiting: true })), decision);
     const details = joinDetails(spec, nonceOf(decision)).digest;
     const stdin = pulumi.output(key).apply((text) => JSON.stringify({ details, key: text }));
     return this.run(this.call("join", pulumi.secret(stdin)), decision);

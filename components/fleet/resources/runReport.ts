@@ -264,7 +264,7 @@ function hostOutputs(
           detail: isWell ? "" : detail,
           release: isWell && release?.state === "present" ? release.digest : kept,
           commit: known?.commit ?? known?.checkout ?? known?.stored ?? null,
-          machine: task?.facts ? machineOf(task.facts) : (machines[host] ?? null),
+          machine: task?.facts ? machineOf(task.facts, machines[host]) : (machines[host] ?? null),
         },
       ];
     }),

@@ -104,7 +104,7 @@ export const SETTINGS = z.object({
   }),
   takeover: flag(false).meta({
     description:
-      "Lets a run disable the units, cron lines and scripts that start an old daemon; uninstalling restores them. A run may also log a machine's own tailscaled in again.",
+      "Lets a run disable the units, cron lines and scripts that start an old daemon; uninstalling restores them. A run may also start a machine's own tailscaled if it was stopped with `tailscale down`.",
   }),
   state: choice("present", "absent").meta({
     description: "`absent` uninstalls our software from every host.",

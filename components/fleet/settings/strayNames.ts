@@ -21,8 +21,9 @@ export function strayNames(
     services,
     standby,
     presetOrigins,
+    tailnet,
   }: Pick<FleetSettings, "limit" | "firewall" | "services"> &
-    Partial<Pick<FleetSettings, "standby" | "presetOrigins">>,
+    Partial<Pick<FleetSettings, "standby" | "presetOrigins" | "tailnet">>,
   plan: FleetPlan,
 ): StrayNames {
   const useless = uselessPatterns(limit, [...plan.hosts.keys()]);
@@ -30,6 +31,9 @@ export function strayNames(
   return {
     mistakes: [
       ...useless.map((pattern) => `p2p:limit: ${JSON.stringify(pattern)} matches no host`),
+      ...uselessPatterns(tailnet?.tagHosts ?? [], [...plan.hosts.keys()]).map(
+        (pattern) => `p2p:tailnet.tagHosts: ${JSON.stringify(pattern)} matches no host`,
+      ),
       ...unknownHosts(plan, firewall).map(
         (name) => `p2p:firewall.hosts.${name}: the inventory has no such host`,
       ),

@@ -5,6 +5,15 @@ export interface KnownDevice {
   readonly addresses: readonly string[];
   /** The tag of its key class. */
   readonly tag: string;
+  /** The ID of a rental's device that the team has joined. It is deleted whatever its tags are. @default none */
+  readonly rentalId?: string;
+}
+
+/** A device that the team has joined, which the policy admits by its addresses. */
+export interface TeamDevice {
+  readonly addresses: readonly string[];
+  /** Its ID, if the host is a rented container, and the stack has deployed to this very device. */
+  readonly rentalId?: string;
 }
 
 /** Has each host's device, by the host's name. */
@@ -40,6 +49,10 @@ export interface DnsState {
 export interface TailnetState {
   /** Devices of hosts that have left, which could not be deleted yet. @default none */
   readonly leftDevices?: KnownDevices;
+  /** The devices that the team has joined, by host. @default none */
+  readonly teamDevices?: Readonly<Record<string, TeamDevice>>;
+  /** True if only `tagHosts` tags the team's devices. Stacks from before 0.8.0 lack it, and also tag with `p2p:takeover`. */
+  readonly tagsOnRequest?: boolean;
   /** Hosts whose SSH goes through the tailnet; only with `p2p:identity`. @default none */
   readonly sshHosts?: readonly string[];
   /** Hosts whose join key is in the state; a used key stays there, since removing it would be a change. */

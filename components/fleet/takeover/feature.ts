@@ -4,17 +4,15 @@ import * as pulumi from "@pulumi/pulumi";
 import { selfManagedVoters } from "../../../hosts/plan/selfManaged";
 import { withForcedRestart } from "../leader/resources/queueRestart";
 import { matchesLimit } from "../limit";
-import { ALLOW_CUT_OFF, isSet } from "../overrides";
 import { isWitnessed } from "../quorum";
 import { type Notice } from "../report/notice";
 import { type Feature, type RunEnd, type RunStart } from "../resources/feature";
 import { isActivated, restarts, type Task } from "../resources/task";
 import { carriesTransfers } from "../settings/transfersMode";
 import { isUnattended } from "../unattended";
-import { holdTask } from "../conditions/resources";
 import { killGuardPart } from "./killGuard";
 import { completionNotices, hostsLeft } from "./resources/completion";
-import { findCutOff } from "./resources/cutOff";
+import { withoutCutOff } from "./resources/cutOff";
 import { killNotices, loopKillNotices, markKillers } from "./resources/kills";
 import { nextStep, upCommand } from "./resources/nextStep";
 import {
@@ -42,11 +40,9 @@ export const takeoverFeature: Feature = (start) => {
   return Promise.resolve({
     part: () => killGuardPart(config),
     register(given) {
-      const cutOff = isSet(ALLOW_CUT_OFF) ? undefined : findCutOff(given, start);
-      const held = new Set(cutOff?.hosts.map(({ name }) => name));
-      const tasks = markKillers(given)
-        .map((task) => (cutOff && held.has(task.name) ? holdTask(task, cutOff.decision) : task))
-        .map((task) => (endsStage ? withoutLogins(task, start) : task));
+      const tasks = withoutCutOff(markKillers(given), start).map((task) =>
+        endsStage ? withoutLogins(task, start) : task,
+      );
       const cause = isUnattended() ? undefined : whyNoSpareVote(tasks, start);
       const voters = tasks.filter(
         (task) => task.isVoter && restarts(task) && (endsStage || task.facts?.oldDaemon),
@@ -104,7 +100,7 @@ function whyNoSpareVote(tasks: readonly Task[], { config, plan }: RunStart): str
 }
 
 /** Returns the name for `--stack`. Only Pulumi Cloud has real organizations. */
-function stackName(): string {
+export function stackName(): string {
   const organization = pulumi.getOrganization();
   return `${organization === "organization" ? "" : `${organization}/`}${pulumi.getStack()}`;
 }

@@ -22,7 +22,7 @@ import { upkeepFact } from "./upkeep";
 import { hangFact } from "./hang";
 import { drainFact } from "./drain";
 import { jobsFact } from "./jobs";
-import { firewall, pathsFact, tailnetFact } from "./network";
+import { firewall, ownTailscaledFact, pathsFact, sshSessionFact, tailnetFact } from "./network";
 import { alteration, fileFact, service, support, tool } from "./service";
 import { count, lines, list, record, text } from "../../untrusted";
 import { installedFact } from "./installed";
@@ -185,6 +185,10 @@ export const factsSchema = z.object({
   holdings: holdings.optional(),
   /** This is null if the probe did not ask, or the host has no tailscale. */
   tailnet: tailnetFact.nullable().default(null),
+  /** This is null while no tailscaled runs besides ours, and absent if the probe did not ask. */
+  ownTailscaled: ownTailscaledFact.nullish(),
+  /** This is null if the host cannot tell, and absent if the probe did not ask. */
+  sshSession: sshSessionFact.nullish(),
   /** This is null if the host has no path forwarder. */
   paths: pathsFact.nullable().default(null),
   /** Has the tools in `bin`, by name. */

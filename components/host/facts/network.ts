@@ -30,6 +30,8 @@ export const tailnetFact = z.object({
   joined: z.boolean(),
   /** We logged it in. */
   loggedIn: z.boolean().default(false),
+  /** True if it has a device, also one whose key has expired. A logout ends that. */
+  hadLogin: z.boolean().optional(),
   /** NeedsLogin, NeedsMachineAuth, Stopped, Starting, Running …; null where it does not answer. */
   backend: text(32).nullable(),
   version: text(32).nullable(),
@@ -47,8 +49,28 @@ export const tailnetFact = z.object({
   online: z.boolean().nullable(),
   loginServer: text(300).nullable(),
   acceptDns: z.boolean().nullable(),
+  /** True if tailscaled itself answers on port 22 of the device, which is called Tailscale SSH. */
+  runsSsh: z.boolean().optional(),
   health: list(text(300), 8),
   error: text(600).nullable(),
+});
+
+/** Says how the host's owner has started tailscaled. */
+export const ownTailscaledFact = z.object({
+  userspace: z.boolean(),
+  /** The host and port of its SOCKS5 proxy; null if it has none. */
+  socks: z
+    .string()
+    .regex(/^[\w.:[\]-]{1,253}:\d{1,5}$/)
+    .nullable()
+    .catch(null),
+});
+
+/** Describes the probe's own SSH session, as the host sees it. */
+export const sshSessionFact = z.object({
+  /** The client's tailnet address; null if the session does not use the tailnet. */
+  tailnetPeer: z.union([z.ipv4(), z.ipv6()]).nullable(),
+  port: count,
 });
 
 /** Describes the path forwarder's report. */

@@ -7,12 +7,12 @@ import { findProvider } from "../../../hosts/providers";
 import { type RunEnd, type RunStart } from "../../fleet/resources/feature";
 import { isForeign } from "../../host/machine";
 import { type Revocation } from "../../fleet/membership/revoked";
+import { idOf } from "../hostDevices";
 import { TailnetApiError } from "../http";
 import { devicesOfLeftHost } from "../leftDevices";
-import { type KnownDevices } from "../../fleet/state/tailnet";
+import { type KnownDevice, type KnownDevices } from "../../fleet/state/tailnet";
 import { tailnetApi } from "./settings";
-import { type FleetConfig } from "../../fleet/resources/config";
-import { announce } from "../../fleet/plan/resources/previewLog";
+import { announce, warn } from "../../fleet/plan/resources/previewLog";
 
 /** @returns the devices that a later run has to delete */
 export async function deleteAbandonedDevices(
@@ -21,74 +21,111 @@ export async function deleteAbandonedDevices(
   revocationOf: (name: string) => Revocation,
 ): Promise<KnownDevices> {
   const { plan, previous } = start;
-  const left = Object.entries(knownDevices(start)).filter(([name]) => revocationOf(name) !== "no");
-  const ours = left.filter(([name]) => {
-    const why = whyKept(name, start, end);
-    if (why) void pulumi.log.warn(`tailnet: ${name} has left, but keeps its device: ${why}`);
-    return why === undefined;
-  });
-  const those = (revocation: Revocation): KnownDevices =>
-    Object.fromEntries(ours.filter(([name]) => revocationOf(name) === revocation));
+  const due: Record<"now" | "later", Record<string, KnownDevice>> = { now: {}, later: {} };
+  for (const [name, device] of Object.entries(knownDevices(start))) {
+    const host = plan.hosts.get(name);
+    const isTeams =
+      device.rentalId !== undefined || previous.tailnet.teamDevices?.[name] !== undefined;
+    const revocation = revocationOf(name);
+    // Unlike our own device, the team's is still there after a clean removal.
+    const isLeftOver = isTeams && host?.action === "skip" && host.leaving;
+    const when = revocation === "no" && isLeftOver ? "now" : revocation;
+    if (when === "no") {
+      if (isTeams && isGone(host)) warnOfKept(name, TEAMS_DEVICE);
+      continue;
+    }
+    const why = whyKept(name, device, start, end);
+    if (why === undefined) due[when][name] = device;
+    else warnOfKept(name, why);
+  }
   const staying = [...plan.hosts.values()]
     .filter((host) => !isGone(host))
-    .flatMap(({ name }) => [end.tasks.get(name)?.facts?.tailnet, previous.devices[name]])
-    .flatMap((device) => device?.addresses ?? []);
-  return { ...those("later"), ...(await deleteDevices(those("now"), staying, start.config)) };
+    .flatMap((host) => [
+      ...(host.action === "deploy" && host.addresses.tailscale ? [host.addresses.tailscale] : []),
+      ...(end.tasks.get(host.name)?.facts?.tailnet?.addresses ?? []),
+      ...(previous.devices[host.name]?.addresses ?? []),
+      ...(previous.tailnet.teamDevices?.[host.name]?.addresses ?? []),
+    ]);
+  return { ...due.later, ...(await deleteDevices(due.now, staying, start)) };
+}
+
+const TEAMS_DEVICE =
+  "the machine runs its own tailscaled; if it must leave the tailnet, delete the device in the admin console";
+
+function warnOfKept(host: string, why: string): void {
+  warn(`tailnet: ${host} has left, but keeps its device: ${why}`);
 }
 
 function knownDevices({ previous }: RunStart): KnownDevices {
-  const last = Object.entries(previous.hosts).flatMap(([name, { tailnet, provider }]) =>
-    tailnet
-      ? [[name, { addresses: tailnet.addresses, tag: `tag:${provider}-nodes` }] as const]
-      : [],
-  );
-  return { ...previous.tailnet.leftDevices, ...Object.fromEntries(last) };
+  const { leftDevices, teamDevices } = previous.tailnet;
+  const last = Object.entries(previous.hosts).flatMap(([name, { tailnet, provider }]) => {
+    const device = teamDevices?.[name] ?? (tailnet && { addresses: tailnet.addresses });
+    return device ? [[name, { ...device, tag: `tag:${provider}-nodes` }] as const] : [];
+  });
+  return { ...leftDevices, ...Object.fromEntries(last) };
 }
 
-/**
- * Returns why a host that has left keeps its device: undefined if the device has to go, and an empty text if staying is
- * usual for such a host.
- */
-function whyKept(name: string, { plan, previous }: RunStart, end: RunEnd): string | undefined {
+/** Returns why a host that has left keeps its device, or undefined if the device has to go. */
+function whyKept(
+  name: string,
+  { rentalId }: KnownDevice,
+  { plan, previous }: RunStart,
+  end: RunEnd,
+): string | undefined {
   if (!plan.hosts.has(name) && previous.tailnet.sshHosts?.includes(name))
     return "SSH goes through it, so putting the entry back could not restore the host; if it is gone for good, delete the device in the admin console";
   const { machine, provider = "" } = previous.hosts[name] ?? {};
-  // In a rented container, a tailscaled that is not ours comes from our start script.
-  if (!isForeign(machine ?? undefined) || findProvider(provider)?.container) return undefined;
-  const facts = end.tasks.get(name)?.facts;
-  if (facts) return facts.tailnet?.loggedIn ? undefined : "";
-  return "the machine runs its own tailscaled; if it must leave the tailnet, delete the device in the admin console";
+  // In a rented container, a tagged device of a tailscaled that is not ours may come from our start script.
+  if (rentalId !== undefined || findProvider(provider)?.container) return undefined;
+  const isOwn =
+    isForeign(machine ?? undefined) || previous.tailnet.teamDevices?.[name] !== undefined;
+  return isOwn && !end.tasks.get(name)?.facts?.tailnet?.loggedIn ? TEAMS_DEVICE : undefined;
 }
 
 /** Deletes the devices of these hosts, and returns those that the next run has to try again. */
 async function deleteDevices(
   left: KnownDevices,
   staying: string[],
-  config: FleetConfig,
+  { config, previous }: RunStart,
 ): Promise<KnownDevices> {
   const hosts = Object.keys(left).join(", ");
   if (hosts === "") return {};
-  if (pulumi.runtime.isDryRun()) {
-    announce(`tailnet: up deletes the devices of ${hosts}`, "irreversible");
-    noteOwnWork();
-    return {};
-  }
   const api = await tailnetApi(config);
-  const warn = (why: string): void =>
-    void pulumi.log.warn(`tailnet: left the fleet, but still in the tailnet: ${hosts}: ${why}`);
+  const warnOfFailure = (why: string): void =>
+    warn(`tailnet: left the fleet, but still in the tailnet: ${hosts}: ${why}`);
   if (api === null) {
-    warn("there are no credentials to delete devices with; use the admin console");
+    warnOfFailure("there are no credentials to delete devices with; use the admin console");
     return {};
   }
   try {
     const devices = await api.devices();
-    for (const [host, known] of Object.entries(left))
-      for (const { id, nodeId } of devicesOfLeftHost(host, known, devices, staying))
-        await api.deleteDevice(nodeId || id);
+    const doomed = Object.entries(left).flatMap(([host, known]) => {
+      const found = devicesOfLeftHost(host, known, devices, staying);
+      const own = devices.find(({ addresses }) =>
+        addresses.some((one) => known.addresses.includes(one) && !staying.includes(one)),
+      );
+      if (own && !found.includes(own))
+        warnOfKept(
+          host,
+          `the stack is not known to have deployed to ${own.name}; if that is the host's, delete it in the admin console`,
+        );
+      return found.map((device) => ({ host, device }));
+    });
+    if (doomed.length === 0) return {};
+    const names = [...new Set(doomed.map(({ host }) => host))];
+    const dialled = names.filter((name) => previous.tailnet.sshHosts?.includes(name));
+    if (pulumi.runtime.isDryRun()) {
+      const ssh = dialled.length > 0 ? `, which ends SSH to ${dialled.join(", ")}` : "";
+      announce(`tailnet: up deletes the devices of ${names.join(", ")}${ssh}`, "irreversible");
+      noteOwnWork();
+      return {};
+    }
+    for (const { device } of doomed) await api.deleteDevice(idOf(device));
+    void pulumi.log.info(`tailnet: deleted the devices of ${names.join(", ")}`);
     return {};
   } catch (error) {
     if (!(error instanceof TailnetApiError)) throw error;
-    warn(`${error.message}; the next run retries it`);
+    warnOfFailure(`${error.message}; the next run retries it`);
     return left;
   }
 }

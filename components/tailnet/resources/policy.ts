@@ -12,9 +12,11 @@ import { decidePolicy, type PolicyDecision } from "../decidePolicy";
 import { PolicyTextError } from "../hujson";
 import { type PolicyPart } from "../mergePolicy";
 import { type TailnetState } from "../../fleet/state/tailnet";
-import { policyPart, VOTER_TAG } from "../policy";
+import { allPeers } from "../hostDevices";
+import { type AdmittedDevice, policyPart, SSH_PORT, VOTER_TAG } from "../policy";
 import { resultOf, type Survey } from "../survey";
-import { fleetTags } from "../tags";
+import { deployedHosts, fleetTags } from "../tags";
+import { type Outside } from "../wideRules";
 import { type TailnetArgs } from "./tailnet";
 
 export interface PolicyContext {
@@ -27,6 +29,8 @@ export interface PolicyContext {
   readonly deviceTags: Readonly<Record<string, readonly string[]>>;
   /** The hosts that the run leaves out. Their devices keep their place in the policy. @default none */
   readonly leftOut?: readonly string[];
+  /** @default none */
+  readonly admitted?: readonly AdmittedDevice[];
 }
 
 export interface TailnetContext extends PolicyContext {
@@ -42,19 +46,48 @@ export async function policyDecision(
   api: TailnetApi | null,
 ): Promise<PolicyDecision | null> {
   const decision = decide(context, survey);
-  if (decision?.kind !== "write" || api === null) return decision;
-  // A resource that fails ends the run for every host, so the policy is validated first.
+  return decision && validated(decision, api);
+}
+
+/** Holds a policy that the API would refuse, because a resource that fails ends the run for every host. */
+export async function validated(
+  decision: PolicyDecision,
+  api: TailnetApi | null,
+): Promise<PolicyDecision> {
+  if (decision.kind !== "write" || api === null) return decision;
   const verdict = await resultOf(api.policyVerdict(decision.text));
   const fault = "value" in verdict ? verdict.value.fault : undefined;
   const why = "why" in verdict ? verdict.why : fault && `the Tailscale API says: ${fault}`;
   if (why === undefined) {
     const warnings = "value" in verdict ? verdict.value.warnings : [];
     const notes = warnings.map((text) => `the Tailscale API warns of the policy: ${text}`);
+    if (await isKeptElsewhere(decision.text, api)) notes.push(KEPT_ELSEWHERE);
     return { ...decision, notes: [...decision.notes, ...notes] };
   }
   return {
     kind: "held",
     why: `the tailnet's policy cannot be written, and is left unchanged: ${why}`,
+  };
+}
+
+const KEPT_ELSEWHERE =
+  "the tailnet's policy is managed elsewhere, as with GitOps, and its next push would remove the fleet's entries. After this up, copy the policy from the admin console into that repository. Or stop those pushes, and name the file in p2p:tailnet.policy.base";
+
+/** Before Tailscale had a setting for it, teams said so in a comment. */
+async function isKeptElsewhere(text: string, api: TailnetApi): Promise<boolean> {
+  if (/ACLs are maintained in/i.test(text)) return true;
+  const setting = await resultOf(api.isPolicyExternal());
+  return "value" in setting && setting.value;
+}
+
+/** With `policy.ssh.from`, the team has said who reaches SSH, so that people get no port. */
+export function outsideOf(context: PolicyContext, survey: Survey): Outside {
+  const servers = deployedHosts(context.plan).filter(({ container }) => !container);
+  const ports = new Set([SSH_PORT, ...servers.map(({ connection }) => connection.port)]);
+  return {
+    fleetTags: Object.keys(partOf(context).tagOwners),
+    peers: allPeers(survey),
+    sshPorts: context.settings.policy.sshFrom.length > 0 ? [] : [...ports],
   };
 }
 
@@ -68,7 +101,14 @@ function decide(context: PolicyContext, survey: Survey): PolicyDecision | null {
     const base =
       path === null ? null : { text: readBase(resolve(context.directory ?? ".", path)), path };
     const live = survey.policy.value;
-    return decidePolicy({ live, base, part: partOf(context), existing, last: previous.policy });
+    return decidePolicy({
+      live,
+      base,
+      part: partOf(context),
+      existing,
+      last: previous.policy,
+      outside: outsideOf(context, survey),
+    });
   } catch (error) {
     if (error instanceof PolicyTextError || isFileError(error))
       return { kind: "held", why: `${error.message}; the tailnet's policy is left unchanged` };
@@ -103,7 +143,13 @@ function isFileError(error: unknown): error is Error {
   return error instanceof Error && "code" in error;
 }
 
-function partOf({ settings, plan, deviceTags, leftOut = [] }: PolicyContext): PolicyPart {
+export function partOf({
+  settings,
+  plan,
+  deviceTags,
+  leftOut = [],
+  admitted,
+}: PolicyContext): PolicyPart {
   const skipped = [...plan.hosts.values()].filter(
     (host) => host.action === "skip" && !isGone(host),
   );
@@ -117,6 +163,7 @@ function partOf({ settings, plan, deviceTags, leftOut = [] }: PolicyContext): Po
     ...settings.policy,
     morePorts: [],
     keptTags,
+    admitted,
     moreTags: Object.keys(settings.classes).map((name) => `tag:${name}`),
   });
 }

@@ -3,6 +3,7 @@
  * the end.
  */
 
+import { isDeepStrictEqual } from "node:util";
 import * as pulumi from "@pulumi/pulumi";
 import { deviceName } from "../../../hosts/plan/deviceName";
 import { type DeployHostPlan } from "../../../hosts/plan/types";
@@ -20,7 +21,7 @@ import { type Survey, surveyTailnet } from "../survey";
 import { valueOf } from "../../fleet/resources/commandResult";
 import { type Task } from "../../fleet/rollout/resources/rollout";
 import { type JoinKey, Tailnet, TAILNET_TYPE } from "./tailnet";
-import { isJoining, waitingFor } from "./joins";
+import { isJoining, type JoiningTask, waitingFor } from "./joins";
 import { tagsToGive, TailnetKeys, wantedKeys } from "./keys";
 import { policyArgs, policyDecision, type TailnetContext } from "./policy";
 import { tailnetWarnings } from "./warnings";
@@ -30,6 +31,12 @@ import { logError, stackState } from "../../fleet/resources/stackRun";
 import { warn } from "../../fleet/plan/resources/previewLog";
 import { type Credential } from "../../renewals/notice";
 import { expiringNodeKeys } from "../expiry";
+import { type Notice } from "../../fleet/report/notice";
+import { type RunStart } from "../../fleet/resources/feature";
+import { type Facts } from "../../host/facts";
+import { deployedHosts } from "../tags";
+import { reviewChanges } from "./review";
+import { TeamDevices } from "./teamDevices";
 
 /** Outputs besides those of the hosts. */
 export interface TailnetOutputs {
@@ -40,7 +47,7 @@ export interface TailnetOutputs {
 
 /** The notice for a first policy. Only the API knows whether one that allows everything was saved on purpose. */
 const FIRST_POLICY =
-  "the tailnet's policy allows everything, as a new tailnet's does, and is replaced. If Tailscale refuses that (Overwrite Protected), somebody has saved it: set policy.existing of p2p:tailnet to adopt, and run again";
+  "the tailnet's policy allows everything, as a new tailnet's does, and that rule is narrowed. If Tailscale refuses that (Overwrite Protected), somebody has saved it: set policy.existing of p2p:tailnet to adopt, and run again";
 
 /** Ends the program without a stack trace. */
 export class CredentialsGoneError extends pulumi.RunError {}
@@ -49,9 +56,13 @@ export class TailnetRun {
   private tailnet: Tailnet | undefined;
   private keys: TailnetKeys | undefined;
   private dns: DnsPlan | null = null;
+  /** Says why the policy is held. `review` fills this in. */
+  notices: readonly Notice[] = [];
 
   private constructor(
-    private readonly context: TailnetContext,
+    private readonly start: RunStart,
+    public team: TeamDevices,
+    private context: TailnetContext,
     private readonly api: TailnetApi | null,
     private readonly survey: Survey,
     private decision: PolicyDecision | null,
@@ -63,7 +74,7 @@ export class TailnetRun {
    * Reads the tailnet's state; changes nothing.
    * @throws CredentialsGoneError when the stack has resources there but no credentials for them
    */
-  static async begin(context: TailnetContext): Promise<TailnetRun> {
+  static async begin(start: RunStart, context: TailnetContext): Promise<TailnetRun> {
     const api = await tailnetApi(context.config);
     if (api === null) await giveUp(context);
     // Without credentials nothing is registered, even if there were resources before.
@@ -71,8 +82,24 @@ export class TailnetRun {
     const asked = askedKeys(known.previous.classKeys, new Date(context.now));
     const ids = asked.map(({ id }) => id);
     const survey = await surveyTailnet(api, context.settings.dns !== null, ids);
-    const decision = await policyDecision(known, survey, api);
-    return new TailnetRun(known, api, survey, decision, asked);
+    const team = new TeamDevices(start, context.settings, survey);
+    const withTeam = { ...known, admitted: team.admitted() };
+    const decision = await policyDecision(withTeam, survey, api);
+    return new TailnetRun(start, team, withTeam, api, survey, decision, asked);
+  }
+
+  /** Finds the team's devices again, with the probe's facts. Returns true if `join` has other results now. */
+  revise(seen: ReadonlyMap<string, Facts | undefined>): boolean {
+    this.team = new TeamDevices(this.start, this.context.settings, this.survey, seen);
+    return deployedHosts(this.start.part).some((host) => this.team.ownLogin(host).ownLogin);
+  }
+
+  /** Decides about the policy again if the probe has changed which devices it admits. */
+  async updatePolicy(): Promise<void> {
+    const admitted = this.team.admitted();
+    if (isDeepStrictEqual(admitted, this.context.admitted)) return;
+    this.context = { ...this.context, admitted };
+    this.decision = await policyDecision(this.context, this.survey, this.api);
   }
 
   /** Returns when the keys for start scripts expire, by description. */
@@ -111,6 +138,7 @@ export class TailnetRun {
       tags: host.authKey.tags,
       loginServer: this.context.settings.loginServer,
       acceptDns: false,
+      ...this.team.ownLogin(host),
     };
   }
 
@@ -121,6 +149,23 @@ export class TailnetRun {
     this.decision = { kind: "held", why };
   }
 
+  /** Holds the changes that would cut somebody off, and returns the tasks that may go ahead. */
+  async review(tasks: readonly Task[], mayRevoke: boolean): Promise<readonly Task[]> {
+    const { start, context, api, survey, team } = this;
+    const possible = tasks.map((task) => this.orWait(task));
+    const reviewed = await reviewChanges(possible, this.decision, {
+      start,
+      context,
+      api,
+      survey,
+      team,
+      mayRevoke,
+    });
+    this.decision = reviewed.decision;
+    this.notices = reviewed.notices;
+    return reviewed.tasks;
+  }
+
   /**
    * Registers policy and keys, and waits until they are created. A host whose key could not be created waits, and
    * nothing has been started on it by then.
@@ -128,7 +173,7 @@ export class TailnetRun {
   async register(tasks: readonly Task[]): Promise<Task[]> {
     const { context, survey, decision } = this;
     const { settings, config } = context;
-    const waiting = config.tailnetAuthKey ? tasks : tasks.map((task) => this.orWait(task));
+    const waiting = tasks.map((task) => this.orWait(task));
     const sdk = await import("@pulumi/tailscale");
     this.dns = this.dnsPlan();
     const tailnet = new Tailnet("tailnet", {
@@ -155,7 +200,16 @@ export class TailnetRun {
         "an auth key could not be created: hosts that have to join wait for the next run; joined hosts are not affected",
         tailnet,
       );
-    return this.withKeys(waiting);
+    // A tagging was judged under the new policy, and a ready-made key would let it go ahead without that.
+    const isUnsafe = (task: JoiningTask): boolean =>
+      !isPossible && task.join.spec.ownLogin === "replace";
+    return this.withKeys(
+      waiting.map((task) =>
+        isJoining(task) && isUnsafe(task)
+          ? waitingFor(task, "the policy could not be written")
+          : task,
+      ),
+    );
   }
 
   private whyNoKey(tags: readonly string[]): string | undefined {
@@ -178,7 +232,7 @@ export class TailnetRun {
 
   /** Postpones a join whose key cannot be created, with the reason. */
   private orWait(task: Task): Task {
-    if (!isJoining(task)) return task;
+    if (!isJoining(task) || this.context.config.tailnetAuthKey) return task;
     const why = this.whyNoKey(task.join.spec.tags);
     return why === undefined ? task : waitingFor(task, why);
   }

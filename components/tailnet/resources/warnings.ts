@@ -2,12 +2,12 @@
 
 import { type DeployHostPlan } from "../../../hosts/plan/types";
 import { type Facts } from "../../host/facts";
-import { networkingOf } from "../part";
+import { networkingOf } from "../networking";
 import { type TailnetApi } from "../api";
 import { type AskedKey, goneWarnings, limitWarnings } from "../classKeys";
 import { type PolicyDecision } from "../decidePolicy";
 import { dnsDifferences, type DnsPlan } from "../dns";
-import { bypassingRules, exposures } from "../exposure";
+import { bypassingRules, exposures, wideRuleAdvice } from "../exposure";
 import { PolicyTextError } from "../hujson";
 import { clientWarnings, ownerWarnings, policyAhead } from "../plannedKeys";
 import { sharedDeviceWarnings } from "../sharedDevices";
@@ -16,7 +16,7 @@ import { type Survey } from "../survey";
 import { deployedHosts } from "../tags";
 import { type Task } from "../../fleet/rollout/resources/rollout";
 import { isJoining } from "./joins";
-import { type TailnetContext } from "./policy";
+import { outsideOf, type TailnetContext } from "./policy";
 
 /** The tailnet's state before the run changes anything. */
 export interface TailnetSnapshot {
@@ -65,6 +65,9 @@ export function tailnetWarnings(
     ...sharedDeviceWarnings(facts),
     ...orReason(() => (isOurs ? [] : exposures(userspace, policyAhead(survey, null)))),
     ...orReason(() => (ahead === null ? [] : bypassingRules(userspace, ahead))),
+    ...orReason(() =>
+      ahead === null || !isOurs ? [] : wideRuleAdvice(userspace, ahead, outsideOf(context, survey)),
+    ),
   ]);
 }
 
@@ -85,7 +88,9 @@ function joinedTags(
 ): string[] {
   return hosts
     .filter(({ name }) => facts.get(name)?.tailnet?.backend === "Running")
-    .flatMap(({ authKey }) => authKey.tags);
+    .flatMap(({ name, authKey }) =>
+      authKey.tags.filter((tag) => facts.get(name)?.tailnet?.tags.includes(tag)),
+    );
 }
 
 /** Returns the warnings that `find` gives, or one that says that the policy's text is invalid. */

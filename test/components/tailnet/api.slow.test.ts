@@ -40,6 +40,33 @@ describe("TailnetApi", () => {
 
   afterEach(() => new Promise((resolve) => server.close(resolve)));
 
+  it("gets an audience's token from GitHub Actions, and says what to do elsewhere", async () => {
+    const { credentials } = apiAccess({ oauthClientId: "k", audience: "a b" }, {}) ?? {};
+    const environment = jest.replaceProperty(process, "env", {});
+    try {
+      await expect(api(credentials).policy()).rejects.toThrow(
+        "put an identity token into TAILSCALE_IDENTITY_TOKEN",
+      );
+      environment.replaceValue({
+        ACTIONS_ID_TOKEN_REQUEST_URL: `http://127.0.0.1:${(server.address() as AddressInfo).port}/token?v=2`,
+        ACTIONS_ID_TOKEN_REQUEST_TOKEN: "job",
+      });
+      answers = {
+        "GET /token?v=2&audience=a+b": [200, '{"value":"jwt1"}'],
+        "POST /api/v2/oauth/token-exchange": [200, '{"access_token":"t1"}'],
+        "GET /api/v2/tailnet/-/acl": [200, "{}"],
+      };
+      await api(credentials).policy();
+    } finally {
+      environment.restore();
+    }
+    expect(seen.map(({ authorization, body }) => authorization ?? body)).toEqual([
+      "Bearer job",
+      "client_id=k&jwt=jwt1",
+      "Bearer t1",
+    ]);
+  });
+
   it("reads the policy with a key, and devices with an OAuth client's token, requested once", async () => {
     answers = {
       "GET /api/v2/tailnet/-/acl": [200, "{ /* x */ }"],
@@ -265,6 +292,8 @@ describe("apiAccess", () => {
       id: "k",
       token: "jwt",
     });
+    const named = { oauthClientId: "k", identityTokenEnvironmentVariableName: "JWT" };
+    expect(apiAccess(named, { JWT: "jwt" })?.credentials).toMatchObject({ token: "jwt" });
     expect([apiAccess({}, {}), apiAccess({ oauthClientId: "k" }, {})]).toEqual([null, null]);
     const both = "there are an API key and an OAuth client or identity token";
     const byEnvironment = { TAILSCALE_API_KEY: "k" };

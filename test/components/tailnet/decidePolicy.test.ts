@@ -1,4 +1,3 @@
-import { BASE_POLICY } from "../../../components/tailnet/basePolicy";
 import { decidePolicy, type PolicyQuestion } from "../../../components/tailnet/decidePolicy";
 import { mergePolicy } from "../../../components/tailnet/mergePolicy";
 import { policyPart } from "../../../components/tailnet/policy";
@@ -14,6 +13,13 @@ const UNTOUCHED = `{
   "grants": [{"src": ["*"], "dst": ["*"], "ip": ["*"]}],
   "ssh": [{"action": "check", "src": ["autogroup:member"], "dst": ["autogroup:self"], "users": ["root"]}],
 }`;
+const NARROWED = UNTOUCHED.replace(
+  '{"src": ["*"], "dst": ["*"], "ip": ["*"]}',
+  `// This replaces the rule that allowed everything. It leaves out the tags of p2p-fleet; add new tags and subnets of your own.
+  {"src": ["autogroup:member", "autogroup:shared"], "dst": ["autogroup:member", "autogroup:internet", "10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16"], "ip": ["*"]},
+  // People reach SSH on tagged devices. Do not open all ports there, because they lead to a container's loopback.
+  {"src": ["autogroup:member"], "dst": ["autogroup:tagged"], "ip": ["tcp:22"]}`,
+);
 const SOMEBODYS = '{"grants": [{"src": ["group:ops"], "dst": ["tag:db"], "ip": ["tcp:5432"]}]}';
 const HAND = '{"src": ["group:ops"], "dst": ["tag:web"], "ip": ["tcp:443"]}';
 const base = {
@@ -42,11 +48,11 @@ const afterWrite = (
 const byHand = (live: string) => live.replace('"grants": [', `"grants": [${HAND},`);
 
 describe("decidePolicy", () => {
-  it("gives a new tailnet the built-in base with our part, and has the API confirm it", () => {
+  it("narrows a new tailnet's rule, adds our part, and has the API confirm it", () => {
     expect(ask({})).toMatchObject({
       kind: "write",
       overwrite: false,
-      text: mergePolicy(BASE_POLICY, PART, "x"),
+      text: mergePolicy(NARROWED, PART, "x"),
       notes: [],
     });
     expect(ask({ base })).toMatchObject({
@@ -62,7 +68,7 @@ describe("decidePolicy", () => {
       expect(ask({ existing })).toMatchObject({
         kind: "write",
         overwrite: true,
-        text: mergePolicy(BASE_POLICY, PART, "x"),
+        text: mergePolicy(NARROWED, PART, "x"),
       });
       expect(ask({ existing, base })).toMatchObject({
         kind: "write",
@@ -102,10 +108,10 @@ describe("decidePolicy", () => {
       kind: "in-order",
       notes: [note(5)],
     });
-    expect(ask({ live: "{}", existing: "adopt" })).toMatchObject({
+    expect(ask({ base: { ...base, text: "{}" } })).toMatchObject({
       kind: "write",
       notes: [
-        "the tailnet's policy has neither grants nor acls, which lets everybody reach everything: with the fleet's grants in it only what it names is open",
+        "base.hujson has neither grants nor acls, which lets everybody reach everything: with the fleet's grants in it only what it names is open",
       ],
     });
   });
@@ -118,11 +124,11 @@ describe("decidePolicy", () => {
 
   it("refuses a policy that would fail the fleet's tests, and names the rule", () => {
     const live =
-      '{"groups": {"group:a": []},\n"grants": [{"src": ["*"], "dst": ["*"], "ip": ["*"]}]}';
+      '{"groups": {"group:a": []},\n"grants": [{"src": ["*"], "dst": ["*"], "ip": ["tcp:*"]}]}';
     expect(ask({ live, existing: "adopt" })).toEqual({
       kind: "held",
       why: expect.stringMatching(
-        /^the tailnet's policy would fail the fleet's tests: tag:aws-nodes reaches tag:aws-nodes:22 by grants\[0\] \(line 2\); .*, and \d+ more; narrow those rules, nothing was written$/,
+        /^the tailnet's policy would fail the fleet's tests: tag:aws-nodes reaches tag:aws-nodes:22 by grants\[0\] \(line 2\); .*, and \d+ more; narrow those rules, nothing was written\. To keep all access outside the fleet, replace grants\[0\] \(line 2\) with \{.*\}$/,
       ) as string,
     });
   });

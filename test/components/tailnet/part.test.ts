@@ -13,7 +13,8 @@ import {
   tailnetNotes,
 } from "../../../components/host/join";
 import { type PrepareSpec } from "../../../components/host/spec";
-import { stateDirectory, tailnetPart, withNetworking } from "../../../components/tailnet/part";
+import { withNetworking } from "../../../components/tailnet/networking";
+import { stateDirectory, tailnetPart } from "../../../components/tailnet/part";
 import { planOf } from "../host/plans";
 
 const SUMS = { x86_64: "a".repeat(64), aarch64: "b".repeat(64) };

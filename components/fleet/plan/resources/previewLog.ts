@@ -5,6 +5,7 @@
 
 import { AsyncLocalStorage } from "node:async_hooks";
 import * as pulumi from "@pulumi/pulumi";
+import { singleLine } from "../../../untrusted";
 import { groupBy } from "../../report/groupBy";
 import { hostList } from "../../report/hostList";
 import { type Outcome, type OutcomeKind } from "../../report/outcome";
@@ -48,7 +49,14 @@ export function announce(
 ): void {
   const log = logs.getStore();
   if (log) log.entries.push({ section, hosts, text });
-  else void pulumi.log.warn(text);
+  else void pulumi.log.warn(hosts.length === 0 ? text : `${hosts.join(", ")}: ${text}`);
+}
+
+/** Announces a change outside the hosts with a list, of which the plan shows the first lines. */
+export function announceList(name: string, text: string, lines: readonly string[]): void {
+  const log = logs.getStore();
+  if (log) log.entries.push({ section: "outside", hosts: [], name, text, lines });
+  else void pulumi.log.warn([`${name}: ${text}`, ...lines.map(singleLine)].join("\n  "));
 }
 
 export function announcedChanges(): readonly PlanEntry[] {

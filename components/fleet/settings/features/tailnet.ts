@@ -1,7 +1,18 @@
 /** `p2p:tailnet` joins every host to a tailnet. */
 
 import * as z from "zod";
-import { choice, count, feature, flag, mapping, optional, orAbsent, text, texts } from "../kinds";
+import {
+  choice,
+  count,
+  feature,
+  flag,
+  mapping,
+  optional,
+  orAbsent,
+  patterns,
+  text,
+  texts,
+} from "../kinds";
 
 const checksum = optional(text(/^[0-9a-f]{64}$/, "64 hexadecimal digits"));
 const ONE_CHECKSUM = "the archive's checksum for x86_64 or aarch64";
@@ -25,6 +36,11 @@ export const tailnet = feature({
   keyMinutes: count(30, 1440).meta({
     description: "Lifetime of the single-use key with which a host joins.",
   }),
+  tagHosts: z.preprocess(orAbsent, patterns.optional()).meta({
+    description:
+      "Host patterns (`lambda-*,h2`). Where you have joined such a host yourself, its device is logged in again with the fleet's tags, which no run can undo.",
+    unset: "none; with `p2p:takeover`, all hosts of a tailnet that was turned on before 0.8.0",
+  }),
   policy: mapping({
     manage: flag(true).meta({
       description:
@@ -43,8 +59,8 @@ export const tailnet = feature({
     }),
     ssh: mapping({
       from: texts([]).meta({
-        description: "Who reaches SSH on the hosts over the tailnet.",
-        unset: "nobody",
+        description: "Who reaches SSH on the tagged hosts over the tailnet.",
+        unset: "whom your own rules admit",
       }),
       users: texts(["autogroup:nonroot", "root"]).meta({
         description: "Login names for Tailscale SSH.",

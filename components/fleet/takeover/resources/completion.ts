@@ -32,8 +32,19 @@ export function completionNotices(start: RunStart, end: RunEnd, stack: string): 
   const reason = `the takeover is complete. Should you ever want the old managers back: \`pulumi config set p2p:state absent ${option}\`, and then \`npx fleet up ${option}\`, for one host with --limit`;
   return [
     { light: "green", reason },
+    ...tailnetStep(start, option),
     ...(start.config.source ? [] : [pinStep(start, end, option)]),
   ];
+}
+
+/** Offers `p2p:tailnet` to a team whose hosts are on a tailnet already. */
+function tailnetStep({ config, plan }: RunStart, option: string): Notice[] {
+  const isOnTailnet = [...plan.hosts.values()].some(
+    (host) => host.action === "deploy" && host.addresses.tailscale !== null,
+  );
+  if (config.tailnet || !isOnTailnet) return [];
+  const reason = `runs can add new hosts to your tailnet, while your own devices stay as they are: \`pulumi config set --secret ${option} tailscale:apiKey\`, \`npx fleet pin tailscale ${option}\`, and then \`npx fleet up ${option}\``;
+  return [{ light: "green", reason }];
 }
 
 /** Offers the leader's code for `p2p:source`, or else a voter's. A rented worker must not choose what all hosts run. */

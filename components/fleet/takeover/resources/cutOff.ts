@@ -6,8 +6,9 @@ import { hostList } from "../../report/hostList";
 import { type RunStart } from "../../resources/feature";
 import { type Task } from "../../resources/task";
 import { keepRunningWork } from "../../rollout/resources/runningWork";
-import { ALLOW_CUT_OFF } from "../../overrides";
+import { ALLOW_CUT_OFF, CUT_OFF_OVERRIDE, isSet } from "../../overrides";
 import { condition } from "../../conditions/catalogue";
+import { holdTask } from "../../conditions/resources";
 import { hold, type Waiting } from "../../conditions/hold";
 
 const CUT_OFF = condition({
@@ -19,16 +20,24 @@ const CUT_OFF = condition({
 });
 
 const SHOWN_HOSTS = 4;
-const OVERRIDE = `${ALLOW_CUT_OFF}=true overrides this for one run`;
 
-export interface CutOff {
+interface CutOff {
   /** These hosts must not change. */
   readonly hosts: readonly Task[];
   readonly decision: Waiting;
 }
 
+/** Returns the tasks, with a hold on those that would cut a daemon off. */
+export function withoutCutOff(tasks: readonly Task[], start: RunStart): Task[] {
+  const cutOff = isSet(ALLOW_CUT_OFF) ? undefined : findCutOff(tasks, start);
+  const held = new Set(cutOff?.hosts.map(({ name }) => name));
+  return tasks.map((task) =>
+    cutOff && held.has(task.name) ? holdTask(task, cutOff.decision) : task,
+  );
+}
+
 /** Returns the hosts to hold, or undefined if the run cuts nobody off. */
-export function findCutOff(tasks: readonly Task[], start: RunStart): CutOff | undefined {
+function findCutOff(tasks: readonly Task[], start: RunStart): CutOff | undefined {
   const { config, plan, part, previous } = start;
   const wasMoved = (previous.leader?.node ?? plan.coordinator) !== plan.coordinator;
   const isMove = wasMoved || tasks.some(({ handover, facts }) => handover && !facts?.oldDaemon);
@@ -54,7 +63,7 @@ function byToken(live: readonly Task[], leader: string, requireAuth: boolean): C
   const remedy = "set p2p:clusterToken to it, and p2p:requireAuth to true";
   return {
     hosts,
-    decision: hold(CUT_OFF, `the old daemons have a cluster token: ${remedy}. ${OVERRIDE}`),
+    decision: hold(CUT_OFF, `the old daemons have a cluster token: ${remedy}. ${CUT_OFF_OVERRIDE}`),
   };
 }
 
@@ -71,14 +80,14 @@ function byForwarders(
     const facts = new Map(hosts.map((task) => [task.name, task.facts]));
     if (!judgeLeadership({ planned: leader, facts }).leaders.includes(leader)) return undefined;
     const why = `${isWanted ? "with a" : "without its"} forwarder it would lose the leader ${leader}, which this run cannot change. If that is self-managed, install its new folder, and run up a minute later`;
-    return { hosts, decision: hold(CUT_OFF, `${why}. ${OVERRIDE}`) };
+    return { hosts, decision: hold(CUT_OFF, `${why}. ${CUT_OFF_OVERRIDE}`) };
   }
   // Turning forwarders off is a joint change already, and a host that follows the leader only gains.
   if (!isWanted || !hosts.some(({ name }) => name === leader)) return undefined;
   const causes = hosts.map(({ activate: { decision } }) => "cause" in decision && decision.cause);
   const staying = hosts.filter((_, index) => causes[index]).map(({ name }) => name);
   if (staying.length === 0) return undefined;
-  const why = `the forwarders would cut hosts off from the leader ${leader}, because ${hostList(staying, SHOWN_HOSTS)} cannot change in this run. ${OVERRIDE}`;
+  const why = `the forwarders would cut hosts off from the leader ${leader}, because ${hostList(staying, SHOWN_HOSTS)} cannot change in this run. ${CUT_OFF_OVERRIDE}`;
   const onlyTraining = causes.every((cause) => !cause || cause === "deferred");
   return { hosts, decision: hold(CUT_OFF, why, onlyTraining ? "deferred" : "held") };
 }

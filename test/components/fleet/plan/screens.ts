@@ -10,11 +10,15 @@ import { recapVariable } from "../../../../components/fleet/report/recapFile";
 import { type SimulatedStack } from "../../../simulation/stack";
 
 /** Makes a run, and returns what the program writes for the `fleet` command. */
-export async function recapOf(stack: SimulatedStack, verb: "up" | "preview"): Promise<RunRecap> {
+export async function recapOf(
+  stack: SimulatedStack,
+  verb: "up" | "preview",
+  variables: Record<string, string> = {},
+): Promise<RunRecap> {
   const folder = mkdtempSync(join(tmpdir(), "plan-"));
   const file = join(folder, "recap.json");
   try {
-    await stack[verb]({ [recapVariable(verb)]: file });
+    await stack[verb]({ ...variables, [recapVariable(verb)]: file });
     return JSON.parse(readFileSync(file, "utf8")) as RunRecap;
   } finally {
     rmSync(folder, { recursive: true });

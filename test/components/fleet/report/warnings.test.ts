@@ -43,7 +43,7 @@ describe("D the warning before a first join", () => {
   const drift = [{ what: "tailnet hostname", want: "h4", is: "mine" }];
   const decision = { kind: "needed" as const, drift, nonce: "n" };
   const warned = (ours: boolean) => {
-    const tailnet = { ours, joined: false, backend: "NeedsLogin" };
+    const tailnet = { ours, joined: false, backend: "NeedsLogin", health: [] as string[] };
     return joinWarnings(decision, { tailnet } as Facts);
   };
 

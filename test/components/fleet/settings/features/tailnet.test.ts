@@ -97,7 +97,7 @@ describe("readTailnet", () => {
       'tailnet.policy.owners: expected a list of texts, got "me"',
       'tailnet.classes: expected names of lower case letters, digits and hyphens, got "Vast"',
       "tailnet.classes.vast-nodes.days: expected an integer from 1 to 90, got 91",
-      'tailnet: expected only enabled, version, sha256, loginServer, keyMinutes, policy, classes, dns, got "authkey"',
+      'tailnet: expected only enabled, version, sha256, loginServer, keyMinutes, tagHosts, policy, classes, dns, got "authkey"',
     ]);
   });
 });

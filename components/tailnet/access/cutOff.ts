@@ -1,0 +1,78 @@
+/** Decides which parts of a change to the tailnet are held, because they may cut a connection that is needed. Pure. */
+
+import { lossBetween } from "./access";
+import { peerAfter, type TailnetChange } from "./losses";
+import { type Peer } from "./selectors";
+
+/** A TCP connection over the tailnet that has to go on working. */
+export interface NeededConnection {
+  readonly from: Peer;
+  readonly to: Peer;
+  readonly port: number;
+  /** The port that it uses after the run. @default the same */
+  readonly portAfter?: number;
+  /** The user as whom the run logs in. @default it is a path between nodes */
+  readonly login?: string;
+  /** True if the destination is dialled by its MagicDNS name. @default false */
+  readonly isByName?: boolean;
+}
+
+export interface Cut extends NeededConnection {
+  /** Says what is lost: the dialled name, access to the port, or the login by Tailscale SSH. */
+  readonly cause: "name" | "port" | "login";
+  /** What the cut depends on; empty if it is certain. */
+  readonly questions: readonly string[];
+}
+
+export function findCuts(change: TailnetChange, connections: readonly NeededConnection[]): Cut[] {
+  return connections.flatMap((connection): Cut[] => {
+    const { from, to, port, portAfter = port, login, isByName } = connection;
+    const [source, target] = [peerAfter(change, from), peerAfter(change, to)];
+    if (isByName && target.dnsName !== to.dnsName)
+      return [{ ...connection, cause: "name", questions: [] }];
+    const before = change.before.toPort(from, to, port);
+    const ofPort = lossBetween(before, change.after.toPort(source, target, portAfter));
+    if (ofPort) return [{ ...connection, cause: "port", questions: ofPort }];
+    if (login === undefined || !to.runsSsh || port !== 22) return [];
+    const [ofLogin] = [false, true].flatMap((isUnchecked) => {
+      const asked = { login, isUnchecked };
+      const lost = lossBetween(
+        change.before.toLogin(from, to, asked),
+        change.after.toLogin(source, target, asked),
+      );
+      return lost ? [lost] : [];
+    });
+    return ofLogin ? [{ ...connection, cause: "login", questions: ofLogin }] : [];
+  });
+}
+
+export interface SafeChange {
+  /** The change without the devices that are held. */
+  readonly change: TailnetChange;
+  /** Has the cuts for which each device is held, by its name. */
+  readonly held: ReadonlyMap<string, readonly Cut[]>;
+  /** The cuts that remain when those devices stay as they are. */
+  readonly remaining: readonly Cut[];
+}
+
+/** Holds the changed devices at the ends of each cut. That may cut others off from them, so it repeats until none is left. */
+export function holdCuttingDevices(
+  wanted: TailnetChange,
+  connections: readonly NeededConnection[],
+): SafeChange {
+  const changed = new Map(wanted.changed);
+  const change = { ...wanted, changed };
+  const held = new Map<string, Cut[]>();
+  for (;;) {
+    const cuts = findCuts(change, connections);
+    const count = held.size;
+    for (const name of changed.keys()) {
+      const own = cuts.filter(
+        ({ from, to, cause }) => to.name === name || (from.name === name && cause !== "name"),
+      );
+      if (own.length > 0) held.set(name, own);
+    }
+    if (held.size === count) return { change, held, remaining: cuts };
+    for (const name of held.keys()) changed.delete(name);
+  }
+}

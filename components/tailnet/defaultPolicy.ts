@@ -1,0 +1,63 @@
+/** Recognizes the policy of a new tailnet, and replaces its rule that allows everything. Pure. */
+
+import { fieldsOf, readRules } from "./access/rules";
+import { append, oneLine, replaceEntry } from "./edit";
+import { canonical, parseHujson, readLeniently, valueOf } from "./hujson";
+import { narrowRule, type Outside } from "./wideRules";
+
+const ALLOW_ALL_GRANT = { src: ["*"], dst: ["*"], ip: ["*"] };
+
+/** The forms that the default rule has had. */
+const ALLOW_ALL: readonly string[] = [
+  { action: "accept", src: ["*"], dst: ["*:*"] },
+  { action: "accept", users: ["*"], ports: ["*:*"] },
+  ALLOW_ALL_GRANT,
+].map(canonical);
+
+const isAllowAll = (entry: unknown): boolean => ALLOW_ALL.includes(canonical(fieldsOf(entry)));
+
+/** Says for each section that a new tailnet may have whether an entry is the default one. */
+const DEFAULT_ENTRIES: Readonly<Record<string, (entry: Record<string, unknown>) => boolean>> = {
+  acls: isAllowAll,
+  grants: isAllowAll,
+  ssh: ({ action, dst }) => action === "check" && String(dst) === "autogroup:self",
+  nodeAttrs: ({ attr }) => String(attr) === "funnel",
+};
+
+/** Returns whether this looks like the policy of a new tailnet. The API makes the final check (412 if it was edited). */
+export function isUntouched(text: string): boolean {
+  const sections = Object.entries(readLeniently(text)).filter(
+    ([, section]) => !["[]", "{}"].includes(canonical(section)),
+  );
+  const isDefault = ([key, section]: [string, unknown]): boolean =>
+    Array.isArray(section) &&
+    section.length === 1 &&
+    DEFAULT_ENTRIES[key]?.(fieldsOf(section[0])) === true;
+  return sections.every(isDefault) && sections.some(([key]) => key === "acls" || key === "grants");
+}
+
+/** These comments have no mark, because the rules are the team's from then on. */
+const COMMENTS = [
+  "// This replaces the rule that allowed everything. It leaves out the tags of p2p-fleet; add new tags and subnets of your own.",
+  "// People reach SSH on tagged devices. Do not open all ports there, because they lead to a container's loopback.",
+];
+
+/**
+ * Returns the policy with narrower rules in place of the default one. All other text stays.
+ * @throws PolicyTextError when the text is invalid
+ */
+export function withoutAllowAll(text: string, name: string, outside: Outside): string {
+  const rule = readRules(text, name).find(({ node }) => !node || isAllowAll(valueOf(node)));
+  if (!rule) return text;
+  // A policy without rules has the default rule without saying so.
+  const edited = rule.node
+    ? replaceEntry(
+        text,
+        rule.node,
+        narrowRule(text, name, rule.place, outside).map(
+          (entry, index) => `${COMMENTS[index]}\n${oneLine(entry)}`,
+        ),
+      )
+    : append(text, parseHujson(text, name), [`"grants": [\n  ${oneLine(ALLOW_ALL_GRANT)},\n]`]);
+  return withoutAllowAll(edited, name, outside);
+}

@@ -1,0 +1,97 @@
+/** Applies one rule to every change of the tailnet in a run: its losses are named, and it is held if it cuts somebody off. Pure. */
+
+import { condition } from "../../fleet/conditions/catalogue";
+import { hold } from "../../fleet/conditions/hold";
+import { holdTask } from "../../fleet/conditions/resources";
+import { ALLOW_CUT_OFF, CUT_OFF_OVERRIDE, isSet } from "../../fleet/overrides";
+import { type RunStart } from "../../fleet/resources/feature";
+import { type Task } from "../../fleet/resources/task";
+import { keepRunningWork } from "../../fleet/rollout/resources/runningWork";
+import { withoutCutOff } from "../../fleet/takeover/resources/cutOff";
+import { findCuts, holdCuttingDevices } from "../access/cutOff";
+import { type TailnetChange } from "../access/losses";
+import { type Policy } from "../access/policy";
+import { type Peer } from "../access/selectors";
+import { cutsText, listed } from "../access/text";
+import { type HostDevices } from "../hostDevices";
+import { lastPaths, movingNodes, sshConnections, type Surroundings } from "./connections";
+import { isJoining } from "./joins";
+
+export const TAILNET_CUT_OFF = condition({
+  code: "tailnet-cut-off",
+  light: "red",
+  scope: "join",
+  text: "A change to the tailnet may cut the run's SSH, or the last path between two nodes.",
+  remedy: "keep that connection as the reason says, or use --allow-cut-off",
+});
+
+export const WHOLE_HOST = { ...TAILNET_CUT_OFF, scope: "host" } as const;
+
+export interface Guarded {
+  readonly tasks: readonly Task[];
+  /** The part of the change that goes ahead. */
+  readonly change: TailnetChange;
+  /** Says why the policy is held. It `waits` if it only has to wait for hosts that are held already. */
+  readonly policyHold?: { readonly why: string; readonly waits: boolean };
+}
+
+/** Returns the devices that the tasks would give other tags or another name, as they would be. */
+function changedDevices(tasks: readonly Task[], hosts: HostDevices): Map<string, Peer> {
+  return new Map(
+    tasks.flatMap((task) => {
+      const { name, join, facts } = task;
+      const peer = hosts.get(name)?.peer;
+      // A device that is logged out has no connection to lose.
+      if (!peer || join?.decision.kind !== "needed" || !facts?.tailnet?.addresses.length) return [];
+      const { tags, hostname, keepsName } = join.spec;
+      const isRenamed = !keepsName && facts.tailnet.hostname !== hostname;
+      const dnsName = isRenamed ? peer.dnsName?.replace(/^[^.]*/, hostname) : peer.dnsName;
+      return [[name, { ...peer, dnsName, tags: isJoining(task) ? tags : peer.tags }] as const];
+    }),
+  );
+}
+
+/** @param after is `before` itself if the run writes no policy */
+export function guardChange(
+  tasks: readonly Task[],
+  { before, after }: { readonly before: Policy; readonly after: Policy },
+  surroundings: Surroundings,
+  start: RunStart,
+): Guarded {
+  // The takeover and the rollout add these holds only after the policy is registered.
+  const expected = keepRunningWork(withoutCutOff(tasks, start), start.config.rollout);
+  const wanted = { before, after, changed: changedDevices(expected, surroundings.hosts) };
+  if (isSet(ALLOW_CUT_OFF)) return { tasks, change: wanted };
+  const connections = [
+    ...sshConnections(tasks, surroundings),
+    ...lastPaths(expected, surroundings),
+  ];
+  const { change, held, remaining } = holdCuttingDevices(wanted, connections);
+  if (remaining.length === 0 || after === before) {
+    const guarded = tasks.map((task) => {
+      const cuts = held.get(task.name);
+      return cuts
+        ? holdTask(task, hold(TAILNET_CUT_OFF, `changing its tailnet device ${cutsText(cuts)}`))
+        : task;
+    });
+    return { tasks: guarded, change };
+  }
+
+  const moving = movingNodes(expected, surroundings);
+  const waits = remaining.every(
+    ({ to, login }) => login === undefined && moving.later.includes(to.name),
+  );
+  const why = waits
+    ? `the tailnet's policy keeps its ports until ${listed(moving.later)} can change too. ${CUT_OFF_OVERRIDE}`
+    : `the tailnet's new policy is not written, because it ${cutsText(remaining)}`;
+  // Nodes must not move to a port that only the new policy opens.
+  const unchanged = { before, after: before, changed: new Map() };
+  const stranded = findCuts(unchanged, connections).length > 0 ? moving.now : [];
+  const closed = hold(
+    WHOLE_HOST,
+    "the tailnet's policy does not open its new port yet",
+    waits ? "deferred" : "held",
+  );
+  const rest = tasks.map((task) => (stranded.includes(task.name) ? holdTask(task, closed) : task));
+  return { ...guardChange(rest, unchanged, surroundings, start), policyHold: { why, waits } };
+}

@@ -1,0 +1,146 @@
+/** Reviews a run's changes to the tailnet before any is made, and puts their losses into the plan. */
+
+import { condition } from "../../fleet/conditions/catalogue";
+import { announce, announceList } from "../../fleet/plan/resources/previewLog";
+import { type Notice, notice } from "../../fleet/report/notice";
+import { type RunStart } from "../../fleet/resources/feature";
+import { type Task } from "../../fleet/resources/task";
+import { findLosses } from "../access/losses";
+import { Policy } from "../access/policy";
+import { splitPorts } from "../access/rules";
+import { type Peer, texts } from "../access/selectors";
+import { lossLine } from "../access/text";
+import { type TailnetApi } from "../api";
+import { LIVE, type PolicyDecision } from "../decidePolicy";
+import { allPeers, type HostDevices } from "../hostDevices";
+import { PolicyTextError } from "../hujson";
+import { markedPart, mergePolicy } from "../mergePolicy";
+import { SSH_PORT, VOTER_TAG } from "../policy";
+import { withRevocations } from "../revocation";
+import { type Survey } from "../survey";
+import { sshConnections, type Surroundings } from "./connections";
+import { guardChange, type Guarded, TAILNET_CUT_OFF } from "./guard";
+import { isJoining } from "./joins";
+import { partOf, type PolicyContext, validated } from "./policy";
+import { type TeamDevices } from "./teamDevices";
+
+const POLICY_HELD = condition({
+  code: "tailnet-policy-held",
+  light: "yellow",
+  text: "The run cannot write the tailnet's policy.",
+  remedy: "change the policy or the setting that the reason names",
+});
+
+export interface Review {
+  readonly start: RunStart;
+  readonly context: PolicyContext;
+  readonly api: TailnetApi | null;
+  readonly survey: Survey;
+  readonly team: TeamDevices;
+  /** False if the run must take nothing from anybody, because the inventory's edit is held as a whole. */
+  readonly mayRevoke: boolean;
+}
+
+export interface Reviewed {
+  readonly tasks: readonly Task[];
+  readonly decision: PolicyDecision | null;
+  readonly notices: readonly Notice[];
+}
+
+/** Returns the tasks and the policy that may go ahead. */
+export async function reviewChanges(
+  tasks: readonly Task[],
+  wanted: PolicyDecision | null,
+  review: Review,
+): Promise<Reviewed> {
+  const { start, survey, team } = review;
+  const isInOrder = wanted === null || wanted.kind === "in-order";
+  if (isInOrder && !tasks.some(({ join }) => join?.decision.kind === "needed"))
+    return { tasks, decision: wanted, notices: [] };
+  const { live, before, grantedPorts } = presentPolicy(review);
+  const policyOf = (decision: PolicyDecision | null): Policy =>
+    decision?.kind === "write" ? new Policy(decision.text, LIVE) : before;
+  const surroundings: Surroundings = {
+    plan: start.plan,
+    hosts: team.hosts,
+    operator: team.operator,
+    peers: allPeers(survey, team.hosts),
+    grantedPorts,
+  };
+  const guarded = guardChange(tasks, { before, after: policyOf(wanted) }, surroundings, start);
+  const { policyHold } = guarded;
+  const why = policyHold?.why ?? (wanted?.kind === "held" ? wanted.why : undefined);
+  const staying = [
+    ...[...team.hosts.values()].map(({ peer }) => peer),
+    ...sshConnections(tasks, surroundings).map(({ from }) => from),
+  ];
+  const decision = why === undefined ? wanted : await heldPolicy(why, live, staying, review);
+
+  announceDevices(guarded, team.hosts);
+  const losses = findLosses({ ...guarded.change, after: policyOf(decision) }, surroundings.peers);
+  if (losses.length > 0) announceList("tailnet", "this access ends", losses.map(lossLine));
+  if (decision?.kind === "write" && "why" in survey.devices)
+    announce(`tailnet: what devices outside the fleet lose is not known: ${survey.devices.why}`);
+  const entry = policyHold?.waits === false ? TAILNET_CUT_OFF : POLICY_HELD;
+  return { tasks: guarded.tasks, decision, notices: why === undefined ? [] : [notice(entry, why)] };
+}
+
+/** Of a policy that cannot be read, it is assumed that the fleet's tags reach each other, as the manual asks. */
+function presentPolicy({ survey, context }: Review): {
+  live: string | null;
+  before: Policy;
+  grantedPorts: number[];
+} {
+  try {
+    if ("value" in survey.policy) {
+      const live = survey.policy.value;
+      return { live, before: new Policy(live, LIVE), grantedPorts: grantedPortsOf(live) };
+    }
+  } catch (error) {
+    if (!(error instanceof PolicyTextError)) throw error;
+  }
+  const assumed = mergePolicy('{"grants": []}', partOf({ ...context, admitted: [] }), LIVE);
+  return { live: null, before: new Policy(assumed, LIVE, true), grantedPorts: [] };
+}
+
+function grantedPortsOf(live: string): number[] {
+  return markedPart(live, LIVE)
+    .grants.flatMap(({ value }) => texts(value["ip"]).map((one) => Number(splitPorts(one)[1])))
+    .filter((port) => port !== SSH_PORT);
+}
+
+/** Returns what is written in place of a policy that is held: its revocations, or else nothing. */
+async function heldPolicy(
+  why: string,
+  live: string | null,
+  staying: readonly Peer[],
+  { context, api, mayRevoke }: Review,
+): Promise<PolicyDecision> {
+  const text = live !== null && mayRevoke ? withRevocations(live, partOf(context), staying) : live;
+  if (text === null || text === live) return { kind: "held", why };
+  // With the last run's digests, the next run still sees the held edit of the base policy.
+  const memory = context.previous.policy ?? { foreign: "", base: null };
+  const notes = ["tailnet: the policy only loses the hosts that have left"];
+  return validated({ kind: "write", text, overwrite: true, memory, notes }, api);
+}
+
+function announceDevices({ tasks, change }: Guarded, hosts: HostDevices): void {
+  // The voters' tag comes and goes, but no run gives a device its owner or another tag back.
+  const tagged = tasks.filter(isJoining).flatMap(({ name, join: { spec }, facts }) => {
+    const tags = facts?.tailnet?.tags ?? [];
+    const losesRights =
+      tags.length === 0 || tags.some((tag) => tag !== VOTER_TAG && !spec.tags.includes(tag));
+    return spec.ownLogin === "replace" && losesRights ? name : [];
+  });
+  if (tagged.length > 0)
+    announce(
+      "tailnet: your own device gets the fleet's tags, in place of its owner or its present tags",
+      "irreversible",
+      tagged,
+    );
+  const renamed = [...change.changed].flatMap(([name, { dnsName }]) => {
+    const before = hosts.get(name)?.peer.dnsName;
+    return before === dnsName ? [] : [`${before} becomes ${dnsName}`];
+  });
+  if (renamed.length > 0) announceList("tailnet", "these names stop working", renamed);
+}

@@ -1,0 +1,129 @@
+/** Rewrites a rule that is about every device, so that it leaves out the fleet's tags and keeps all other access. Pure. */
+
+import { isCertain } from "./access/access";
+import { opensPort, Policy } from "./access/policy";
+import { contains, overlaps, TAILNET_RANGES } from "./access/ranges";
+import { fieldsOf, splitPorts } from "./access/rules";
+import { INTERNET, type Peer, subnetPeer, tagPeer, texts } from "./access/selectors";
+import { oneLine } from "./edit";
+import { readPolicy, valueOf } from "./hujson";
+
+/** Describes the tailnet outside the fleet, as far as the policy's text does not. */
+export interface Outside {
+  readonly fleetTags: readonly string[];
+  /** The approved subnets, and the devices that other tailnets share with this one. */
+  readonly peers: readonly Peer[];
+  /** People keep these TCP ports of tagged devices. */
+  readonly sshPorts: readonly number[];
+}
+
+const MEMBERS = "autogroup:member";
+const SHARED_USERS = "autogroup:shared";
+/** With these, subnets that are approved later work too. */
+const PRIVATE_RANGES = ["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16"];
+
+/** Returns the selectors of everybody outside the fleet's tags, each with a peer that it stands for. */
+function outsiders(text: string, name: string, { fleetTags, peers }: Outside) {
+  const tags = Object.keys(Object(readPolicy(text, name)["tagOwners"]) as object);
+  const [ipv4 = "", ipv6 = ""] = TAILNET_RANGES;
+  // A route that covers devices' addresses would bring the fleet back into the rule.
+  const subnets = peers.filter(
+    ({ kind, name: range }) =>
+      kind === "subnet" && !overlaps(range, ipv4) && !contains(range, ipv6),
+  );
+  const byAddress = (some: readonly Peer[]) =>
+    some.flatMap((peer) => peer.addresses.map((address) => [address, peer] as const));
+  const devices = [
+    [MEMBERS, { name: MEMBERS, tags: [], addresses: [] }] as const,
+    ...tags.filter((tag) => !fleetTags.includes(tag)).map((tag) => [tag, tagPeer(tag)] as const),
+  ];
+  const sharedUser: Peer = { name: SHARED_USERS, kind: "shared", tags: [], addresses: [] };
+  return {
+    sources: new Map<string, Peer>([...devices, [SHARED_USERS, sharedUser], ...byAddress(subnets)]),
+    destinations: new Map<string, Peer>([
+      ...devices,
+      ["autogroup:internet", INTERNET],
+      ...byAddress(PRIVATE_RANGES.map(subnetPeer)),
+      ...byAddress(
+        subnets.filter((subnet) => !PRIVATE_RANGES.some((range) => contains(range, subnet.name))),
+      ),
+      ...byAddress(peers.filter(({ kind }) => kind === "shared")),
+    ]),
+  };
+}
+
+/**
+ * Returns the entries to put in the place of one: the narrowed entry, and then one that keeps people's SSH. It returns
+ * none if the entry has no wide selector, or nothing would be left of it.
+ * @param place the entry's place, as its rules have it
+ */
+export function narrowRule(text: string, name: string, place: string, outside: Outside): object[] {
+  const { rules: all, selectors } = new Policy(text, name);
+  const rules = all.filter((rule) => rule.place === place);
+  const [rule] = rules;
+  const means = (selector: string, peer: Peer): boolean =>
+    isCertain(selectors.match(selector, peer));
+  const isWide = (selector: string): boolean => means(selector, tagPeer(""));
+  if (!rule?.node || !rules.some((one) => [...one.sources, ...one.destinations].some(isWide)))
+    return [];
+
+  const { sources, destinations } = outsiders(text, name, outside);
+  const narrow = (selector: string, among: ReadonlyMap<string, Peer>): string[] =>
+    isWide(selector)
+      ? [...among].flatMap(([one, peer]) => (means(selector, peer) ? [one] : []))
+      : [selector];
+  const entry = valueOf(rule.node) as object;
+  const fields = fieldsOf(entry);
+  const isAcl = "action" in fields;
+  const src = [...new Set(rule.sources.flatMap((selector) => narrow(selector, sources)))];
+  const dst = [...texts(fields["dst"]), ...texts(fields["ports"])].flatMap((target) => {
+    if (!isAcl) return narrow(target, destinations);
+    const [selector, ports] = splitPorts(target);
+    return narrow(selector, destinations).map((one) => `${one}:${ports}`);
+  });
+  const rest = Object.entries(entry).filter(
+    ([key]) => !/^(action|src|users|dst|ports)$/i.test(key),
+  );
+  const narrowed = {
+    ...(isAcl && { action: "accept" }),
+    src,
+    dst: [...new Set(dst)],
+    ...Object.fromEntries(rest),
+  };
+
+  const people = src.filter(
+    (selector) => /^(auto)?group:|@/.test(selector) && selector !== SHARED_USERS,
+  );
+  const sshPorts = outside.sshPorts.filter((port) =>
+    rules.some((one) => opensPort(one, port) && one.destinations.some(isWide)),
+  );
+  return [
+    ...(src.length > 0 && dst.length > 0 ? [narrowed] : []),
+    ...(people.length > 0 && sshPorts.length > 0 ? [sshEntry(people, sshPorts, fields)] : []),
+  ];
+}
+
+/** The entry names no tag of the fleet, so it is valid before these exist, and covers those that come later. */
+function sshEntry(
+  src: string[],
+  ports: number[],
+  { action, srcposture }: Record<string, unknown>,
+): object {
+  const posture = srcposture === undefined ? {} : { srcPosture: srcposture };
+  return action
+    ? { action, src, proto: "tcp", dst: [`autogroup:tagged:${ports.join(",")}`], ...posture }
+    : { src, dst: ["autogroup:tagged"], ip: ports.map((port) => `tcp:${port}`), ...posture };
+}
+
+/** Returns a clause for each of these rules that can be narrowed, with the text to put in its place. */
+export function replacementAdvice(
+  text: string,
+  name: string,
+  places: readonly string[],
+  outside: Outside,
+): string[] {
+  return [...new Set(places)].flatMap((place) => {
+    const entries = narrowRule(text, name, place, outside);
+    return entries.length === 0 ? [] : [`replace ${place} with ${entries.map(oneLine).join(", ")}`];
+  });
+}
