@@ -211,7 +211,7 @@ describeUnless(whyNoLab(machineFacts()))("a tailnet with faults", () => {
     expect(await tailnet.standing(["h2"])).toEqual(before);
   });
 
-  it("takes over the login of a machine's own tailscaled, and keeps its settings", async () => {
+  it("tags the device of a machine's own tailscaled on request, and keeps its settings", async () => {
     await fleet.on(
       "x1",
       "ln -s /root/tailscale /usr/local/bin; tailscale set --ssh --accept-routes --advertise-routes=192.0.2.0/24",
@@ -222,7 +222,7 @@ describeUnless(whyNoLab(machineFacts()))("a tailnet with faults", () => {
     };
     const before = await settings();
     fleet.edit(["hosts", "x1", "p2p_enabled"], true);
-    fleet.configure("p2p:takeover", "true");
+    fleet.configure("p2p:tailnet", { ...fleet.config<object>("p2p:tailnet"), tagHosts: "x1" });
     await fleet.mustUp();
     expect((await tailnet.devices())["x1"]?.tags).toEqual(["tag:hetzner-nodes"]);
     expect(await settings()).toEqual(before);

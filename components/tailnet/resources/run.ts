@@ -15,19 +15,18 @@ import { type TailnetApi } from "../api";
 import { type AskedKey, askedKeys, expiriesOf, replacedKeys, type WantedKey } from "../classKeys";
 import { type PolicyDecision } from "../decidePolicy";
 import { type DnsPlan, keptDnsNote, planDns } from "../dns";
-import { madeAtApi, whyNoKey } from "../plannedKeys";
+import { whyNoKey } from "../plannedKeys";
 import { NO_TAILNET_STATE, type TailnetState } from "../../fleet/state/tailnet";
 import { type Survey, surveyTailnet } from "../survey";
 import { valueOf } from "../../fleet/resources/commandResult";
 import { type Task } from "../../fleet/rollout/resources/rollout";
-import { type JoinKey, Tailnet, TAILNET_TYPE } from "./tailnet";
+import { type JoinKey, Tailnet } from "./tailnet";
 import { isJoining, type JoiningTask, waitingFor } from "./joins";
 import { tagsToGive, TailnetKeys, wantedKeys } from "./keys";
 import { policyArgs, policyDecision, type TailnetContext } from "./policy";
 import { tailnetWarnings } from "./warnings";
-import { tailnetApi } from "./settings";
-import { resourcesOf } from "../../fleet/placement";
-import { logError, stackState } from "../../fleet/resources/stackRun";
+import { checkMissingCredentials, tailnetApi } from "./settings";
+import { logError } from "../../fleet/resources/stackRun";
 import { warn } from "../../fleet/plan/resources/previewLog";
 import { type Credential } from "../../renewals/notice";
 import { expiringNodeKeys } from "../expiry";
@@ -48,9 +47,6 @@ export interface TailnetOutputs {
 /** The notice for a first policy. Only the API knows whether one that allows everything was saved on purpose. */
 const FIRST_POLICY =
   "the tailnet's policy allows everything, as a new tailnet's does, and that rule is narrowed. If Tailscale refuses that (Overwrite Protected), somebody has saved it: set policy.existing of p2p:tailnet to adopt, and run again";
-
-/** Ends the program without a stack trace. */
-export class CredentialsGoneError extends pulumi.RunError {}
 
 export class TailnetRun {
   private tailnet: Tailnet | undefined;
@@ -76,7 +72,7 @@ export class TailnetRun {
    */
   static async begin(start: RunStart, context: TailnetContext): Promise<TailnetRun> {
     const api = await tailnetApi(context.config);
-    if (api === null) await giveUp(context);
+    if (api === null) await checkMissingCredentials(context);
     // Without credentials nothing is registered, even if there were resources before.
     const known = api === null ? { ...context, previous: NO_TAILNET_STATE } : context;
     const asked = askedKeys(known.previous.classKeys, new Date(context.now));
@@ -302,19 +298,4 @@ export class TailnetRun {
       startKeys: pulumi.secret(pulumi.all(Object.fromEntries(keys))),
     };
   }
-}
-
-/** @throws CredentialsGoneError unless a ready-made key shows that the missing credentials are intended */
-async function giveUp({ previous, config }: TailnetContext): Promise<void> {
-  const made = madeAtApi(previous);
-  if (made.length === 0) return;
-  const own = Object.entries(resourcesOf(await stackState(), config.scope.prefix));
-  const [urn = "URN"] = own.find(([, { type }]) => type === TAILNET_TYPE) ?? [];
-  const release = `take them out of the state: pulumi state delete --target-dependents '${urn}'`;
-  const text = `tailnet: this stack has ${made.join(", ")} at the Tailscale API, and there are no credentials for it any more`;
-  if (config.tailnetAuthKey) void pulumi.log.warn(`${text}; ${release}`);
-  else
-    throw new CredentialsGoneError(
-      `${text}; nothing was changed. Set tailscale:apiKey, or tailscale:oauthClientId and tailscale:oauthClientSecret. To go on without: set p2p:tailnetAuthKey, and ${release}`,
-    );
 }

@@ -3,6 +3,11 @@ import { TailnetApi } from "../api";
 import { apiAccess, SETTINGS } from "../credentials";
 import { type FleetConfig } from "../../fleet/resources/config";
 import { providerSettings } from "../../fleet/resources/scope";
+import { resourcesOf } from "../../fleet/placement";
+import { stackState } from "../../fleet/resources/stackRun";
+import { madeAtApi } from "../plannedKeys";
+import { type TailnetContext } from "./policy";
+import { TAILNET_TYPE } from "./tailnet";
 
 /** Returns a client with the provider's credentials; null if there are none. */
 export async function tailnetApi({ scope, origin }: FleetConfig): Promise<TailnetApi | null> {
@@ -16,4 +21,22 @@ export async function tailnetApi({ scope, origin }: FleetConfig): Promise<Tailne
       `tailscale: its settings cannot be used: ${(error as Error).message}`,
     );
   }
+}
+
+/** Ends the program without a stack trace. */
+export class CredentialsGoneError extends pulumi.RunError {}
+
+/** @throws CredentialsGoneError unless a ready-made key shows that the missing credentials are intended */
+export async function checkMissingCredentials({ previous, config }: TailnetContext): Promise<void> {
+  const made = madeAtApi(previous);
+  if (made.length === 0) return;
+  const own = Object.entries(resourcesOf(await stackState(), config.scope.prefix));
+  const [urn = "URN"] = own.find(([, { type }]) => type === TAILNET_TYPE) ?? [];
+  const release = `take them out of the state: pulumi state delete --target-dependents '${urn}'`;
+  const text = `tailnet: this stack has ${made.join(", ")} at the Tailscale API, and there are no credentials for it any more`;
+  if (config.tailnetAuthKey) void pulumi.log.warn(`${text}; ${release}`);
+  else
+    throw new CredentialsGoneError(
+      `${text}; nothing was changed. Set tailscale:apiKey, or tailscale:oauthClientId and tailscale:oauthClientSecret. To go on without: set p2p:tailnetAuthKey, and ${release}`,
+    );
 }
