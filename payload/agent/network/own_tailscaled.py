@@ -54,4 +54,4 @@ def fact() -> Mode | None:
         and argv[1:2] != ["be-child"]
         and not is_in_container(pid)
     ]
-    return max(modes, key=lambda mode: mode["socks"] is not None, default=None)
+    return max(modes, key=lambda mode: mode["socks"] is not None) if modes else None
