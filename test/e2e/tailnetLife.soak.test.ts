@@ -157,6 +157,11 @@ describeUnless(obstacle)("the life of a tailnet on a lab", () => {
           isBack: true,
         });
       }
+      // After so long an interruption, a daemon is isolated until the next heartbeat.
+      for (const host of HOSTS) {
+        const health = () => fleet.on(host, "curl -s 127.0.0.1:8770/health");
+        await until(async () => /"active_peers": ?[1-9]/.test(await health()), 120_000, 1000);
+      }
       fleet.configure("p2p:mirror", usualMirror());
       settings(LIVING);
       await fleet.mustUp();
