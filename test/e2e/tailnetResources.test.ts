@@ -85,8 +85,10 @@ interface Key {
       expect(await ask("GET", "/acl")).toBe(ALLOWS_ALL);
       stack.settings["policy"] = { existing: "adopt" };
       await stack.mustUp();
-      expect(await ask("GET", "/acl")).toContain('"dst": ["autogroup:self"]');
-      expect(await ask("GET", "/acl")).toContain("p2p-fleet:");
+      const policy = await ask("GET", "/acl");
+      expect(policy).not.toContain('"dst": ["*"]');
+      expect(policy).toContain('"dst": ["autogroup:member", "autogroup:internet"');
+      expect(policy).toContain("p2p-fleet:");
       await hasNothingToDo();
     });
 
