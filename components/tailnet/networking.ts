@@ -1,10 +1,8 @@
 /** Decides how a host dials into the tailnet: by a TUN device, through a proxy, or not at all. Pure. */
 
+import { PROXY, proxyVariables } from "../../hosts/plan/environment";
 import { type DeployHostPlan, type Networking } from "../../hosts/plan/types";
 import { isForeign, type Machine } from "../host/machine";
-
-/** SOCKS5 and HTTP proxy of userspace networking (the daemon's own default port). */
-export const PROXY = "localhost:1055";
 
 /** Chooses a TUN device if one can be opened. Before the first probe, the inventory's value decides. */
 export function networkingOf(
@@ -13,15 +11,6 @@ export function networkingOf(
 ): Networking {
   if (!machine) return host.networking;
   return machine.tun ? "tun" : "userspace";
-}
-
-/** Returns the daemon's variables for userspace networking. */
-export function proxyVariables(proxy: string): Record<string, string> {
-  return {
-    RINGRIFT_NEEDS_USERSPACE_TAILSCALE: "true",
-    RINGRIFT_SOCKS_PROXY: `socks5://${proxy}`,
-    RINGRIFT_TAILSCALE_SOCKS_PORT: proxy.replace(/.*:/, ""),
-  };
 }
 
 function withoutProxy({ environment }: DeployHostPlan): Record<string, string> {

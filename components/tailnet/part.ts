@@ -1,5 +1,6 @@
 /** Files and services for the tailnet: tailscale, tailscaled, and the daemon's proxy settings. */
 
+import { PROXY, proxyVariables } from "../../hosts/plan/environment";
 import { type DeployHostPlan } from "../../hosts/plan/types";
 import { VOLUME } from "../../hosts/providers";
 import { downloadUrl } from "../host/pinnedPrograms";
@@ -7,7 +8,7 @@ import { isForeign, type Machine } from "../host/machine";
 import { EMPTY_PART, SOCKS_CLIENT } from "../host/hostPart";
 import { BASE, TAILSCALED, toolPath } from "../host/names";
 import { type HostPart, type Tool } from "../host/spec";
-import { networkingOf, ownMode, PROXY, proxyVariables } from "./networking";
+import { networkingOf, ownMode } from "./networking";
 
 /** The socket is at tailscaled's default, so that `tailscale status` works without options. */
 export const TAILNET_SOCKET = "/run/tailscale/tailscaled.sock";

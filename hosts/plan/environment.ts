@@ -40,11 +40,7 @@ export function environmentOf(
     // that tailscaled runs. With a forwarder, the daemon only dials loopback addresses, which must not go through the
     // proxy.
     host.networking === "userspace" && host.addresses.tailscale !== null && !host.forwarded
-      ? {
-          RINGRIFT_NEEDS_USERSPACE_TAILSCALE: "true",
-          RINGRIFT_SOCKS_PROXY: "socks5://localhost:1055",
-          RINGRIFT_TAILSCALE_SOCKS_PORT: "1055",
-        }
+      ? proxyVariables(PROXY)
       : {};
   return sortedByKey({
     PYTHONPATH: host.aiServicePath,
@@ -90,4 +86,16 @@ export function nodeConfOf(
     RINGRIFT_PATH: posix.dirname(host.aiServicePath),
     COORDINATOR_URL: coordinatorUrl,
   });
+}
+
+/** SOCKS5 and HTTP proxy of userspace networking (the daemon's own default port). */
+export const PROXY = "localhost:1055";
+
+/** Returns the daemon's variables for userspace networking. */
+export function proxyVariables(proxy: string): Record<string, string> {
+  return {
+    RINGRIFT_NEEDS_USERSPACE_TAILSCALE: "true",
+    RINGRIFT_SOCKS_PROXY: `socks5://${proxy}`,
+    RINGRIFT_TAILSCALE_SOCKS_PORT: proxy.replace(/.*:/, ""),
+  };
 }

@@ -1,5 +1,6 @@
 /** Decides which parts of a change to the tailnet are held, because they may cut a connection that is needed. Pure. */
 
+import { SSH_PORT } from "../policy";
 import { lossBetween } from "./access";
 import { peerAfter, type TailnetChange } from "./losses";
 import { type Peer } from "./selectors";
@@ -33,7 +34,7 @@ export function findCuts(change: TailnetChange, connections: readonly NeededConn
     const before = change.before.toPort(from, to, port);
     const ofPort = lossBetween(before, change.after.toPort(source, target, portAfter));
     if (ofPort) return [{ ...connection, cause: "port", questions: ofPort }];
-    if (login === undefined || !to.runsSsh || port !== 22) return [];
+    if (login === undefined || !to.runsSsh || port !== SSH_PORT) return [];
     const [ofLogin] = [false, true].flatMap((isUnchecked) => {
       const asked = { login, isUnchecked };
       const lost = lossBetween(
