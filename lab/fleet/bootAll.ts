@@ -8,6 +8,7 @@ import {
   waitForLogin,
 } from "../hosts/boot";
 import { isAlive } from "../hosts/machine";
+import { makeRouter } from "../hosts/router";
 import { type LabKeys } from "./labFiles";
 import { type Progress } from "./progress";
 
@@ -33,9 +34,10 @@ export async function bootAll(lab: LabHandle, args: BootArgs, progress: Progress
   await Promise.all(
     machines.map((machine) =>
       boots(async () => {
+        if (machine.nat) await makeRouter(lab, machine);
         await startHost(lab, machine);
         await handshakes(() => waitForLogin(lab, machine));
-        const what = `${machine.kind}, ${machine.user}@${machine.address}`;
+        const what = `${machine.kind}, ${machine.user}@${machine.address}${machine.nat ? ", behind NAT" : ""}`;
         progress.step(`${machine.name}: up after ${seconds()} s (${what})`);
       }),
     ),

@@ -15,6 +15,7 @@ import { defaultLabId, LabDirectory, type LabRecord, listLabs } from "./labDirec
 import { LabError } from "./labError";
 import { writeLabFiles } from "./labFiles";
 import { prepareMachine } from "./machineCheck";
+import { fittedMachines } from "./machines";
 import { DISK_SIZE, type LabOptions } from "./options";
 import { startPackageIndex } from "./packageIndex";
 import { type Progress, silent } from "./progress";
@@ -52,8 +53,10 @@ export async function makeLab(options: LabOptions): Promise<MadeLab> {
   const inventoryFile = source(options.inventory, "lab.yaml");
   const inventory = readInput(inventoryFile);
   const facts = readInput(source(options.machines, "machines.yaml"));
-  const machines = readMachines(inventory, facts, inventoryFile).map((machine) =>
-    options.inUse ? { ...machine, modules: true } : machine,
+  const machines = fittedMachines(
+    readMachines(inventory, facts, inventoryFile),
+    inventory,
+    options,
   );
   const directory = new LabDirectory(options.id ?? defaultLabId());
   const checkout = options.checkout === undefined ? null : readCheckout(options.checkout);

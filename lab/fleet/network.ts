@@ -19,3 +19,16 @@ export function isInLabNet(address: string): boolean {
   const [third, fourth] = [Number(match[1]), Number(match[2])];
   return third <= 255 && fourth >= 1 && fourth <= 254 && address !== LAB_ADDRESS;
 }
+
+/** Every machine behind NAT has this private address, and this gateway. */
+export const NAT_HOST = "192.168.77.2";
+export const NAT_GATEWAY = "192.168.77.1";
+
+/** Returns the name of the bridge between a router and its machine, which has this `ssh_host`. */
+export const lanOf = (address: string): string => `lan${address.split(".").slice(2).join("-")}`;
+
+/** Returns the address from which a machine behind NAT dials out, and the one that a fault gives it instead. */
+export function outgoingAddresses(address: string): [string, string] {
+  const [, , third = 0, fourth] = address.split(".").map(Number);
+  return [`10.77.${third ^ 128}.${fourth}`, `10.77.${third ^ 192}.${fourth}`];
+}

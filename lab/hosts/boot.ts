@@ -6,6 +6,7 @@ import { enterHost, enterLab } from "../fleet/enter";
 import { type KeyPair } from "../fleet/keys";
 import { type LabDirectory, type LabRecord } from "../fleet/labDirectory";
 import { LabError } from "../fleet/labError";
+import { LAB_NET, NAT_GATEWAY, NAT_HOST } from "../fleet/network";
 import { projectRoot } from "../../components/projectRoot";
 import { run, runChecked } from "../fleet/run";
 import { until } from "../fleet/until";
@@ -140,8 +141,9 @@ export async function startHost(lab: LabHandle, machine: Machine): Promise<numbe
 async function setAddress(lab: LabHandle, machine: Machine, leader: number): Promise<void> {
   const ns = `/proc/${lab.init}/root/proc/${leader}/ns/net`;
   const script = `until ip link show dev host0 > /dev/null 2>&1; do sleep 0.02; done
-ip address replace ${machine.address}/16 dev host0
-ip link set host0 up`;
+ip address replace ${machine.nat ? `${NAT_HOST}/24` : `${machine.address}/16`} dev host0
+ip link set host0 up
+${machine.nat ? `ip route replace ${LAB_NET} via ${NAT_GATEWAY}` : ""}`;
   await runChecked(
     `${machine.name}: address`,
     ["nsenter", `--net=${ns}`, "--", "sh", "-ec", script],

@@ -1,7 +1,7 @@
 import { type LabCache } from "../fleet/cache";
 import { type SharedPython } from "../fleet/sharedPython";
 import { applesAccounts, applesShell } from "../mac/files";
-import { groupOf, type Machine } from "./machine";
+import { bridgeOf, groupOf, type Machine } from "./machine";
 
 /** Paths of one host within the lab's mount namespace. */
 export interface HostPaths {
@@ -80,7 +80,7 @@ export function nspawnArgv(
     "--resolv-conf=off",
     "--timezone=off",
     "--link-journal=no",
-    "--network-bridge=br0",
+    `--network-bridge=${bridgeOf(machine)}`,
     "--console=pipe",
     ...(machine.volume ? [`--bind=${volume}:${VOLUME}`] : []),
     ...(python ? pythonMounts(python) : []),

@@ -1,5 +1,12 @@
 import { type KeyPair } from "../fleet/keys";
-import { APT_REPOSITORY, LAB_ADDRESS, PIP_INDEX } from "../fleet/network";
+import {
+  APT_REPOSITORY,
+  LAB_ADDRESS,
+  LAB_NET,
+  NAT_GATEWAY,
+  NAT_HOST,
+  PIP_INDEX,
+} from "../fleet/network";
 import { macFiles } from "../mac/files";
 import { homeOf, type Machine } from "./machine";
 
@@ -23,9 +30,9 @@ export interface HostIdentity {
 const NETWORK_FILE = (machine: Machine): string => `[Match]
 Name=host0
 [Network]
-Address=${machine.address}/16
+Address=${machine.nat ? `${NAT_HOST}/24` : `${machine.address}/16`}
 LinkLocalAddressing=no
-`;
+${machine.nat ? `[Route]\nDestination=${LAB_NET}\nGateway=${NAT_GATEWAY}\n` : ""}`;
 
 /**
  * The first process of a container without an init system: its start script, if it has one, then sshd. The address is

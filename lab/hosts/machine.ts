@@ -5,7 +5,7 @@ import { type Host } from "../../hosts/checkedInventory";
 import { loadInventory } from "../../hosts/inventory";
 import { aiServicePathOf } from "../../hosts/plan/paths";
 import { LabError } from "../fleet/labError";
-import { isInLabNet } from "../fleet/network";
+import { isInLabNet, LAB_ADDRESS, lanOf, outgoingAddresses } from "../fleet/network";
 
 /** Kind of a lab host; `dead` is an address without a machine. */
 export type MachineKind = "systemd" | "supervisord" | "bare" | "mac" | "dead";
@@ -35,6 +35,8 @@ export interface Machine {
    * @default false
    */
   readonly volume?: boolean | string;
+  /** Whether it is behind a router that has `address`, and forwards only port 22. @default false */
+  readonly nat?: boolean;
   /** Number of GPUs that its stand-in for nvidia-smi lists, from the entry's `gpu`. @default 0 */
   readonly gpus?: number;
 }
@@ -45,6 +47,7 @@ const rawMachine = z.strictObject({
   netAdmin: z.boolean().default(false),
   venv: z.boolean().default(false),
   modules: z.boolean().default(false),
+  nat: z.boolean().optional(),
   volume: z.union([z.boolean(), z.string().regex(/^[a-z0-9-]+$/)]).optional(),
 });
 
@@ -90,7 +93,7 @@ export function readMachines(inventory: string, facts: string, file = "inventory
   if (unknown !== undefined) {
     throw new LabError("input", `machines: "${unknown}" is not a host of the inventory`);
   }
-  const taken = new Map<string, string>();
+  const taken = new Map([[LAB_ADDRESS, "the lab"]]);
   return [...hosts].map(([name, host]) => {
     const address = host.ssh.host;
     if (!/^[A-Za-z0-9][A-Za-z0-9.-]*$/.test(name)) {
@@ -105,11 +108,12 @@ export function readMachines(inventory: string, facts: string, file = "inventory
         `hosts.${name}.ssh_host: "${address}" is not an address the lab can give to a host`,
       );
     }
-    const other = taken.get(address);
-    if (other !== undefined) {
-      throw new LabError("input", `hosts.${name}.ssh_host: ${address} belongs to ${other} already`);
+    for (const one of [address, ...(known[name]?.nat ? outgoingAddresses(address) : [])]) {
+      const other = taken.get(one);
+      if (other !== undefined)
+        throw new LabError("input", `hosts.${name}.ssh_host: ${one} belongs to ${other} already`);
+      taken.set(one, one === address ? name : `the router of ${name}`);
     }
-    taken.set(address, name);
     const { user } = host.ssh;
     if (!/^[a-z_][a-z0-9_-]*$/.test(user)) {
       throw new LabError("input", `hosts.${name}.ssh_user: "${user}" cannot be a user of a host`);
@@ -143,4 +147,9 @@ export function isAlive(machine: Machine): boolean {
 export function groupOf({ kind, user }: Machine): string {
   if (kind !== "mac") return user;
   return user === "root" ? "wheel" : "staff";
+}
+
+/** Returns the bridge to which the machine's link belongs. */
+export function bridgeOf({ nat, address }: Machine): string {
+  return nat ? lanOf(address) : "br0";
 }

@@ -6,7 +6,7 @@ import { startInLab } from "../fleet/background";
 import { withLabValues } from "../fleet/inventoryCopy";
 import { type Lab } from "../fleet/lab";
 import { LabError } from "../fleet/labError";
-import { LAB_ADDRESS, LAB_NET, MIRROR } from "../fleet/network";
+import { MIRROR } from "../fleet/network";
 import { type Progress } from "../fleet/progress";
 import { runChecked } from "../fleet/run";
 import { TAILNET_URL } from "../fleet/tailnet";
@@ -58,7 +58,6 @@ export async function joinByHand(
       machine.kind === "mac"
         ? await joinBeside(lab, name, inNetworkOf(lab, machine), key)
         : await joinOnHost(lab, machine, name, hasProxy, key);
-    if (machine.name === leader) await closePorts(lab, machine);
     const mode = userspace.includes(machine) ? `, ${hasProxy ? "with" : "without"} a proxy` : "";
     step(`${machine.name}: is on the tailnet as ${name}${mode}`);
     return [machine.name, { address, ...(hasProxy && { proxy: `socks5://${PROXY}` }) }];
@@ -195,16 +194,4 @@ async function joinOnHost(
 /** Returns the words before a command that runs within the lab, to move it into a host's network. */
 function inNetworkOf(lab: Lab, { name }: Machine): string[] {
   return ["nsenter", `--net=/proc/${leaderOf(lab, name)}/ns/net`, "--"];
-}
-
-/** Lets no TCP server of the host answer outside the tailnet, except sshd to `fleet lab ssh`. The host still dials out. */
-async function closePorts(lab: Lab, machine: Machine): Promise<void> {
-  const rules = [
-    `rule add priority 100 to ${LAB_ADDRESS} ipproto tcp sport 22 lookup main`,
-    `rule add priority 101 to ${LAB_NET} ipproto tcp sport 1-32767 blackhole`,
-  ];
-  const argv = enterLab(lab.init, "inside", [...inNetworkOf(lab, machine), "ip", "-batch", "-"]);
-  await runChecked(`closing the ports of ${machine.name}`, argv, {
-    input: `${rules.join("\n")}\n`,
-  });
 }

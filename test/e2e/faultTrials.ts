@@ -63,7 +63,7 @@ export function killCase(index: number): Case {
   };
 }
 
-/** Killing a host already covers "off"; probe.test.ts covers login failures. */
+/** Killing a host already covers "off"; probe.test.ts covers login failures, and nat.test.ts a new address. */
 const ELSEWHERE: readonly FaultName[] = [
   "off",
   "sudo-password",
@@ -71,6 +71,7 @@ const ELSEWHERE: readonly FaultName[] = [
   "login-waits",
   "login-talks",
   "one-session",
+  "new-address",
 ];
 export const FAULTS = (Object.keys(FAULT_SUMMARIES) as FaultName[]).filter(
   (fault) => !ELSEWHERE.includes(fault),

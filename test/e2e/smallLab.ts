@@ -17,6 +17,8 @@ export interface SmallLab {
   readonly dead?: readonly string[];
   /** This host is a Mac that runs install, and it leads. */
   readonly mac?: string;
+  /** Each of these hosts is behind a router, and has no public address. */
+  readonly nat?: readonly string[];
   /** Containers whose /workspace survives when they are recreated. */
   readonly volumes?: readonly string[];
   /** All of them share one volume. @default false */
@@ -28,7 +30,7 @@ const MACHINE = { kind: "systemd", tun: true, modules: true };
 /** Writes inventory and machines of a part of the lab's fleet into a folder. */
 export function smallLab(
   folder: string,
-  { hosts, voters, mac, dead = [], volumes = [], isVolumeShared = false }: SmallLab,
+  { hosts, voters, mac, dead = [], nat = [], volumes = [], isVolumeShared = false }: SmallLab,
 ): LabFiles {
   const document = parseDocument(readFileSync(join(projectRoot(), "lab", "lab.yaml"), "utf8"));
   const all = (document.toJS() as { hosts: Record<string, unknown> }).hosts;
@@ -36,6 +38,7 @@ export function smallLab(
     // A provider also decides a host's tailnet class and tag, so tests choose their own.
     document.deleteIn(["hosts", host, "provider"]);
     document.deleteIn(["hosts", host, "cost_per_hour"]);
+    if (nat.includes(host)) document.deleteIn(["hosts", host, "p2p_public_host"]);
     if (!hosts.includes(host)) document.deleteIn(["hosts", host]);
   }
   // Tests choose their own coordinator.
@@ -56,6 +59,7 @@ export function smallLab(
       host,
       {
         ...(dead.includes(host) ? { kind: "dead" } : (kinds[host] ?? MACHINE)),
+        ...(nat.includes(host) && { nat: true }),
         ...(host === "h3" && { venv: true }),
         ...(volumes.includes(host) && { volume: isVolumeShared ? "shared" : true }),
       },

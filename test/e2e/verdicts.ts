@@ -56,14 +56,15 @@ const EXPECTED: Readonly<Record<FaultName, Verdicts>> = {
   "login-talks": all(HEALTHY),
   "one-session": all(HEALTHY),
   "port-taken": all({ daemon: "BLOCKED" }),
+  "new-address": all(HEALTHY),
 };
 
 /** The fault of each host; null: none. */
 export type Round = Readonly<Record<string, FaultName | null>>;
 
-/** A login as root needs no sudo. */
+/** A login as root needs no sudo, and these hosts have no router. */
 export function faultsFor(user: string): FaultName[] {
-  const names = Object.keys(FAULTS) as FaultName[];
+  const names = (Object.keys(FAULTS) as FaultName[]).filter((name) => name !== "new-address");
   return names.filter((name) => name !== "sudo-password" || user !== "root");
 }
 

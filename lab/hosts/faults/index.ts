@@ -6,6 +6,7 @@ import { diskFull } from "./diskFull";
 import { type Fault } from "./fault";
 import { indexDown } from "./indexDown";
 import { loginTalks, loginWaits, oneSession, sudoPassword, wrongUser } from "./logins";
+import { newAddress } from "./newAddress";
 import { off } from "./off";
 import { portTaken } from "./portTaken";
 import { slowLink } from "./slowLink";
@@ -31,6 +32,7 @@ export const FAULTS: Readonly<Record<FaultName, Fault>> = {
   "login-talks": loginTalks,
   "one-session": oneSession,
   "port-taken": portTaken,
+  "new-address": newAddress,
 };
 
 export function isFaultName(name: string): name is FaultName {

@@ -3,7 +3,7 @@ import { enterLab } from "../../fleet/enter";
 import { projectRoot } from "../../../components/projectRoot";
 import { runChecked } from "../../fleet/run";
 import { type LabHandle, linkOf } from "../boot";
-import { type Machine } from "../machine";
+import { bridgeOf, type Machine } from "../machine";
 import { type Fault } from "./fault";
 import { SLOW_LINK } from "./summaries";
 
@@ -27,14 +27,14 @@ ip link delete "$near" 2> /dev/null || true
 `;
 
 // Outside the bridge, the kernel must not answer ARP for the controller's address on the relay's interfaces.
-const MAKE = `link=$1 near=$2 far=$3 relay=$4 pid=$5
+const MAKE = `link=$1 near=$2 far=$3 relay=$4 pid=$5 bridge=$6
 ${CLEAR}ip link add "$near" type veth peer name "$far"
 for name in "$link" "$near"; do
   echo 1 > "/proc/sys/net/ipv6/conf/$name/disable_ipv6"
   echo 8 > "/proc/sys/net/ipv4/conf/$name/arp_ignore"
 done
 ip link set "$link" nomaster
-ip link set "$far" master br0
+ip link set "$far" master "$bridge"
 ip link set "$near" up
 ip link set "$far" up
 tc qdisc add dev "$link" root tbf rate ${SLOW_LINK.megabits}mbit burst 32kb latency 2s
@@ -44,11 +44,11 @@ echo "the relay did not start" >&2
 exit 1
 `;
 
-const UNDO = `link=$1 near=$2 pid=$3
+const UNDO = `link=$1 near=$2 pid=$3 bridge=$4
 ${CLEAR}tc qdisc delete dev "$link" root 2> /dev/null || true
 echo 0 > "/proc/sys/net/ipv4/conf/$link/arp_ignore"
 echo 0 > "/proc/sys/net/ipv6/conf/$link/disable_ipv6"
-ip link set "$link" master br0
+ip link set "$link" master "$bridge"
 `;
 
 async function inLab(lab: LabHandle, what: string, script: string, args: string[]): Promise<void> {
@@ -64,11 +64,18 @@ export const slowLink: Fault = {
     const { link, near, far } = names(lab, machine);
     const relay = join(projectRoot(), "lab", "hosts", "faults", "frame_relay.py");
     const pid = lab.directory.file(`${near}.pid`);
-    await inLab(lab, `${machine.name}: slow link`, MAKE, [link, near, far, relay, pid]);
+    await inLab(lab, `${machine.name}: slow link`, MAKE, [
+      link,
+      near,
+      far,
+      relay,
+      pid,
+      bridgeOf(machine),
+    ]);
   },
   undo: async (lab, machine) => {
     const { link, near } = names(lab, machine);
     const pid = lab.directory.file(`${near}.pid`);
-    await inLab(lab, `${machine.name}: normal link`, UNDO, [link, near, pid]);
+    await inLab(lab, `${machine.name}: normal link`, UNDO, [link, near, pid, bridgeOf(machine)]);
   },
 };

@@ -23,6 +23,7 @@ export const FAULT_SUMMARIES = {
   "login-talks": "a login script prints JSON, and ends in the middle of a line",
   "one-session": "sshd takes one command at a time (MaxSessions 1)",
   "port-taken": "another program (unit somebody-else on systemd) takes the daemon's port",
+  "new-address": "the router of a host behind NAT gets another address, and drops its connections",
 } as const;
 
 export type FaultName = keyof typeof FAULT_SUMMARIES;
