@@ -4,7 +4,7 @@ import { limitFor } from "../../components/fleet/report/retry";
 import { type HostPlan } from "../../hosts/plan/types";
 import { explain, type Observation } from "../why/explain";
 import { fleetLine, type Invocation, nextStep } from "../why/next";
-import { type Adviser } from "./attention";
+import { type Adviser } from "./concern";
 
 /**
  * Returns an adviser for the observed fleet.

@@ -2,7 +2,6 @@
  * Chooses what the short form of `fleet status` lists below its verdict. Pure; every judgement is one of the full form.
  */
 
-import { describeCheck } from "../../components/fleet/checks/text";
 import { isBroken } from "../../components/fleet/leader/leadership";
 import { NO_JOBS } from "../../components/fleet/leader/followers";
 import { describeLeadership } from "../../components/fleet/leader/leadershipText";
@@ -15,52 +14,45 @@ import { linkNotes } from "../../components/fleet/work/links";
 import { type Problem } from "../../components/fleet/work/types";
 import { describeIdentity } from "../../components/identity/status";
 import { describePaths } from "../../components/paths/health";
-import { type NextStep } from "../why/next";
+import { type Adviser, type Concern } from "./concern";
 import { type FleetStatus, type HostStatus } from "./fleetStatus";
 import { describeRepair, isRepairing, remedyFor, type RepairStatus } from "./lastPass";
+import { followsFromLostContact, NetworkConcerns } from "./networkConcerns";
 import { REMEDIES } from "./problems";
 import { byNumber } from "./providers";
 import { describeRollout } from "./rollout";
 
 const SHOWN_HOSTS = 3;
 
-/** Something that needs a person. */
-export interface Concern {
-  readonly text: string;
-  readonly next: NextStep;
-}
-
-/** Knows the commands for the user's inventory and stack. */
-export interface Adviser {
-  /** Returns the next step for hosts that are alike: for this problem, or else for their state. */
-  readonly forHosts: (hosts: readonly string[], problem?: Problem) => NextStep;
-  readonly command: (name: string, ...words: string[]) => string;
-}
-
 /** Lists what needs a person: concerns of the whole fleet first, then hosts that are down, then the rest. */
 export function concernsOf(status: FleetStatus, adviser: Adviser): Concern[] {
-  const { hosts, problems = [], failedChecks = [], rollout, repair } = status;
+  const { hosts, problems = [], rollout, repair } = status;
   const { forHosts, command } = adviser;
-  const ofHosts = (some: readonly HostStatus[]) =>
-    alike(some.map(troubleOf)).map(({ text, names }) => ({ text, next: forHosts(names) }));
+  const network = new NetworkConcerns(status, adviser);
+  const isOffNetwork = ({ state, paths }: HostStatus): boolean =>
+    state === "UNREACHABLE" || state === "ISOLATED" || paths?.verdict === "cut off";
+  const offNetwork = new Set(hosts.filter(isOffNetwork).map(({ host }) => host));
+  const ofHosts = (some: readonly HostStatus[]): Concern[] =>
+    alike(some.filter((host) => !followsFromLostContact(host, status)).map(troubleOf)).map(
+      ({ text, names }) => ({
+        text,
+        details: network.explainedBy(names.filter((name) => offNetwork.has(name))),
+        next: forHosts(names),
+      }),
+    );
   const mute = hosts.flatMap(({ host, state, paths }) =>
     state === "HEALTHY" && paths?.problem ? [{ host, text: paths.problem }] : [],
   );
   return [
     ...fleetConcerns(status, adviser),
+    ...network.lostContact(),
     ...ofHosts(hosts.filter(({ state }) => state !== "HEALTHY")),
     ...ofHosts(hosts.filter(isHindered)),
     ...workConcerns(problems, adviser),
     ...alike(mute).map(({ text, names: [first = ""] }) =>
       concern(text, "read the forwarder's log", command("logs", first)),
     ),
-    ...failedChecks.map((check) =>
-      concern(
-        describeCheck(check, SHOWN_HOSTS),
-        "docs/troubleshoot/network.md has the remedy for each cause; to see the host",
-        command("why", ...check.hosts.slice(0, 1)),
-      ),
-    ),
+    ...network.rest(),
     // After a rollback, `up` would ship the bad commit again, so the advice is to look first.
     ...(rollout?.switching.length === 0
       ? [concern(describeRollout(rollout), "see what up would change", command("preview"))]

@@ -27,6 +27,7 @@ import { type FleetCost, fleetCost, type Price, priceOf } from "../../components
 import { describeDrain } from "../../components/drain/text";
 import { type GpuStatus, gpuStatus } from "../../components/host/facts/gpu";
 import { failedChecks } from "../../components/fleet/checks/judge";
+import { findLostContact, type LostContact } from "../../components/fleet/checks/leaderContact";
 import { type FailedCheck, groupChecks } from "../../components/fleet/checks/text";
 import { findCopy } from "../../components/copies/standbyCopy";
 import { describeStorage, findStorageProblem } from "../../components/host/facts/storage";
@@ -113,6 +114,8 @@ export interface FleetStatus extends FleetRound {
   readonly cost?: FleetCost;
   /** Paths, relays and monitors that carry no requests, as in the recap. Left out where there are none. */
   readonly failedChecks?: readonly FailedCheck[];
+  /** Left out unless a node has no path to a leader that works. */
+  readonly lostContact?: LostContact;
   /** Nodes that joined by themselves, each with an inventory entry. */
   readonly unmanaged?: readonly UnmanagedNode[];
   /** Left out unless a host is switching its release, or runs another commit than the stack's. */
@@ -132,6 +135,7 @@ export function exitCodeOf(status: FleetStatus, isStrict = false): number {
   const { hosts, voters, leader, tunnels, problems = [] } = status;
   if (voters.alive < voters.quorum) return 3;
   if (leader && isBroken(leader)) return 1;
+  if (status.lostContact?.isLeaderCutOff) return 1;
   if (tunnels && tunnels.open.length > 0) return 1;
   if (isStrict && problems.length > 0) return 1;
   return hosts.every(({ state }) => state === "HEALTHY") ? 0 : 1;
@@ -230,6 +234,7 @@ export function judgeFleet(
   const identity = identityStatus(seen, voters.effective);
   const failed = groupChecks(failedChecks(seen));
   const leader = found.length === 0 ? undefined : leaderStatus(seen, plan);
+  const lostContact = leader?.state === "none" ? undefined : findLostContact(plan, seen);
   return {
     hosts: hosts.map((host) =>
       host.state === "HEALTHY" ? host : { ...host, code: STATES[host.state].code },
@@ -244,6 +249,7 @@ export function judgeFleet(
     ...(leader ? { leader } : {}),
     ...(identity ? { identity } : {}),
     ...(failed.length > 0 ? { failedChecks: failed } : {}),
+    ...(lostContact && { lostContact }),
     ...judgeRound(hosts, seen, leader, options),
   };
 }

@@ -12,7 +12,7 @@ import { UsageError } from "../usageError";
 import { type Observation } from "../why/explain";
 import { invocationsIn, observeFleet } from "../why/observe";
 import { adviserFor } from "./adviser";
-import { type Adviser } from "./attention";
+import { type Adviser } from "./concern";
 import { type FleetStatus } from "./fleetStatus";
 import { repairStatus, type RepairStatus } from "./lastPass";
 import { rolloutOf } from "./rollout";

@@ -14,7 +14,8 @@ import {
   describeUnread,
 } from "../../components/fleet/work/queueText";
 import { summarizeWork } from "../../components/fleet/work/text";
-import { type Adviser, concernsOf } from "./attention";
+import { concernsOf } from "./attention";
+import { type Adviser } from "./concern";
 import { type Column, escape, table, time } from "./html";
 import { type FleetStatus } from "./fleetStatus";
 import { describeRepair, isRepairing } from "./lastPass";
@@ -45,8 +46,8 @@ export function renderPage(
   const count = `, ${problems.length} problem${problems.length === 1 ? "" : "s"}`;
   const title = `${healthy} of ${hosts.length} nodes healthy${problems.length === 0 ? "" : count}`;
   const concerns = adviser ? concernsOf({ ...status, problems: [] }, adviser) : [];
-  const tone =
-    healthy < hosts.length ? "ill" : concerns.length + problems.length > 0 ? "warn" : "well";
+  const isIll = healthy < hosts.length || status.lostContact?.isLeaderCutOff;
+  const tone = isIll ? "ill" : concerns.length + problems.length > 0 ? "warn" : "well";
   return `<!doctype html>
 <html lang="en">
 <head>

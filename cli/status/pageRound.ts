@@ -16,7 +16,7 @@ import {
   standbyLine,
 } from "./round";
 import { moreRows, SHOWN_CONCERNS, SHOWN_ROWS } from "./section";
-import { type Concern } from "./attention";
+import { type Concern } from "./concern";
 
 const SHOWN_HOSTS = 3;
 /** A longer table is folded, so that the sections after it stay near. */

@@ -11,13 +11,15 @@ import { describeQueue } from "../../components/fleet/work/queueText";
 import { describeActivity } from "../../components/fleet/work/text";
 import { foldColumns, renderTable } from "../table";
 import { colour, safeLine } from "../terminal";
-import { type Adviser, type Concern, concernsOf, remarksOf } from "./attention";
+import { concernsOf, remarksOf } from "./attention";
+import { type Adviser, type Concern } from "./concern";
 import { exitCodeOf, type FleetStatus, type HostStatus } from "./fleetStatus";
 import { describeRepair, isRepairing } from "./lastPass";
 import { byNumber } from "./providers";
 import { commitsOf, describeRollout } from "./rollout";
 import { labelled, SHOWN_CONCERNS, SHOWN_ROWS } from "./section";
 
+const SHOWN_DETAILS = 4;
 const SHOWN_REMARKS = 4;
 /** In a larger fleet, hosts that are alike share a row. */
 const OWN_ROWS = 12;
@@ -55,7 +57,9 @@ function verdictLines(status: FleetStatus, concerns: number, width: number): str
     ...(commit?.hosts.length === hosts.length
       ? [`the commit is ${shortCommit(commit.commit)}`]
       : []),
-    ...(leader?.state === "one" ? [`${leader.leaders.join("")} leads`] : []),
+    ...(leader?.state === "one" && !status.lostContact?.isLeaderCutOff
+      ? [`${leader.leaders.join("")} leads`]
+      : []),
   ];
   const verdict = concerns === 0 ? "OK" : plural(concerns, "problem");
   const paint = exitCodeOf(status) !== 0 ? colour.red : concerns > 0 ? colour.yellow : colour.green;
@@ -67,13 +71,16 @@ function verdictLines(status: FleetStatus, concerns: number, width: number): str
 }
 
 /** Renders a concern and its advice. The command is never wrapped, so that it can be copied. */
-function concernLines({ text, next }: Concern, width: number): string[] {
+function concernLines({ text, details = [], next }: Concern, width: number): string[] {
   const advice = wrap(`${safeLine(next.advice)}:`, width, "  Next: ", "        ");
   const last = advice.pop() ?? "";
   const command = colour.cyan(next.command);
   const fits = columnsOf(`${last} ${next.command}`) <= width;
   return [
     ...wrap(safeLine(text), width, "- ", "  "),
+    ...firstOf(details, SHOWN_DETAILS, (line) => wrap(safeLine(line), width - 4, "", "  ")).map(
+      (line) => `    ${line}`,
+    ),
     ...advice,
     ...(fits ? [`${last} ${command}`] : [last, `        ${command}`]),
   ];

@@ -1,5 +1,6 @@
 /** Renders the full form of `fleet status`, with every section. */
 
+import { describeLostContact } from "../../components/fleet/checks/leaderContact";
 import { describeCheck } from "../../components/fleet/checks/text";
 import { describeCost } from "../../components/cost/text";
 import { hostList } from "../../components/fleet/report/hostList";
@@ -71,6 +72,11 @@ export function renderStatus(status: FleetStatus, width: number): string {
     ...problemLines(status.problems ?? [], width),
     `voters   ${noContact ? NOBODY_ASKED : votes}`,
     ...(leader ? leaderLines(leader) : []),
+    ...labelled(
+      "cut off",
+      status.lostContact ? [describeLostContact(status.lostContact, Infinity)] : [],
+      width,
+    ),
     ...labelled("commit", [describeCommits(hosts)].filter(Boolean).map(singleLine), width),
     ...labelled("rollout", status.rollout ? [describeRollout(status.rollout)] : [], width),
     ...labelled("repair", status.repair ? [describeRepair(status.repair)] : [], width),

@@ -17,6 +17,7 @@ import { hostPort } from "../../hosts/plan/addresses";
 import { type Finding, formatPath } from "../../hosts/finding";
 import { type ShownAction, shownAction } from "../../hosts/plan/selfManaged";
 import { type DeployHostPlan, type HostPlan } from "../../hosts/plan/types";
+import { describeLostContact, isAffected } from "../../components/fleet/checks/leaderContact";
 import { type HostsStatus, type HostStatus, type LeaderStatus } from "../status/fleetStatus";
 import { type StatusState } from "../status/since";
 
@@ -206,9 +207,11 @@ function releaseOf(facts: Facts | undefined): Explanation["release"] {
 
 /** Lists what keeps work away, the most basic first: removing a later one does not help while an earlier one lasts. */
 function obstaclesOf(host: HostStatus, { status, facts }: Observation): Obstacle[] {
-  const { leader } = status;
+  const { leader, lostContact } = status;
   const obstacles: Obstacle[] = [];
-  if (host.paths?.verdict === "cut off")
+  if (lostContact && isAffected(host.host, lostContact))
+    obstacles.push({ kind: "cut-off", text: describeLostContact(lostContact) });
+  else if (host.paths?.verdict === "cut off")
     obstacles.push({ kind: "cut-off", text: "no path leads to enough voters" });
   if (leader && isBroken(leader))
     obstacles.push({ kind: "leader", text: `leader: ${describeLeadership(leader)}` });

@@ -3,6 +3,7 @@
 import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
 import { describeAge } from "../age";
 import { describeCopy, isFresh, standbyCopyOf } from "../copies/standbyCopy";
+import { NOTABLE_SECONDS } from "../fleet/checks/leaderContact";
 import { GRACE_SECONDS } from "../fleet/leader/leadership";
 import { CRASH_LOOP, isAlive } from "../fleet/quorum";
 import { whyNoStandby } from "../fleet/settings/features/standby";
@@ -27,9 +28,6 @@ export type Decision =
   | { readonly kind: "none" }
   | { readonly kind: "wait" | "refuse"; readonly why: string }
   | { readonly kind: "promote"; readonly from: string; readonly to: string; readonly why: string };
-
-/** From here on a missed leader is worth a note: forwarders hear of a living one every few seconds. */
-const NOTABLE_SECONDS = 60;
 
 /** Only the voters' word counts. That the controller cannot reach the leader proves nothing. */
 export function decideFailover(situation: Situation): Decision {

@@ -1,5 +1,6 @@
 /**
- * Finds the failed checks for the recap: those that a preview expects to go on failing, or that still fail after `up`.
+ * Finds the failed checks and the nodes without a path to the leader, for the recap: those that a preview expects to go
+ * on failing, or that still fail after `up`.
  */
 
 import { randomUUID } from "node:crypto";
@@ -14,7 +15,17 @@ import { withoutGpuCheck } from "../../host/probe/types";
 import { chooseMonitors } from "../monitors";
 import { isWatched } from "../nodes/list";
 import { type CheckedFacts, failedChecks, type OpenCheck } from "./judge";
-import { type FailedCheck, groupChecks, waitsOf } from "./text";
+import { NOT_WORKING } from "../conditions/run";
+import { type Notice, notice } from "../report/notice";
+import { isUnattended } from "../unattended";
+import {
+  conditionOf,
+  cutOffHosts,
+  describeLostContact,
+  findLostContact,
+  type LostContact,
+} from "./leaderContact";
+import { type FailedCheck, groupChecks, splitChecks, summarizeChecks, waitsOf } from "./text";
 import { awaitChecks } from "./wait";
 
 const SETTLED: readonly OutcomeKind[] = ["healthy", "changed", "planned", "isolated", "deferred"];
@@ -57,6 +68,63 @@ export async function checkFleet(
     },
   );
   return groupChecks(open);
+}
+
+/**
+ * Returns the reasons that the network gives for the run's light. It comes after the rollout, and so holds nothing back.
+ * @param hasLeader is false if the run is red for its leadership already, which then explains why nodes miss the leader
+ */
+export async function networkNotices(
+  start: RunStart,
+  end: RunEnd,
+  failed: readonly FailedCheck[],
+  hasLeader: boolean,
+): Promise<Notice[]> {
+  const contact = hasLeader ? await lostContactAfter(start, end, failed) : undefined;
+  const notWorking = summarizeChecks(
+    contact ? splitChecks(failed, cutOffHosts(contact)).others : failed,
+  );
+  const others = notWorking === undefined ? [] : [notice(NOT_WORKING, notWorking)];
+  if (!contact) return others;
+  const entry = conditionOf(contact);
+  const mayBeMended =
+    pulumi.runtime.isDryRun() &&
+    [contact.leader, ...contact.hosts]
+      .flatMap((name) => end.tasks.get(name) ?? [])
+      .some(changesSetup);
+  const advice = mayBeMended ? "up changes these hosts, and then checks again" : entry.remedy;
+  // In a pass of `fleet repair`, it is the failover's rules that say when a missing leader needs a person.
+  const light = mayBeMended || isUnattended() ? "yellow" : entry.light;
+  return [...others, notice(entry, `${describeLostContact(contact)}: ${advice}`, light)];
+}
+
+/** The run may have mended or broken a path, so `up` asks again before it names a node. */
+async function lostContactAfter(
+  start: RunStart,
+  end: RunEnd,
+  failed: readonly FailedCheck[],
+): Promise<LostContact | undefined> {
+  const { plan } = start;
+  // Nobody can reach a self-managed leader before its first installation.
+  if (end.members?.get(plan.coordinator ?? "")?.outcome.kind === "awaited") return undefined;
+  const tasks = [...end.tasks.values()].filter(stays);
+  const seen = new Map<string, CheckedFacts | undefined>(
+    tasks.map(({ name, facts }) => [name, facts]),
+  );
+  const before = findLostContact(plan, seen);
+  if (pulumi.runtime.isDryRun()) return before;
+  const suspects = new Set([...(before?.hosts ?? []), ...suspectsOf(failed, plan)]);
+  const asked = [...suspects].filter((host) => seen.get(host) !== undefined);
+  if (asked.length === 0) return undefined;
+  const answers = await ask(asked, {}, start, end);
+  for (const host of asked) seen.set(host, answers.get(host));
+  return findLostContact(plan, seen);
+}
+
+/** Returns the hosts that may have lost the leader during the run, to judge by the checks that fail after it. */
+function suspectsOf(failed: readonly FailedCheck[], plan: RunStart["plan"]): string[] {
+  const hosts = failed.flatMap((check) => (check.kind === "monitor" ? [] : check.hosts));
+  return hosts.includes(plan.coordinator ?? "") ? [...plan.hosts.keys()] : hosts;
 }
 
 const stays = ({ activate }: Task): boolean => activate.spec.state === "present";

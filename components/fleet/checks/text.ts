@@ -34,6 +34,18 @@ const CAUSES: readonly (readonly [Cause, RegExp])[] = [
   ["timed out", /within [\d.]+ s|timed out|timeout|deadline exceeded|nothing was heard/i],
 ];
 
+export const REMEDY_BY_CAUSE: Readonly<Record<Cause, string>> = {
+  filtered: "open the forwarder's port at the provider, or give the host nat_blocked: true",
+  "timed out": "look for an outage or a firewall on the way; behind NAT, a relay has to be open",
+  refused: "check that the service runs there, and its port mapping",
+  "login refused": "run up for a host that has missed a new secret, or correct p2p:relayUrl",
+  "certificate refused": "check the host's clock, and p2p:paths.caFile",
+  "name not resolved": "check DNS on the host",
+  "no route": "check the host's network, and the tailnet's policy",
+  "not tried": "ask again in a minute",
+  failed: "look up the error in docs/troubleshoot/network.md",
+};
+
 /** Forwarders of every release report a connection's timeout with these words, so they are part of the format. */
 const NO_CONNECTION = "no connection within";
 
@@ -55,6 +67,20 @@ export function groupChecks(checks: readonly OpenCheck[]): FailedCheck[] {
     const hosts = members.map(({ host }) => host);
     return { kind, name, direction, cause: causeOf(first), reason, hosts };
   });
+}
+
+/** Separates the failures at these hosts, and those of the relays and monitors that they run, from the others. */
+export function splitChecks(checks: readonly FailedCheck[], names: readonly string[]) {
+  const isRunThere = ({ kind, name }: FailedCheck): boolean =>
+    (kind === "relay" || kind === "monitor") && names.includes(name);
+  const part = (isAbout: boolean): FailedCheck[] =>
+    checks.flatMap((check) => {
+      const hosts = check.hosts.filter(
+        (host) => (isRunThere(check) || names.includes(host)) === isAbout,
+      );
+      return hosts.length === 0 ? [] : { ...check, hosts };
+    });
+  return { about: part(true), others: part(false) };
 }
 
 /** Returns a text such as `relay h1 from c2, c3: refused (connection refused)`. */

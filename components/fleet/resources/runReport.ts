@@ -1,11 +1,10 @@
 /** Turns the results of a run into every host's outcome, the recap and the stack's outputs. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { checkFleet } from "../checks/resources";
-import { summarizeChecks } from "../checks/text";
+import { checkFleet, networkNotices } from "../checks/resources";
 import { type Notice, notice } from "../report/notice";
 import { NOBODY_ASKED, type NoContact } from "../report/noContact";
-import { FATAL_NAME, NO_QUORUM, NO_SINGLE_LEADER, NOT_WORKING } from "../conditions/run";
+import { FATAL_NAME, NO_QUORUM, NO_SINGLE_LEADER } from "../conditions/run";
 import { exposedHosts } from "./exposed";
 import { hostCommits } from "./hostCommits";
 import { type FleetConfig } from "./config";
@@ -104,6 +103,8 @@ export async function report(
   progress.begin("checks");
   const failedChecks = await checkFleet(start, end);
   const { leader, reason } = await leaderAfter(start, end, noContact);
+  const problems = await networkNotices(start, end, failedChecks, !reason && !noContact);
+  if (reason !== undefined) problems.push(notice(NO_SINGLE_LEADER, reason));
   const times = progress.end();
   const specs = [...tasks.values()].map(({ prepare, activate }) => ({
     prepare: prepare.spec,
@@ -114,9 +115,6 @@ export async function report(
     ...fatalCommandWarnings(specs).map((text) => notice(FATAL_NAME, text)),
   ];
   const notices = [...features.notices(), ...storageNotices(tasks.values()), ...warnings];
-  const problems: Notice[] = reason === undefined ? [] : [notice(NO_SINGLE_LEADER, reason)];
-  const notWorking = summarizeChecks(failedChecks);
-  if (notWorking !== undefined) problems.unshift(notice(NOT_WORKING, notWorking));
   const alive = config.probe && !noContact ? votersAlive(plan.voters, end) : undefined;
   const judgement = judgeRun(
     outcomes,

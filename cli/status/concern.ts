@@ -1,0 +1,17 @@
+import { type Problem } from "../../components/fleet/work/types";
+import { type NextStep } from "../why/next";
+
+/** Something that needs a person. */
+export interface Concern {
+  readonly text: string;
+  /** What fails because of it. @default nothing */
+  readonly details?: readonly string[];
+  readonly next: NextStep;
+}
+
+/** Knows the commands for the user's inventory and stack. */
+export interface Adviser {
+  /** Returns the next step for hosts that are alike: for this problem, or else for their state. */
+  readonly forHosts: (hosts: readonly string[], problem?: Problem) => NextStep;
+  readonly command: (name: string, ...words: string[]) => string;
+}

@@ -1,0 +1,78 @@
+/** Turns the failures of the network into one concern for each cause, with the failed paths below it. Pure. */
+
+import {
+  conditionOf,
+  cutOffHosts,
+  describeLostContact,
+  isAffected,
+} from "../../components/fleet/checks/leaderContact";
+import {
+  describeCheck,
+  type FailedCheck,
+  REMEDY_BY_CAUSE,
+  splitChecks,
+  summarizeChecks,
+} from "../../components/fleet/checks/text";
+import { groupBy } from "../../components/fleet/report/groupBy";
+import { type Adviser, type Concern } from "./concern";
+import { type FleetStatus, type HostStatus } from "./fleetStatus";
+
+const SHOWN_HOSTS = 3;
+
+const described = (checks: readonly FailedCheck[]): string[] =>
+  checks.map((check) => describeCheck(check, SHOWN_HOSTS));
+
+/** Returns whether a host's trouble only follows from the lost contact with the leader. */
+export function followsFromLostContact(host: HostStatus, { lostContact }: FleetStatus): boolean {
+  if (!lostContact || !isAffected(host.host, lostContact)) return false;
+  return (
+    host.state === "ISOLATED" || (host.state === "HEALTHY" && host.paths?.verdict === "cut off")
+  );
+}
+
+/** Hands each failed check to the first concern that explains it. */
+export class NetworkConcerns {
+  private unexplained: readonly FailedCheck[];
+
+  constructor(
+    private readonly status: FleetStatus,
+    private readonly adviser: Adviser,
+  ) {
+    this.unexplained = status.failedChecks ?? [];
+  }
+
+  /** Returns the lines of the checks that fail because these hosts are down or cut off. */
+  explainedBy(hosts: readonly string[]): string[] {
+    const { about, others } = splitChecks(this.unexplained, hosts);
+    this.unexplained = others;
+    return described(about);
+  }
+
+  lostContact(): Concern[] {
+    const { lostContact } = this.status;
+    if (!lostContact) return [];
+    const hosts = cutOffHosts(lostContact);
+    const text = describeLostContact(lostContact, SHOWN_HOSTS);
+    const next = this.nextStep(conditionOf(lostContact).remedy, hosts);
+    return [{ text, details: this.explainedBy(hosts), next }];
+  }
+
+  /** Returns one concern for each path, monitor or service that still fails, and one for the relays that the same hosts miss. */
+  rest(): Concern[] {
+    return groupBy(
+      this.unexplained,
+      ({ kind, name, hosts }) => `${kind} ${kind === "relay" ? hosts.join() : name}`,
+      ([first], checks) => ({
+        ...(checks.length === 1
+          ? { text: describeCheck(first, SHOWN_HOSTS) }
+          : { text: summarizeChecks(checks) ?? "", details: described(checks) }),
+        next: this.nextStep(REMEDY_BY_CAUSE[first.cause], first.hosts),
+      }),
+    );
+  }
+
+  private nextStep(remedy: string, hosts: readonly string[]): Concern["next"] {
+    const command = this.adviser.command("why", ...hosts.slice(0, 1));
+    return { advice: `${remedy}; to see the host`, command };
+  }
+}
