@@ -1,5 +1,5 @@
 # Used by `fleet lab`, which puts its own inventory in place of this one. For the lab's own fleet it also turns
-# on p2p:paths and p2p:relay, with a random p2p:identitySecret, so that p2p:identity is required.
+# on p2p:paths and an open p2p:relay, with a random p2p:identitySecret, so that p2p:identity is required.
 config:
   p2p:inventory: lab/lab.yaml
   # The lab has no internet access; it serves packages itself.

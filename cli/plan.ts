@@ -113,6 +113,7 @@ export function renderPlan(plan: FleetPlan, width: number): string {
     `coordinator  ${plan.coordinator ?? "none"}`,
     renderList("relays       ", plan.relays, width),
     ...renderRelayed(plan, width),
+    ...renderOpenRelays(plan, width),
     renderList("entry        ", plan.entry, width),
   ];
   return lines.join("\n") + "\n";
@@ -126,6 +127,15 @@ function renderRelayed({ hosts }: FleetPlan, width: number): string[] {
     return [{ host: printable(host.name), relays }];
   });
   return relayed.length === 0 ? [] : [renderList("  used by    ", describeRelayed(relayed), width)];
+}
+
+/** Names the ports that `p2p:relay.open` opens. */
+function renderOpenRelays({ hosts }: FleetPlan, width: number): string[] {
+  const ports = [...hosts.values()].flatMap((host) =>
+    host.action === "deploy" && host.openRelay ? `${printable(host.name)}:${host.networkPort}` : [],
+  );
+  const whom = "to any address, while p2p:identity is required".split(" ");
+  return ports.length === 0 ? [] : [renderList("  open       ", [...ports, ...whom], width)];
 }
 
 /**

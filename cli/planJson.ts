@@ -12,12 +12,16 @@ export function planJson(plan: FleetPlan): object {
   );
   // Omitted without `p2p:relay`, so that the plan of such a fleet keeps its format.
   const unused = isRelayed ? {} : { mailboxes: undefined };
+  const openRelays = [...plan.hosts.values()].flatMap((host) =>
+    host.action === "deploy" && host.openRelay ? host.name : [],
+  );
   return {
     hosts: Object.fromEntries(
       [...plan.hosts].map(([name, host]) => [name, { ...hostJson(host), ...unused }]),
     ),
     voters: plan.voters,
     relays: plan.relays,
+    ...(openRelays.length > 0 && { openRelays }),
     coordinator: plan.coordinator,
     entry: plan.entry,
     methods: plan.methods,

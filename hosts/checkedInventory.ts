@@ -70,6 +70,8 @@ export interface Host {
   readonly natBlocked: boolean;
   readonly forceRelay: boolean;
   readonly relayCapable: boolean;
+  /** Is set if the entry says `relay_capable: false`, and does not just lack the key. */
+  readonly refusesToRelay?: true;
   /** Named relays with their keys, preferred first. */
   readonly relayTargets: readonly { readonly key: string; readonly node: string }[];
   readonly voterFlag: boolean;
@@ -215,6 +217,7 @@ export function toHost(name: string, values: HostValues): Host {
     natBlocked: values.nat_blocked ?? false,
     forceRelay: values.force_relay_mode ?? false,
     relayCapable: values.relay_capable ?? false,
+    ...(values.relay_capable === false && { refusesToRelay: true }),
     relayTargets: targets.flatMap((key) => {
       const node = values[key];
       return node === undefined ? [] : [{ key, node }];

@@ -1,5 +1,13 @@
 /** Checks what a stack lacks of the set-up in docs/start/production.md, in the order of that page. Pure. */
 
+import {
+  OFFER_RELAYS,
+  REQUIRE_CERTIFICATES,
+  stepsToOpenRelay,
+} from "../../components/firewall/droppedPaths";
+import { brokerOf } from "../../components/fleet/settings/features/relay";
+import { type IdentityState } from "../../components/fleet/state/identity";
+import { cutOffByOutage, type Outage } from "../../hosts/plan/reach";
 import { hostList } from "../../components/fleet/report/hostList";
 import { type Recap } from "../../components/fleet/report/report";
 import { type Outputs } from "../../components/fleet/record";
@@ -86,14 +94,62 @@ function identity(situation: Situation): Check {
   );
 }
 
-function network(situation: Situation): Check {
-  const { plan, settings } = situation;
+function network(situation: Situation): Check[] {
+  const cuts = outages(situation);
+  return cuts.length > 0 ? cuts : [secondPaths(situation)];
+}
+
+const SERVICES: Partial<Record<Outage, string>> = {
+  tailscale: "Tailscale",
+  cloudflare: "Cloudflare",
+};
+
+/** Names every node that the outage of one service would cut off from the leader. */
+function outages(situation: Situation): Check[] {
+  const { plan, settings, outputs } = situation;
+  const { firewall, relay, hasIdentities } = settings;
+  const mode = settings.identity ?? (outputs["identity"] as IdentityState | undefined)?.mode;
+  const requiresCertificates = hasIdentities === true && mode !== "both";
+  const fleet = { plan, firewall, broker: brokerOf(relay), requiresCertificates };
+  const opening = stepsToOpenRelay(relay, fleet);
+  const hasServer = deployed(plan).some((host) => pathsTo(host, plan.methods).includes("direct"));
+  const steps = [
+    ...(requiresCertificates ? [] : [REQUIRE_CERTIFICATES]),
+    ...(opening.length > 0 ? [commands(situation, ...opening, UP)] : []),
+  ];
+  const canRelay = hasServer && plan.methods.includes("relay") && steps.length > 0;
+  const [byRelay, byNetwork] = [
+    canRelay ? steps.join(", then: ") : undefined,
+    anotherNetwork(situation),
+  ];
+  const fix = (relay && byRelay) ?? byNetwork ?? byRelay ?? OFFER_RELAYS;
+  return cutOffByOutage(fleet).map(({ down, hosts }) => {
+    const [who, leader] = [hosts.join(", "), `the leader ${plan.coordinator}`];
+    if (!down) return failed("network", `no path is known to connect ${who} and ${leader}`, fix);
+    const service = SERVICES[down] ?? down.replace("relay:", "the relay ");
+    return failed("network", `an outage of ${service} cuts off ${who} from ${leader}`, fix);
+  });
+}
+
+function secondPaths(situation: Situation): Check {
+  const { plan } = situation;
   const exposed = deployed(plan).filter((host) => {
     const paths = pathsTo(host, plan.methods).length + Math.min(1, host.mailboxes.length);
     // Only forwarders move from one path to another.
     return !host.forwarded || paths < 2;
   });
   if (exposed.length === 0) return ok("network", "every node has two paths or more");
+  return failed(
+    "network",
+    `the failure of one path cuts off ${named(exposed)}`,
+    anotherNetwork(situation) ??
+      `allow more paths in the inventory's methods; to see each node's: ${commands(situation, "fleet plan")}`,
+  );
+}
+
+/** Returns the commands that add the tailnet or the tunnels, or undefined if the stack has both. */
+function anotherNetwork(situation: Situation): string | undefined {
+  const { settings } = situation;
   const tunnels = [
     `${SET} --path p2p:cloudflare.accountId ID`,
     `${SET} --path p2p:cloudflare.zone ZONE`,
@@ -102,13 +158,7 @@ function network(situation: Situation): Check {
     "fleet secrets",
   ];
   const steps = !settings.tailnet ? ["fleet pin tailscale"] : !settings.cloudflare ? tunnels : [];
-  return failed(
-    "network",
-    `the failure of one path cuts off ${named(exposed)}`,
-    steps.length > 0
-      ? commands(situation, ...steps, UP)
-      : `allow more paths in the inventory's methods; to see each node's: ${commands(situation, "fleet plan")}`,
-  );
+  return steps.length > 0 ? commands(situation, ...steps, UP) : undefined;
 }
 
 function torch(situation: Situation): Check {

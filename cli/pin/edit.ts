@@ -76,8 +76,9 @@ function changesOfJson(json: unknown, inside: readonly Change[]): Change[] {
   return isDeepStrictEqual(edited, json) ? [] : [[[], JSON.stringify(edited)]];
 }
 
-/** `p2p:relay` may be `on` or `off`, which the mapping in its place has to say too. */
+/** `p2p:relay` may be `open`, `on` or `off`, which the mapping in its place has to say too. */
 function relayChanges(value: unknown): Change[] {
   if (value === undefined || value === null) return [[["kind"], "nats"]];
+  if (value === "open") return [[["open"], true]];
   return ["off", "false", false].includes(value as string) ? [[["enabled"], false]] : [];
 }

@@ -1,15 +1,35 @@
-/** Names the ports that our firewall should guard, but cannot, because a DNAT rule forwards them. */
+/** Opens the relays' port, and names the paths that our firewall drops and the ports that it cannot guard. */
 
+import * as pulumi from "@pulumi/pulumi";
+import { warn } from "../fleet/plan/resources/previewLog";
 import { groupBy } from "../fleet/report/groupBy";
 import { hostList } from "../fleet/report/hostList";
 import { type Notice } from "../fleet/report/notice";
 import { type Feature, type RunEnd } from "../fleet/resources/feature";
+import { brokerOf } from "../fleet/settings/features/relay";
+import { identityOf } from "../identity/feature";
+import { droppedPathsWarning } from "./droppedPaths";
 
 const SHOWN_HOSTS = 5;
 
-export const firewallFeature: Feature = () => {
+export const firewallFeature: Feature = ({ config, plan }, before = []) => {
+  const { firewall, relay } = config;
+  const requiresCertificates = identityOf(before)?.mode === "required";
+  if (pulumi.runtime.isDryRun() && config.state === "present") {
+    const network = { plan, firewall, broker: brokerOf(relay), requiresCertificates };
+    const warning = droppedPathsWarning(relay, network);
+    if (warning !== undefined) warn(warning);
+  }
   let notices: readonly Notice[] = [];
   return Promise.resolve({
+    extend: (options) => ({
+      ...options,
+      firewall: (host) => {
+        const rules = options.firewall?.(host) ?? null;
+        const isOpen = rules && host.openRelay && requiresCertificates;
+        return isOpen ? { ...rules, openPort: host.networkPort } : rules;
+      },
+    }),
     finish(end) {
       notices = forwardedPortNotices(end);
       return Promise.resolve();
@@ -18,7 +38,7 @@ export const firewallFeature: Feature = () => {
   });
 };
 
-/** Returns a note for each list of ports. It is no fault, because another firewall may guard them. */
+/** Returns a note for each list of ports that a DNAT rule forwards. It is no fault, because another firewall may guard them. */
 export function forwardedPortNotices({
   tasks,
   results,

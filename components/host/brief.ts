@@ -111,9 +111,15 @@ function shortService({ name, argv, environment, digest }: RenderedService) {
   return withoutEmpty({ name, argv: argv.slice(1), environment, digest });
 }
 
-function shortFirewall({ ports, interfaces, reserved, ...sources }: FirewallSpec) {
+function shortFirewall({ ports, interfaces, reserved, openPort, ...sources }: FirewallSpec) {
   const others = reserved?.map(({ port, ...own }) => ({ port, ...shortSources(own) }));
-  return { ports, interfaces, ...shortSources(sources), ...(others ? { reserved: others } : {}) };
+  return {
+    ports,
+    interfaces,
+    ...shortSources(sources),
+    ...(others ? { reserved: others } : {}),
+    ...(openPort && { openPort }),
+  };
 }
 
 /** Shortens a long list of sources to its ranges. `more` then counts the addresses that are left out. */

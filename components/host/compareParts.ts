@@ -107,10 +107,14 @@ export function compareFirewall(
 /** Drift names at most this many addresses, because the state keeps the text, and each host has those of all others. */
 const NAMED = 10;
 
-function describeOpenings({ ports, interfaces, ipv4, ipv6 }: FirewallSpec): string {
+function describeOpenings({ ports, interfaces, ipv4, ipv6, openPort }: FirewallSpec): string {
   const addresses = [...ipv4, ...ipv6];
   const told = addresses.length > NAMED ? [`${addresses.length} addresses`] : addresses;
-  return `ports ${ports.join(", ")} open to ${[...interfaces, ...told].join(", ")} alone`;
+  const closed = ports.filter((port) => port !== openPort);
+  const open = openPort
+    ? `the relay's port ${openPort} open to any address (p2p:relay.open); `
+    : "";
+  return `${open}ports ${closed.join(", ")} open to ${[...interfaces, ...told].join(", ")} alone`;
 }
 
 /** Returns drift for each installed item that is no longer wanted. */

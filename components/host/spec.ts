@@ -236,6 +236,8 @@ export interface FirewallSpec {
   readonly ipv6: readonly string[];
   /** The daemon's folder: connections to peers that are hard-coded in its sources and not in the inventory are blocked. */
   readonly daemon?: string;
+  /** The one of `ports` that any address may reach over TCP. It is a relay's forwarder, which asks for a certificate. */
+  readonly openPort?: number;
   readonly reserved?: readonly ReservedPort[];
 }
 

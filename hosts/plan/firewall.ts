@@ -88,7 +88,7 @@ function allowedSources(
   };
 }
 
-function hasFirewall(
+export function hasFirewall(
   host: Pick<DeployHostPlan, "name" | "supervisor">,
   settings: FirewallSettings | null,
 ): boolean {
@@ -122,11 +122,12 @@ const known = new WeakMap<FleetPlan, ReadonlyMap<string, readonly string[]>>();
  * Returns the source addresses of every deployed host. They are cached for each plan, because every host's rules name
  * all others.
  */
-function sourcesIn(plan: FleetPlan): ReadonlyMap<string, readonly string[]> {
+export function sourcesIn(plan: FleetPlan): ReadonlyMap<string, readonly string[]> {
+  const cached = known.get(plan);
+  if (cached) return cached;
   const deployed = deployedOf(plan);
   const gateways = gatewaysOf(deployed);
-  const found =
-    known.get(plan) ?? new Map(deployed.map((host) => [host.name, sourcesOf(host, gateways)]));
+  const found = new Map(deployed.map((host) => [host.name, sourcesOf(host, gateways)]));
   known.set(plan, found);
   return found;
 }
@@ -198,6 +199,7 @@ export function unnamedSources(plan: FleetPlan): string[] {
   const deployed = deployedOf(plan);
   const isOpenDirectly = deployed.some((host) => host.addresses.direct !== null);
   if (!isOpenDirectly || !plan.methods.includes("direct")) return [];
+  if (deployed.some(({ openRelay }) => openRelay)) return [];
   const gateways = gatewaysOf(deployed);
   return deployed
     .filter((host) => !hasOtherPath(host) && sourcesOf(host, gateways).length === 0)

@@ -20,6 +20,7 @@ import { planConnection } from "./connection";
 import { ENTRY_PEER, loopbackAddress, loopbackOf, numberOf } from "./number";
 import { effectiveLeader } from "./leader";
 import { type Broker, chooseMailboxes, withBroker } from "./mailboxes";
+import { withOpenRelays } from "./openRelays";
 import { aiServicePathOf, homeOf, interpreterOf } from "./paths";
 import { jobSwitchesOf, trainsOnGpu } from "./training";
 import { type DeployHostPlan, type Failover, type FleetPlan, type HostPlan } from "./types";
@@ -37,6 +38,8 @@ export interface PlanOptions {
   readonly paths?: { readonly inboundPort: number };
   /** `p2p:relay` is on: nodes without another path are reached over a relay. @default false */
   readonly relay?: boolean;
+  /** `p2p:relay.open`: our own relays admit nodes from any address. @default false */
+  readonly openRelay?: boolean;
   /** The broker that relays instead of the path forwarders. @default the path forwarders */
   readonly broker?: Broker;
   /** `p2p:firewall`; null: off. @default on, open to the fleet only */
@@ -95,7 +98,7 @@ export function planFleet(fleet: CheckedInventory, options: PlanOptions = {}): F
       ? fleet.methods.filter((method) => method !== "cloudflare")
       : fleet.methods,
   };
-  return {
+  const plan = {
     hosts: new Map(
       names.map((name) => [name, planHost(name, decisions.get(name) as Decision, context)]),
     ),
@@ -106,6 +109,8 @@ export function planFleet(fleet: CheckedInventory, options: PlanOptions = {}): F
     entry: voters.effective.slice(0, MAX_REPLICAS),
     methods: fleet.methods,
   };
+  const isOpen = isRelayOn && options.openRelay === true && !context.broker?.isOnRelays;
+  return isOpen ? withOpenRelays(plan, fleet, context.broker) : plan;
 }
 
 /**

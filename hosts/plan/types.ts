@@ -153,8 +153,12 @@ export interface DeployHostPlan extends HostPlanBase {
   readonly relayReason: string | null;
   /** Relays this node may use, preferred first. */
   readonly relays: readonly string[];
-  /** Relays over which others reach this node (`p2p:relay`); empty if another path leads here. */
+  /** Relays over which others reach this node (`p2p:relay`). */
   readonly mailboxes: readonly string[];
+  /** Is set if the node has mailboxes only because the relay is open. Its daemon's settings ignore them. */
+  readonly spareMailboxes?: true;
+  /** Is set on a relay whose forwarder's port is opened to any address, once certificates are required. */
+  readonly openRelay?: true;
   readonly relayHub: boolean;
   /** True for an effective voter. */
   readonly voter: boolean;

@@ -33,7 +33,7 @@ export function exposureRules(plan: FleetPlan, { firewall, broker }: PlanOptions
     const problem = direct.has(name)
       ? "it has only the direct path, and the other hosts' firewalls cannot allow it"
       : "it depends on a broker, and the relays' firewalls cannot allow it";
-    const otherwise = direct.has(name) ? "join it to the tailnet" : "set p2p:relay.kind to own";
+    const otherwise = direct.has(name) ? "join it to the tailnet" : "set p2p:relay to open";
     return {
       code: "unnamed-source",
       path: ["hosts", name, "ssh_host"],

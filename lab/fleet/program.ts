@@ -47,7 +47,7 @@ function optionSettings(record: LabRecord): Record<string, unknown> {
   const { paths, requirements = [], trainer, settings } = record;
   return {
     // Containers accept no connections, so they need the relay.
-    ...(paths === true && { "p2p:paths": { enabled: true }, "p2p:relay": "on" }),
+    ...(paths === true && { "p2p:paths": { enabled: true }, "p2p:relay": "open" }),
     ...(requirements.length > 0 && { "p2p:requirements": requirements }),
     ...(trainer !== undefined && roundSettings(trainer)),
     ...settings,

@@ -2,4 +2,4 @@
 hub-1: { kind: systemd, modules: true }
 hub-2: { kind: systemd, modules: true }
 hub-cpu-3: { kind: systemd, modules: true }
-gpu-1: { kind: supervisord, modules: true }
+gpu-1: { kind: supervisord, modules: true, nat: true }

@@ -51,7 +51,7 @@ function lacks(given: Record<string, unknown>, more: Partial<Situation> = {}) {
 
 it("misses nothing in a complete stack, also with a relay in place of the tunnels", () => {
   expect(lacks(COMPLETE)).toEqual([]);
-  expect(lacks({ ...COMPLETE, cloudflare: undefined, relay: "on" })).toEqual([]);
+  expect(lacks({ ...COMPLETE, cloudflare: undefined, relay: "open" })).toEqual([]);
 });
 
 it("lists everything for a bare stack, with commands that exist", () => {
@@ -67,7 +67,12 @@ it("lists everything for a bare stack, with commands that exist", () => {
 });
 
 it.each([
-  [{ cloudflare: undefined }, {}, /cuts off c1 -> .*fleet pin cloudflared/],
+  [{ cloudflare: undefined }, {}, /Tailscale cuts off c1 from .*fleet pin cloudflared/],
+  [
+    { cloudflare: undefined, relay: "on" },
+    {},
+    /cuts off c1 from the leader h1 -> .*p2p:relay open/,
+  ],
   [{ requirements: ["torch-geometric"] }, {}, /nothing installs it on h1/],
   [{ standby: undefined }, {}, /no copy -> .*p2p:standby.host h2 --stack prod/],
   [{ standby: "h1" }, {}, /h1 leads.* -> name h2/],

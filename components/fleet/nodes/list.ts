@@ -117,7 +117,12 @@ export function formatNodes({ head, nodes }: NodeList, learn: boolean): string {
 /** Returns whether every forwarder measures its paths to this node, and has metrics for them. */
 export function isWatched(host: DeployHostPlan): boolean {
   return Boolean(
-    host.voter || host.relayHub || host.coordinator || host.selfManaged || host.byInstaller,
+    host.voter ||
+    host.relayHub ||
+    host.openRelay ||
+    host.coordinator ||
+    host.selfManaged ||
+    host.byInstaller,
   );
 }
 

@@ -27,6 +27,7 @@ export function planOptionsOf(config: {
     ...(paths === null ? {} : { paths }),
     tailnet: tailnet !== null,
     relay: relay !== null,
+    ...(relay?.open && { openRelay: true }),
     ...(broker === null ? {} : { broker }),
     firewall,
     ...(config.hasIdentities ? { hasIdentities: true } : {}),

@@ -2,7 +2,7 @@
 import errno, fcntl, json, os
 from agent.journal import Failed
 from agent.network import forwarded_ports
-from agent.network.firewall_rules import CHAIN, FOLDER, GUARD, JUMPS, KEPT, OUT, TABLE, TIMER, UNCONFIRMED, clear_text, scripts, this_start
+from agent.network.firewall_rules import CHAIN, FOLDER, GUARD, JUMPS, KEPT, OPEN_PORT, OUT, TABLE, TIMER, UNCONFIRMED, clear_text, scripts, this_start
 from agent.paths import STATE
 from agent.services import deadman, handover, services, undo
 from agent.system import contents, files, packages
@@ -206,6 +206,9 @@ def converge(run, spec, manager, start_script, mirror):
         if is_here():
             run.step("firewall", remove)
         return
+    # After a failure, an older forwarder may still run, which would answer strangers.
+    if "openPort" in spec and run.error and not os.path.exists("%s/%s" % (FOLDER, OPEN_PORT)):
+        spec = {key: value for key, value in spec.items() if key != "openPort"}
     # Every probe reports that there is none, and which other firewalls are active.
     if may_change():
         run.step("firewall", apply, run, spec, manager, start_script, mirror)
@@ -252,7 +255,8 @@ def apply(run, spec, manager, start_script, mirror):
             raise
         told = {"backend": kind, "digest": digest, "live": live(kind)}
         files.put(FOLDER + "/applied.json", json.dumps(told, sort_keys=True) + "\n")
-        result = was, "ports %s closed to others (%s)" % (", ".join(map(str, spec["ports"])), kind)
+        closed = [str(port) for port in spec["ports"] if port != spec.get("openPort")]
+        result = was, "ports %s closed to others (%s)" % (", ".join(closed), kind)
     if left:
         raise Failed(left)
     return result

@@ -1,4 +1,5 @@
 """Rules for nft and iptables, and the scripts that load and remove them."""
+import json
 from agent.network import builtin_peers
 from agent.paths import BASE, LOG_DIR
 from agent.services import undo
@@ -9,6 +10,8 @@ TABLE = "ringrift_p2p"
 CHAIN, GUARD, OUT = "RINGRIFT_P2P", "RINGRIFT_P2P_PORTS", "RINGRIFT_P2P_OUT"
 # The kernel's chain, and the chain of ours that it jumps to.
 JUMPS = (("INPUT", CHAIN), ("OUTPUT", OUT))
+# Exists while a relay's port is open, and tells its forwarder which addresses are listed.
+OPEN_PORT = "open-port.json"
 TIMER = "firewall"
 # Present until the controller has connected again. A reboot ends the dead-man timer, so unconfirmed rules must not survive it.
 UNCONFIRMED = FOLDER + "/unconfirmed"
@@ -101,6 +104,8 @@ def nft_rules(spec):
     for one in spec.get("reserved", ()):
         lines += ["    ip%s saddr { %s } tcp dport %d accept" % (version, ", ".join(one[family]), one["port"]) for version, family in (("", "ipv4"), ("6", "ipv6")) if one[family]]
         lines.append("    tcp dport %d ct direction original drop" % one["port"])
+    if "openPort" in spec:
+        lines.append("    tcp dport %d accept" % spec["openPort"])
     lines += ["    %s dport { %s } jump ports" % (kind, ", ".join(map(str, spec["ports"]))) for kind in ("tcp", "udp")]
     lines += ["  }", "  chain output {", "    type filter hook output priority -5; policy accept;"]
     # In a separate tailnet, every host with such an address belongs to that tailnet.
@@ -119,6 +124,8 @@ def iptables_rules(spec, family):
     for one in spec.get("reserved", ()):
         lines += ["-A %s -s %s -p tcp --dport %d -j RETURN" % (CHAIN, source, one["port"]) for source in one[family]]
         lines.append("-A %s -p tcp --dport %d -m conntrack --ctdir ORIGINAL -j DROP" % (CHAIN, one["port"]))
+    if "openPort" in spec:
+        lines.append("-A %s -p tcp --dport %d -j RETURN" % (CHAIN, spec["openPort"]))
     ports = ",".join(map(str, spec["ports"]))
     lines += ["-A %s -p %s -m multiport --dports %s -j %s" % (CHAIN, kind, ports, GUARD) for kind in ("tcp", "udp")]
     lines.append("-A %s -m conntrack --ctdir REPLY -j RETURN" % GUARD)
@@ -129,9 +136,11 @@ def iptables_rules(spec, family):
 def scripts(kind, spec):
     """Files of the folder: name -> (text, mode). `apply` and `clear` are idempotent and may run at any time."""
     clear, watch = (clear_text(kind), "0755"), (watch_text(kind), "0755")
+    listed = json.dumps(["127.0.0.0/8", "::1"] + spec["ipv4"] + spec["ipv6"]) + "\n"
+    opened = {OPEN_PORT: (listed, "0644")} if "openPort" in spec else {}
     if kind == "nft":
         apply = TOP + BOOT + "exec nft -f %s/rules.nft\n" % FOLDER
-        return {"rules.nft": (nft_rules(spec), "0644"), "apply": (apply, "0755"), "clear": clear, "watch": watch}
+        return {**opened, "rules.nft": (nft_rules(spec), "0644"), "apply": (apply, "0755"), "clear": clear, "watch": watch}
     lines = []
     for tool, family in (("iptables", "ipv4"), ("ip6tables", "ipv6")):
         lines += [
@@ -149,6 +158,7 @@ def scripts(kind, spec):
             ]
         lines.append("fi")
     return {
+        **opened,
         "rules.ipv4": (iptables_rules(spec, "ipv4"), "0644"),
         "rules.ipv6": (iptables_rules(spec, "ipv6"), "0644"),
         "apply": (TOP + BOOT + "\n".join(lines) + "\nexit 0\n", "0755"),

@@ -14,6 +14,7 @@ from forwarder.auth.admission import Member, admit, certificate_of
 from forwarder.auth.signed.identity import ANYBODY, read_answer, sign
 from forwarder.auth.signed.question import AGENT, Again
 from forwarder.config.identity_settings import VOTER
+from forwarder.http.connection_limit import first_to_go
 from forwarder.http.dial import Failed
 from forwarder.http.exchange import error
 from forwarder.http.http1 import Length, Malformed, Request, Response, read_response, write_head
@@ -27,8 +28,8 @@ MTLS = b"/.p2p/mtls"
 ADMITTED = write_head(b"HTTP/1.1 204 No Content", [])
 # A peer that is not ready for mutual TLS gets signed requests for this long.
 FALLBACK_SECONDS = 30.0
-# This limits unfinished handshakes. Each holds memory for somebody unknown, so the oldest one gives
-# way.
+# This limits unfinished handshakes. Each holds memory for somebody unknown, so the oldest one of the
+# busiest caller gives way.
 MAX_HANDSHAKES = 128
 
 
@@ -178,7 +179,7 @@ class Acceptor:
         # Until it has proven anything, it may be evicted like an idle connection.
         fleet.inbound.busy(wire, False)
         if len(self._unfinished) >= MAX_HANDSHAKES:
-            oldest = next(iter(self._unfinished))
+            oldest = first_to_go(list(self._unfinished))
             del self._unfinished[oldest]
             oldest.abort("too many unfinished handshakes")
         self._unfinished[wire] = None

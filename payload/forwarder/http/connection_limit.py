@@ -1,5 +1,7 @@
 """All open connections: how many there may be, and how long one may do nothing."""
 import time
+from collections import Counter
+from typing import Any
 
 
 # Seconds between two sweeps beyond which this process was kept from running: what has come meanwhile is read first.
@@ -11,6 +13,12 @@ RESERVE = 64
 def room(descriptors, listeners):
     """How many connections of each of two kinds may be accepted where each leads on to another one."""
     return max(8, (descriptors - listeners - RESERVE) // 4)
+
+
+def first_to_go(wires: list) -> Any:
+    """Returns the oldest wire of the caller that has the most, so that a flood displaces only its own connections."""
+    counts = Counter(wire.caller for wire in wires)
+    return max(wires, key=lambda wire: (wire.is_unlisted, counts[wire.caller]), default=None)
 
 
 class ConnectionLimit:
@@ -46,7 +54,7 @@ class ConnectionLimit:
 
     def _evict(self):
         idle = [wire for wire, is_idle in self.accepted.items() if is_idle]
-        wire = next((wire for wire in idle if not wire.known), idle[0] if idle else None)
+        wire = first_to_go([wire for wire in idle if not wire.known]) or next(iter(idle), None)
         if wire is None:
             return False
         self.evicted += 1

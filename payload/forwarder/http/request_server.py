@@ -36,6 +36,9 @@ class RequestServer:
         error(wire, status, str(mistake))
         wire.linger()
 
+    def ended(self, wire: Wire) -> None:
+        """Is called when a connection brings no further request. It may still linger."""
+
     # --- inside -------------------------------------------------------------------------
 
     def _opened(self, wire):
@@ -65,3 +68,5 @@ class RequestServer:
         except Exception as failure:  # A mistake of ours costs one connection, not the process.
             self.fleet.say("%s: %s: %s" % (self.title, type(failure).__name__, failure))
             wire.abort("failed")
+        finally:
+            self.ended(wire)

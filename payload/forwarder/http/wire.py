@@ -41,6 +41,8 @@ class Wire(asyncio.BufferedProtocol):
         self.feeder = None
         # Has it brought a request that was let in; and what to do when the next one begins.
         self.known, self.started = False, None
+        # For an inbound socket: who has dialled, and whether only an open port has let it in.
+        self.caller, self.is_unlisted = None, False
         # With mutual TLS: the other forwarder's certificate, and who that is according to the list.
         self.certificate = self.member = None
         # Without it: the other node's name and, for a mailbox, the secret that opened it.

@@ -55,6 +55,15 @@ class JoinServer:
         self._rate = Rate(0.5, 60)
         self._turns: asyncio.Semaphore | None = None
 
+    def offers(self, target: bytes) -> bool:
+        """Tells whether self-provisioning is on here, and this is the join or its client."""
+        try:
+            policy = self._policy()
+        except JoinRefusedError:
+            return False
+        pages = [JOIN, *(JOIN + b"/" + digest.encode() for digest in policy.clients)]
+        return target in pages and os.path.exists(policy.identity_file)
+
     async def answer(self, wire: Wire, request: Request) -> bool:
         """Answers a request to join. Returns whether the connection may bring another request."""
         if request.method != b"GET" or request.body().length != 0:

@@ -27,7 +27,10 @@ class NodeLink(ReconnectingLink):
 
     def sweep(self, silence):
         if self._channel is not None:
-            self._channel.check(silence)
+            # If the probes have lost its path too, another path is tried sooner.
+            peer = self.fleet.peers.get(self.relay)
+            is_doubtful = peer and self.path and not peer.may_work(self.path) and peer.choice.spare()
+            self._channel.check(silence * 0.4 if is_doubtful else silence)
             if self._channel.wire.member is None:
                 self._migrate()
 

@@ -5,13 +5,14 @@ from forwarder.auth import roles
 from forwarder.auth.admission import allows_signatures, role_by_name
 from forwarder.auth.daemon_token import HEADERS
 from forwarder.auth.mutual_tls import MTLS, Acceptor, is_carried
+from forwarder.auth.open_port import OpenPort, caller_of
 from forwarder.auth.signed import encryption
 from forwarder.auth.signed.identity import NODES, PING, Identity, Refused, answer_line, certified
 from forwarder.auth.token_check import settle
 from forwarder.config.settings import loopback
 from forwarder.http.dial import Failed, from_address
 from forwarder.http.exchange import Exchange, reply
-from forwarder.http.http1 import Malformed, write_head
+from forwarder.http.http1 import Malformed, Request, write_head
 from forwarder.http.pool import Pool
 from forwarder.http.request_server import RequestServer
 from forwarder.http.wire import Gone, Wire
@@ -42,6 +43,19 @@ class Inbound(RequestServer):
         self.transfers = TransferServer(fleet)
         self.acceptor = Acceptor(fleet, self._count)
         self.joins = JoinServer(fleet, self.acceptor.handshake, self._count)
+        self.open_port = OpenPort(fleet.own)
+
+    def _opened(self, wire: Wire) -> None:
+        # A stream over a relay has no address.
+        peer = wire.transport.get_extra_info("peername")
+        if peer:
+            wire.caller, wire.is_unlisted = caller_of(peer[0]), self.open_port.is_unlisted(peer[0])
+        super()._opened(wire)
+
+    def ended(self, wire: Wire) -> None:
+        # A refused stranger lingers to read the answer, but must not keep a node out meanwhile.
+        if not wire.known:
+            self.connections.busy(wire, False)
 
     def forget(self, nodes: "set[str]") -> None:
         """Ends what nodes that have left the fleet still have here."""
@@ -64,10 +78,26 @@ class Inbound(RequestServer):
 
     def refuse(self, wire, status, mistake):
         self._count("garbage", str(mistake))
+        if wire.is_unlisted and wire.member is None:
+            return wire.abort("unlisted")
         super().refuse(wire, status, mistake)
+
+    async def _answer_unlisted(self, wire: Wire, request: Request) -> bool:
+        """Offers only the upgrade to mutual TLS, and joining. Any other request ends the connection without a word."""
+        if self.fleet.settings.tls_only and self.fleet.trust.credentials is not None:
+            if request.target == MTLS:
+                return await self.acceptor.accept(wire, request)
+            if is_join(request.target) and self.joins.offers(request.target):
+                await self.joins.answer(wire, request)
+                return False
+        self._count("unlisted", "%s has shown no certificate" % wire.caller)
+        wire.abort("unlisted")
+        return False
 
     async def answer(self, wire, request):
         """True when the connection may bring another request."""
+        if wire.is_unlisted and wire.member is None:
+            return await self._answer_unlisted(wire, request)
         fleet, settings = self.fleet, self.fleet.settings
         exchange = Exchange(wire, request, settings.stallSeconds, settings.answerSeconds)
         now = fleet.clock.now()

@@ -399,6 +399,8 @@ export interface BrokerLogin {
 }
 
 export interface ForwarderOptions {
+  /** Its folder is made in this one. @default the system's temporary folder */
+  readonly parent?: string;
   readonly name: string;
   readonly daemonPort: number;
   readonly inbound: number;
@@ -448,7 +450,7 @@ function withoutEncryption(): string {
 
 /** Starts a forwarder and waits until it is ready. */
 export async function forwarder(options: ForwarderOptions): Promise<Forwarder> {
-  const folder = temporaryFolder();
+  const folder = temporaryFolder(options.parent);
   const file = (name: string): string => path.join(folder, name);
   const admin = await freePort();
   const write = (name: string, text: string, mode = 0o600): void => {

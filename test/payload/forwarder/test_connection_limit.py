@@ -8,7 +8,8 @@ from forwarder.http.connection_limit import LATE, ConnectionLimit
 
 
 class Wire:
-    def __init__(self, known=False, deadline=None, patience=None, used=0.0):
+    def __init__(self, known=False, deadline=None, patience=None, used=0.0, caller=None, is_unlisted=False):
+        self.caller, self.is_unlisted = caller, is_unlisted
         self.known, self.deadline, self.patience, self.used = known, deadline, patience, used
         self.why = None
 
@@ -30,6 +31,10 @@ class TooManyConnections(unittest.TestCase):
     def test_closes_a_known_one_only_when_there_is_no_stranger(self):
         self.assertEqual(self.gone(Wire(known=True), Wire(), Wire()), (True, [False, True, False], (1, 0), True))
         self.assertEqual(self.gone(Wire(known=True), Wire(known=True)), (True, [True, False], (1, 0), True))
+
+    def test_closes_one_of_the_busiest_caller_and_an_unlisted_one_first(self):
+        self.assertEqual(self.gone(Wire(caller="a"), Wire(caller="b"), Wire(caller="b"))[1], [False, True, False])
+        self.assertEqual(self.gone(Wire(), Wire(), Wire(caller="b", is_unlisted=True))[1], [False, False, True])
 
     def test_never_closes_one_that_is_being_served(self):
         rooms, served = ConnectionLimit(1), Wire()

@@ -149,11 +149,13 @@ const NOT_THERE = ["absent", "none", "missing"];
 
 function changedValues(task: Task, facts: Facts): Change[] {
   const { prepare, secrets, join, activate } = task;
+  const opensPort = ({ what }: Drift): boolean =>
+    what === "firewall" && prepare.spec.state === "present" && !!prepare.spec.firewall?.openPort;
   const isSaidElsewhere = (drift: Drift): boolean =>
     isDeletion(drift) ||
     [SERVICE_RESTART, "source"].includes(drift.what) ||
     (drift.what === "release" && drift.is === facts.release.current) ||
-    (facts.release.current === null && NOT_THERE.includes(drift.is));
+    (facts.release.current === null && NOT_THERE.includes(drift.is) && !opensPort(drift));
   const shown = (...steps: (Step<unknown> | undefined)[]): Drift[] =>
     driftOf(...steps)
       .filter((drift) => !isSaidElsewhere(drift))

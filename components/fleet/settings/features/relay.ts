@@ -39,6 +39,10 @@ const keys = {
     description:
       "`own`: the forwarders of relay-capable hosts relay the traffic. `nats`, `redis`, `rabbitmq`: a broker of that kind does.",
   }),
+  open: flag(false).meta({
+    description:
+      "`true`: our own relays admit nodes from any address, and every node gets a path over them. It opens their forwarders' port while `p2p:identity` is `required`. `p2p:relay: open` is short for it.",
+  }),
   nats: optional(nats).meta({
     description:
       "With `kind: nats`: `{version, sha256: {x86_64, aarch64}}` of the nats-server that relay-capable hosts run. They download it from the vendor, or from your mirror if `p2p:mirror` is set.",
@@ -59,7 +63,9 @@ const keys = {
 };
 
 /** These are the relay's settings while it is on. */
-export type RelaySettings = Omit<z.output<z.ZodObject<typeof keys>>, "enabled">;
+export type RelaySettings = Omit<z.output<z.ZodObject<typeof keys>>, "enabled" | "open"> & {
+  readonly open?: true;
+};
 
 /** Returns the kind of broker that relays run, or null if the path forwarders are the relays. */
 export function brokerOf(relay: RelaySettings | null): Broker | null {
@@ -75,16 +81,18 @@ export const relay = z
     z.union(
       [
         z.literal(["on", "true", true]).transform(() => OWN),
+        z.literal("open").transform((): RelaySettings => ({ ...OWN, open: true })),
         z.literal(["off", "false", false]).transform(() => null),
-        mapping(keys).transform(({ kind, nats, redis, rabbitmq, port }): RelaySettings => ({
+        mapping(keys).transform(({ kind, open, nats, redis, rabbitmq, port }): RelaySettings => ({
           kind,
+          ...(open && { open }),
           nats,
           redis,
           rabbitmq,
           port,
         })),
       ],
-      "on, off or a mapping with kind",
+      "open, on, off or a mapping with kind",
     ),
   )
   .prefault("off");
@@ -92,6 +100,6 @@ export const relay = z
 export const relaySettings = {
   relay: relay.meta({
     description:
-      "`on`: nodes without inbound connectivity get their traffic through relay hosts ([docs/network/relay.md](docs/network/relay.md)).",
+      "`open`: nodes behind NAT get their traffic through relay hosts; with `on`, those admit only known addresses ([docs/network/relay.md](docs/network/relay.md)).",
   }),
 };

@@ -36,8 +36,8 @@ describe("readRelay", () => {
   });
 
   it.each([
-    ["maybe", 'relay: expected on, off or a mapping with kind, got "maybe"'],
-    [["own"], 'relay: expected on, off or a mapping with kind, got ["own"]'],
+    ["maybe", 'relay: expected open, on, off or a mapping with kind, got "maybe"'],
+    [["own"], 'relay: expected open, on, off or a mapping with kind, got ["own"]'],
     [{ enabled: "yes" }, 'relay.enabled: expected true or false, got "yes"'],
     [
       { kind: "carrier pigeon" },
@@ -45,7 +45,7 @@ describe("readRelay", () => {
     ],
     [
       { kinds: "own" },
-      'relay: expected only enabled, kind, nats, redis, rabbitmq, port (did you mean "kind"?), got "kinds"',
+      'relay: expected only enabled, kind, open, nats, redis, rabbitmq, port (did you mean "kind"?), got "kinds"',
     ],
     [
       { kind: "nats", nats: { ...NATS, version: "2.1.9" } },

@@ -1,0 +1,49 @@
+"""
+Tells which connections have come in only because the firewall has opened this relay's port.
+
+The firewall keeps a file beside its rules while the port is open. It is read from there, and not
+from our settings, so that it also holds after the dead-man timer has restored older rules.
+"""
+
+from __future__ import annotations
+
+import ipaddress
+import json
+import os
+
+from forwarder.config.watch import stamp
+
+
+class OpenPort:
+    def __init__(self, settings_file: str | None) -> None:
+        base = os.path.dirname(os.path.dirname(settings_file or ""))
+        self._path = os.path.join(base, "firewall", "open-port.json")
+        self._stamp: object = None
+        self._listed: list[ipaddress.IPv4Network | ipaddress.IPv6Network] = []
+
+    def is_unlisted(self, address: str) -> bool:
+        """Tells whether the port is open, and the firewall would otherwise drop this address."""
+        if not os.path.exists(self._path):
+            return False
+        self._read()
+        source = ipaddress.ip_address(address.partition("%")[0])
+        return not any(source in network for network in self._listed)
+
+    def _read(self) -> None:
+        current = stamp(self._path)
+        if current == self._stamp:
+            return
+        try:
+            with open(self._path, encoding="utf-8") as stream:
+                self._listed = [ipaddress.ip_network(one, False) for one in json.load(stream)]
+            self._stamp = current
+        except (OSError, ValueError, TypeError):
+            # Nobody counts as listed then. Nodes still get in with their certificates.
+            self._listed = []
+
+
+def caller_of(address: str) -> str:
+    """Returns the part of an address that one caller controls, which for IPv6 is a whole /64."""
+    if ":" not in address:
+        return address
+    return str(ipaddress.ip_network(address.partition("%")[0] + "/64", False))
