@@ -21,6 +21,8 @@ import { mistakeIn } from "../docs/fleetParser";
 import { entryOf } from "../../lab/simulation/inventory";
 import { COMMIT, EXAMPLE_HOSTS, EXAMPLE_TIME, exampleStatus } from "./exampleStatus";
 import { healthy } from "./mockFleet";
+import { pathsFact } from "../../components/host/facts/network";
+import { type FailedCheck } from "../../components/fleet/checks/text";
 
 const OLD = "5d6e7f8".padEnd(40, "0");
 const VOTERS = ["hetzner-1", "hetzner-2", "hetzner-3"];
@@ -296,5 +298,43 @@ describe("the problems", () => {
     const { lines } = look({ changes: { "hetzner-2": crashed(`x\nOK: ${"y".repeat(600)}`) } });
     expect(lines.filter((line) => line.startsWith("OK"))).toEqual([]);
     expect(lines.length).toBeLessThan(20);
+  });
+});
+
+describe("a failure of the network", () => {
+  const [LEADER = "", ...OTHERS] = VOTERS;
+  const names = [...VOTERS, "vast-1"];
+  const failing = (name: string, hosts: string[]): FailedCheck => ({
+    ...{ kind: "path", name, direction: "to" },
+    ...{ cause: "timed out", reason: "", hosts },
+  });
+  const paths = pathsFact.parse({
+    ...{ watched: {}, cutOff: [], waiting: [], mistake: null, error: null },
+    absence: { leader: LEADER, missedSeconds: 200, heardSecondsAgo: 200 },
+  });
+
+  it("is one problem for each cause, with the failed paths below it", () => {
+    const failedChecks = [failing("direct", [LEADER]), failing("tailscale", [LEADER, "vast-1"])];
+    const { status, lines } = look({
+      names,
+      changes: each(OTHERS, { paths }),
+      more: { failedChecks },
+    });
+    expect(exitCodeOf(status)).toBe(1);
+    expect(lines[0]).toMatch(/^2 problems need attention\.(?!.*leads)/);
+    expect(lines.filter((line) => /^(- | {4}\w)/.test(line))).toEqual([
+      "- the leader hetzner-1 is cut off: hetzner-2, hetzner-3 have had no path to it for 3 min",
+      "    path direct to hetzner-1: timed out",
+      "    path tailscale to hetzner-1: timed out",
+      "- path tailscale to vast-1: timed out",
+    ]);
+  });
+
+  it("names a worker without a path to the leader", () => {
+    const { status, said } = look({ names, changes: { "vast-1": { paths } } });
+    expect(exitCodeOf(status)).toBe(0);
+    expect(said).toContain(
+      "- vast-1 has had no path to the leader hetzner-1 for 3 min Next: restore",
+    );
   });
 });

@@ -52,7 +52,7 @@ describeUnless(whyNoLab(machineFacts()))("a fleet behind NAT, with only an open 
     const status = await fleet.command("status", "--stack", "lab");
     expect([status.code, status.stdout]).toEqual([
       1,
-      expect.stringMatching(/^1 problem[^]*- the leader h1 is cut off.*\n {4}relay h2 from h1/),
+      expect.stringMatching(/the leader h1 is cut off: c1, c2, h2 /),
     ]);
     const up = await fleet.up();
     expect(up.stdout).toContain("Fleet: red (the leader h1 is cut off");
