@@ -52,7 +52,13 @@ export function startScript(options: OnstartOptions): string {
   const keys = isWhole
     ? { ...briefVariables(provider, options.stack, keySecret(config, hasIdentities)), ...login }
     : {};
-  return renderStartScript(provider, tailnet && { ...tailnet, ...download }, entryPoints, keys);
+  return renderStartScript(
+    provider,
+    tailnet && { ...tailnet, ...download },
+    entryPoints,
+    keys,
+    settings.fleetId,
+  );
 }
 
 /**

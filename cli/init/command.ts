@@ -26,6 +26,7 @@ export function initCommand(): Command {
       "after",
       notes(
         "No host is contacted. Existing files are never changed, except that --takeover sets three settings in the stack's file. Only if p2p-fleet is installed without the Pulumi SDK beside it, as with pnpm, the package manager is run to add that.",
+        "Beside an existing stack, a new one is a fleet of its own, with its own inventory.",
         "Three of the hosts become voters, or one if there are fewer.",
         "Exit codes: 0 written, 2 wrong usage, or the hosts cannot be imported.",
         "Example: fleet init --from ~/.ssh/config --hosts 'hub-*'",

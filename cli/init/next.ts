@@ -10,16 +10,25 @@ export interface Situation {
   readonly install: string | undefined;
   /** `offered` for an inventory whose daemons may run already, and `begun` with --takeover. */
   readonly takeover?: "offered" | "begun";
+  /** With several stacks, every command names this one. @default false */
+  readonly hasOtherStacks?: boolean;
 }
 
 /** Returns the commands that lead to healthy hosts, for somebody who is logged in to a Pulumi backend. */
-export function nextCommands({ folder, stack, install, takeover }: Situation): string[] {
+export function nextCommands({
+  folder,
+  stack,
+  install,
+  takeover,
+  hasOtherStacks,
+}: Situation): string[] {
+  const named = hasOtherStacks ? ` --stack ${stack}` : "";
   const [first = "", ...others] = [
     ...(install === undefined ? [] : [install]),
     ...(takeover === "offered" ? [`npx fleet init --takeover --stack ${stack}`] : []),
     secretsCommandLine(stack),
-    "npx fleet trust --all",
-    takeover === "begun" ? "npx fleet preview" : "npx fleet up",
+    `npx fleet trust --all${named}`,
+    `npx fleet ${takeover === "begun" ? "preview" : "up"}${named}`,
   ];
   return [folder === "" ? first : `cd ${shellWord(folder)} && ${first}`, ...others];
 }

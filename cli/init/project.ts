@@ -4,13 +4,14 @@ import { basename } from "node:path";
 import { DEFAULT_INVENTORY } from "../inventoryFile";
 import { type Source } from "./source";
 import { renderStackFile } from "./stackFile";
+import { type NewFleet } from "./newFleet";
 
 /** This line is the whole program of a new project. */
 export const PROGRAM = 'module.exports = require("p2p-fleet");';
 
 export const mainFile = (isModule: boolean): string => (isModule ? "index.cjs" : "index.js");
 
-export interface NewProject {
+export interface NewProject extends Partial<NewFleet> {
   readonly name: string;
   readonly stack: string;
   /** Text of the inventory. */
@@ -36,6 +37,7 @@ export interface NewProject {
 /** Returns the text of each file, by its path. */
 export function projectFiles(project: NewProject): ReadonlyMap<string, string> {
   const { name, stack, inventory, source, ringrift, dependency, isModule, own } = project;
+  const { fleetId, inventoryFile = DEFAULT_INVENTORY } = project;
   const main = mainFile(isModule);
   const stackFile = `Pulumi.${basename(stack)}.yaml`;
   const [, oldestCli = ""] = /^requiredPulumiVersion: (.*)$/m.exec(own.projectFile) ?? [];
@@ -62,8 +64,8 @@ runtime:
 `,
     ],
     [main, `${PROGRAM}\n`],
-    [stackFile, renderStackFile(stack, { source, ringrift })],
-    [DEFAULT_INVENTORY, inventory],
+    [stackFile, renderStackFile(stack, { fleetId, source, ringrift }, inventoryFile)],
+    [inventoryFile, inventory],
     [".gitignore", "node_modules/\n"],
     [".github/workflows/fleet.yml", own.workflow.replaceAll("STACK_NAME", stack)],
     [".github/actions/fleet/action.yml", own.action],

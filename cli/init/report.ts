@@ -1,7 +1,6 @@
 /** Renders what `fleet init` prints. */
 
 import { escapeControls } from "../../hosts/finding";
-import { DEFAULT_INVENTORY } from "../inventoryFile";
 import { type FirstInventory } from "./inventory";
 
 /** `fleet init --json` prints this as it is. */
@@ -36,9 +35,9 @@ export function renderResult(result: InitResult, about: readonly string[]): stri
   return `${lines.join("\n")}\n`;
 }
 
-export function describeHosts({ enabled, disabled }: FirstInventory): string {
+export function describeHosts({ enabled, disabled }: FirstInventory, file: string): string {
   const who = enabled.length > 5 ? `${enabled.length} hosts` : enabled.join(", ") || "none";
   const off =
     disabled.length === 0 ? "" : ", the others are switched off until `npx fleet enable HOSTS`";
-  return `${DEFAULT_INVENTORY} has your hosts: ${who} ${enabled.length > 1 ? "are" : "is"} to run the daemon${off}.`;
+  return `${file} has your hosts: ${who} ${enabled.length > 1 ? "are" : "is"} to run the daemon${off}.`;
 }

@@ -6,7 +6,7 @@ import { createInterface } from "node:readline/promises";
 import { shellWord } from "../../hosts/finding";
 import { importFile } from "../import/run";
 import { type ImportedHost } from "../import/importedHost";
-import { DEFAULT_INVENTORY } from "../inventoryFile";
+import { newFleet } from "./newFleet";
 import { printJson } from "../terminal";
 import { projectRoot } from "../../components/projectRoot";
 import { parseYaml } from "../../components/pulumiFiles/projectFile";
@@ -31,6 +31,7 @@ import { describeHosts, type InitResult, renderResult } from "./report";
 import { describePreset, presetFor } from "./ringrift";
 import { findSource } from "./source";
 import { writeTakeoverSettings } from "./takeover";
+import { DEFAULT_INVENTORY } from "../inventoryFile";
 
 export interface InitOptions extends HostChoice {
   readonly from?: string;
@@ -47,6 +48,9 @@ const ROOT = projectRoot();
 const GITHUB = join(ROOT, "cli", "init", "github");
 const MAY_BE_RUNNING =
   "If daemons run on these hosts already, `fleet init --takeover` leads through their takeover; follow its steps from there. Leave it out only if the hosts are empty.";
+const OWN_FLEET =
+  "This stack is a fleet of its own, with p2p:fleetId. For a shard or a new name of an existing fleet, remove that setting, and name that fleet's inventory.";
+
 const PNPM_BUILD =
   "pnpm compiles a package from Git only once pnpm-workspace.yaml allows it. If it refuses, add the lines that it prints, and install again.";
 
@@ -59,17 +63,20 @@ export async function runInit(given: string, options: InitOptions): Promise<void
       "this is p2p-fleet itself",
       "name a folder for your own: npx fleet init FOLDER",
     );
-  checkOptions(folder, options);
-  const hosts = await firstHosts(folder, options);
+  const fleet = newFleet(folder, stack);
+  const { inventoryFile } = fleet;
+  checkOptions(folder, inventoryFile, options);
+  const hosts = await firstHosts(folder, inventoryFile, options);
   const inventory = firstInventory(hosts, options);
   const source = findSource(options.repository, options.commit);
   const sdk = sdkVersionOf(ROOT);
   const dependency = specOf(before, PACKAGE) ?? dependencyFor(installation(), folder);
-  const hasInventory = existsSync(join(folder, DEFAULT_INVENTORY));
+  const hasInventory = existsSync(join(folder, inventoryFile));
   const ringrift = presetFor(hasInventory || options.takeover === true);
   const files = projectFiles({
     name: newProjectName(folder, stack),
     stack,
+    ...fleet,
     inventory: inventory.text,
     source,
     ringrift,
@@ -100,6 +107,7 @@ export async function runInit(given: string, options: InitOptions): Promise<void
       folder: relative(process.cwd(), folder),
       stack,
       takeover,
+      hasOtherStacks: fleet.fleetId !== undefined,
       install: missing?.map(shellWord).join(" "),
     }),
     identity: [secretsCommandLine(stack)],
@@ -113,13 +121,16 @@ export async function runInit(given: string, options: InitOptions): Promise<void
   };
   if (options.json) return printJson(result);
   const about = [
-    hosts.length > 0 ? describeHosts(inventory) : `Put your hosts into ${DEFAULT_INVENTORY}.`,
+    hosts.length > 0
+      ? describeHosts(inventory, inventoryFile)
+      : `Put your hosts into ${inventoryFile}.`,
     source
       ? `Hosts get the daemon's code at commit ${source.commit}.`
       : "Each host needs the daemon's code at its ringrift_path; p2p:source can put it there.",
   ];
   const notes = [
-    ...(written.includes(DEFAULT_INVENTORY) ? about : []),
+    ...(fleet.fleetId === undefined ? [] : [OWN_FLEET]),
+    ...(written.includes(inventoryFile) ? about : []),
     ...(hasNewStack ? describePreset(ringrift) : []),
     ...(takeover === "offered" ? [MAY_BE_RUNNING] : settings),
   ];
@@ -143,18 +154,22 @@ function foreignProgram(folder: string, main: string, written: readonly string[]
  * Checks the options.
  * @throws UsageError also for an option whose file exists, because it would have no effect
  */
-function checkOptions(folder: string, options: InitOptions): void {
+function checkOptions(folder: string, inventoryFile: string, options: InitOptions): void {
   const { stack, hosts, path, repository, takeover } = options;
   checkStackName(folder, stack);
   const isNewProject = !existsSync(join(folder, "Pulumi.yaml"));
-  if (takeover && isNewProject && !existsSync(join(folder, DEFAULT_INVENTORY)))
+  if (
+    takeover &&
+    (isNewProject || inventoryFile !== DEFAULT_INVENTORY) &&
+    !existsSync(join(folder, inventoryFile))
+  )
     throw new UsageError(
       "--takeover needs the running fleet's inventory",
-      `copy your ${DEFAULT_INVENTORY} into the folder first`,
+      `copy your ${inventoryFile} into the folder first`,
     );
-  if ((hosts ?? path) !== undefined && existsSync(join(folder, DEFAULT_INVENTORY)))
+  if ((hosts ?? path) !== undefined && existsSync(join(folder, inventoryFile)))
     throw new UsageError(
-      `${DEFAULT_INVENTORY} exists, and is not changed`,
+      `${inventoryFile} exists, and is not changed`,
       "npx fleet enable HOSTS switches hosts on",
     );
   const stackFile = `Pulumi.${basename(stack)}.yaml`;
@@ -211,11 +226,15 @@ function installation(): Installation {
   return { root: ROOT, project: { folder, dependency: specOf(readManifest(folder), PACKAGE) } };
 }
 
-async function firstHosts(folder: string, options: InitOptions): Promise<readonly ImportedHost[]> {
-  if (existsSync(join(folder, DEFAULT_INVENTORY))) {
+async function firstHosts(
+  folder: string,
+  inventoryFile: string,
+  options: InitOptions,
+): Promise<readonly ImportedHost[]> {
+  if (existsSync(join(folder, inventoryFile))) {
     if (options.from === undefined) return [];
     throw new UsageError(
-      `${DEFAULT_INVENTORY} exists, and is not changed`,
+      `${inventoryFile} exists, and is not changed`,
       `npx fleet import ${options.from} prints the hosts for you to add`,
     );
   }

@@ -4,6 +4,7 @@ import { toYaml } from "../../hosts/yamlText";
 import { DEFAULT_INVENTORY } from "../inventoryFile";
 
 const MEANINGS = {
+  fleetId: "Keeps this fleet's hosts, tags and DNS names apart from those of your other stacks.",
   source: "The code that every host runs. `npx fleet deploy` changes the commit.",
   ringrift: "RingRift's defaults: its training loop, and copies of games and models between hosts.",
   onboarding: "`up` restarts the leader when you add a host, so that the host gets training jobs.",
@@ -41,7 +42,8 @@ const OPTIONAL = `  # To set one of these, remove its comment sign. The values a
  */
 export function renderStackFile(
   stack: string,
-  given: { readonly source?: unknown; readonly ringrift?: unknown } = {},
+  given: Readonly<Partial<Record<keyof typeof MEANINGS, unknown>>> = {},
+  inventoryFile = DEFAULT_INVENTORY,
 ): string {
   // `automatic` is not the default, because it would change what existing stacks do.
   const chosen: Readonly<Record<string, unknown>> = { ...given, onboarding: "automatic" };
@@ -53,7 +55,7 @@ export function renderStackFile(
     ),
     OPTIONAL,
     "  # Path of the inventory, relative to this folder.",
-    renderSetting("inventory", DEFAULT_INVENTORY),
+    renderSetting("inventory", inventoryFile),
     "",
   ].join("\n");
 }

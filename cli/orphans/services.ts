@@ -5,7 +5,6 @@ import { type FleetPlan } from "../../hosts/plan/types";
 import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
 import { TailnetApi } from "../../components/tailnet/api";
 import { apiAccess, SETTINGS } from "../../components/tailnet/credentials";
-import { VOTER_TAG } from "../../components/tailnet/policy";
 import { fleetTags } from "../../components/tailnet/tags";
 import { CloudflareApi } from "../../components/tunnels/api";
 import { CLOUDFLARE_SETTINGS, cloudflareCredentials } from "../../components/tunnels/credentials";
@@ -14,6 +13,7 @@ import { cloudflareOrphans, removeFromCloudflare } from "./cloudflare";
 import { type Orphan } from "./orphan";
 import { type StackKnowledge } from "./stack";
 import { deviceOrphans, keyOrphans } from "./tailnet";
+import { providerTag, voterTag } from "../../hosts/plan/fleetId";
 
 export interface OrphanService {
   find(): Promise<readonly Orphan[]>;
@@ -84,15 +84,18 @@ function tailnetService({
     return host?.action === "skip" && host.leaving;
   };
   const inUse = [...fleet.hosts].filter(([name]) => !isLeaving(name));
-  const providers = [...fleet.hosts.values()].map(({ provider }) => `tag:${provider}-nodes`);
+  const providers = [...fleet.hosts.values()].map(({ provider }) =>
+    providerTag(provider, plan.fleetId),
+  );
   const classes = Object.keys(settings.tailnet.classes);
   const selfJoining = START_PROVIDERS.filter((provider) => classes.includes(`${provider}-nodes`));
-  providers.push(...selfJoining.map((provider) => `tag:${provider}-nodes`));
+  providers.push(...selfJoining.map((provider) => providerTag(provider, plan.fleetId)));
   const scope = {
     hosts: new Map(inUse.map(([name, host]) => [name, host.tailnetAddress])),
     names: [...new Set([...fleet.names, ...stack.names, ...classes])],
-    tags: [VOTER_TAG, ...fleetTags(plan, providers)],
+    tags: [voterTag(plan.fleetId), ...fleetTags(plan, providers)],
     selfJoining,
+    fleetId: plan.fleetId,
     managed: stack.managed,
     now,
   };

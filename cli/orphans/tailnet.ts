@@ -5,6 +5,7 @@ import { type AuthKey, type Device } from "../../components/tailnet/api";
 import { fromApi, matchDevices, type SeenDevice } from "../sync/match";
 import { type StartProvider } from "../../components/rentals/startScript";
 import { isOld, type Orphan } from "./orphan";
+import { type FleetId, inFleet, providerTag } from "../../hosts/plan/fleetId";
 
 export interface TailnetScope {
   /** Hosts in use, with their tailnet addresses. */
@@ -17,14 +18,15 @@ export interface TailnetScope {
   readonly selfJoining: readonly StartProvider[];
   /** IDs of everything in the stack's state. */
   readonly managed: ReadonlySet<string>;
+  readonly fleetId?: FleetId;
   readonly now: Date;
 }
 
 /** Returns the devices that belong to no host. A connected device is in use, so it is never among them. */
 export function deviceOrphans(devices: readonly Device[], scope: TailnetScope): Orphan[] {
-  const { hosts, names, tags, now } = scope;
-  const { doubles, unclaimed } = matchDevices(hosts, devices.map(fromApi), tags);
-  const own = new Set(names.map(deviceName));
+  const { hosts, names, tags, fleetId, now } = scope;
+  const { doubles, unclaimed } = matchDevices(hosts, devices.map(fromApi), tags, true, fleetId);
+  const own = new Set(names.map((name) => deviceName(name, fleetId)));
   const left = [...new Set([...doubles.map(({ device }) => device), ...unclaimed])];
   return left
     .filter(({ isConnected, lastSeen }) => !isConnected && isOld(lastSeen, now))
@@ -47,7 +49,9 @@ function isOurs(
   // A user's own device may have the name of a host.
   if (own.has(name)) return tags.some((tag) => scope.tags.includes(tag));
   return scope.selfJoining.some(
-    (provider) => name.startsWith(`${provider}-`) && tags.includes(`tag:${provider}-nodes`),
+    (provider) =>
+      name.startsWith(inFleet(`${provider}-`, scope.fleetId)) &&
+      tags.includes(providerTag(provider, scope.fleetId)),
   );
 }
 
@@ -56,7 +60,13 @@ const OUR_KEY = /^p2p (\S+) \d{8}T?\d*Z?$/;
 
 export function keyOrphans(keys: readonly AuthKey[], scope: TailnetScope): Orphan[] {
   const { names, managed, now } = scope;
-  const own = new Set(names.map((name) => name.replace(/[^A-Za-z0-9-]/g, "-").slice(0, 29)));
+  const own = new Set(
+    names.map((name) =>
+      inFleet(name, scope.fleetId)
+        .replace(/[^A-Za-z0-9-]/g, "-")
+        .slice(0, 29),
+    ),
+  );
   return keys.flatMap(({ id, description, created, expires }) => {
     const [, name] = OUR_KEY.exec(description ?? "") ?? [];
     const isOver = Date.parse(expires ?? "") <= now.getTime();

@@ -131,17 +131,39 @@ export function importCredentials(stack: string): Record<string, string> {
   return variables;
 }
 
-function findFiles(stack: string, text?: string) {
+/**
+ * Reads the files' settings, with a placeholder for each secret.
+ * @param read returns a file's text, such as from another commit
+ * @param decrypt returns the placeholder for a ciphertext
+ * @throws UsageError
+ */
+export function readSealedFiles(
+  stack: string,
+  read: (path: string) => string,
+  decrypt: (ciphertext: string) => string,
+) {
+  return inStackFile(stack, () => {
+    const files = findFiles(stack, undefined, (path) => parseYaml(path, read(path)));
+    const all = openConfig(files.project, { config: files.own }, { decrypt }, IGNORE).values;
+    return {
+      ...settingsOf(files, files.own, IGNORE, { decrypt }),
+      others: new Map(Object.entries(all).filter(([key]) => ours(key, key).length === 0)),
+      hasEnvironment: importsEnvironment(files.content),
+    };
+  });
+}
+
+function findFiles(stack: string, text?: string, read = readYaml) {
   const here = process.cwd();
   const projectFile = findProjectFile(here);
   const root = projectFile === undefined ? here : dirname(projectFile);
-  const raw = projectFile === undefined ? {} : readYaml(projectFile);
+  const raw = projectFile === undefined ? {} : read(projectFile);
   // Keys without a namespace belong to the project, which may have any name.
   const name = typeof raw["name"] === "string" ? raw["name"] : PROJECT;
   const { stackConfigFolder, config } = readSettingsBlock(name, root, raw);
   const file = relative(here, join(stackConfigFolder, fileName(stack)));
   const project = { name, file: projectFile ?? "Pulumi.yaml", config };
-  const content = text === undefined ? readYaml(file) : parseYaml(file, text);
+  const content = text === undefined ? read(file) : parseYaml(file, text);
   const own = isRecord(content["config"]) ? content["config"] : {};
   return { file, folder: relative(here, root), project, content, own };
 }
@@ -150,8 +172,9 @@ function settingsOf(
   { file, folder, project }: ReturnType<typeof findFiles>,
   config: Record<string, unknown>,
   refuse: Refuse | undefined,
+  decrypter: { decrypt: (ciphertext: string) => string } = CLOSED,
 ): StackFiles {
-  const { values, secretKeys } = openConfig(project, { config }, CLOSED, refuse);
+  const { values, secretKeys } = openConfig(project, { config }, decrypter, refuse);
   return {
     file,
     folder,

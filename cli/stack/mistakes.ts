@@ -11,7 +11,7 @@ export type Setting = keyof typeof SETTINGS.shape;
 export type Needs = "all" | readonly Setting[];
 
 /** These settings decide how nodes reach each other, and with that which ones are deployed and vote. */
-export const NETWORK = ["tailnet", "cloudflare", "paths", "relay"] as const;
+export const NETWORK = ["fleetId", "tailnet", "cloudflare", "paths", "relay"] as const;
 
 export interface Mistake {
   /** The setting's name without `p2p:`, or undefined for a key of another program. */

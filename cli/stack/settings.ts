@@ -180,6 +180,14 @@ export function loadStackContext(
  * Returns the settings to check. An environment that cannot be opened is assumed to have the secrets that they need.
  */
 function sourceOf({ values, unopened }: Pick<StackFiles, "values" | "unopened">): SettingsSource {
+  return {
+    names: unopened ? withAssumedSecrets(values) : [...values.keys()],
+    get: (name) => values.get(name),
+  };
+}
+
+/** Returns the names of the settings, and of the secrets that they need. */
+export function withAssumedSecrets(values: StackFiles["values"]): string[] {
   const get = (name: string): string | undefined => values.get(name);
   const faultsWith = (names: readonly string[]): number => {
     const { mistakes, missing } = readSettings({ names, get });
@@ -187,9 +195,9 @@ function sourceOf({ values, unopened }: Pick<StackFiles, "values" | "unopened">)
   };
   const names = [...values.keys()];
   // The identity first, because it makes p2p:fleetSecret unnecessary.
-  for (const secret of unopened ? ["identitySecret", ...SECRETS] : [])
+  for (const secret of ["identitySecret", ...SECRETS])
     if (faultsWith([...names, secret]) < faultsWith(names)) names.push(secret);
-  return { names, get };
+  return names;
 }
 
 /** Reads a stack's settings. With `p2p:shard.voters`, most of them come from the file of the stack with the voters. */

@@ -7,6 +7,7 @@ import { isTailnetIPv4 } from "../../hosts/fields";
 import { type HostEntry } from "../newHosts";
 import { type SeenDevice } from "./match";
 import { newEntry } from "../../components/rentals/newEntry";
+import { type FleetId, inFleet } from "../../hosts/plan/fleetId";
 
 /**
  * Returns a disabled entry for each connected device, which has the device's name and is reached over the tailnet.
@@ -15,11 +16,12 @@ import { newEntry } from "../../components/rentals/newEntry";
 export function adoptDevices(
   unclaimed: readonly SeenDevice[],
   fleet: Pick<CheckedInventory, "hosts" | "names">,
+  fleetId?: FleetId,
 ): Map<string, HostEntry> {
-  const taken = new Set(fleet.names.map(deviceName));
+  const taken = new Set(fleet.names.map((name) => deviceName(name)));
   const added = new Map<string, HostEntry>();
   for (const { hostname, addresses, isConnected } of unclaimed) {
-    const name = deviceName(hostname);
+    const name = deviceName(hostname).replace(new RegExp(`^${inFleet("", fleetId)}`), "");
     const address = addresses.find(isTailnetIPv4);
     if (!isConnected || address === undefined || name === "" || taken.has(name)) continue;
     taken.add(name);

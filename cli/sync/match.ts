@@ -3,6 +3,7 @@
 import { isTailnetIPv4 } from "../../hosts/fields";
 import { deviceName } from "../../hosts/plan/deviceName";
 import { type Device } from "../../components/tailnet/api";
+import { type FleetId } from "../../hosts/plan/fleetId";
 
 /** A device from the API or the stack's outputs. */
 export interface SeenDevice {
@@ -60,8 +61,9 @@ export function matchDevices(
   devices: readonly SeenDevice[],
   tags: readonly string[],
   isComplete = true,
+  fleetId?: FleetId,
 ): Matching {
-  const names = [...hosts.keys()].map(deviceName);
+  const names = [...hosts.keys()].map((host) => deviceName(host, fleetId));
   const labels = new Set(names);
   const alike: string[] = [];
   // If the name was taken, the device has another: `gpu-7-1` still has the host name `gpu-7`.
@@ -74,7 +76,7 @@ export function matchDevices(
   const doubles: { host: string; device: SeenDevice }[] = [];
   const claimed = new Set<SeenDevice>();
   for (const [host, before] of [...hosts].sort(([a], [b]) => (a < b ? -1 : 1))) {
-    const label = deviceName(host);
+    const label = deviceName(host, fleetId);
     const isNamed = (device: SeenDevice) => labelOf(device) === label;
     const isRecorded = (device: SeenDevice) =>
       before !== null &&

@@ -6,7 +6,6 @@ import { hostList } from "../../components/fleet/report/hostList";
 import { type FleetPlan } from "../../hosts/plan/types";
 import { TailnetApi } from "../../components/tailnet/api";
 import { TailnetApiError } from "../../components/tailnet/http";
-import { VOTER_TAG } from "../../components/tailnet/policy";
 import { fleetTags } from "../../components/tailnet/tags";
 import { planOrErrors, readInventory } from "../inventoryFile";
 import { addHosts, renderHosts } from "../newHosts";
@@ -21,6 +20,7 @@ import { leftAtFormerAddresses } from "./formerAddresses";
 import { fromApi, type Matching, matchDevices, type SeenDevice } from "./match";
 import { nextStep } from "./providerReport";
 import { tailscaleAccess } from "./tailscaleAccess";
+import { providerTag, voterTag } from "../../hosts/plan/fleetId";
 
 export interface SyncOptions {
   readonly file?: string;
@@ -54,14 +54,18 @@ export async function runSyncTailscale(options: SyncOptions): Promise<void> {
   const inUse = [...fleet.hosts].filter(([name]) => !isLeaving(plan, name));
   const hosts = new Map(inUse.map(([name, host]) => [name, host.tailnetAddress]));
   // Devices may still exist after the last host of their provider has left the file.
-  const providers = [...fleet.hosts.values()].map(({ provider }) => `tag:${provider}-nodes`);
-  const tags = [VOTER_TAG, ...fleetTags(plan, providers)];
+  const providers = [...fleet.hosts.values()].map(({ provider }) =>
+    providerTag(provider, plan.fleetId),
+  );
+  const tags = [voterTag(plan.fleetId), ...fleetTags(plan, providers)];
   // The stack's outputs list only devices of deployed hosts.
   const isComplete = options.from === undefined;
-  const matching = matchDevices(hosts, devices, tags, isComplete);
+  const matching = matchDevices(hosts, devices, tags, isComplete, plan.fleetId);
   const edited = editAddresses(text, matching.changes);
   const { refused } = edited;
-  const added = options.adopt ? adoptDevices(matching.unclaimed, fleet) : new Map<string, never>();
+  const added = options.adopt
+    ? adoptDevices(matching.unclaimed, fleet, plan.fleetId)
+    : new Map<string, never>();
   const extended = addHosts(edited.text, added);
   const after = extended ?? edited.text;
   const isWritten = options.write === true && after !== text;

@@ -5,7 +5,14 @@ import { type Drift } from "../host/compare";
 import { type Facts } from "../host/facts";
 import { findStorageProblem } from "../host/facts/storage";
 import { type ProbeResult } from "../host/probe/types";
-import { HOST_KEY_CHANGED, LIMITED, PROBE_OFF, UNREACHABLE, UNTRUSTED } from "./conditions/probe";
+import {
+  HOST_KEY_CHANGED,
+  LIMITED,
+  OTHER_FLEET,
+  PROBE_OFF,
+  UNREACHABLE,
+  UNTRUSTED,
+} from "./conditions/probe";
 import { hold, type Waiting } from "./conditions/hold";
 
 export type CommandDecision =
@@ -52,6 +59,7 @@ function whyUnusable(probe: ProbeResult): Waiting | undefined {
     case "ready":
       return undefined;
     case "degraded":
+      if (probe.hasOtherOwner) return hold(OTHER_FLEET, probe.reason);
       // If there are facts, work can begin: `prepare` installs what is missing, such as Python.
       return factsOf(probe) ? undefined : hold(UNREACHABLE, `degraded: ${probe.reason}`);
     case "slow":
@@ -59,8 +67,9 @@ function whyUnusable(probe: ProbeResult): Waiting | undefined {
     case "untrusted":
       return hold(UNTRUSTED, `untrusted: ${probe.reason}`);
     case "unreachable": {
+      if (probe.isAssumed) return hold(PROBE_OFF, probe.reason);
       const entry = probe.kind === "host-key-changed" ? HOST_KEY_CHANGED : UNREACHABLE;
-      return hold(probe.isAssumed ? PROBE_OFF : entry, `unreachable: ${probe.reason}`);
+      return hold(entry, `unreachable: ${probe.reason}`);
     }
   }
 }

@@ -4,6 +4,7 @@ import { shellWord } from "../../hosts/finding";
 import { DOWNGRADE_VARIABLE } from "../version";
 
 export const CHOWN = "P2P_CHOWN";
+export const CLAIM_HOSTS = "P2P_CLAIM_HOSTS";
 export const LEAVE_DATA = "P2P_LEAVE_DATA";
 export const ALLOW_CUT_OFF = "P2P_ALLOW_CUT_OFF";
 /** Ends the reason of a hold that this variable lifts. */
@@ -15,6 +16,7 @@ export const INSTALLED_VARIABLE = "P2P_INSTALLED";
 /** Maps each variable to the help of its flag. */
 export const OVERRIDES: Readonly<Record<string, string>> = {
   [CHOWN]: "give the old daemon's files to the new daemon's user",
+  [CLAIM_HOSTS]: "take hosts that belong to a fleet with another p2p:fleetId",
   [LEAVE_DATA]: "move a daemon to another folder without its data",
   [ALLOW_CUT_OFF]: "go ahead although nodes lose contact, or the run its SSH over the tailnet",
   [ALLOW_NO_TORCH]: "take over a host whose new daemon would lack torch",

@@ -102,6 +102,8 @@ export function comparePrepare(spec: PrepareSpec, facts: Facts): Drift[] {
   if (facts.python === null) {
     return [{ what: "python3", want: "installed", is: "missing" }];
   }
+  if ((facts.fleetId ?? undefined) !== spec.fleetId)
+    drift.push({ what: "fleet ID", want: spec.fleetId ?? "none", is: facts.fleetId ?? "none" });
   if (facts.runner !== VENV_PYTHON) {
     const is = facts.oldEnvironment?.interpreter ?? facts.runner ?? "none";
     drift.push({ what: "interpreter", want: VENV_PYTHON, is });

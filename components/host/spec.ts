@@ -244,6 +244,8 @@ export interface FirewallSpec {
 /** Describes everything on a host that can change without a restart of the daemon. */
 export interface PreparePresent {
   readonly state: "present";
+  /** The host records `p2p:fleetId`, so that other fleets leave it alone. @default none */
+  readonly fleetId?: string;
   readonly node: string;
   readonly aiServicePath: string;
   readonly python: PythonSpec;

@@ -7,6 +7,7 @@ import { type ProviderName, PROVIDERS } from "../../hosts/providers";
 import { readSource } from "../host/sources";
 import { TAILSCALE_SITE } from "../host/pinnedPrograms";
 import { type TailnetPartOptions } from "../tailnet/part";
+import { type FleetId, inFleet, voterTag } from "../../hosts/plan/fleetId";
 
 export interface StartScriptOptions extends TailnetPartOptions {
   /** The tailnet's control server; null means Tailscale's own. */
@@ -82,11 +83,12 @@ export function renderStartScript(
   tailnet: StartScriptOptions | null,
   entryPoints: FleetEntryPoints | null = null,
   keys: Readonly<Record<string, string>> = {},
+  fleetId?: FleetId,
 ): string {
   const { form, limit }: Start = STARTS[provider];
   const body = [
-    ...(entryPoints ? [nodeText(provider, entryPoints)] : []),
-    ...(tailnet ? [tailnetText(provider, tailnet)] : []),
+    ...(entryPoints ? [nodeText(provider, entryPoints, fleetId)] : []),
+    ...(tailnet ? [tailnetText(provider, tailnet, fleetId)] : []),
   ].join("");
   const text =
     form === "command"
@@ -130,11 +132,16 @@ function userDataText(provider: StartProvider, keys: Readonly<Record<string, str
 const PRIVATE_FETCH = `
   printf 'header "Authorization: Basic %s"\\n' "\${P2P_MIRROR_AUTH:-}" | curl -K - -fsSL -o "$2" "$1"; return`;
 
-function tailnetText(provider: StartProvider, options: StartScriptOptions): string {
+function tailnetText(
+  provider: StartProvider,
+  options: StartScriptOptions,
+  fleetId: FleetId,
+): string {
   const { version, sha256, mirror, loginServer } = options;
   return fill("components/host/templates/start.sh", {
     provider,
     id: STARTS[provider].id,
+    fleet: inFleet("", fleetId),
     version,
     x86_64: sha256.x86_64 ?? "",
     aarch64: sha256.aarch64 ?? "",
@@ -151,7 +158,11 @@ function tailnetText(provider: StartProvider, options: StartScriptOptions): stri
 const IS_NODE =
   '[ "$(cat /etc/ringrift/node-id 2>&1)" != "$node" ] || { echo "$node is a node, and systemd runs it"; exit; }';
 
-function nodeText(provider: StartProvider, entryPoints: FleetEntryPoints): string {
+function nodeText(
+  provider: StartProvider,
+  entryPoints: FleetEntryPoints,
+  fleetId: FleetId,
+): string {
   const { entry, port, caFile, client } = entryPoints;
   return fill("components/host/templates/node.sh", {
     provider,
@@ -164,6 +175,7 @@ function nodeText(provider: StartProvider, entryPoints: FleetEntryPoints): strin
     // People read it in the sources.
     ask: readSource(`payload/start/${client === undefined ? "ask" : "fetch_client"}.py`)
       .replace(/^ *#.*\n/gm, "")
+      .replace(voterTag(undefined), voterTag(fleetId))
       .trim(),
   });
 }

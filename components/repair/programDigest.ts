@@ -58,15 +58,18 @@ function filesImportedBy(entries: readonly string[]): Set<string> {
   return files;
 }
 
-/** @param root folder of Pulumi.yaml */
-export function programDigest(root: string): string {
+/** Returns the files of the user's program, with those that name its packages. @param root folder of Pulumi.yaml */
+export function programFiles(root: string): string[] {
   const projectFiles = PROJECT_FILES.map((name) => join(root, name));
   const [main = root] = projectFiles.flatMap(mainOf);
   const files = filesImportedBy([main, ...mainOf(join(main, "package.json"))]);
   const manifests = [root, main].flatMap((folder) => MANIFESTS.map((name) => join(folder, name)));
-  const all = [...files, ...projectFiles, ...manifests].filter(isFile);
+  return [...new Set([...files, ...projectFiles, ...manifests])].filter(isFile);
+}
+
+export function programDigest(root: string): string {
   return shortDigest(
-    Object.fromEntries(all.map((file) => [relative(root, file), textDigest(file)])),
+    Object.fromEntries(programFiles(root).map((file) => [relative(root, file), textDigest(file)])),
   );
 }
 

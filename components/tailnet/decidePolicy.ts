@@ -5,9 +5,10 @@ import { readRules } from "./access/rules";
 import { isUntouched, withoutAllowAll } from "./defaultPolicy";
 import { type Breach, failingTests } from "./evaluate";
 import { canonical, formatDigest, readPolicy, valueOf } from "./hujson";
-import { foreignPart, isOurs, mergePolicy, type PolicyPart, otherOwners } from "./mergePolicy";
+import { mergePolicy, type PolicyPart, otherOwners } from "./mergePolicy";
 import { SSH_PORT } from "./policy";
 import { type Outside, replacementAdvice } from "./wideRules";
+import { fleetParts, foreignPart, otherFleets, withFleets } from "./otherFleets";
 
 /** Name of the live policy in messages. */
 export const LIVE = "the tailnet's policy";
@@ -49,21 +50,23 @@ export type PolicyDecision =
 /** @throws PolicyTextError when a text is invalid */
 export function decidePolicy(question: PolicyQuestion): PolicyDecision {
   const { live, part } = question;
-  const start = startOf(question);
+  const others = otherFleets(live, LIVE, part.fleetId);
+  const parts = [part, ...others];
+  const start = startOf(question, parts);
   if ("why" in start) return { kind: "held", why: start.why };
-  const text = mergePolicy(start.text, part, start.name);
+  const text = withFleets(start.text, start.name, parts);
   const tests = part.tests.map(({ value }) => value);
   const breaches = failingTests(text, tests, start.name);
   if (breaches.length > 0)
     return { kind: "held", why: whyFailing(breaches, text, start.name, question) };
   const memory = {
-    foreign: digest(foreignPart(text, part, start.name)),
+    foreign: digest(foreignPart(text, parts, start.name)),
     base: question.base && formatDigest(question.base.text),
   };
   const same =
     text === live ||
     (mergePolicy(live, part, LIVE) === live &&
-      memory.foreign === digest(foreignPart(live, part, LIVE)) &&
+      memory.foreign === digest(foreignPart(live, parts, LIVE)) &&
       (question.last === null || question.last.base === memory.base));
   const notes = [...start.notes, ...otherOwners(start.text, part, start.name)];
   if (same) return { kind: "in-order", memory, notes };
@@ -124,7 +127,7 @@ type Start =
   | { readonly why: string };
 
 /** Chooses the text into which the fleet's part is merged, or says why there is none. */
-function startOf(question: PolicyQuestion): Start {
+function startOf(question: PolicyQuestion, parts: readonly PolicyPart[]): Start {
   const { live, base, part, existing, last } = question;
   const fromLive = { text: live, name: LIVE, overwrite: true, notes: [] };
   const fromBase = base && { text: base.text, name: base.path, overwrite: true, notes: [] };
@@ -135,7 +138,7 @@ function startOf(question: PolicyQuestion): Start {
     return { ...(fromBase ?? adopted()), overwrite };
   }
   // Marks are comments, which may have been removed: a policy that contains all of our entries counts as ours too.
-  if (!isOurs(live, LIVE) && mergePolicy(live, part, LIVE) !== live) {
+  if (fleetParts(live, LIVE).length === 0 && mergePolicy(live, part, LIVE) !== live) {
     if (existing === "adopt" || (existing === "overwrite" && !fromBase)) return adopted();
     if (existing === "overwrite" && fromBase) return fromBase;
     return {
@@ -143,8 +146,8 @@ function startOf(question: PolicyQuestion): Start {
     };
   }
   if (!fromBase) return fromLive;
-  const liveDigest = digest(foreignPart(live, part, LIVE));
-  const isAsBase = liveDigest === digest(foreignPart(base.text, part, base.path));
+  const liveDigest = digest(foreignPart(live, parts, LIVE));
+  const isAsBase = liveDigest === digest(foreignPart(base.text, parts, base.path));
   if (isAsBase || existing === "overwrite" || last?.foreign === liveDigest) return fromBase;
   if (last?.base === formatDigest(base.text)) {
     const note = `the tailnet's policy was edited by hand, and the edit is kept: copy it into ${base.path}; until then changes of that file are not written`;

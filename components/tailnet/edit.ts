@@ -1,9 +1,16 @@
 /** Edits HuJSON text without changing anything else: comments, order and spacing belong to the user. */
 
 import { type Node, visit } from "jsonc-parser";
+import { type FleetId } from "../../hosts/plan/fleetId";
 
-/** Marks our entries, in the comment directly before each. */
-export const MARK = "p2p-fleet:";
+/** Returns the mark in the comment before each of a fleet's entries. Versions that know no ID leave one with an ID alone. */
+export const markFor = (fleetId: FleetId): string =>
+  fleetId === undefined ? "p2p-fleet:" : `p2p-fleet[${fleetId}]:`;
+
+/** Returns the fleets whose mark occurs anywhere in the text. */
+export const fleetsNamedIn = (text: string): FleetId[] => [
+  ...new Set([...text.matchAll(/p2p-fleet(?:\[([\w-]+)\])?:/g)].map(([, fleetId]) => fleetId)),
+];
 
 interface Token {
   readonly kind: "comment" | "comma";
@@ -69,8 +76,13 @@ function commentBefore(text: string, list: Node, index: number): Token | undefin
   return previous && !text.slice(from, comment.start).includes("\n") ? undefined : comment;
 }
 
-/** Returns the text of our mark on an entry; undefined if it has none. */
-export function markOf(text: string, list: Node, index: number): string | undefined {
+/** Returns the reason that follows the fleet's mark on an entry; undefined if it has none. */
+export function markOf(
+  text: string,
+  list: Node,
+  index: number,
+  fleetId: FleetId,
+): string | undefined {
   const comment = commentBefore(text, list, index);
   const words =
     comment &&
@@ -78,11 +90,12 @@ export function markOf(text: string, list: Node, index: number): string | undefi
       .slice(comment.start + 2, comment.end)
       .replace(/\*\/$/, "")
       .trim();
-  return words?.startsWith(MARK) ? words : undefined;
+  const mark = markFor(fleetId);
+  return words?.startsWith(mark) ? words.slice(mark.length).trim() : undefined;
 }
 
-export function isMarked(text: string, list: Node, index: number): boolean {
-  return markOf(text, list, index) !== undefined;
+export function isMarked(text: string, list: Node, index: number, fleetId: FleetId): boolean {
+  return markOf(text, list, index, fleetId) !== undefined;
 }
 
 /** Moves an entry's mark to the next entry. */
@@ -101,13 +114,15 @@ function eolOf(text: string): string {
 }
 
 /** Removes a marked entry with its mark and comma. Other comments around it stay. */
-export function removeEntry(text: string, list: Node, index: number): string {
+export function removeEntry(text: string, list: Node, index: number, fleetId: FleetId): string {
   const entry = list.children?.[index];
   if (!entry) return text;
   const next = list.children?.[index + 1];
   const after = tokensBetween(text, endOf(entry), next?.offset ?? endOf(list) - 1);
   const comma = after.find(({ kind }) => kind === "comma");
-  const comment = isMarked(text, list, index) ? commentBefore(text, list, index) : undefined;
+  const comment = isMarked(text, list, index, fleetId)
+    ? commentBefore(text, list, index)
+    : undefined;
   const ranges = [
     ...(comma ? [[comma.start, comma.end] as const] : []),
     [entry.offset, endOf(entry)] as const,

@@ -35,6 +35,7 @@ import { tailscaledNotices, teamDeviceNotices } from "./resources/notices";
 import { deleteAbandonedDevices } from "./resources/abandoned";
 import { deleteLeftDevices } from "./resources/devices";
 import { TailnetRun } from "./resources/run";
+import { deviceTagsOf } from "./resources/policy";
 
 export const tailnetFeature: Feature = async (start, before = []) => {
   const { config, previous, partial } = start;
@@ -143,9 +144,6 @@ function beginTailnet(
   settings: NonNullable<RunStart["config"]["tailnet"]>,
 ): Promise<TailnetRun> {
   const { config, plan, previous, partial, now } = start;
-  const deviceTags = Object.fromEntries(
-    Object.entries(previous.devices).map(([host, device]) => [host, device?.tags ?? []]),
-  );
   return TailnetRun.begin(start, {
     config,
     directory: config.origin.directory,
@@ -153,7 +151,7 @@ function beginTailnet(
     plan,
     now,
     previous: previous.tailnet,
-    deviceTags,
+    deviceTags: deviceTagsOf(previous),
     leftOut: partial.leftOut,
   });
 }

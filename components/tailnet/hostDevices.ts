@@ -12,6 +12,7 @@ import { isForeign, type Machine, machineOf } from "../host/machine";
 import { INTERNET, type Peer, subnetPeer } from "./access/selectors";
 import { type Device } from "./api";
 import { type Survey } from "./survey";
+import { inFleet } from "../../hosts/plan/fleetId";
 
 /** What a host has said of its device, in this run or an earlier one. */
 interface Report {
@@ -98,13 +99,13 @@ function deviceOf(host: HostPlan, sources: DeviceSources): HostDevice | undefine
 /** Returns whether a device has a name or a tag that neither a run nor our start script would have given it. */
 function isTaggedByHand(
   { name, provider }: HostPlan,
-  { seen, fleetTags, tagsOnTakeover }: DeviceSources,
+  { plan, seen, fleetTags, tagsOnTakeover }: DeviceSources,
 ): boolean {
   const { tailnet, container } = seen.get(name) ?? {};
   if (tagsOnTakeover || !tailnet?.hostname || tailnet.loggedIn) return false;
   const isOurName =
-    tailnet.hostname === deviceName(name) ||
-    (container && tailnet.hostname.startsWith(`${provider}-`));
+    tailnet.hostname === deviceName(name, plan.fleetId) ||
+    (container && tailnet.hostname.startsWith(inFleet(`${provider}-`, plan.fleetId)));
   return !isOurName || tailnet.tags.some((tag) => !fleetTags.includes(tag));
 }
 
@@ -121,7 +122,7 @@ function fromApi(
     devices.find(({ addresses }) => addresses.includes(address ?? ""));
   const written = at(sources.written.get(name));
   const remembered = at(sources.last.teamDevices[name]?.addresses[0]);
-  const names = [deviceName(name), host.connection?.host ?? name];
+  const names = [deviceName(name, sources.plan.fleetId), host.connection?.host ?? name];
   const named = devices.find((device) => names.some((one) => isNameOf(one, device.name)));
   const reported = at(report?.addresses[0]);
   const claimed = reported && mayClaim(name, reported, sources) ? reported : undefined;

@@ -8,6 +8,7 @@ import { looksLikeTailnet } from "../host/join";
 import { idOf } from "./hostDevices";
 import { type Device } from "./api";
 import { type KnownDevice } from "../fleet/state/tailnet";
+import { type FleetId } from "../../hosts/plan/fleetId";
 
 /**
  * Returns the devices of a host that has left. A host reports its own addresses and chooses its own name, so either may
@@ -20,6 +21,7 @@ export function devicesOfLeftHost(
   { addresses, tag, rentalId }: KnownDevice,
   devices: readonly Device[],
   staying: readonly string[],
+  fleetId?: FleetId,
 ): Device[] {
   const hasAddress = (device: Device, among: readonly string[]): boolean =>
     device.addresses.some((address) => among.includes(address));
@@ -28,7 +30,9 @@ export function devicesOfLeftHost(
     if (hasAddress(device, staying)) return false;
     if (rentalId !== undefined && idOf(device) === rentalId) return true;
     if (!device.tags.includes(tag)) return false;
-    return device.hostname.toLowerCase() === deviceName(host) || hasAddress(device, addresses);
+    return (
+      device.hostname.toLowerCase() === deviceName(host, fleetId) || hasAddress(device, addresses)
+    );
   });
 }
 
@@ -44,7 +48,10 @@ export function hostsDialledOverTailnet(
   const dialled = [...plan.hosts.values()].filter((host) => {
     if (host.action !== "deploy") return !isGone(host) && last.includes(host.name);
     const address = host.connection.host;
-    if (/\.ts\.net\.?$/i.test(address) || looksLikeTailnet(address, deviceName(host.name)))
+    if (
+      /\.ts\.net\.?$/i.test(address) ||
+      looksLikeTailnet(address, deviceName(host.name, plan.fleetId))
+    )
       return true;
     // A host keeps its device by being listed here, so its own word counts only for a short name, as MagicDNS has them.
     const session = factsOf(host.name)?.sshSession;

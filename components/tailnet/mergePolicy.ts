@@ -4,17 +4,17 @@
  */
 
 import { type Node } from "jsonc-parser";
-import { append, isMarked, MARK, markOf, moveMark, oneLine, removeEntry } from "./edit";
+import { append, isMarked, markFor, markOf, moveMark, oneLine, removeEntry } from "./edit";
 import {
   canonical,
   parseHujson,
   placeOf,
   PolicyTextError,
-  readPolicy,
   rejectDuplicates,
   section,
   valueOf,
 } from "./hujson";
+import { type FleetId } from "../../hosts/plan/fleetId";
 
 /** A rule or a test, with its reason for the comment. */
 export interface OwnedEntry {
@@ -28,6 +28,7 @@ export type ListName = (typeof LISTS)[number];
 
 /** The fleet's part of a policy. */
 export interface PolicyPart extends Readonly<Record<ListName, readonly OwnedEntry[]>> {
+  readonly fleetId?: FleetId;
   /** Tags and their owners, who may assign them to devices. */
   readonly tagOwners: Readonly<Record<string, readonly string[]>>;
 }
@@ -41,7 +42,7 @@ export function mergePolicy(text: string, part: PolicyPart, name: string): strin
     (result, [tag, owners]) => mergeTag(result, tag, owners, name),
     text,
   );
-  return LISTS.reduce((result, list) => mergeList(result, list, part[list], name), owned);
+  return LISTS.reduce((result, list) => mergeList(result, list, part, name), owned);
 }
 
 /** Adds a tag's owners, and keeps its other ones. Tags are never removed, because devices may have them. */
@@ -64,30 +65,27 @@ function mergeTag(text: string, tag: string, owners: readonly string[], name: st
   );
 }
 
-function mergeList(
-  text: string,
-  key: ListName,
-  wanted: readonly OwnedEntry[],
-  name: string,
-): string {
+function mergeList(text: string, key: ListName, part: PolicyPart, name: string): string {
+  const { [key]: wanted, fleetId } = part;
   const root = parseHujson(text, name);
   const list = section(root, key, "array", name);
   if (!list) {
     if (wanted.length === 0) return text;
     const withSection = append(text, root, [`"${key}": []`]);
-    return mergeList(withSection, key, wanted, name);
+    return mergeList(withSection, key, part, name);
   }
-  const strayed = firstMisplaced(text, list, wanted);
-  if (strayed !== undefined) return mergeList(moveMark(text, list, strayed), key, wanted, name);
-  const surplus = firstSurplus(text, list, wanted);
-  if (surplus !== undefined) return mergeList(removeEntry(text, list, surplus), key, wanted, name);
+  const strayed = firstMisplaced(text, list, wanted, fleetId);
+  if (strayed !== undefined) return mergeList(moveMark(text, list, strayed), key, part, name);
+  const surplus = firstSurplus(text, list, wanted, fleetId);
+  if (surplus !== undefined)
+    return mergeList(removeEntry(text, list, surplus, fleetId), key, part, name);
   // An entry with the same meaning is enough, whoever wrote it.
   const present = (list.children ?? []).map((entry) => canonical(valueOf(entry)));
   const missing = wanted.filter(({ value }) => !present.includes(canonical(value)));
   return append(
     text,
     list,
-    missing.map(({ why, value }) => `// ${MARK} ${why}\n${oneLine(value)}`),
+    missing.map(({ why, value }) => `// ${markFor(fleetId)} ${why}\n${oneLine(value)}`),
   );
 }
 
@@ -96,13 +94,14 @@ function firstMisplaced(
   text: string,
   list: Node,
   wanted: readonly OwnedEntry[],
+  fleetId: FleetId,
 ): number | undefined {
   const entries = list.children ?? [];
   const values = entries.map((entry) => canonical(valueOf(entry)));
   const index = entries.findIndex((_, place) => {
-    const mark = markOf(text, list, place);
-    if (mark === undefined || markOf(text, list, place + 1) !== undefined) return false;
-    const meant = wanted.find(({ why }) => mark === `${MARK} ${why}`);
+    const mark = markOf(text, list, place, fleetId);
+    if (mark === undefined || markOf(text, list, place + 1, fleetId) !== undefined) return false;
+    const meant = wanted.find(({ why }) => mark === why);
     const value = meant && canonical(meant.value);
     return value !== undefined && values[place] !== value && values[place + 1] === value;
   });
@@ -110,12 +109,18 @@ function firstMisplaced(
 }
 
 /** Returns the index of a marked entry that is no longer wanted or is duplicated. */
-function firstSurplus(text: string, list: Node, wanted: readonly OwnedEntry[]): number | undefined {
+function firstSurplus(
+  text: string,
+  list: Node,
+  wanted: readonly OwnedEntry[],
+  fleetId: FleetId,
+): number | undefined {
   const values = new Set(wanted.map(({ value }) => canonical(value)));
   const seen = new Set<string>();
   const index = (list.children ?? []).findIndex((entry, place) => {
     const value = canonical(valueOf(entry));
-    const isSurplus = isMarked(text, list, place) && (!values.has(value) || seen.has(value));
+    const isSurplus =
+      isMarked(text, list, place, fleetId) && (!values.has(value) || seen.has(value));
     seen.add(value);
     return isSurplus;
   });
@@ -139,43 +144,18 @@ export function otherOwners(text: string, part: PolicyPart, name: string): strin
   });
 }
 
-/** Returns the marked entries of a policy. */
-export function markedPart(text: string, name: string): PolicyPart {
+/** Returns the entries of a policy that have the fleet's mark. */
+export function markedPart(text: string, name: string, fleetId: FleetId): PolicyPart {
   const root = parseHujson(text, name);
   const entriesOf = (key: ListName): OwnedEntry[] => {
     const list = section(root, key, "array", name);
     return (list?.children ?? []).flatMap((entry, index) => {
-      const why = list && markOf(text, list, index)?.slice(MARK.length).trim();
+      const why = list && markOf(text, list, index, fleetId);
       return why === undefined
         ? []
         : [{ why, value: Object(valueOf(entry)) as OwnedEntry["value"] }];
     });
   };
   const lists = Object.fromEntries(LISTS.map((key) => [key, entriesOf(key)]));
-  return { tagOwners: {}, ...(lists as Record<ListName, OwnedEntry[]>) };
-}
-
-/** Returns whether the policy contains marked entries. */
-export function isOurs(text: string, name: string): boolean {
-  const part = markedPart(text, name);
-  return LISTS.some((key) => part[key].length > 0);
-}
-
-/** Returns the normalized text of everything in a policy that is not ours. */
-export function foreignPart(text: string, part: PolicyPart, name: string): string {
-  const root = parseHujson(text, name);
-  const policy = readPolicy(text, name);
-  for (const key of LISTS) {
-    const list = section(root, key, "array", name);
-    const ours = new Set(part[key].map(({ value }) => canonical(value)));
-    const kept = (list?.children ?? [])
-      .filter((_, index) => !list || !isMarked(text, list, index))
-      .map(valueOf)
-      .filter((value) => !ours.has(canonical(value)));
-    policy[key] = kept.length > 0 ? kept : undefined;
-  }
-  const tags = Object.entries((policy["tagOwners"] ?? {}) as Record<string, unknown>);
-  const foreign = tags.filter(([tag]) => !Object.hasOwn(part.tagOwners, tag));
-  policy["tagOwners"] = foreign.length > 0 ? Object.fromEntries(foreign) : undefined;
-  return canonical(policy);
+  return { fleetId, tagOwners: {}, ...(lists as Record<ListName, OwnedEntry[]>) };
 }

@@ -9,6 +9,9 @@ import { EMPTY_PART, SOCKS_CLIENT } from "../host/hostPart";
 import { BASE, TAILSCALED, toolPath } from "../host/names";
 import { type HostPart, type Tool } from "../host/spec";
 import { networkingOf, ownMode } from "./networking";
+import { type FleetId } from "../../hosts/plan/fleetId";
+import { deviceName } from "../../hosts/plan/deviceName";
+import { type JoinSpec } from "../host/join";
 
 /** The socket is at tailscaled's default, so that `tailscale status` works without options. */
 export const TAILNET_SOCKET = "/run/tailscale/tailscaled.sock";
@@ -118,4 +121,14 @@ function tool(name: string, { version, sha256, mirror }: TailnetPartOptions): To
     version,
     sources: { ...(x86 && { x86_64: x86 }), ...(arm && { aarch64: arm }) },
   };
+}
+
+/** Returns the wanted state of the host's device. */
+export function joinSpec(
+  host: DeployHostPlan,
+  loginServer: string | null,
+  fleetId: FleetId,
+): JoinSpec {
+  const hostname = deviceName(host.name, fleetId);
+  return { node: host.name, hostname, tags: host.authKey.tags, loginServer, acceptDns: false };
 }

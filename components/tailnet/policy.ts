@@ -6,14 +6,13 @@
 import { type FleetPlan } from "../../hosts/plan/types";
 import { type OwnedEntry, type PolicyPart } from "./mergePolicy";
 import { deployedHosts, fleetTags } from "./tags";
+import { type FleetId, tagOf, voterTag } from "../../hosts/plan/fleetId";
 
-/** Effective voters have this tag besides that of their class. */
-export const VOTER_TAG = "tag:p2p-voters";
 /**
  * No device has this tag: in the tests it stands for devices outside the fleet. With a policy that allows everything,
  * these tests fail.
  */
-export const OUTSIDE_TAG = "tag:p2p-outside";
+const outsideTag = (fleetId: FleetId): string => tagOf("p2p-outside", fleetId);
 
 export const SSH_PORT = 22;
 
@@ -56,7 +55,10 @@ export function policyPart(plan: FleetPlan, options: PolicyOptions): PolicyPart 
     ...sshGrants(tags, options),
   ];
   return {
-    tagOwners: Object.fromEntries([...tags, OUTSIDE_TAG].map((tag) => [tag, options.owners])),
+    fleetId: plan.fleetId,
+    tagOwners: Object.fromEntries(
+      [...tags, outsideTag(plan.fleetId)].map((tag) => [tag, options.owners]),
+    ),
     grants: tags.length === 0 ? [] : grants,
     ssh: tags.length === 0 || options.sshFrom.length === 0 ? [] : [sshRule(tags, options)],
     tests: tags.length === 0 ? [] : policyTests(plan, tags, ports),
@@ -130,7 +132,7 @@ function sshRule(tags: readonly string[], { sshFrom, sshUsers }: PolicyOptions):
 function policyTests(plan: FleetPlan, tags: readonly string[], ports: Ports): OwnedEntry[] {
   const voters = deployedHosts(plan).filter((host) => host.voter);
   const voterPorts = [...new Set(voters.map((host) => host.networkPort))].sort((a, b) => a - b);
-  const accept = voterPorts.map((port) => `${VOTER_TAG}:${port}`);
+  const accept = voterPorts.map((port) => `${voterTag(plan.fleetId)}:${port}`);
   const ssh = tags.map((tag) => `${tag}:${SSH_PORT}`);
   const daemons = [...ports].flatMap(([port, to]) => to.map((tag) => `${tag}:${port}`));
   return [
@@ -140,7 +142,7 @@ function policyTests(plan: FleetPlan, tags: readonly string[], ports: Ports): Ow
     })),
     {
       why: "a node outside the fleet reaches nothing of it",
-      value: { src: OUTSIDE_TAG, proto: "tcp", deny: [...daemons, ...ssh].sort() },
+      value: { src: outsideTag(plan.fleetId), proto: "tcp", deny: [...daemons, ...ssh].sort() },
     },
   ];
 }

@@ -18,7 +18,7 @@ export function withRevocations(
   wanted: PolicyPart,
   staying: readonly Peer[],
 ): string {
-  const present = markedPart(live, LIVE);
+  const present = markedPart(live, LIVE, wanted.fleetId);
   const kept = new Set([
     ...selectorsOf(wanted),
     ...staying.flatMap(({ tags, addresses }) => [...tags, ...addresses]),

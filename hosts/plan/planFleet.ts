@@ -26,8 +26,11 @@ import { jobSwitchesOf, trainsOnGpu } from "./training";
 import { type DeployHostPlan, type Failover, type FleetPlan, type HostPlan } from "./types";
 import { planVoters } from "./voters";
 import { PathsByNode } from "./nodePaths";
+import { type FleetId, providerTag, voterTag } from "./fleetId";
 
 export interface PlanOptions {
+  /** `p2p:fleetId`. @default none */
+  readonly fleetId?: string;
   /** The host on which the program runs (`p2p:controller`); only this one may have `ssh_host: localhost`. */
   readonly controller?: string;
   /** Names of the nodes' tunnels (`p2p:cloudflare`); undefined: there are no tunnels. */
@@ -80,6 +83,7 @@ export function planFleet(fleet: CheckedInventory, options: PlanOptions = {}): F
     options.failover,
   );
   const context: Context = {
+    fleetId: options.fleetId,
     fleet,
     voters,
     relays,
@@ -99,6 +103,7 @@ export function planFleet(fleet: CheckedInventory, options: PlanOptions = {}): F
       : fleet.methods,
   };
   const plan = {
+    ...(options.fleetId !== undefined && { fleetId: options.fleetId }),
     hosts: new Map(
       names.map((name) => [name, planHost(name, decisions.get(name) as Decision, context)]),
     ),
@@ -134,6 +139,7 @@ function planRelays(
 }
 
 interface Context {
+  readonly fleetId: FleetId;
   readonly fleet: CheckedInventory;
   readonly voters: FleetPlan["voters"];
   readonly relays: readonly string[];
@@ -256,8 +262,8 @@ function planDeployment(
     authKey: {
       class: `${host.provider}-nodes`,
       tags: [
-        `tag:${host.provider}-nodes`,
-        ...(context.effective.has(host.name) ? ["tag:p2p-voters"] : []),
+        providerTag(host.provider, context.fleetId),
+        ...(context.effective.has(host.name) ? [voterTag(context.fleetId)] : []),
       ].sort(),
     },
   };

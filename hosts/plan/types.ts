@@ -206,6 +206,8 @@ export interface Failover {
 }
 
 export interface FleetPlan {
+  /** `p2p:fleetId`, with which the fleet's tags and device names begin. @default none */
+  readonly fleetId?: string;
   /** Every host of the file, sorted by name. */
   readonly hosts: ReadonlyMap<string, HostPlan>;
   readonly voters: VoterPlan;

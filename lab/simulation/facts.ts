@@ -77,6 +77,7 @@ function preparedFacts(host: SimulatedHost): object {
   const has = (name: string) => services.some((service) => service.name === name);
   return {
     ...{ runner: VENV_PYTHON, writtenBy: THIS_VERSION, lacksDataGuard: host.lacksDataGuard },
+    fleetId: host.prepared?.fleetId ?? null,
     killGuard: host.text(`${BASE}/kill-guard`)?.endsWith("off\n") ? "inactive" : "active",
     tools: Object.fromEntries(
       tools.map(({ name, version, sources, wheel }) => [

@@ -1,4 +1,4 @@
-"""Records which version of p2p-fleet has last changed this host, and in which format it left it."""
+"""Records which fleet and which version of p2p-fleet have last changed this host."""
 
 from __future__ import annotations
 
@@ -56,3 +56,20 @@ def admit(run: Run, allows_downgrade: bool = False) -> None:
         run.step("p2p-fleet version", record)
     else:
         record()
+
+
+def fleet_id() -> str | None:
+    found = state.load().get("fleetId")
+    return found if isinstance(found, str) else None
+
+
+def claim(run: Run, wanted: str | None) -> None:
+    """Records the fleet's ID before anything is installed, so that other fleets keep away."""
+    before = fleet_id()
+
+    def write() -> tuple[str, str]:
+        state.update(fleetId=wanted)
+        return before or "none", wanted or "none"
+
+    if before != wanted:
+        run.step("fleet ID", write)

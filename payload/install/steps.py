@@ -103,6 +103,7 @@ def prepare(folder: NodeFolder, programs: dict[str, str]) -> dict[str, Any]:
     def locked(run: journal.Run, _: object) -> None:
         with open(state.lock()):
             written_by.admit(run, folder.allows_downgrade)
+            written_by.claim(run, folder.prepare.get("fleetId"))
             launchd.prepare(run, folder, programs)
 
     with open(AGENT_LOG, "a", encoding="utf-8") as log, contextlib.redirect_stdout(log):

@@ -108,21 +108,27 @@ export class SimulatedStack<Hosts extends Connector = SimulatedHosts> {
     }
   }
 
-  private config() {
-    const text = (value: unknown) => (typeof value === "string" ? value : JSON.stringify(value));
-    const values = Object.entries(this.settings).map(([key, value]) => [
+  /** Returns the settings as Pulumi passes them to the program. */
+  settingTexts(): [string, string][] {
+    return Object.entries(this.settings).map(([key, value]) => [
       key.includes(":") ? key : `p2p:${key}`,
-      text(value),
+      typeof value === "string" ? value : JSON.stringify(value),
     ]);
-    const secrets = SECRETS.map((name) => `p2p:${name}`);
-    pulumi.runtime.setAllConfig(Object.fromEntries(values), secrets);
+  }
+
+  inventoryText(): string {
     const hosts = Object.entries(this.entries).map(([name, entry]) => [
       name,
       { role: name === this.leader ? "coordinator" : "backbone", ...entry },
     ]);
-    const inventoryText = stringify({ p2p_voters: this.voters, hosts: Object.fromEntries(hosts) });
+    return stringify({ p2p_voters: this.voters, hosts: Object.fromEntries(hosts) });
+  }
+
+  private config() {
+    const secrets = SECRETS.map((name) => `p2p:${name}`);
+    pulumi.runtime.setAllConfig(Object.fromEntries(this.settingTexts()), secrets);
     const scope = { prefix: "", nonce: String(++this.runs), lastOutputs: this.outputs };
-    return { ...readConfig({ ...stackSource(), inventoryText }), scope };
+    return { ...readConfig({ ...stackSource(), inventoryText: this.inventoryText() }), scope };
   }
 }
 

@@ -4,7 +4,7 @@ import { DEFERRED, type Reason } from "../report/outcome";
 import { type Condition } from "./catalogue";
 
 export type WaitingCause =
-  "unreachable" | "untrusted" | "held" | "deferred" | "limited" | "blocked";
+  "unreachable" | "unchecked" | "untrusted" | "held" | "deferred" | "limited" | "blocked";
 
 export interface Hold extends Condition {
   /** Says what has to wait: every change of the host, its daemon's restart, its taking the lead, or its tailnet login. */

@@ -32,11 +32,19 @@ export const HOST_KEY_CHANGED = condition({
   remedy: "find out why, and only then run fleet trust --replace HOST",
 });
 
-export const PROBE_OFF = condition({
-  code: "not-probed",
+export const OTHER_FLEET = condition({
+  code: "other-fleet",
   light: "policy",
   scope: "host",
-  cause: "unreachable",
+  text: "The host belongs to a fleet with another ID.",
+  remedy: "remove it from this inventory, or take it with --claim-hosts",
+});
+
+export const PROBE_OFF = condition({
+  code: "not-probed",
+  light: "yellow",
+  scope: "host",
+  cause: "unchecked",
   text: "No host was probed, so none is changed.",
   remedy: "turn p2p:probe on",
 });

@@ -2,6 +2,8 @@
 
 import { type Facts } from "../../host/facts";
 import { type UnknownHosts } from "../state/leader";
+import { type FleetSettings } from "../settings/fleetSettings";
+import { type FleetPlan } from "../../../hosts/plan/types";
 
 export interface QueueView {
   /** All hosts of the inventory, also those that are switched off: the queue accepts these too. */
@@ -27,4 +29,14 @@ export function unknownHosts({ names, added, remembered, facts }: QueueView): Un
 export function inCopySince(unknown: UnknownHosts, { at }: Facts): UnknownHosts {
   const now = Math.floor(Date.parse(at) / 1000);
   return Object.fromEntries(Object.entries(unknown).map(([name, time]) => [name, time ?? now]));
+}
+
+/** Returns whether a run restarts the leader for a host that its queue does not know. */
+export function restartsForNewHosts(
+  { onboarding, inventoryCopy }: FleetSettings,
+  plan: FleetPlan,
+): boolean {
+  const leader = plan.hosts.get(plan.coordinator ?? "");
+  const isMac = leader?.action === "deploy" && leader.byInstaller === true;
+  return (onboarding === "automatic" || isMac) && inventoryCopy !== "none";
 }

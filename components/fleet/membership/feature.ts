@@ -28,6 +28,9 @@ import { runningOf, type Seen } from "./running";
 import { type Running } from "./voterChange";
 import { hasSwitched, outputsWith, sshHostsOf, withDeployed } from "./resources/outputs";
 import { inSafeOrder } from "./resources/tasks";
+import { isFirstRun, whyNotThisId } from "./owner";
+import { ConfigError } from "../resources/config";
+import { type FleetId } from "../../../hosts/plan/fleetId";
 
 const CHECKOUT_SHARED = condition({
   code: "checkout-shared",
@@ -44,7 +47,12 @@ export function isChangeHeld(runs: readonly FeatureRun[]): boolean {
   return runs.some((run) => run instanceof Membership && run.holdsAll);
 }
 
-export const membershipFeature: Feature = (start) => Promise.resolve(new Membership(start));
+export const membershipFeature: Feature = (start) => {
+  const { config, previous } = start;
+  const why = whyNotThisId(config.fleetId, config.scope.lastOutputs["fleetId"] as FleetId);
+  if (why !== undefined && !isFirstRun(previous.hosts)) throw new ConfigError(why);
+  return Promise.resolve(new Membership(start));
+};
 
 const note = (reason: string): Notice => ({ light: "green", reason });
 

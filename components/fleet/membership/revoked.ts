@@ -4,6 +4,7 @@ import { isGone } from "../../../hosts/plan/action";
 import { type HostPlan } from "../../../hosts/plan/types";
 import { matchesLimit } from "../limit";
 import { type CommandDecision } from "../commandDecision";
+import { OTHER_FLEET } from "../conditions/probe";
 
 /** `later` means that this run has to leave the host alone. */
 export type Revocation = "now" | "later" | "no";
@@ -33,7 +34,8 @@ export function revocationOf(departure: Departure, rules: RevocationRules): Revo
   if (!isGone(host) || !(rules.hasIdentity || mayStillRun)) return "no";
   if (rules.isHeld || !matchesLimit(name, rules.limit) || rules.votersElsewhere.includes(name))
     return "later";
-  if (removal?.kind !== "waiting") return "now";
+  // A host says itself to which fleet it belongs, so that must not delay its revocation.
+  if (removal?.kind !== "waiting" || removal.code === OTHER_FLEET.code) return "now";
   if (removal.cause === "limited") return "later";
   // With an identity it is out of the fleet anyway, and a compromised host must not be able to delay the rest.
   return !rules.hasIdentity && ["held", "deferred"].includes(removal.cause) ? "later" : "now";

@@ -5,6 +5,7 @@ import { brokersAmong } from "../../../hosts/plan/mailboxes";
 import { alikeDevices, deviceName } from "../../../hosts/plan/deviceName";
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
 import { isMapped, knownAddresses, type KnownAddresses } from "./routes";
+import { tagOf } from "../../../hosts/plan/fleetId";
 
 /** Voters and the leader have the role `voter`. payload/forwarder/auth/roles.py has what each role may ask. */
 export type Role = "voter" | "worker";
@@ -88,8 +89,10 @@ export function listNodes(
   const brokers = brokersAmong(relays, known.broker ?? null);
   const entries = deployed.map((host): [string, NodeEntry] => {
     // If two devices have the same name, the inventory's address is used.
-    const device = known.joins === true && !alike.has(deviceName(host.name));
-    return [host.name, nodeEntry(host, known, device)];
+    const device = deviceName(host.name, plan.fleetId);
+    const deviceTag = tagOf(host.authKey.class, plan.fleetId);
+    const isNamed = known.joins === true && !alike.has(device);
+    return [host.name, nodeEntry(host, known, isNamed ? { device, deviceTag } : {})];
   });
   const head = {
     methods: plan.methods.filter(
@@ -126,14 +129,18 @@ export function isWatched(host: DeployHostPlan): boolean {
   );
 }
 
-function nodeEntry(host: DeployHostPlan, known: KnownAddresses, device: boolean): NodeEntry {
+function nodeEntry(
+  host: DeployHostPlan,
+  known: KnownAddresses,
+  device: Pick<NodeEntry, "device" | "deviceTag">,
+): NodeEntry {
   const { tailscale, cloudflare, direct } = knownAddresses(host, known);
   return {
     number: host.number,
     port: host.port,
     ...(isWatched(host) ? { watch: true } : {}),
     ...(host.methods === null ? {} : { methods: host.methods }),
-    ...(device ? { device: deviceName(host.name), deviceTag: `tag:${host.authKey.class}` } : {}),
+    ...device,
     ...(tailscale === null ? {} : { tailscale }),
     ...(cloudflare === null ? {} : { cloudflare }),
     ...(direct === null

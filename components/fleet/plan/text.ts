@@ -28,14 +28,19 @@ function hostsIn({ entries }: ChangePlan, ...sections: Section[]): string[] {
 /** Returns a text such as `3 hosts to change, 1 to leave`, or undefined if nothing changes. */
 export function summarizePlan(plan: ChangePlan): string | undefined {
   const { entries, leaving } = plan;
-  const changing = hostsIn(plan, "irreversible", "restarts", "inPlace", "values").filter(
+  const changing = hostsIn(plan, "irreversible", "members", "restarts", "inPlace", "values").filter(
     (host) => !leaving.includes(host),
   );
-  const outside = entries.filter(({ section, hosts }) => section === "outside" || !hosts.length);
+  const countIn = (wanted: Section) => entries.filter(({ section }) => section === wanted).length;
+  const outside = entries.filter(
+    ({ section, hosts }) => section === "outside" || (section === "irreversible" && !hosts.length),
+  );
   const parts = [
     changing.length > 0 && `${counted(changing.length, "host")} to change`,
     leaving.length > 0 && `${counted(leaving.length, "host")} to leave`,
     outside.length > 0 && `${counted(outside.length, "change")} outside the hosts`,
+    countIn("settings") > 0 && counted(countIn("settings"), "other setting"),
+    countIn("leftOut") > 0 && `${counted(countIn("leftOut"), "part")} not checked`,
   ];
   return parts.filter(Boolean).join(", ") || undefined;
 }

@@ -18,10 +18,13 @@ export interface Entry extends Change {
 /** Has each section's title, in the order in which they are shown. */
 export const SECTIONS = {
   irreversible: "Cannot be undone",
+  members: "Hosts, voters and leader",
   restarts: "Restarts",
   inPlace: "Without a restart of the daemon",
   values: "Changed values",
   outside: "Outside the hosts",
+  settings: "Other settings",
+  leftOut: "Left out of this plan",
   unprobed: "Not probed, and judged by the stack's state",
 } as const;
 

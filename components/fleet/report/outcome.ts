@@ -14,6 +14,8 @@ export type OutcomeKind =
   /** Its daemon runs but has no peer. */
   | "isolated"
   | "unreachable"
+  /** Not asked, because `p2p:probe` is off. */
+  | "unchecked"
   | "untrusted"
   | "absent"
   /** Self-managed, and its peers hear from it. */
@@ -74,6 +76,7 @@ export function debtsOf(
     outcomes.flatMap(({ host, kind, detail }): [string, Debt][] => {
       const old = previous[host];
       if (PENDING.includes(kind)) return [[host, { since: old?.since ?? now, why: detail }]];
+      if (kind === "unchecked" && old) return [[host, old]];
       return PASSED_OVER.includes(kind) && old?.why.startsWith(DEFERRED) ? [[host, old]] : [];
     }),
   );

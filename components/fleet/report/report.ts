@@ -113,6 +113,7 @@ const ORDER: readonly OutcomeKind[] = [
   "refused",
   "deferred",
   "awaited",
+  "unchecked",
   "limited",
   "planned",
   "changed",

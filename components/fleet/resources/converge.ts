@@ -109,7 +109,7 @@ function lastSources({ leftOut }: PartialRun, { sshHosts = {}, identity }: Previ
 }
 
 /** Collects the options from which the goals of all hosts are made. */
-async function goalOptions(start: RunStart, features: Features): Promise<GoalOptions> {
+export async function goalOptions(start: RunStart, features: Features): Promise<GoalOptions> {
   const { config, plan, text, previous } = start;
   const token = await tokenOf(config);
   const copy = withRelayModes(text, plan);

@@ -100,7 +100,7 @@ export class Features {
   /** `register` fills this in. */
   members: Members = new Map();
 
-  private constructor(private readonly runs: readonly FeatureRun[]) {}
+  private constructor(readonly runs: readonly FeatureRun[]) {}
 
   static async begin(features: readonly Feature[], start: RunStart): Promise<Features> {
     const runs: FeatureRun[] = [];

@@ -144,7 +144,11 @@ export function presentGoal(
   const rendered = renderSecrets(host, token, parts);
   // Without a secrets phase, `prepare` has to remove secret files of an earlier run.
   const isLast = rendered.files.length === 0 && Object.keys(facts?.secrets ?? {}).length > 0;
-  const prepare = { ...renderPrepare(host, render), ...(isLast ? { dropsSecrets: true } : {}) };
+  const prepare = {
+    ...renderPrepare(host, render),
+    ...(config.fleetId !== undefined && { fleetId: config.fleetId }),
+    ...(isLast ? { dropsSecrets: true } : {}),
+  };
   const activate = renderActivate(host, render);
   const secrets = rendered.files.length === 0 ? undefined : rendered;
   const request = {

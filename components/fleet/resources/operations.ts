@@ -11,6 +11,7 @@ import { engineCommand } from "./stackRun";
 
 /** A `planned` output follows from the inventory and the probe, while a `result` depends on how the run goes. */
 const OUTPUTS: Record<keyof FleetOutputs | "shared" | "repair", "planned" | "result" | "secret"> = {
+  fleetId: "planned",
   peers: "planned",
   seeds: "planned",
   voters: "planned",

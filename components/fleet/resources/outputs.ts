@@ -69,6 +69,8 @@ export interface DiscoveryNode {
 }
 
 export interface FleetOutputs {
+  /** `p2p:fleetId`; left out if the fleet has none. */
+  readonly fleetId?: string;
   /** Addresses that a new node gives as `--peers`: effective voters and relays. */
   readonly peers: readonly string[];
   /** A new node tries these addresses first. They are those of the effective voters. */
@@ -174,6 +176,7 @@ export function planOutputs(
   const { declared, effective, quorum, margin } = plan.voters;
   const addresses = (names: readonly string[]) => names.flatMap((name) => address(name, plan));
   return {
+    ...(plan.fleetId !== undefined && { fleetId: plan.fleetId }),
     peers: addresses([...new Set([...effective, ...plan.relays])].sort()),
     seeds: addresses(effective),
     voters: declared,

@@ -16,16 +16,20 @@ import { findNoContact, type NoContact } from "../report/noContact";
 import { type TaskResult } from "./task";
 import { withPython } from "./withoutPython";
 import { correctedGoal, type HostGoal, type GoalOptions } from "./goals";
+import { CLAIM_HOSTS, isSet } from "../overrides";
+import { asOwnHost } from "../membership/owner";
 
 async function probe(
   goals: readonly HostGoal[],
-  { connector, config: { probeParallel, probeSeconds } }: RunStart,
+  { connector, config: { probeParallel, probeSeconds, fleetId } }: RunStart,
   onResult?: ProbeOptions["onResult"],
 ): Promise<ReadonlyMap<string, ProbeResult>> {
-  return connector.probe(
+  const probes = await connector.probe(
     goals.map((goal) => goal.target),
     { parallel: probeParallel, longest: probeSeconds * 1000, onResult },
   );
+  if (isSet(CLAIM_HOSTS)) return probes;
+  return new Map([...probes].map(([name, one]) => [name, asOwnHost(one, fleetId)]));
 }
 
 /** Probes the hosts, and corrects the goal of each whose service manager or network differs from the inventory's. */

@@ -44,11 +44,14 @@ import { hasWork } from "./stage";
 import { failRun, logError } from "./stackRun";
 import { makePlan } from "../plan/resources/makePlan";
 import { missingCommitNotices } from "../plan/resources/missingCommit";
-import { announcedChanges, logWarnings } from "../plan/resources/previewLog";
+import { announcedChanges, leaveOut, logWarnings } from "../plan/resources/previewLog";
 import { stepEntries } from "../plan/steps";
 import { type ChangePlan } from "../plan/types";
 import { type HostCommit } from "../report/commits";
 import { PARTIAL_RUN } from "./partialRun";
+import { PROBE_OFF } from "../conditions/probe";
+
+const NOT_CHECKED = "hosts are not checked, because p2p:probe is off";
 
 export interface FleetEnd extends RunEnd {
   readonly outcomes: readonly Outcome[];
@@ -67,7 +70,9 @@ export function endOfRun(
 ): FleetEnd {
   const tasks = new Map(list.map((task) => [task.name, task]));
   const outcomes = outcomesOfRun(start, tasks, results, missing).map((outcome) =>
-    withMember(outcome, members.get(outcome.host), start.plan),
+    start.config.probe || !members.has(outcome.host)
+      ? withMember(outcome, members.get(outcome.host), start.plan)
+      : ({ ...outcome, kind: "unchecked", code: PROBE_OFF.code, detail: NOT_CHECKED } as const),
   );
   const mayStillRun = mayHold(start.plan, start.config, outcomes);
   return { tasks, results, members, outcomes, mayStillRun };
@@ -111,6 +116,7 @@ export async function report(
     activate: activate.spec,
   }));
   const warnings = [
+    ...(config.probe ? [] : [notice(PROBE_OFF, NOT_CHECKED)]),
     ...start.partial.reasons().map((text) => notice(PARTIAL_RUN, text)),
     ...fatalCommandWarnings(specs).map((text) => notice(FATAL_NAME, text)),
   ];
@@ -184,6 +190,8 @@ async function endPreview(
   outputs: CommonOutputs,
 ): Promise<ChangePlan> {
   const steps = (await start.config.scope.plannedSteps?.()) ?? [];
+  if (!start.config.probe)
+    leaveOut("the hosts", "p2p:probe is off; fleet diff shows what a commit changes there");
   const outside = [...announcedChanges(), ...steps.flatMap(stepEntries)];
   const plan = makePlan(start, end, outputs, outside);
   const values = plan.entries.flatMap(({ name, text }) => (name ? `${name}: ${text}` : []));

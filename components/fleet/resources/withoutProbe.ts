@@ -7,7 +7,7 @@ import { type HostGoal } from "./goals";
 const NOT_PROBED = "not probed (p2p:probe is off)";
 
 /**
- * Reports every host as unreachable, so that nothing is changed on a guess. The reason says whether the wanted release
+ * Reports every host as not asked, so that nothing is changed on a guess. The reason says whether the wanted release
  * was healthy there in the last run.
  */
 export function resultsWithoutProbe(

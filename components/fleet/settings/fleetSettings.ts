@@ -16,6 +16,7 @@ import { checkSoak, withEndJobs } from "./rollout";
 import { SETTINGS } from "./schema";
 import { SECRETS, type SecretName } from "./secrets";
 import { carriesTransfers, stepsToTransfers } from "./transfersMode";
+import { inFleet } from "../../../hosts/plan/fleetId";
 
 /** Where the settings come from: the running program, or the stack's own file. */
 export interface SettingsSource {
@@ -95,6 +96,7 @@ export function readSettings(source: SettingsSource): ReadSettings {
     settings: {
       ...values,
       ...separateLogins(values),
+      cloudflare: tunnelsInFleet(values),
       paths,
       rollout,
       ...(hasIdentities ? { hasIdentities } : {}),
@@ -103,6 +105,17 @@ export function readSettings(source: SettingsSource): ReadSettings {
     },
     mistakes,
     missing: missingSecrets({ ...values, paths }, has),
+  };
+}
+
+/** Puts the fleet's ID before its DNS names, also where the settings were copied with another fleet's template. */
+function tunnelsInFleet({ cloudflare, fleetId }: Values): Values["cloudflare"] {
+  if (!cloudflare) return null;
+  const { hostname, entry } = cloudflare;
+  return {
+    ...cloudflare,
+    hostname: inFleet(hostname, fleetId),
+    entry: entry && inFleet(entry, fleetId),
   };
 }
 

@@ -14,6 +14,7 @@ export function planOptionsOf(config: {
   readonly env?: Readonly<Record<string, string>>;
   readonly failedOver?: Failover | undefined;
   readonly firewall: FirewallSettings | null;
+  readonly fleetId?: string | undefined;
   readonly hasIdentities?: true;
   readonly paths: PathsSettings | null;
   readonly relay: RelaySettings | null;
@@ -30,6 +31,7 @@ export function planOptionsOf(config: {
     ...(relay?.open && { openRelay: true }),
     ...(broker === null ? {} : { broker }),
     firewall,
+    ...(config.fleetId !== undefined && { fleetId: config.fleetId }),
     ...(config.hasIdentities ? { hasIdentities: true } : {}),
     ...(config.failedOver ? { failover: config.failedOver } : {}),
     ...(Object.keys(env).length === 0 ? {} : { env }),

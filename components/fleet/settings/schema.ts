@@ -13,6 +13,7 @@ import { firewall } from "./firewall";
 import { choice, count, flag, isEmpty, mapping, onOff, optional, patterns, text } from "./kinds";
 import { DEFAULT_POLICY, policy } from "./policy";
 import { rollout } from "./rollout";
+import { FLEET_ID } from "../../../hosts/plan/fleetId";
 
 const url = (expected: string, protocols = /./) =>
   z
@@ -47,6 +48,13 @@ export const SETTINGS = z.object({
     .string()
     .default("distributed_hosts.yaml")
     .meta({ description: "Path of the inventory, relative to the folder of Pulumi.yaml." }),
+  fleetId: text(FLEET_ID, "up to 20 lower-case letters, digits and hyphens, such as staging")
+    .optional()
+    .meta({
+      description:
+        "Keeps this fleet apart from others in the same tailnet or zone: [docs/operate/pull-requests.md](docs/operate/pull-requests.md#a-staging-fleet).",
+      unset: "none",
+    }),
   controller: z.string().optional().meta({
     description:
       "The host on which the program runs; only that one may have `ssh_host: localhost`.",

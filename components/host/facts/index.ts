@@ -116,6 +116,8 @@ export const factsSchema = z.object({
   installedAgent: text(64).nullable(),
   /** The version of p2p-fleet that has last changed the host, or null if none has recorded itself. */
   writtenBy: writtenBySchema.nullish().catch(null),
+  /** The `p2p:fleetId` of the fleet that the host belongs to. */
+  fleetId: text(64).nullish(),
   lastRun: z
     .object({
       id: text(64),

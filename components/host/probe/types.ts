@@ -19,6 +19,8 @@ export type ProbeResult =
   | {
       readonly class: "degraded";
       readonly facts: Facts | null;
+      /** Is set if the host belongs to another fleet. */
+      readonly hasOtherOwner?: true;
       readonly reason: string;
       readonly milliseconds: number;
     }

@@ -48,7 +48,7 @@ until "$ts" status --peers=false >/dev/null 2>&1; do
   tries=0
   [ -n "$key" ] || { echo "P2P_TAILNET_KEY is not set"; exit 1; }
   printf %s "$key" >/run/tailscale/key
-  "$ts" up --timeout=60s --auth-key=file:/run/tailscale/key --hostname="$name" --advertise-tags=tag:{{provider}}-nodes --accept-dns=false {{login}}
+  "$ts" up --timeout=60s --auth-key=file:/run/tailscale/key --hostname="{{fleet}}$name" --advertise-tags=tag:{{fleet}}{{provider}}-nodes --accept-dns=false {{login}}
   rm -f /run/tailscale/key
 done
 echo "joined as $name"

@@ -13,6 +13,7 @@ import { devicesOfLeftHost } from "../leftDevices";
 import { type KnownDevice, type KnownDevices } from "../../fleet/state/tailnet";
 import { tailnetApi } from "./settings";
 import { announce, warn } from "../../fleet/plan/resources/previewLog";
+import { providerTag } from "../../../hosts/plan/fleetId";
 
 /** @returns the devices that a later run has to delete */
 export async function deleteAbandonedDevices(
@@ -56,11 +57,11 @@ function warnOfKept(host: string, why: string): void {
   warn(`tailnet: ${host} has left, but keeps its device: ${why}`);
 }
 
-function knownDevices({ previous }: RunStart): KnownDevices {
+function knownDevices({ plan, previous }: RunStart): KnownDevices {
   const { leftDevices, teamDevices } = previous.tailnet;
   const last = Object.entries(previous.hosts).flatMap(([name, { tailnet, provider }]) => {
     const device = teamDevices?.[name] ?? (tailnet && { addresses: tailnet.addresses });
-    return device ? [[name, { ...device, tag: `tag:${provider}-nodes` }] as const] : [];
+    return device ? [[name, { ...device, tag: providerTag(provider, plan.fleetId) }] as const] : [];
   });
   return { ...leftDevices, ...Object.fromEntries(last) };
 }
@@ -100,7 +101,7 @@ async function deleteDevices(
   try {
     const devices = await api.devices();
     const doomed = Object.entries(left).flatMap(([host, known]) => {
-      const found = devicesOfLeftHost(host, known, devices, staying);
+      const found = devicesOfLeftHost(host, known, devices, staying, config.fleetId);
       const own = devices.find(({ addresses }) =>
         addresses.some((one) => known.addresses.includes(one) && !staying.includes(one)),
       );

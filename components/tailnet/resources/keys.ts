@@ -7,6 +7,8 @@ import { type Survey } from "../survey";
 import { valueOf } from "../../fleet/resources/commandResult";
 import { type JoinKey, type Tailnet, type TailnetKey } from "./tailnet";
 import { type PolicyContext } from "./policy";
+import { tagOf } from "../../../hosts/plan/fleetId";
+import { type FleetPlan } from "../../../hosts/plan/types";
 
 export class TailnetKeys {
   private readonly joins = new Map<string, TailnetKey>();
@@ -105,13 +107,21 @@ export interface MadeKey {
  * @param canBeMade whether a key with these tags can be created
  */
 export function wantedKeys(
-  { settings, previous, now }: Pick<PolicyContext, "settings" | "previous"> & { now: string },
+  {
+    settings,
+    plan,
+    previous,
+    now,
+  }: Pick<PolicyContext, "settings" | "previous"> & {
+    now: string;
+    plan: Pick<FleetPlan, "fleetId">;
+  },
   { goneKeys }: Pick<Survey, "goneKeys">,
   canBeMade: (tags: readonly string[]) => boolean,
 ): WantedKey[] {
   const gone = "value" in goneKeys ? goneKeys.value : [];
   return Object.entries(settings.classes).flatMap(([name, rest]) => {
-    const tags = [`tag:${name}`];
+    const tags = [tagOf(name, plan.fleetId)];
     const isPossible = canBeMade(tags);
     // A key that is no longer valid stays in the state until it can be replaced.
     const without = isPossible ? gone : [];

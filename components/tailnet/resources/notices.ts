@@ -15,6 +15,7 @@ import { lacksProxy } from "../networking";
 import { deployedHosts } from "../tags";
 import { isJoining } from "./joins";
 import { type TeamDevices } from "./teamDevices";
+import { tagOf } from "../../../hosts/plan/fleetId";
 
 const SHOWN_HOSTS = 12;
 
@@ -109,8 +110,8 @@ export function teamDeviceNotices(
     ({ host, peer }) =>
       !peer.addresses.includes(host.addresses.tailscale ?? "") &&
       !(
-        isNameOf(deviceName(host.name), peer.dnsName) &&
-        peer.tags.includes(`tag:${host.authKey.class}`)
+        isNameOf(deviceName(host.name, plan.fleetId), peer.dnsName) &&
+        peer.tags.includes(tagOf(host.authKey.class, plan.fleetId))
       ),
   );
   const untagged = kept.filter(

@@ -13,11 +13,13 @@ import { PolicyTextError } from "../hujson";
 import { type PolicyPart } from "../mergePolicy";
 import { type TailnetState } from "../../fleet/state/tailnet";
 import { allPeers } from "../hostDevices";
-import { type AdmittedDevice, policyPart, SSH_PORT, VOTER_TAG } from "../policy";
+import { type AdmittedDevice, policyPart, SSH_PORT } from "../policy";
 import { resultOf, type Survey } from "../survey";
 import { deployedHosts, fleetTags } from "../tags";
 import { type Outside } from "../wideRules";
 import { type TailnetArgs } from "./tailnet";
+import { providerTag, tagOf, voterTag } from "../../../hosts/plan/fleetId";
+import { type PreviousRun } from "../../fleet/resources/previousRun";
 
 export interface PolicyContext {
   /** Where the path of the base policy starts. @default the working folder */
@@ -32,6 +34,9 @@ export interface PolicyContext {
   /** @default none */
   readonly admitted?: readonly AdmittedDevice[];
 }
+
+export const deviceTagsOf = ({ devices }: PreviousRun): PolicyContext["deviceTags"] =>
+  Object.fromEntries(Object.entries(devices).map(([host, device]) => [host, device?.tags ?? []]));
 
 export interface TailnetContext extends PolicyContext {
   readonly config: FleetConfig;
@@ -155,16 +160,20 @@ export function partOf({
   );
   // A host reports its device's tags itself, so only those that the fleet would give it count.
   const keptTags = skipped.flatMap(({ name, provider }) =>
-    [`tag:${provider}-nodes`, VOTER_TAG].filter((tag) => deviceTags[name]?.includes(tag)),
+    [providerTag(provider, plan.fleetId), voterTag(plan.fleetId)].filter((tag) =>
+      deviceTags[name]?.includes(tag),
+    ),
   );
   const ofLeftOut = leftOut.flatMap((name) => deviceTags[name] ?? []);
-  keptTags.push(...ofLeftOut.filter((tag) => tag === VOTER_TAG || /^tag:[\w-]+-nodes$/.test(tag)));
+  keptTags.push(
+    ...ofLeftOut.filter((tag) => tag === voterTag(plan.fleetId) || /^tag:[\w-]+-nodes$/.test(tag)),
+  );
   return policyPart(plan, {
     ...settings.policy,
     morePorts: [],
     keptTags,
     admitted,
-    moreTags: Object.keys(settings.classes).map((name) => `tag:${name}`),
+    moreTags: Object.keys(settings.classes).map((name) => tagOf(name, plan.fleetId)),
   });
 }
 

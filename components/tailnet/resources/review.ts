@@ -15,7 +15,7 @@ import { LIVE, type PolicyDecision } from "../decidePolicy";
 import { allPeers, type HostDevices } from "../hostDevices";
 import { PolicyTextError } from "../hujson";
 import { markedPart, mergePolicy } from "../mergePolicy";
-import { SSH_PORT, VOTER_TAG } from "../policy";
+import { SSH_PORT } from "../policy";
 import { withRevocations } from "../revocation";
 import { type Survey } from "../survey";
 import { sshConnections, type Surroundings } from "./connections";
@@ -23,6 +23,7 @@ import { guardChange, type Guarded, TAILNET_CUT_OFF } from "./guard";
 import { isJoining } from "./joins";
 import { partOf, type PolicyContext, validated } from "./policy";
 import { type TeamDevices } from "./teamDevices";
+import { type FleetId, voterTag } from "../../../hosts/plan/fleetId";
 
 const POLICY_HELD = condition({
   code: "tailnet-policy-held",
@@ -76,7 +77,7 @@ export async function reviewChanges(
   ];
   const decision = why === undefined ? wanted : await heldPolicy(why, live, staying, review);
 
-  announceDevices(guarded, team.hosts);
+  announceDevices(guarded, team.hosts, start.plan.fleetId);
   const losses = findLosses({ ...guarded.change, after: policyOf(decision) }, surroundings.peers);
   if (losses.length > 0) announceList("tailnet", "this access ends", losses.map(lossLine));
   if (decision?.kind === "write" && "why" in survey.devices)
@@ -94,7 +95,11 @@ function presentPolicy({ survey, context }: Review): {
   try {
     if ("value" in survey.policy) {
       const live = survey.policy.value;
-      return { live, before: new Policy(live, LIVE), grantedPorts: grantedPortsOf(live) };
+      return {
+        live,
+        before: new Policy(live, LIVE),
+        grantedPorts: grantedPortsOf(live, context.plan.fleetId),
+      };
     }
   } catch (error) {
     if (!(error instanceof PolicyTextError)) throw error;
@@ -103,8 +108,8 @@ function presentPolicy({ survey, context }: Review): {
   return { live: null, before: new Policy(assumed, LIVE, true), grantedPorts: [] };
 }
 
-function grantedPortsOf(live: string): number[] {
-  return markedPart(live, LIVE)
+function grantedPortsOf(live: string, fleetId: FleetId): number[] {
+  return markedPart(live, LIVE, fleetId)
     .grants.flatMap(({ value }) => texts(value["ip"]).map((one) => Number(splitPorts(one)[1])))
     .filter((port) => port !== SSH_PORT);
 }
@@ -124,12 +129,13 @@ async function heldPolicy(
   return validated({ kind: "write", text, overwrite: true, memory, notes }, api);
 }
 
-function announceDevices({ tasks, change }: Guarded, hosts: HostDevices): void {
+function announceDevices({ tasks, change }: Guarded, hosts: HostDevices, fleetId: FleetId): void {
   // The voters' tag comes and goes, but no run gives a device its owner or another tag back.
   const tagged = tasks.filter(isJoining).flatMap(({ name, join: { spec }, facts }) => {
     const tags = facts?.tailnet?.tags ?? [];
     const losesRights =
-      tags.length === 0 || tags.some((tag) => tag !== VOTER_TAG && !spec.tags.includes(tag));
+      tags.length === 0 ||
+      tags.some((tag) => tag !== voterTag(fleetId) && !spec.tags.includes(tag));
     return spec.ownLogin === "replace" && losesRights ? name : [];
   });
   if (tagged.length > 0)

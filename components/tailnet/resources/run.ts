@@ -5,12 +5,11 @@
 
 import { isDeepStrictEqual } from "node:util";
 import * as pulumi from "@pulumi/pulumi";
-import { deviceName } from "../../../hosts/plan/deviceName";
 import { type DeployHostPlan } from "../../../hosts/plan/types";
 import { type Machine } from "../../host/machine";
 import { type HostPart } from "../../host/spec";
 import { type JoinSpec } from "../../host/join";
-import { tailnetPart } from "../part";
+import { joinSpec, tailnetPart } from "../part";
 import { type TailnetApi } from "../api";
 import { type AskedKey, askedKeys, expiriesOf, replacedKeys, type WantedKey } from "../classKeys";
 import { type PolicyDecision } from "../decidePolicy";
@@ -24,7 +23,7 @@ import { type JoinKey, Tailnet } from "./tailnet";
 import { isJoining, type JoiningTask, waitingFor } from "./joins";
 import { tagsToGive, TailnetKeys, wantedKeys } from "./keys";
 import { policyArgs, policyDecision, type TailnetContext } from "./policy";
-import { tailnetWarnings } from "./warnings";
+import { announceUnread, tailnetWarnings } from "./warnings";
 import { checkMissingCredentials, tailnetApi } from "./settings";
 import { logError } from "../../fleet/resources/stackRun";
 import { warn } from "../../fleet/plan/resources/previewLog";
@@ -36,6 +35,7 @@ import { type Facts } from "../../host/facts";
 import { deployedHosts } from "../tags";
 import { reviewChanges } from "./review";
 import { TeamDevices } from "./teamDevices";
+import { guardFirstRun } from "./firstRun";
 
 /** Outputs besides those of the hosts. */
 export interface TailnetOutputs {
@@ -78,6 +78,8 @@ export class TailnetRun {
     const asked = askedKeys(known.previous.classKeys, new Date(context.now));
     const ids = asked.map(({ id }) => id);
     const survey = await surveyTailnet(api, context.settings.dns !== null, ids);
+    await guardFirstRun(start, known, survey);
+    announceUnread(known, survey);
     const team = new TeamDevices(start, context.settings, survey);
     const withTeam = { ...known, admitted: team.admitted() };
     const decision = await policyDecision(withTeam, survey, api);
@@ -128,14 +130,8 @@ export class TailnetRun {
   }
 
   join(host: DeployHostPlan): JoinSpec {
-    return {
-      node: host.name,
-      hostname: deviceName(host.name),
-      tags: host.authKey.tags,
-      loginServer: this.context.settings.loginServer,
-      acceptDns: false,
-      ...this.team.ownLogin(host),
-    };
+    const { settings, plan } = this.context;
+    return { ...joinSpec(host, settings.loginServer, plan.fleetId), ...this.team.ownLogin(host) };
   }
 
   /** Leaves the policy unchanged in this run, because the new one may lack tags or ports that are still needed. */
@@ -174,6 +170,7 @@ export class TailnetRun {
     this.dns = this.dnsPlan();
     const tailnet = new Tailnet("tailnet", {
       sdk,
+      fleetId: config.fleetId,
       scope: config.scope,
       policy: policyArgs(context, survey, decision),
       dns: this.dns,

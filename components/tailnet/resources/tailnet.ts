@@ -5,6 +5,7 @@ import { type PolicyDecision } from "../decidePolicy";
 import { type DnsPlan } from "../dns";
 import { keyDescription, stamped } from "../plannedKeys";
 import { type Scope, TOP_LEVEL } from "../../fleet/resources/scope";
+import { type FleetId, inFleet } from "../../../hosts/plan/fleetId";
 
 /** Tailscale's Pulumi package. It is loaded only if needed, because that takes half a second. */
 export type TailscaleSdk = typeof tailscale;
@@ -23,6 +24,8 @@ export const TAILNET_TYPE = "p2p:components:Tailnet";
 export interface TailnetArgs {
   /** @default directly below the stack */
   readonly scope?: Scope;
+  /** It begins the keys' descriptions, by which `fleet orphans` tells whose they are. @default none */
+  readonly fleetId?: FleetId;
   readonly sdk: TailscaleSdk;
   /** How the policy's resource is registered; `keep` leaves its inputs unchanged, null registers none. */
   readonly policy:
@@ -105,7 +108,7 @@ export class Tailnet extends pulumi.ComponentResource {
         preauthorized: true,
         tags: [...key.tags],
         expiry: key.days * 86_400,
-        description: keyDescription(key.class, key.generation),
+        description: keyDescription(inFleet(key.class, this.args.fleetId), key.generation),
       },
       { parent: this, dependsOn: this.before },
     );
@@ -121,7 +124,7 @@ export class Tailnet extends pulumi.ComponentResource {
         preauthorized: true,
         tags: [...tags],
         expiry: this.args.keySeconds,
-        description: keyDescription(host, this.args.nonce),
+        description: keyDescription(inFleet(host, this.args.fleetId), this.args.nonce),
         // The join uses up the key, which must not cause a new one.
         recreateIfInvalid: "never",
       },

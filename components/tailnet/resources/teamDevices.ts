@@ -12,10 +12,14 @@ import { type TailnetState, type TeamDevice } from "../../fleet/state/tailnet";
 import { type Facts } from "../../host/facts";
 import { type JoinSpec } from "../../host/join";
 import { isForeign, machineOf } from "../../host/machine";
-import { allPeers, findHostDevices, type HostDevices } from "../hostDevices";
+import { idOf, allPeers, findHostDevices, type HostDevices } from "../hostDevices";
 import { type AdmittedDevice } from "../policy";
 import { type Survey } from "../survey";
 import { fleetTags } from "../tags";
+import { tagOf } from "../../../hosts/plan/fleetId";
+import { fleetsIn } from "../otherFleets";
+import { type Device } from "../api";
+import { CLAIM_HOSTS, isSet } from "../../fleet/overrides";
 
 export class TeamDevices {
   /** The devices of all nodes, the fleet's own too. */
@@ -34,9 +38,17 @@ export class TeamDevices {
     const { plan, inventory, previous } = start;
     this.tags = fleetTags(
       plan,
-      Object.keys(settings.classes).map((name) => `tag:${name}`),
+      Object.keys(settings.classes).map((name) => tagOf(name, plan.fleetId)),
     );
     this.operator = operatorAddresses(start, seen);
+    const othersTags = fleetsIn(survey).flatMap(({ fleetId, tagOwners }) =>
+      fleetId === plan.fleetId ? [] : Object.keys(tagOwners),
+    );
+    // The device of a host that this run takes from another fleet is known by its probe.
+    const probed = [...seen.values()].map((facts) => facts?.tailnet?.nodeId);
+    const mayBeOurs = (device: Device): boolean =>
+      !device.tags.some((tag) => othersTags.includes(tag)) ||
+      (isSet(CLAIM_HOSTS) && probed.includes(idOf(device)));
     this.hosts = findHostDevices({
       plan,
       seen,
@@ -46,7 +58,7 @@ export class TeamDevices {
       written: new Map(
         [...(inventory.fleet?.hosts ?? [])].map(([name, host]) => [name, host.tailnetAddress]),
       ),
-      devices: "value" in survey.devices ? survey.devices.value : null,
+      devices: "value" in survey.devices ? survey.devices.value.filter(mayBeOurs) : null,
       last: { ...previous, teamDevices: previous.tailnet.teamDevices ?? {} },
     });
   }

@@ -17,6 +17,7 @@ import { deployedHosts } from "../tags";
 import { type Task } from "../../fleet/rollout/resources/rollout";
 import { isJoining } from "./joins";
 import { outsideOf, type TailnetContext } from "./policy";
+import { leaveOut } from "../../fleet/plan/resources/previewLog";
 
 /** The tailnet's state before the run changes anything. */
 export interface TailnetSnapshot {
@@ -101,4 +102,19 @@ function orReason(find: () => string[]): string[] {
     if (!(error instanceof PolicyTextError)) throw error;
     return [`${error.message}; what that policy allows cannot be checked`];
   }
+}
+
+/** Says in the plan what it lacks because the API could not be read. */
+export function announceUnread({ config, settings }: TailnetContext, survey: Survey): void {
+  const parts = [
+    ["auth keys", !config.tailnetAuthKey && survey.keys],
+    ["policy", settings.policy.manage && survey.policy],
+    ["devices", !config.tailnetAuthKey && survey.devices],
+    ["DNS settings", survey.dns],
+  ] as const;
+  const unread = parts.flatMap(([what, result]) =>
+    result && "why" in result ? { what, ...result } : [],
+  );
+  if (unread[0])
+    leaveOut(`the tailnet's ${unread.map(({ what }) => what).join(", ")}`, unread[0].why);
 }

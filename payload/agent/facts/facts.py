@@ -158,6 +158,7 @@ def collect(request, modules, packed):
     guarded(facts, "checks", lambda: checks.fact(request.get("check")))
     guarded(facts, "paths", forwarder_status.fact)
     guarded(facts, "writtenBy", written_by.fact)
+    guarded(facts, "fleetId", written_by.fleet_id)
     if "check" in request:
         return facts
     folders = storage.Check()

@@ -1,6 +1,6 @@
 """The `prepare` phase: everything that does not restart the daemon."""
 import os
-from agent import state
+from agent import state, written_by
 from agent.dry_start import programs
 from agent.journal import Failed, Run
 from agent.network import firewall, proxy, proxy_services, tailnet, transfers
@@ -51,6 +51,7 @@ def converge(run: Run, spec: dict) -> None:
         return
     if not own_identity(run, spec["node"]):
         return
+    written_by.claim(run, spec.get("fleetId"))
     # The host may differ from the folder of a self-managed node from here on; that folder's installer writes it again.
     files.remove_tree(BASE + "/paths/folder")
     run.step("needrestart", needrestart.converge)

@@ -2,14 +2,10 @@ import fc from "fast-check";
 import * as jsonc from "jsonc-parser";
 import { applyEdits, format, parse } from "jsonc-parser";
 import { canonical, formatDigest, PolicyTextError } from "../../../components/tailnet/hujson";
-import {
-  foreignPart,
-  isOurs,
-  mergePolicy,
-  otherOwners,
-} from "../../../components/tailnet/mergePolicy";
+import { mergePolicy, otherOwners } from "../../../components/tailnet/mergePolicy";
 import { policyPart } from "../../../components/tailnet/policy";
 import { fleetOf, OPTIONS } from "./plan";
+import { fleetParts, foreignPart } from "../../../components/tailnet/otherFleets";
 
 const NO_SSH_TESTS = { sshTests: [], tests: [] };
 const SMALL = {
@@ -65,7 +61,7 @@ describe("mergePolicy", () => {
   "tag:vast-nodes": ["autogroup:admin"],
   "tag:p2p-outside": ["autogroup:admin"],
 }}`);
-    expect(foreignPart(old, part, "x")).toBe('{"acls":[],"tagOwners":{"tag:web":[]}}');
+    expect(foreignPart(old, [part], "x")).toBe('{"acls":[],"tagOwners":{"tag:web":[]}}');
   });
 
   it("keeps Windows line endings", () => {
@@ -84,7 +80,7 @@ describe("mergePolicy", () => {
     const text = `{"grants": [\n    ${rules}\n]}`;
     const merged = mergePolicy(text, SMALL, "x");
     expect(merged).toContain(rules);
-    expect(isOurs(text, "x")).toBe(false);
+    expect(fleetParts(text, "x").length > 0).toBe(false);
     expect(mergePolicy(merged, EMPTY, "x")).toContain(rules);
   });
 
@@ -167,12 +163,15 @@ describe("mergePolicy", () => {
   });
 });
 
-describe("isOurs and foreignPart", () => {
+describe("fleetParts and foreignPart", () => {
   it("distinguish our entries from others", () => {
     const merged = mergePolicy(BASE, SMALL, "x");
-    expect([isOurs(BASE, "x"), isOurs(merged, "x")]).toEqual([false, true]);
-    expect(foreignPart(merged, SMALL, "x")).toBe(foreignPart(BASE, SMALL, "x"));
-    expect(JSON.parse(foreignPart(merged, SMALL, "x"))).toEqual({
+    expect([fleetParts(BASE, "x").length > 0, fleetParts(merged, "x").length > 0]).toEqual([
+      false,
+      true,
+    ]);
+    expect(foreignPart(merged, [SMALL], "x")).toBe(foreignPart(BASE, [SMALL], "x"));
+    expect(JSON.parse(foreignPart(merged, [SMALL], "x"))).toEqual({
       groups: { "group:ops": ["ann@example.com"] },
       tagOwners: { "tag:web": ["group:ops"] },
       grants: [{ src: ["group:ops"], dst: ["*"], ip: ["*"] }],
@@ -278,7 +277,7 @@ describe("mergePolicy, whatever the policy", () => {
           const present = ((value[key] ?? []) as unknown[]).map(canonical);
           for (const entry of wanted[key]) expect(present).toContain(canonical(entry.value));
         }
-        expect(foreignPart(merged, wanted, "x")).toBe(foreignPart(text, wanted, "x"));
+        expect(foreignPart(merged, [wanted], "x")).toBe(foreignPart(text, [wanted], "x"));
         expect(comments(merged)).toBe(comments(text));
         expect(mergePolicy(merged, wanted, "x")).toBe(merged);
       }),

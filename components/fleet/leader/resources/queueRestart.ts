@@ -7,7 +7,7 @@ import { hostList } from "../../report/hostList";
 import { type RunEnd, type RunStart } from "../../resources/feature";
 import { isActivated, restarts, type Task } from "../../resources/task";
 import { type UnknownHosts } from "../../state/leader";
-import { inCopySince, unknownHosts } from "../newHosts";
+import { restartsForNewHosts, inCopySince, unknownHosts } from "../newHosts";
 
 const SHOWN_HOSTS = 6;
 
@@ -21,10 +21,8 @@ export interface QueueRestart {
 export function planQueueRestart(tasks: readonly Task[], start: RunStart): QueueRestart {
   const { config, plan, part, previous, now } = start;
   const leader = tasks.find(({ name }) => name === plan.coordinator);
-  const host = plan.hosts.get(plan.coordinator ?? "");
-  const isMac = host?.action === "deploy" && host.byInstaller === true;
-  const isOn = (config.onboarding === "automatic" || isMac) && config.inventoryCopy !== "none";
-  if (!isOn || leader?.activate.spec.state !== "present") return { tasks, unknown: {}, asking: [] };
+  if (!restartsForNewHosts(config, plan) || leader?.activate.spec.state !== "present")
+    return { tasks, unknown: {}, asking: [] };
   // Without an earlier run, nothing shows which hosts are new.
   const isFirst = Object.keys(previous.hosts).length === 0;
   const unknown = unknownHosts({

@@ -21,6 +21,7 @@ import { type SupportFact } from "../../../host/facts/index";
 import { LIMITED } from "../../conditions/probe";
 import { holdTask } from "../../conditions/resources";
 import { hold } from "../../conditions/hold";
+import { REMOVED } from "../entries";
 
 export type HostChanges = Partial<Record<Section, readonly Change[]>>;
 
@@ -58,7 +59,7 @@ export function hostChanges(task: Task, facts: Facts): HostChanges {
   const jobs = restarts(task) ? endedJobs(facts) : [];
   if (isRemoved(task))
     return {
-      irreversible: [{ text: "leaves the fleet; its daemon and our files are removed" }, ...jobs],
+      irreversible: [{ text: REMOVED }, ...jobs],
     };
   if (activate.spec.state === "absent" || ![prepare, secrets, join, activate].some(isNeeded))
     return {};

@@ -3,7 +3,7 @@
 import { commitOf } from "../../../host/restart";
 import { droppedHosts, withListed } from "../../membership/dropped";
 import { type NodeEntry } from "../../nodes/list";
-import { groupBy } from "../../report/groupBy";
+import { DROPPED, mergeEntries } from "../entries";
 import { type CommonOutputs, type RunEnd, type RunStart } from "../../resources/feature";
 import { type HostOutput } from "../../resources/outputs";
 import { restarts, type Task } from "../../resources/task";
@@ -43,19 +43,10 @@ export function makePlan(
   return {
     hosts: namesOf(tasks.filter(({ activate }) => activate.spec.state === "present")),
     leaving: [...dropped, ...namesOf([...tasks, ...draining].filter(isRemoved))],
-    entries: groupBy(
-      entries,
-      ({ section, name, text, lines }) => JSON.stringify([section, name, text, lines]),
-      ([first], alike) => ({
-        ...first,
-        hosts: [...new Set(alike.flatMap(({ hosts }) => hosts))].sort(),
-      }),
-    ),
+    entries: mergeEntries(entries),
     coveredNotes: [...new Set(tasks.flatMap(({ plannedNotes = [] }) => plannedNotes))],
   };
 }
-
-const DROPPED = "leaves the fleet, because the inventory lacks it; its daemon is not stopped";
 
 const namesOf = (tasks: readonly Task[]): string[] => tasks.map(({ name }) => name).sort();
 

@@ -24,7 +24,7 @@ const logs = new AsyncLocalStorage<{ warnings: Warning[]; entries: PlanEntry[] }
 const SHOWN_HOSTS = 12;
 
 /** The recap says all that there is to say about hosts with these outcomes. */
-const NOT_REACHED: readonly OutcomeKind[] = ["unreachable", "untrusted", "limited"];
+const NOT_REACHED: readonly OutcomeKind[] = ["unreachable", "unchecked", "untrusted", "limited"];
 
 const forUser = (text: string): string => (isRunByFleet() ? withFlags(text) : text);
 
@@ -57,6 +57,11 @@ export function announceList(name: string, text: string, lines: readonly string[
   const log = logs.getStore();
   if (log) log.entries.push({ section: "outside", hosts: [], name, text, lines });
   else void pulumi.log.warn([`${name}: ${text}`, ...lines.map(singleLine)].join("\n  "));
+}
+
+/** Tells a preview's plan that it could not look at something, so that it does not claim that nothing changes. */
+export function leaveOut(name: string, why: string): void {
+  logs.getStore()?.entries.push({ section: "leftOut", hosts: [], name, text: why });
 }
 
 export function announcedChanges(): readonly PlanEntry[] {

@@ -183,9 +183,11 @@ describe("wantedKeys", () => {
   const known = { class: "vast-nodes", generation: "2026-11-20", id: "k1", expires: null };
   const previous: TailnetState = { ...NO_TAILNET_STATE, classKeys: [known] };
   const named = (goneKeys: Survey["goneKeys"], canBeMade: boolean, memory = previous) =>
-    wantedKeys({ settings, previous: memory, now: NOW }, { goneKeys }, () => canBeMade).map(
-      ({ generation }) => generation,
-    );
+    wantedKeys(
+      { plan: {}, settings, previous: memory, now: NOW },
+      { goneKeys },
+      () => canBeMade,
+    ).map(({ generation }) => generation);
 
   it("replaces an invalid key once a new one can be created", () => {
     expect(named({ value: ["k1"] }, true)).toEqual(["2026-11-22"]);
