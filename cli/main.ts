@@ -33,6 +33,7 @@ import { upgradeCommand } from "./upgrade/command";
 import { UsageError } from "./usageError";
 import { whyCommand } from "./why/command";
 import { withOverrideOptions } from "./overrideOptions";
+import { diffCommand } from "./diff/command";
 
 const WRONG_USAGE = 2;
 
@@ -74,6 +75,7 @@ export function fleetCommand(): Command {
     .addCommand(trustCommand().summary("Record the hosts' SSH keys."))
     .addCommand(checkCommand().summary("Find mistakes in it."))
     .addCommand(planCommand().summary("Show what is done with each host, and why."))
+    .addCommand(diffCommand().summary("Show what your edits change, without any access."))
     .commandsGroup("Set up and maintain:")
     .addCommand(initCommand().summary("Write a new project."))
     .addCommand(secretsCommand().summary("Make the secrets that the stack lacks."))

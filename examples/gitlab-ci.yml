@@ -9,7 +9,8 @@ default:
 check:
   rules:
     - if: $CI_PIPELINE_SOURCE == "merge_request_event"
-  script: [npx fleet check --stack prod, npx fleet plan --stack prod]
+  variables: { GIT_DEPTH: "0" } # fetches the base of the merge request, with which the check compares
+  script: [npx fleet ci check --stack prod]
 preview:
   extends: .hosts
   rules:

@@ -2,13 +2,13 @@
 
 import { Command } from "commander";
 import { type GuardOptions } from "./guard";
-import { type CiOptions, type PreviewOptions } from "./run";
+import { type CheckOptions, type CiOptions, type PreviewOptions } from "./run";
 import { notes } from "../helpText";
 import { applyLimit, limitOption, type LimitOptions } from "../limitOption";
 
 const COMMANDS = {
   check: {
-    description: "Check and plan, for a pull request without secrets, such as a fork's.",
+    description: "Show and check a pull request's changes without secrets, also a fork's.",
     notes: [
       "No host is contacted. The text is the job's summary on GitHub; --output writes it too.",
       "Exit codes: 0 no errors, 1 errors, 2 wrong usage.",
@@ -46,10 +46,12 @@ export function ciCommand(): Command {
       ),
     );
   command.addCommand(
-    described("check").action(async (options: CiOptions) => {
-      const { checkInCi } = await import("./run");
-      process.exitCode = await checkInCi(options);
-    }),
+    described("check")
+      .option("--base <ref>", "the commit to compare with (default: the pull request's base)")
+      .action(async (options: CheckOptions) => {
+        const { checkInCi } = await import("./run");
+        process.exitCode = await checkInCi(options);
+      }),
   );
   command.addCommand(
     described("preview")

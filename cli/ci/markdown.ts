@@ -117,8 +117,13 @@ function renderSince({ summary, differences }: Since): string[] {
   return [`**${inline(summary)}**`, "", ...shown];
 }
 
-/** Renders the results of `fleet check` and `fleet plan`, which need no secrets, for pull requests of forks. */
-export function renderCheck(stack: string, findings: string, plan: string): string {
+/** Renders the results of `fleet diff`, `fleet check` and `fleet plan`, which need no secrets, for pull requests of forks. */
+export function renderCheck(
+  stack: string,
+  findings: string,
+  plan: string,
+  difference = "",
+): string {
   const lines = findings.trimEnd().split("\n");
   const summary = lines.pop() ?? "";
   const found = lines.join("\n").trimEnd();
@@ -126,6 +131,7 @@ export function renderCheck(stack: string, findings: string, plan: string): stri
     marker("check", stack),
     `### Fleet \`${stack}\`, checked without its secrets`,
     "",
+    ...(difference === "" ? [] : [...fenced(shortened(difference)), ""]),
     `${inline(summary)}. No host was probed, so drift is not included.`,
     "",
     ...(found === "" ? [] : [...fenced(shortened(found)), ""]),

@@ -1,0 +1,56 @@
+/** Reads a stack's settings from the working tree or from a commit, without a passphrase. */
+
+import { basename, isAbsolute, join } from "node:path";
+import { type Sources } from "../../components/declared/types";
+import { readSettings } from "../../components/fleet/settings/fleetSettings";
+import { isShared } from "../../components/fleet/shard/sharedSettings";
+import { canonicalJson } from "../../components/host/digest";
+import { readSealedFiles } from "../stack/files";
+import { withAssumedSecrets } from "../stack/settings";
+import { inExpectedForm, placeholderFor } from "./secrets";
+
+export interface StackSources extends Sources {
+  /** The settings of other programs, such as the providers' credentials, by their whole keys. */
+  readonly others: ReadonlyMap<string, string>;
+  readonly hasEnvironment: boolean;
+}
+
+/** Returns a setting's text as a value, if it is a mapping or a list. */
+export function parsed(text: string | undefined): unknown {
+  try {
+    return /^\s*[[{]/.test(text ?? "") ? JSON.parse(text ?? "") : text || undefined;
+  } catch {
+    return text;
+  }
+}
+
+/** Pulumi sorts the keys of a mapping, so their order in the file means nothing. */
+const sorted = (text: string): string =>
+  typeof parsed(text) === "object" ? canonicalJson(parsed(text)) : text;
+
+/** @param read returns the text of a file, by its path from the working folder */
+export function sourcesOf(stack: string, read: (path: string) => string): StackSources {
+  const own = readSealedFiles(stack, read, placeholderFor);
+  const shard = (name: string) => (name === "shard" ? own.values.get(name) : undefined);
+  const votersStack = readSettings({ names: [], get: shard }).settings.shard?.voters ?? undefined;
+  const voters =
+    votersStack === undefined ? own : readSealedFiles(votersStack, read, placeholderFor);
+  const isOfVoters = (name: string): boolean => isShared(name) || name === "shard";
+  const values = new Map([
+    ...[...own.values].filter(([name]) => !isOfVoters(name)),
+    ...[...voters.values].filter(([name]) => isOfVoters(name)),
+  ]);
+  const hasEnvironment = own.hasEnvironment || voters.hasEnvironment;
+  const names = hasEnvironment ? withAssumedSecrets(values) : [...values.keys()];
+  const textOf = (name: string): string =>
+    sorted(inExpectedForm(name, values.get(name) ?? placeholderFor(name), values));
+  return {
+    stack: basename(stack),
+    settings: new Map(names.map((name) => [name, textOf(name)])),
+    encrypted: [...own.encrypted, ...voters.encrypted],
+    votersStack,
+    others: own.others,
+    hasEnvironment,
+    read: (path) => read(isAbsolute(path) ? path : join(own.folder, path)),
+  };
+}

@@ -1,0 +1,59 @@
+/** Describes what one commit declares. `fleet diff` compares two of these. */
+
+import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
+import { type FleetSettings } from "../fleet/settings/fleetSettings";
+import { type JoinSpec } from "../host/join";
+import { type ActivatePresent, type PreparePresent, type SecretFile } from "../host/spec";
+
+/** Has the texts of one commit. */
+export interface Sources {
+  readonly stack: string;
+  /** The `p2p:` settings, as Pulumi passes them to the program, but with placeholders for secrets. */
+  readonly settings: ReadonlyMap<string, string>;
+  /** The names of the settings that have an encrypted value. */
+  readonly encrypted: readonly string[];
+  /** The stack with the voters, if that is another one. */
+  readonly votersStack?: string;
+  /** Returns the text of a file that a setting names. */
+  readonly read: (path: string) => string;
+}
+
+export interface DeclaredHost {
+  readonly plan: DeployHostPlan;
+  readonly prepare: PreparePresent;
+  readonly activate: ActivatePresent;
+  readonly join: JoinSpec | undefined;
+  readonly secrets: readonly SecretFile[];
+  /** The texts of its staged files, by digest. */
+  readonly contents: ReadonlyMap<string, string>;
+  /** It is undefined if nodes have no certificates. */
+  readonly fingerprint: string | undefined;
+}
+
+/** A list is compared item by item, and a text of several lines line by line. */
+export type Properties = Readonly<Record<string, string | readonly string[] | undefined>>;
+
+/** Describes something at Tailscale or Cloudflare. */
+export interface DeclaredObject {
+  readonly properties: Properties;
+  /** The host to which it belongs. It stays while that host is skipped. @default none */
+  readonly host?: string;
+  /** Says what becomes of it when it is no longer declared. Only a deletion cannot be undone. */
+  readonly end: "deleted" | "removed" | "kept";
+}
+
+export type DeclaredObjects = Readonly<Record<string, DeclaredObject>>;
+
+export interface Declaration {
+  readonly settings: FleetSettings;
+  /** The plan of the whole fleet, also if this stack has only a part of it. */
+  readonly plan: FleetPlan;
+  readonly hosts: ReadonlyMap<string, DeclaredHost>;
+  readonly objects: DeclaredObjects;
+  readonly peers: readonly string[];
+  /** The outputs that a stack would have after converging to this commit. */
+  readonly outputs: Readonly<Record<string, unknown>>;
+}
+
+/** The program offers this function. `last` is what the fleet is assumed to run before. */
+export type Declare = (sources: Sources, last?: Declaration) => Promise<Declaration>;

@@ -1,0 +1,126 @@
+/**
+ * Runs the program's first steps, up to the hosts' specifications, for `fleet diff`. It needs no engine, registers no
+ * resource, and reaches neither a host nor an API.
+ */
+
+import { type DeployHostPlan } from "../../hosts/plan/types";
+import { type Declare, type DeclaredHost, type Sources } from "../declared/types";
+import { readConfig } from "../fleet/resources/config";
+import { goalOptions } from "../fleet/resources/converge";
+import { type Feature, Features, type RunStart } from "../fleet/resources/feature";
+import { type GoalOptions, presentGoal } from "../fleet/resources/goals";
+import { planInventory } from "../fleet/resources/inventory";
+import { planOutputs } from "../fleet/resources/outputs";
+import { PartialRun } from "../fleet/resources/partialRun";
+import { previousRun } from "../fleet/resources/previousRun";
+import { TOP_LEVEL } from "../fleet/resources/scope";
+import { partOf } from "../fleet/shard/parts";
+import { assignLeader } from "../fleet/state/leader";
+import { type Connector } from "../host/connector";
+import { MAC } from "../host/machine";
+import { type ActivatePresent, type PreparePresent } from "../host/spec";
+import { identityOf } from "../identity/feature";
+import { planGuests } from "../rentals/resources/guests";
+import { repairFeature } from "../repair/feature";
+import { shardFeature } from "../shard/feature";
+import { tailnetFeature } from "../tailnet/feature";
+import { declaredTailnet, tailnetObjects } from "../tailnet/resources/declared";
+import { deployedHosts } from "../tailnet/tags";
+import { tunnelsFeature } from "../tunnels/feature";
+import { declaredTunnels, tunnelObjects } from "../tunnels/resources/declared";
+import { FEATURES } from "./features";
+
+const nothing: Feature = () => Promise.resolve({});
+
+/** These features begin by asking an API, a host or the engine. All others run unchanged. */
+const OFFLINE = new Map([
+  [tailnetFeature, declaredTailnet],
+  [tunnelsFeature, declaredTunnels],
+  [repairFeature, nothing],
+  [shardFeature, nothing],
+]);
+
+/** Both commits are declared for the same time, so that no key expires between them. */
+const NOW = new Date().toISOString();
+
+export const declare: Declare = async (sources, last) => {
+  const start = startOf(sources, last?.outputs ?? {});
+  const { config, plan, part, inventory, previous } = start;
+  const features = await Features.begin(
+    FEATURES.map((one) => OFFLINE.get(one) ?? one),
+    start,
+  );
+  const options = features.extend(await goalOptions(start, features));
+  const { identity } = (await identityOf(features.runs)?.outputs()) ?? {};
+  const deployed = config.state === "present" ? deployedHosts(part) : [];
+  const outputs = planOutputs(plan, inventory, { nodes: {}, entry: null });
+  const converged = ({ name, authKey }: DeployHostPlan) =>
+    [name, { state: "healthy", tailnet: config.tailnet && authKey }] as const;
+  return {
+    settings: config,
+    plan,
+    hosts: new Map(
+      deployed.map((host) => [
+        host.name,
+        { ...specsOf(host, options), fingerprint: identity?.nodes[host.name]?.fingerprint },
+      ]),
+    ),
+    objects: {
+      ...(sources.votersStack ? {} : tailnetObjects(start, sources.read)),
+      ...tunnelObjects(start),
+    },
+    peers: outputs.peers,
+    outputs: {
+      ...outputs,
+      identity,
+      hosts: Object.fromEntries(deployed.map(converged)),
+      leader: {
+        ...assignLeader(plan.coordinator, previous.leader),
+        stepsDown: config.paths !== null,
+      },
+      guests: (await planGuests(start)).guests,
+    },
+  };
+};
+
+function startOf(
+  { stack, settings, encrypted, votersStack, read }: Sources,
+  lastOutputs: Readonly<Record<string, unknown>>,
+): RunStart {
+  const given = readConfig({
+    names: [...settings.keys()],
+    get: (name) => settings.get(name),
+    isEncrypted: (name) => encrypted.includes(name),
+    directory: ".",
+  });
+  const origin = { ...given.origin, inventoryText: read(given.inventory) };
+  const config = { ...given, origin, scope: { ...TOP_LEVEL, lastOutputs } };
+  const planned = planInventory(config);
+  const shard = config.shard && { ...config.shard, voters: votersStack ?? null };
+  return {
+    ...planned,
+    config,
+    // No feature uses the connector before the probe, except those that are replaced above.
+    connector: {} as Connector,
+    part: partOf(planned.plan, { ...config, shard }, stack),
+    previous: previousRun(lastOutputs),
+    partial: new PartialRun(),
+    now: NOW,
+  };
+}
+
+function specsOf(plan: DeployHostPlan, options: GoalOptions): Omit<DeclaredHost, "fingerprint"> {
+  const { prepare, activate, join, secrets, contents } = presentGoal(
+    plan,
+    options,
+    plan.supervisor === "launchd" ? MAC : undefined,
+  );
+  return {
+    plan,
+    prepare: prepare as PreparePresent,
+    activate: activate as ActivatePresent,
+    join: plan.selfManaged ? undefined : join,
+    secrets: secrets?.files ?? [],
+    contents,
+  };
+}

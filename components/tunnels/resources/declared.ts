@@ -1,0 +1,56 @@
+/** Says what the settings declare for the tunnels, without asking Cloudflare. */
+
+import { type DeclaredObject, type DeclaredObjects } from "../../declared/types";
+import { type Feature, type RunStart } from "../../fleet/resources/feature";
+import { textOf } from "../../fleet/resources/secretText";
+import { ENTRY_KEY, nodeKey } from "../../fleet/state/tunnels";
+import { ingressRules } from "../ingress";
+import { type Secret, tunnelPart } from "../part";
+import { planTunnels } from "../plan";
+import { contentDigest, tunnelSecret } from "../token";
+
+export const declaredTunnels: Feature = async ({ config, plan }) => {
+  const { cloudflare: settings, cloudflareSecret, mirror } = config;
+  if (!settings || !cloudflareSecret) return {};
+  const { nodes, entry } = planTunnels(plan, settings);
+  const secret = await textOf(cloudflareSecret);
+  // Only Cloudflare knows the real tokens. These change whenever those would.
+  const standIn = (content: string): Secret => ({
+    content,
+    digest: contentDigest(secret, settings.accountId + content),
+  });
+  const tokenOf = (key: string) => standIn(tunnelSecret(secret, key, settings.tokenGeneration));
+  return {
+    part: ({ name, connection, container }) =>
+      plan.hosts.has(name)
+        ? tunnelPart({
+            ...settings.cloudflared,
+            ...{ mirror, container, protocol: settings.protocol, user: connection.user },
+            token: nodes.has(name) ? tokenOf(nodeKey(name)) : undefined,
+            entryToken: entry?.nodes.includes(name) ? tokenOf(ENTRY_KEY) : undefined,
+            accessToken: settings.access ? standIn(String(settings.access.generation)) : undefined,
+          })
+        : undefined,
+  };
+};
+
+export function tunnelObjects({ config, part }: RunStart): DeclaredObjects {
+  const { cloudflare: settings } = config;
+  if (!settings || config.state === "absent") return {};
+  const { nodes, entry } = planTunnels(part, settings);
+  const tunnel = (hostname: string, port: number, host?: string): DeclaredObject => {
+    const [rule] = ingressRules(hostname, port, config.paths ? "all" : settings.paths);
+    const ingress = `${rule?.service}${rule?.path ? " for the P2P paths" : ""}`;
+    return {
+      host,
+      end: "deleted",
+      properties: { "DNS name": hostname, ingress, Access: settings.access ? "on" : "off" },
+    };
+  };
+  return Object.fromEntries([
+    ...[...nodes.values()].map(
+      ({ node, hostname, port }) => [`tunnel ${node}`, tunnel(hostname, port, node)] as const,
+    ),
+    ...(entry ? [["the entry's tunnel", tunnel(entry.hostname, entry.port)] as const] : []),
+  ]);
+}
