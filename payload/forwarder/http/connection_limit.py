@@ -1,7 +1,10 @@
 """All open connections: how many there may be, and how long one may do nothing."""
 import time
 from collections import Counter
-from typing import Any
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from .wire import Wire
 
 
 # Seconds between two sweeps beyond which this process was kept from running: what has come meanwhile is read first.
@@ -15,7 +18,7 @@ def room(descriptors, listeners):
     return max(8, (descriptors - listeners - RESERVE) // 4)
 
 
-def first_to_go(wires: list) -> Any:
+def first_to_go(wires: "list[Wire]") -> "Wire | None":
     """Returns the oldest wire of the caller that has the most, so that a flood displaces only its own connections."""
     counts = Counter(wire.caller for wire in wires)
     return max(wires, key=lambda wire: (wire.is_unlisted, counts[wire.caller]), default=None)
