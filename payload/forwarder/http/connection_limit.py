@@ -4,7 +4,7 @@ from collections import Counter
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
-    from .wire import Wire
+    from forwarder.http.wire import Wire
 
 
 # Seconds between two sweeps beyond which this process was kept from running: what has come meanwhile is read first.
