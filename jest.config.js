@@ -6,12 +6,16 @@ const TIERS = {
   unit: "\\.test\\.ts$",
 };
 
+/** test/package/ownSdk.e2e.test.ts names a project here, whose `@pulumi` packages then replace this checkout's. */
+const sdkProject = process.env.FLEET_TEST_SDK_PROJECT;
+
 const projects = Object.entries(TIERS).map(([displayName, testRegex], index) => ({
   displayName,
   testRegex,
   testPathIgnorePatterns: ["/node_modules/", ...Object.values(TIERS).slice(0, index)],
   testEnvironment: "<rootDir>/test/environment.js",
   setupFiles: ["<rootDir>/test/lateModules.js"],
+  moduleNameMapper: sdkProject ? { "^@pulumi/.*": `${sdkProject}/node_modules/$0` } : {},
   // swc only removes the types, which is fast; `npm run types` checks them.
   transform: {
     "\\.ts$|/node_modules/(ky|@peculiar|asn1js)/.+\\.js$": [

@@ -1,7 +1,6 @@
 /**
- * Modules that the Pulumi SDK loads at every start, and uses only for what this program has not: the TypeScript compiler and
- * npm's packages, with which functions are packed for the cloud, and the automation of other programs. They take longer to
- * load than everything else together, so they are loaded when somebody first asks them for something.
+ * Defers large modules that the Pulumi SDK loads at every start, although this program never uses them. A placeholder in
+ * Node's module cache loads each on its first use. docs/decisions/0022-sdk-parts-loaded-late.md has the measurements.
  */
 const { Module, createRequire } = require("node:module");
 
@@ -42,47 +41,23 @@ function loadLate(from, name) {
     }
     return loaded;
   };
-  const stand = new Module(file);
-  Object.assign(stand, { filename: file, loaded: true });
-  stand.exports = whenAsked(load);
-  require.cache[file] = stand;
-}
-
-/** Packages for tracing, which is off unless somebody asks for it (`pulumi --tracing`, TRACEPARENT). */
-const TRACING = [
-  ...["exporter-zipkin", "instrumentation", "instrumentation-grpc", "resources"],
-  ...["sdk-trace-base", "sdk-trace-node"],
-].map((name) => `@opentelemetry/${name}`);
-
-/**
- * The SDK's runner connects a debugger to its own process before it starts the program, so that messages about functions that
- * cannot be serialized name their file. Serialization itself connects it when it is needed.
- */
-function connectDebuggerLate(from) {
-  const near = createRequire(from);
-  let hooks;
-  try {
-    hooks = near("@pulumi/pulumi/runtime/closure/v8Hooks.js");
-  } catch {
-    return; // This version of the SDK does without it.
-  }
-  hooks.isInitializedAsync = () => Promise.resolve();
+  const placeholder = new Module(file);
+  Object.assign(placeholder, { filename: file, loaded: true });
+  placeholder.exports = whenAsked(load);
+  require.cache[file] = placeholder;
 }
 
 const LATE_MODULES = [
+  // These two serialize functions. Only the SDK versions for Node 20 have the second.
   "@pulumi/pulumi/typescript-shim.js",
   "@npmcli/arborist",
-  "normalize-package-data",
-  "@pulumi/pulumi/automation",
-  ...TRACING,
-  // Reads the SDK's source maps for every stack trace. Node maps this program's own files.
+  // This reads the SDK's source maps for every stack trace. Node maps this program's own files.
   "source-map-support/register",
 ];
 
 /** @param from a file beside which the SDK is installed */
 function loadSdkLate(from) {
   for (const name of LATE_MODULES) loadLate(from, name);
-  connectDebuggerLate(from);
 }
 
 module.exports = { LATE_MODULES, loadSdkLate, whenAsked };

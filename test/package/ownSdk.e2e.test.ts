@@ -11,12 +11,12 @@ import { ensurePulumi } from "../../lab/fleet/pulumiCli";
 import { run } from "../../lab/fleet/run";
 import { fromCondaForge } from "../payload/otherPrograms";
 import { entryOf } from "../../lab/simulation/inventory";
-import { itUnless } from "../skip";
+import { describeUnless } from "../skip";
 import { packInto } from "./installed";
 
 const folder = mkdtempSync(join(tmpdir(), "own-sdk-"));
-const isNewNode = Number.parseInt(process.versions.node) >= 22;
-const newNode = isNewNode ? join(process.execPath, "../..") : fromCondaForge("nodejs", "22");
+const isNewNode = Number.parseInt(process.versions.node) >= 24;
+const newNode = isNewNode ? join(process.execPath, "../..") : fromCondaForge("nodejs", "24");
 const FLEET = 'new Fleet("a", { inventory: "hosts.yaml", probe: "off" })';
 
 let tarball: string;
@@ -72,17 +72,29 @@ function sdksOf(name: string): string[] {
   return copies.map(([, { version }]) => version);
 }
 
-itUnless(newNode === null && "needs Node 22 or micromamba")(
-  "shares the newest SDK with an inline program",
-  async () => {
+describeUnless(newNode === null && "needs Node 24 or micromamba")("the newest SDK", () => {
+  let sh: ReturnType<typeof project>;
+  beforeAll(async () => {
     const inline = `const { LocalWorkspace } = require("@pulumi/pulumi/automation");
       const { Fleet } = require("p2p-fleet");
       const program = async () => ({ peers: ${FLEET}.peers });
       LocalWorkspace.createStack({ projectName: "own", stackName: "dev", program })
         .then((stack) => stack.preview())
         .then(({ stdout }) => console.log(stdout));`;
-    const sh = project("newest", { "package.json": "{}", "own.js": inline }, newNode ?? "");
+    sh = project("newest", { "package.json": "{}", "own.js": inline }, newNode ?? "");
     await sh(`${INSTALL} @pulumi/pulumi@latest ${tarball}`);
+  });
+
+  it("passes the tests of the resources", async () => {
+    const jest = "npx jest --selectProjects=unit --runInBand --silent --json /resources/ /program/";
+    const results = await sh(
+      `export FLEET_TEST_SDK_PROJECT="$PWD"; cd '${projectRoot()}'; ${jest}`,
+    );
+    const { numPassedTests } = JSON.parse(results) as { numPassedTests: number };
+    expect(numPassedTests).toBeGreaterThan(100);
+  });
+
+  it("is shared with an inline program", async () => {
     expect(sdksOf("newest")).toEqual([expect.not.stringMatching(/^3\.248\./)]);
     const printed = await sh("node own.js");
     expect(printed).toContain("Fleet: ");
@@ -91,8 +103,8 @@ itUnless(newNode === null && "needs Node 22 or micromamba")(
     expect(
       JSON.parse(await sh(`node '${check}' "$PWD/node_modules/p2p-fleet/bin/preload.js"`)),
     ).toEqual({ hidesOutputs: true, frames: 0, skipsDebug: true, heavyModules: [] });
-  },
-);
+  });
+});
 
 it("runs a project of an earlier release that has no settings, and no TypeScript of its own", async () => {
   const dependencies = { "@pulumi/pulumi": "3.248.0", "p2p-fleet": `file:${tarball}` };

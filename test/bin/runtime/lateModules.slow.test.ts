@@ -15,15 +15,15 @@ function inNode(script: string): unknown {
   return JSON.parse(stdout);
 }
 
-/** Whether the compiler, npm's packages and the automation API have really been loaded in that process. */
-const LOADED = `const loaded = () => ["typescript/lib/typescript.js", "@npmcli/arborist/lib/node.js", "normalize-package-data/lib/fixer.js", "@pulumi/pulumi/automation/stack.js"].map(
+/** Whether the compiler and npm's packages have really been loaded in that process. */
+const LOADED = `const loaded = () => ["typescript/lib/typescript.js", "@npmcli/arborist/lib/node.js"].map(
   (name) => Object.keys(require.cache).some((file) => file.endsWith("/node_modules/" + name)));`;
 
 describe("D modules that the SDK loads late", () => {
   it("are not loaded when a program starts", () => {
     expect(
       inNode(`${LOADED} require("@pulumi/pulumi"); console.log(JSON.stringify(loaded()))`),
-    ).toEqual([false, false, false, false]);
+    ).toEqual([false, false]);
   });
 
   it("are loaded when the SDK needs them: functions are serialized as before", () => {
@@ -42,31 +42,5 @@ describe("D modules that the SDK loads late", () => {
         const { Arborist } = late;
         console.log(JSON.stringify(["Arborist" in late, require("@npmcli/arborist") === Arborist, loaded()[1]]))`),
     ).toEqual([true, true, true]);
-  });
-
-  it("include the tracing, which starts when somebody asks for it", () => {
-    const text = inNode(`const tracing = require("@pulumi/pulumi/cmd/run/tracing.js");
-      const isLoaded = () => Object.keys(require.cache).some((file) => file.includes("/@opentelemetry/sdk-trace-node/build/src/NodeTracerProvider"));
-      const before = [isLoaded(), tracing.newSpan("one").isRecording()];
-      tracing.start("http://127.0.0.1:9/api/v2/spans");
-      console.log(JSON.stringify([...before, isLoaded(), tracing.newSpan("two").isRecording()]));
-      process.exit(0);`);
-    expect(text).toEqual([false, false, true, true]);
-  });
-
-  it("include the debugger, which is connected when a function is serialized", () => {
-    const text = inNode(`const inspector = require("node:inspector");
-      let sessions = 0;
-      inspector.Session = class extends inspector.Session {
-        constructor() { super(); sessions += 1; }
-      };
-      const { runtime } = require("@pulumi/pulumi");
-      const answer = 42;
-      require("@pulumi/pulumi/runtime/closure/v8Hooks.js").isInitializedAsync().then(async () => {
-        const before = sessions;
-        await runtime.serializeFunction(() => answer);
-        console.log(JSON.stringify([before, sessions]));
-      });`);
-    expect(text).toEqual([0, 1]);
   });
 });

@@ -13,23 +13,22 @@ function run(cwd: string, ...argv: string[]): unknown {
 }
 
 describe("the changes to the SDK", () => {
-  it("find every member in the tested version", () => {
+  it("find every member in the installed version", () => {
     const script = `const sdk = (name) => require("@pulumi/pulumi/" + name);
       const members = () => [
         sdk("runtime/resource.js").registerResource,
         sdk("runtime/debuggable.js").debuggablePromise,
-        sdk("resource.js").Resource.callsites,
+        sdk("resource.js").Resource.callsites ?? sdk("runtime/stackTrace.js").getStackTrace,
         sdk("log").debug,
-        sdk("runtime/closure/v8Hooks.js").isInitializedAsync,
       ];
       const before = members();
       process.env.FLEET_SKIP_SDK_DEBUG = "1";
       require(${JSON.stringify(preload)});
       console.log(JSON.stringify(members().map((now, at) => [typeof before[at], now !== before[at]])));`;
-    expect(run(root, "--eval", script)).toEqual(Array(5).fill(["function", true]));
+    expect(run(root, "--eval", script)).toEqual(Array(4).fill(["function", true]));
   });
 
-  it("take effect in the oldest version", () => {
+  it("take effect in the installed version", () => {
     expect(run(root, join(__dirname, "sdkChanges.js"), preload)).toEqual({
       hidesOutputs: true,
       frames: 0,
