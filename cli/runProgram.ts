@@ -2,7 +2,7 @@
 
 import { hasSwitch, parseArguments, valuesOf, wordsOf } from "../components/fleet/pulumiArguments";
 import { interruptedText } from "../components/fleet/report/stepNotes";
-import { shellWord } from "../hosts/finding";
+import { readEngineCommand } from "../components/fleet/engineCommand";
 import { withFlags } from "../components/fleet/overrides";
 import { engineSettings } from "./engineSettings";
 import { foreground } from "./foreground";
@@ -72,10 +72,8 @@ export async function runProgram(
   if (showsRecap)
     process[hasSwitch(parseArguments(args), "json") ? "stderr" : "stdout"].write(result.recap);
   if (showsRecap && interrupted && result.code !== 0) {
-    const selection = wordsOf(parseArguments(args), "target", "exclude").map(shellWord);
-    process.stderr.write(
-      `${withFlags(interruptedText(interrupted, [retry.up, ...selection].join(" ")))}\n`,
-    );
+    const { selection } = readEngineCommand([verb, ...args], process.env);
+    process.stderr.write(`${withFlags(interruptedText(interrupted, retry.up, selection))}\n`);
   }
   return { ...result, interrupted };
 }

@@ -2,6 +2,7 @@
 
 import { shellWord } from "../../hosts/finding";
 import { DOWNGRADE_VARIABLE } from "../version";
+import { type Selection } from "./engineCommand";
 
 export const CHOWN = "P2P_CHOWN";
 export const CLAIM_HOSTS = "P2P_CLAIM_HOSTS";
@@ -59,6 +60,8 @@ export function recapWithFlags<T extends { readonly groups: readonly { readonly 
 
 export const isSet = (name: string): boolean => ["1", "true"].includes(process.env[name] ?? "");
 
+export const hasOverrides = (): boolean => SWITCHES.some((name) => process.env[name]);
+
 /** Puts the run's overrides before a command. Use it only for hosts that the run itself was meant for. */
 export function withOverrides(command: string, environment = process.env): string {
   const given = SWITCHES.flatMap((name) => {
@@ -68,13 +71,17 @@ export function withOverrides(command: string, environment = process.env): strin
   return [...given, command].join(" ");
 }
 
-/** Returns a command of `fleet` with the overrides and the limit of this run, so that it continues the run. */
-export function asThisRun(command: string): string {
+/**
+ * Returns a command of `fleet` that continues this run, on the same hosts. It has the run's overrides, unless the
+ * engine's selection cannot be repeated exactly.
+ */
+export function asThisRun(command: string, selection?: Selection): string {
   const limit = process.env["P2P_LIMIT"];
-  return withOverrides(limit ? `${command} --limit ${shellWord(limit)}` : command);
-}
-
-/** Returns a command for all hosts. It has the overrides only if this run was for all hosts too. */
-export function forAllHosts(command: string): string {
-  return process.env["P2P_LIMIT"] ? command : withOverrides(command);
+  const { targets = [], excluded = [], isExact = true } = selection ?? {};
+  const words = [
+    ...targets.flatMap((urn) => ["--target", urn]),
+    ...excluded.flatMap((urn) => ["--exclude", urn]),
+    ...(limit ? ["--limit", limit] : []),
+  ];
+  return withOverrides([command, ...words.map(shellWord)].join(" "), isExact ? process.env : {});
 }

@@ -15,7 +15,7 @@ export interface Reach {
 
 const PHASES = ["prepare", "secrets", "join", "activate"];
 /** No host has this name, and an empty limit would stand for all hosts. */
-const NO_HOST = "/";
+export const NO_HOST = "/";
 
 /** Turns `--target` and `--exclude` into a limit, so that every decision which respects `p2p:limit` respects them too. */
 export function reachOf(

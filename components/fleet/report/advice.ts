@@ -1,7 +1,7 @@
 /** Chooses the command with which a recap ends. */
 
 import { matchesLimit, splitPatterns } from "../limit";
-import { forAllHosts, withFlags, withOverrides } from "../overrides";
+import { withFlags, withOverrides } from "../overrides";
 import { hostList } from "./hostList";
 import { type NextStep, type Recap } from "./report";
 
@@ -17,7 +17,11 @@ export interface RetryWith {
   readonly isPulumi?: true;
 }
 
-type Pending = Pick<Recap, "retry"> & Partial<Pick<Recap, "groups">>;
+type Pending = Pick<Recap, "retry"> & Partial<Pick<Recap, "groups" | "overrideLimit">>;
+
+/** Returns the patterns of the hosts for which the run's overrides were meant. An empty list stands for all. */
+const limitOf = ({ overrideLimit }: Pending): readonly string[] =>
+  overrideLimit ?? splitPatterns(process.env["P2P_LIMIT"] ?? "");
 
 const PLAIN: RetryWith = { up: "pulumi up", outputs: "npx fleet outputs", isPulumi: true };
 
@@ -29,7 +33,8 @@ export function adviceOf(
   if (recap.badCommit) {
     const { commit, hosts } = recap.badCommit;
     const text = `Commit ${commit.slice(0, 7)} failed on ${hostList(hosts, 3)}. Fix or revert it, set p2p:source to that commit, and run:`;
-    return { text, command: withFlags(forAllHosts(commands.up)) };
+    const overrides = limitOf(recap).length === 0 ? process.env : {};
+    return { text, command: withFlags(withOverrides(commands.up, overrides)) };
   }
   if (recap.next) return recap.next;
   const command = retryCommand(recap, commands);
@@ -38,12 +43,13 @@ export function adviceOf(
 
 /** Returns the command that retries the pending and failed hosts, or null if there are none. */
 export function retryCommand(
-  { retry, groups = [] }: Pending,
+  recap: Pending,
   { up, outputs, isPulumi }: RetryWith = PLAIN,
 ): string | null {
+  const { retry, groups = [] } = recap;
   if (retry === null) return null;
   // Unreachable and blocked hosts are retried even if they were outside the limit, where no override was meant to apply.
-  const [retried, limit] = [splitPatterns(retry), splitPatterns(process.env["P2P_LIMIT"] ?? "")];
+  const [retried, limit] = [splitPatterns(retry), limitOf(recap)];
   const goesFurther = groups
     .flatMap(({ hosts }) => hosts)
     .some((host) => matchesLimit(host, retried) && !matchesLimit(host, limit));

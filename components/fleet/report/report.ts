@@ -76,6 +76,8 @@ export interface Recap {
   readonly retry: string | null;
   /** A new commit that failed and was rolled back; left out if there is none. */
   readonly badCommit?: BadCommit;
+  /** The host patterns for which the run's overrides were meant; left out without overrides, or if that is all hosts. */
+  readonly overrideLimit?: readonly string[];
 }
 
 export interface RecapInput extends Pick<
@@ -88,6 +90,7 @@ export interface RecapInput extends Pick<
   | "forOperator"
   | "failedChecks"
   | "badCommit"
+  | "overrideLimit"
 > {
   readonly outcomes: readonly Outcome[];
   readonly debts: Readonly<Record<string, Debt>>;
@@ -228,6 +231,7 @@ export function makeRecap(input: RecapInput): Recap {
       }),
     ).sort((a, b) => compare(a.since, b.since)),
     ...(input.badCommit ? { badCommit: input.badCommit } : {}),
+    ...(input.overrideLimit?.length ? { overrideLimit: input.overrideLimit } : {}),
     retry: limitFor(
       names(
         outcomes.filter(

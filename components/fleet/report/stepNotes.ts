@@ -1,5 +1,6 @@
 /** Words what a run says about the engine's steps. */
 
+import { type Selection } from "../engineCommand";
 import { asThisRun } from "../overrides";
 import { groupBy } from "./groupBy";
 import { hostList } from "./hostList";
@@ -29,7 +30,11 @@ export interface RunningCommand {
  * Says which hosts were at work when the run was interrupted.
  * @param up the command that continues the run, without its overrides and its limit
  */
-export function interruptedText(running: readonly RunningCommand[], up: string): string {
+export function interruptedText(
+  running: readonly RunningCommand[],
+  up: string,
+  selection?: Selection,
+): string {
   const phases = groupBy(
     running,
     ({ phase }) => phase,
@@ -43,5 +48,5 @@ export function interruptedText(running: readonly RunningCommand[], up: string):
     phases.length === 0
       ? "while no host was at work"
       : `while these hosts were still finishing, which they do by themselves: ${phases.join("; ")}`;
-  return `interrupted ${hosts}. To do the rest, run: ${asThisRun(up)}`;
+  return `interrupted ${hosts}. To do the rest, run: ${asThisRun(up, selection)}`;
 }

@@ -6,7 +6,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { isLeftOutBy } from "../engineCommand";
 import { type LastHost, wasDeployed } from "../membership/dropped";
-import { reachOf, waitingText } from "../partialRun";
+import { NO_HOST, reachOf, waitingText } from "../partialRun";
 import { condition } from "../conditions/catalogue";
 import { holdTask } from "../conditions/resources";
 import { hold } from "../conditions/hold";
@@ -99,6 +99,14 @@ export async function findPartialRun(
   const reach = reachOf(hosts, limit, (host, phase) => test(COMMAND, `${host}-${phase}`));
   const running = reach.leftOut.filter((host) => wasDeployed(last[host]));
   return { partial: new PartialRun(running, test), limit: reach.limit };
+}
+
+/**
+ * Returns the patterns of the hosts for which a printed command may repeat this run's overrides. After `--target` or
+ * `--exclude` they match none, because those select commands, and a limit cannot say the same.
+ */
+export function overrideLimit(limit: readonly string[]): readonly string[] {
+  return engineCommand().selection ? [NO_HOST] : limit;
 }
 
 async function resourceTest({ parent, prefix }: Scope): Promise<ResourceTest> {

@@ -48,7 +48,8 @@ import { announcedChanges, leaveOut, logWarnings } from "../plan/resources/previ
 import { stepEntries } from "../plan/steps";
 import { type ChangePlan } from "../plan/types";
 import { type HostCommit } from "../report/commits";
-import { PARTIAL_RUN } from "./partialRun";
+import { hasOverrides } from "../overrides";
+import { overrideLimit, PARTIAL_RUN } from "./partialRun";
 import { PROBE_OFF } from "../conditions/probe";
 
 const NOT_CHECKED = "hosts are not checked, because p2p:probe is off";
@@ -140,6 +141,7 @@ export async function report(
     leader,
     failedChecks,
     badCommit: findBadCommit(trialsOf(end)),
+    overrideLimit: hasOverrides() ? overrideLimit(config.limit) : [],
     selfManaged: [...(end.members?.keys() ?? [])],
     forOperator: notices.flatMap(({ isForOperator, reason }) => (isForOperator ? [reason] : [])),
     notices: notices.flatMap(({ light, reason, command }) =>

@@ -9,7 +9,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { interruptedText, type RunningCommand, slowedText } from "../report/stepNotes";
 import { progress } from "./progress";
 import { isInline } from "./sdk";
-import { stackRun } from "./stackRun";
+import { engineCommand, stackRun } from "./stackRun";
 
 /** The state has this name for every command, and the engine rewrites the state for each one whose hooks change. */
 const HOOK = "p2p";
@@ -99,11 +99,19 @@ export class Steps {
     void pulumi.log.warn(slowedText(slots));
   }
 
+  private readonly selection = engineCommand().selection;
+
   private readonly interrupted = (): void => {
     const end = (): void => void process.kill(process.pid, "SIGINT");
     setTimeout(end, LAST_WORDS_MS);
     pulumi.log
-      .warn(interruptedText([...this.running], `npx fleet up --stack ${pulumi.getStack()}`))
+      .warn(
+        interruptedText(
+          [...this.running],
+          `npx fleet up --stack ${pulumi.getStack()}`,
+          this.selection,
+        ),
+      )
       .then(end, end);
   };
 }
