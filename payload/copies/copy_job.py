@@ -10,7 +10,7 @@ from typing import Iterator, NamedTuple
 
 from copies import copy_landing as landing
 from copies import copy_receipts
-from copies.copy_displaced import keep_if_newer
+from copies.copy_displaced import MODELS, keep_if_newer
 from copies.copy_host import Host, log
 from copies.copy_receipts import Receipt, stamp_of
 from copies.copy_room import Limit, reserve
@@ -214,6 +214,9 @@ class Job:
         receipt = self._receipts.get(entry.path)
         own = os.path.join(self.place or "", entry.path)
         if receipt and receipt.version == entry.version:
+            # A model gets a receipt from each leader that has it. Without one, it would be kept.
+            if own.startswith(MODELS) and receipt.term != self.given[0]:
+                return False
             stamp = stamp_of(os.path.join(service, receipt.file))
             # Opening a database may write to it, which is no reason to copy it again.
             is_own_database = entry.is_database and receipt.file == own and stamp is not None
@@ -293,7 +296,7 @@ class Job:
                     raise Problem("leader", "the leader or the rule changed during the copy")
                 self._require_whole(entry, part, target)
                 if self.place is None:
-                    keep_if_newer(self.host, entry, target, part)
+                    keep_if_newer(self.host, entry, self.given[0], target, part)
                 size = landing.land(part, target, entry, max_bytes)
         if self._used is not None:
             self._used += max(size, landing.BLOCK) - old + self._folders_size(entry) * (not old)

@@ -12,6 +12,7 @@ from typing import Iterator
 from copies.copy_host import DISK_VARIABLE, Host
 from copies.copy_rules import Problem, size_text
 from copies.copy_staging import locked
+from copies.standby_spares import MOVES, REPLACED
 from copies.standby_store import STORE, Store, files_in
 from copies.standby_trash import DELETED, Trash, bytes_freed
 
@@ -85,31 +86,39 @@ def bounds(host: Host, path: str, limit: Limit) -> Iterator[tuple[int, str]]:
     )
 
 
-def make_room(host: Host, path: str, limit: Limit, needed: int) -> int:
+def make_room(host: Host, path: str, limit: Limit, needed: int) -> dict[str, int]:
     """
-    Discards previous versions and kept training files if the cap is in the way, and that makes
-    `needed` bytes fit at a path. Returns the kept bytes that stay.
+    Discards spare copies and kept training files, if that makes `needed` bytes fit at a path.
+    Returns, by folder of the store, the kept bytes that stay.
     """
     lacking = needed - min(room for room, _ in bounds(host, path, limit))
     if lacking <= 0:
-        return 0
-    trash = Trash(Store(host.access().service))
+        return {}
+    store = Store(host.access().service)
     if (
-        not os.path.isdir(trash.place())
-        or os.stat(trash.place()).st_dev != os.stat(nearest_existing(path)).st_dev
+        not os.path.isdir(store.folder)
+        or os.stat(store.folder).st_dev != os.stat(nearest_existing(path)).st_dev
     ):
-        return 0
-    if lacking <= needed - room_below_cap(path):
-        trash.make_room(lacking)
-    return sum({one.sha256: one.size for one in trash.files}.values())
+        return {}
+    trash = Trash(store)
+    # A team's limit that equals the cap is one byte stricter, because it must not be reached.
+    is_at_cap = lacking - 1 <= needed - room_below_cap(path)
+    # A standby keeps to the cap alone. Once it leads, the team's limit would keep games out.
+    if is_at_cap or store.is_spent:
+        trash.make_room(lacking, is_at_cap)
+    kept = {DELETED: sum({one.sha256: one.size for one in trash.files}.values())}
+    return {**kept, **{name: bytes_in(trash.place(name)) for name in (MOVES, REPLACED)}}
+
+
+def bytes_in(folder: str) -> int:
+    return bytes_freed(os.path.join(folder, path) for path in files_in(folder))
 
 
 def passed_limit(host: Host, store: Store) -> int | None:
     """Returns the team's limit for jobs if the disk is over it only because of the store."""
     (total, used, _), percent = disk_usage(store.folder), host.disk_percent()
     excess = used - total * percent // 100
-    files = (os.path.join(store.folder, path) for path in files_in(store.folder))
-    return percent if 0 <= excess < bytes_freed(files) else None
+    return percent if 0 <= excess < bytes_in(store.folder) else None
 
 
 def reserved_bytes(state: str, limit: Limit) -> int:
@@ -143,7 +152,10 @@ def reserve(host: Host, path: str, limit: Limit, needed: int, spare: int = 0) ->
         with locked(host.state + "/room.lock"):
             taken = reserved_bytes(host.state, limit) + needed
             kept = make_room(host, path, limit, taken)
-            hint = f" ({STORE}/{DELETED} keeps {size_text(kept)})" if kept else ""
+            notes = [
+                f"{STORE}/{name} keeps {size_text(size)}" for name, size in kept.items() if size
+            ]
+            hint = f" ({', '.join(notes)})" if notes else ""
             for room, consequence in bounds(host, path, limit):
                 if room < taken:
                     raise Problem("disk", f"{size_text(needed)} more would {consequence}{hint}")

@@ -16,6 +16,7 @@ from copies.copy_landing import is_database
 from copies.copy_receipts import stamp_of
 from copies.standby_holding import may_replace
 from copies.standby_retention import large_deletion
+from copies.standby_spares import PREVIOUS
 from copies.standby_store import (
     Store,
     files_in,
@@ -25,7 +26,7 @@ from copies.standby_store import (
     replace_with_link,
     sync,
 )
-from copies.standby_trash import PREVIOUS, Trash
+from copies.standby_trash import Trash
 from forwarder.transfers import data_marks
 from forwarder.transfers.transfer_listing import Entry, Patterns
 

@@ -17,6 +17,7 @@ from copies.open_files import is_open
 from copies.standby_holding import holding_of, may_replace
 from copies.standby_manifest import Item, Manifest
 from copies.standby_retention import GAMES, TRAINING_FILES, Holding, has_halved, may_go
+from copies.standby_spares import MOVES, REPLACED
 from copies.standby_store import (
     STORE,
     Store,
@@ -53,7 +54,7 @@ class Restore:
             self.manifest.keep_dropped(self._lasting, [])
         # Each attempt has a folder of its own, so that none overwrites what another has kept.
         moment = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
-        self.replaced = f"{STORE}/replaced/{moment}-{os.getpid()}"
+        self.replaced = f"{STORE}/{REPLACED}/{moment}-{os.getpid()}"
         self.has_replaced = False
         # These are the training files of which `moves/` has only a hard link, and the replaced
         # files of a former leader that may be better than the copy's.
@@ -273,7 +274,7 @@ class Restore:
         """
         for path in sorted(self.manifest.files):
             own = self._own(path)
-            kept = os.path.join(self._store.folder, f"moves/term-{self._store.term}", path)
+            kept = os.path.join(self._store.folder, f"{MOVES}/term-{self._store.term}", path)
             if not path.startswith(TRAINING_FILES) or not os.path.isfile(own) or is_database(own):
                 continue
             try:

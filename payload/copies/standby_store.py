@@ -127,6 +127,7 @@ class Store:
     """
 
     def __init__(self, service: str) -> None:
+        self.service = service
         self.folder = os.path.join(service, STORE)
         self.latest = os.path.join(service, LATEST)
         self.generations = os.path.join(self.folder, "generations")
@@ -172,9 +173,14 @@ class Store:
         """
         return data_marks.parse_ids(self.record.get("ids"))
 
+    @property
+    def is_spent(self) -> bool:
+        """Tells whether a restore has used the copy up, and no later leader's has arrived."""
+        return self.record.get("restoredTerm") == self.term
+
     def is_newer_than(self, term: int) -> bool:
         """Tells whether the copy is newer than data of a term. One that was restored is not."""
-        return self.term > term and self.record.get("restoredTerm") != self.term
+        return self.term > term and not self.is_spent
 
     def age(self, source: str | None = None) -> float | None:
         """

@@ -15,13 +15,13 @@ from copies import standby_retention as retention
 from copies.copy_host import log
 from copies.copy_rules import DAY
 from copies.copy_staging import locked
-from copies.standby_holding import may_replace
 from copies.standby_retention import KeptFile
+from copies.standby_spares import PREVIOUS, Spare, is_spare_previous, spares
 from copies.standby_store import Store, files_in, hash_of, remove, replace_with_link, sync
 from forwarder.transfers import data_marks
 from forwarder.transfers.transfer_listing import COMPANIONS, Patterns
 
-DELETED, PREVIOUS, INDEX = "deleted", "previous", "deleted.json"
+DELETED, INDEX = "deleted", "deleted.json"
 
 
 class Trash:
@@ -122,30 +122,32 @@ class Trash:
     def _places(self, files: list[KeptFile]) -> list[str]:
         """Returns where these files are, with the previous versions that have no successor."""
         paths = {one.path for one in files} - {one.path for one in set(self.files) - set(files)}
-        pairs = [(self.place(PREVIOUS, path), f"{self._store.latest}/{path}") for path in paths]
-        previous = [old for old, new in pairs if os.path.exists(old) and not may_replace(old, new)]
+        last = [path for path in paths if not is_spare_previous(self._store, path)]
+        previous = filter(os.path.exists, (self.place(PREVIOUS, path) for path in last))
         return [*previous, *(self.place(one.file) for one in files)]
 
-    def make_room(self, needed: int) -> None:
-        """Frees so many bytes by discarding files early, or none. Nothing goes during a loss."""
+    def make_room(self, needed: int, is_at_cap: bool = True) -> None:
+        """
+        Frees so many bytes, or none. Spare copies go first, and kept files only at the cap. Nothing
+        goes during a loss.
+        """
         if self._store.record.get("isEmptied"):
             return
         with self.editing():
-            # These are no last copies, so they go first.
-            spare = []
-            for path in sorted(files_in(self.place(PREVIOUS))):
-                file = self.place(PREVIOUS, path)
-                if needed > 0 and may_replace(file, os.path.join(self._store.latest, path)):
-                    spare.append(file)
-                    needed -= bytes_freed([file])
+            spare: list[Spare] = []
+            for copy in spares(self._store):
+                spare.append(copy)
+                if bytes_freed(one.file for one in spare) >= needed:
+                    break
+            needed -= bytes_freed(one.file for one in spare)
             chosen: list[KeptFile] = []
-            for same in retention.expendable(self.files):
+            for same in retention.expendable(self.files) if is_at_cap else []:
                 if needed > 0 and (freed := bytes_freed(self._places(same))):
                     chosen += same
                     needed -= freed
             if needed <= 0:
-                for file in spare:
-                    remove(file)
+                for copy in spare:
+                    copy.give_up()
                 self.discard(chosen, "the disk is at its cap")
                 self._purged.update((one.path, time.time()) for one in chosen)
 

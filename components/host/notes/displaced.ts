@@ -4,6 +4,6 @@ import { type CopiesFact, namePaths } from "../facts/transfers";
 export function displacedNotes({ displaced }: Pick<CopiesFact, "displaced"> = {}): string[] {
   if (!displaced) return [];
   return [
-    `data/displaced keeps its own files that the leader's have replaced: ${namePaths(displaced)}`,
+    `data/displaced keeps files that may be newer than the leader's, which have replaced them: ${namePaths(displaced)}`,
   ];
 }

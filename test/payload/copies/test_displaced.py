@@ -37,6 +37,38 @@ class Displaced(OnSmallDisk):
         self.receive()
         self.assertEqual((self.own(MODEL), self.own(KEPT)), (archive("rolled back"), b"mine"))
 
+    def test_each_former_leader_s_model_is_kept_whatever_its_time(self):
+        self.receive()
+        for self.leader.term, modified in ((2, 5), (3, 9999)):
+            self.leader.write(MODEL, archive(f"of term {self.leader.term}"), modified)
+            self.receive()
+        kept = {path: self.own("data/displaced/" + path) for path in self.named()["paths"]}
+        self.assertEqual(
+            kept,
+            {
+                "models/term-1/best.pth": archive("first"),
+                "models/term-2/best.pth": archive("of term 2"),
+            },
+        )
+        self.assertEqual(self.own(MODEL), archive("of term 3"))
+
+    def test_a_model_that_the_new_leader_has_had_is_not_fetched_again_or_kept(self):
+        self.receive()
+        self.leader.term = 2
+        self.receive()
+        self.assertEqual(self.leader.fetched, [MODEL])
+        self.leader.write(MODEL, archive("second"))
+        self.receive()
+        self.assertEqual((self.own(MODEL), self.named()), (archive("second"), None))
+
+    def test_a_host_that_has_led_twice_keeps_both_champions(self):
+        for term in (1, 3):
+            self.host.marks().mark(term, [])
+            (self.service / MODEL).write_bytes(b"%d" % term)
+            os.utime(self.service / MODEL, (0, term))
+            self.receive()
+        self.assertEqual(self.own(KEPT) + self.own("data/displaced/models/term-3/best.pth"), b"13")
+
     def test_an_equal_or_older_file_is_not_kept(self):
         for content, modified in ((archive("first"), 9999), (b"stale", 5)):
             (self.service / MODEL).write_bytes(content)

@@ -1,5 +1,6 @@
 """
-A seeded month of mishaps between a leader and its standby, with the default limit of 70 %.
+A seeded month of mishaps between a leader, its standby and two workers, of which one is often away.
+The standby has the default limit of 70 %, which the team raises for the leader and the workers.
 
 The oracle records every version that a leader has had, and finds versions on the disks by their
 bytes. It reads none of the product's records, and calls none of its measures.
@@ -18,7 +19,7 @@ import types
 import unittest
 from unittest import mock
 
-from test_manifest import STANDBY, Leader, archive
+from test_manifest import MODELS, STANDBY, Leader, archive
 from test_room import sizes_by_inode
 from test_standby import ELO
 from test_trash import GAMES_RULE
@@ -26,6 +27,8 @@ from test_trash import GAMES_RULE
 from agent.facts import copy_status
 from copies import copier, standby_move
 from copies.copy_host import Host
+from copies.copy_job import Job
+from copies.copy_rules import Rule
 from copies.standby_job import GamesJob, StandbyJob
 from forwarder.leader.tenure import Tenure
 
@@ -39,11 +42,13 @@ FOLDERS = {
     "games": "data/games/",
 }
 ALL = tuple(FOLDERS.values())
+SELFPLAY = "data/selfplay/games.jsonl"
+FROM_WORKERS = Rule("games", [SELFPLAY], [], 60, 0, "data/synced", 1 << 30)
 Version = collections.namedtuple("Version", "path number amount")
 
 
 class Node(Leader):
-    """Is a host with a disk of its own, and the source of the other one."""
+    """Is a host with a disk of its own, and a source for the others."""
 
     def __init__(self, root):
         super().__init__(root / "service")
@@ -70,6 +75,9 @@ class Node(Leader):
     def fill(self, percent):
         self.ballast += percent - self.percent()
 
+    def limit(self, percent):
+        (self.folder / ".env.local").write_text(f"RINGRIFT_P2P_DISK_WARNING_THRESHOLD={percent}")
+
     def files(self, below="."):
         top = self.folder / below
         paths = (pathlib.Path(up, name) for up, _, names in os.walk(top) for name in names)
@@ -84,7 +92,14 @@ class Month(unittest.TestCase):
     def begin(self, seed):
         folder = tempfile.TemporaryDirectory()
         self.addCleanup(folder.cleanup)
-        self.leader, self.standby = (Node(pathlib.Path(folder.name, n).resolve()) for n in "ab")
+        self.nodes = [Node(pathlib.Path(folder.name, name).resolve()) for name in "abvw"]
+        self.leader, self.standby, *self.workers = self.nodes
+        for worker in self.workers:
+            worker.limit(85)
+            worker.fill(80)
+            worker.write(SELFPLAY, b"g" * PERCENT)
+        # This has every model that each leader has had in use, by term.
+        self.known = collections.defaultdict(set)
         self.random, self.now = random.Random(seed), 2e9
         self.versions, self.last_had, self.complete_at, self.accepted_at = {}, {}, {}, 0
         standby_move.take_over(self.leader.host, self.leader.rules, 1)
@@ -94,7 +109,7 @@ class Month(unittest.TestCase):
 
     def setUp(self):
         def usage(path):
-            node = self.leader if str(path).startswith(str(self.leader.root)) else self.standby
+            node = next(one for one in self.nodes if str(path).startswith(str(one.root)))
             used = int(node.percent() * PERCENT)
             return types.SimpleNamespace(total=100 * PERCENT, used=used, free=100 * PERCENT - used)
 
@@ -106,7 +121,7 @@ class Month(unittest.TestCase):
             "sys.stdout": mock.Mock(),
             **dict.fromkeys(
                 "os.fsync copies.copy_job.log copies.standby_trash.log copies.copy_landing.is_open"
-                " copies.standby_restore.is_open".split(),
+                " copies.standby_restore.is_open copies.copy_displaced.log".split(),
                 lambda _: None,
             ),
         }.items():
@@ -169,6 +184,20 @@ class Month(unittest.TestCase):
         self.copy()
         self.move()
 
+    def fail_over(self):
+        """Loses the leader just after a promotion that only the workers have got."""
+        self.promote()
+        self.give_out_models()
+        old, new = self.leader, self.standby
+        with self.removals_checked(), mock.patch.object(standby_move, "latest_leader") as find:
+            find.return_value = None
+            standby_move.take_over(new.host, new.rules, old.term + 1)
+        self.swap()
+
+    def swap(self):
+        self.standby.term = self.leader.term + 1
+        self.leader, self.standby, self.complete_at = self.standby, self.leader, {}
+
     def move(self):
         old, new = self.leader, self.standby
         games = new.in_use("data/games/")
@@ -186,8 +215,7 @@ class Month(unittest.TestCase):
             self.assertGreaterEqual(
                 2 * self.versions[found[path]].amount, self.versions[data].amount
             )
-        new.term = old.term + 1
-        self.leader, self.standby, self.complete_at = new, old, {}
+        self.swap()
 
     def copy(self):
         self.now += DAY
@@ -197,34 +225,72 @@ class Month(unittest.TestCase):
             StandbyJob(node.host, node.rules, self.leader).run(float("inf"))
             GamesJob(node.host, GAMES_RULE, self.leader).run(float("inf"))
         self.check_account()
+        self.give_out_models()
+        self.take_games()
 
-    def told(self):
-        return copy_status.fact(str(self.standby.root))["standby"]
+    def give_out_models(self):
+        """Checks that a worker loses only models that the present leader has had, and replaced."""
+        models, known = self.leader.in_use("models/"), self.known[self.leader.term]
+        known.update(self.versions[data] for data in models.values())
+        for worker in self.workers[: self.random.choice([1, 2])]:
+            before = self.on(worker)
+            Job(worker.host, MODELS, self.leader).run(float("inf"))
+            self.assertLessEqual(models.items(), worker.in_use().items())
+            self.assertEqual(before - self.on(worker) - known, set())
 
-    def on_standby(self):
-        return {self.versions.get(data) for data in self.standby.files().values()} - {None}
+    def take_games(self):
+        """Checks that the leader refuses games only if its spare copies would not make room."""
+        node, worker = self.leader, self.random.choice(self.workers)
+        limit = self.random.choice([82, 85])
+        node.limit(limit)
+        with self.removals_checked(node):
+            Job(node.host, FROM_WORKERS, worker).run(float("inf"))
+        node.limit(70)
+        arrived = node.folder / FROM_WORKERS.into / worker.name / SELFPLAY
+        if not arrived.exists():
+            self.assertGreaterEqual(node.percent() - self.spare_percent(node) + 1, limit)
+        # The loop consumes them.
+        arrived.unlink(missing_ok=True)
+
+    def spare_percent(self, node):
+        """Measures the stored training files of which the one in use is a copy or a successor."""
+        in_use = {path: self.versions[data] for path, data in node.in_use().items()}
+        spare = 0
+        for file in (node.folder / "data/standby").rglob("*.npz"):
+            version = self.versions[file.read_bytes()]
+            own = in_use.get(version.path)
+            is_spare = own and own.number >= version.number and 2 * own.amount >= version.amount
+            # What a leader has deleted is kept on purpose.
+            if is_spare and file.stat().st_nlink == 1 and "deleted" not in file.parts:
+                spare += version.amount
+        return spare / PERCENT
+
+    def told(self, node):
+        return copy_status.fact(str(node.root))["standby"]
+
+    def on(self, node):
+        return {self.versions.get(data) for data in node.files().values()} - {None}
 
     @contextlib.contextmanager
-    def removals_checked(self):
+    def removals_checked(self, node=None):
+        node = node or self.standby
         current = {self.versions[data] for data in self.leader.in_use().values()}
         self.last_had.update(dict.fromkeys(current, self.now))
-        before, percent = self.on_standby(), self.standby.percent()
+        before, percent = self.on(node), node.percent()
         yield
-        after = self.on_standby()
-        self.assertLess(self.standby.percent(), max(85, percent) + SMALL_FILES)
+        after = self.on(node)
+        self.assertLess(node.percent(), max(85, percent) + SMALL_FILES)
         for gone in before - after:
             had, is_training = self.last_had[gone], gone.path.startswith("data/training/")
             newer = [one for one in after if one.path == gone.path and self.last_had[one] >= had]
             has_copy = any(2 * one.amount >= gone.amount for one in newer)
             is_over = self.now - had > KEPT_DAYS * DAY and (is_training or self.accepted_at > had)
             if not (has_copy or is_over):
-                self.assertTrue(
-                    is_training and 82 < self.standby.percent() < 85 + SMALL_FILES, gone
-                )
-                self.assertIn(gone.path, self.told()["purged"]["paths"])
+                self.assertTrue(is_training and 82 < node.percent() < 85 + SMALL_FILES, gone)
+                self.assertIn(gone.path, self.told(node)["purged"]["paths"])
 
     def check_account(self):
-        stored, parts = self.standby.files("data/standby/latest"), self.told()["parts"]
+        stored, parts = self.standby.files("data/standby/latest"), self.told(self.standby)["parts"]
         self.assertEqual([part["kind"] for part in parts], list(FOLDERS))
         for part, (kind, prefix) in zip(parts, FOLDERS.items()):
             files = self.leader.in_use(prefix)
@@ -242,7 +308,7 @@ class Month(unittest.TestCase):
                 node.fill(percent)
             steps = [self.play, self.export] * 6 + [self.promote, self.delete_folder] * 4
             steps += [self.delete_in_place, self.export_few_games] * 3
-            steps += [self.accept, self.move_there_and_back] * 2
+            steps += [self.accept, self.move_there_and_back, self.fail_over] * 2
             self.random.shuffle(steps)
             for day, step in enumerate(steps):
                 try:
