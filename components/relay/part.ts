@@ -47,12 +47,15 @@ export interface ServerPartOptions {
   readonly sources: Pick<ReservedPort, "ipv4" | "ipv6"> | null;
 }
 
-export function serverPart({ connection }: DeployHostPlan, options: ServerPartOptions): HostPart {
+export function serverPart(
+  { name, connection }: DeployHostPlan,
+  options: ServerPartOptions,
+): HostPart {
   const { kind, settings, keyed, sources, certificate } = options;
   const { port } = settings;
   const { user } = connection;
   const certificateFile = certificateFileOf(kind);
-  const program = programOf(options, {
+  const program = programOf(name, options, {
     port,
     certificateFile,
     users: options.users,
@@ -86,13 +89,16 @@ export function serverPart({ connection }: DeployHostPlan, options: ServerPartOp
   };
 }
 
-function programOf(options: ServerPartOptions, program: ProgramOptions): Program {
+function programOf(host: string, options: ServerPartOptions, program: ProgramOptions): Program {
   const { kind, settings, mirror, aptMirror, adminPassword } = options;
   const { nats, redis, rabbitmq } = settings;
+  // Each release of a system has its own versions of the packages.
+  const versionOf = ({ version, hosts }: NonNullable<typeof redis>) => hosts?.[host] ?? version;
   if (kind === "nats" && nats) return natsProgram(nats, mirror, program);
   if (kind === "redis" && redis && adminPassword !== undefined)
-    return reloadingRedisProgram(redis.version, aptMirror, program, adminPassword);
-  if (kind === "redis" && redis) return redisProgram(redis.version, aptMirror, program);
-  if (kind === "rabbitmq" && rabbitmq) return rabbitProgram(rabbitmq.version, aptMirror, program);
+    return reloadingRedisProgram(versionOf(redis), aptMirror, program, adminPassword);
+  if (kind === "redis" && redis) return redisProgram(versionOf(redis), aptMirror, program);
+  if (kind === "rabbitmq" && rabbitmq)
+    return rabbitProgram(versionOf(rabbitmq), aptMirror, program);
   throw new Error(`no ${kind} is to run on relays`);
 }

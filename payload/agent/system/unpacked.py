@@ -19,7 +19,8 @@ def fill(source, folder):
     fetch = ["install", "-y", "--download-only", "--reinstall", "--allow-downgrades", "--no-install-recommends"]
     failed, text = run(apt + ["-o", "Dir::Cache::archives=" + archives] + fetch + source["packages"], timeout=600)
     if failed:
-        raise Failed("apt-get: " + last_words(news if updated else text))
+        hint = "; `apt-cache policy` names this system's version, which p2p:relay.KIND.hosts.HOST sets" if "' was not found" in text and not updated else ""
+        raise Failed("apt-get: " + last_words(news if updated else text) + hint)
     for archive in sorted(glob.glob(archives + "/*.deb")):
         must(["dpkg", "--extract", archive, root])
     shutil.rmtree(archives)

@@ -140,3 +140,12 @@ it("fails with a message when nodes could not connect", async () => {
     /no relay has a public address of its own.*v1, v2; set p2p:relay\.kind to own$/,
   );
 });
+
+it.each(["redis", "rabbitmq"])("gives a relay with another system its own %s", async (kind) => {
+  const settings = { kind, [kind]: { version: "7.0-1~deb12", hosts: { v2: "8.0-1ubuntu1" } } };
+  const partOf = await parts(settings, { "p2p:relaySecret": "a secret of the stack" });
+  expect(["v1", "v2"].map((host) => partOf(host)?.tools[0]?.sources.x86_64?.url)).toEqual([
+    `apt:${kind}-server=7.0-1~deb12`,
+    `apt:${kind}-server=8.0-1ubuntu1`,
+  ]);
+});

@@ -64,7 +64,7 @@ class Unpacked(unittest.TestCase):
         self.assertEqual(subprocess.check_output([tools.BIN + "/t"]), b"1\n")
 
     def test_names_what_is_missing(self):
-        for tool, words in ((self.tool("2:9"), "Version '2:9' for 't' was not found"), (self.tool(member="usr/bin/u"), "usr/bin/u is not in t=2:1")):
+        for tool, words in ((self.tool("2:9"), "Version '2:9' for 't' was not found.* p2p:relay.KIND.hosts"), (self.tool(member="usr/bin/u"), "usr/bin/u is not in t=2:1")):
             with self.assertRaisesRegex(journal.Failed, words):
                 tools.install(tool)
         with mock.patch.object(packages, "PATH", "/nonexistent"), self.assertRaisesRegex(journal.Failed, "no apt-get"):

@@ -26,7 +26,8 @@ export type NatsArchive = z.output<typeof nats>;
 /** Returns the schema of a Debian package whose version matches the pattern. */
 function debian(pattern: RegExp, example: string) {
   const version = text(pattern, `a version of Debian's package such as ${example}`);
-  return optional(mapping({ version }, "version of the package that relays run"));
+  const hosts = z.record(z.string(), version, "a mapping of host names to versions").optional();
+  return optional(mapping({ version, hosts }, "version of the package that relays run"));
 }
 
 // Of Redis, the first with rules for single channels.
@@ -50,11 +51,11 @@ const keys = {
   }),
   redis: debian(REDIS, "5:7.0.15-1~deb12u10, 7.0 or newer").meta({
     description:
-      "With `kind: redis`: `{version}` of Debian's `redis-server` that relay-capable hosts run. They need apt, and get it from their own package sources, or from `p2p:aptMirror`.",
+      "With `kind: redis`: `{version, hosts}` of Debian's `redis-server` that relay-capable hosts run; `hosts` maps a relay with another system to its own version. They need apt, and get it from their own package sources, or from `p2p:aptMirror`.",
     unset: "your own server at `p2p:relayUrl`",
   }),
   rabbitmq: debian(RABBITMQ, "3.10.8-1.1+deb12u1, 3.8 or newer").meta({
-    description: "With `kind: rabbitmq`: `{version}` of Debian's `rabbitmq-server` package.",
+    description: "With `kind: rabbitmq`: `{version, hosts}` of Debian's `rabbitmq-server` package.",
     unset: "your own server at `p2p:relayUrl`",
   }),
   port: count(8776, 65_535, "a TCP port").meta({
