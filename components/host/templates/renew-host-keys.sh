@@ -29,14 +29,17 @@ mkdir -m 700 "$old"
 for file in "$new"/*; do
   [ ! -e "$keys/${file##*/}" ] || cp -p "$keys/${file##*/}" "$old"
 done
-export keys old pid
+# After SIGHUP sshd starts anew, and sessions stay. One that got its socket from systemd would fail to bind the port, and
+# end. A restart of its unit keeps the sessions too.
+reload='[ ! -s "$pid" ] || if systemctl is-active --quiet ssh.socket 2>/dev/null
+then systemctl try-restart ssh.service; else kill -HUP "$(cat "$pid")"; fi'
+export keys old pid reload
 # The timer has to outlive this login. macOS has no setsid; job control makes the process group there.
 trap '' HUP
 leader=$(command -v setsid) || set -m
 $leader sh -c 'sleep "${PATIENCE:-120}"; [ -d "$old" ] || exit 0
-mv -f "$old"/* "$keys"; rmdir "$old"; [ ! -s "$pid" ] || kill -HUP "$(cat "$pid")"' </dev/null >/dev/null 2>&1 &
+mv -f "$old"/* "$keys"; rmdir "$old"; eval "$reload"' </dev/null >/dev/null 2>&1 &
 set +m
 mv -f "$new"/* "$keys"
-# After SIGHUP sshd starts anew, and sessions stay.
-[ ! -s "$pid" ] || kill -HUP "$(cat "$pid")"
+eval "$reload"
 echo "$public"

@@ -70,6 +70,16 @@ describeUnless(NEEDS_LINUX)("new SSH host keys", () => {
     ]);
   });
 
+  it("restart an sshd that has its socket from systemd, which SIGHUP would end", async () => {
+    const systemd = `echo 'echo "$@"' > systemctl; chmod +x systemctl; echo none > sshd.pid`;
+    expect(await renew(make("ed25519") + systemd)).toEqual([
+      0,
+      "is-active --quiet ssh.socket",
+      "try-restart ssh.service",
+      "ssh-ed25519",
+    ]);
+  });
+
   it("are an error if none can be made", async () => {
     expect(await renew(UNKNOWN)).toEqual([
       1,

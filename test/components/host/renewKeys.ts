@@ -15,7 +15,7 @@ export const make = (type: string, name = type) =>
 export async function renew(setup: string, programs = ".") {
   const cwd = mkdtempSync(join(tmpdir(), "keys-"));
   const PATH = `${programs}:${process.env["PATH"]}`;
-  const env = { PATH, KEYS: cwd, PATIENCE: "0.5", SSHD_PID: join(cwd, "none") };
+  const env = { PATH, KEYS: cwd, PATIENCE: "0.5", SSHD_PID: join(cwd, "sshd.pid") };
   const run = (text: string) => spawnSync("sh", ["-ec", text], { cwd, env, encoding: "utf8" });
   expect(run(setup).status).toBe(0);
   const contents = () => run("ls; cat ssh_host_*").stdout;
