@@ -73,6 +73,16 @@ while :; do sleep 3600 & wait $!; done
 `;
 
 /**
+ * The script replaces the on-start command of Vast.ai's own templates, so it ends with that command, which starts the
+ * image's services and never returns. It copies its variables into a file that all users can read, so it gets no key.
+ * These lines are not compressed, so that a template's options can be added. payload/start/become.py has the same folder.
+ */
+const VAST_BOOT = `unset P2P_START_KEY P2P_TAILNET_KEY P2P_MIRROR_AUTH
+boot=/opt/instance-tools/bin/entrypoint.sh
+[ ! -x $boot ] || pgrep -x supervisord || exec $boot
+`;
+
+/**
  * Returns a provider's start script; for RunPod, whose templates have a start command instead, that command.
  * @param tailnet null: there is none to join
  * @param entryPoints null: it only joins the tailnet, and a run of the stack makes it a node
@@ -93,7 +103,9 @@ export function renderStartScript(
   const text =
     form === "command"
       ? asCommand(body + KEEP_RUNNING, entryPoints !== null)
-      : asScript(form === "script" ? body : `${userDataText(provider, keys)}${body}`, limit);
+      : form === "script"
+        ? asScript(body, limit, VAST_BOOT)
+        : asScript(userDataText(provider, keys) + body, limit);
   if (limit !== null && text.length > limit)
     throw new Error(
       `${PROVIDERS[provider].title} takes ${limit} characters, and the start script has ${text.length}`,
@@ -108,11 +120,11 @@ function asCommand(text: string, isLong: boolean): string {
 }
 
 /** Returns the body as a shell script, compressed if it would be too long. */
-function asScript(body: string, limit: number | null): string {
-  const plain = `#!/bin/sh\n${body}`;
+function asScript(body: string, limit: number | null, ending = ""): string {
+  const plain = `#!/bin/sh\n${body}${ending}`;
   if (limit === null || plain.length <= limit) return plain;
   const [title] = body.split("\n");
-  return `#!/bin/sh\n${title}\neval "$(echo ${zipped(body)} | base64 -d | gunzip)"\n`;
+  return `#!/bin/sh\n${title}\neval "$(echo ${zipped(body)} | base64 -d | gunzip)"\n${ending}`;
 }
 
 function zipped(text: string): string {

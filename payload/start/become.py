@@ -2,11 +2,14 @@
 Makes this machine a node: `bundle` is what the fleet gave it, `node` its name. The commands are those that a run of the
 stack sends over SSH; what they are told stands there for a machine without a name, and gets this one's.
 """
-import base64, hashlib, json, os, subprocess, sys, zlib
+import base64, hashlib, json, os, subprocess, sys, time, zlib
 
 LARGEST_NUMBER = (1 << 22) - 2
 # As in components/logins/part.ts.
 LOGINS = "/etc/ringrift/address-logins"
+# The boot scripts of Vast.ai's own images run beside this program. They fill /workspace, and then start a supervisord.
+IMAGE_BOOT = ("/opt/instance-tools/bin/entrypoint.sh", "/opt/instance-tools/bin/boot_")
+IMAGE_BOOT_SECONDS = 900
 
 
 def number_of(name):
@@ -81,7 +84,21 @@ def init(agent):
     sys.path.insert(0, "/opt/ringrift-p2p/agent/" + agent)
     from agent.system import inspection
 
+    wait_for_image()
     return inspection.init()
+
+
+def wait_for_image() -> None:
+    """Waits while the image is about to start a supervisord. A later run would otherwise move the daemon to that one."""
+    from agent.system import inspection
+
+    for second in range(IMAGE_BOOT_SECONDS):
+        is_booting = any(word.startswith(IMAGE_BOOT) for _, argv in inspection.processes() for word in argv[:2])
+        if not is_booting or inspection.init() != "none":
+            return
+        if second == 0:
+            print("waiting for the image's supervisord", flush=True)
+        time.sleep(1)
 
 
 def remember_environment() -> None:

@@ -65,6 +65,19 @@ describe("the start script of a machine that becomes a node", () => {
     );
   });
 
+  it.each([
+    ["runs Vast.ai's own boot script, without the keys", "/usr/bin/env", "false", ["KEPT=1"]],
+    ["does not boot an image twice", "/usr/bin/env", "true", []],
+    ["ends well in another image", "/no/such/script", "false", []],
+  ])("%s", (_, boot, hasBooted, expected) => {
+    const ending = renderStartScript("vast", TAILNET, DOORS)
+      .replace(/^[^]*gunzip.*/, `pgrep() { ${hasBooted}; }`)
+      .replace("/opt/instance-tools/bin/entrypoint.sh", boot);
+    const env = { KEPT: "1", P2P_START_KEY: "a", P2P_TAILNET_KEY: "b", P2P_MIRROR_AUTH: "c" };
+    const said = execFileSync("/bin/sh", ["-c", ending], { env, encoding: "utf8" });
+    expect(said.match(/^(KEPT|P2P).*/gm) ?? []).toEqual(expected);
+  });
+
   it("is one command for RunPod, and ends with the image's own start", () => {
     const command = renderStartScript("runpod", TAILNET, DOORS);
     expect(command).toMatch(/^bash -c 'eval "\$\(echo [\w+/=]+ \| base64 -d \| gunzip\)"'\n$/);
