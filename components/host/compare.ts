@@ -109,7 +109,7 @@ export function comparePrepare(spec: PrepareSpec, facts: Facts): Drift[] {
     drift.push({ what: "interpreter", want: VENV_PYTHON, is });
   }
   if (facts.lacksDataGuard) drift.push({ what: "data guard", want: "installed", is: "missing" });
-  if (facts.killGuard === "missing")
+  if (facts.killGuard === "missing" || facts.killGuard === "outdated")
     drift.push({ what: "kill guard", want: "installed", is: "missing" });
   if (facts.lacksRootVenv) drift.push({ what: "root's venv", want: "present", is: "absent" });
   if (facts.isCopy)

@@ -171,20 +171,26 @@ export function takeoverTests(leader: "mac" | "linux"): void {
     await follow();
   });
 
-  it("ends green, with forwarders and copies, and with the team's loop still running", async () => {
+  it("ends with forwarders and copies, and is green once the team's old loop has ended", async () => {
     await followWithMajority();
-    expect(said.slice(said.lastIndexOf("Fleet: "))).toMatch(/^Fleet: green/);
+    expect(said.slice(said.lastIndexOf("Fleet: ")).replace(/\s+/g, " ")).toMatch(
+      /^Fleet: yellow.* h4, h5 until you restart it/,
+    );
     await expectModel();
     expect(await asRoot("h1", "grep -c ssh_host: config/distributed_hosts.yaml")).toBe("0");
     expect(await asRoot("h1", "ps -axo command=")).toContain("/copier.py");
     await until(async () => (await asRoot("c1", `cat ${MODEL}`)) === "older", 180_000, 1000);
     expect(await asRoot("c1", `cat ${MODEL} data/displaced/${MODEL}`)).toBe("older\nnewer");
     expect([loop, await loopProcess()]).toEqual([expect.stringMatching(/^\d+$/), loop]);
+    await asRoot("h1", `kill -KILL ${loop}`);
+    expect(await reader.paste("npx fleet up")).toMatch(/^Fleet: green/m);
   });
 
   it("goes back for one host, and then for all", async () => {
     const [, setting = "", up = ""] =
       /back: `(.*?)`, and then `(.*?)`/.exec(said.replace(/\s+/g, " ")) ?? [];
+    // The old leader kills unhealthy daemons again, as it did before the takeover.
+    for (const host of ["h4", "h5"]) await asRoot(host, "sed -i /STANDIN_HEALTHY/d .env.local");
     await reader.paste(setting, `${up} --limit h5`);
     expect(await idOf("h5")).toBe("h5.internal");
     expect(await oldState("h5")).toBe(installed.h5);

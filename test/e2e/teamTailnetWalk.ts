@@ -271,8 +271,6 @@ export function teamTailnetTests({ leader, isShort = false, lab: options }: Walk
 
   it("goes back to the old daemons, and the team's devices stay logged in", async () => {
     const own = (await devices()).filter((line) => !line.startsWith(RENTAL));
-    // With its key, the old leader's deployer would kill each old daemon that comes back after it.
-    await sh(LEADER, "rm /root/.ssh/id_cluster /home/*/.ssh/id_cluster");
     const [setting = "", up = ""] = printed("the old managers back:", 2);
     await run(setting);
     expect(await run(up)).not.toContain("old-daemon-down");

@@ -1,5 +1,6 @@
 /** What the runs of a takeover say about kills, torch, variables, models and the way back. */
 
+import { engineEnvironment } from "../../components/fleet/engineCommand";
 import { interruptedText } from "../../components/fleet/report/stepNotes";
 import { renderText } from "../../components/fleet/report/text";
 import { type Facts } from "../../components/host/facts";
@@ -44,21 +45,6 @@ describe("daemons that call themselves unhealthy", () => {
     expect(recap.next?.command).toMatch(/ --limit '?h1,h3'?$/);
     expect((await stack.up({ P2P_LIMIT: "h1,h3" })).said).not.toContain("kills");
     expect(stack.hosts.started).toEqual(["h3", "h1"]);
-  });
-
-  it("make it the first voter of a run on all hosts", async () => {
-    old.h2 = { isUnhealthy: true };
-    await stack.up();
-    expect(stack.hosts.started).toEqual(["w1", "h1", "h2", "h3"]);
-  });
-
-  it("are not safe from the team's own training loop", async () => {
-    await stack.up();
-    sicken();
-    always("h1", () => ({ ownLoops: [{ kind: "unit", id: "loop.service", variables: {} }] }));
-    expect((await stack.up()).recap.reasons.join()).toMatch(/loop.py on h1 kills .* h2: disable/);
-    stack.settings = FORWARDERS;
-    expect((await stack.up()).said).toContain("h2 until you restart it");
   });
 
   it("still count as old just after the leader has killed them", async () => {
@@ -160,13 +146,47 @@ describe("the last step", () => {
 });
 
 describe("printed commands", () => {
-  it("keep the run's overrides, but end no jobs on further hosts", async () => {
+  it("keep the run's overrides, but not for further hosts", async () => {
     old.h2 = { more: { succession: { ...NO_OBSTACLE, readOnly: "/srv" } } };
     const given = { P2P_CHOWN: "true", P2P_END_JOBS: "true" };
     const next = async (variables: Record<string, string>) =>
       (await stack.up(variables)).recap.next?.command;
-    expect(await next({ ...given, P2P_LIMIT: "w1" })).toMatch(/^P2P_CHOWN=true npx/);
+    expect(await next({ ...given, P2P_LIMIT: "w1" })).toMatch(/^npx/);
     expect(await next(given)).toMatch(/^P2P_CHOWN=true P2P_END_JOBS=true npx/);
+  });
+
+  it("say where they propose new owners", async () => {
+    const foreign = { path: "/srv/r/ai-service/data", owner: "root" };
+    old.h2 = { more: { succession: { ...NO_OBSTACLE, foreign } } };
+    const { next } = (await stack.up({ P2P_LIMIT: "w1" })).recap;
+    expect(`${next?.text} ${next?.command}`).toMatch(/daemon's files on h2: P2P_CHOWN=true npx/);
+  });
+
+  it.each([
+    ["--target", "**w1-*"],
+    ["--exclude", "**h2-*"],
+    ["--target", "**w1-*", "--target-dependents"],
+  ])("lose them after a run with %s %s", async (...words) => {
+    stack.hosts.faults.set("h2", "off");
+    const given = { P2P_END_JOBS: "true", ...engineEnvironment(["up", ...words]) };
+    expect((await stack.up(given)).recap.next?.command).toMatch(/^npx fleet up/);
+  });
+
+  it("lose them for a retry outside the stack's own limit", async () => {
+    await stack.up();
+    stack.settings = { takeover: true, limit: "w1" };
+    stack.hosts.faults.set("h2", "off");
+    expect((await stack.up({ P2P_END_JOBS: "true" })).said).toContain("again: P2P_LIMIT=h2 pulumi");
+  });
+
+  it("keep them after Ctrl-C only with the same targets", () => {
+    jest.replaceProperty(process, "env", { P2P_END_JOBS: "true" });
+    const after = (isExact: boolean) =>
+      interruptedText([], "up", { targets: ["**a"], excluded: [], isExact }).split("run: ")[1];
+    expect([after(true), after(false)]).toEqual([
+      "P2P_END_JOBS=true up --target '**a'",
+      "up --target '**a'",
+    ]);
   });
 
   it("keep them for a retry", async () => {
@@ -199,6 +219,13 @@ describe("the way back", () => {
       reasons: [expect.stringMatching(/^h2, h3, w1: .* old daemon does not answer/)],
       voters: { alive: 1 },
     });
+  });
+
+  it("restores the leader last, whose deployer would replace the daemons that are not back yet", async () => {
+    stack.settings = { ...STAGE, state: "absent" };
+    await stack.up();
+    const order = stack.hosts.calls.filter((call) => /activate|absent/.test(call));
+    expect(order.map((call) => call.startsWith("h1"))).toEqual([false, false, false, true]);
   });
 
   it("waits for none on a retired host", async () => {

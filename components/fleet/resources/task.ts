@@ -52,7 +52,7 @@ export interface Task {
    * Says why the daemon restarts even though the voters have no quorum meanwhile. @default it waits for a spare vote
    */
   readonly interruptsQuorum?: string;
-  /** True for an old leader that kills other daemons. It then restarts before the other voters. @default false */
+  /** True for an old leader that kills other daemons. It then restarts as early as the quorum allows. @default false */
   readonly killsDaemons?: boolean;
   /** The host's place in a change of voters. @default none */
   readonly voterStep?: VoterStep;

@@ -13,7 +13,7 @@ import { isUnattended } from "../unattended";
 import { killGuardPart } from "./killGuard";
 import { completionNotices, hostsLeft } from "./resources/completion";
 import { withoutCutOff } from "./resources/cutOff";
-import { killNotices, loopKillNotices, markKillers } from "./resources/kills";
+import { killNotices, markKillers } from "./resources/kills";
 import { nextStep, upCommand } from "./resources/nextStep";
 import {
   keptManagerNotices,
@@ -23,11 +23,14 @@ import {
   waitingManagerNotices,
   wayBackNotices,
 } from "./resources/notices";
+import { loopKillNotices, type LoopStarts, loopsWithLogins } from "./resources/ownLoops";
 
 /** This output is true while the leader's daemon may have read the hosts' logins. It keeps them until it restarts. */
 const HAS_LOGINS = "leaderHasLogins";
 /** This output is true while some hosts have missed the last step of a takeover. */
 const IS_UNFINISHED = "takeoverIsUnfinished";
+/** This output has the team's own training loops that were started before the logins were removed, while they run. */
+const LOOPS = "loopsWithLogins";
 
 export const takeoverFeature: Feature = (start) => {
   const { config } = start;
@@ -37,6 +40,7 @@ export const takeoverFeature: Feature = (start) => {
   let hasLogins = isStage || endsStage;
   const isEnding = endsStage || (!isStage && config.scope.lastOutputs[IS_UNFINISHED] === true);
   let isUnfinished = false;
+  let loops: LoopStarts = {};
   return Promise.resolve({
     part: () => killGuardPart(config),
     register(given) {
@@ -60,9 +64,11 @@ export const takeoverFeature: Feature = (start) => {
       const stack = stackName();
       const step = nextStep(start, end, stack);
       const leader = isStage || carriesTransfers(config) ? start.plan.coordinator : null;
+      if (!isStage) loops = loopsWithLogins(end, config.scope.lastOutputs[LOOPS], isEnding);
+      const ofLoops = loopKillNotices(end, isStage && config.takeover ? "all" : loops);
       notices.push(
         ...killNotices(start, end, hasLogins, (hosts) => upCommand(start, hosts, stack, true)),
-        ...(config.takeover && (isStage || isEnding) ? loopKillNotices(end, isStage) : []),
+        ...ofLoops,
         ...newIdNotices(end),
         ...waitingManagerNotices(end),
         ...keptManagerNotices(end),
@@ -73,7 +79,7 @@ export const takeoverFeature: Feature = (start) => {
       if (step) notices.push({ light: "green", reason: step.text, command: step.command });
       if (isEnding && !hasLogins && config.takeover && config.state === "present") {
         isUnfinished = hostsLeft(end).length > 0;
-        notices.push(...completionNotices(start, end, stack));
+        notices.push(...completionNotices(start, end, stack, ofLoops.length > 0));
       }
       return Promise.resolve();
     },
@@ -82,6 +88,7 @@ export const takeoverFeature: Feature = (start) => {
       Promise.resolve({
         ...(hasLogins && { [HAS_LOGINS]: true }),
         ...(isUnfinished && { [IS_UNFINISHED]: true }),
+        ...(Object.keys(loops).length > 0 && { [LOOPS]: loops }),
       }),
   });
 };

@@ -60,6 +60,8 @@ const jobs = z.object({
   linger: alteration.nullable(),
   /** This is null if it was not checked, or if `prepare` is going to make a new venv and will report it. */
   hasTorch: z.boolean().nullable(),
+  /** Says, where torch is missing, whether the checkout's trainer imports it. */
+  needsTorch: z.boolean().optional(),
 });
 
 const installation = z.object({
@@ -91,6 +93,8 @@ export const factsSchema = z.object({
   bootId: text(64),
   uptimeSeconds: z.number(),
   cores: count,
+  /** The cores' worth of CPU time that the daemon's control group allows; null without a quota. */
+  cpuQuota: z.number().nonnegative().nullish(),
   /** A TUN device can be opened. */
   tun: z.boolean(),
   python: z.object({ path: text(300), version: text(32) }).nullable(),
@@ -229,8 +233,8 @@ export const factsSchema = z.object({
   proxy: proxyFact,
   /** One of our venvs would let the daemon's clean-up remove the data folder. */
   lacksDataGuard: z.boolean().optional(),
-  /** The guard is `inactive` if it is switched off, or was installed after the daemon's start. */
-  killGuard: z.enum(["missing", "inactive", "active"]).optional(),
+  /** The guard is `inactive` if it is switched off, or was installed after the daemon's start. An `outdated` one is in effect. */
+  killGuard: z.enum(["missing", "outdated", "inactive", "active"]).optional(),
   /** Our own supervisord would run on the venv of a user other than root. */
   lacksRootVenv: z.boolean().optional(),
   /** Its firewall counts new connections by address, as for `ufw limit ssh`. */

@@ -28,6 +28,8 @@ const ownLoop = z.object({
   id: text(300),
   /** Has only the loop's variables that are about restarts, and only switches and numbers. */
   variables: record(text(16), 64),
+  /** When the loop started, in seconds since 1970. It is absent unless the loop runs. */
+  startedAt: z.number().optional(),
 });
 
 export const ownLoopsFact = list(ownLoop, 8).optional();

@@ -103,11 +103,13 @@ def is_installed(path: str, data: bytes) -> bool:
 
 
 def kill_guard_fact(started: float | None) -> str:
-    """Says whether the kill guard is missing, or is in effect in a daemon that started then."""
+    """Says whether the kill guard is installed, and in effect in a daemon that started then."""
+    paths = list(kill_guard.wanted_files(VENV))
+    # An upgrade replaces only the module, and the version that a daemon has loaded still guards it.
+    loaders = [path for path in paths if path.endswith(".pth")]
+    times = map(os.path.getmtime, filter(os.path.exists, [*loaders, KILL_GUARD_SWITCH]))
+    is_later = started and max(times, default=0) > started + START_SLACK_SECONDS
+    is_active = not is_later and not kill_guard_hook.is_off(KILL_GUARD_SWITCH)
     if kill_guard.unguarded_venvs():
-        return "missing"
-    paths = filter(os.path.exists, [*kill_guard.wanted_files(VENV), KILL_GUARD_SWITCH])
-    is_later = (
-        started and max(map(os.path.getmtime, paths), default=0) > started + START_SLACK_SECONDS
-    )
-    return "inactive" if is_later or kill_guard_hook.is_off(KILL_GUARD_SWITCH) else "active"
+        return "outdated" if is_active and all(map(os.path.exists, paths)) else "missing"
+    return "active" if is_active else "inactive"

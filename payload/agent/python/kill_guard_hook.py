@@ -19,6 +19,8 @@ if TYPE_CHECKING:
 
 # This maps a module to the class and the coroutine in it that must do nothing.
 KILLERS = {
+    # If only its kill failed, this engine would go on to reboot and then to destroy the machine.
+    "app.coordination.availability.recovery_engine": ("RecoveryEngine", "_attempt_recovery"),
     "app.coordination.p2p_auto_deployer": ("P2PAutoDeployer", "run_daemon"),
     "app.coordination.unified_node_health_daemon": ("UnifiedNodeHealthDaemon", "_run_p2p_deploy"),
     "scripts.p2p.managers.recovery_manager": ("RecoveryManager", "check_node_recovery"),

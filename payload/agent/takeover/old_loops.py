@@ -56,14 +56,15 @@ def running() -> list[dict[str, Any]]:
         if inspection.is_team_process(pid) or running_jobs.is_in_container(pid):
             continue
         # This is asked last, because a fork that has ended meanwhile seems to belong to nobody.
-        if inspection.stat_of(pid)[0] in (None, *loops):
+        parent, started = inspection.stat_of(pid)
+        if parent in (None, *loops):
             continue
         unit = ports.unit_of(pid) or ""
         variables = "\0".join(inspection.environ_of(pid))
         # The unit of cron or sshd is not the loop's own.
         is_own = unit and search(shell.run(["systemctl", "cat", unit], quiet=True, timeout=15)[1])
         kind, name = ("unit", unit) if is_own else ("process", str(pid))
-        found.append(entry(kind, name, variables))
+        found.append({**entry(kind, name, variables), "startedAt": int(started)})
     return found
 
 

@@ -53,14 +53,25 @@ class KillGuard(InFolder):
         self.assertEqual(self.output(), "probes")
         self.assertEqual(self.output("batch_deploy_p2p.py"), UNGUARDED)
 
-    def test_it_stops_the_training_loop_s_deployer(self):
-        monitor = "class UnifiedNodeHealthDaemon:\n async def _run_p2p_deploy(_): print('kills')"
-        self.write("app/coordination/unified_node_health_daemon.py", monitor)
-        loop = "import asyncio, app.coordination.unified_node_health_daemon as m\n"
-        loop += "asyncio.run(m.UnifiedNodeHealthDaemon()._run_p2p_deploy())"
+    def check_stopped_in_loop(self, module, owner, method):
+        text = f"class {owner}:\n async def {method}(_): print('kills')"
+        self.write(f"app/coordination/{module.replace('.', '/')}.py", text)
+        loop = (
+            f"import asyncio, app.coordination.{module} as m\nasyncio.run(m.{owner}().{method}())"
+        )
         self.assertEqual(self.output("master_loop.py", loop), "kills")
         guards.kill_guard.converge()
         self.assertEqual(self.output("master_loop.py", loop), "")
+
+    def test_it_stops_the_training_loop_s_deployer(self):
+        self.check_stopped_in_loop(
+            "unified_node_health_daemon", "UnifiedNodeHealthDaemon", "_run_p2p_deploy"
+        )
+
+    def test_it_stops_the_recovery_engine(self):
+        self.check_stopped_in_loop(
+            "availability.recovery_engine", "RecoveryEngine", "_attempt_recovery"
+        )
 
     def test_only_its_switch_turns_it_off(self):
         guards.kill_guard.converge()
@@ -79,3 +90,14 @@ class KillGuard(InFolder):
         guards.kill_guard.converge()
         self.assertEqual(guards.kill_guard_fact(time.time() - 600), "inactive")
         self.assertEqual(guards.kill_guard_fact(time.time()), "active")
+
+    def test_an_upgrade_leaves_a_running_daemon_guarded(self):
+        guards.kill_guard.converge()
+        module, loader = sorted(
+            pathlib.Path(paths.VENV).glob("lib/*/*/*kill_guard.p*"), reverse=True
+        )
+        module.write_text("def protect(switch): 'an earlier version'")
+        os.utime(loader, (0, 1000))
+        self.assertEqual(guards.kill_guard_fact(2000), "outdated")
+        guards.kill_guard.converge()
+        self.assertEqual(guards.kill_guard_fact(2000), "active")

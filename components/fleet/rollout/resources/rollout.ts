@@ -14,6 +14,7 @@ import { hold } from "../../conditions/hold";
 import { Forecast } from "./forecast";
 import { handOver } from "./handOver";
 import { HostRun, isActing, pendingOf } from "./hostRun";
+import { againstKills, inTurn, returnsAsLeader } from "./oldLeader";
 import { previewOptions, PreviewRun } from "./previewRun";
 import { progress } from "../../resources/progress";
 import { canaryHosts, restartOf } from "./soak";
@@ -82,6 +83,7 @@ class Waves {
 
   async run(): Promise<void> {
     await this.changeTogether();
+    await this.endKills();
     const early = this.ordinary((name) => !this.turns.unsoaked.has(name));
     await Promise.all([
       this.wave("starting", early.starting, Infinity),
@@ -104,6 +106,20 @@ class Waves {
       this.workerWave([...rest.running, ...rest.worker]),
     ]);
     await this.restartLeader();
+    const returning = pendingOf(this.hosts).filter((host) => returnsAsLeader(host, this.options));
+    await inTurn(returning, this.turns);
+  }
+
+  /** Replaces an old leader that kills daemons, before the other hosts get new ones. */
+  private async endKills(): Promise<void> {
+    const first = againstKills(this.hosts, this.options);
+    const isMove = first.some(({ task }) => task.handover);
+    const moving = isMove ? this.hosts.filter(({ task }) => task.handover) : [];
+    if ([...first, ...moving].some(({ name }) => this.turns.unsoaked.has(name)))
+      await this.proveNewCode();
+    const staying = first.filter(({ task }) => !task.handover);
+    await inTurn(staying, this.turns);
+    if (isMove) await handOver(this.hosts, this.turns, this.options);
   }
 
   /** Postpones the takeover of voters while no worker runs a release of ours, and one in this run still could. */
@@ -130,7 +146,9 @@ class Waves {
 
   /** Sorts into waves the pending hosts whose place is not fixed by a change of the leader or the voters. */
   private ordinary(fits: (name: string) => boolean = () => true) {
-    const tasks = pendingOf(this.hosts).map(({ task }) => task);
+    const tasks = pendingOf(this.hosts)
+      .filter((host) => !returnsAsLeader(host, this.options))
+      .map(({ task }) => task);
     return orderRestarts(
       tasks
         .filter((task) => !task.handover && !task.voterStep && !task.restartsFor && fits(task.name))
@@ -271,7 +289,6 @@ class Waves {
     );
     if (failed.length === names.length)
       return leader.postpone(hold(WAITS_FOR_HOST, "it restarts once a new host runs", "deferred"));
-    do await this.turns.take(leader, this.turns.turnOf(leader));
-    while (this.turns.isDraining(leader));
+    await inTurn([leader], this.turns);
   }
 }

@@ -21,15 +21,24 @@ export function hostsLeft({ tasks, results, members = new Map() }: RunEnd): stri
   return [...managed.map(({ name }) => name), ...others].sort();
 }
 
-/** Says which hosts are left after the last step, or else that the takeover is complete. */
-export function completionNotices(start: RunStart, end: RunEnd, stack: string): Notice[] {
+/**
+ * Says which hosts are left after the last step, or else that the takeover is complete.
+ * @param loopKills true while a training loop of the team still kills daemons
+ */
+export function completionNotices(
+  start: RunStart,
+  end: RunEnd,
+  stack: string,
+  loopKills: boolean,
+): Notice[] {
   const left = hostsLeft(end);
   const option = `--stack ${shellWord(stack)}`;
   if (left.length > 0) {
     const reason = `the takeover still waits for ${hostList(left, SHOWN_HOSTS)}. A daemon without its forwarder cannot reach those that have one`;
     return [{ light: "green", reason }];
   }
-  const reason = `the takeover is complete. Should you ever want the old managers back: \`pulumi config set p2p:state absent ${option}\`, and then \`npx fleet up ${option}\`, for one host with --limit`;
+  const state = loopKills ? "waits only for the restart of your training loop" : "is complete";
+  const reason = `the takeover ${state}. Should you ever want the old managers back: \`pulumi config set p2p:state absent ${option}\`, and then \`npx fleet up ${option}\`, for one host with --limit`;
   return [
     { light: "green", reason },
     ...tailnetStep(start, option),

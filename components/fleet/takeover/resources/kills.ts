@@ -2,7 +2,7 @@
 
 import { shellWord } from "../../../../hosts/finding";
 import { formerId } from "../../../host/oldDaemon";
-import { leads } from "../../leader/leadership";
+import { judgeLeadership, leads } from "../../leader/leadership";
 import { hasDaemon } from "../../quorum";
 import { hostList } from "../../report/hostList";
 import { type Notice, notice } from "../../report/notice";
@@ -12,7 +12,7 @@ import { isPlanned } from "../../rollout/resources/forecast";
 import { allowsKills } from "../killGuard";
 import { condition } from "../../conditions/catalogue";
 
-const DAEMONS_KILLED = condition({
+export const DAEMONS_KILLED = condition({
   code: "daemons-killed",
   light: "yellow",
   text: "An unguarded leader or training loop kills daemons that call themselves unhealthy.",
@@ -20,38 +20,47 @@ const DAEMONS_KILLED = condition({
 });
 
 const SHOWN_HOSTS = 50;
+/** By default, a daemon calls itself unhealthy once no more than this share of its disk is free. */
+const UNHEALTHY_FREE_SHARE = 0.3;
 
 /** Returns whether the deployer of a leader without the guard would kill this host's daemon. It uses `fuser -k`, which macOS lacks. */
 export const wouldBeKilled = ({ facts }: Task): boolean =>
   hasDaemon(facts) && facts?.health?.healthy === false && facts.init !== "launchd";
+
+/** Returns whether a new daemon may be killed there. Where none answers, as just after a kill, the disk decides. */
+export function isAtRisk(task: Task): boolean {
+  const { facts } = task;
+  if (!facts || typeof facts.health?.healthy === "boolean") return wouldBeKilled(task);
+  return facts.disk.some((one) => one.freeBytes < one.totalBytes * UNHEALTHY_FREE_SHARE);
+}
 
 const isOldLeader = ({ name, facts }: Task): boolean =>
   Boolean(facts?.oldDaemon) && leads(name, facts);
 
 /** Lets the rollout replace an old leader early, if there are daemons that it would kill. */
 export function markKillers(tasks: readonly Task[]): readonly Task[] {
-  if (!tasks.some(wouldBeKilled)) return tasks;
+  if (!tasks.some(isAtRisk)) return tasks;
   return tasks.map((task) => (isOldLeader(task) ? { ...task, killsDaemons: true } : task));
 }
 
-/**
- * Warns that the team's own training loop runs the deployer too, out of the guard's reach.
- * @param hasLogins false after the last step, when only a loop that was started before it has them
- */
-export function loopKillNotices({ tasks }: RunEnd, hasLogins: boolean): Notice[] {
-  const named = (fits: (task: Task) => unknown) =>
-    [...tasks.values()].filter(fits).map(({ name }) => name);
-  const [hosts, victims] = [named(({ facts }) => facts?.ownLoops?.length), named(wouldBeKilled)];
-  if (hosts.length === 0 || victims.length === 0) return [];
-  const kills = `your own master_loop.py on ${hostList(hosts, 3)} kills the unhealthy daemons of ${hostList(victims, 3)}`;
-  return hasLogins
-    ? [
-        notice(
-          DAEMONS_KILLED,
-          `${kills}: disable it, and set p2p:ringrift to true to run it guarded`,
-        ),
-      ]
-    : [{ light: "green", reason: `${kills} until you restart it` }];
+/** Returns the leader of a takeover if it cannot be probed, and nothing shows that it runs our daemon. */
+export function unprobedOldLeader(
+  { config, plan, previous }: RunStart,
+  { tasks, members }: RunEnd,
+): string | undefined {
+  const facts = new Map([...tasks].map(([name, task]) => [name, task.facts]));
+  const hasOld = [...facts.values()].some((found) => found?.oldDaemon);
+  if (!config.takeover || !(hasOld || config.inventoryCopy === "whole")) return undefined;
+  const { leaders, indirect, followers } = judgeLeadership({ planned: plan.coordinator, facts });
+  if (leaders.length > indirect.length || followers.every(({ leader }) => leader === null))
+    return undefined;
+  // An old daemon's ID may be the name of no host.
+  const name = indirect.find((one) => plan.hosts.has(one)) ?? plan.coordinator ?? "";
+  const member = members?.get(name);
+  const mayBeOld = member
+    ? !(config.paths ? member.isCurrent : member.folder.confirmed)
+    : tasks.has(name) && !facts.get(name) && !previous.releases[name];
+  return mayBeOld ? name : undefined;
 }
 
 /**
@@ -71,11 +80,12 @@ export function oldLeaderFirst(tasks: readonly Task[]): Task[] {
  * @param up returns the command that takes these hosts over
  */
 export function killNotices(
-  { config, plan }: RunStart,
-  { tasks, results, members }: RunEnd,
+  start: RunStart,
+  end: RunEnd,
   hasLogins: boolean,
   up: (hosts: readonly Task[]) => string,
 ): Notice[] {
+  const [{ config, plan }, { tasks, results }] = [start, end];
   const victims = [...tasks.values()].filter(wouldBeKilled).map(({ name }) => name);
   if (victims.length === 0) return [];
   const kills = `it kills the daemons of ${hostList(victims, SHOWN_HOSTS)} every five minutes, because they call themselves unhealthy; a disk that is 70 % full is enough`;
@@ -92,21 +102,33 @@ export function killNotices(
   const first = oldLeaderFirst(
     [...tasks.values()].filter(({ name }) => !isActivated(results.get(name))),
   );
-  if (first[0])
+  const old = first.filter(isOldLeader);
+  const staying = old.find(({ name }) => !isPlanned(results.get(name)));
+  const killer = staying ?? old[0];
+  if (killer) {
+    const remedy = staying
+      ? `take the leader over first, before those hosts: \`${up(first)}\``
+      : "up takes the leader over first";
     return untilRestart(
-      first[0],
-      `while the old leader ${first[0].name} runs, ${kills}. Ours kills none, so take the leader over first, before those hosts: \`${up(first)}\``,
+      killer,
+      `while the old leader ${killer.name} runs, ${kills}. Ours kills none, so ${remedy}`,
     );
+  }
+  const unprobed = unprobedOldLeader(start, end);
+  if (unprobed !== undefined) {
+    const reason = `the leader ${unprobed} cannot be probed, and may still run its old daemon. If so, ${kills}. Ours kills none, so take the leader over first`;
+    return [notice(DAEMONS_KILLED, reason)];
+  }
   const name = plan.coordinator ?? "";
   const leader = tasks.get(name);
   if (!hasLogins || leader?.facts?.oldDaemon) return [];
-  if (leader?.facts && hasDaemon(leader.facts) && leader.facts.killGuard !== "active")
+  const isGuarded = ["active", "outdated"].includes(leader?.facts?.killGuard ?? "");
+  if (leader && hasDaemon(leader.facts) && !isGuarded)
     return untilRestart(
       leader,
       `the leader was started without the kill guard, so ${kills}. After up, run \`npx fleet restart ${shellWord(name)}\``,
     );
   if (leader?.facts) return [];
-  const remedy = members?.has(name) ? "Install its folder" : "Take it over";
-  const reason = `the leader ${name} cannot be probed. If its old daemon or your own training loop still runs there, ${kills}. ${remedy} first, and disable that loop (docs/start/takeover.md)`;
+  const reason = `the leader ${name} cannot be probed. If your own training loop still runs there, ${kills}. Disable that loop (docs/start/takeover.md)`;
   return [{ light: "green", reason }];
 }

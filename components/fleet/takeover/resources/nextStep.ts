@@ -1,5 +1,6 @@
 /** Names the next step of a takeover, as a command that can be pasted. */
 
+import * as pulumi from "@pulumi/pulumi";
 import { shellWord } from "../../../../hosts/finding";
 import { trainingOf } from "../../../host/facts/jobs";
 import { hostList } from "../../report/hostList";
@@ -9,9 +10,10 @@ import { type RunEnd, type RunStart } from "../../resources/feature";
 import { isActivated, type Task } from "../../resources/task";
 import { leads } from "../../leader/leadership";
 import { matchesLimit } from "../../limit";
-import { CHOWN, withOverrides } from "../../overrides";
+import { CHOWN, INSTALLED_VARIABLE, withOverrides } from "../../overrides";
+import { overrideLimit } from "../../resources/partialRun";
 import { awaitsTakeover } from "../succession";
-import { wouldBeKilled, oldLeaderFirst } from "./kills";
+import { isAtRisk, oldLeaderFirst, unprobedOldLeader } from "./kills";
 
 const SHOWN_HOSTS = 4;
 
@@ -43,15 +45,20 @@ export function nextStep(start: RunStart, end: RunEnd, stack: string): NextStep 
     ({ prepare, activate }) => failureOf(prepare) ?? failureOf(activate),
   );
   const next = hasFailed ? "Mend what has failed. Then" : "Next,";
+  const leader = tasks.some(isAtRisk) ? unprobedOldLeader(start, end) : undefined;
+  if (leader !== undefined) return unprobedLeaderStep(start, leader, option);
   const hasOurs = left.length < tasks.length || tasks.some(({ facts }) => facts?.release.good);
   const first = hasOurs ? undefined : firstWorker(old);
   if (first) {
-    const leaders = wouldBeKilled(first) ? oldLeaderFirst(old) : [];
+    const leaders = isAtRisk(first) ? oldLeaderFirst(old) : [];
     const [what, hosts] =
       leaders.length > 0
         ? ["the leader, which would kill a worker's new daemon", leaders]
         : ["one worker", [first]];
-    return { text: `${next} take over ${what}:`, command: upCommand(start, hosts, stack, true) };
+    return {
+      text: `${next} take over ${what}${chownRemark(hosts)}:`,
+      command: upCommand(start, hosts, stack, true),
+    };
   }
   if (old.length > 0) {
     const names = hostList(
@@ -59,7 +66,7 @@ export function nextStep(start: RunStart, end: RunEnd, stack: string): NextStep 
       SHOWN_HOSTS,
     );
     return {
-      text: `${next} take over ${names}. A host that trains is left for a later run:`,
+      text: `${next} take over ${names}. A host that trains is left for a later run${chownRemark(old)}:`,
       command: up(old),
     };
   }
@@ -81,12 +88,33 @@ export function nextStep(start: RunStart, end: RunEnd, stack: string): NextStep 
   };
 }
 
+/** Returns the step that replaces an old leader to which runs cannot log in. No other host changes in it. */
+function unprobedLeaderStep({ plan }: RunStart, name: string, option: string): NextStep {
+  const [host, word] = [plan.hosts.get(name), shellWord(name)];
+  const up = `npx fleet up ${option} --limit ${word}`;
+  const first = `First, take over the leader ${name}, whose old daemon would kill the new ones.`;
+  if (host?.action !== "deploy" || !host.selfManaged)
+    return { text: `${first} Make sure that you can log in to it, and run:`, command: up };
+  // Only `up` makes the folder that is installed.
+  const makeFolder = pulumi.runtime.isDryRun() ? `${up} && ` : "";
+  const confirm = `${INSTALLED_VARIABLE}=${word} ${up}`;
+  return host.byInstaller
+    ? {
+        text: `${first} Its installer asks for the password of sudo:`,
+        command: `${makeFolder}npx fleet install ${word} ${option} && ${confirm}`,
+      }
+    : {
+        text: `${first} Run install.sh from its folder there, and confirm that with \`${confirm}\`. To get the folder:`,
+        command: `${makeFolder}npx fleet outputs --host ${word} --format node ${option}`,
+      };
+}
+
 const isStage = ({ takeover, inventoryCopy }: RunStart["config"]): boolean =>
   takeover && inventoryCopy === "whole";
 
 /**
- * Returns the command that takes these hosts over. An override that ends jobs or loses something is repeated only for
- * hosts that this run was meant for.
+ * Returns the command that takes these hosts over. This run's overrides are repeated only for hosts that it was meant
+ * for. `--chown` is proposed anew where a host cannot be taken over without it.
  */
 export function upCommand(
   { config }: RunStart,
@@ -95,23 +123,32 @@ export function upCommand(
   isLimited = false,
 ): string {
   const names = hosts.map(({ name }) => name);
+  const meant = overrideLimit(config.limit);
   const isWithinRun = isLimited
-    ? names.every((name) => matchesLimit(name, config.limit))
-    : !process.env["P2P_LIMIT"];
+    ? names.every((name) => matchesLimit(name, meant))
+    : meant.length === 0;
   const limit = isLimited ? ` --limit ${shellWord(names.join())}` : "";
   return withOverrides(`npx fleet up --stack ${shellWord(stack)}${limit}`, {
     ...(isWithinRun && process.env),
-    [CHOWN]: hosts.some(hasForeignFiles) ? "true" : process.env[CHOWN],
+    ...(hosts.some(hasForeignFiles) && { [CHOWN]: "true" }),
   });
 }
 
 const hasForeignFiles = ({ facts }: Task): boolean => Boolean(facts?.succession?.foreign);
 
+/** Names the hosts for which a command proposes `--chown`, so that nobody pastes it unawares. */
+function chownRemark(hosts: readonly Task[]): string {
+  const names = hosts.filter(hasForeignFiles).map(({ name }) => name);
+  return names.length === 0
+    ? ""
+    : `. This changes the owner of the daemon's files on ${hostList(names, SHOWN_HOSTS)}`;
+}
+
 /** Prefers a worker that does not train, that the old leader would not kill, and that nothing holds. */
 function firstWorker(old: readonly Task[]): Task | undefined {
   const workers = old.filter(({ isVoter, name, facts }) => !isVoter && !leads(name, facts));
   const idle = workers.filter(({ facts }) => trainingOf(facts).length === 0);
-  const safe = idle.filter((task) => !wouldBeKilled(task));
+  const safe = idle.filter((task) => !isAtRisk(task));
   const best = safe.length > 0 ? safe : idle;
   return best.find(({ activate }) => activate.decision.kind === "needed") ?? best[0] ?? workers[0];
 }

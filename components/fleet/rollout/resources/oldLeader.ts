@@ -1,0 +1,36 @@
+/** Gives an old leader its place in a rollout. Its deployer kills daemons, so it goes first, and comes back last. */
+
+import { orderRestarts } from "../waves";
+import { type HostRun, pendingOf } from "./hostRun";
+import { type RolloutOptions } from "./rolloutOptions";
+import { restartOf } from "./soak";
+import { type Turns } from "./turns";
+
+/**
+ * Returns, in their order, the hosts whose restarts end an old leader's kills: voters that are down or have another ID,
+ * because each adds a vote, and then that leader. Returns none if the run cannot replace such a leader.
+ */
+export function againstKills(hosts: readonly HostRun[], options: RolloutOptions): HostRun[] {
+  const pending = pendingOf(hosts).filter(({ task }) => !task.voterStep);
+  if (!pending.some(({ task }) => task.killsDaemons)) return [];
+  const { starting, voter, worker } = orderRestarts(
+    pending
+      .map(({ task }) => restartOf(task, options))
+      .filter((one) => one.killsDaemons || (one.isVoter && (one.isMisnamed || !one.isAlive))),
+  );
+  return [...starting, ...voter, ...worker].flatMap((name) =>
+    pending.filter((host) => host.name === name),
+  );
+}
+
+/** Restarts these hosts one at a time, and waits for each one's training as long as the settings allow. */
+export async function inTurn(hosts: readonly HostRun[], turns: Turns): Promise<void> {
+  for (const host of hosts)
+    while (!host.result || turns.isDraining(host)) await turns.take(host, turns.turnOf(host));
+}
+
+/** Returns whether the host's old daemon may come back as the leader. It would replace each daemon that is not back yet. */
+export function returnsAsLeader({ name, task }: HostRun, { leader }: RolloutOptions): boolean {
+  const { spec } = task.activate;
+  return name === leader && spec.state === "absent" && spec.oldDaemon !== undefined;
+}
