@@ -56,6 +56,8 @@ export const verdictSchema = z
     untilSecrets: list(count, 40).optional(),
     /** The host has begun to lead without the old leader's latest data. */
     lacksData: z.boolean().optional(),
+    /** The venv that `prepare` leaves has no torch with which a job could train. The notes say why. */
+    cannotTrain: z.boolean().optional(),
     /** Says whether the daemon that ran at the takeover is back. It is left out if none was waited for. */
     oldDaemonAnswers: z.boolean().optional(),
     /** Dead-man timers, which undo a change unless the controller opens a new connection in time. */

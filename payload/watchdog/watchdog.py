@@ -2,10 +2,12 @@
 
 Arguments: FOLDER ADDRESS PORT PID
 FOLDER has settings.json, which is read before every check, and the record of restarts.
+It starts in the daemon's folder, and also tries whether the volumes there take writes.
 """
 
 from __future__ import annotations
 
+import _thread
 import contextlib
 import json
 import os
@@ -15,6 +17,8 @@ import sys
 import time
 from typing import Any
 
+from agent.facts.storage import SERVICE_FOLDERS
+from agent.system import write_check
 from forwarder import atomic
 from watchdog import evidence, wake_timer
 from watchdog.health_check import HealthCheck
@@ -185,8 +189,11 @@ def main(argv: list[str]) -> None:
     # Leave the daemon's process group, so that a signal that stops the group spares the watchdog.
     with contextlib.suppress(PermissionError):
         os.setsid()
-    os.chdir("/")
     daemon = Daemon(int(pid))
+    # The watch must also begin on a host that is short of threads.
+    with contextlib.suppress(OSError, RuntimeError):
+        _thread.start_new_thread(write_check.repeat, (os.getcwd(), SERVICE_FOLDERS, folder))
+    os.chdir("/")
     wake_timer.start(int(min([MAX_INTERVAL_SECONDS, *(read_limits(folder) or ())])))
     check = HealthCheck(address, int(port))
     while daemon.is_alive():

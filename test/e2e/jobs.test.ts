@@ -37,7 +37,9 @@ hosts:
 
 /** Its sshd overwrites the variables of the container's command, so `up` finds them only in the file. */
 const GPU_IMAGE = `python3 -m venv --without-pip --system-site-packages /opt/image
-echo "class cuda: is_available = lambda: True" > $(echo /opt/image/lib/python3.*/site-packages)/torch.py
+site=$(echo /opt/image/lib/python3.*/site-packages)
+printf '%s\\n' 'class cuda: is_available = lambda: True' 'class from_numpy(list): numpy = list.copy' > $site/torch.py
+echo '__version__, ones = "2.2.6", lambda count, kind: [1] * count' > $site/numpy.py
 variables='PATH=/opt/image/bin:/usr/sbin:/usr/bin:/sbin:/bin LD_LIBRARY_PATH=/opt/lib CUDA_VISIBLE_DEVICES=1 HF_TOKEN=owners'
 sed -i "1a export $variables" /usr/local/sbin/container-start
 printf '%s\\n' $variables > /etc/environment`;

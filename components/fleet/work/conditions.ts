@@ -58,6 +58,13 @@ export const GPU_UNSEEN = condition({
   remedy: "the daemon looks for a GPU only once: restart it",
 });
 
+export const CANNOT_TRAIN = condition({
+  code: "cannot-train",
+  light: "yellow",
+  text: "A host that should train lacks torch, or its torch cannot use the GPU or NumPy.",
+  remedy: "correct p2p:requirements and run up, or set training_enabled to false for the host",
+});
+
 export const SERVICE_DOWN = condition({
   code: "service-down",
   light: "red",

@@ -7,6 +7,7 @@
 import { describeAge } from "../../age";
 import { gpuStatus } from "../../host/facts/gpu";
 import { type Facts } from "../../host/facts";
+import { whyNoTraining } from "../../host/notes/jobs";
 import { type WorkAlerts } from "../settings/features/monitoring";
 import { type WorkFact } from "../../host/facts/work";
 import { type Claim, type Queue, type QueueFact } from "../../host/facts/queue";
@@ -17,7 +18,8 @@ export const FAILURES_IN_A_ROW = 3;
 /** A claim is from before the daemon's start only beyond this, because the two times come from different clocks. */
 export const START_MARGIN_SECONDS = 60;
 
-type HostFacts = Pick<Facts, "work" | "drain" | "health" | "gpu">;
+type HostFacts = Pick<Facts, "work" | "drain" | "health" | "gpu"> &
+  Partial<Pick<Facts, "jobs" | "torch">>;
 type FleetFacts = ReadonlyMap<string, HostFacts | undefined>;
 
 export interface WorkView {
@@ -41,7 +43,7 @@ export function queueOf(facts: FleetFacts, leader: string | undefined): QueueFac
 /** Returns the problems, those of the whole fleet first. */
 export function workProblems(view: WorkView, limits: WorkAlerts): Problem[] {
   const { facts, queue } = view;
-  const rest = [...staleFiles(view, limits), ...unseenGpus(facts)];
+  const rest = [...staleFiles(view, limits), ...unseenGpus(facts), ...unfitTrainers(facts)];
   if (queue === undefined) return rest;
   if (queue.error !== null) {
     const text = `the queue of ${queue.leader} cannot be read: ${queue.error}`;
@@ -123,6 +125,14 @@ function unseenGpus(facts: FleetFacts): Problem[] {
     .filter(([, found]) => found?.work?.seesGpu === false && !gpuStatus(found.gpu)?.problem)
     .filter(([, found]) => isExpected(found, "selfplay", "training"))
     .map(([host]) => ({ kind: "gpu-unseen", host, text }));
+}
+
+/** Finds the hosts whose training would fail for their torch. No metric shows that. */
+function unfitTrainers(facts: FleetFacts): Problem[] {
+  return [...facts].flatMap(([host, found]): Problem[] => {
+    const text = found && isExpected(found, "training") && whyNoTraining(found);
+    return text ? [{ kind: "cannot-train", host, text }] : [];
+  });
 }
 
 /**

@@ -75,6 +75,7 @@ export interface Problem {
     | "jobs-fail"
     | "job-abandoned"
     | "gpu-unseen"
+    | "cannot-train"
     | "service-down"
     | "copy-fails"
     | "standby-stale"

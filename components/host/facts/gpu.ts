@@ -18,7 +18,7 @@ export const torchFact = z
   .object({
     /** False if torch has not been checked with this venv and driver. */
     isChecked: z.boolean(),
-    /** Says why torch cannot use the GPU, with the remedy. */
+    /** Says why torch cannot use the GPU or NumPy, with the remedy. */
     problem: text(400).nullable(),
   })
   .nullish();

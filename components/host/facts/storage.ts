@@ -6,7 +6,7 @@ import { list, text } from "../../untrusted";
 const storageProblem = z.object({
   /** The mount point, or the target of a link to nothing. */
   mount: text(300),
-  cause: z.enum(["read-only", "full", "no-inodes", "hung", "unmounted"]),
+  cause: z.enum(["read-only", "full", "over-quota", "no-inodes", "hung", "unmounted"]),
 });
 
 export const storageFact = list(storageProblem, 32).optional();
@@ -21,6 +21,7 @@ interface WithStorage {
 export const STORAGE_CAUSES: Readonly<Record<StorageProblem["cause"], string>> = {
   "read-only": "is read-only",
   full: "is full",
+  "over-quota": "is over its quota",
   "no-inodes": "is out of inodes",
   hung: "is hung or disconnected",
   unmounted: "is not mounted",

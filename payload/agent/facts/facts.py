@@ -4,7 +4,7 @@ probe, so modules of the standard library that only changes need are imported wh
 """
 import os, sys, time
 from agent import state, written_by
-from agent.facts import checks, code_faults, forwarder_status, gpu, hangs, installation, installed, listed_nodes, storage, unmanaged, work, workload
+from agent.facts import checks, code_faults, cpu_quota, forwarder_status, gpu, hangs, installation, installed, listed_nodes, storage, unmanaged, work, workload
 from agent.journal import now
 from agent.macos import IS_MAC
 from agent.network import firewall, ports, proxy_services, tailnet, transfers
@@ -239,6 +239,7 @@ def collect(request, modules, packed):
     guarded(facts, "needrestart", needrestart.fact)
     guarded(facts, "history", history.fact)
     guarded(facts, "upkeep", lambda: {"changes": (built_on.changes(facts.get("jobs", {})) + upkeep.changes(facts))[:32], "enforces": upkeep.enforceable(facts["init"])})
+    guarded(facts, "cpuQuota", lambda: cpu_quota.fact((facts["service"] or {}).get("pid")))
     guarded(facts, "hang", hangs.fact)
     guarded(facts, "drain", drain.fact)
     guarded(facts, "runningJobs", running_jobs.fact)

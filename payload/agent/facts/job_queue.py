@@ -14,6 +14,7 @@ import re
 import time
 from collections import Counter
 
+from agent.facts import job_error
 from agent.network import http_get
 from agent.release import health
 
@@ -31,7 +32,7 @@ HISTORY_LIMIT = 1000
 MAX_ANSWER_BYTES = 16 << 20
 TIMEOUT_SECONDS = 5
 # With these the summary stays well below the limit for a probe's output.
-MAX_TYPES, MAX_NODE_ERRORS, MAX_ERROR_LENGTH = 16, 50, 200
+MAX_TYPES, MAX_NODE_ERRORS = 16, 50
 MAX_NODES_BYTES, MAX_CLAIMS_BYTES = 90_000, 50_000
 FAILED = ("failed", "timeout")
 # A worker runs the jobs that it has claimed together one after the other.
@@ -73,7 +74,7 @@ def items_in(body: Item, key: str) -> list[Item]:
             "type": name_of(item.get("work_type"), 32),
             "node": name_of(item.get("claimed_by"), 64),
             "status": item.get("status"),
-            "error": error_of(item.get("error")),
+            "error": job_error.shorten(health.text(item.get("error")) or ""),
             **{at: number_of(item.get(f"{at}_at")) for at in ("created", "claimed", "completed")},
         }
         for item in body[key]
@@ -84,12 +85,6 @@ def items_in(body: Item, key: str) -> list[Item]:
 def name_of(value: object, max_length: int) -> str:
     is_name = isinstance(value, str) and re.fullmatch(r"[A-Za-z0-9][A-Za-z0-9_.:-]*", value)
     return str(value)[:max_length] if is_name else UNKNOWN
-
-
-def error_of(value: object) -> str:
-    """Returns an error's text, cut by its size in JSON, where a character can take twelve bytes."""
-    text = (health.text(value) or "")[:MAX_ERROR_LENGTH]
-    return text if len(json.dumps(text)) <= 2 * MAX_ERROR_LENGTH else text[: MAX_ERROR_LENGTH // 4]
 
 
 def number_of(value: object) -> float:
@@ -115,7 +110,7 @@ def read(leader: str, address: str, port: int) -> Item:
         if len(latest) >= HISTORY_LIMIT > total:
             filed = items_in(ask(address, port, history + "&status=pending"), "history")
     except QueueError as error:
-        return {"leader": leader, "error": str(error)[:MAX_ERROR_LENGTH]}
+        return {"leader": leader, "error": str(error)[: job_error.MAX_LENGTH]}
     if len(pending) == total:
         waiting = by_type(pending)
     elif len(filed) == total < HISTORY_LIMIT:

@@ -15,7 +15,7 @@ import os
 import sys
 
 from agent.paths import BASE, LOG_DIR
-from agent.system import mounts
+from agent.system import mounts, write_check
 
 # Importing `typing` would slow every probe down.
 TYPE_CHECKING = False
@@ -33,6 +33,7 @@ DATA_FOLDERS = (
     "models",
     "standby",
 )
+SERVICE_FOLDERS = [*mounts.WRITTEN_FOLDERS, *("data/" + name for name in DATA_FOLDERS)]
 # A folder has this long to answer, in which a sleeping disk spins up. It has less while an earlier
 # child still waits for one.
 ANSWER_SECONDS, REPEAT_SECONDS, LINGER_SECONDS = 15.0, 1.0, 120.0
@@ -49,8 +50,7 @@ DEAD = (errno.EIO, errno.ESTALE, errno.ENOTCONN, errno.ENODEV, errno.EHOSTDOWN, 
 
 def written_folders(service: str | None) -> list[str]:
     """Lists the folders to which the daemon, its jobs, the copier and the agent write."""
-    names = [*mounts.WRITTEN_FOLDERS, *("data/" + name for name in DATA_FOLDERS)]
-    theirs = [service, *(f"{service}/{name}" for name in names)] if service else []
+    theirs = [service, *(f"{service}/{name}" for name in SERVICE_FOLDERS)] if service else []
     return ["/", *theirs, BASE, LOG_DIR]
 
 
@@ -133,12 +133,18 @@ class Survey:
         inner = [point for point in table if service and mounts.contains(service, point)]
         self._others = [Folder(point, table) for point in inner if point not in written]
         self._unmounted: list[str] = []
+        self._refusals: dict[str, str | None] = {}
         self._running: list[_thread.LockType] = []
         for folder in (*self._folders, *self._others):
             self._start(folder.look)
         if service:
+            self._start(lambda: self._read_refusals(service))
             self._start(lambda: self._unmounted.extend(mounts.awaited(service)))
         self._start(lambda: self._unmounted.extend(mounts.missing(written)))
+
+    def _read_refusals(self, service: str) -> None:
+        for name in SERVICE_FOLDERS:
+            self._refusals[f"{service}/{name}"] = write_check.marked_cause(name)
 
     def _start(self, action: Callable[[], None]) -> None:
         def run() -> None:
@@ -172,6 +178,8 @@ class Survey:
             is_beneath = any(mounts.contains(point, folder.place) for point in self._unmounted)
             if folder.cause and not is_beneath:
                 causes[folder.mount()] = folder.cause
+            elif not is_beneath and (refusal := self._refusals.get(folder.path)):
+                causes.setdefault(folder.mount(), refusal)
         problems = [{"mount": mount, "cause": cause} for mount, cause in sorted(causes.items())]
         return {"disk": list(disks.values()), "storage": problems}
 

@@ -197,6 +197,11 @@ def has_torch(python: str, user: str) -> bool:
     return not venv.missing(python, ["torch"], user, "find")
 
 
+def needs_torch(ai_service: str) -> bool:
+    """Tells whether the checkout's trainer uses torch. That of the lab's stand-in does not."""
+    return "import torch" in files.text_of(ai_service + "/app/training/train.py")
+
+
 def may_have_torch(user: str) -> bool:
     """Tells whether any file is named after torch. If none is, Python need not be started."""
     places = state.load()["searchPath"]
@@ -216,4 +221,5 @@ def fact(request: dict[str, Any]) -> dict[str, Any]:
     found = changes(Wanted(spec, request["aiServicePath"])) if spec else []
     is_asked = request.get("trains") and not found
     torch = has_torch(PYTHON, request["user"]) if is_asked else None
-    return {"changes": found[:32], "isPending": is_pending(), "hasTorch": torch}
+    more = {"needsTorch": needs_torch(request["aiServicePath"])} if torch is False else {}
+    return {"changes": found[:32], "isPending": is_pending(), "hasTorch": torch, **more}

@@ -54,11 +54,14 @@ def converge(
     elif not run.step("new venv", build, wanted, changes, mirror):
         return True
     folder = NEXT_VENV if runtime_switch.is_pending() else VENV
-    if spec.get("trains") and not runtime.has_torch(folder + "/bin/python", spec["user"]):
+    lacks_torch = spec.get("trains") and not runtime.has_torch(folder + "/bin/python", spec["user"])
+    if lacks_torch:
         run.note(runtime.NO_TORCH)
     warning = torch_gpu.check(torch_gpu.Torch(folder, runtime.load(folder), spec["user"]))
     if warning:
         run.note(warning)
+    if warning or (lacks_torch and runtime.needs_torch(ai_service)):
+        run.more["cannotTrain"] = True
     return True
 
 

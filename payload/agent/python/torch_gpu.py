@@ -1,6 +1,6 @@
 """
-Tells whether torch can use the GPU. To import it takes seconds, so a run asks once for each venv
-and driver, and records the answer. A probe only looks it up.
+Tells whether torch can use the GPU and NumPy. To import it takes seconds, so a run asks once for
+each venv and driver, and records the answer. A probe only looks it up.
 """
 
 from __future__ import annotations
@@ -25,6 +25,8 @@ RECORD = STATE + "/torch.json"
 KEPT_ANSWERS = 3
 TIMEOUT_SECONDS = 60
 MARK = "torch says "
+# An answer with this beginning says that the GPU works, and that no training data could be loaded.
+NUMPY = "NumPy"
 # It allocates nothing on the GPU, whose memory a job may have taken.
 ASK = f"""
 import json, warnings
@@ -45,8 +47,17 @@ def fault():
     have = built and int("%d%d" % torch.cuda.get_device_capability())
     if built and not any(n <= have and (kind == "c" or n // 10 == have // 10) for kind, n in built):
         return "it has no code for this GPU (sm_%d), only for %s" % (have, " ".join(names))
+def numpy_fault():
+    import torch
+    name = "{NUMPY}"
+    try:
+        import numpy
+        name += " " + numpy.__version__
+        torch.from_numpy(numpy.ones(2, "float32")).numpy()
+    except Exception as error:
+        return "%s: %s: %s" % (name, type(error).__name__, error)
 try:
-    answer = fault()
+    answer = fault() or numpy_fault()
 except Exception as error:
     answer = "%s: %s" % (type(error).__name__, error)
 print("\\n{MARK}" + json.dumps(answer), flush=True)
@@ -80,10 +91,12 @@ class Torch:
         info = os.stat(self.path or "/")
         built_from = [self.record.get(name) for name in ("base", "digest", "versions")]
         stamp = [info.st_size, info.st_mtime_ns]
-        return str(files.digest_of([driver, self.user, self.variables(), built_from, stamp]))
+        # The image's NumPy may change without the venv, and so may the question.
+        asked = [ASK, distributions.version(distributions.find(self.places).get("numpy"))]
+        return str(files.digest_of([driver, self.user, self.variables(), built_from, stamp, asked]))
 
     def ask(self) -> str | None:
-        """Imports torch, and returns why it cannot use the GPU, or None if it can."""
+        """Imports torch, and returns why it cannot use the GPU or NumPy, or None if it can."""
         env = shell.environment(**self.variables())
         command = [self.python, "-Bc", ASK]
         code, output = shell.run(
@@ -119,10 +132,15 @@ class Torch:
 
     def describe(self, fault: str, driver: str | None) -> str:
         name = " ".join(filter(None, ["torch", self.version()]))
+        if fault.startswith(NUMPY):
+            return f"{name} cannot use {fault}"
         return f"{name} cannot use the GPU{f' (driver {driver})' if driver else ''}: {fault}"
 
-    def warning(self, fault: str, driver: str) -> str:
-        major = distributions.numbers(driver)[:1]
+    def warning(self, fault: str, driver: str | None) -> str:
+        if fault.startswith(NUMPY):
+            wanted = "numpy<2" if fault.startswith(NUMPY + " 2.") else "a numpy that fits it"
+            return f"{self.describe(fault, driver)}; put {wanted} into p2p:requirements"
+        major = distributions.numbers(driver or "")[:1]
         cuda = next((f" {cuda}" for oldest, cuda in DRIVERS if major >= (oldest,)), "")
         return f"{self.describe(fault, driver)}; put a build for CUDA{cuda} into p2p:requirements"
 
@@ -154,23 +172,34 @@ def remedy(old: Torch) -> str:
     return f"torch=={version} works here, and this host's Python has it already"
 
 
+def severity(fault: str | None) -> int:
+    """Ranks an answer: a torch that only lacks NumPy still has a GPU to lose."""
+    return 0 if fault is None else 1 if fault.startswith(NUMPY) else 2
+
+
 def hold_if_lost(record: dict[str, Any], user: str) -> None:
-    """Raises Held if the venv in use can use the GPU and the next one, of `record`, cannot."""
+    """Raises Held if the next venv, of `record`, would lose the use of the GPU or of NumPy."""
     old, new = in_use(user), Torch(NEXT_VENV, record, user)
     if old.path is None:
         return
     driver, hangs = ask_driver()
-    if hangs or not (new.fault(driver) and old.fault(driver, is_fresh=True) is None):
+    fault = None if hangs else new.fault(driver)
+    if fault is None:
         return
-    # The GPU works now, so a recorded fault may be one that has passed.
-    fault = new.fault(driver, is_fresh=True)
-    if fault:
-        cause = new.describe(fault, driver) if new.path else "it has no torch"
-        raise Held(f"jobs would lose the GPU: {cause}; {remedy(old)}")
+    before = severity(old.fault(driver, is_fresh=True))
+    if severity(fault) > before:
+        # The GPU works now, so a recorded fault may be one that has passed.
+        fault = new.fault(driver, is_fresh=True)
+    if fault is None or severity(fault) <= before:
+        return
+    if fault.startswith(NUMPY):
+        raise Held(f"training would fail: {new.warning(fault, driver)}")
+    cause = new.describe(fault, driver) if new.path else "it has no torch"
+    raise Held(f"jobs would lose the GPU: {cause}; {remedy(old)}")
 
 
 def check(torch: Torch) -> str | None:
-    """Returns a warning for a run, if NVIDIA's driver works and torch cannot use it."""
+    """Returns a warning for a run, if NVIDIA's driver works and torch cannot use it, or NumPy."""
     driver = ask_driver()[0] if torch.path else None
     fault = torch.fault(driver) if driver else None
     return torch.warning(fault, driver) if fault and driver else None

@@ -2,7 +2,7 @@
 
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -58,7 +58,7 @@ async function start({ folder = install(), before = "", after = "", status = "20
   const port = String(await freePort());
   const starter = [starterScript(PYTHON), join(folder, "watchdog.py"), folder, "127.0.0.1", port];
   const daemon = [PYTHON, "-c", DAEMON, port, status, before, after];
-  const child = spawn("/bin/sh", ["-c", ...starter, ...daemon], { detached: true });
+  const child = spawn("/bin/sh", ["-c", ...starter, ...daemon], { detached: true, cwd: folder });
   started.push(child);
   let output = "";
   let log = "";
@@ -194,4 +194,13 @@ test("without its settings the watchdog does nothing, and without its program th
     await daemon.closed;
     expect([daemon.child.exitCode, daemon.log()]).toEqual([7, ""]);
   }
+});
+
+it("writes to the daemon's volume, and so clears the mark of a quota", async () => {
+  const folder = install({ seconds: 60 });
+  const mark = join(folder, "over-quota@data");
+  mkdirSync(join(folder, "data"));
+  writeFileSync(mark, "");
+  await start({ folder });
+  await eventually(() => expect(existsSync(mark)).toBe(false) ?? true);
 });

@@ -28,7 +28,13 @@ import types
 open({log!r}, "a").write("imported ")
 version = types.SimpleNamespace(cuda={cuda!r})
 cuda = types.SimpleNamespace(is_available=lambda: bool(version.cuda))
+def from_numpy(array):
+    import numpy
+    if numpy.__version__ >= "2":
+        raise RuntimeError("Numpy is not available")
+    return types.SimpleNamespace(numpy=lambda: array)
 """
+NUMPY = "__version__ = {!r}; ones = lambda count, kind: [1] * count"
 IMPORTS = ROOT + "/imports-of-torch"
 
 
@@ -157,7 +163,36 @@ class Builds(unittest.TestCase):
         self.assertEqual([self.server.asked.count(one) for one in (first, changed)], [1, 2])
         self.assertEqual(self.build_of("two"), "repaired")
 
+    def test_a_numpy_that_the_image_s_torch_cannot_use_is_held_and_found_later(self):
+        self.put_into_image("torch", "2.7.0", TORCH.format(log=IMPORTS, cuda="12.8"))
+        self.put_into_image("numpy", "1.26.4", NUMPY.format("1.26.4"))
+        self.serve("a", "numpy", "2.2.6", NUMPY.format("2.2.6"))
+        self.assertNotIn("cannotTrain", self.prepare().verdict())
+        said = "torch 2.7.0 cannot use NumPy 2.2.6: .* not available; put numpy<2 into"
+        self.assertRegex(self.prepare("numpy==2.2.6").error, said)
+
+        # An earlier version has asked only about the GPU.
+        os.unlink(torch_gpu.RECORD)
+        with mock.patch.object(torch_gpu, "ASK", "print('torch says null')"):
+            self.release("numpy==2.2.6")
+        state.update(good="digest")
+        self.assertFalse(torch_gpu.fact("root", "570.1")["isChecked"])
+        self.assertTrue(self.prepare("numpy==2.2.6").verdict()["cannotTrain"])
+        self.assertFalse(runtime_switch.is_pending())
+        self.assertRegex(torch_gpu.fact("root", "570.1")["problem"], said)
+        self.serve("a", "torch", "2.9.1", TORCH.format(log=IMPORTS, cuda=None))
+        self.assertIn("would lose the GPU", self.prepare("numpy==2.2.6", "torch==2.9.1").error)
+
+    def test_a_missing_torch_counts_if_the_checkout_trains_with_it(self):
+        self.spec["trains"] = True
+        self.assertNotIn("cannotTrain", self.prepare().verdict())
+        self.addCleanup(files.remove_tree, ROOT + "/app")
+        os.makedirs(ROOT + "/app/training")
+        Path(ROOT, "app/training/train.py").write_text("import torch")
+        self.assertTrue(self.prepare().verdict()["cannotTrain"])
+
     def test_a_torch_without_cuda_is_held_and_named(self):
+        self.put_into_image("numpy", "1.26.4", NUMPY.format("1.26.4"))
         self.put_into_image("torch", "2.7.0", TORCH.format(log=IMPORTS, cuda="12.8"))
         path = self.serve("a", "torch", "2.9.1", TORCH.format(log=IMPORTS, cuda=None))
         for _ in range(2):

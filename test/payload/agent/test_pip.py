@@ -105,17 +105,30 @@ class Sources(unittest.TestCase):
         self.assertEqual(found, [True, False, False])
 
 
+NUMPY = """__version__ = '2.2.6'
+class ones:
+ def __init__(*_): pass
+ def numpy(self): return self"""
+
+
 class Torch(unittest.TestCase):
-    def answer(self, methods):
+    def answer(self, methods, array="array", numpy=NUMPY):
         folder = tempfile.mkdtemp(dir=ROOT)
         text = f"import warnings\nclass version: cuda = '13.0'\nclass cuda:\n{methods}"
-        Path(folder, "torch.py").write_text(text)
+        Path(folder, "torch.py").write_text(f"{text}\ndef from_numpy(array): return {array}")
+        Path(folder, "numpy.py").write_text(numpy)
         command = [sys.executable, "-Bc", torch_gpu.ASK]
         return subprocess.check_output(command, cwd=folder, text=True).partition(torch_gpu.MARK)[2]
 
     def test_a_driver_that_is_too_old_is_named(self):
         said = self.answer(" def is_available(): warnings.warn('The driver is too old. Update')")
         self.assertEqual(said, '"it is built for CUDA 13.0: The driver is too old"\n')
+
+    def test_an_array_has_to_pass_in_both_directions(self):
+        works = " def is_available(): return True"
+        self.assertIn("NumPy 2.2.6: ZeroDivisionError", self.answer(works, "1 / 0"))
+        self.assertIn("NumPy 2.2.6: AttributeError", self.answer(works, "None"))
+        self.assertIn("NumPy: ImportError", self.answer(works, numpy="raise ImportError"))
 
     def test_a_build_needs_code_for_the_gpu(self):
         methods = """ def is_available(): return True
