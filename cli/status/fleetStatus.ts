@@ -37,7 +37,7 @@ import { type Connector } from "../../components/host/connector";
 import { type Facts } from "../../components/host/facts";
 import { lacksStartFiles, startWarnings } from "../../components/host/notes/start";
 import { volumeWarnings } from "../../components/host/notes/volume";
-import { jobWarnings, uncheckedTorch } from "../../components/host/notes/jobs";
+import { cpuQuotaWarnings, jobWarnings, uncheckedTorch } from "../../components/host/notes/jobs";
 import { type ProbeOptions, type ProbeResult } from "../../components/host/probe/types";
 import { formerLeadersOn } from "../../components/fleet/leader/part";
 import { type UnmanagedNode, unmanagedIn } from "../../components/rentals/unmanaged";
@@ -322,6 +322,7 @@ function warningsOf(
     ...textsOf(jobWarnings(host, facts)),
     ...textsOf(volumeWarnings(facts)),
     ...uncheckedTorch(facts),
+    ...cpuQuotaWarnings(facts),
   ];
 }
 
