@@ -192,7 +192,8 @@ def main(argv: list[str]) -> None:
     daemon = Daemon(int(pid))
     # The watch must also begin on a host that is short of threads.
     with contextlib.suppress(OSError, RuntimeError):
-        _thread.start_new_thread(write_check.repeat, (os.getcwd(), SERVICE_FOLDERS, folder))
+        if daemon.is_alive():
+            _thread.start_new_thread(write_check.repeat, (os.getcwd(), SERVICE_FOLDERS, folder))
     os.chdir("/")
     wake_timer.start(int(min([MAX_INTERVAL_SECONDS, *(read_limits(folder) or ())])))
     check = HealthCheck(address, int(port))

@@ -147,6 +147,14 @@ describe("the team's own loop", () => {
     expect(warns(await stack.up())).toBe(false);
   });
 
+  it("is named while the daemon that it has killed does not answer yet", async () => {
+    await stack.up();
+    const disk = [{ path: "/", freeBytes: 20e9, totalBytes: 100e9 }];
+    stack.hosts.moreFacts = (name) =>
+      ({ h1: startLoop(1000), w1: { disk, health: null } })[name] ?? {};
+    expect((await stack.up()).recap.reasons.join()).toContain("kills the unhealthy daemons of w1");
+  });
+
   it("is also followed after a takeover in one step, until it has stopped", async () => {
     startLoop(1000);
     stack.settings = FORWARDERS;

@@ -34,6 +34,7 @@ export class Steps {
   private readonly running = new Set<RunningCommand>();
   private queued = 0;
   private occupied = 0;
+  private readonly selection = engineCommand().selection;
   private hasWarned = false;
 
   constructor() {
@@ -99,20 +100,11 @@ export class Steps {
     void pulumi.log.warn(slowedText(slots));
   }
 
-  private readonly selection = engineCommand().selection;
-
   private readonly interrupted = (): void => {
     const end = (): void => void process.kill(process.pid, "SIGINT");
     setTimeout(end, LAST_WORDS_MS);
-    pulumi.log
-      .warn(
-        interruptedText(
-          [...this.running],
-          `npx fleet up --stack ${pulumi.getStack()}`,
-          this.selection,
-        ),
-      )
-      .then(end, end);
+    const up = `npx fleet up --stack ${pulumi.getStack()}`;
+    pulumi.log.warn(interruptedText([...this.running], up, this.selection)).then(end, end);
   };
 }
 

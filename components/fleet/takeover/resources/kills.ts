@@ -16,7 +16,8 @@ export const DAEMONS_KILLED = condition({
   code: "daemons-killed",
   light: "yellow",
   text: "An unguarded leader or training loop kills daemons that call themselves unhealthy.",
-  remedy: "take the leader over or restart it, and run the loop with p2p:ringrift",
+  remedy:
+    "take the leader over or restart it, and restart your own loop after the takeover, or run it with p2p:ringrift",
 });
 
 const SHOWN_HOSTS = 50;
@@ -24,12 +25,13 @@ const SHOWN_HOSTS = 50;
 const UNHEALTHY_FREE_SHARE = 0.3;
 
 /** Returns whether the deployer of a leader without the guard would kill this host's daemon. It uses `fuser -k`, which macOS lacks. */
-export const wouldBeKilled = ({ facts }: Task): boolean =>
+const wouldBeKilled = ({ facts }: Task): boolean =>
   hasDaemon(facts) && facts?.health?.healthy === false && facts.init !== "launchd";
 
 /** Returns whether a new daemon may be killed there. Where none answers, as just after a kill, the disk decides. */
 export function isAtRisk(task: Task): boolean {
-  const { facts } = task;
+  const { facts, activate } = task;
+  if (activate.spec.state === "absent") return false;
   if (!facts || typeof facts.health?.healthy === "boolean") return wouldBeKilled(task);
   return facts.disk.some((one) => one.freeBytes < one.totalBytes * UNHEALTHY_FREE_SHARE);
 }

@@ -10,7 +10,7 @@ import { type Notice, notice } from "../../report/notice";
 import { type RunEnd } from "../../resources/feature";
 import { type Task } from "../../resources/task";
 import { awaitsTakeover } from "../succession";
-import { DAEMONS_KILLED, wouldBeKilled } from "./kills";
+import { DAEMONS_KILLED, isAtRisk } from "./kills";
 
 const SHOWN_HOSTS = 3;
 /** A process's start time moves when the host's clock is corrected. */
@@ -63,7 +63,7 @@ export function loopKillNotices({ tasks }: RunEnd, killers: LoopStarts | "all"):
     [...tasks.values()].filter(fits).map(({ name }) => name);
   const hosts =
     killers === "all" ? named(({ facts }) => facts?.ownLoops?.length) : Object.keys(killers);
-  const victims = named(wouldBeKilled);
+  const victims = named(isAtRisk);
   if (hosts.length === 0 || victims.length === 0) return [];
   const kills = `your own master_loop.py on ${hostList(hosts, SHOWN_HOSTS)} kills the unhealthy daemons of ${hostList(victims, SHOWN_HOSTS)}`;
   const reason =
