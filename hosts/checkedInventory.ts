@@ -1,4 +1,4 @@
-/** The checked inventory. Only this file translates the YAML's snake_case into the program's names. */
+/** Defines the inventory after validation, and translates a host's snake_case YAML keys into the program's names. */
 
 import { BlockList, isIP, isIPv4 } from "node:net";
 import { canonicalIPv6, isTailnetIPv4, isTailnetIPv6, isUserName } from "./fields";
@@ -9,62 +9,64 @@ import { findProvider, INSTANCE_ID_KEYS, PROVIDERS } from "./providers";
 import { type HostValues } from "./schema";
 import { readStatus, type Status } from "./status";
 
-/** One machine; every default is filled in. */
+/** Describes one machine, with all defaults filled in. */
 export interface Host {
-  /** Key in the file; also the node id. */
+  /** The host's key in the file is also its node ID. */
   readonly name: string;
   readonly status: Status;
   readonly role: string;
   readonly note: string;
-  /** `p2p_enabled`; undefined if the file does not set it. */
+  /** Holds `p2p_enabled`, or undefined if the file does not set it. */
   readonly p2pEnabled: boolean | undefined;
-  /** `p2p_managed`; undefined if the file does not set it. */
+  /** Holds `p2p_managed`, or undefined if the file does not set it. */
   readonly p2pManaged: boolean | "installer" | undefined;
   readonly provider: string;
-  /** `cost_per_hour`; undefined if it is unknown. */
+  /** Holds `cost_per_hour`, or undefined if the price is unknown. */
   readonly price: WrittenPrice | undefined;
   readonly isMac: boolean;
   /** True if only the host's name says that it is a Mac; it may well run Linux. */
   readonly isMacByName: boolean;
   readonly isContainer: boolean;
+  /** Is true if the host has no TUN device, so that Tailscale must use userspace networking. */
   readonly needsUserspace: boolean;
   readonly isEphemeral: boolean;
   readonly supervisor: "systemd" | "supervisord" | "launchd" | "own";
   readonly ssh: {
-    /** `ssh_host`. It is empty if the file has none; such a host is refused, unless it is self-managed. */
+    /** Holds `ssh_host`. It is empty if the file has none; such a host is refused, unless it is self-managed. */
     readonly host: string;
     readonly port: number;
     readonly user: string;
+    /** Holds the user if `ssh_host` is written as `user@host`. */
     readonly userInHost: string | undefined;
     readonly keyPath: string | null;
     readonly hostKey: string | null;
     readonly jump: string | null;
   };
-  /** `ringrift_path` as written, without trailing slashes; undefined if there is no checkout. */
+  /** Holds `ringrift_path`, the folder of the daemon's code, or undefined if the file does not set it. */
   readonly ringriftPath: string | undefined;
   readonly venvActivate: string | undefined;
-  /** `p2p_env`. */
+  /** Holds the variables of `p2p_env`. */
   readonly environment: Readonly<Record<string, string>>;
-  /** `p2p_proxy`; undefined means the fleet's proxy. */
+  /** Holds `p2p_proxy`. If it is undefined, the host uses the fleet's proxy. */
   readonly proxy: string | undefined;
   readonly hasGpu: boolean;
   /** The entry has the key `gpu`, even if that says `none`. */
   readonly hasGpuKey: boolean;
-  /** Number of GPUs that nvidia-smi has to find. */
+  /** nvidia-smi must find this many GPUs. */
   readonly gpus: number;
-  /** `training_enabled`; undefined if the file does not set it. */
+  /** Holds `training_enabled`, or undefined if the file does not set it. */
   readonly trainingEnabled: boolean | undefined;
   readonly selfplayEnabled?: boolean | undefined;
   readonly port: number;
   readonly publicHost: string | undefined;
-  /** Port of `publicHost` that is mapped to the path forwarder's; undefined: the same port. */
+  /** The provider maps this port of `publicHost` to the forwarder's port. It is undefined without a mapping. */
   readonly publicPort: number | undefined;
   readonly url: string | null;
-  /** Explicit node number; undefined: the hash of the name. */
+  /** Holds `p2p_number`. If it is undefined, the node's number is a hash of its name. */
   readonly number: number | undefined;
-  /** `p2p_key_generation`; undefined means the first generation. */
+  /** Holds `p2p_key_generation`. Undefined means the first generation. */
   readonly keyGeneration: number | undefined;
-  /** Order of the paths to this host; null: the fleet's. */
+  /** Other nodes try the network paths to this host in this order. Null means the fleet's order. */
   readonly methods: readonly ("tailscale" | "cloudflare" | "direct" | "relay")[] | null;
   readonly tailnetAddress: string | null;
   readonly natBlocked: boolean;
@@ -72,12 +74,13 @@ export interface Host {
   readonly relayCapable: boolean;
   /** Is set if the entry says `relay_capable: false`, and does not just lack the key. */
   readonly refusesToRelay?: true;
-  /** Named relays with their keys, preferred first. */
+  /** Lists the relays that the entry names in `relay_primary` and the following keys, in order of preference. */
   readonly relayTargets: readonly { readonly key: string; readonly node: string }[];
+  /** Holds the legacy key `p2p_voter`. */
   readonly voterFlag: boolean;
-  /** Provider's instance ids by key. */
+  /** Maps inventory keys such as `vast_instance_id` to the machine's ID at that provider. */
   readonly instanceIds: Readonly<Record<string, string>>;
-  /** `provider_scope`: its region or project. */
+  /** Holds `provider_scope`, the machine's region or project. */
   readonly providerScope?: string | undefined;
 }
 
@@ -103,7 +106,7 @@ export interface CheckedInventory {
   readonly undoFailover?: string | undefined;
   /** Suggests a host name for a misspelt one. */
   readonly suggestName: Suggest;
-  /** The sorted error messages of each refused host, by its name. */
+  /** Maps each host whose entry has errors to its sorted error messages. Such a host is not deployed. */
   readonly refused: ReadonlyMap<string, readonly string[]>;
 }
 
@@ -112,7 +115,9 @@ const NO_GPU = /^\s*(none|no|false|cpu|0|)\s*$/i;
 /** Matches the names of your own machines, whose provider is `local`. */
 const LOCAL = /^(mac|macbook|local|localhost)(-|$)/;
 
-/** @returns the provider by key, else by the name's prefix, else by an instance id, else `unknown` */
+/**
+ * Returns the entry's `provider`. Without that key, it guesses from the name's prefix, and then from an instance ID.
+ */
 export function providerOf(name: string, values: HostValues): string {
   if (values.provider) return values.provider;
   const providers = Object.entries(PROVIDERS);
@@ -157,17 +162,18 @@ function homeOwnerOf(values: HostValues): string | undefined {
   return name !== undefined && name !== "Shared" && isUserName(name) ? name : undefined;
 }
 
-/** Returns whether runs log in to the host. On macOS they do not by default. */
+/** Returns whether `up` logs in to the host to install it. By default, it does not log in to Macs. */
 export function isManaged(host: Pick<Host, "p2pManaged" | "supervisor" | "isMacByName">): boolean {
   if (host.p2pManaged === "installer") return true;
   return host.p2pManaged ?? (host.supervisor !== "launchd" || host.isMacByName);
 }
 
+/** Builds a host from the valid values of its entry, and fills in the defaults. */
 export function toHost(name: string, values: HostValues): Host {
   const provider = providerOf(name, values);
   const isMac = describesMac(values) || /^(mac|macbook)(-|$)/i.test(name);
   const isContainer = values.is_container ?? Boolean(findProvider(provider)?.container);
-  const targets = [
+  const relayKeys = [
     "relay_primary",
     "relay_secondary",
     "relay_tertiary",
@@ -218,7 +224,7 @@ export function toHost(name: string, values: HostValues): Host {
     forceRelay: values.force_relay_mode ?? false,
     relayCapable: values.relay_capable ?? false,
     ...(values.relay_capable === false && { refusesToRelay: true }),
-    relayTargets: targets.flatMap((key) => {
+    relayTargets: relayKeys.flatMap((key) => {
       const node = values[key];
       return node === undefined ? [] : [{ key, node }];
     }),

@@ -1,13 +1,13 @@
-/** Every rule's stable code. A fixture in test/hosts/rules shows each. */
+/** Lists the inventory's validation rules by their stable codes. Each has an example in test/hosts/rules. */
 
 interface Rule {
   readonly severity: "error" | "warning" | "info";
-  /** The rule in one sentence; printed in docs/reference/findings.md. */
+  /** States what a valid inventory looks like. The text is printed in docs/reference/findings.md. */
   readonly rule: string;
 }
 
 const rules = {
-  // The whole file: nothing can be planned.
+  // These rules concern the whole file. After an error, no host can be planned.
   "file-too-large": { severity: "error", rule: "The file has at most 5 MB." },
   "file-too-complex": {
     severity: "error",
@@ -25,7 +25,7 @@ const rules = {
   "not-a-mapping": { severity: "error", rule: "The top of the file is a mapping." },
   "no-hosts": { severity: "error", rule: "`hosts` is a mapping with at least one host." },
   "yaml-warning": { severity: "warning", rule: "The YAML parser has no warnings." },
-  // One host: it is refused.
+  // A host that breaks one of these rules is refused, which means that it is not deployed.
   "host-name": {
     severity: "error",
     rule: "A host's name has 1 to 63 letters, digits, `.`, `_` or `-`, and starts and ends with a letter or digit.",
@@ -87,7 +87,7 @@ const rules = {
     severity: "error",
     rule: "No two deployed hosts have the same tunnel name, ignoring case, and none has the name that the voters share.",
   },
-  // One host: it is deployed, but should be checked.
+  // These rules warn about a host, but do not refuse it.
   "device-collision": {
     severity: "warning",
     rule: "No two deployed hosts' devices have the same name in the tailnet, where upper and lower case are the same, and `.` and `_` become `-`.",
@@ -177,7 +177,7 @@ const rules = {
     severity: "warning",
     rule: "The host that leads is a voter: the voters confirm no other host as the leader.",
   },
-  // Voters and references.
+  // These rules concern the voters, and host names in other sections of the file.
   "voter-unknown": {
     severity: "error",
     rule: "Every entry of `p2p_voters` is a host of the file.",
@@ -219,7 +219,7 @@ const rules = {
     severity: "warning",
     rule: "The relays of a fleet with relayed hosts are at more than one provider.",
   },
-  // For information.
+  // These rules point out details that do not refuse a host.
   "unknown-key": {
     severity: "info",
     rule: "The key is known; unknown ones are kept and not used.",
@@ -250,7 +250,7 @@ const rules = {
     rule: "`ssh_host_key` pins the host's key; without it the host is untrusted and not changed.",
   },
 
-  // The stack's settings file.
+  // This rule concerns the stack's settings file instead of the inventory.
   "setting-outside-config": {
     severity: "warning",
     rule: "In `Pulumi.<stack>.yaml` and `Pulumi.yaml`, every `p2p:` setting is below `config:`; Pulumi ignores a setting outside `config:`, or one without its prefix.",

@@ -26,7 +26,7 @@ import { explainErrors, findTab, oneLine } from "./syntaxErrors";
 
 const MAX_WARNINGS = 100;
 /** Mappings up to this size are searched linearly; an index would cost more than it saves. */
-const MAX_SEARCHED = 40;
+const MAX_LINEAR_SEARCH = 40;
 
 /** Characters that PyYAML refuses as unprintable. */
 const CONTROL = /[^\t\n\r\u0020-\u007e\u0085\u00a0-\ud7ff\ue000-\ufffd\u{10000}-\u{10ffff}]/u;
@@ -35,24 +35,24 @@ type AnyPair = Pair<unknown, unknown>;
 
 export interface InventoryDocument {
   readonly root: unknown;
-  /** Positions of `true` and `false` in quotes. */
+  /** Lists where `true` or `false` is written in quotes. */
   readonly quotedBooleans: readonly Path[];
-  /** Keys and values without quotes that the daemon does not read as text. */
+  /** Lists the unquoted keys and values that the daemon does not read as strings. */
   readonly readings: readonly Reading[];
   /** Returns the offset of the value at the path, or of its nearest parent that is in the text. */
   offsetOf(path: Path, atKey: boolean): number;
 }
 
 export interface ParsedText {
-  /** Undefined if the text cannot be used at all; then `reports` has an error. */
+  /** Is undefined if the text cannot be used at all. In that case `reports` has an error. */
   readonly document: InventoryDocument | undefined;
   readonly reports: readonly TextReport[];
   lineAndColumn(offset: number): { line: number; column: number };
 }
 
 /**
- * Parses what the daemon's reader, PyYAML, can read: YAML 1.1 with merge keys; a BOM and any line ends are accepted.
- * What only PyYAML refuses is an error too. Never throws.
+ * Parses the inventory as the daemon's parser, PyYAML, does: as YAML 1.1 with merge keys, an optional byte order mark
+ * and any line endings. Whatever PyYAML rejects is an error here too. Errors are returned, never thrown.
  */
 export function parseInventory(text: string): ParsedText {
   let lineCounter = new LineCounter();
@@ -73,7 +73,7 @@ export function parseInventory(text: string): ParsedText {
       message: `the file has more than ${MAX_BYTES} bytes`,
     });
   }
-  const clean = asLines(text.startsWith("\ufeff") ? text.slice(1) : text);
+  const clean = normalizeLineBreaks(text.startsWith("\ufeff") ? text.slice(1) : text);
   const control = CONTROL.exec(clean);
   if (control) {
     lineCounter = countLines(clean);
@@ -86,7 +86,7 @@ export function parseInventory(text: string): ParsedText {
   }
   let parsed: Document.Parsed;
   try {
-    parsed = withoutStacks(() => parseDocument(clean, lineCounter));
+    parsed = withoutStackTraces(() => parseDocument(clean, lineCounter));
   } catch (error) {
     if (error instanceof TooComplex) {
       lineCounter = countLines(clean);
@@ -112,10 +112,10 @@ export function parseInventory(text: string): ParsedText {
     });
   const tab = findTab(clean);
   if (parsed.errors.length > 0 || tab) {
-    const isAfter = (offset: number) => tab === undefined || offset < tab.offset;
-    const errors = parsed.errors.filter(({ pos }) => isAfter(pos[0]));
-    const slips = errors.length > 0 ? explainErrors(clean, errors) : [];
-    reports.push(...slips, ...(tab ? [tab] : []));
+    const isBeforeTab = (offset: number) => tab === undefined || offset < tab.offset;
+    const errors = parsed.errors.filter(({ pos }) => isBeforeTab(pos[0]));
+    const syntaxReports = errors.length > 0 ? explainErrors(clean, errors) : [];
+    reports.push(...syntaxReports, ...(tab ? [tab] : []));
     return { document: undefined, reports, lineAndColumn };
   }
   const reader = new Reader();
@@ -126,7 +126,7 @@ export function parseInventory(text: string): ParsedText {
     const document =
       reader.reports.length > 0
         ? undefined
-        : { root, quotedBooleans, readings, offsetOf: makeOffsets(parsed.contents) };
+        : { root, quotedBooleans, readings, offsetOf: createOffsetLookup(parsed.contents) };
     return { document, reports, lineAndColumn };
   } catch (error) {
     if (!(error instanceof TooComplex)) throw error;
@@ -134,7 +134,7 @@ export function parseInventory(text: string): ParsedText {
   }
 }
 
-/** Parses like the library's function of this name, but counts the tokens meanwhile. */
+/** Works like `parseDocument` of the `yaml` library, but enforces the limits of limits.ts while it parses. */
 function parseDocument(text: string, lineCounter: LineCounter): Document.Parsed {
   const parser = new Parser(lineCounter.addNewLine);
   const composer = new Composer({
@@ -162,7 +162,7 @@ function parseDocument(text: string, lineCounter: LineCounter): Document.Parsed 
 }
 
 /** Replaces line breaks that only PyYAML knows with line feeds, so that every offset stays the same. */
-function asLines(text: string): string {
+function normalizeLineBreaks(text: string): string {
   return /\r(?!\n)|[\u0085\u2028\u2029]/.test(text)
     ? text.replace(/\r(?!\n)|[\u0085\u2028\u2029]/g, "\n")
     : text;
@@ -175,7 +175,7 @@ const STACK_OVERFLOW = /maximum call stack/i;
  * Runs `parse` without stack traces. A text with an error in every line creates an Error object for each, and the trace
  * is most of their cost.
  */
-function withoutStacks<T>(parse: () => T): T {
+function withoutStackTraces<T>(parse: () => T): T {
   const limit = Error.stackTraceLimit;
   Error.stackTraceLimit = 0;
   try {
@@ -194,10 +194,11 @@ function countLines(text: string): LineCounter {
 }
 
 /** Finds offsets by path. A large mapping's index is created when a finding first needs it. */
-function makeOffsets(root: unknown): InventoryDocument["offsetOf"] {
+function createOffsetLookup(root: unknown): InventoryDocument["offsetOf"] {
   const indices = new WeakMap<object, Map<string, AnyPair>>();
   const pairOf = (map: YAMLMap<unknown, unknown>, key: string): AnyPair | undefined => {
-    if (map.items.length <= MAX_SEARCHED) return map.items.find((pair) => keyText(pair) === key);
+    if (map.items.length <= MAX_LINEAR_SEARCH)
+      return map.items.find((pair) => keyText(pair) === key);
     let index = indices.get(map);
     if (!index) {
       index = new Map(map.items.map((pair) => [keyText(pair), pair]));
@@ -208,9 +209,9 @@ function makeOffsets(root: unknown): InventoryDocument["offsetOf"] {
   return (path, atKey) => {
     let node = root;
     let offset = startOf(root);
-    for (const [position, part] of path.entries()) {
+    for (const [position, segment] of path.entries()) {
       if (isMap(node)) {
-        const pair = pairOf(node as YAMLMap<unknown, unknown>, String(part));
+        const pair = pairOf(node as YAMLMap<unknown, unknown>, String(segment));
         if (!pair) return offset;
         const isLast = position === path.length - 1;
         const empty = !isScalar(pair.value) && !isMap(pair.value) && !isSeq(pair.value);
@@ -221,8 +222,8 @@ function makeOffsets(root: unknown): InventoryDocument["offsetOf"] {
             ? startOf(pair.key)
             : startOf(pair.value);
         node = pair.value;
-      } else if (isSeq(node) && typeof part === "number" && node.items[part] !== undefined) {
-        node = node.items[part];
+      } else if (isSeq(node) && typeof segment === "number" && node.items[segment] !== undefined) {
+        node = node.items[segment];
         offset = startOf(node);
       } else return offset;
     }

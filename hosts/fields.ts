@@ -1,4 +1,4 @@
-/** Types of inventory keys. Each parses the text in the file, or reports what it expected. */
+/** Defines the zod types of the inventory's values. Each type parses a string, or reports what it expected. */
 
 import { isIP } from "node:net";
 import * as z from "zod";
@@ -15,13 +15,13 @@ export interface KeyDoc {
   readonly description: string;
 }
 
-function got(value: unknown): string {
+function describeActual(value: unknown): string {
   if (Array.isArray(value)) return "got a list";
   if (value !== null && typeof value === "object") return "got a mapping";
   return `got ${quote(value)}`;
 }
 
-/** Returns a field type that converts its text with `read`, whose undefined means that the text is invalid. */
+/** Creates a field type that converts a string with `read`. If `read` returns undefined, the value is invalid. */
 function field<T>(expected: string, read: (text: string) => T | undefined) {
   return z.unknown().transform((value, context): T => {
     const result =
@@ -34,7 +34,7 @@ function field<T>(expected: string, read: (text: string) => T | undefined) {
         ? `got ${value.length} characters`
         : typeof value === "string" && hasControlCharacter(value)
           ? `got a control character in ${quote(value)}`
-          : got(value);
+          : describeActual(value);
     context.issues.push({
       code: "custom",
       input: value,
@@ -52,11 +52,12 @@ export const text = () => field("a text of one line", (value) => value);
 
 const MAX_NOTE = 65_536;
 
-/** Accepts a longer text for people, with line breaks. */
+/** Accepts free text, which may be long and have line breaks. */
 export const note = () =>
   z.unknown().transform((value, context): string => {
     if (typeof value === "string" && value.length <= MAX_NOTE) return value;
-    const problem = typeof value === "string" ? `got ${value.length} characters` : got(value);
+    const problem =
+      typeof value === "string" ? `got ${value.length} characters` : describeActual(value);
     context.issues.push({
       code: "custom",
       input: value,
@@ -84,13 +85,15 @@ export const variables = () =>
     const report = (message: string, path: string[] = []) =>
       context.issues.push({ code: "custom", input: value, path, message });
     if (value === null || typeof value !== "object" || Array.isArray(value)) {
-      report(`expected a mapping of variable names to values, ${got(value)}`);
+      report(`expected a mapping of variable names to values, ${describeActual(value)}`);
       return z.NEVER;
     }
     for (const [name, item] of Object.entries(value)) {
-      const [forName, forValue] = [expectedName(name), expectedValue(item)];
-      if (forName !== undefined) report(`expected ${forName}, got ${quote(name)}`, [name]);
-      else if (forValue !== undefined) report(`expected ${forValue}`, [name]);
+      const nameExpectation = expectedName(name);
+      const valueExpectation = expectedValue(item);
+      if (nameExpectation !== undefined)
+        report(`expected ${nameExpectation}, got ${quote(name)}`, [name]);
+      else if (valueExpectation !== undefined) report(`expected ${valueExpectation}`, [name]);
     }
     return { ...value };
   });
@@ -187,7 +190,9 @@ export function canonicalIPv6(value: string): string | undefined {
   return new URL(`http://[${value}]`).hostname.slice(1, -1);
 }
 
-/** Returns the IPv4 address in one such as `::ffff:192.0.2.1`, in any notation; undefined for anything else. */
+/**
+ * Extracts the IPv4 address from an IPv4-mapped address such as `::ffff:192.0.2.1`. Returns undefined for any other.
+ */
 export function mappedIPv4(value: string): string | undefined {
   const [, high, low] = /^::ffff:([0-9a-f]+):([0-9a-f]+)$/.exec(canonicalIPv6(value) ?? "") ?? [];
   if (high === undefined || low === undefined) return undefined;
@@ -224,8 +229,8 @@ export function choice<const T extends readonly string[]>(words: T) {
 }
 
 /**
- * Accepts a public key as in authorized_keys, `ssh-ed25519 AAAA…`. The type must agree with the key's own (RFC 4253,
- * 6.6).
+ * Accepts a public key as in authorized_keys: `ssh-ed25519 AAAA…`. The first word must match the type that is encoded
+ * in the key (RFC 4253, 6.6).
  */
 export const publicKey = () =>
   field("a public key such as `ssh-ed25519 AAAA…`", (value) => {

@@ -1,17 +1,17 @@
-/** A finding: a check's message about one position of the inventory. */
+/** Defines and formats findings. A finding is an error, a warning or a note about one position in the inventory. */
 
 import { CODES, type Code } from "./codes";
 
 export type Severity = "error" | "warning" | "info";
 
-/** Keys and list indices from the top of the file to a value. */
+/** Lists the keys and list indices that lead from the top of the file to a value. */
 export type Path = readonly (string | number)[];
 
 export interface Finding {
   readonly severity: Severity;
-  /** Stable name of the rule. */
+  /** Identifies the rule, and stays the same between releases. */
   readonly code: Code;
-  /** Position in the file, such as `hosts.gpu-7.ssh_port` or `p2p_voters[3]`; empty for the whole file. */
+  /** Names the value, such as `hosts.gpu-7.ssh_port` or `p2p_voters[3]`. It is empty for the whole file. */
   readonly path: string;
   readonly file: string;
   /** The line, counted from 1. */
@@ -19,11 +19,11 @@ export interface Finding {
   /** The column, counted from 1. */
   readonly column: number;
   readonly message: string;
-  /** What to write instead; null if the message says enough. */
+  /** Says what to write instead. It is null if the message says enough. */
   readonly hint: string | null;
 }
 
-/** What a rule reports. File, line and severity are added later. */
+/** A rule returns reports. A report becomes a finding when the file, line and severity are added. */
 export interface Report {
   readonly code: Code;
   readonly path: Path;
@@ -45,15 +45,15 @@ export function severityOf(code: Code): Severity {
 
 /** Formats a path as `hosts.gpu-7.ssh_port`, `p2p_voters[3]` or `hosts["a b"]`. */
 export function formatPath(path: Path): string {
-  return path.reduce<string>((text, part) => {
-    if (typeof part === "number") return `${text}[${part}]`;
-    if (!/^[\w-]{1,100}$/.test(part)) return `${text}[${quote(part)}]`;
-    return text === "" ? part : `${text}.${part}`;
+  return path.reduce<string>((text, segment) => {
+    if (typeof segment === "number") return `${text}[${segment}]`;
+    if (!/^[\w-]{1,100}$/.test(segment)) return `${text}[${quote(segment)}]`;
+    return text === "" ? segment : `${text}.${segment}`;
   }, "");
 }
 
 /**
- * Returns a value in JSON notation, cut at 60 characters, so that no control character of the file reaches a terminal.
+ * Quotes a value for a message as JSON, cut at 60 characters. Control characters are escaped to protect the terminal.
  */
 export function quote(value: unknown): string {
   const text = typeof value === "string" ? value : (JSON.stringify(value) ?? String(value));

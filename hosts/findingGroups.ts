@@ -1,11 +1,11 @@
-/** Combines equal findings of several hosts into one. Pure. */
+/** Groups identical findings of several hosts, so that each is shown once. */
 
 import { type Finding } from "./finding";
 
 export interface FindingGroup {
   /** The group's first finding. */
   readonly finding: Finding;
-  /** Hosts with the same finding, in the order of the file; empty for findings about the fleet. */
+  /** Lists the hosts that have this finding, in file order. It is empty for a finding about the whole fleet. */
   readonly hosts: readonly string[];
 }
 
@@ -17,16 +17,17 @@ export function hostOf({ path }: Pick<Finding, "path">): string | undefined {
 
 /**
  * Groups findings that differ only in their host.
- * @param sameness equal for findings that belong together; by default rule, message and hint
+ * @param groupKeyOf returns the same key for findings that belong together. By default, it uses the rule, message and
+ * hint.
  */
 export function groupFindings(
   findings: readonly Finding[],
-  sameness: (finding: Finding) => string = wordsOf,
+  groupKeyOf: (finding: Finding) => string = defaultGroupKey,
 ): FindingGroup[] {
   const groups = new Map<string, { finding: Finding; hosts: Set<string> }>();
   for (const finding of findings) {
     const host = hostOf(finding);
-    const key = JSON.stringify([sameness(finding), host === undefined ? finding.path : null]);
+    const key = JSON.stringify([groupKeyOf(finding), host === undefined ? finding.path : null]);
     const group = groups.get(key) ?? { finding, hosts: new Set<string>() };
     groups.set(key, group);
     if (host !== undefined) group.hosts.add(host);
@@ -34,6 +35,6 @@ export function groupFindings(
   return [...groups.values()].map(({ finding, hosts }) => ({ finding, hosts: [...hosts] }));
 }
 
-function wordsOf({ code, message, hint }: Finding): string {
+function defaultGroupKey({ code, message, hint }: Finding): string {
   return JSON.stringify([code, message, hint]);
 }

@@ -1,4 +1,4 @@
-/** Loads an inventory: returns fleet, plan and all findings for a text. Never throws because of the text. */
+/** Parses, validates and plans an inventory. Mistakes in the text are returned as findings, never thrown. */
 
 import { type Code } from "./codes";
 import { parseInventory, type ParsedText } from "./document";
@@ -15,7 +15,7 @@ import { isAnsibleYaml, type OtherFormat, recogniseText } from "./otherFormats";
 import { planFleet, type PlanOptions } from "./plan/planFleet";
 import { type FleetPlan } from "./plan/types";
 import { fleetRules, hostRules, planRules } from "./rules";
-import { findFanOut } from "./rules/fanOut";
+import { checkPeerListSize } from "./rules/fanOut";
 import { quotedBooleanRules } from "./rules/hostNotes";
 import { readingRules } from "./rules/readings";
 import { secretRules } from "./rules/secrets";
@@ -34,7 +34,7 @@ export interface Inventory {
 /**
  * Checks and plans the inventory.
  *
- * @param file name that findings carry; the text is not read from it
+ * @param file the file name to show in findings. The file itself is not read.
  */
 export function loadInventory(text: string, file: string, options: PlanOptions = {}): Inventory {
   const parsed = parseInventory(text);
@@ -48,7 +48,8 @@ export function loadInventory(text: string, file: string, options: PlanOptions =
     hint: report.hint ?? null,
   }));
   const other = otherFormatOf(text, parsed);
-  if (other) return { plan: undefined, fleet: undefined, findings: [otherFormat(other, file)] };
+  if (other)
+    return { plan: undefined, fleet: undefined, findings: [otherFormatFinding(other, file)] };
   if (!parsed.document) return { plan: undefined, fleet: undefined, findings: sorted(findings) };
 
   const checked = checkFleet(parsed.document.root, options);
@@ -69,7 +70,7 @@ function otherFormatOf(text: string, { document }: ParsedText): OtherFormat | un
   return isMapping ? undefined : recogniseText(text);
 }
 
-function otherFormat(format: OtherFormat, file: string): Finding {
+function otherFormatFinding(format: OtherFormat, file: string): Finding {
   return {
     severity: severityOf("other-format"),
     code: "other-format",
@@ -88,28 +89,37 @@ interface Checked {
   readonly reports: readonly Report[];
 }
 
+/** Runs the rules on the entries, plans the hosts without errors, and then runs the rules on that plan. */
 function checkFleet(root: unknown, options: PlanOptions): Checked {
   const { fleet: raw, reports } = readUnvalidated(root, options.hasIdentities);
   if (!raw) return { plan: undefined, fleet: undefined, reports };
-  const known = [
+  const entryReports = [
     ...reports,
     ...[...raw.hosts.values()].flatMap((host) => hostRules(host, raw)),
     ...fleetRules(raw),
   ];
-  const excess = findFanOut(raw);
-  if (excess) return { plan: undefined, fleet: undefined, reports: [...known, excess] };
+  const sizeError = checkPeerListSize(raw);
+  if (sizeError)
+    return { plan: undefined, fleet: undefined, reports: [...entryReports, sizeError] };
 
-  const fleet: CheckedInventory = { ...raw, refused: refusals(known) };
+  const fleet: CheckedInventory = { ...raw, refused: errorsByHost(entryReports) };
   const plan = planFleet(fleet, options);
-  const found = planRules(fleet, raw, plan, options);
+  const planReports = planRules(fleet, raw, plan, options);
   // A rule about the plan can refuse a host (no relay can serve it). The plan is then made again without it.
-  const late = refusals([...known, ...found]);
-  if (late.size === fleet.refused.size) return { plan, fleet, reports: [...known, ...found] };
-  const settled: CheckedInventory = { ...fleet, refused: late };
-  const refusing = found.filter((report) => isError(report.code) && hostOf(report) !== undefined);
-  const final = planFleet(settled, options);
-  const rest = planRules(settled, raw, final, options);
-  return { plan: final, fleet: settled, reports: [...known, ...refusing, ...rest] };
+  const allRefusals = errorsByHost([...entryReports, ...planReports]);
+  if (allRefusals.size === fleet.refused.size)
+    return { plan, fleet, reports: [...entryReports, ...planReports] };
+  const finalFleet: CheckedInventory = { ...fleet, refused: allRefusals };
+  const hostErrors = planReports.filter(
+    (report) => isError(report.code) && hostOfReport(report) !== undefined,
+  );
+  const finalPlan = planFleet(finalFleet, options);
+  const finalReports = planRules(finalFleet, raw, finalPlan, options);
+  return {
+    plan: finalPlan,
+    fleet: finalFleet,
+    reports: [...entryReports, ...hostErrors, ...finalReports],
+  };
 }
 
 function sorted(findings: readonly Finding[]): Finding[] {
@@ -129,18 +139,16 @@ function toFinding(report: Report, file: string, parsed: ParsedText): Finding {
   };
 }
 
-/**
- * Returns the error messages of each host. They have no positions, so that the order of the file makes no difference.
- */
-function refusals(reports: readonly Report[]): Map<string, string[]> {
+/** Returns the error messages of each host. They omit line numbers, so reordering the file does not change the plan. */
+function errorsByHost(reports: readonly Report[]): Map<string, string[]> {
   const refused = new Map<string, string[]>();
   for (const report of reports) {
-    const name = hostOf(report);
+    const name = hostOfReport(report);
     if (name === undefined || !isError(report.code)) continue;
-    const below = formatPath(report.path.slice(2));
-    const text = below === "" ? report.message : `${below}: ${report.message}`;
-    const known = refused.get(name);
-    if (known) known.push(text);
+    const keyInEntry = formatPath(report.path.slice(2));
+    const text = keyInEntry === "" ? report.message : `${keyInEntry}: ${report.message}`;
+    const messages = refused.get(name);
+    if (messages) messages.push(text);
     else refused.set(name, [text]);
   }
   for (const texts of refused.values()) texts.sort();
@@ -148,7 +156,7 @@ function refusals(reports: readonly Report[]): Map<string, string[]> {
 }
 
 /** Returns the host that the report is about. */
-function hostOf({ path: [top, name] }: Report): string | undefined {
+function hostOfReport({ path: [top, name] }: Report): string | undefined {
   return top === "hosts" && typeof name === "string" ? name : undefined;
 }
 

@@ -1,4 +1,4 @@
-/** The daemon's copy of the inventory (`p2p:inventoryCopy`). */
+/** Prepares the copy of the inventory that each host's daemon reads (`p2p:inventoryCopy`). */
 
 import {
   type Document,
@@ -19,13 +19,13 @@ import { SCOPE_KEY } from "./providers";
 
 const SSH_KEYS = ["ssh_host", "ssh_port", "ssh_user", "ssh_key", "ssh_host_key", "ssh_jump"];
 
-/** Keys with addresses that the daemon would dial directly, bypassing the path forwarder, on closed ports. */
+/** With these keys, the daemon would bypass its forwarder and dial other nodes' ports, which are closed. */
 const TAILNET_KEYS = ["tailscale_ip", "tailscale_ipv6"];
 
 const LEADER_KEY = "preferred_leader";
 const MERGE = "<<";
 
-/** Keys that `fleet sync` records for the controller only. */
+/** `fleet sync` records these keys, and only the machine that runs Pulumi needs them. */
 const SYNC_KEYS: readonly string[] = [PRICE_KEY, SCOPE_KEY];
 
 export interface CopyOptions {
@@ -45,7 +45,7 @@ type Plan = Pick<FleetPlan, "hosts" | "coordinator" | "failover">;
 export function inventoryCopy(text: string, plan: Plan, options: CopyOptions): string | null {
   if (options.copy === "none") return null;
   const document = parseDocument(text, { merge: true });
-  const isEdited = nameLeader(document, plan.coordinator) || plan.failover !== undefined;
+  const isEdited = setPreferredLeader(document, plan.coordinator) || plan.failover !== undefined;
   if (plan.failover) promote(document, plan.failover.to);
   const hadSyncKeys = SYNC_KEYS.some((key) => text.includes(key)) && removeSyncKeys(document);
   if (options.copy === "whole" && !isEdited && !hadSyncKeys) return text;
@@ -56,18 +56,20 @@ export function inventoryCopy(text: string, plan: Plan, options: CopyOptions): s
 }
 
 /**
- * Writes the leader into `preferred_leader`. The node named there makes itself leader, so it has to be the one with the
- * coordinator's flag.
+ * Writes the leader into `preferred_leader`. The daemon named there makes itself leader, so it must be the one that is
+ * started as the coordinator.
  * @returns whether the document was changed
  */
-function nameLeader(document: Document, leader: string | null): boolean {
+function setPreferredLeader(document: Document, leader: string | null): boolean {
   if (leader === null) return document.delete(LEADER_KEY);
   if (document.get(LEADER_KEY) === leader) return false;
   document.set(LEADER_KEY, quoted(leader));
   return true;
 }
 
-/** Gives the leader the coordinator's role and Elo sync, as a person would have done when moving the leader. */
+/**
+ * Makes the new leader the coordinator and the collector of Elo ratings after a failover, as an operator would by hand.
+ */
 function promote(document: Document, leader: string): void {
   const body = hostBodies(document).find(([name]) => name === leader)?.[1];
   // Other hosts would inherit the role through an anchor.
@@ -104,7 +106,8 @@ function removeSyncKeys(document: Document): boolean {
 }
 
 /**
- * Adds the keys from which the daemon builds its rsync calls, but no `ssh_host`, by which it would restart other nodes.
+ * Adds the keys from which the daemon builds its rsync calls. It omits `ssh_host`, because the daemon would use that to
+ * log in to other nodes and restart them.
  */
 function addAddresses(document: Document, plan: Plan): void {
   for (const [name, body] of hostBodies(document)) {
@@ -114,15 +117,15 @@ function addAddresses(document: Document, plan: Plan): void {
       body.set("ssh_user", quoted(host.connection.user));
       body.set("ringrift_path", quoted(host.aiServicePath));
     } else if (body.items.some((item) => keyOf(item) === MERGE)) {
-      // It would inherit another node's address.
+      // This host is not deployed, but it would inherit another node's address through its YAML merge key.
       body.set("tailscale_ip", null);
     }
   }
 }
 
 /**
- * Returns each host's name and a mapping to set its keys in. An entry that is an alias becomes a mapping that merges
- * it.
+ * Returns each host's name with its editable YAML mapping. An entry that is only an alias (`*a`) is first rewritten as
+ * `<<: *a`, so that editing it does not change the original.
  */
 export function hostBodies(document: Document): [string, YAMLMap][] {
   return entriesOf(document, document.get("hosts", true)).flatMap((entry): [string, YAMLMap][] => {

@@ -1,6 +1,7 @@
 /**
- * Limits on the text's structure, because some texts below 5 MB take very long to parse: the YAML composer is quadratic
- * in empty flow items and slow with deep nesting. Tokens are counted before it gets them (yaml 2.9, measured).
+ * Rejects YAML that would take too long to parse, even below the size limit. The `yaml` library (measured with 2.9)
+ * needs quadratic time for empty items in brackets, and is slow on deep nesting. So the tokens are counted before its
+ * parser gets them.
  */
 
 import { Lexer } from "yaml";
@@ -31,9 +32,10 @@ export function* boundedTokens(text: string): Generator<string, void> {
   let tokens = 0;
   let offset = 0;
   let directives = 0;
-  let stray = 0;
+  let strayBrackets = 0;
   let indicators = 0;
-  const flow: number[] = [];
+  // This stack has one item count for each bracket that is open.
+  const openCollections: number[] = [];
   const exceeded = (message: string): TooComplex => new TooComplex(message, offset);
   for (const token of new Lexer().lex(text)) {
     tokens += 1;
@@ -42,20 +44,21 @@ export function* boundedTokens(text: string): Generator<string, void> {
     if (first === "\n" || first === "\r") indicators = 0;
     else if (token === ":" || token === "-" || token === "?") {
       indicators += 1;
-      if (indicators > MAX_INDICATORS_PER_LINE && flow.length === 0)
+      if (indicators > MAX_INDICATORS_PER_LINE && openCollections.length === 0)
         throw exceeded(`more than ${MAX_INDICATORS_PER_LINE} nested values on one line`);
     } else if (token === "[" || token === "{") {
-      flow.push(0);
-      if (flow.length > MAX_DEPTH) throw exceeded(`nested deeper than ${MAX_DEPTH} levels`);
+      openCollections.push(0);
+      if (openCollections.length > MAX_DEPTH)
+        throw exceeded(`nested deeper than ${MAX_DEPTH} levels`);
     } else if (token === "]" || token === "}") {
-      if (flow.pop() === undefined && ++stray > MAX_STRAY_BRACKETS)
+      if (openCollections.pop() === undefined && ++strayBrackets > MAX_STRAY_BRACKETS)
         throw exceeded(`more than ${MAX_STRAY_BRACKETS} brackets that close nothing`);
-    } else if (token === "," && flow.length > 0) {
-      const items = (flow.pop() ?? 0) + 1;
-      flow.push(items);
+    } else if (token === "," && openCollections.length > 0) {
+      const items = (openCollections.pop() ?? 0) + 1;
+      openCollections.push(items);
       if (items > MAX_FLOW_ITEMS)
         throw exceeded(`more than ${MAX_FLOW_ITEMS} items in one flow collection`);
-    } else if (first === "%" && flow.length === 0 && ++directives > MAX_DIRECTIVES) {
+    } else if (first === "%" && openCollections.length === 0 && ++directives > MAX_DIRECTIVES) {
       throw exceeded(`more than ${MAX_DIRECTIVES} lines that start with "%"`);
     }
     // The lexer marks scalars and document ends with control characters that are not in the text.

@@ -1,10 +1,10 @@
-/** Logins in addresses (`https://user:password@host/`): finds, removes and masks them. */
+/** Finds, removes and masks the credentials in URLs such as `https://user:password@host/`, here called logins. */
 
 export interface Login {
   /** The address without its login. */
   readonly address: string;
   readonly user: string;
-  /** The password; empty where the user name is the token. */
+  /** Is empty if the user name itself is an access token. */
   readonly password: string;
 }
 
@@ -38,20 +38,23 @@ export function maskLogins(text: string): string {
 
 export const hasLogin = (text: string): boolean => maskLogins(text) !== text;
 
-/** Returns the text without the logins of its addresses, and these logins, percent-decoded. */
+/** Removes the logins from all URLs in a text. Returns the remaining text and the percent-decoded logins. */
 export function splitLogins(text: string): { readonly text: string; readonly logins: Login[] } {
   const logins: Login[] = [];
-  const rest = text.replace(ADDRESS, (whole, scheme: string, login: string, after: string) => {
-    if (!isSecret(scheme, login)) return whole;
-    const [user = "", ...password] = login.split(":");
-    const kept = /ssh:\/\/$/i.test(scheme) ? `${scheme}${user}@` : scheme;
-    logins.push({
-      address: kept + after,
-      user: decode(user),
-      password: decode(password.join(":")),
-    });
-    return kept;
-  });
+  const rest = text.replace(
+    ADDRESS,
+    (whole, scheme: string, login: string, hostAndPath: string) => {
+      if (!isSecret(scheme, login)) return whole;
+      const [user = "", ...password] = login.split(":");
+      const prefix = /ssh:\/\/$/i.test(scheme) ? `${scheme}${user}@` : scheme;
+      logins.push({
+        address: prefix + hostAndPath,
+        user: decode(user),
+        password: decode(password.join(":")),
+      });
+      return prefix;
+    },
+  );
   return { text: rest, logins };
 }
 
@@ -62,7 +65,10 @@ function decode(text: string): string {
   );
 }
 
-/** Percent-encodes those characters of an address's login that would end the address inside a longer text. */
+/**
+ * Percent-encodes white space, double quotes and angle brackets in a login, because they would be taken for the URL's
+ * end.
+ */
 export function encodeLogin(address: string): string {
   return address.replace(/(?<=^[\w+.-]+:\/\/)[^/]*@/, (login) =>
     login.replace(/[\s"<>]/g, encodeURIComponent),

@@ -1,4 +1,4 @@
-/** Finds entries that look like a host and are none, because they are not directly below `hosts`. */
+/** Finds entries that look like hosts, but are ignored because they are not directly below `hosts`. */
 
 import { type Path, quote, type Report } from "./finding";
 
@@ -14,17 +14,18 @@ const hasAddress = (value: unknown): boolean =>
 
 export function misplacedHostReports(root: Mapping, hosts: Mapping): Report[] {
   const entries = Object.values(hosts).filter(isMapping);
-  // An anchor that hosts merge has an address too.
+  // A YAML template that hosts merge with `<<` may have an address too. It is recognized by a host with the same
+  // address.
   const isTemplate = (body: Mapping): boolean =>
     entries.some((host) =>
       [...ADDRESS_KEYS, "ssh_port"].every((key) => !(key in body) || body[key] === host[key]),
     );
-  const search = (parent: Mapping, above: Path): Report[] =>
+  const search = (parent: Mapping, parentPath: Path): Report[] =>
     Object.entries(parent).flatMap(([name, body]) => {
       if (!isMapping(body)) return [];
-      // A section that has nothing but machines, such as `old_hosts`, is a list of the team's own.
+      // A top-level section with nothing but machines, such as `old_hosts`, was put there on purpose.
       if (parent === root && body !== hosts && Object.values(body).every(hasAddress)) return [];
-      const path = [...above, name];
+      const path = [...parentPath, name];
       const isMisplaced =
         body !== hosts && !Object.hasOwn(hosts, name) && hasAddress(body) && !isTemplate(body);
       return [...(isMisplaced ? [reportOf(name, path)] : []), ...search(body, path)];

@@ -1,6 +1,6 @@
-/** Recognizes files of other tools. */
+/** Recognizes an Ansible inventory or an ssh_config that was given in place of our inventory. */
 
-/** Name of another tool's format. */
+/** Names the format as it appears in messages. */
 export type OtherFormat = "an Ansible inventory" | "an ssh_config";
 
 const isMapping = (value: unknown): value is Readonly<Record<string, unknown>> =>

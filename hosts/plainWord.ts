@@ -1,6 +1,6 @@
-/** How the daemon's reader, PyYAML's safe loader (YAML 1.1), reads a value without quotes. */
+/** Predicts how the daemon's parser, PyYAML's safe loader (YAML 1.1), reads an unquoted value (a plain scalar). */
 
-/** A value as the daemon reads it; `text` is how Python shows it. */
+/** Describes a value as the daemon reads it. `text` is how Python would print it. */
 export interface PlainWord {
   readonly kind: "text" | "null" | "boolean" | "number" | "date" | "unreadable";
   readonly text: string;
@@ -14,18 +14,15 @@ const INTEGER =
   /^[-+]?(?:0b[0-1_]+|0[0-7_]+|0|[1-9][0-9_]*|0x[0-9a-fA-F_]+|[1-9][0-9_]*(?::[0-5]?[0-9])+)$/;
 const DATE =
   /^(\d{4})-(\d\d?)-(\d\d?)(?:(?:[Tt]|[ \t]+)(\d\d?):(\d\d):(\d\d)(?:\.\d*)?(?:[ \t]*(?:Z|[-+](\d\d?)(?::(\d\d))?))?)?$/;
-/** A date alone has two digits for month and day. */
-const SHORT_DATE = /^\d{4}-\d\d?-\d\d?$/;
+/** Matches a date without a time. PyYAML takes it for a date only if month and day have two digits each. */
+const DATE_ONLY = /^\d{4}-\d\d?-\d\d?$/;
 /** Python refuses to convert longer decimal texts to integers. */
 const MAX_DIGITS = 4300;
 
 /** Only words that start like this can be something other than a string. */
 const SPECIAL_START = /^[-+.0-9~=<yYnNtTfFoO]/;
 
-/**
- * Returns what the daemon makes of a value without quotes. Quoted values are always strings.
- * @param source a plain scalar; quoted ones are always strings
- */
+/** Returns the type and value that PyYAML gives to an unquoted scalar. */
 export function readPlainWord(source: string): PlainWord {
   if (source !== "" && !SPECIAL_START.test(source)) return { kind: "text", text: source };
   if (BOOLEAN.test(source))
@@ -34,7 +31,7 @@ export function readPlainWord(source: string): PlainWord {
   if (FLOAT.test(source)) return { kind: "number", text: floatText(source.replace(/_/g, "")) };
   if (INTEGER.test(source)) return readInteger(source.replace(/_/g, ""));
   const date = DATE.exec(source);
-  if (date && (!SHORT_DATE.test(source) || source.length === 10))
+  if (date && (!DATE_ONLY.test(source) || source.length === "YYYY-MM-DD".length))
     return { kind: isDate(date) ? "date" : "unreadable", text: source };
   // `=` and `<<` are special in YAML 1.1, and the safe loader has no value for them.
   const isReserved = source === "=" || source === "<<";
@@ -76,13 +73,14 @@ function isDate([, ...parts]: RegExpExecArray): boolean {
   const [year, month, day, hour, minute, second, zoneHour, zoneMinute] = parts.map((part) =>
     Number(part ?? 0),
   ) as [number, number, number, number, number, number, number, number];
-  const days = new Date(Date.UTC(2000 + (year % 400), month, 0)).getUTCDate();
+  // Leap years repeat every 400 years. The shift avoids the years 0 to 99, which Date.UTC reads as 19xx.
+  const daysInMonth = new Date(Date.UTC(2000 + (year % 400), month, 0)).getUTCDate();
   return (
     year >= 1 &&
     month >= 1 &&
     month <= 12 &&
     day >= 1 &&
-    day <= days &&
+    day <= daysInMonth &&
     hour < 24 &&
     minute < 60 &&
     second < 60 &&

@@ -1,8 +1,8 @@
-/** A host's hourly price: how it is read from the inventory, and written to it. */
+/** Parses and formats a host's hourly price in the inventory. */
 
 export const PRICE_KEY = "cost_per_hour";
 
-/** The currency of a price that names none. */
+/** This currency applies if a price does not name one. */
 export const DEFAULT_CURRENCY = "USD";
 
 export interface WrittenPrice {

@@ -1,33 +1,34 @@
-/** All providers, and the properties of their machines. */
+/** Lists the supported cloud providers, and describes their machines. */
 
 export interface Provider {
-  /** Display name. */
+  /** Messages show the provider under this name. */
   readonly title: string;
   /** Matches the names of its hosts. */
   readonly names: RegExp;
-  /** The host's key that holds the instance id; null: there is none. */
+  /** Names the inventory key that holds a host's instance ID. It is null if the provider has no such key. */
   readonly idKey: string | null;
-  /** Properties of its containers; null: it rents out machines with systemd. */
+  /** Describes the provider's containers. It is null if the provider rents out whole machines with systemd. */
   readonly container: ContainerKind | null;
   /** Set if a stopped machine costs as much as a running one. */
   readonly billsStopped?: true;
 }
 
 export interface ContainerKind {
-  /** What starts and restarts the daemon. */
+  /** Names what starts and restarts the daemon. `own` is a supervisord that we install. */
   readonly supervisor: "supervisord" | "own";
-  /** Script that the provider runs at the container's start; we may create it. */
+  /** The provider runs this script when the container starts. We may have to create it. */
   readonly startScript: string;
   /** Whether SSH goes through a gateway of the provider, which forwards no other port to the container. */
   readonly sshGateway: boolean;
-  /** Mount points of a persistent volume. */
+  /** A persistent volume may be mounted at these paths. */
   readonly volumes: readonly string[];
 }
 
 /** The usual mount point of a container's volume. */
 export const VOLUME = "/workspace";
 
-const machines = <const Key extends `${string}_id` | null>(
+/** Describes a provider of whole machines, whose hosts are called `<name>` or `<name>-…`. */
+const defineProvider = <const Key extends `${string}_id` | null>(
   name: string,
   title: string,
   idKey: Key,
@@ -36,7 +37,7 @@ const machines = <const Key extends `${string}_id` | null>(
 /** All providers, in the order in which their name patterns are tried. */
 export const PROVIDERS = {
   vast: {
-    ...machines("vast", "Vast.ai", "vast_instance_id"),
+    ...defineProvider("vast", "Vast.ai", "vast_instance_id"),
     container: {
       supervisor: "supervisord",
       startScript: "/root/onstart.sh",
@@ -45,7 +46,7 @@ export const PROVIDERS = {
     },
   },
   runpod: {
-    ...machines("runpod", "RunPod", "runpod_id"),
+    ...defineProvider("runpod", "RunPod", "runpod_id"),
     container: {
       supervisor: "own",
       startScript: "/post_start.sh",
@@ -54,11 +55,11 @@ export const PROVIDERS = {
       volumes: [VOLUME, "/runpod-volume"],
     },
   },
-  nebius: machines("nebius", "Nebius", "nebius_id"),
-  vultr: { ...machines("vultr", "Vultr", "vultr_id"), billsStopped: true },
-  hetzner: { ...machines("hetzner", "Hetzner", "hetzner_id"), billsStopped: true },
-  lambda: machines("lambda", "Lambda", null),
-  aws: machines("aws", "AWS", "aws_instance_id"),
+  nebius: defineProvider("nebius", "Nebius", "nebius_id"),
+  vultr: { ...defineProvider("vultr", "Vultr", "vultr_id"), billsStopped: true },
+  hetzner: { ...defineProvider("hetzner", "Hetzner", "hetzner_id"), billsStopped: true },
+  lambda: defineProvider("lambda", "Lambda", null),
+  aws: defineProvider("aws", "AWS", "aws_instance_id"),
 } as const satisfies Record<string, Provider>;
 
 export type ProviderName = keyof typeof PROVIDERS;
@@ -69,7 +70,7 @@ export const INSTANCE_ID_KEYS: readonly InstanceIdKey[] = Object.values(PROVIDER
   ({ idKey }) => idKey ?? [],
 );
 
-/** The host's key that holds its region or project. */
+/** This inventory key holds a host's region or project. */
 export const SCOPE_KEY = "provider_scope";
 
 /** Returns a provider's properties; undefined for your own machines and unknown providers. */

@@ -1,4 +1,4 @@
-/** The value of `p2p:proxy` and of a host's `p2p_proxy`. */
+/** Parses the HTTP proxy that is set in `p2p:proxy`, or in a host's `p2p_proxy`. */
 
 export const PROXY_EXPECTED = "system, none, or an address such as http://proxy.example.com:3128";
 
@@ -9,7 +9,7 @@ export function maskProxyLogin(value: unknown): unknown {
   return typeof value === "string" ? value.replace(/^(\w+:\/\/)?.*@/s, "$1****@") : value;
 }
 
-/** @returns `system`, `none` or `http://host:port`; undefined for anything else, also for an address with a login */
+/** Returns `system`, `none` or `http://host:port`. Any other value gives undefined, as does a URL with credentials. */
 export function readProxy(text: string): string | undefined {
   const value = text.trim().toLowerCase();
   if (value === "system") return value;

@@ -1,4 +1,4 @@
-/** Converts YAML nodes to plain values. */
+/** Converts YAML nodes to plain values, and reports what the daemon's parser, PyYAML, would reject or misread. */
 
 import { isAlias, isMap, isScalar, isSeq, type Pair, type Scalar, type YAMLMap } from "yaml";
 import { type Code } from "./codes";
@@ -8,20 +8,20 @@ import { type PlainWord, readPlainWord } from "./plainWord";
 
 const MAX_VALUES = 1_000_000;
 const MAX_DEPTH = 64;
-/** Largest number of reports, because a file full of mistakes would give thousands. */
+/** The reports are capped, because a file full of mistakes would give thousands. */
 const MAX_REPORTS = 100;
 
 /** A problem at an offset of the text. */
 export interface TextReport {
   readonly code: Code;
   readonly offset: number;
-  /** Position of the reader in the text. */
+  /** Lists the keys that lead to the value with the problem. */
   readonly path?: Path;
   readonly message: string;
   readonly hint?: string;
 }
 
-/** A key or value without quotes that the daemon does not read as text. */
+/** Records an unquoted key or value that the daemon reads as something other than a string, such as `no` or `010`. */
 export interface Reading {
   readonly path: Path;
   readonly atKey: boolean;
@@ -29,12 +29,14 @@ export interface Reading {
   readonly word: PlainWord;
 }
 
-/** An anchor's value and its number of values; undefined while it is being read. */
+/**
+ * Holds an anchor's value, and counts the values nested in it. It is undefined while the anchor is still being read.
+ */
 type Anchored = { readonly value: unknown; readonly count: number } | undefined;
 
 const TAG = "tag:yaml.org,2002:";
 const COLLECTION_TAGS: ReadonlySet<string> = new Set(["!", `${TAG}map`, `${TAG}seq`]);
-/** Tags of scalars, and the form that PyYAML then expects. */
+/** Maps each scalar tag to the kinds of value that PyYAML accepts after it. */
 const SCALAR_TAGS: Readonly<Record<string, readonly PlainWord["kind"][]>> = {
   [`${TAG}null`]: ["null"],
   [`${TAG}bool`]: ["boolean"],
@@ -51,14 +53,14 @@ export class Reader {
   /** Errors that make the file unusable, here or for the daemon. */
   readonly reports: TextReport[] = [];
   readonly readings: Reading[] = [];
-  /** Positions of `true` and `false` in quotes. To the daemon these are texts, which count as true. */
+  /** Lists where `true` or `false` is in quotes. The daemon reads these as strings, and so takes both for true. */
   readonly quotedBooleans: Path[] = [];
   private readonly anchors = new Map<string, Anchored>();
-  /** Current path; only copied for reports, because most files have none. */
+  /** Tracks the keys that lead to the current node. It is changed in place for speed, so reports copy it. */
   private readonly path: (string | number)[] = [];
-  private values = 0;
-  /** Number of enclosing flow collections, `[]` and `{}`. */
-  private flows = 0;
+  private valueCount = 0;
+  /** Counts the flow collections, `[]` and `{}`, around the current node. */
+  private flowDepth = 0;
 
   /** @throws TooComplex */
   read(node: unknown, depth = 0): unknown {
@@ -70,10 +72,10 @@ export class Reader {
       isMap(node) || isSeq(node) || isScalar(node) ? (node.anchor ?? undefined) : undefined;
     if (anchor === undefined) return this.readValue(node, depth);
     this.checkAnchor(anchor, offset);
-    const before = this.values;
+    const before = this.valueCount;
     this.anchors.set(anchor, undefined);
     const value = this.readValue(node, depth);
-    this.anchors.set(anchor, { value, count: this.values - before + 1 });
+    this.anchors.set(anchor, { value, count: this.valueCount - before + 1 });
     return value;
   }
 
@@ -83,11 +85,11 @@ export class Reader {
     if (node.tag !== undefined && !COLLECTION_TAGS.has(node.tag))
       this.reportTag(node.tag, startOf(node));
     const flow = node.flow === true ? 1 : 0;
-    this.flows += flow;
+    this.flowDepth += flow;
     const value = isMap(node)
       ? this.readMap(node as YAMLMap<unknown, unknown>, depth)
       : node.items.map((item, index) => this.readAt(index, item, depth + 1));
-    this.flows -= flow;
+    this.flowDepth -= flow;
     return value;
   }
 
@@ -95,18 +97,20 @@ export class Reader {
     const text = scalarText(node);
     const word = this.wordOf(node, text);
     // Inside brackets, a word ends at a question mark and cannot begin with a colon in PyYAML.
-    if (this.flows > 0 && node.type === "PLAIN" && /^:|\?/.test(text)) this.reportPlain(text, node);
+    if (this.flowDepth > 0 && node.type === "PLAIN" && /^:|\?/.test(text))
+      this.reportMissingQuotes(text, node);
     if (word === undefined || word.kind === "text") {
       if (isQuotedBoolean(node)) this.quotedBooleans.push([...this.path]);
       return text;
     }
-    if (word.kind === "unreadable" && !(atKey && text === "=")) this.reportPlain(text, node);
+    if (word.kind === "unreadable" && !(atKey && text === "="))
+      this.reportMissingQuotes(text, node);
     else if (atKey || word.kind !== "null")
       this.readings.push({ path: [...this.path], atKey, source: text, word });
     return word.kind === "null" ? null : text;
   }
 
-  private reportPlain(text: string, node: Scalar): void {
+  private reportMissingQuotes(text: string, node: Scalar): void {
     const message = `the daemon cannot read ${quote(text)} without quotes here`;
     this.report("yaml-syntax", startOf(node), message, `write ${quote(text)}, in quotes`);
   }
@@ -121,8 +125,8 @@ export class Reader {
     return undefined;
   }
 
-  private readAt(part: string | number, node: unknown, depth: number): unknown {
-    this.path.push(part);
+  private readAt(segment: string | number, node: unknown, depth: number): unknown {
+    this.path.push(segment);
     const value = this.read(node, depth);
     this.path.pop();
     return value;
@@ -179,8 +183,8 @@ export class Reader {
   }
 
   private count(values: number, offset: number): void {
-    this.values += values;
-    if (this.values > MAX_VALUES)
+    this.valueCount += values;
+    if (this.valueCount > MAX_VALUES)
       throw new TooComplex(`more than ${MAX_VALUES} values, with aliases expanded`, offset);
   }
 
@@ -189,7 +193,7 @@ export class Reader {
     const merged: unknown[] = [];
     for (const pair of map.items) {
       if (isMergeKey(pair)) {
-        // Of several merge keys the last one wins; of the mappings in one list the first.
+        // A later merge key overrides an earlier one. Within one list of mappings, the first mapping wins.
         merged.unshift(...this.readMerged(pair.value, depth));
         continue;
       }
@@ -197,9 +201,9 @@ export class Reader {
       if (key === undefined) continue;
       if (key === "" && isScalar(pair.key) && pair.key.type === "PLAIN")
         this.report("yaml-syntax", startOf(pair.key), "there is no key before this colon");
-      const isSecond = key in result;
+      const isDuplicate = key in result;
       this.path.push(key);
-      if (isSecond) {
+      if (isDuplicate) {
         this.report(
           "duplicate-key",
           startOf(pair.key),

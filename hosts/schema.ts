@@ -1,10 +1,14 @@
-/** Every key of the inventory: type, default, meaning. docs/reference/inventory.md is generated from here. */
+/**
+ * Defines the type, default and meaning of every inventory key. docs/reference/inventory.md is generated from this
+ * file.
+ */
 
 import * as z from "zod";
 import * as is from "./fields";
 import { readPrice } from "./price";
 import { type InstanceIdKey, type Provider, PROVIDERS } from "./providers";
 
+/** Attaches a key's documentation to its zod type. */
 function key<T extends z.ZodType>(type: T, doc: is.KeyDoc): T {
   return type.meta({ ...doc });
 }
@@ -28,14 +32,14 @@ export const PATH_KINDS = ["tailscale", "cloudflare", "direct", "relay"] as cons
 export const SUPERVISORS = ["systemd", "supervisord", "launchd", "own"] as const;
 
 const providers = Object.entries<Provider>(PROVIDERS);
-const providersWith = (isMeant: (provider: Provider) => boolean, separator: string): string =>
-  providers.flatMap(([name, provider]) => (isMeant(provider) ? [name] : [])).join(separator);
+const providersWith = (matches: (provider: Provider) => boolean, separator: string): string =>
+  providers.flatMap(([name, provider]) => (matches(provider) ? [name] : [])).join(separator);
 
 const instanceIds = Object.fromEntries(
   providers.flatMap(([, { idKey, title }]) => (idKey ? [[idKey, instanceId(title)]] : [])),
 ) as Record<InstanceIdKey, ReturnType<typeof instanceId>>;
 
-/** Keys of a host that this project uses. */
+/** Defines the keys of a host that this project uses. "New key" marks those that it adds to the daemon's own format. */
 export const HOST_SCHEMA = {
   ssh_host: key(is.sshHost(), {
     type: "host name or IP address",
@@ -198,7 +202,7 @@ export const HOST_SCHEMA = {
     default: "from the name's prefix",
     description: `Who rents the machine out: ${providersWith(() => true, ", ")}, local.`,
   }),
-  // Only status uses it, so a mistake in it does not refuse the host.
+  // Only `fleet status` uses the price, so a mistake in it does not refuse the host.
   cost_per_hour: key(z.unknown().transform(readPrice), {
     type: "price",
     default: "unknown",
@@ -236,8 +240,8 @@ export type HostKey = keyof typeof HOST_SCHEMA;
 export type HostValues = { readonly [K in HostKey]?: z.output<(typeof HOST_SCHEMA)[K]> };
 
 /**
- * A bad value of one of these keys refuses its host. The list is closed: a team may have any later key with a meaning of
- * its own, so a value that does not fit there is ignored with a warning.
+ * A host is refused if one of these keys has an invalid value. Do not add keys to this list: an existing inventory may
+ * already use a new key for something else, so an invalid value there is only ignored with a warning.
  */
 export const STRICT_KEYS: ReadonlySet<string> = new Set(
   `ssh_host ssh_port ssh_user ssh_key ssh_host_key ssh_jump ringrift_path venv_activate status role note p2p_enabled
@@ -247,7 +251,7 @@ export const STRICT_KEYS: ReadonlySet<string> = new Set(
    vast_instance_id runpod_id nebius_id vultr_id hetzner_id aws_instance_id`.split(/\s+/),
 );
 
-/** Keys of a host that only the daemon or other tools use; they cause no finding. */
+/** Only the daemon or other tools use these keys of a host. They are not reported as unknown. */
 export const FOREIGN_HOST_KEYS: ReadonlySet<string> = new Set(
   `region memory_gb cpus gpu_vram_gb disable_gpu_tree
    gauntlet_enabled export_enabled skip_sync_receive sync_to_mac_studio_owc p2p_priority_boost
@@ -258,7 +262,7 @@ export const FOREIGN_HOST_KEYS: ReadonlySet<string> = new Set(
    ssh_proxy p2p_loopback p2p_paths`.split(/\s+/),
 );
 
-/** Keys below `p2p_discovery`. */
+/** Defines the keys below `p2p_discovery`. */
 export const DISCOVERY_SCHEMA = {
   methods: key(z.array(is.choice(PATH_KINDS)), {
     type: `list of ${PATH_KINDS.join(", ")}`,
@@ -309,7 +313,7 @@ export const FLEET_SCHEMA = {
 
 export const VOTER_SCHEMA = is.nodeName();
 
-/** Top-level keys that only the daemon or other tools use; they cause no finding. */
+/** Only the daemon or other tools use these top-level keys. They are not reported as unknown. */
 export const FOREIGN_FLEET_KEYS: ReadonlySet<string> = new Set(
   `disk_management consolidation sync_routing auto_sync protocols provider_timeouts
    raft_members coordinator_nodes p2p_nodes nodes groups lab`.split(/\s+/),

@@ -1,13 +1,13 @@
 /**
- * The words for `status`. Programs that read the file interpret them by about ten incompatible rules, so every word is
- * listed.
+ * Interprets a host's `status`. Every accepted word is listed, because the other programs that read the inventory
+ * disagree about which words mean that a host is active.
  */
 
 import { findNearIn } from "./suggestions";
 
 export const ACTIVE_WORDS = ["ready", "active"] as const;
 
-/** Words for hosts that must not be changed. */
+/** A host with one of these statuses is not deployed. */
 export const INACTIVE_WORDS = [
   "archived",
   "destroyed",
@@ -24,8 +24,8 @@ export const INACTIVE_WORDS = [
 ] as const;
 
 /**
- * Words that mean that the host has left for good. With any other it may return, so it keeps its tunnel, name and
- * device.
+ * These statuses mean that the host has left for good. Any other host may return, so it keeps its tunnel, DNS name and
+ * tailnet device.
  */
 const GONE_WORDS: readonly string[] = ["destroyed", "retired", "terminated"];
 
@@ -33,7 +33,7 @@ export function isGoneWord(word: string): boolean {
   return GONE_WORDS.includes(word);
 }
 
-/** Common other words, and the known ones with the same meaning. */
+/** Maps words that people often write to the accepted status with the same meaning. It is used only for suggestions. */
 const SYNONYMS: Readonly<Record<string, string>> = {
   ...Object.fromEntries(
     "online up running live enabled ok okay healthy available deployed on true yes production"
@@ -59,7 +59,7 @@ const SYNONYMS: Readonly<Record<string, string>> = {
 
 const findNear = findNearIn([...ACTIVE_WORDS, ...INACTIVE_WORDS]);
 
-/** Returns the known word for an unknown one: a synonym, else one with a similar spelling. */
+/** Suggests an accepted status for an unknown word: a synonym, or else one with a similar spelling. */
 export function knownStatusFor(word: string): string | undefined {
   return Object.hasOwn(SYNONYMS, word) ? SYNONYMS[word] : findNear(word);
 }
@@ -69,7 +69,7 @@ export type Status =
   | { readonly kind: "inactive"; readonly word: string }
   | { readonly kind: "unknown"; readonly word: string };
 
-/** @param word lower-cased and trimmed; undefined (no status) counts as ready */
+/** Classifies a status that is already trimmed and in lower case. A host without a status counts as ready. */
 export function readStatus(word: string | undefined): Status {
   if (word === undefined) return { kind: "active", word: "absent, taken as ready" };
   if ((ACTIVE_WORDS as readonly string[]).includes(word)) return { kind: "active", word };
@@ -77,7 +77,7 @@ export function readStatus(word: string | undefined): Status {
   return { kind: "unknown", word };
 }
 
-/** Words in a note which mean that the machine no longer exists, from real files. */
+/** Matches the words with which notes in real inventories say that a machine no longer exists. */
 const DEAD =
   /\b(terminated|destroyed|retired|decommissioned|deleted|dead|exited|gone|key rejected|no longer exists|shut ?down)\b/i;
 

@@ -1,31 +1,34 @@
-/** Reads `storage_paths`, with which the team's programs keep kinds of data outside their usual folders. */
+/** Reads a host's `storage_paths`, which moves kinds of data, such as games or models, out of their default folders. */
 
 import { posix } from "node:path";
 import { parseDocument } from "yaml";
 import { type DeployHostPlan } from "./plan/types";
 
-interface Written {
+interface ParsedInventory {
   readonly hosts?: Record<string, { readonly storage_paths?: unknown } | null>;
 }
 
-let last: { readonly text: string; readonly written: Written } | undefined;
+let cache: { readonly text: string; readonly parsed: ParsedInventory } | undefined;
 
-/** Parses an inventory that has been checked. A run asks once for each host, so the result is kept. */
-function read(text: string): Written {
-  if (last?.text === text) return last.written;
+/** Parses a valid inventory. The last result is cached, because this is called once for each host. */
+function parseCached(text: string): ParsedInventory {
+  if (cache?.text === text) return cache.parsed;
   const document = parseDocument(text, { merge: true, stringKeys: true, uniqueKeys: false });
-  last = { text, written: document.toJS({ maxAliasCount: -1 }) as Written };
-  return last.written;
+  cache = { text, parsed: document.toJS({ maxAliasCount: -1 }) as ParsedInventory };
+  return cache.parsed;
 }
 
-/** Returns a host's absolute folders by kind of data. The key is the team's, so other values are passed over. */
+/**
+ * Maps each kind of data to its absolute folder on the host. Values that are not paths are ignored without an error,
+ * because the key belongs to the daemon and is not validated here.
+ */
 export function storagePathsOf(
   inventory: string,
   { name, home, aiServicePath }: Pick<DeployHostPlan, "name" | "home" | "aiServicePath">,
 ): Record<string, string> {
   if (!inventory.includes("storage_paths")) return {};
-  const written = read(inventory).hosts?.[name]?.storage_paths;
-  const entries = typeof written === "object" && written ? Object.entries(written) : [];
+  const paths = parseCached(inventory).hosts?.[name]?.storage_paths;
+  const entries = typeof paths === "object" && paths ? Object.entries(paths) : [];
   return Object.fromEntries(
     entries.flatMap(([kind, path]) =>
       typeof path === "string" && path !== ""

@@ -8,41 +8,47 @@ export type Suggest = (word: string) => { hint?: string };
 /** Returns the known name that is most similar to a word, if any. */
 export type FindNear = (word: string) => string | undefined;
 
-/** Limit of comparisons per list and load: a file full of mistakes gets all findings, but not every suggestion. */
+/**
+ * Caps the work of one lookup function. A file full of mistakes still gets all findings, but some lack a suggestion.
+ */
 const MAX_COMPARISONS = 300_000;
-const MAX_WORD = 100;
-const MAX_AWAY = 3;
+const MAX_WORD_LENGTH = 100;
+const MAX_DISTANCE = 3;
 
 /**
- * @returns the nearest of the known names for a word, if it is at most a third of the word (and 3 letters) away;
- *   the first in the alphabet of those that are equally near
+ * Returns a function that finds the known name closest to a word. The edit distance may be a third of the word's
+ * length, but at least 1 and at most 3. On a tie, the name that sorts first wins.
  */
 export function findNearIn(known: Iterable<string>): FindNear {
   let byLength: Map<number, string[]> | undefined;
   let comparisons = 0;
   const find = (word: string): string | undefined => {
-    if (word.length > MAX_WORD) return undefined;
+    if (word.length > MAX_WORD_LENGTH) return undefined;
     byLength ??= groupByLength(known);
     const wanted = word.toLowerCase();
     let best: string | undefined;
-    let bestDistance = Math.max(1, Math.min(MAX_AWAY, Math.floor(word.length / 3))) + 1;
-    for (let length = word.length - MAX_AWAY; length <= word.length + MAX_AWAY; length += 1) {
+    let bestDistance = Math.max(1, Math.min(MAX_DISTANCE, Math.floor(word.length / 3))) + 1;
+    for (
+      let length = word.length - MAX_DISTANCE;
+      length <= word.length + MAX_DISTANCE;
+      length += 1
+    ) {
       for (const candidate of byLength.get(length) ?? []) {
         if (++comparisons > MAX_COMPARISONS) return undefined;
         if (candidate === word) continue;
-        const away = distance(wanted, candidate.toLowerCase());
-        const isFirst = best === undefined || candidate < best;
-        if (away < bestDistance || (away === bestDistance && best !== undefined && isFirst))
-          [best, bestDistance] = [candidate, away];
+        const editDistance = distance(wanted, candidate.toLowerCase());
+        const winsTie = editDistance === bestDistance && best !== undefined && candidate < best;
+        if (editDistance < bestDistance || winsTie)
+          [best, bestDistance] = [candidate, editDistance];
       }
     }
     return best;
   };
   // Cached, because hosts often have the same mistakes.
-  const found = new Map<string, string | undefined>();
+  const cache = new Map<string, string | undefined>();
   return (word) => {
-    if (!found.has(word)) found.set(word, find(word));
-    return found.get(word);
+    if (!cache.has(word)) cache.set(word, find(word));
+    return cache.get(word);
   };
 }
 

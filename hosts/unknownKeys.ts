@@ -1,4 +1,4 @@
-/** Unknown keys: misspelt ones, those of other tools, and others. */
+/** Reports unknown keys in the inventory, and suggests the key that was probably meant. */
 
 import { type Path, type Report } from "./finding";
 import { isManaged, toHost } from "./checkedInventory";
@@ -8,13 +8,16 @@ import { HOST_SCHEMA, type HostKey, type HostValues } from "./schema";
 
 type Mapping = Readonly<Record<string, unknown>>;
 
-/** Keys that `skipReason` depends on. `p2p_managed` is not among them: `managed` may be a team's own key. */
-const DECISIVE: ReadonlySet<string> = new Set<HostKey>([
+/**
+ * These keys decide whether a host is deployed (see `skipReason`), so misspelling one can be an error. `p2p_managed` is
+ * left out, because an inventory may use `managed` for a purpose of its own.
+ */
+const ACTION_KEYS: ReadonlySet<string> = new Set<HostKey>([
   ...(["status", "p2p_enabled", "role", "ringrift_path", "ssh_host"] as const),
 ]);
 
-/** Names of a host's keys in Ansible, ssh_config and spreadsheets. */
-const OTHER_NAMES: Readonly<Record<string, HostKey>> = {
+/** Maps the names used in Ansible, ssh_config and spreadsheets to our keys. */
+const KEY_SYNONYMS: Readonly<Record<string, HostKey>> = {
   ansible_host: "ssh_host",
   ansible_ssh_host: "ssh_host",
   ansible_user: "ssh_user",
@@ -56,7 +59,10 @@ export function unknownKeyReports(
     .map((key) => reportOf([...path, key], findNear(key)));
 }
 
-/** @param values the host's valid values */
+/**
+ * Reports the unknown keys of one host. A key is an error if correcting it would change what is done with the host.
+ * @param values the host's valid values
+ */
 export function unknownHostKeyReports(
   name: string,
   body: Mapping,
@@ -67,30 +73,32 @@ export function unknownHostKeyReports(
   return Object.keys(body)
     .filter((key) => !known.has(key))
     .map((key) => {
-      const other = Object.hasOwn(OTHER_NAMES, key.toLowerCase())
-        ? OTHER_NAMES[key.toLowerCase()]
+      const synonym = Object.hasOwn(KEY_SYNONYMS, key.toLowerCase())
+        ? KEY_SYNONYMS[key.toLowerCase()]
         : undefined;
-      const meant = other !== undefined && !Object.hasOwn(values, other) ? other : findNear(key);
-      const isDecisive = meant !== undefined && changesTreatment(name, values, meant, body[key]);
-      return reportOf(["hosts", name, key], meant, isDecisive);
+      const intendedKey =
+        synonym !== undefined && !Object.hasOwn(values, synonym) ? synonym : findNear(key);
+      const changesAction =
+        intendedKey !== undefined && changesTreatment(name, values, intendedKey, body[key]);
+      return reportOf(["hosts", name, key], intendedKey, changesAction);
     });
 }
 
-function reportOf(path: Path, meant: string | undefined, isDecisive = false): Report {
-  const code = isDecisive
+function reportOf(path: Path, intendedKey: string | undefined, changesAction = false): Report {
+  const code = changesAction
     ? "misspelt-action-key"
-    : meant === undefined
+    : intendedKey === undefined
       ? "unknown-key"
       : "misspelt-key";
-  const message = isDecisive
+  const message = changesAction
     ? "unknown key; what is done with the host depends on it"
     : "unknown key; it is kept and not used";
-  return { code, path, atKey: true, message, ...didYouMean(meant) };
+  return { code, path, atKey: true, message, ...didYouMean(intendedKey) };
 }
 
 /** Returns whether the host would be treated differently if the value belonged to the most similar key. */
 function changesTreatment(name: string, values: HostValues, key: string, value: unknown): boolean {
-  if (!DECISIVE.has(key) || value === null || value === "") return false;
+  if (!ACTION_KEYS.has(key) || value === null || value === "") return false;
   const result = HOST_SCHEMA[key as HostKey].safeParse(value);
   return (
     result.success &&

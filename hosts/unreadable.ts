@@ -1,4 +1,6 @@
-const WORDS: Readonly<Record<string, string>> = {
+/** Translates the error codes of the file system into messages for users. */
+
+const MESSAGES: Readonly<Record<string, string>> = {
   ENOENT: "no such file",
   EISDIR: "is a directory",
   EACCES: "no permission",
@@ -12,5 +14,5 @@ const WORDS: Readonly<Record<string, string>> = {
 /** Returns why a file could not be read or written, in words for users. */
 export function whyUnreadable(error: unknown): string {
   const { code, message } = error as NodeJS.ErrnoException;
-  return code === undefined ? message : (WORDS[code] ?? code);
+  return code === undefined ? message : (MESSAGES[code] ?? code);
 }

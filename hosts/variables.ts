@@ -1,6 +1,6 @@
-/** Rules for the variables that a team gives its daemons: `p2p:env`, `p2p:secretEnv` and a host's `p2p_env`. */
+/** Validates the environment variables that users give their daemons in `p2p:env`, `p2p:secretEnv` and `p2p_env`. */
 
-/** Every variable that the stack sets on some host, under some settings. */
+/** Users cannot set these variables, because the stack may set them itself. */
 const RESERVED: ReadonlySet<string> = new Set(
   `HOME LANG LOGNAME PATH USER PYTHONPATH PYTHONPYCACHEPREFIX PYTHONUNBUFFERED
    RINGRIFT_BUILD_VERSION RINGRIFT_CLUSTER_AUTH_TOKEN RINGRIFT_CLUSTER_AUTH_TOKEN_FILE
@@ -12,7 +12,7 @@ const RESERVED: ReadonlySet<string> = new Set(
 );
 const RESERVED_PREFIX = "P2P_FLEET_";
 
-/** Linux refuses to start a program with a variable of 128 KiB. */
+/** This limit stays well below 128 KiB, the size of a variable at which Linux refuses to start a program. */
 const MAX_VALUE_BYTES = 32_768;
 
 export function isVariableName(name: string): boolean {
@@ -23,14 +23,18 @@ export function isReserved(name: string): boolean {
   return RESERVED.has(name) || name.startsWith(RESERVED_PREFIX);
 }
 
-/** @returns what was expected instead of this name; undefined if a team may set it */
+/**
+ * Checks a variable's name. Returns undefined if it is allowed, or else the text that follows "expected" in the error.
+ */
 export function expectedName(name: string): string | undefined {
   if (!isVariableName(name))
     return "a variable name (letters, digits and _, not starting with a digit)";
   return isReserved(name) ? "a variable that the stack does not set itself" : undefined;
 }
 
-/** @returns what was expected instead of this value; undefined if a process can be given it */
+/**
+ * Checks a variable's value. Returns undefined if it is allowed, or else the text that follows "expected" in the error.
+ */
 export function expectedValue(value: unknown): string | undefined {
   if (typeof value === "boolean") return undefined;
   if (typeof value === "number")

@@ -1,4 +1,6 @@
-/** Writes YAML whose texts are the same for every reader. The daemon, Pulumi and the monitors read YAML 1.1. Pure. */
+/**
+ * Writes YAML whose strings mean the same in YAML 1.1 and 1.2. The daemon, Pulumi and the monitoring tools read 1.1.
+ */
 
 import { Document, isMap, Scalar, type ToStringOptions, visit } from "yaml";
 import { readPlainWord } from "./plainWord";
@@ -12,9 +14,11 @@ export interface YamlStyle extends Pick<ToStringOptions, "collectionStyle"> {
 
 /** Matches the characters that YAML 1.1 refuses or takes for a line break, and that the library does not escape. */
 const UNPRINTABLE = /[\u007f-\u009f\u2028\u2029\ufeff\ufffe\uffff]/g;
-/** Matches the white space on which readers differ outside quotes. */
+/** Matches white space that parsers treat differently unless it is quoted. */
 const FRAGILE_SPACE = /\t|^\s*\n|^ .*\n| \n|\n\s+$/;
-/** Matches what PyYAML does not accept without quotes between brackets, and what would need a second line there. */
+/**
+ * Matches what needs quotes inside `[]` or `{}`: a line break, and a `?` or leading `:`, which PyYAML rejects there.
+ */
 const ENDS_FLOW_SCALAR = /[?\n]|^:/;
 
 /** Returns a value as a YAML document. Long lines are not folded. */
@@ -35,10 +39,13 @@ export function toYaml(value: unknown, style: YamlStyle = {}): string {
   const layout = { lineWidth: 0, collectionStyle, flowCollectionPadding: !hasShortLists };
   return document
     .toString({ ...layout, doubleQuotedAsJSON: true })
-    .replace(UNPRINTABLE, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, "0")}`);
+    .replace(
+      UNPRINTABLE,
+      (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`,
+    );
 }
 
-/** Returns a text as one line of YAML, which can stand as a key or a value, also between brackets. */
+/** Formats a string as a one-line YAML scalar that is valid as a key or a value, even inside brackets. */
 export function yamlScalar(text: string): string {
   return toYaml([text], { hasShortLists: true }).slice("[".length, -"]\n".length);
 }

@@ -3,6 +3,7 @@
 import { type StackValidationPolicy } from "@pulumi/policy";
 import { hostList } from "../components/fleet/report/hostList";
 import { SERVICE_RESTART } from "../components/host/restart";
+import { quorumOf } from "../hosts/plan/voters";
 import { type FleetCommand, fleetCommands } from "./hostCommand";
 import { runFacts } from "./runFacts";
 
@@ -61,7 +62,7 @@ export const votersHaveQuorum: StackValidationPolicy = {
       ? planned
       : [inCommands]) {
       const missing = voters.filter((voter) => !deployed.includes(voter));
-      const quorum = Math.floor(voters.length / 2) + 1;
+      const quorum = quorumOf(voters.length);
       if (voters.length - missing.length < quorum)
         report(
           `${voters.length - missing.length} of ${voters.length} voters are deployed and ${quorum} are needed ` +

@@ -1,5 +1,6 @@
 /** How a host reaches the voters and relays, and how far it is from reaching too few voters. */
 
+import { quorumOf } from "../../hosts/plan/voters";
 import { plural } from "../fleet/report/amounts";
 import { type Facts } from "../host/facts";
 
@@ -65,7 +66,7 @@ type Judgement = Pick<PathsStatus, "verdict" | "lastPath" | "lastVoters">;
 function judge({ watched }: PathsFact, { self, ...known }: Electorate): Judgement {
   // A host in another mesh has no voters in its plan, so those that its forwarder knows are used.
   const voters = known.voters.length > 0 ? known.voters : Object.keys(watched);
-  const quorum = known.voters.length > 0 ? known.quorum : Math.floor(voters.length / 2) + 1;
+  const quorum = known.voters.length > 0 ? known.quorum : quorumOf(voters.length);
   const others = voters.filter((name) => name !== self);
   // A voter counts itself. If too few can vote at all, paths are not the cause, so reaching all of them is enough.
   const needed = Math.min(quorum, voters.length) - (voters.length - others.length);

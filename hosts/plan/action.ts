@@ -1,4 +1,4 @@
-/** Whether a host is deployed, and why (or why not). */
+/** Decides whether a host is deployed, skipped, or refused because its entry has errors, and gives the reason. */
 
 import { type CheckedInventory, type Host, isLoopback, isManaged } from "../checkedInventory";
 import { quote } from "../finding";
@@ -10,11 +10,15 @@ export interface Decision {
   readonly reason: string;
 }
 
+/** A host at localhost is skipped with this reason, unless Pulumi runs on that very host. */
 export const ON_LOCALHOST = "localhost: only from that machine itself (p2p:controller)";
-/** In a reason, the word of the host's status follows this. */
-const STATUS = "status: ";
+/** Begins a reason that names the host's status, such as `status: retired`. */
+const STATUS_PREFIX = "status: ";
 
-/** @param controller the host on which the program runs, if it is one of the fleet's */
+/**
+ * Decides what to do with one host.
+ * @param controller the host on which Pulumi runs, if that machine is in the inventory
+ */
 export function decideAction(
   name: string,
   fleet: CheckedInventory,
@@ -32,7 +36,7 @@ export function decideAction(
 
 /** Returns why the file excludes the host, if it does; the status takes precedence. */
 export function skipReason(host: Host, controller: string | undefined): string | undefined {
-  if (host.status.kind !== "active") return STATUS + host.status.word;
+  if (host.status.kind !== "active") return STATUS_PREFIX + host.status.word;
   if (host.p2pEnabled === undefined) return "p2p_enabled is not set";
   if (!host.p2pEnabled) return withNote("p2p_enabled: false", host);
   if (host.role === "proxy") return "role: proxy";
@@ -47,24 +51,26 @@ export function isGone(host: HostPlan | undefined): boolean {
   if (host === undefined) return true;
   if (host.action !== "skip") return false;
   return (
-    host.leaving || (host.reason.startsWith(STATUS) && isGoneWord(host.reason.slice(STATUS.length)))
+    host.leaving ||
+    (host.reason.startsWith(STATUS_PREFIX) && isGoneWord(host.reason.slice(STATUS_PREFIX.length)))
   );
 }
 
 /**
- * Decides like `isGone`, but an error in a retired host's entry, such as a deleted `ssh_host`, does not keep it a
- * member.
+ * Returns whether the host has left for good, so that it loses its certificate. Unlike `isGone`, this is also true for
+ * a retired host whose entry has an error, such as a deleted `ssh_host`.
  */
 export function losesCertificate(host: HostPlan | undefined): boolean {
   return isGone(host) || (host?.action === "refused" && host.markedGone === true);
 }
 
 function deployReason(host: Host): string {
-  if (isManaged(host)) return withNote(STATUS + host.status.word, host);
+  if (isManaged(host)) return withNote(STATUS_PREFIX + host.status.word, host);
   const why = host.p2pManaged === false ? "p2p_managed: false" : "macOS";
   return withNote(`${why}: its team installs it`, host);
 }
 
+/** Adds a warning to the reason if the host's `note` suggests that the machine no longer exists. */
 function withNote(reason: string, host: Host): string {
   const dead = deadWord(host.note);
   return dead === undefined ? reason : `${reason}; the note says ${quote(dead)}`;

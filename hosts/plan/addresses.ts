@@ -1,4 +1,7 @@
-/** The addresses at which other nodes can reach a host, and the path they take. */
+/**
+ * Determines the addresses at which other nodes reach a host, and which network path they use: the tailnet, a
+ * Cloudflare tunnel, the public address or a relay. `methods` is the inventory's name for the paths to try, in order.
+ */
 
 import { BlockList, isIP } from "node:net";
 import { isTailnetIPv4, isTailnetIPv6 } from "../fields";
@@ -20,6 +23,7 @@ export function isRelayed(host: Host): boolean {
   return host.natBlocked || host.forceRelay;
 }
 
+/** Names the inventory keys that put the host in relay mode. Returns null if it is not in relay mode. */
 export function relayReason(host: Host): string | null {
   if (host.natBlocked && !host.forceRelay) return "nat_blocked";
   if (host.forceRelay && !host.natBlocked) return "force_relay_mode";
@@ -32,15 +36,15 @@ export function relayReason(host: Host): string | null {
  */
 export function sharedSshHosts(fleet: Pick<CheckedInventory, "hosts">): ReadonlySet<string> {
   const seen = new Set<string>();
-  const shared = new Set<string>();
+  const gateways = new Set<string>();
   for (const host of fleet.hosts.values()) {
     const address = host.ssh.host.toLowerCase();
-    (seen.has(address) ? shared : seen).add(address);
+    (seen.has(address) ? gateways : seen).add(address);
   }
-  return shared;
+  return gateways;
 }
 
-/** Addresses that no host can have: unspecified, multicast, reserved (RFC 6890). */
+/** No host can have an unspecified, multicast or reserved address (RFC 6890). */
 const UNUSABLE = new BlockList();
 UNUSABLE.addSubnet("0.0.0.0", 8, "ipv4");
 UNUSABLE.addSubnet("224.0.0.0", 3, "ipv4");
@@ -62,37 +66,42 @@ export function isPrivate(address: string): boolean {
 }
 
 /** Returns whether a provider's port mapping leads to the host's path forwarder. */
-function isMapped(host: Host, isForwarded: boolean): boolean {
+function hasPortMapping(host: Host, isForwarded: boolean): boolean {
   const { publicHost, publicPort, natBlocked } = host;
   return isForwarded && publicHost !== undefined && publicPort !== undefined && !natBlocked;
 }
 
+/** Returns the address at which other nodes can dial the host without a tailnet or tunnel, or null if it has none. */
 function directAddress(
   host: Host,
-  shared: ReadonlySet<string>,
+  gateways: ReadonlySet<string>,
   isForwarded: boolean,
 ): string | null {
   // A container's daemon listens on loopback only, and a blocking NAT lets no connection in.
-  if ((host.isContainer || isRelayed(host)) && !isMapped(host, isForwarded)) return null;
+  if ((host.isContainer || isRelayed(host)) && !hasPortMapping(host, isForwarded)) return null;
   const address = host.publicHost ?? host.ssh.host;
   if (address === "" || isLoopback(address) || isListed(address, UNUSABLE)) return null;
   if (isTailnetIPv4(address) || isTailnetIPv6(address)) return null;
-  if (shared.has(address.toLowerCase()) && !isMapped(host, isForwarded)) return null;
+  if (gateways.has(address.toLowerCase()) && !hasPortMapping(host, isForwarded)) return null;
   if (host.publicHost !== undefined) return address;
   const isGateway = isIP(address) === 0 && findProvider(host.provider)?.container?.sshGateway;
   return isGateway || isPrivate(address) || host.ssh.jump !== null ? null : address;
 }
 
-/** @param isForwarded whether nodes reach each other through the path forwarders */
+/**
+ * Returns the host's address on each network path.
+ * @param gateways the SSH addresses that several hosts share
+ * @param isForwarded whether nodes reach each other through the path forwarders
+ */
 export function addressesOf(
   host: Host,
-  shared: ReadonlySet<string>,
+  gateways: ReadonlySet<string>,
   isForwarded: boolean,
 ): Addresses {
   return {
     tailscale: host.tailnetAddress,
     cloudflare: host.url,
-    direct: directAddress(host, shared, isForwarded),
+    direct: directAddress(host, gateways, isForwarded),
   };
 }
 
@@ -114,13 +123,13 @@ export function pathsTo(host: DeployHostPlan, methods: readonly PathKind[]): (ke
   );
 }
 
-const WHY: Readonly<Record<keyof Addresses, string>> = {
+const PATH_REASONS: Readonly<Record<keyof Addresses, string>> = {
   tailscale: "tailnet address",
   cloudflare: "p2p_url",
   direct: "public address",
 };
 
-const WHY_PLANNED: Readonly<Record<PlannedPath, string>> = {
+const PLANNED_PATH_REASONS: Readonly<Record<PlannedPath, string>> = {
   tailscale: "this stack joins it to the tailnet",
   cloudflare: "this stack makes its tunnel",
 };
@@ -139,9 +148,9 @@ export function planPath(
     if (method === "relay" || method === "none") {
       if (isRelayed(host)) return { kind: "relay", reason: relayReason(host) ?? "" };
     } else if (addresses[method] !== null) {
-      return { kind: method, reason: WHY[method] };
+      return { kind: method, reason: PATH_REASONS[method] };
     } else if (method !== "direct" && planned.includes(method)) {
-      return { kind: method, reason: WHY_PLANNED[method] };
+      return { kind: method, reason: PLANNED_PATH_REASONS[method] };
     }
   }
   const reason = "no tailnet address, tunnel or public address";
@@ -170,16 +179,16 @@ export interface Endpoint {
 }
 
 /**
- * Returns a peer's address for `--peers`: `host:port`, or the tunnel's URL. The tailnet is used if the viewer is on it,
- * or will join it because the peer has no other path.
+ * Returns the address at which `caller` dials `peer`, for the daemon's `--peers`: `host:port`, or the tunnel's URL. A
+ * caller without a tailnet address gets the peer's tailnet address only as a last resort, since it has yet to join.
  */
 export function peerAddress(
-  viewer: Endpoint,
+  caller: Endpoint,
   peer: Endpoint,
   methods: readonly PathKind[],
 ): string | null {
   const { tailscale, cloudflare, direct } = peer.addresses;
-  const onTailnet = viewer.addresses.tailscale !== null;
+  const onTailnet = caller.addresses.tailscale !== null;
   for (const method of methods) {
     if (method === "tailscale" && tailscale !== null && onTailnet)
       return hostPort(tailscale, peer.port);

@@ -1,4 +1,4 @@
-/** How the controller logs in to a host. */
+/** Derives the settings for logging in to a host over SSH, including its jump host. */
 
 import { isHostAddress, isUserName } from "../fields";
 import { type CheckedInventory, type Host } from "../checkedInventory";

@@ -1,4 +1,4 @@
-/** The names of devices in the tailnet, and hosts whose devices would have the same name. */
+/** Derives a host's device name in the tailnet, and finds hosts whose device names collide. */
 
 import { type DeployHostPlan, type FleetPlan } from "./types";
 import { type FleetId, inFleet } from "./fleetId";
@@ -11,7 +11,7 @@ export function deviceName(node: string, fleetId?: FleetId): string {
   return label.slice(0, 63).replace(/^-+|-+$/g, "");
 }
 
-/** Returns the deployed hosts whose devices would have the same name, by that name. */
+/** Maps each device name that several deployed hosts would share to those hosts. */
 export function alikeDevices(plan: FleetPlan): Map<string, DeployHostPlan[]> {
   const byName = new Map<string, DeployHostPlan[]>();
   for (const host of plan.hosts.values()) {

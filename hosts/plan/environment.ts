@@ -1,6 +1,6 @@
 /**
- * The daemon's environment and node.conf. Every value is written, because programs that read them have different
- * defaults.
+ * Builds the daemon's environment variables and the values of node.conf. No value is left to a default, because the
+ * programs that read them disagree about the defaults.
  */
 
 import { posix } from "node:path";
@@ -12,20 +12,21 @@ const sortedByKey = (values: Record<string, string>): Record<string, string> =>
   Object.fromEntries(Object.entries(values).sort(([a], [b]) => (a < b ? -1 : 1)));
 
 /**
- * Returns the seeds' addresses. A node without peers names itself, or the daemon would use its built-in list of peers.
+ * Returns the addresses that the daemon contacts first (its seeds). A node without peers gets its own address, because
+ * with an empty list the daemon would dial its built-in peers.
  */
 export function seedAddresses(host: HostWithoutEnvironment): readonly string[] {
   return host.peerAddresses.length > 0 ? host.peerAddresses : [`${host.loopback}:${host.port}`];
 }
 
 /**
- * Parts of the daemon that are on by default and work against the stack. Its deployer has no switch; it stays idle
- * because the daemon's copy of the inventory has no `ssh_host`.
+ * Turns off features of the daemon that are on by default and conflict with our deployment. The daemon's own deployer
+ * cannot be turned off, but it stays idle because the daemon's copy of the inventory has no `ssh_host`.
  */
-const SWITCHED_OFF = {
+const DISABLED_FEATURES = {
   // Without a reachable partner, each node forms a Raft group of one and leads.
   RINGRIFT_RAFT_ENABLED: "false",
-  // These two log in to nodes that they miss, kill the daemon there and start their own.
+  // These two features log in to nodes that seem to be down, kill the daemon there and start another.
   RINGRIFT_REMOTE_P2P_RECOVERY_ENABLED: "false",
   RINGRIFT_CLUSTER_HEALING_ENABLED: "false",
 };
@@ -36,8 +37,8 @@ export function environmentOf(
   voters: VoterPlan,
 ): Record<string, string> {
   const userspace: Record<string, string> =
-    // With a proxy that does not run, the daemon would lose all its peers, so it is only set if a tailnet address shows
-    // that tailscaled runs. With a forwarder, the daemon only dials loopback addresses, which must not go through the
+    // The daemon would lose all its peers if the proxy were not running, so the proxy is set only if a tailnet address
+    // shows that tailscaled runs. With a forwarder, the daemon dials only loopback addresses, which must bypass the
     // proxy.
     host.networking === "userspace" && host.addresses.tailscale !== null && !host.forwarded
       ? proxyVariables(PROXY)
@@ -56,7 +57,7 @@ export function environmentOf(
     // Two modules of the daemon read the same number under two names.
     RINGRIFT_P2P_VOTER_MIN_QUORUM: String(voters.quorum),
     RINGRIFT_VOTER_MIN_QUORUM: String(voters.quorum),
-    ...SWITCHED_OFF,
+    ...DISABLED_FEATURES,
     ...userspace,
   });
 }
@@ -88,7 +89,7 @@ export function nodeConfOf(
   });
 }
 
-/** SOCKS5 and HTTP proxy of userspace networking (the daemon's own default port). */
+/** In userspace mode, tailscaled offers its SOCKS5 and HTTP proxy here. The daemon expects this port by default. */
 export const PROXY = "localhost:1055";
 
 /** Returns the daemon's variables for userspace networking. */

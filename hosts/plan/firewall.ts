@@ -1,4 +1,4 @@
-/** Who may reach a host's daemon, and on which address it listens. Pure: depends only on the plan and the settings. */
+/** Plans each host's firewall: which of the daemon's ports are protected, and which source addresses may reach them. */
 
 import { mappedIPv4 } from "../fields";
 import { isLoopback } from "../checkedInventory";
@@ -6,37 +6,37 @@ import { isRange, plainRange } from "./ranges";
 import { type DeployHostPlan, type Exposure, type FleetPlan } from "./types";
 
 export interface FirewallSettings {
-  /** Addresses and ranges besides the fleet's own that may reach the daemons, sorted. */
+  /** These addresses and ranges may reach the daemons, in addition to the fleet's own. The list is sorted. */
   readonly allow: readonly string[];
-  /** Settings of single hosts: a list that replaces `allow`, or `off` for no rules of ours. */
+  /** Overrides `allow` for single hosts. With `off`, we install no rules on that host. */
   readonly hosts: Readonly<Record<string, { readonly allow: readonly string[] } | "off">>;
-  /** The former addresses of hosts that a run leaves out, by host. They stay allowed. @default none */
+  /** Lists the previous addresses of each host that this run leaves out. They stay allowed. @default none */
   readonly kept?: Iterable<readonly [string, readonly (string | null)[]]>;
 }
 
 export const FIREWALL_ON: FirewallSettings = { allow: [], hosts: {} };
 
-/** The daemon's ports that do not depend on its main one: SWIM, Raft, data sync, UDP discovery (its own defaults). */
-const OTHER_PORTS = [7947, 4321, 8766, 8771] as const;
+/** The daemon uses these ports for SWIM, Raft, data sync and UDP discovery, whatever its main port is. */
+const FIXED_PORTS = [7947, 4321, 8766, 8771] as const;
 
-/** Interfaces that are always allowed. In userspace mode, tailnet traffic arrives on the loopback. */
+/** Traffic on these interfaces is always allowed. In userspace mode, tailnet traffic arrives on the loopback. */
 const INTERFACES = ["lo", "tailscale0"] as const;
 
 /**
- * Returns the ports to protect: the main one, discovery (+1), isolated health (+2) and the others, but never the host's
- * SSH port.
+ * Returns the ports to protect: the daemon's main port, the next two (discovery and health checks), the forwarder's
+ * port and the fixed ports. SSH ports are never included.
  */
 export function daemonPorts(
   host: Pick<DeployHostPlan, "port" | "networkPort" | "connection">,
 ): number[] {
-  const own = [host.port, host.port + 1, host.port + 2, host.networkPort, ...OTHER_PORTS];
-  const login = new Set([22, host.connection.port]);
-  return [...new Set(own)]
-    .filter((port) => port <= 65_535 && !login.has(port))
+  const ports = [host.port, host.port + 1, host.port + 2, host.networkPort, ...FIXED_PORTS];
+  const sshPorts = new Set([22, host.connection.port]);
+  return [...new Set(ports)]
+    .filter((port) => port <= 65_535 && !sshPorts.has(port))
     .sort((a, b) => a - b);
 }
 
-/** @returns a `FirewallSpec`; null if it is turned off, or the agent does not support the system */
+/** Returns the host's `FirewallSpec`, or null if the firewall is turned off or the host is a Mac. */
 export function planFirewall(
   host: DeployHostPlan,
   plan: FleetPlan,
@@ -62,7 +62,7 @@ interface Sources {
 
 /**
  * Returns who may reach the broker on a relay. Nodes connect to its public address, whichever paths the daemons use.
- * @returns null if the host has no rules of ours
+ * @returns null if we do not manage the host's firewall
  */
 export function brokerSources(
   relay: DeployHostPlan,
@@ -116,19 +116,19 @@ function fleetSources(
   );
 }
 
-const known = new WeakMap<FleetPlan, ReadonlyMap<string, readonly string[]>>();
+const sourcesCache = new WeakMap<FleetPlan, ReadonlyMap<string, readonly string[]>>();
 
 /**
  * Returns the source addresses of every deployed host. They are cached for each plan, because every host's rules name
  * all others.
  */
 export function sourcesIn(plan: FleetPlan): ReadonlyMap<string, readonly string[]> {
-  const cached = known.get(plan);
+  const cached = sourcesCache.get(plan);
   if (cached) return cached;
   const deployed = deployedOf(plan);
   const gateways = gatewaysOf(deployed);
   const found = new Map(deployed.map((host) => [host.name, sourcesOf(host, gateways)]));
-  known.set(plan, found);
+  sourcesCache.set(plan, found);
   return found;
 }
 
@@ -142,17 +142,18 @@ function gatewaysOf(deployed: readonly DeployHostPlan[]): ReadonlySet<string> {
 }
 
 /**
- * Returns the source addresses for rules that allow a host. Shared gateways are left out, because other machines use
- * them too, and so are names, which rules cannot contain.
+ * Returns the IP addresses that other hosts must allow to let this host in. A shared gateway is left out, because other
+ * machines use it too. DNS names are left out, because a rule cannot contain them.
  */
 function sourcesOf(
   { addresses, connection }: DeployHostPlan,
   gateways: ReadonlySet<string>,
 ): string[] {
-  const login = gateways.has(connection.host) ? null : connection.host;
-  return asSources([addresses.direct, login]);
+  const sshAddress = gateways.has(connection.host) ? null : connection.host;
+  return asSources([addresses.direct, sshAddress]);
 }
 
+/** Keeps the addresses that a firewall rule can contain, and normalizes them. */
 function asSources(addresses: readonly (string | null)[]): string[] {
   const plain = addresses.map(
     // Packets never have an IPv4 address in IPv6 notation.

@@ -1,4 +1,4 @@
-/** Decides which node may lead. If two had the role, both would lead permanently. */
+/** Chooses the one node that is started as the coordinator. If two were, both would lead permanently. */
 
 import { type CheckedInventory, type Host } from "../checkedInventory";
 import { isRelayed } from "./addresses";
@@ -6,20 +6,20 @@ import { type Failover } from "./types";
 
 export interface Leader {
   readonly node: string;
-  /** Why this node was chosen; null if there is no other. */
+  /** Says why this node was chosen. It is null if there was no other candidate. */
   readonly reason: string | null;
 }
 
 export interface EffectiveLeader {
   readonly node: string | null;
-  /** The failover that overrules the inventory. */
+  /** Is set if a failover overrides the inventory's choice. */
   readonly failover?: Failover;
 }
 
 /**
- * Returns the leader: the inventory's, or that of a failover. A failover lasts until a person chooses a leader in the
- * inventory; removing the old leader is no such choice.
- * @param voters the effective voters
+ * Returns the leader that the inventory chooses, unless a failover has replaced it. A failover lasts until an operator
+ * chooses a leader in the inventory. Merely removing the old leader does not end it.
+ * @param voters the voters that are deployed and reachable
  */
 export function effectiveLeader(
   fleet: Pick<CheckedInventory, "preferredLeader" | "eloCoordinator" | "undoFailover">,
@@ -30,7 +30,8 @@ export function effectiveLeader(
   const node = planLeader(fleet, deployed, voters)?.node ?? null;
   if (!failover || node === failover.to || fleet.undoFailover === failover.at) return { node };
   const { from, to } = failover;
-  if (node !== null && node !== from && fleet.preferredLeader !== from) return { node };
+  const operatorChoseAnother = node !== null && node !== from && fleet.preferredLeader !== from;
+  if (operatorChoseAnother) return { node };
   // A mistake in the new leader's entry must not bring the old one back, with its old data.
   const canLead = deployed.some((host) => host.name === to && !isRelayed(host));
   return { node: canLead ? to : null, failover };
@@ -38,7 +39,7 @@ export function effectiveLeader(
 
 /**
  * Chooses the leader from the inventory alone.
- * @param voters the effective voters, because only a voter gets the lease
+ * @param voters the deployed, reachable voters. They are preferred, because only a voter gets the leader's lease.
  * @returns null if no deployed host has `role: coordinator`
  */
 export function planLeader(
@@ -46,20 +47,22 @@ export function planLeader(
   deployed: readonly Host[],
   voters: readonly string[],
 ): Leader | null {
-  const able = deployed
+  const coordinators = deployed
     .filter((host) => host.role === "coordinator" && !isRelayed(host))
     .map(({ name }) => name)
     .sort();
-  const voting = able.filter((name) => voters.includes(name));
-  const candidates = voting.length > 0 ? voting : able;
+  const votingCoordinators = coordinators.filter((name) => voters.includes(name));
+  const candidates = votingCoordinators.length > 0 ? votingCoordinators : coordinators;
   const [first] = candidates;
   if (first === undefined) return null;
-  if (able.length === 1) return { node: first, reason: null };
+  if (coordinators.length === 1) return { node: first, reason: null };
   const preferred = candidates.find((name) => name === fleet.preferredLeader);
   if (preferred !== undefined) return { node: preferred, reason: "preferred_leader names it" };
-  const named = candidates.find((name) => name === fleet.eloCoordinator);
-  if (named !== undefined) return { node: named, reason: "elo_sync.coordinator names it" };
-  if (voting.length === 1) return { node: first, reason: "it is the only one that is a voter" };
-  const kind = voting.length > 0 ? "voters" : "coordinators";
+  const eloCoordinator = candidates.find((name) => name === fleet.eloCoordinator);
+  if (eloCoordinator !== undefined)
+    return { node: eloCoordinator, reason: "elo_sync.coordinator names it" };
+  if (votingCoordinators.length === 1)
+    return { node: first, reason: "it is the only one that is a voter" };
+  const kind = votingCoordinators.length > 0 ? "voters" : "coordinators";
   return { node: first, reason: `it is the first of the ${kind} with that role by name` };
 }

@@ -1,16 +1,19 @@
-/** Chooses the relays over which others reach a node without another path. */
+/**
+ * Chooses a node's mailboxes. A mailbox is a relay to which the node keeps a connection open, so that other nodes can
+ * reach it there when they cannot dial it.
+ */
 
 /** A node has two relays, so that one may fail; more would only cost connections. */
 const MAX_MAILBOXES = 2;
 
-/** A message broker that passes the relayed streams on, instead of the path forwarders. */
+/** Describes a message broker that relays the traffic between nodes, in place of the forwarders on the relay hosts. */
 export interface Broker {
   readonly kind: "nats" | "redis" | "rabbitmq";
   /** True if the stack runs one on each relay; otherwise it is the user's own. */
   readonly isOnRelays: boolean;
 }
 
-/** Returns the name that the user's own broker has among the relays; no host can have it. */
+/** Returns the name under which an external broker is listed among the relays. It cannot collide with a host's name. */
 export function brokerName({ kind }: Broker): string {
   return `broker:${kind}`;
 }
@@ -29,23 +32,24 @@ export function brokersAmong(
 }
 
 /**
- * @param order relays that the host may use, preferred first
- * @param named how many of them the host names itself
- * @param providerOf the second relay should be at another provider, so that both do not fail together
+ * Chooses up to two relays for a host. Unless its entry names both, the second is at another provider if possible, so
+ * that they do not fail together.
+ * @param candidates the relays that the host may use, in order of preference
+ * @param namedCount how many of them the host's entry names
  */
 export function chooseMailboxes(
-  order: readonly string[],
-  named: number,
+  candidates: readonly string[],
+  namedCount: number,
   providerOf: (node: string) => string | undefined,
 ): string[] {
-  const [first, ...others] = order;
+  const [first, ...others] = candidates;
   if (first === undefined) return [];
-  const apart = others.find((node) => providerOf(node) !== providerOf(first));
-  const second = named >= MAX_MAILBOXES ? others[0] : (apart ?? others[0]);
+  const atOtherProvider = others.find((node) => providerOf(node) !== providerOf(first));
+  const second = namedCount >= MAX_MAILBOXES ? others[0] : (atOtherProvider ?? others[0]);
   return second === undefined ? [first] : [first, second];
 }
 
-/** Puts the user's own broker first; a relay of the fleet takes over where it fails. */
+/** Puts an external broker first in the list, if there is one. A relay host remains as the fallback. */
 export function withBroker(broker: Broker | null, mailboxes: readonly string[]): string[] {
   if (broker === null || broker.isOnRelays) return [...mailboxes];
   return [brokerName(broker), ...mailboxes].slice(0, MAX_MAILBOXES);

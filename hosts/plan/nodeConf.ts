@@ -1,11 +1,14 @@
 /**
- * node.conf as text: `KEY="value"` lines that mean the same to a POSIX shell and to systemd's EnvironmentFile= (inside
- * double quotes both have the same escapes: backslash before ", \, $ and `).
+ * Writes and parses node.conf. Its `KEY="value"` lines mean the same to a POSIX shell and to systemd's
+ * EnvironmentFile=, because both escape ", \, $ and ` with a backslash inside double quotes.
  */
 
 const NAME = /^[A-Za-z_][A-Za-z0-9_]*$/;
 
-/** @throws RangeError for an invalid variable name, or a value with a NUL or a line break */
+/**
+ * Returns the text of node.conf, sorted by key.
+ * @throws RangeError for an invalid variable name, or a value with a NUL or a line break
+ */
 export function renderNodeConf(values: Readonly<Record<string, string>>): string {
   return Object.entries(values)
     .sort(([a], [b]) => (a < b ? -1 : 1))

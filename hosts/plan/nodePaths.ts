@@ -1,19 +1,23 @@
-/** Paths to each host: addresses of the inventory, and paths that this stack creates. */
+/**
+ * Collects the network paths to each host: those with an address in the inventory, and those that the stack will
+ * create.
+ */
 
 import { type CheckedInventory, type Host } from "../checkedInventory";
 import { tunnelHostname, type TunnelNaming, whyUnusable } from "./tunnelNames";
 import { addressesOf, isRoutable, NO_PATHS, sharedSshHosts } from "./addresses";
 import { type PlannedPath, type PathKind, type NodePaths } from "./types";
 
-/** Paths that this stack creates, named like the plan's options. */
+/** Holds the fields of `PlanOptions` that say which network paths the stack creates. */
 export interface CreatedPaths {
   readonly tunnels?: TunnelNaming;
   /** Hosts are joined to the tailnet. */
   readonly tailnet?: boolean;
+  /** Is set if each host runs a forwarder, the local proxy that carries its daemon's traffic to other nodes. */
   readonly paths?: { readonly inboundPort: number };
 }
 
-/** The paths to every deployed host. */
+/** Looks up the network paths to each deployed host. */
 export class PathsByNode {
   private readonly paths: ReadonlyMap<string, NodePaths>;
 
@@ -22,10 +26,10 @@ export class PathsByNode {
     private readonly deployed: readonly Host[],
     private readonly created: CreatedPaths,
   ) {
-    const shared = sharedSshHosts(fleet);
+    const gateways = sharedSshHosts(fleet);
     this.paths = new Map(
       deployed.map((host) => {
-        const addresses = addressesOf(host, shared, created.paths !== undefined);
+        const addresses = addressesOf(host, gateways, created.paths !== undefined);
         return [host.name, { addresses, planned: plannedPaths(host, addresses, created) }];
       }),
     );
@@ -46,14 +50,14 @@ export class PathsByNode {
   };
 
   /**
-   * Returns whether a host can only join the mesh through the inventory's shared entry: no other path leads to a voter
-   * or relay, and the host does not serve the entry itself.
+   * Returns whether the host can join the fleet only through the entry, the Cloudflare URL that the voters share. That
+   * is the case if it is neither a voter nor a relay, and has no other path to one.
    */
-  isEntryOnly(host: Host, entryPoints: readonly string[]): boolean {
+  isEntryOnly(host: Host, votersAndRelays: readonly string[]): boolean {
     const { cloudflareEndpoint, methods } = this.fleet;
     if (!this.created.paths || cloudflareEndpoint === null || !methods.includes("cloudflare"))
       return false;
-    return !entryPoints.some((node) => node === host.name || this.reaches(host, node));
+    return !votersAndRelays.some((node) => node === host.name || this.reaches(host, node));
   }
 
   private reaches(from: Host, node: string): boolean {
@@ -65,6 +69,7 @@ export class PathsByNode {
   }
 }
 
+/** Returns the paths that the stack will create for the host, and for which the inventory has no address yet. */
 function plannedPaths(
   host: Host,
   addresses: NodePaths["addresses"],

@@ -1,4 +1,4 @@
-/** File paths on a host, derived from the inventory; `~` is the login user's home. */
+/** Derives the file paths on a host from its inventory entry. `~` stands for the login user's home. */
 
 import { posix } from "node:path";
 import { type Host } from "../checkedInventory";
@@ -10,7 +10,7 @@ export function homeOf(host: Host): string {
   return host.ssh.user === "root" ? "/root" : `/home/${host.ssh.user}`;
 }
 
-function expand(path: string, home: string): string {
+function expandHome(path: string, home: string): string {
   const absolute = path === "~" || path.startsWith("~/") ? home + path.slice(1) : path;
   const normal = posix.normalize(absolute);
   return normal.length > 1 && normal.endsWith("/") ? normal.slice(0, -1) : normal;
@@ -18,12 +18,12 @@ function expand(path: string, home: string): string {
 
 /** Returns whether `ringrift_path` names the repository instead of its ai-service directory. */
 export function isRepositoryRoot(path: string): boolean {
-  return posix.basename(expand(path, "/")) !== "ai-service";
+  return posix.basename(expandHome(path, "/")) !== "ai-service";
 }
 
 /** Returns the ai-service directory. The daemon looks for its config there and nowhere else. */
 export function aiServicePathOf(host: Host): string {
-  const path = expand(host.ringriftPath ?? "~", homeOf(host));
+  const path = expandHome(host.ringriftPath ?? "~", homeOf(host));
   return isRepositoryRoot(path) ? posix.join(path, "ai-service") : path;
 }
 
@@ -45,11 +45,12 @@ export function readVenvActivate(text: string | undefined): VenvReading {
   return { kind: "venv", path };
 }
 
+/** Returns the Python of the venv that `venv_activate` names, or else the system's python3. */
 export function interpreterOf(host: Host): Interpreter {
   const venv = readVenvActivate(host.venvActivate);
   if (venv.kind !== "venv") return { path: "python3", origin: "system" };
   return {
-    path: posix.join(expand(venv.path, homeOf(host)), "bin/python"),
+    path: posix.join(expandHome(venv.path, homeOf(host)), "bin/python"),
     origin: "venv_activate",
   };
 }

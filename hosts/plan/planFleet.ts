@@ -1,4 +1,6 @@
-/** Decides what is done with every host. Pure; the order of the file makes no difference. */
+/**
+ * Turns a validated inventory into the plan for every host. It has no side effects, and ignores the order of the file.
+ */
 
 import { type CheckedInventory, type Host, isManaged } from "../checkedInventory";
 import { isGoneWord } from "../status";
@@ -29,11 +31,11 @@ import { PathsByNode } from "./nodePaths";
 import { type FleetId, providerTag, voterTag } from "./fleetId";
 
 export interface PlanOptions {
-  /** `p2p:fleetId`. @default none */
+  /** Holds `p2p:fleetId`, the prefix of the fleet's tags and device names. @default none */
   readonly fleetId?: string;
   /** The host on which the program runs (`p2p:controller`); only this one may have `ssh_host: localhost`. */
   readonly controller?: string;
-  /** Names of the nodes' tunnels (`p2p:cloudflare`); undefined: there are no tunnels. */
+  /** Says how the nodes' tunnels are named (`p2p:cloudflare`). It is undefined if there are no tunnels. */
   readonly tunnels?: TunnelNaming;
   /** `p2p:tailnet` is on: hosts without a known tailnet address join the tailnet too. */
   readonly tailnet?: boolean;
@@ -43,23 +45,26 @@ export interface PlanOptions {
   readonly relay?: boolean;
   /** `p2p:relay.open`: our own relays admit nodes from any address. @default false */
   readonly openRelay?: boolean;
-  /** The broker that relays instead of the path forwarders. @default the path forwarders */
+  /** Is set if a message broker relays the traffic. By default, the forwarders on the relay hosts do. */
   readonly broker?: Broker;
-  /** `p2p:firewall`; null: off. @default on, open to the fleet only */
+  /** Holds `p2p:firewall`. Null turns the firewall off. @default on, open to the fleet only */
   readonly firewall?: FirewallSettings | null;
   /** Nodes have certificates (`p2p:identity`). @default false */
   readonly hasIdentities?: boolean;
-  /** `p2p:env`. @default none */
+  /** Holds `p2p:env`, the variables that every daemon gets. @default none */
   readonly env?: Readonly<Record<string, string>>;
-  /** The failover that the stack remembers. @default none */
+  /** Holds the failover that is recorded in the stack's state. @default none */
   readonly failover?: Failover;
-  /** Plans for daemons that cannot dial into the tailnet: each gets a peer's other address, if it has one. @default false */
+  /**
+   * Is true if daemons cannot dial tailnet addresses. They then get another address of each peer that has one. @default
+   * false
+   */
   readonly avoidsTailnet?: boolean;
 }
 
 /**
- * A tunnel has at most this many connectors (developers.cloudflare.com/cloudflare-one/account-limits); the entry has
- * one for each voter.
+ * A tunnel has at most this many connectors (developers.cloudflare.com/cloudflare-one/account-limits). This limits how
+ * many voters can serve their shared tunnel, because each runs one connector.
  */
 export const MAX_REPLICAS = 25;
 
@@ -88,11 +93,11 @@ export function planFleet(fleet: CheckedInventory, options: PlanOptions = {}): F
     voters,
     relays,
     pathsByNode,
-    hubs: new Set(relays),
+    relayNames: new Set(relays),
     isRelayOn: isRelayOn && relays.length > 0,
     broker: options.broker ?? null,
-    effective: new Set(voters.effective),
-    entryPoints: [...new Set([...voters.effective, ...relays])].sort(),
+    effectiveVoters: new Set(voters.effective),
+    votersAndRelays: [...new Set([...voters.effective, ...relays])].sort(),
     leader,
     inboundPort: options.paths?.inboundPort ?? null,
     firewall: options.firewall === undefined ? FIREWALL_ON : options.firewall,
@@ -128,35 +133,38 @@ function planRelays(
   isReachable: (node: string) => boolean,
   isRelayOn: boolean,
 ): string[] {
-  const able = deployed.filter((host) => !isRelayed(host) && isReachable(host.name));
-  const capable = able.filter((host) => host.relayCapable);
-  const isWanted = deployed.some(
+  const candidates = deployed.filter((host) => !isRelayed(host) && isReachable(host.name));
+  const capable = candidates.filter((host) => host.relayCapable);
+  const isRelayNeeded = deployed.some(
     (host) => isRelayed(host) || (isRelayOn && !isReachable(host.name)),
   );
   const relays =
-    capable.length > 0 || !isWanted ? capable : able.filter(({ name }) => voters.includes(name));
+    capable.length > 0 || !isRelayNeeded
+      ? capable
+      : candidates.filter(({ name }) => voters.includes(name));
   return relays.map(({ name }) => name);
 }
 
+/** Holds the fleet-wide decisions from which each host's plan is derived. */
 interface Context {
   readonly fleetId: FleetId;
   readonly fleet: CheckedInventory;
   readonly voters: FleetPlan["voters"];
   readonly relays: readonly string[];
   readonly pathsByNode: PathsByNode;
-  readonly hubs: ReadonlySet<string>;
+  readonly relayNames: ReadonlySet<string>;
   readonly isRelayOn: boolean;
   readonly broker: Broker | null;
-  readonly effective: ReadonlySet<string>;
-  /** Effective voters and relays, which every node gets as its first peers. */
-  readonly entryPoints: readonly string[];
+  readonly effectiveVoters: ReadonlySet<string>;
+  /** Every node gets these as its first peers: the effective voters and the relays. */
+  readonly votersAndRelays: readonly string[];
   readonly leader: string | null;
-  /** Port of the path forwarders; null where there are none. */
+  /** The forwarders listen on this port. It is null if the fleet has no forwarders. */
   readonly inboundPort: number | null;
   readonly firewall: FirewallSettings | null;
   readonly env: Readonly<Record<string, string>>;
   readonly avoidsTailnet: boolean;
-  /** Paths that a daemon can use without a forwarder. */
+  /** A daemon can use these paths without a forwarder. */
   readonly daemonMethods: FleetPlan["methods"];
 }
 
@@ -183,7 +191,7 @@ function planDeployment(
   base: { name: string; reason: string; provider: string; number: number },
   context: Context,
 ): DeployHostPlan {
-  const { fleet, voters, hubs, pathsByNode } = context;
+  const { fleet, voters, relayNames, pathsByNode } = context;
   const { addresses, planned } = pathsByNode.of(host.name);
   const loopback = loopbackAddress(base.number);
   const relayed = isRelayed(host);
@@ -194,24 +202,24 @@ function planDeployment(
     context.isRelayOn && needsMailbox && methods.includes("relay")
       ? mailboxesOf(host, context)
       : [];
-  const viewer = { addresses: context.avoidsTailnet ? NO_ADDRESSES : addresses, port: host.port };
+  const caller = { addresses: context.avoidsTailnet ? NO_ADDRESSES : addresses, port: host.port };
   const isForwarded = context.inboundPort !== null;
   const networkPort = context.inboundPort ?? host.port;
   // Userspace networking delivers to 127.0.0.1; a container's other addresses belong to its provider's network.
   const listen = host.isContainer || isForwarded ? "127.0.0.1" : "0.0.0.0";
-  const entryOnly = pathsByNode.isEntryOnly(host, context.entryPoints);
+  const entryOnly = pathsByNode.isEntryOnly(host, context.votersAndRelays);
   const addressOf = (peer: string): string | null => {
     const other = fleet.hosts.get(peer);
     if (!other) return null;
     if (isForwarded) return hostPort(loopbackOf(other), other.port);
     const theirs = pathsByNode.of(peer).addresses;
-    return peerAddress(viewer, { addresses: theirs, port: other.port }, context.daemonMethods);
+    return peerAddress(caller, { addresses: theirs, port: other.port }, context.daemonMethods);
   };
-  const reached = context.entryPoints.flatMap((peer) => {
+  const reachablePeers = context.votersAndRelays.flatMap((peer) => {
     const address = peer === host.name ? null : addressOf(peer);
     return address === null ? [] : [{ peer, address }];
   });
-  const peers = reached.map(({ peer }) => peer);
+  const peers = reachablePeers.map(({ peer }) => peer);
   const result = {
     ...base,
     action: "deploy" as const,
@@ -240,22 +248,25 @@ function planDeployment(
     planned,
     entryOnly,
     peers,
-    peerAddresses: [...reached.map(({ address }) => address), ...(entryOnly ? [ENTRY_PEER] : [])],
-    // Relays for the daemon's own relay mode, which is off where forwarders reach the node over our relays.
+    peerAddresses: [
+      ...reachablePeers.map(({ address }) => address),
+      ...(entryOnly ? [ENTRY_PEER] : []),
+    ],
+    // The daemon's built-in relay mode uses these. That mode is off if the node's forwarder does the relaying.
     relayAddresses:
       relayed && mailboxes.length === 0
-        ? reached.filter(({ peer }) => hubs.has(peer)).map(({ address }) => address)
+        ? reachablePeers.filter(({ peer }) => relayNames.has(peer)).map(({ address }) => address)
         : [],
     seeds: peers.length > 0 ? peers : [host.name],
     relay: relayed,
     relayReason: relayReason(host),
     relays: relayed ? relayOrder(host, context.relays) : [],
     mailboxes,
-    relayHub: hubs.has(host.name),
-    voter: context.effective.has(host.name),
+    relayHub: relayNames.has(host.name),
+    voter: context.effectiveVoters.has(host.name),
     voterHosts: Object.fromEntries(
-      reached
-        .filter(({ peer }) => context.effective.has(peer))
+      reachablePeers
+        .filter(({ peer }) => context.effectiveVoters.has(peer))
         .map(({ peer, address }) => [peer, hostnameOf(address)]),
     ),
     coordinator: context.leader === host.name,
@@ -263,12 +274,12 @@ function planDeployment(
       class: `${host.provider}-nodes`,
       tags: [
         providerTag(host.provider, context.fleetId),
-        ...(context.effective.has(host.name) ? [voterTag(context.fleetId)] : []),
+        ...(context.effectiveVoters.has(host.name) ? [voterTag(context.fleetId)] : []),
       ].sort(),
     },
   };
   const { leader } = context;
-  const coordinator =
+  const leaderAddress =
     leader === host.name
       ? hostPort(loopback, host.port)
       : leader === null
@@ -282,7 +293,7 @@ function planDeployment(
   const environment = Object.fromEntries(variables.sort(([a], [b]) => (a < b ? -1 : 1)));
   return {
     ...result,
-    nodeConf: nodeConfOf(result, voters, coordinator === null ? "" : urlOf(coordinator)),
+    nodeConf: nodeConfOf(result, voters, leaderAddress === null ? "" : urlOf(leaderAddress)),
     environment,
     trains: trainsOnGpu(host, result.coordinator, environment),
     ...jobSwitchesOf(host),
@@ -298,13 +309,15 @@ function relayOrder(host: Host, relays: readonly string[]): string[] {
   return [...new Set([...named, ...relays])].filter((node) => node !== host.name);
 }
 
+/** Chooses the host's mailboxes: the relays at which other nodes can reach it. */
 function mailboxesOf(host: Host, { relays, fleet, broker, pathsByNode }: Context): string[] {
-  // A broker has a port of its own, to which no tunnel and no port mapping leads.
-  const isOpen = (node: string): boolean =>
+  // A broker listens on its own port, which tunnels and port mappings do not forward. So its host needs a direct
+  // address.
+  const canHostBroker = (node: string): boolean =>
     pathsByNode.of(node).addresses.direct !== null &&
     fleet.hosts.get(node)?.publicPort === undefined;
-  const able = broker?.isOnRelays ? relays.filter(isOpen) : relays;
-  const named = host.relayTargets.filter(({ node }) => able.includes(node)).length;
+  const candidates = broker?.isOnRelays ? relays.filter(canHostBroker) : relays;
+  const named = host.relayTargets.filter(({ node }) => candidates.includes(node)).length;
   const providerOf = (node: string) => fleet.hosts.get(node)?.provider;
-  return withBroker(broker, chooseMailboxes(relayOrder(host, able), named, providerOf));
+  return withBroker(broker, chooseMailboxes(relayOrder(host, candidates), named, providerOf));
 }

@@ -1,4 +1,4 @@
-/** Addresses and ranges for firewall rules. */
+/** Validates and normalizes the IP addresses and CIDR ranges of firewall rules. */
 
 import { isIP } from "node:net";
 import { canonicalIPv6, mappedIPv4 } from "../fields";

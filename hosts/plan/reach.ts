@@ -1,39 +1,51 @@
-/** Works out which planned paths connect two nodes, given our firewall's rules and an outage. Pure. */
+/** Predicts from the plan whether two nodes can connect, given the firewall's rules and the outage of one service. */
 
 import { isPrivate, pathsTo } from "./addresses";
 import { type FirewallSettings, hasFirewall, sourcesIn } from "./firewall";
 import { type Broker, brokerName } from "./mailboxes";
 import { type DeployHostPlan, type FleetPlan } from "./types";
 
-/** Has what decides on a connection, besides the two nodes. */
+/** Holds the fleet-wide settings that decide whether two nodes can connect. */
 export interface Network {
   readonly plan: FleetPlan;
   readonly firewall: FirewallSettings | null;
   readonly broker: Broker | null;
-  /** True with `p2p:identity: required`, without which no relay's port is opened. */
+  /** Is true with `p2p:identity: required`. Only then does an open relay accept connections from any address. */
   readonly requiresCertificates: boolean;
 }
 
-/** A service that is down. A relay is named as in the forwarders' reports. */
+/** Names a service that is down. A relay is written as `relay:<name>`, as in the forwarders' reports. */
 export type Outage = "tailscale" | "cloudflare" | `relay:${string}`;
 
 /** Returns whether the address from which one host dials another is known, so that a firewall rule can name it. */
 function hasKnownSource(from: DeployHostPlan, to: DeployHostPlan, plan: FleetPlan): boolean {
   if (from.container || from.relay || !sourcesIn(plan).get(from.name)?.length) return false;
-  const { host: login } = from.connection;
+  const { host: sshAddress } = from.connection;
   const sharesNetwork =
-    login !== from.addresses.tailscale && isPrivate(login) && isPrivate(to.addresses.direct ?? "");
+    sshAddress !== from.addresses.tailscale &&
+    isPrivate(sshAddress) &&
+    isPrivate(to.addresses.direct ?? "");
   return from.addresses.direct !== null || sharesNetwork;
 }
 
-/** Returns whether our firewall drops one host at another's public address. It cannot tell whom `allow` names. */
+/**
+ * Returns whether the firewall of `to` drops direct connections from `from`. It ignores `p2p:firewall.allow`, because
+ * the plan does not say which hosts those addresses belong to.
+ */
 export function isDropped(from: DeployHostPlan, to: DeployHostPlan, network: Network): boolean {
-  // Rented containers may not change their network, so they get no rules.
+  // Rented containers lack the privilege to set firewall rules, so they have none.
   if (from === to || to.container || !hasFirewall(to, network.firewall)) return false;
-  return !(to.openRelay && network.requiresCertificates) && !hasKnownSource(from, to, network.plan);
+  const acceptsAnySource = to.openRelay && network.requiresCertificates;
+  return !acceptsAnySource && !hasKnownSource(from, to, network.plan);
 }
 
-function dials(from: DeployHostPlan, to: DeployHostPlan, network: Network, down?: Outage): boolean {
+/** Returns whether one host can connect to another without a relay. */
+function canDial(
+  from: DeployHostPlan,
+  to: DeployHostPlan,
+  network: Network,
+  down?: Outage,
+): boolean {
   const isOnTailnet = from.addresses.tailscale !== null || from.planned.includes("tailscale");
   const works = { tailscale: isOnTailnet, cloudflare: true, direct: !isDropped(from, to, network) };
   return (
@@ -49,42 +61,47 @@ export function reaches(
   down?: Outage,
 ): boolean {
   const { plan, broker } = network;
-  const carries = (name: string): boolean => {
+  const canRelay = (name: string): boolean => {
     const relay = plan.hosts.get(name);
     if (down === `relay:${name}`) return false;
     if (relay?.action !== "deploy") return broker !== null && name === brokerName(broker);
     return [from, to].every((end) =>
-      broker?.isOnRelays ? !isDropped(end, relay, network) : dials(end, relay, network, down),
+      broker?.isOnRelays ? !isDropped(end, relay, network) : canDial(end, relay, network, down),
     );
   };
-  return dials(from, to, network, down) || to.mailboxes.some(carries);
+  return canDial(from, to, network, down) || to.mailboxes.some(canRelay);
 }
 
+/** Lists the hosts that an outage separates from the leader. */
 export interface CutOff {
   /** It is undefined for nodes that have no path although everything works. */
   readonly down: Outage | undefined;
   readonly hosts: readonly string[];
 }
 
-/** Returns, for each single outage, the nodes that would lose the leader, or that it would lose. */
+/** Returns, for each single outage, the nodes whose connection to or from the leader would fail. */
 export function cutOffByOutage(network: Network): CutOff[] {
   const nodes = [...network.plan.hosts.values()].filter((host) => host.action === "deploy");
   const leader = nodes.find(({ coordinator }) => coordinator);
   if (!leader?.forwarded) return [];
   const relays = new Set(nodes.flatMap(({ mailboxes }) => mailboxes));
   relays.delete(leader.name);
-  const lostIn = (down?: Outage): string[] =>
+  const cutOffDuring = (down?: Outage): string[] =>
     nodes
-      .filter((one) => !reaches(one, leader, network, down) || !reaches(leader, one, network, down))
+      .filter(
+        (node) => !reaches(node, leader, network, down) || !reaches(leader, node, network, down),
+      )
       .map(({ name }) => name);
-  const always = lostIn();
+  const alwaysCutOff = cutOffDuring();
   const outages: Outage[] = ["tailscale", "cloudflare"];
   for (const relay of [...relays].sort()) outages.push(`relay:${relay}`);
   return [
-    { down: undefined, hosts: always },
+    { down: undefined, hosts: alwaysCutOff },
     ...outages.map((down) => ({
       down,
-      hosts: lostIn(down).filter((name) => !always.includes(name) && down !== `relay:${name}`),
+      hosts: cutOffDuring(down).filter(
+        (name) => !alwaysCutOff.includes(name) && down !== `relay:${name}`,
+      ),
     })),
   ].filter(({ hosts }) => hosts.length > 0);
 }

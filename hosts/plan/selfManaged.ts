@@ -1,8 +1,11 @@
-/** Members of the fleet that their team installs and runs itself (`p2p_managed: false`). */
+/**
+ * Identifies self-managed hosts (`p2p_managed: false`). They belong to the fleet, but their owners install them by
+ * hand.
+ */
 
 import { type Action, type DeployHostPlan, type FleetPlan, type HostPlan } from "./types";
 
-/** What plans and outputs call the treatment of a host; `member` is that of a self-managed one. */
+/** Plans and outputs show one of these actions for each host. A self-managed host is shown as `member`. */
 export type ShownAction = Action | "member";
 
 export function isSelfManaged(host: HostPlan | undefined): boolean {
@@ -13,7 +16,10 @@ export function selfManagedHosts({ hosts }: Pick<FleetPlan, "hosts">): DeployHos
   return [...hosts.values()].filter((host): host is DeployHostPlan => isSelfManaged(host));
 }
 
-/** Returns whether the host is installed from a folder, by its team or by a run. Such a host has no exporter. */
+/**
+ * Returns whether the host is installed from a generated installer folder (`fleet outputs --format node`), either by
+ * hand or by `up`. Such a host runs no metrics exporter.
+ */
 export function hasFolder(host: HostPlan | undefined): boolean {
   return host?.action === "deploy" && Boolean(host.selfManaged ?? host.byInstaller);
 }

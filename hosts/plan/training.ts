@@ -1,3 +1,5 @@
+/** Predicts which kinds of job a host's daemon accepts. */
+
 import { type Host } from "../checkedInventory";
 import { type DeployHostPlan } from "./types";
 
@@ -11,8 +13,8 @@ export function trainsOnGpu(
 }
 
 /**
- * Returns whether the daemon accepts training jobs if it finds a GPU. As in the daemon, the variable overrides the
- * inventory's key, and without either every node but the coordinator does.
+ * Returns whether the daemon accepts training jobs if it finds a GPU. As in the daemon, the environment variable
+ * overrides the inventory's key. If neither is set, every node except the coordinator accepts them.
  */
 export function acceptsTraining(
   trainingEnabled: boolean | undefined,

@@ -1,13 +1,13 @@
-/** DNS names of tunnels, and reasons why a name cannot be used. */
+/** Derives the DNS names of Cloudflare tunnels, and checks that Cloudflare can serve them. */
 
 import { domainToASCII } from "node:url";
 
-/** Settings that determine a node's name. */
+/** These settings determine the DNS name of a node's tunnel. */
 export interface TunnelNaming {
   readonly zone: string;
-  /** Template with `{node}` and `{zone}`. */
+  /** Is a template with the placeholders `{node}` and `{zone}`. */
   readonly hostname: string;
-  /** Label of the shared entry; null: there is none. */
+  /** Is the DNS label of the entry, the tunnel that all voters share. It is null if there is no such tunnel. */
   readonly entry: string | null;
   /** If set, requests need a service token, which the daemon itself does not send. @default null */
   readonly access?: object | null;

@@ -1,29 +1,34 @@
-/** The plan: what will be done with every host, and why. It depends only on the file and the settings. */
+/**
+ * Defines the plan, which says what will be done with every host and why. It depends only on the inventory and the
+ * settings.
+ * A path is a way in which nodes connect, such as the tailnet or a tunnel. A forwarder is the proxy on each host that
+ * carries the daemon's traffic over a path that works. A voter is effective if it is deployed and reachable.
+ */
 
 export type Action = "deploy" | "skip" | "refused";
 
 /**
- * What starts the daemon at boot and restarts it. `own` is a supervisord in our own venv plus the container's start
- * script.
+ * Names the program that starts and restarts the daemon. `own` means a supervisord that we install in our venv, and
+ * that the container's start script launches.
  */
 export type Supervisor = "systemd" | "supervisord" | "launchd" | "own";
 
-/** How the tailnet reaches the host's processes: a TUN device, or tailscaled's userspace networking. */
+/** Tailnet traffic reaches the host's processes through a TUN device, or through tailscaled's userspace networking. */
 export type Networking = "tun" | "userspace";
 
-/** Where the daemon listens and, if on all addresses, whether our firewall rules protect its ports. */
+/** Says where the daemon listens and, if on all addresses, whether our firewall rules protect its ports. */
 export type Exposure = "loopback" | "all, firewalled" | "all, exposed";
 
 export type PathKind = "tailscale" | "cloudflare" | "direct" | "relay" | "none";
 
-/** How the controller logs in. `~` in `keyPath` is the operator's home. */
+/** Says how to log in to a host over SSH. `~` in `keyPath` is the operator's home. */
 export interface Connection {
   readonly host: string;
   readonly port: number;
   readonly user: string;
-  /** Path of the private key on the controller; null means the ssh agent. */
+  /** Locates the private key on the machine that runs Pulumi. If it is null, the ssh agent is used. */
   readonly keyPath: string | null;
-  /** Pinned host key in authorized_keys form; null: the host is untrusted and not changed. */
+  /** Holds the pinned host key in authorized_keys format. Without one, the host is untrusted and is not changed. */
   readonly hostKey: string | null;
   readonly jump: Jump | null;
 }
@@ -38,7 +43,7 @@ export interface Jump {
   readonly name: string | null;
 }
 
-/** Addresses for other nodes, by path; null if that path does not lead to this host. */
+/** Holds the host's address on each path. An address is null if that path does not lead to the host. */
 export interface Addresses {
   /** Tailnet IPv4 or IPv6. */
   readonly tailscale: string | null;
@@ -58,15 +63,14 @@ export interface NodePaths {
   readonly planned: readonly PlannedPath[];
 }
 
-/**
- * The host's Python. Missing packages are installed in our own venv, which can also use this interpreter's packages.
- */
+/** Names the host's Python. Missing packages go into our own venv, which also sees this interpreter's packages. */
 export interface Interpreter {
   /** Absolute path, or `python3` to be found on the host. */
   readonly path: string;
   readonly origin: "venv_activate" | "system";
 }
 
+/** Says which Tailscale auth key the host uses to join the tailnet. */
 export interface AuthKeyClass {
   /** Name of the key class, such as `vast-nodes`. */
   readonly class: string;
@@ -89,7 +93,7 @@ export interface IdleHostPlan extends HostPlanBase {
   readonly leaving: boolean;
   /** Set for a refused host whose status says that it has left for good. */
   readonly markedGone?: true;
-  /** How to log in to remove our files; null for hosts that are not leaving, and for self-managed ones. */
+  /** Is used to log in and remove our files. It is null if the host is not leaving, or is self-managed. */
   readonly connection: Connection | null;
 }
 
@@ -97,17 +101,21 @@ export interface IdleHostPlan extends HostPlanBase {
 export interface DeployHostPlan extends HostPlanBase {
   readonly action: "deploy";
   /**
-   * `p2p_managed: false`: a member like any other, but its team installs it from a folder. Nothing may log in to it. Its
-   * connection stays, because it names the daemon's user, and the node's key is derived from the host key. @default false
+   * Is set for `p2p_managed: false`. The host is a full member, but its owners install it by hand, and we never log in.
+   * It still has a `connection`, which names the daemon's user and the host key from which the node's key is derived.
+   * @default false
    */
   readonly selfManaged?: true;
-  /** `p2p_managed: installer`: a Mac to which runs send its folder. While its sudo needs a password, it is also self-managed. */
+  /**
+   * Is set for `p2p_managed: installer`: `up` copies an installer to this Mac and runs it. If sudo needs a password
+   * there, the host also counts as self-managed.
+   */
   readonly byInstaller?: true;
   readonly connection: Connection;
   readonly supervisor: Supervisor;
   readonly container: boolean;
   readonly networking: Networking;
-  /** The first path that leads here, and why it was chosen. */
+  /** Names the first path that leads to this host, and says why it was chosen. */
   readonly transport: { readonly kind: PathKind; readonly reason: string };
   /** Absolute home of the login user on the host. */
   readonly home: string;
@@ -119,106 +127,110 @@ export interface DeployHostPlan extends HostPlanBase {
   readonly loopback: string;
   /** TCP port of the daemon. */
   readonly port: number;
-  /** TCP port by which other hosts reach this one: the daemon's, or the path forwarder's. */
+  /** Other hosts connect to this TCP port. It is the forwarder's port if there is one, or else the daemon's. */
   readonly networkPort: number;
-  /** TCP port that leads there at its direct address: a port mapping's, or `networkPort`. */
+  /** Other hosts dial this port at the direct address. It equals `networkPort`, unless the provider maps ports. */
   readonly directPort: number;
   /** True where connections between nodes go through the path forwarders. */
   readonly forwarded: boolean;
-  /** Order in which paths to this host are tried; null: the fleet's. */
+  /** The paths to this host are tried in this order. Null means the fleet's order. */
   readonly methods: readonly PathKind[] | null;
-  /** Address the daemon binds. */
+  /** The daemon binds this address. */
   readonly listen: string;
-  /** Where the daemon can be reached. */
+  /** Says from where the daemon can be reached. */
   readonly exposure: Exposure;
-  /** Address the daemon tells others. */
+  /** The daemon announces this address to its peers. */
   readonly advertise: string;
   readonly addresses: Addresses;
-  /** Paths that this stack creates besides the host's addresses; empty without path forwarders. */
+  /** The stack will create these paths in addition to `addresses`. The list is empty without forwarders. */
   readonly planned: readonly PlannedPath[];
   /**
-   * True if the fleet's shared entry is the only known path to the others; the node then gets the list of nodes there.
+   * Is true if the node can reach the fleet only at the URL that the voters share. It fetches the list of nodes there.
    */
   readonly entryOnly: boolean;
-  /** Node ids given as --peers: effective voters and relays, without itself, sorted. */
+  /** Lists the nodes for the daemon's `--peers`, sorted: the effective voters and the relays, except this node. */
   readonly peers: readonly string[];
-  /** `host:port` or URL of every peer, as seen from this node; same order as `peers`; then the entry if `entryOnly`. */
+  /** Lists the `host:port` or URL at which this node dials each of `peers`. With `entryOnly`, `ENTRY_PEER` follows. */
   readonly peerAddresses: readonly string[];
-  /** Those of `peerAddresses` that are relays; empty outside relay mode. */
+  /** Lists the relays among `peerAddresses`. It is empty outside relay mode. */
   readonly relayAddresses: readonly string[];
-  /** Node ids tried first; never empty. */
+  /** The daemon contacts these nodes first. The list is never empty. */
   readonly seeds: readonly string[];
   /** True when heartbeats go through a relay. */
   readonly relay: boolean;
   readonly relayReason: string | null;
-  /** Relays this node may use, preferred first. */
+  /** This node may use these relays, in order of preference. */
   readonly relays: readonly string[];
-  /** Relays over which others reach this node (`p2p:relay`). */
+  /** The node stays connected to these relays, so that others can reach it through them (`p2p:relay`). */
   readonly mailboxes: readonly string[];
-  /** Is set if the node has mailboxes only because the relay is open. Its daemon's settings ignore them. */
+  /** Is set if the node has mailboxes only because of `p2p:relay: open`. Its daemon's settings ignore them. */
   readonly spareMailboxes?: true;
   /** Is set on a relay whose forwarder's port is opened to any address, once certificates are required. */
   readonly openRelay?: true;
+  /** Is true if this host relays for others. */
   readonly relayHub: boolean;
   /** True for an effective voter. */
   readonly voter: boolean;
-  /** Address or DNS name, without a port, at which this node reaches each other effective voter. */
+  /** Maps every other effective voter to the address or DNS name, without a port, at which this node reaches it. */
   readonly voterHosts: Readonly<Record<string, string>>;
   /** True for the one process that may lead (RINGRIFT_IS_COORDINATOR). */
   readonly coordinator: boolean;
   readonly authKey: AuthKeyClass;
-  /** Key and value of /etc/ringrift/node.conf, sorted by key. */
+  /** Holds the values of /etc/ringrift/node.conf, sorted by key. */
   readonly nodeConf: Readonly<Record<string, string>>;
-  /** The daemon's environment, sorted by name. No secrets. */
+  /** Holds the daemon's environment variables, sorted by name. It contains no secrets. */
   readonly environment: Readonly<Record<string, string>>;
   /** True if the host has a GPU and training is enabled. @default false */
   readonly trains?: boolean;
-  /** `selfplay_enabled` and `training_enabled`, as far as the entry has them. */
+  /** Holds `selfplay_enabled` and `training_enabled`, if the host's entry sets them. */
   readonly jobSwitches?: { readonly selfplay?: boolean; readonly training?: boolean };
-  /** Number of GPUs that nvidia-smi has to find. @default none: no check */
+  /** nvidia-smi must find this many GPUs. If it is absent, the GPUs are not checked. */
   readonly gpus?: number;
   /** The host's HTTP proxy: `system`, `none` or `http://host:port`. @default `p2p:proxy` */
   readonly proxy?: string;
-  /** `p2p_key_generation`. @default 1 */
+  /** Holds `p2p_key_generation`, which is raised to give the node a new key. @default 1 */
   readonly keyGeneration?: number;
 }
 
 export type HostPlan = DeployHostPlan | IdleHostPlan;
 
 export interface VoterPlan {
-  /** Unique declared node ids, sorted. */
+  /** Lists the voters that the inventory declares, sorted and without duplicates. */
   readonly declared: readonly string[];
   /** The voters that are deployed and routable, sorted. */
   readonly effective: readonly string[];
   readonly rejected: readonly { readonly node: string; readonly reason: string }[];
   /** The number of votes needed: floor(declared / 2) + 1. */
   readonly quorum: number;
-  /** The number of effective voters minus the quorum; below zero no quorum can stand. */
+  /** Is the number of effective voters minus the quorum. If it is negative, the quorum cannot be reached. */
   readonly margin: number;
 }
 
-/** A move of the leader that `fleet repair` has decided, and that the inventory does not know of. */
+/** Records that `fleet repair` has replaced the leader. The inventory does not reflect this change. */
 export interface Failover {
   readonly from: string;
   readonly to: string;
-  /** The time in ISO 8601. The inventory's `undo_failover` names a failover by it. */
+  /** Is the time in ISO 8601. The inventory's `undo_failover` identifies a failover by this value. */
   readonly at: string;
 }
 
 export interface FleetPlan {
-  /** `p2p:fleetId`, with which the fleet's tags and device names begin. @default none */
+  /** Holds `p2p:fleetId`, the prefix of the fleet's tags and device names. @default none */
   readonly fleetId?: string;
   /** Every host of the file, sorted by name. */
   readonly hosts: ReadonlyMap<string, HostPlan>;
   readonly voters: VoterPlan;
-  /** Deployed, reachable hosts that relay for those in relay mode, sorted: with `relay_capable`, else the voters. */
+  /**
+   * Lists the hosts that relay for others, sorted. They are the reachable hosts with `relay_capable`, or else the
+   * voters.
+   */
   readonly relays: readonly string[];
   /** The node that leads; null when no deployed host has the role. */
   readonly coordinator: string | null;
   /** Set while a failover, and not the inventory, chooses `coordinator`. */
   readonly failover?: Failover;
-  /** Nodes that serve the fleet's shared entry (the effective voters), sorted. */
+  /** Lists the effective voters that serve the fleet's shared Cloudflare URL, sorted. */
   readonly entry: readonly string[];
-  /** Order in which paths are tried. */
+  /** Paths are tried in this order. */
   readonly methods: readonly PathKind[];
 }

@@ -1,17 +1,17 @@
-/** Declared voters, effective voters, and the margin to the quorum. */
+/**
+ * Determines which of the declared voters are effective (deployed and reachable), and whether they reach the quorum.
+ */
 
 import { type CheckedInventory } from "../checkedInventory";
 import { type Decision, ON_LOCALHOST } from "./action";
 import { type VoterPlan } from "./types";
 
-/** Returns floor(n / 2) + 1. It is computed here, because the daemon's `voter_quorum_ok` is always true. */
+/** Returns how many votes make a majority. We cannot ask the daemon, because its `voter_quorum_ok` is always true. */
 export function quorumOf(declared: number): number {
   return Math.floor(declared / 2) + 1;
 }
 
-/**
- * Returns `p2p_voters`, sorted and without duplicates; if the key is absent, the hosts with the old `p2p_voter: true`.
- */
+/** Returns `p2p_voters`, sorted and without duplicates. If that key is absent, the legacy `p2p_voter: true` counts. */
 export function declaredVoters(fleet: Pick<CheckedInventory, "voters" | "hosts">): string[] {
   const declared =
     fleet.voters?.map((voter) => voter.node) ??
@@ -19,13 +19,13 @@ export function declaredVoters(fleet: Pick<CheckedInventory, "voters" | "hosts">
   return [...new Set(declared)].sort();
 }
 
-/** Returns whether a rejected voter lacks only an address at which the others reach it. */
+/** Returns whether a voter was rejected only because the other nodes have no address for it. */
 export function isUnroutable({ action, reason }: Decision): boolean {
   return action === "deploy" || reason === ON_LOCALHOST;
 }
 
 /** Returns why a declared voter cannot vote; undefined if it can. */
-function rejection(
+function whyCannotVote(
   node: string,
   decisions: ReadonlyMap<string, Decision>,
   isReachable: (node: string) => boolean,
@@ -38,7 +38,7 @@ function rejection(
   return isReachable(node) ? undefined : "unroutable: no tailnet address, tunnel or public address";
 }
 
-/** @param isReachable whether others can reach a deployed host */
+/** Splits the declared voters into effective and rejected ones. The quorum is a majority of all that are declared. */
 export function planVoters(
   fleet: CheckedInventory,
   decisions: ReadonlyMap<string, Decision>,
@@ -46,11 +46,11 @@ export function planVoters(
 ): VoterPlan {
   const declared = declaredVoters(fleet);
   const rejected = declared.flatMap((node) => {
-    const reason = rejection(node, decisions, isReachable);
+    const reason = whyCannotVote(node, decisions, isReachable);
     return reason === undefined ? [] : [{ node, reason }];
   });
-  const out = new Set(rejected.map(({ node }) => node));
-  const effective = declared.filter((node) => !out.has(node));
+  const rejectedNames = new Set(rejected.map(({ node }) => node));
+  const effective = declared.filter((node) => !rejectedNames.has(node));
   const quorum = quorumOf(declared.length);
   return { declared, effective, rejected, quorum, margin: effective.length - quorum };
 }

@@ -1,4 +1,4 @@
-/** Rules about the leader. */
+/** Checks that the fleet has one clear leader among the hosts with `role: coordinator`. */
 
 import { type CheckedInventory, type Host } from "../checkedInventory";
 import { quote, type Report } from "../finding";
@@ -16,7 +16,7 @@ export function coordinatorRules(fleet: CheckedInventory, plan: FleetPlan): Repo
     path: ["hosts", host.name, "role"],
     message: "a node in relay mode cannot lead; the host does not count as coordinator",
   }));
-  reports.push(...secondRules(fleet, candidates, plan));
+  reports.push(...leaderChoiceRules(fleet, candidates, plan));
   const hasDeployed = [...plan.hosts.values()].some((host) => host.action === "deploy");
   if (plan.coordinator === null && hasDeployed) {
     const [first] = plan.voters.effective;
@@ -33,20 +33,20 @@ export function coordinatorRules(fleet: CheckedInventory, plan: FleetPlan): Repo
   return reports;
 }
 
-/** Reports, for every other host with the role, which host leads instead and why, and whether the leader can get the lease. */
-function secondRules(
+/** Warns about each coordinator that will not lead, and about a leader that is not a voter. */
+function leaderChoiceRules(
   fleet: CheckedInventory,
   candidates: readonly Host[],
   plan: FleetPlan,
 ): Report[] {
-  const able = candidates.filter(
+  const eligible = candidates.filter(
     (host) => !isRelayed(host) && plan.hosts.get(host.name)?.action === "deploy",
   );
-  const leader = planLeader(fleet, able, plan.voters.effective);
+  const leader = planLeader(fleet, eligible, plan.voters.effective);
   if (leader === null) return [];
   // Where the file names the leader, further coordinators are deliberate standbys.
-  const isChosen = leader.node === fleet.preferredLeader;
-  const others = isChosen ? [] : able.filter(({ name }) => name !== leader.node);
+  const isExplicitChoice = leader.node === fleet.preferredLeader;
+  const others = isExplicitChoice ? [] : eligible.filter(({ name }) => name !== leader.node);
   const isVoter = plan.voters.effective.includes(leader.node);
   return [
     ...others.map((host): Report => ({

@@ -1,4 +1,4 @@
-/** Rules about the names of devices in the tailnet. */
+/** Warns about hosts whose devices would get the same name in the tailnet. */
 
 import { quote, type Report } from "../finding";
 import { alikeDevices } from "../plan/deviceName";
@@ -6,9 +6,9 @@ import { type FleetPlan } from "../plan/types";
 
 const MAX_SHOWN = 5;
 
-/** @param joins whether hosts join the tailnet; otherwise there are no devices to check */
-export function deviceRules(plan: FleetPlan, joins: boolean): Report[] {
-  if (!joins) return [];
+/** Reports each host whose device name collides. If hosts do not join the tailnet, there is nothing to check. */
+export function deviceRules(plan: FleetPlan, hostsJoinTailnet: boolean): Report[] {
+  if (!hostsJoinTailnet) return [];
   return [...alikeDevices(plan)].flatMap(([name, hosts]) =>
     hosts.map((host) => {
       const others = hosts.filter((other) => other !== host).map((other) => quote(other.name));

@@ -1,4 +1,7 @@
-/** Rules about access to the daemons, and about hosts that firewall rules cannot identify. */
+/**
+ * Warns about daemons that anybody can reach, and about hosts that firewalls cannot admit because their IP address is
+ * unknown.
+ */
 
 import { FIREWALL_ON, unnamedBrokerClients, unnamedSources } from "../plan/firewall";
 import { type PlanOptions } from "../plan/planFleet";
@@ -21,25 +24,27 @@ export function exposureRules(plan: FleetPlan, { firewall, broker }: PlanOptions
     ];
   });
   if (firewall === null) return exposed;
-  const direct = new Set(unnamedSources(plan));
-  const relayed = broker?.isOnRelays ? unnamedBrokerClients(plan, firewall ?? FIREWALL_ON) : [];
-  const unnamed = [...new Set([...direct, ...relayed])].map((name): Report => {
+  const directOnly = new Set(unnamedSources(plan));
+  const brokerClients = broker?.isOnRelays
+    ? unnamedBrokerClients(plan, firewall ?? FIREWALL_ON)
+    : [];
+  const unknownSources = [...new Set([...directOnly, ...brokerClients])].map((name): Report => {
     const host = plan.hosts.get(name);
     const address = host?.action === "deploy" ? host.connection.host : "";
     const why =
       address === ""
         ? "it has no address"
         : `${quote(address)} is a name, or a gateway of several hosts`;
-    const problem = direct.has(name)
+    const problem = directOnly.has(name)
       ? "it has only the direct path, and the other hosts' firewalls cannot allow it"
       : "it depends on a broker, and the relays' firewalls cannot allow it";
-    const otherwise = direct.has(name) ? "join it to the tailnet" : "set p2p:relay to open";
+    const alternative = directOnly.has(name) ? "join it to the tailnet" : "set p2p:relay to open";
     return {
       code: "unnamed-source",
       path: ["hosts", name, "ssh_host"],
       message: `${problem}: ${why}`,
-      hint: `put the address from which it comes into p2p:firewall.allow, or ${otherwise}`,
+      hint: `put the address from which it comes into p2p:firewall.allow, or ${alternative}`,
     };
   });
-  return [...exposed, ...unnamed];
+  return [...exposed, ...unknownSources];
 }

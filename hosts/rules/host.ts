@@ -1,4 +1,4 @@
-/** Rules about the keys of one host. */
+/** Checks one host's entry for errors that prevent its deployment. */
 
 import { quote, type Report } from "../finding";
 import { didYouMean } from "../suggestions";
@@ -8,13 +8,13 @@ import { isPlaceholder, type ReadHost } from "../unvalidated";
 
 /** Returns the errors for which the host is refused. */
 export function hostValueRules(host: ReadHost): Report[] {
-  const at = (key: string) => ["hosts", host.name, key];
+  const pathOf = (key: string) => ["hosts", host.name, key];
   const reports: Report[] = [];
   for (const [key, value] of host.written) {
     if (STRICT_KEYS.has(key) && isPlaceholder(key, value)) {
       reports.push({
         code: "placeholder",
-        path: at(key),
+        path: pathOf(key),
         message: `${quote(value)} is a placeholder of the template`,
         hint: `fill in ${key}, or remove the key`,
       });
@@ -32,7 +32,7 @@ export function hostValueRules(host: ReadHost): Report[] {
   if (userInHost !== undefined && userInHost !== user) {
     reports.push({
       code: "ssh-user-conflict",
-      path: at("ssh_host"),
+      path: pathOf("ssh_host"),
       message: `ssh_host says user ${quote(userInHost)}, ssh_user says ${quote(user)}`,
       hint: "keep the user in ssh_user only",
     });
@@ -41,7 +41,7 @@ export function hostValueRules(host: ReadHost): Report[] {
     const words = [...ACTIVE_WORDS, ...INACTIVE_WORDS];
     reports.push({
       code: "status-unknown",
-      path: at("status"),
+      path: pathOf("status"),
       message: `${quote(host.status.word)} is not a known status; a host with an unknown status is not changed`,
       hint: didYouMean(knownStatusFor(host.status.word)).hint ?? `known are ${words.join(", ")}`,
     });

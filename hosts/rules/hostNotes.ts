@@ -1,4 +1,4 @@
-/** Findings about a host that do not prevent its deployment. */
+/** Produces the warnings and notes about one host's entry. None of them is an error. */
 
 import { BOOLEAN_WORDS } from "../fields";
 import { isLoopback, isManaged } from "../checkedInventory";
@@ -15,16 +15,16 @@ const BOOLEAN_KEYS = Object.entries(HOST_SCHEMA)
   .filter(([, type]) => (type.meta() as { type?: string } | undefined)?.type?.startsWith("boolean"))
   .map(([key]) => key);
 
-/** Returns a host's findings. A skipped host gets only those that may be the reason; a refused one gets all. */
+/** Returns a host's warnings and notes. Checks that matter only for deployment are left out for a skipped host. */
 export function hostNoteRules(host: ReadHost, plan: FleetPlan): Report[] {
   const action = plan.hosts.get(host.name)?.action ?? "refused";
   return [
-    ...booleanWords(host),
-    ...disabledNotes(host),
+    ...booleanWordNotes(host),
+    ...missingEnabledNotes(host),
     ...priceNotes(host),
-    ...(action === "skip" ? [] : [...deadNotes(host, action), ...readings(host)]),
+    ...(action === "skip" ? [] : [...goneMachineNotes(host, action), ...interpretationNotes(host)]),
     ...(action === "deploy" ? macNotes(host) : []),
-    ...(action === "deploy" && isManaged(host) ? keyNotes(host) : []),
+    ...(action === "deploy" && isManaged(host) ? hostKeyNotes(host) : []),
   ];
 }
 
@@ -41,6 +41,7 @@ function priceNotes({ name, price, written }: ReadHost): Report[] {
   ];
 }
 
+/** Warns about a Mac whose entry does not say how it is installed. */
 function macNotes(host: ReadHost): Report[] {
   if (host.supervisor !== "launchd" || host.p2pManaged === false || host.p2pManaged === "installer")
     return [];
@@ -59,7 +60,8 @@ function macNotes(host: ReadHost): Report[] {
   ];
 }
 
-function booleanWords(host: ReadHost): Report[] {
+/** Warns about `yes`, `no`, `on` and `off`, which are booleans in YAML 1.1 but strings in YAML 1.2. */
+function booleanWordNotes(host: ReadHost): Report[] {
   return BOOLEAN_KEYS.flatMap((key) => {
     const text = host.written.get(key);
     if (text === undefined || !Object.hasOwn(BOOLEAN_WORDS, text.toLowerCase())) return [];
@@ -93,7 +95,7 @@ export function quotedBooleanRules(places: readonly Path[]): Report[] {
   });
 }
 
-function disabledNotes(host: ReadHost): Report[] {
+function missingEnabledNotes(host: ReadHost): Report[] {
   const isSet = host.p2pEnabled !== undefined || host.written.has("p2p_enabled");
   if (isSet || host.status.kind !== "active") return [];
   return [
@@ -108,31 +110,32 @@ function disabledNotes(host: ReadHost): Report[] {
   ];
 }
 
-function deadNotes(host: ReadHost, action: Action): Report[] {
+/** Warns if an active host's `note` says that the machine no longer exists. */
+function goneMachineNotes(host: ReadHost, action: Action): Report[] {
   const dead = deadWord(host.note);
   if (dead === undefined || host.status.kind !== "active" || host.p2pEnabled !== true) return [];
-  const but = `the host is ${host.status.word}, but its note says ${quote(dead)}`;
+  const contradiction = `the host is ${host.status.word}, but its note says ${quote(dead)}`;
   return [
     {
       code: "dead-note",
       path: ["hosts", host.name, "note"],
       message:
         action === "deploy" && isManaged(host)
-          ? `${but}; it is deployed, and the probe will show its state`
-          : but,
+          ? `${contradiction}; it is deployed, and the probe will show its state`
+          : contradiction,
       hint: "set status: retired if the machine is gone, or correct the note",
     },
   ];
 }
 
 /** Reports values that are interpreted differently from how they are written. */
-function readings(host: ReadHost): Report[] {
-  const at = (key: string) => ["hosts", host.name, key];
+function interpretationNotes(host: ReadHost): Report[] {
+  const pathOf = (key: string) => ["hosts", host.name, key];
   const reports: Report[] = [];
   if (readVenvActivate(host.venvActivate).kind === "other") {
     reports.push({
       code: "venv-activate",
-      path: at("venv_activate"),
+      path: pathOf("venv_activate"),
       message: `${quote(host.venvActivate)} is not the activation of a venv; the system's python3 is used`,
       hint: "write source <venv>/bin/activate",
     });
@@ -145,21 +148,21 @@ function readings(host: ReadHost): Report[] {
   ) {
     reports.push({
       code: "relay-flags",
-      path: at(host.natBlocked ? "force_relay_mode" : "nat_blocked"),
+      path: pathOf(host.natBlocked ? "force_relay_mode" : "nat_blocked"),
       message: `relay mode is on, because ${relayReason(host)} is true; a false of the other flag does not cancel it`,
     });
   }
   if (host.ringriftPath !== undefined && isRepositoryRoot(host.ringriftPath)) {
     reports.push({
       code: "repo-root",
-      path: at("ringrift_path"),
+      path: pathOf("ringrift_path"),
       message: `does not end in ai-service; ${quote(aiServicePathOf(host))} is used`,
     });
   }
   if (host.ssh.userInHost !== undefined && host.ssh.userInHost === host.ssh.user) {
     reports.push({
       code: "user-in-host",
-      path: at("ssh_host"),
+      path: pathOf("ssh_host"),
       message: `ssh_host is split into user ${quote(host.ssh.userInHost)} and host ${quote(host.ssh.host)}`,
       hint: "write the user in ssh_user",
     });
@@ -167,9 +170,9 @@ function readings(host: ReadHost): Report[] {
   return reports;
 }
 
-function keyNotes(host: ReadHost): Report[] {
+function hostKeyNotes(host: ReadHost): Report[] {
   if (isLoopback(host.ssh.host)) return [];
-  // The plugin only supports SHA-1 signatures for them, which OpenSSH has refused since 8.8.
+  // Pulumi's command plugin supports only SHA-1 signatures for RSA keys, which OpenSSH has refused since 8.8.
   if (host.ssh.hostKey?.startsWith("ssh-rsa "))
     return [
       {

@@ -1,4 +1,4 @@
-/** Rules about hosts, about the whole file, and about the plan. Each is a function that returns reports. */
+/** Collects the inventory's validation rules. Each rule is a function that returns reports. */
 
 import { type CheckedInventory } from "../checkedInventory";
 import { type Report } from "../finding";
@@ -18,6 +18,7 @@ import { relayRules } from "./relays";
 import { tunnelRules } from "./tunnels";
 import { voterRules } from "./voters";
 
+/** Applies the rules that check one host's entry. */
 export function hostRules(host: ReadHost, fleet: ReadFleet): Report[] {
   return [...hostValueRules(host), ...jumpRules(host, fleet)];
 }
@@ -27,19 +28,20 @@ export function fleetRules(fleet: ReadFleet): Report[] {
   return duplicateRules(fleet);
 }
 
+/** Applies the rules that need the finished plan. */
 export function planRules(
   fleet: CheckedInventory,
-  read: ReadFleet,
+  asWritten: ReadFleet,
   plan: FleetPlan,
   options: PlanOptions = {},
 ): Report[] {
   return [
-    ...[...read.hosts.values()].flatMap((host) => hostNoteRules(host, plan)),
+    ...[...asWritten.hosts.values()].flatMap((host) => hostNoteRules(host, plan)),
     ...relayRules(fleet, plan),
     ...voterRules(fleet, plan),
     ...coordinatorRules(fleet, plan),
     ...preferredLeaderRules(fleet, plan),
-    ...referenceRules(read, plan),
+    ...referenceRules(asWritten, plan),
     ...tunnelRules(plan, options.tunnels),
     ...deviceRules(plan, options.tailnet === true),
     ...exposureRules(plan, options),

@@ -1,4 +1,4 @@
-/** Rules about `ssh_jump`. */
+/** Checks that `ssh_jump` names a usable jump host, without a loop or a second jump. */
 
 import { quote, type Report } from "../finding";
 import { findJump } from "../plan/connection";
@@ -22,14 +22,14 @@ export function jumpRules(host: ReadHost, fleet: ReadFleet): Report[] {
   if (jump.name === null) return [];
   if (jump.host === "" && fleet.hosts.get(jump.name)?.p2pManaged === false)
     return [{ code: "jump-unknown", path, message: `${quote(text)} has no ssh_host` }];
-  const further = fleet.hosts.get(jump.name)?.ssh.jump ?? null;
-  if (jump.name === host.name || further === host.name) {
-    const way = jump.name === host.name ? [host.name] : [host.name, jump.name];
-    const circle = [...way, host.name].map(quote).join(" → ");
-    return [{ code: "jump-cycle", path, message: `the jump hosts form a loop: ${circle}` }];
+  const secondJump = fleet.hosts.get(jump.name)?.ssh.jump ?? null;
+  if (jump.name === host.name || secondJump === host.name) {
+    const hops = jump.name === host.name ? [host.name] : [host.name, jump.name];
+    const loop = [...hops, host.name].map(quote).join(" → ");
+    return [{ code: "jump-cycle", path, message: `the jump hosts form a loop: ${loop}` }];
   }
-  if (further === null) return [];
+  if (secondJump === null) return [];
   // Pulumi's command plugin supports one jump host, so longer chains are refused here.
-  const message = `${quote(text)} is itself reached through ${quote(further)}; only one jump host is possible`;
+  const message = `${quote(text)} is itself reached through ${quote(secondJump)}; only one jump host is possible`;
   return [{ code: "jump-chain", path, message }];
 }

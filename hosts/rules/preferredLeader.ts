@@ -1,10 +1,11 @@
-/** Rules about the top-level `preferred_leader`. */
+/** Checks that the host in `preferred_leader` can lead, and that `elo_sync.coordinator` agrees with it. */
 
 import { type CheckedInventory } from "../checkedInventory";
 import { cite, quote, type Report } from "../finding";
 import { relayReason } from "../plan/addresses";
 import { type FleetPlan } from "../plan/types";
 
+/** Says why a host cannot lead, and what the operator can do about it. */
 export interface Obstacle {
   readonly reason: string;
   readonly remedy: string;
@@ -48,7 +49,7 @@ export function whyCannotLead(
 export function preferredLeaderRules(fleet: CheckedInventory, plan: FleetPlan): Report[] {
   const { preferredLeader: preferred, eloCoordinator: elo } = fleet;
   if (preferred === undefined || plan.failover) return [];
-  if (preferred !== plan.coordinator) return [overruled(preferred, fleet, plan)];
+  if (preferred !== plan.coordinator) return [notLeadingReport(preferred, fleet, plan)];
   if (elo === undefined || elo === preferred) return [];
   return [
     {
@@ -60,7 +61,8 @@ export function preferredLeaderRules(fleet: CheckedInventory, plan: FleetPlan): 
   ];
 }
 
-function overruled(preferred: string, fleet: CheckedInventory, plan: FleetPlan): Report {
+/** Explains why the preferred host does not lead, and names the host that does. */
+function notLeadingReport(preferred: string, fleet: CheckedInventory, plan: FleetPlan): Report {
   const { reason, remedy } = whyCannotLead(preferred, fleet, plan) ?? {
     reason: "it does not have role: coordinator",
     remedy: `fleet leader ${preferred} --write gives it that role`,

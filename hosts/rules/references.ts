@@ -1,4 +1,4 @@
-/** Rules about host names in other sections. */
+/** Checks that hosts named in sections such as `sync_routing` exist, and are deployed where that matters. */
 
 import { cite, quote, type Report } from "../finding";
 import { type FleetPlan } from "../plan/types";

@@ -1,4 +1,4 @@
-/** Rules about relays and the hosts that depend on them. */
+/** Checks that every host can be reached, and that hosts in relay mode have usable relays. */
 
 import { type CheckedInventory } from "../checkedInventory";
 import { cite, quote, type Report } from "../finding";
@@ -8,13 +8,16 @@ import { type DeployHostPlan, type FleetPlan } from "../plan/types";
 export function relayRules(fleet: CheckedInventory, plan: FleetPlan): Report[] {
   const deployed = [...plan.hosts.values()].filter((host) => host.action === "deploy");
   return [
-    ...deployed.flatMap((host) => targetRules(host, fleet, plan)),
+    ...deployed.flatMap((host) => namedRelayRules(host, fleet, plan)),
     ...deployed.flatMap((host) => pathRules(host)),
-    ...(hasHub(fleet, plan) ? oneProvider(deployed, plan) : votersRelay(deployed, plan)),
+    ...(hasDedicatedRelay(fleet, plan)
+      ? singleProviderRules(deployed, plan)
+      : votersAsRelaysRules(deployed, plan)),
   ];
 }
 
-function targetRules(
+/** Checks the relays that a host's entry names, and that a host in relay mode has any relay at all. */
+function namedRelayRules(
   plan: DeployHostPlan,
   fleet: CheckedInventory,
   fleetPlan: FleetPlan,
@@ -22,21 +25,21 @@ function targetRules(
   const host = fleet.hosts.get(plan.name);
   if (!host) return [];
   const faults = host.relayTargets.flatMap(({ key, node }) => {
-    const why = unusable(node, fleet, fleetPlan);
+    const why = whyCannotRelay(node, fleet, fleetPlan);
     return why === undefined ? [] : [{ key, node, why }];
   });
   // Named relays are only preferred; the fleet's other relays are used if they fail.
-  const isLost =
+  const lacksRelay =
     plan.relay &&
     plan.relays.length === 0 &&
     (host.relayTargets.length > 0 || plan.transport.kind === "relay");
   const reports: Report[] = faults.map(({ key, node, why }) => ({
-    code: isLost ? ("relay-unusable" as const) : ("relay-target" as const),
+    code: lacksRelay ? ("relay-unusable" as const) : ("relay-target" as const),
     path: ["hosts", host.name, key],
     message: `${quote(node)} cannot relay: ${why}`,
-    ...(fleet.hosts.has(node) ? usable(fleetPlan) : fleet.suggestName(node)),
+    ...(fleet.hosts.has(node) ? availableRelaysHint(fleetPlan) : fleet.suggestName(node)),
   }));
-  if (isLost && faults.length === 0) {
+  if (lacksRelay && faults.length === 0) {
     reports.push({
       code: "relay-unusable",
       path: ["hosts", host.name],
@@ -48,12 +51,16 @@ function targetRules(
   return reports;
 }
 
-function usable(plan: FleetPlan): { hint?: string } {
+function availableRelaysHint(plan: FleetPlan): { hint?: string } {
   if (plan.relays.length === 0) return {};
   return { hint: `relays of this fleet: ${plan.relays.slice(0, 5).join(", ")}` };
 }
 
-function unusable(node: string, fleet: CheckedInventory, plan: FleetPlan): string | undefined {
+function whyCannotRelay(
+  node: string,
+  fleet: CheckedInventory,
+  plan: FleetPlan,
+): string | undefined {
   if (plan.relays.includes(node)) return undefined;
   const host = fleet.hosts.get(node);
   const decision = plan.hosts.get(node);
@@ -64,12 +71,13 @@ function unusable(node: string, fleet: CheckedInventory, plan: FleetPlan): strin
   return "others cannot reach it";
 }
 
+/** Warns about a host that other nodes cannot dial on any enabled network path. */
 function pathRules(host: DeployHostPlan): Report[] {
   const { kind } = host.transport;
   if (kind !== "none" && kind !== "relay") return [];
-  const isOffPath = Object.values(host.addresses).some((address) => address !== null);
-  if (isOffPath && kind === "relay") return [];
-  const what = isOffPath
+  const hasUnusedAddress = Object.values(host.addresses).some((address) => address !== null);
+  if (hasUnusedAddress && kind === "relay") return [];
+  const problem = hasUnusedAddress
     ? "p2p_discovery.methods has none of the paths that lead here"
     : "no tailnet address, tunnel or public address";
   return [
@@ -79,9 +87,9 @@ function pathRules(host: DeployHostPlan): Report[] {
       atKey: true,
       message:
         kind === "relay"
-          ? `${what}: others reach this node through a relay only`
-          : `${what}: others cannot reach this node`,
-      hint: isOffPath ? "add the path to p2p_discovery.methods" : addressHint(host),
+          ? `${problem}: others reach this node through a relay only`
+          : `${problem}: others cannot reach this node`,
+      hint: hasUnusedAddress ? "add the path to p2p_discovery.methods" : addressHint(host),
     },
   ];
 }
@@ -93,11 +101,12 @@ function addressHint({ connection, networking }: DeployHostPlan): string {
 }
 
 /** Returns whether the plan's relays are hosts with `relay_capable`, not voters as a substitute. */
-function hasHub(fleet: CheckedInventory, plan: FleetPlan): boolean {
+function hasDedicatedRelay(fleet: CheckedInventory, plan: FleetPlan): boolean {
   return plan.relays.some((name) => fleet.hosts.get(name)?.relayCapable);
 }
 
-function votersRelay(deployed: readonly DeployHostPlan[], plan: FleetPlan): Report[] {
+/** Warns that the voters have to relay, because no host has `relay_capable: true`. */
+function votersAsRelaysRules(deployed: readonly DeployHostPlan[], plan: FleetPlan): Report[] {
   const clients = deployed.filter((host) => host.relay).map(({ name }) => name);
   const [first] = clients;
   if (first === undefined || plan.relays.length === 0) return [];
@@ -106,34 +115,35 @@ function votersRelay(deployed: readonly DeployHostPlan[], plan: FleetPlan): Repo
       code: "relay-voters",
       path: ["hosts", first],
       atKey: true,
-      message: `no deployed host has relay_capable: true, so the voters (${named(plan.relays)}) relay for ${named(clients)}`,
+      message: `no deployed host has relay_capable: true, so the voters (${shortList(plan.relays)}) relay for ${shortList(clients)}`,
       hint: "set relay_capable: true on a host that others can reach",
     },
   ];
 }
 
-function named(names: readonly string[]): string {
+function shortList(names: readonly string[]): string {
   const shown = names.slice(0, 5).join(", ");
   return names.length > 5 ? `${shown} and ${names.length - 5} more` : shown;
 }
 
-function oneProvider(deployed: readonly DeployHostPlan[], plan: FleetPlan): Report[] {
+/** Warns if the failure of one relay or one provider would cut off all hosts in relay mode. */
+function singleProviderRules(deployed: readonly DeployHostPlan[], plan: FleetPlan): Report[] {
   const providers = new Set(plan.relays.map((name) => plan.hosts.get(name)?.provider));
   const clients = deployed.filter((host) => host.relay).length;
   const [provider] = providers;
   const [first] = plan.relays;
   if (providers.size !== 1 || clients === 0 || first === undefined) return [];
-  const isAlone = plan.relays.length === 1;
+  const isOnlyRelay = plan.relays.length === 1;
   // Two hosts of unknown providers may be at different ones.
-  if (provider === "unknown" && !isAlone) return [];
-  const what = isAlone
+  if (provider === "unknown" && !isOnlyRelay) return [];
+  const problem = isOnlyRelay
     ? `${first} is the only relay`
     : `all relays (${plan.relays.slice(0, 5).join(", ")}) are at ${provider}`;
   return [
     {
       code: "relays-one-provider",
       path: ["hosts", first, "relay_capable"],
-      message: `${what}: its failure cuts off ${clients} relayed ${clients === 1 ? "host" : "hosts"}`,
+      message: `${problem}: its failure cuts off ${clients} relayed ${clients === 1 ? "host" : "hosts"}`,
       hint: "set relay_capable: true on a host of another provider",
     },
   ];

@@ -1,4 +1,4 @@
-/** Finds secrets in the file, which is in a repository and is copied to every host. */
+/** Warns about secrets in the inventory, because it is committed to a repository and copied to every host. */
 
 import { type Path, type Report } from "../finding";
 import { hasLogin } from "../logins";

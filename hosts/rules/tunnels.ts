@@ -1,4 +1,4 @@
-/** Rules about names of tunnels, checked before anything is created at Cloudflare. */
+/** Checks that the tunnels' DNS names are valid and unique, before anything is created at Cloudflare. */
 
 import { entryHostname, tunnelHostname, type TunnelNaming, whyUnusable } from "../plan/tunnelNames";
 import { quote, type Report } from "../finding";
@@ -6,7 +6,7 @@ import { type DeployHostPlan, type FleetPlan } from "../plan/types";
 
 const MAX_SHOWN = 5;
 
-/** @param naming undefined if there are no tunnels */
+/** Reports the tunnel names that cannot be used. `naming` is undefined if the fleet has no tunnels. */
 export function tunnelRules(plan: FleetPlan, naming: TunnelNaming | undefined): Report[] {
   if (!naming) return [];
   const deployed = [...plan.hosts.values()].filter((host) => host.action === "deploy");
@@ -25,7 +25,7 @@ export function tunnelRules(plan: FleetPlan, naming: TunnelNaming | undefined): 
       const hint = `choose a name with p2p_url, such as https://node-${host.number}.${naming.zone}`;
       reports.push({
         code: "tunnel-name",
-        ...place(host),
+        ...positionOfName(host),
         message: `its tunnel's name ${quote(hostname)} ${why}`,
         hint,
       });
@@ -34,30 +34,34 @@ export function tunnelRules(plan: FleetPlan, naming: TunnelNaming | undefined): 
     }
   }
   const entry = entryHostname(naming);
-  return [...reports, ...[...byName].flatMap((group) => collisions(...group, entry))];
+  return [
+    ...reports,
+    ...[...byName].flatMap(([hostname, hosts]) => collisions(hostname, hosts, entry)),
+  ];
 }
 
+/** Reports hosts that share a DNS name with each other, or with the entry (the tunnel that all voters serve). */
 function collisions(hostname: string, hosts: DeployHostPlan[], entry: string | null): Report[] {
   const isEntry = hostname === entry;
   if (hosts.length < 2 && !isEntry) return [];
   return hosts.map((host) => {
     const others = hosts.filter((other) => other !== host).map(({ name }) => quote(name));
     const more = others.length > MAX_SHOWN ? ` and ${others.length - MAX_SHOWN} more` : "";
-    const whose = [
+    const otherOwners = [
       ...(isEntry ? ["the fleet's entry"] : []),
       ...(others.length > 0 ? [`${others.slice(0, MAX_SHOWN).join(", ")}${more}`] : []),
     ];
     return {
       code: "tunnel-collision" as const,
-      ...place(host),
-      message: `its tunnel's name ${quote(hostname)} is also that of ${whose.join(" and ")}`,
+      ...positionOfName(host),
+      message: `its tunnel's name ${quote(hostname)} is also that of ${otherOwners.join(" and ")}`,
       hint: "give one of them another name with p2p_url",
     };
   });
 }
 
 /** Returns where the tunnel's name comes from in the file: `p2p_url`, or the host's key. */
-function place(host: DeployHostPlan): Pick<Report, "path" | "atKey"> {
+function positionOfName(host: DeployHostPlan): Pick<Report, "path" | "atKey"> {
   return host.addresses.cloudflare === null
     ? { path: ["hosts", host.name], atKey: true }
     : { path: ["hosts", host.name, "p2p_url"] };

@@ -1,27 +1,29 @@
-/** Rules about voters and their quorum. */
+/** Checks that the declared voters can vote, and that enough of them remain for a quorum. */
 
 import { type CheckedInventory } from "../checkedInventory";
 import { cite, type Path, quote, type Report } from "../finding";
 import { isRelayed } from "../plan/addresses";
 import { type FleetPlan } from "../plan/types";
-import { isUnroutable } from "../plan/voters";
+import { isUnroutable, quorumOf } from "../plan/voters";
 
 export function voterRules(fleet: CheckedInventory, plan: FleetPlan): Report[] {
-  const placeOf = placesOf(fleet);
+  const positionOf = voterPositions(fleet);
   return [
     ...duplicateVoters(fleet),
-    ...rejectedVoters(fleet, plan, placeOf),
-    ...weakVoters(fleet, plan, placeOf),
+    ...rejectedVoters(fleet, plan, positionOf),
+    ...weakVoters(fleet, plan, positionOf),
     ...legacyVoters(fleet, plan),
     ...quorumRules(fleet, plan),
     ...peerRules(fleet, plan),
   ];
 }
 
-type PlaceOf = (node: string) => Path;
+type PositionOf = (node: string) => Path;
 
-/** Returns a function that finds a declared voter's position: its first entry, or its flag. */
-function placesOf(fleet: CheckedInventory): PlaceOf {
+/**
+ * Returns a function that finds where a voter is declared: its first item in `p2p_voters`, or else its `p2p_voter` key.
+ */
+function voterPositions(fleet: CheckedInventory): PositionOf {
   const first = new Map<string, number>();
   for (const { node, index } of fleet.voters ?? []) {
     if (!first.has(node)) first.set(node, index);
@@ -49,21 +51,26 @@ function duplicateVoters(fleet: CheckedInventory): Report[] {
   });
 }
 
-function rejectedVoters(fleet: CheckedInventory, plan: FleetPlan, placeOf: PlaceOf): Report[] {
+function rejectedVoters(
+  fleet: CheckedInventory,
+  plan: FleetPlan,
+  positionOf: PositionOf,
+): Report[] {
   return plan.voters.rejected.map(({ node, reason }): Report => {
-    const path = placeOf(node);
-    const counts = "it stays in the declared number, so it counts against the quorum";
+    const path = positionOf(node);
+    const consequence = "it stays in the declared number, so it counts against the quorum";
     const host = plan.hosts.get(node);
     if (!host) {
-      const message = `${quote(node)} is not a host of the file; ${counts}`;
+      const message = `${quote(node)} is not a host of the file; ${consequence}`;
       return { code: "voter-unknown", path, message, ...fleet.suggestName(node) };
     }
     const code = isUnroutable(host) ? "voter-unroutable" : "voter-inactive";
-    return { code, path, message: `${quote(node)} cannot vote: ${cite(reason)}; ${counts}` };
+    return { code, path, message: `${quote(node)} cannot vote: ${cite(reason)}; ${consequence}` };
   });
 }
 
-function weakVoters(fleet: CheckedInventory, plan: FleetPlan, placeOf: PlaceOf): Report[] {
+/** Warns about voters that are likely to disappear or cannot lead. */
+function weakVoters(fleet: CheckedInventory, plan: FleetPlan, positionOf: PositionOf): Report[] {
   return plan.voters.effective.flatMap((node) => {
     const host = fleet.hosts.get(node);
     if (!host) return [];
@@ -74,7 +81,7 @@ function weakVoters(fleet: CheckedInventory, plan: FleetPlan, placeOf: PlaceOf):
     ];
     if (weaknesses.length === 0) return [];
     const message = `${quote(node)} ${weaknesses.join(", ")}: a weak voter`;
-    return [{ code: "voter-weak" as const, path: placeOf(node), message }];
+    return [{ code: "voter-weak" as const, path: positionOf(node), message }];
   });
 }
 
@@ -86,12 +93,12 @@ function legacyVoters(fleet: CheckedInventory, plan: FleetPlan): Report[] {
       code: "voters-legacy",
       path: ["hosts", first, "p2p_voter"],
       message: `there is no p2p_voters; the ${plan.voters.declared.length} hosts with p2p_voter: true are used`,
-      hint: `write p2p_voters: ${list(plan.voters.declared)}`,
+      hint: `write p2p_voters: ${yamlList(plan.voters.declared)}`,
     },
   ];
 }
 
-function list(names: readonly string[]): string {
+function yamlList(names: readonly string[]): string {
   const shown = names.slice(0, 25).map((name) => (/^[\w.-]+$/.test(name) ? name : quote(name)));
   return `[${shown.join(", ")}${names.length > 25 ? ", …" : ""}]`;
 }
@@ -120,7 +127,7 @@ function quorumRules(fleet: CheckedInventory, plan: FleetPlan): Report[] {
         message: `${effective.length} of ${declared.length} declared voters can vote, the quorum is ${quorum}: it cannot be reached, and no live voter is restarted`,
         hint:
           effective.length > 0
-            ? `with p2p_voters: ${list(effective)} the quorum would be ${Math.floor(effective.length / 2) + 1}`
+            ? `with p2p_voters: ${yamlList(effective)} the quorum would be ${quorumOf(effective.length)}`
             : "list deployed hosts in p2p_voters",
       },
     ];
@@ -134,7 +141,7 @@ function quorumRules(fleet: CheckedInventory, plan: FleetPlan): Report[] {
         message: `${effective.length} of ${declared.length} declared voters can vote, and the quorum is ${quorum}: the loss of one more ends it`,
         ...(plan.voters.rejected.length > 0
           ? {
-              hint: `with p2p_voters: ${list(effective)} the quorum would be ${Math.floor(effective.length / 2) + 1}`,
+              hint: `with p2p_voters: ${yamlList(effective)} the quorum would be ${quorumOf(effective.length)}`,
             }
           : {}),
       },
