@@ -26,7 +26,7 @@ export function installCommand(): Command {
       new Option("--check", "only check the Mac, and change nothing").conflicts("uninstall"),
     )
     .option("--uninstall", "remove the node; its data stays")
-    .option("--end-jobs", "also if that ends training")
+    .option("--end-jobs", "go ahead even if that ends a training job")
     .addOption(inventoryOption())
     .addOption(stackOption())
     .addHelpText(

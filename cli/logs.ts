@@ -31,8 +31,8 @@ export function logsCommand(): Command {
     .addHelpText(
       "after",
       notes(
-        "Of several hosts every line begins with its host. Control characters are removed, and passwords in addresses masked.",
-        "Exit codes: 0 printed, 1 no logs there, 2 wrong usage, 255 no login; of several hosts as for fleet exec.",
+        "With several hosts, every line begins with its host's name. Control characters are removed, and passwords in addresses masked.",
+        "Exit codes: 0 printed, 1 no logs there, 2 wrong usage, 255 no login; with several hosts, they are those of fleet exec.",
         "Example: fleet logs 'vast-*,h1' -f",
       ),
     )

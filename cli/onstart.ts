@@ -100,7 +100,8 @@ const schema = z.looseObject({ nodeKeys: keys, startKeys: keys });
  */
 function variables(provider: StartProvider, stack: string | undefined): Record<string, string> {
   const outputs = schema.safeParse(readFleetOutputs(stack, true));
-  if (!outputs.success) throw new UsageError("the stack's outputs have no keys of this program");
+  if (!outputs.success)
+    throw new UsageError("the stack's outputs have no keys with which machines can join the fleet");
   const { nodeKeys, startKeys } = outputs.data;
   const found = {
     P2P_START_KEY: nodeKeys[provider],

@@ -53,11 +53,14 @@ export function outputsCommand(): Command {
     .option("--from <file>", "JSON of `pulumi stack output --json`; - reads standard input")
     .option(
       "--host <name>",
-      "node-conf: only this host's, as the file's text; node: whose folder it is",
+      "the host whose node.conf is printed (--format node-conf), or whose folder is written (--format node)",
     )
-    .option("--out <folder>", "node: where to write it (default: NAME-node)")
+    .option("--out <folder>", "where --format node writes the folder (default: NAME-node)")
     .addOption(
-      new Option("--provider <name>", "onstart: whose machines it is for").choices(START_PROVIDERS),
+      new Option(
+        "--provider <name>",
+        "the provider whose machines run the script of --format onstart",
+      ).choices(START_PROVIDERS),
     )
     .addHelpText(
       "after",

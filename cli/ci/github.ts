@@ -79,7 +79,7 @@ export function gitHubOf(env: NodeJS.ProcessEnv): GitHub | undefined {
   if (!token)
     throw new UsageError(
       "GITHUB_TOKEN is not set",
-      "env: { GITHUB_TOKEN: ${{ github.token }} } gives it to the step",
+      "add this to the workflow's step: env: { GITHUB_TOKEN: ${{ github.token }} }",
     );
   const repositoryApi: Api = {
     name: "GitHub",
@@ -90,7 +90,7 @@ export function gitHubOf(env: NodeJS.ProcessEnv): GitHub | undefined {
       "x-github-api-version": "2022-11-28",
     },
     needs:
-      "the job needs permissions pull-requests: write, for drift issues: write, and a fork has neither",
+      "the job needs permissions pull-requests: write (or issues: write, to report drift); a pull request from a fork gets neither",
   };
   const event = readEvent(env["GITHUB_EVENT_PATH"]);
   const number = event.pull_request?.number;

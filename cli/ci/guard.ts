@@ -23,7 +23,7 @@ export async function guardInCi(options: GuardOptions): Promise<number> {
   const deployment = forgeOf(process.env)?.deployment;
   if (deployment === undefined)
     throw new UsageError(
-      "this is no job of GitHub Actions or GitLab CI",
+      "this is not a job of GitHub Actions or GitLab CI",
       "elsewhere, run fleet up without --yes: it asks before it deploys",
     );
   const { allowed, reason } = await judgeDeployment(deployment, options);

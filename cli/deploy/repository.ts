@@ -47,7 +47,7 @@ export async function withTarget<T>(
       return await work({ commit: ref.toLowerCase(), name: null }, () => Promise.resolve(null));
     throw new UsageError(
       `cannot read ${clone.url}: ${failure}`,
-      "a full ID of 40 digits needs no answer from the repository",
+      "give the commit's full ID of 40 digits, which works even if the repository cannot be reached",
     );
   } finally {
     clone.remove();

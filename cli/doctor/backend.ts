@@ -144,7 +144,8 @@ async function openConfig(
     const entries = Object.entries(parsed.data);
     const values = new Map(entries.map(([key, { value = "" }]) => [key, value]));
     const secrets = entries.flatMap(([, { secret, value = "" }]) => (secret ? [value] : []));
-    const message = secrets.length > 0 ? "the stack's secrets open" : "no encrypted settings";
+    const message =
+      secrets.length > 0 ? "the stack's secrets can be decrypted" : "no encrypted settings";
     return { check: ok("decryption", message), config: { values, secrets } };
   } catch (error) {
     const why = reasonOf(error);

@@ -251,7 +251,10 @@ function repair(situation: Situation): Check[] {
   }
   const { silentMinutes } = settings.repair;
   if (passMinutes === undefined)
-    return [confirmed, skipped("timer", "no voter has told when the last pass ran")];
+    return [
+      confirmed,
+      skipped("timer", "no voter has reported when the last pass of fleet repair ran"),
+    ];
   return [
     confirmed,
     passMinutes !== null && passMinutes <= silentMinutes

@@ -25,7 +25,10 @@ export interface EnableOptions extends InventoryOptions {
 
 export async function runEnable(words: readonly string[], options: EnableOptions): Promise<void> {
   const { file, planOptions, reportFaults } = loadStackContext(options.file, options, NETWORK);
-  if (file === "-") throw new UsageError("--file: the inventory is edited, so a file is needed");
+  if (file === "-")
+    throw new UsageError(
+      "--file: the inventory is edited, so a file is needed instead of standard input",
+    );
   if (options.path?.trim() === "") throw new UsageError("--path: expected a folder on the hosts");
   const before = readInventory(file);
   const planned = planOrErrors(before, file, planOptions);

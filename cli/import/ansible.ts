@@ -7,7 +7,7 @@ import { readForeignText } from "../inventoryFile";
 import { loginSettingsIn, sourcesIn, VarsFolder } from "./ansibleFiles";
 import { readIni } from "./ansibleIni";
 import { AnsibleInventory, type Variables } from "./ansibleInventory";
-import { hostOf } from "./ansibleLogin";
+import { importAnsibleHost } from "./ansibleLogin";
 import { isVault } from "./ansibleValues";
 import { asMapping, parseYaml, readYaml } from "./ansibleYaml";
 import { type Imported } from "./importedHost";
@@ -107,6 +107,8 @@ function importInventory(
     ];
     hosts.set(name, Object.assign({}, ...layers) as Variables);
   }
-  const imported = [...hosts.keys()].map((name) => hostOf(name, { hosts, localUser, ignored }));
+  const imported = [...hosts.keys()].map((name) =>
+    importAnsibleHost(name, { hosts, localUser, ignored }),
+  );
   return { hosts: imported, ignored: [...ignored].sort() };
 }

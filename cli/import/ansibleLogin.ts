@@ -31,7 +31,10 @@ export interface Context {
   readonly ignored: Set<string>;
 }
 
-export function hostOf(name: string, { hosts, localUser, ignored }: Context): ImportedHost {
+export function importAnsibleHost(
+  name: string,
+  { hosts, localUser, ignored }: Context,
+): ImportedHost {
   const variables = hosts.get(name) ?? {};
   for (const key of Object.keys(variables)) if (!KNOWN.has(key)) ignored.add(key);
   const textOf = (keys: readonly string[]): string | undefined => {

@@ -9,7 +9,10 @@ export function initCommand(): Command {
     .description("Write a project of your own: program, settings, inventory and CI workflow.")
     .argument("[folder]", "folder; created if it is missing", ".")
     .option("--from <file>", "hosts to start with: an Ansible inventory or an ssh_config")
-    .option("--hosts <patterns>", "those that run the daemon, such as 'hub-*' (default: one)")
+    .option(
+      "--hosts <patterns>",
+      "the imported hosts that run the daemon, such as 'hub-*' (default: one)",
+    )
     .option("--path <folder>", "their ringrift_path (default: ~/ringrift/ai-service)")
     .option("--repository <url>", "Git repository from which hosts get the daemon's code")
     .option("--commit <name>", "its commit ID, branch or tag (default: HEAD)")

@@ -41,7 +41,8 @@ function ask(repository: string, name: string): string {
     ["ls-remote", "--", repository, ...refs],
     { encoding: "utf8", timeout: SECONDS * 1000 },
   );
-  const hint = "--commit with a full ID of 40 digits needs no answer from the repository";
+  const hint =
+    "--commit with a full ID of 40 digits works even if the repository cannot be reached";
   if (error || status !== 0)
     throw new UsageError(
       `cannot read ${repository}: ${error?.message ?? stderr.trim().split("\n")[0]}`,

@@ -65,7 +65,7 @@ function summary(
   if (from === to) return `${file} is changed; ${to} stays the leader`;
   const move = from === null ? `makes ${to} the leader` : `moves the leader from ${from} to ${to}`;
   const restarts = isSparing
-    ? "no worker to which copies bring its training files"
+    ? "no worker that gets its training files through p2p:copies"
     : "every daemon once";
   return `${file} is changed; the next up ${move}, and restarts ${restarts}`;
 }

@@ -19,7 +19,7 @@ export function leaderCommand(): Command {
     .addOption(inventoryOption())
     .addOption(stackOption())
     .option("--controller <host>", "the host on which this runs")
-    .option("--parallel <n>", "scripts at the same time", "64")
+    .option("--parallel <n>", "how many hosts are probed at the same time", "64")
     .addOption(probeSecondsOption())
     .addHelpText(
       "after",

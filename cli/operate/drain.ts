@@ -36,7 +36,7 @@ interface DrainResult extends HostResult {
 const SHOWN_FILES = 10;
 const COPY_FIRST = "Copy what you need before you give this machine back.";
 const STILL_WRITTEN =
-  "These were written since, or are databases in use, of which the leader has a snapshot.";
+  "These were written since the copy, or are databases in use. The leader has a snapshot of those databases.";
 const INTERRUPT_NOTICE = "no longer waiting; the drain stays until `fleet drain --end`";
 
 /**

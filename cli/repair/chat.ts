@@ -77,7 +77,7 @@ export function pingWatchdog(config: StackConfig): Promise<string[]> {
 async function post(config: StackConfig, key: string, json: object): Promise<string[]> {
   const url = config.get(key)?.trim();
   if (!url) return [];
-  if (!URL.canParse(url)) return [`${key}: it is no URL`];
+  if (!URL.canParse(url)) return [`${key}: it is not a URL`];
   try {
     const { ok, status } = await sendRequest(url, { method: "POST", json, deadline: DEADLINE_MS });
     return ok ? [] : [`${key}: status ${status}`];

@@ -35,7 +35,7 @@ export function rememberedFailover(
     if (!(error instanceof UsageError)) throw error;
     if (failover)
       process.stderr.write(
-        `fleet: assuming the inventory's leader, because the stack cannot tell of a failover (${error.message})\n`,
+        `fleet: assuming the inventory's leader, because the stack could not be checked for a failover (${error.message})\n`,
       );
     return undefined;
   }

@@ -236,6 +236,6 @@ function pathFrom(folder: string, path: string): string {
 export function probeSecondsOption(): Option {
   return new Option(
     "--seconds <n>",
-    "longest probe of a host that answers slowly (default: p2p:probeSeconds)",
+    "time limit for probing a host that answers slowly (default: p2p:probeSeconds)",
   );
 }

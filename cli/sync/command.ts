@@ -85,7 +85,7 @@ function providerCommand(name: ProviderName): Command {
   if (name === "hetzner")
     command.option(
       "--currency <code>",
-      `of the account, which the list does not name (default: as in the file, else ${HETZNER_CURRENCY})`,
+      `the currency of the account's prices, which the list does not name (default: as in the file, else ${HETZNER_CURRENCY})`,
     );
   return command;
 }

@@ -98,7 +98,7 @@ function gapLines(provider: ProviderName, { gaps }: InstanceList, isFetched: boo
     ...gaps.map(
       ({ reason, isCertain }) => `the list ${isCertain ? "is" : "may be"} incomplete: ${reason}`,
     ),
-    `no host is marked for being absent from it. ${advice}`,
+    `no host is marked as gone for being absent from it. ${advice}`,
   ];
 }
 

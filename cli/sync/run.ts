@@ -205,7 +205,8 @@ function report(
       ? []
       : [`${alike.join(", ")}: their devices have the same name; write tailscale_ip by hand`]),
     ...unclaimed.map(
-      (device) => `no host in use of ${file}: ${describe(device)}, ${device.tags.join(" ")}`,
+      (device) =>
+        `this device belongs to no host in use of ${file}: ${describe(device)}, ${device.tags.join(" ")}`,
     ),
     ...(unknown.length === 0
       ? []

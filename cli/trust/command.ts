@@ -35,7 +35,9 @@ export function trustCommand(): Command {
         );
       if (options.renew !== undefined) {
         if (options.all || options.json || hosts.length + options.replace.length > 0)
-          throw new UsageError("--renew goes with one host, and with --file or --stack alone");
+          throw new UsageError(
+            "--renew goes with one host, and accepts no other option except --file or --stack",
+          );
         const { renewHostKeys } = await import("./renew");
         return renewHostKeys(options.renew, options);
       }

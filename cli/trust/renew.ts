@@ -59,7 +59,7 @@ export async function renewHostKeys(name: string, options: InventoryOptions): Pr
   const shown = parsed ? `${parsed.type} ${fingerprint(parsed)}` : key;
   process.stdout.write(
     `${name}: has new host keys, recorded in ${file}: ${shown}\n` +
-      "Commit the file: whoever has the old key pinned refuses the host until then.\n",
+      "Commit the file: other checkouts still pin the old key, and refuse the host until they get this change.\n",
   );
 }
 

@@ -27,7 +27,10 @@ export interface TrustOptions {
 
 export async function runTrust(names: readonly string[], options: TrustOptions): Promise<void> {
   const { file, planOptions, reportFaults } = loadStackContext(options.file, options);
-  if (file === "-") throw new UsageError("--file: the keys are recorded, so a file is needed");
+  if (file === "-")
+    throw new UsageError(
+      "--file: the keys are recorded in the inventory, so a file is needed instead of standard input",
+    );
   const text = readInventory(file);
   const planned = planOrErrors(text, file, planOptions);
   if (!planned) return;

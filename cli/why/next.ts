@@ -99,7 +99,7 @@ export function nextStep(
   if (work?.idle && work.excused === null && leader !== undefined)
     return explanation.leaderIsSelfManaged
       ? step(
-          `no limit keeps jobs away, but ${leader} refuses new hosts until its folder is installed; to see whether it is`,
+          `no limit keeps jobs away, but ${leader} refuses new hosts until its folder is installed; to see whether that installation is pending`,
           commands.inVotersStack().withStack("preview"),
         )
       : step("no limit keeps jobs away; read the leader's log", commands.fleet("logs", leader));
