@@ -32,7 +32,7 @@ run() {
 build() {
   say "fleet lab setup (minutes, once; see .cache/setup.txt)"
   FLEET_PULUMI_DOWNLOAD=off GOGC=400 GOMEMLIMIT=1500MiB \
-    node bin/fleet.js lab setup --with=tailnet,pulumi,monitoring >.cache/setup.txt 2>&1 </dev/null ||
+    node bin/fleet.js lab setup --with=tailnet,cloudflare,pulumi,monitoring >.cache/setup.txt 2>&1 </dev/null ||
     say "not all of it could be built here; tests that need the rest are skipped by name, or build it themselves"
 }
 

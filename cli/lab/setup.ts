@@ -28,6 +28,10 @@ export function setupCommand(): Command {
             const { fillTailnetCache } = await import("../../lab/fleet/tailnetCache");
             shown.step(`ready: ${(await fillTailnetCache(shown)).mirror}`);
           }
+          if (parts.includes("cloudflare")) {
+            const { fillCloudflaredCache } = await import("../../lab/fleet/cloudflaredCache");
+            shown.step(`ready: ${await fillCloudflaredCache(shown)}`);
+          }
           if (parts.includes("monitoring")) {
             const { fillMonitoringCache } = await import("../../lab/fleet/monitoringCache");
             shown.step(`ready: ${await fillMonitoringCache(shown)}`);

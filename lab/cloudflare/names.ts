@@ -13,7 +13,7 @@ export const LAB_ZONE = "fleet.example";
 export const API_PORT = 8082;
 export const EDGE_PORT = 443;
 export const DNS_PORT = 53;
-/** Port for connectors: TCP, and UDP for those that try QUIC first. */
+/** The TCP port for connectors. */
 export const CONNECTOR_PORT = 7844;
 
 /** Names that connectors resolve, and the name that they expect in the certificate. */

@@ -5,7 +5,7 @@ import { type ApiServer, apiServer } from "./api/server";
 import { certificateFiles, isCovered, readPair } from "./certificates";
 import { dnsTcpServer, dnsUdpServer } from "./dns/server";
 import { Connectors } from "./edge/connectors";
-import { connectorServer, reachabilityServer } from "./edge/connectorServer";
+import { connectorServer } from "./edge/connectorServer";
 import { edgeServer } from "./edge/front";
 import { API_PORT, CONNECTOR_PORT, DNS_PORT, EDGE_PORT } from "./names";
 
@@ -16,6 +16,8 @@ export interface StandInArgs {
   readonly folder: string;
   /** An API token with all permissions. */
   readonly apiToken: string;
+  /** The path of the program that registers connectors. It is needed only when one dials. */
+  readonly registrar: string;
   /** @default the real ones; 0 for any free port */
   readonly ports?: Readonly<Record<"api" | "connectors" | "dns" | "edge", number>>;
 }
@@ -44,7 +46,7 @@ export async function startStandIn(args: StandInArgs): Promise<StandIn> {
 
   const api = apiServer(account, connectors);
   const edge = edgeServer(account, connectors, { ...readPair(files.edge), covers });
-  const dial = connectorServer(connectors, readPair(files.connectors));
+  const dial = connectorServer(connectors, readPair(files.connectors), args.registrar);
   const dns = dnsTcpServer(account, address);
   const servers = [api.server, edge, dial, dns];
   const listen = async (server: (typeof servers)[number], port: number): Promise<number> => {
@@ -58,20 +60,14 @@ export async function startStandIn(args: StandInArgs): Promise<StandIn> {
     connectors: await listen(dial, wanted.connectors),
     dns: await listen(dns, wanted.dns),
   };
-  const datagrams = [
-    { socket: dnsUdpServer(account, address), port: ports.dns },
-    { socket: reachabilityServer(), port: ports.connectors },
-  ];
-  for (const { socket, port } of datagrams) {
-    socket.bind(port, address);
-    await once(socket, "listening");
-  }
+  const datagrams = dnsUdpServer(account, address).bind(ports.dns, address);
+  await once(datagrams, "listening");
 
   const close = async (): Promise<void> => {
     connectors.end();
     api.server.closeAllConnections();
     edge.closeAllConnections();
-    datagrams.forEach(({ socket }) => socket.close());
+    datagrams.close();
     await Promise.all(
       servers.map((server) => new Promise((resolve) => server.close(() => resolve(null)))),
     );

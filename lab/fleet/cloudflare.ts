@@ -1,22 +1,18 @@
 import { createHash, randomBytes } from "node:crypto";
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { certificateFiles, makeCertificates, subjectHash } from "../cloudflare/certificates";
 import { API_PORT, LAB_ACCOUNT_ID, LAB_ZONE, LAB_ZONE_ID } from "../cloudflare/names";
 import { type HostFile } from "../hosts/files";
 import { bundled, startInLab } from "./background";
+import { CLOUDFLARED_VERSION, cloudflaredProgram } from "./cloudflaredCache";
 import { enterLab } from "./enter";
 import { type LabDirectory } from "./labDirectory";
 import { LAB_ADDRESS, MIRROR } from "./network";
-import { projectRoot } from "../../components/projectRoot";
-import { run, runChecked } from "./run";
+import { run } from "./run";
 
-/** Versions of the connector in the mirror: the current one, and an older one. */
-export const CONNECTOR_VERSIONS = ["2026.8.2", "2026.7.1"] as const;
-const ARCHITECTURES = { x86_64: "amd64", aarch64: "arm64" } as const;
-
-/** SHA-256 of a connector's binary, by architecture. */
-export type Checksums = Readonly<Record<keyof typeof ARCHITECTURES, string>>;
+/** The SHA-256 of cloudflared, which the lab builds for this machine's architecture only. */
+export type Checksums = Readonly<Partial<Record<"x86_64" | "aarch64", string>>>;
 
 /** A lab's Cloudflare, for tests and the program. */
 export interface CloudflareLab {
@@ -91,12 +87,13 @@ export function cloudflareSettings(directory: LabDirectory): {
   const cloudflare = findCloudflare(directory);
   if (cloudflare === null) return { config: {}, env: {} };
   const { apiUrl, apiToken, accountId, zone, zoneId, checksums } = cloudflare;
-  const version = CONNECTOR_VERSIONS[0];
+  const [version = ""] = Object.keys(checksums);
   const cloudflared = { version, sha256: checksums[version] };
   const config = {
     "cloudflare:baseUrl": apiUrl,
     "p2p:mirror": MIRROR,
-    "p2p:cloudflare": { accountId, zone, zoneId, cloudflared },
+    // The edge has no QUIC, so with `auto` every start of a connector would wait for its fallback.
+    "p2p:cloudflare": { accountId, zone, zoneId, cloudflared, protocol: "http2" },
   };
   return { config, env: { CLOUDFLARE_API_TOKEN: apiToken } };
 }
@@ -107,23 +104,16 @@ export function cloudflareSecret(directory: LabDirectory): string | null {
   return existsSync(file) ? file : null;
 }
 
-/** Builds the stand-in connector, at the vendor's path in the mirror. */
-async function buildConnectors(directory: LabDirectory): Promise<Record<string, Checksums>> {
-  const script = join(projectRoot(), "lab", "cloudflare", "connector", "build.py");
-  const build = async (version: string, machine: keyof typeof ARCHITECTURES): Promise<string> => {
-    const arch = ARCHITECTURES[machine];
-    const path = `cloudflare/cloudflared/releases/download/${version}/cloudflared-linux-${arch}`;
-    const file = join(directory.mirror(), path);
-    await runChecked("stand-in connector", ["python3", script, file, version, arch]);
-    const digest = createHash("sha256").update(readFileSync(file)).digest("hex");
-    writeFileSync(`${file}.sha256`, `${digest}\n`);
-    return digest;
-  };
-  const entries = CONNECTOR_VERSIONS.map(async (version) => {
-    const [x86, arm] = await Promise.all([build(version, "x86_64"), build(version, "aarch64")]);
-    return [version, { x86_64: x86, aarch64: arm }] as const;
-  });
-  return Object.fromEntries(await Promise.all(entries));
+/** Puts cloudflared into the lab's mirror at the vendor's path, and returns its checksum by version. */
+function mirrorCloudflared(directory: LabDirectory): Record<string, Checksums> {
+  const [machine, arch] = process.arch === "arm64" ? ["aarch64", "arm64"] : ["x86_64", "amd64"];
+  const release = `cloudflare/cloudflared/releases/download/${CLOUDFLARED_VERSION}`;
+  const file = join(directory.mirror(), release, `cloudflared-linux-${arch}`);
+  mkdirSync(dirname(file), { recursive: true });
+  symlinkSync(cloudflaredProgram("cloudflared"), file);
+  const digest = createHash("sha256").update(readFileSync(file)).digest("hex");
+  writeFileSync(`${file}.sha256`, `${digest}\n`);
+  return { [CLOUDFLARED_VERSION]: { [machine]: digest } };
 }
 
 /** Files that make a host use the lab's DNS and trust its certificate authority. */
@@ -160,11 +150,14 @@ export async function startCloudflare(
   const token = randomBytes(30).toString("base64url");
   writeFileSync(join(folder, "api-token"), token, { mode: 0o600 });
   writeFileSync(join(folder, "tunnel-secret"), randomBytes(32).toString("hex"), { mode: 0o600 });
-  const [checksums] = await Promise.all([
-    buildConnectors(directory),
-    makeCertificates(folder, LAB_ZONE),
-  ]);
-  const argv = [...bundled("lab/cloudflare/main.ts"), LAB_ADDRESS, folder];
+  const checksums = mirrorCloudflared(directory);
+  await makeCertificates(folder, LAB_ZONE);
+  const argv = [
+    ...bundled("lab/cloudflare/main.ts"),
+    LAB_ADDRESS,
+    folder,
+    cloudflaredProgram("registrar"),
+  ];
   await startInLab("Cloudflare", init, join(folder, "log"), argv, join(folder, "ready"));
   writeFileSync(join(folder, "checksums.json"), JSON.stringify(checksums));
   return hostFiles(certificateFiles(folder).ca.cert, base);

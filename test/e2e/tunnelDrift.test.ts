@@ -1,6 +1,7 @@
 import { LAB_ACCOUNT_ID, LAB_ZONE } from "../../lab/cloudflare/names";
 import { tunnelSecret, tunnelToken } from "../../components/tunnels/token";
 import { eventually } from "../eventually";
+import { whyNoCloudflared } from "../lab/cloudflare/closedNetwork";
 import { RECORDS } from "../lab/cloudflare/loopback";
 import {
   APPS,
@@ -149,10 +150,11 @@ it("is detected on every object and repaired, and foreign objects are not change
   // Rotation disconnects a connector that uses the old secret, and it cannot reconnect.
   const id = (await objects.ours(TUNNELS))[name("h1")] ?? "";
   const secret = tunnelSecret(STACK_SECRET, "node:h1", 1);
-  const thief = await stack.cloudflare.connector(tunnelToken(LAB_ACCOUNT_ID, id, secret));
-  await thief.ready();
   const connections = () => objects.ask("GET", `${TUNNELS}/${id}/connections`);
-  expect(await connections()).not.toEqual([]);
+  if (whyNoCloudflared() === null) {
+    await (await stack.cloudflare.connector(tunnelToken(LAB_ACCOUNT_ID, id, secret))).ready();
+    expect(await connections()).not.toEqual([]);
+  }
   Object.assign(stack.settings, {
     ...{ tokenGeneration: 2, accessGeneration: 2, accessOverlap: false },
   });

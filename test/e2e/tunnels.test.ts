@@ -14,7 +14,7 @@ import {
 } from "./tunnelFleet";
 import { type TunnelLab } from "./tunnelLab";
 
-// Not covered: the real Cloudflare; its API, edge, DNS and connector are stand-ins here.
+// Not covered: the real Cloudflare; its API, edge and DNS are stand-ins here.
 
 const why = whyNoLab(machineFacts());
 const onLab = why === null ? describe : describe.skip;

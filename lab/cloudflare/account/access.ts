@@ -26,8 +26,6 @@ export interface Application {
   /** Fields as given, with the API's names. */
   fields: Record<string, unknown>;
   policies: PolicyReference[];
-  readonly createdAt: string;
-  updatedAt: string;
 }
 
 export interface ServiceToken {
@@ -45,8 +43,6 @@ export interface ServiceToken {
   expiresAt: number | null;
   enabled: boolean;
   readonly createdAt: string;
-  updatedAt: string;
-  lastSeenAt: string | null;
 }
 
 /** Whether a service token with this secret is valid now. */

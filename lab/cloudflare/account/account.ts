@@ -8,6 +8,11 @@ export interface Zone {
   readonly id: string;
   readonly name: string;
   readonly createdOn: string;
+  /** @default "active" */
+  readonly status?: "initializing" | "pending" | "active" | "moved";
+  readonly paused?: boolean;
+  /** The zone's owner, if that is another account to which the tokens have access. */
+  readonly accountId?: string;
 }
 
 /** The state of one Cloudflare account, kept in memory. */
@@ -20,6 +25,8 @@ export class Account {
   readonly applications = new Map<string, Application>();
   readonly policies = new Map<string, Policy>();
   readonly serviceTokens = new Map<string, ServiceToken>();
+  /** Access refuses every request of an account that has not enabled Zero Trust. */
+  hasZeroTrust = true;
   limits: Limits = { ...DEFAULT_LIMITS };
 
   constructor(zone = { id: LAB_ZONE_ID, name: LAB_ZONE }, id = LAB_ACCOUNT_ID) {

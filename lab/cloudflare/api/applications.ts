@@ -37,7 +37,7 @@ function readFields(account: Account, body: ApiRequest["body"]): Record<string, 
     throw refuse(400, 12130, `access.api.error.invalid_request: domain does not belong to zone`);
   }
   fields["domain"] = domains[0];
-  fields["self_hosted_domains"] = domains;
+  delete fields["self_hosted_domains"];
   fields["destinations"] ??= domains.map((uri) => ({ type: "public", uri }));
   return fields;
 }
@@ -59,7 +59,6 @@ function readPolicies(account: Account, body: ApiRequest["body"]): PolicyReferen
 export function applicationRoutes(account: Account): Route[] {
   const show = (application: Application): Record<string, unknown> => ({
     id: application.id,
-    uid: application.id,
     aud: application.aud,
     ...application.fields,
     policies: [...application.policies]
@@ -68,8 +67,6 @@ export function applicationRoutes(account: Account): Route[] {
         const policy = account.policies.get(id);
         return policy === undefined ? [] : [{ ...showPolicy(account, policy), precedence }];
       }),
-    created_at: application.createdAt,
-    updated_at: application.updatedAt,
   });
   const find = ({ params }: ApiRequest): Application => {
     const application = account.applications.get(params["app"] ?? "");
@@ -108,14 +105,11 @@ export function applicationRoutes(account: Account): Route[] {
       if (account.applications.size >= account.limits.applications) {
         throw invalid("the account has as many applications as it can have");
       }
-      const now = new Date().toISOString();
       const application: Application = {
         id: randomUUID(),
         aud: randomBytes(32).toString("hex"),
         fields,
         policies,
-        createdAt: now,
-        updatedAt: now,
       };
       account.applications.set(application.id, application);
       return { result: show(application) };
@@ -128,7 +122,7 @@ export function applicationRoutes(account: Account): Route[] {
       const fields = readFields(account, request.body);
       const policies = readPolicies(account, request.body);
       assertFree(fields, application);
-      Object.assign(application, { fields, policies, updatedAt: new Date().toISOString() });
+      Object.assign(application, { fields, policies });
       return { result: show(application) };
     }),
 

@@ -73,6 +73,8 @@ export function apiServer(account: Account, connectors: Connectors): ApiServer {
       const { route: target, params } = found;
       if (target.needs !== null && !may(token, target.needs)) throw notAllowed();
       if ((params["account"] ?? account.id) !== account.id) throw notAllowed();
+      if (path.includes("/access/") && !account.hasZeroTrust)
+        throw refuse(403, 9999, "access.api.error.not_enabled: Access is not enabled.");
       const body = await readBody(request);
       const answer: Answer = target.handle({ params, query: url.searchParams, body });
       if (fault !== undefined) return refusal(fault, request);

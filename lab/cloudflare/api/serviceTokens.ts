@@ -23,9 +23,6 @@ function showToken(token: ServiceToken): Record<string, unknown> {
     previous_client_secret_expires_at:
       token.previous === null ? null : new Date(token.previous.expiresAt).toISOString(),
     expires_at: token.expiresAt === null ? null : new Date(token.expiresAt).toISOString(),
-    last_seen_at: token.lastSeenAt,
-    created_at: token.createdAt,
-    updated_at: token.updatedAt,
   };
 }
 
@@ -55,8 +52,9 @@ export function serviceTokenRoutes(account: Account): Route[] {
     }
     return token;
   };
+  // The schema promises no expiry beside a new secret.
   const withSecret = (token: ServiceToken): { result: unknown } => ({
-    result: { ...showToken(token), client_secret: token.clientSecret },
+    result: { ...showToken(token), expires_at: undefined, client_secret: token.clientSecret },
   });
   const base = "/accounts/:account/access/service_tokens";
   const one = `${base}/:token`;
@@ -87,8 +85,6 @@ export function serviceTokenRoutes(account: Account): Route[] {
         expiresAt,
         enabled: body["enabled"] !== false,
         createdAt: now,
-        updatedAt: now,
-        lastSeenAt: null,
       };
       account.serviceTokens.set(token.id, token);
       return withSecret(token);
@@ -116,7 +112,6 @@ export function serviceTokenRoutes(account: Account): Route[] {
         token.previous.expiresAt = previousExpiresAt;
       }
       token.secretVersion = version;
-      token.updatedAt = new Date().toISOString();
       return isRotation ? withSecret(token) : { result: showToken(token) };
     }),
 
@@ -124,14 +119,12 @@ export function serviceTokenRoutes(account: Account): Route[] {
       const token = find(request);
       rotate(token, readPreviousExpiry(request.body));
       token.secretVersion += 1;
-      token.updatedAt = new Date().toISOString();
       return withSecret(token);
     }),
 
     route("POST", `${one}/refresh`, "access:edit", (request) => {
       const token = find(request);
       token.expiresAt = expiry(token.duration, Date.now());
-      token.updatedAt = new Date().toISOString();
       return { result: showToken(token) };
     }),
 

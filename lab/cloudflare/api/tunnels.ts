@@ -25,13 +25,11 @@ export function showTunnel(
     created_at: tunnel.createdAt,
     deleted_at: tunnel.deletedAt,
     name: tunnel.name,
-    connections,
     conns_active_at: connections.length > 0 ? tunnel.activeAt : null,
     conns_inactive_at: connections.length > 0 ? null : tunnel.inactiveAt,
     tun_type: "cfd_tunnel",
     metadata: {},
     status: statusOf(tunnel, connections),
-    remote_config: tunnel.configSrc === "cloudflare",
     config_src: tunnel.configSrc,
   };
 }
@@ -74,9 +72,9 @@ export function tunnelRoutes(account: Account, connectors: Connectors): Route[] 
   const one = `${base}/:tunnel`;
   return [
     route("GET", base, "tunnel:read", ({ query }) => {
-      const isDeleted = query.get("is_deleted");
+      const isDeleted = query.get("is_deleted") ?? "false";
       const list = [...account.tunnels.values()]
-        .filter(({ deletedAt }) => isDeleted === null || `${deletedAt !== null}` === isDeleted)
+        .filter(({ deletedAt }) => `${deletedAt !== null}` === isDeleted)
         .filter(({ name }) => (query.get("name") ?? name) === name)
         .filter(({ name }) => name.startsWith(query.get("include_prefix") ?? ""))
         .filter(({ id }) => (query.get("uuid") ?? id) === id)

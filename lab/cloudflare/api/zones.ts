@@ -17,8 +17,8 @@ export function zoneRoutes(account: Account): Route[] {
   const show = (zone: Zone): Record<string, unknown> => ({
     id: zone.id,
     name: zone.name,
-    status: "active",
-    paused: false,
+    status: zone.status ?? "active",
+    paused: zone.paused ?? false,
     type: "full",
     development_mode: 0,
     name_servers: ["ns1.lab.example", "ns2.lab.example"],
@@ -28,11 +28,9 @@ export function zoneRoutes(account: Account): Route[] {
     created_on: zone.createdOn,
     modified_on: zone.createdOn,
     activated_on: zone.createdOn,
-    account: { id: account.id, name: "lab" },
+    account: { id: zone.accountId ?? account.id, name: "lab" },
     owner: { id: null, type: "user", email: null },
     meta: { step: 4, custom_certificate_quota: 0, page_rule_quota: 3, phishing_detected: false },
-    plan: { id: "0feeeeeeeeeeeeeeeeeeeeeeeeeeeeee", name: "Free Website", legacy_id: "free" },
-    permissions: [],
   });
   return [
     route("GET", "/zones", "zone:read", ({ query }) => {
@@ -40,8 +38,8 @@ export function zoneRoutes(account: Account): Route[] {
       const status = query.get("status");
       const list = account.zones
         .filter(({ name }) => (wanted.name ?? name) === name)
-        .filter(() => (wanted.account ?? account.id) === account.id)
-        .filter(() => (status ?? "active") === "active");
+        .filter(({ accountId = account.id }) => (wanted.account ?? accountId) === accountId)
+        .filter((zone) => status === null || status === (zone.status ?? "active"));
       return { list: list.map(show), perPage: 20 };
     }),
     route("GET", "/zones/:zone", "zone:read", (request) => ({

@@ -10,6 +10,8 @@ const NXDOMAIN = 3;
 const REFUSED = 5;
 /** TTL in seconds for records set to automatic (Cloudflare: 300). */
 const AUTOMATIC_TTL = 300;
+/** Resolvers may remember for this many seconds that a name does not exist. */
+const NEGATIVE_TTL = 1800;
 
 type Found = { readonly answers: readonly Answer[]; readonly exists: boolean };
 
@@ -28,7 +30,8 @@ function connectorNames(name: string, type: string, edge: string): Found {
   }
   if (!CONNECTOR_REGIONS.includes(name)) return NOTHING;
   const address: Answer = { name, type: "A", ttl: AUTOMATIC_TTL, data: edge };
-  return { exists: true, answers: type === "A" ? [address] : [] };
+  // cloudflared wants an address for each of its four connections, and spare ones. The lab repeats its only one.
+  return { exists: true, answers: type === "A" ? Array<Answer>(4).fill(address) : [] };
 }
 
 /** Answers from the account's records; proxied ones resolve to the edge. */
@@ -62,7 +65,7 @@ function soa(zone: string): Answer {
   return {
     name: zone,
     type: "SOA",
-    ttl: 60,
+    ttl: NEGATIVE_TTL,
     data: {
       mname: "ns1.lab.example",
       rname: "dns.lab.example",
@@ -70,8 +73,7 @@ function soa(zone: string): Answer {
       refresh: 10_000,
       retry: 2_400,
       expire: 604_800,
-      // TTL in seconds of negative answers; short, because tests create names.
-      minimum: 1,
+      minimum: NEGATIVE_TTL,
     },
   };
 }

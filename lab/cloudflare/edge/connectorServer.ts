@@ -1,57 +1,38 @@
-import { createSocket, type Socket as UdpSocket } from "node:dgram";
-import { createServer, type Server, type TLSSocket } from "node:tls";
+import { createServer, type Server } from "node:tls";
+import { Connection, STREAM_KIND } from "./connection";
 import { type Connectors } from "./connectors";
-import { type FromConnector, MessageReader } from "./messages";
+import { serveControl } from "./registrar";
 
 /**
- * Time limit for a connection's first message in milliseconds. Generous, because a busy machine opens hundreds at once.
+ * Returns the server that connectors dial. It speaks HTTP/2 only, as on a network that drops UDP.
+ * @param registrar the path of that program
  */
-const HELLO = 60_000;
-
-/** The server that connectors connect to. */
 export function connectorServer(
   connectors: Connectors,
   certificate: { readonly key: string; readonly cert: string },
+  registrar: string,
 ): Server {
   const server = createServer({ ...certificate, minVersion: "TLSv1.2" }, (socket) => {
-    socket.on("error", () => socket.destroy());
-    socket.setNoDelay(true);
-    if (!connectors.isOpen) return void socket.destroy();
-    readHello(socket, (hello) => {
-      if (hello.type === "register") connectors.register(socket, hello);
-      else if (hello.type !== "data" || !connectors.arrive(hello.ticket, socket)) socket.destroy();
+    const connection = new Connection(socket);
+    const control = connection.open({ [STREAM_KIND]: "control-stream" });
+    let isLeaving = false;
+    serveControl(registrar, control, {
+      register: (registration) => connectors.register(connection, registration),
+      unregister() {
+        isLeaving = true;
+        connectors.unregister(connection);
+      },
     });
+    control.on("close", () => {
+      connectors.unregister(connection);
+      // A connector that shuts down still finishes its requests.
+      if (!isLeaving) connection.end();
+    });
+  });
+  server.prependListener("connection", (socket: { destroy(): void }) => {
+    // The connection ends before its handshake, which cloudflared takes for an outage.
+    if (!connectors.isOpen) process.nextTick(() => socket.destroy());
   });
   server.on("tlsClientError", (_, socket) => socket.destroy());
   return server;
-}
-
-/** Reads exactly the first line, and leaves the rest for the next reader. */
-function readHello(socket: TLSSocket, onHello: (hello: FromConnector) => void): void {
-  const reader = new MessageReader();
-  const timer = setTimeout(() => socket.destroy(), HELLO);
-  const onClose = (): void => clearTimeout(timer);
-  const onData = (chunk: Buffer): void => {
-    try {
-      const [hello] = reader.read(chunk);
-      if (hello === undefined) return;
-      clearTimeout(timer);
-      socket.off("data", onData).off("close", onClose);
-      onHello(hello);
-    } catch {
-      socket.destroy();
-    }
-  };
-  socket.on("data", onData).on("close", onClose);
-}
-
-/** Answers datagrams. The stand-in connector only tests whether UDP works before it reports "quic". */
-export function reachabilityServer(): UdpSocket {
-  const socket = createSocket("udp4");
-  socket.on("message", (message, from) => {
-    // The answer is never longer than the request.
-    socket.send(message.subarray(0, 64), from.port, from.address);
-  });
-  socket.on("error", () => undefined);
-  return socket;
 }

@@ -1,9 +1,7 @@
-import { type TLSSocket } from "node:tls";
 import { type Account } from "../account/account";
 import { type Tunnel } from "../account/tunnels";
-import { Connector } from "./connector";
-import { Control } from "./control";
-import { encode, type FromConnector } from "./messages";
+import { type Connection } from "./connection";
+import { type Registration, type Verdict } from "./registrar";
 
 /** A connection as the API returns it. */
 export interface ConnectionView {
@@ -12,165 +10,96 @@ export interface ConnectionView {
   readonly client_id: string;
   readonly client_version: string;
   readonly colo_name: string;
-  readonly is_pending_reconnect: boolean;
   readonly opened_at: string;
   readonly origin_ip: string;
 }
 
-type Registration = Extract<FromConnector, { type: "register" }>;
+/** A connector's connections are spread over two data centres. */
+const placeOf = (index: number): string => `lab0${1 + (index % 2)}`;
 
-/** Data centres: a connector's connections are spread over two. */
-const PLACES = ["lab01", "lab02"];
-const placeOf = (index: number): string => PLACES[index % PLACES.length] ?? "lab01";
-
-/** All connectors of all tunnels. */
+/** The registered connections of all tunnels. */
 export class Connectors {
   /** False: the edge refuses connectors (a fault). */
   isOpen = true;
-  private readonly byId = new Map<string, Connector>();
+  private readonly registered = new Map<Connection, Registration>();
 
   constructor(private readonly account: Account) {}
 
   /** Accepts or refuses connectors. Refusing also disconnects the present ones. */
   setOpen(isOpen: boolean): void {
     this.isOpen = isOpen;
-    if (!isOpen) for (const connector of this.byId.values()) connector.end();
+    if (!isOpen) this.end();
   }
 
-  /** A random connector of a tunnel. */
-  pick(tunnelId: string, except: ReadonlySet<Connector> = new Set()): Connector | undefined {
-    const serving = this.of(tunnelId).filter(
-      (connector) => connector.isServing && !except.has(connector),
-    );
-    return serving[Math.floor(Math.random() * serving.length)];
+  /** Returns a random connection of a tunnel. */
+  pick(tunnelId: string): Connection | undefined {
+    const all = this.of(tunnelId);
+    return all[Math.floor(Math.random() * all.length)]?.[0];
   }
 
   connectionsOf(tunnelId: string): ConnectionView[] {
-    return this.of(tunnelId).flatMap((connector) => this.show(connector));
+    return this.of(tunnelId).map(([{ id, openedAt, originIp }, { connector, version, index }]) => ({
+      id,
+      uuid: id,
+      client_id: connector,
+      client_version: version,
+      colo_name: placeOf(index),
+      opened_at: openedAt,
+      origin_ip: originIp,
+    }));
   }
 
   /** A tunnel's connectors as the API returns them. */
   clientsOf(tunnelId: string): Record<string, unknown>[] {
-    return this.of(tunnelId)
-      .filter(({ controls }) => controls.size > 0)
-      .map((connector) => ({
-        id: connector.id,
-        version: connector.version,
-        arch: connector.arch,
-        run_at: connector.runAt,
-        features: ["ha-origin"],
-        config_version: connector.configVersion,
-        conns: this.show(connector),
-      }));
+    const clients = new Map(this.of(tunnelId).map(([, client]) => [client.connector, client]));
+    return [...clients].map(([id, { version, arch }]) => {
+      const conns = this.connectionsOf(tunnelId).filter(({ client_id }) => client_id === id);
+      return { id, version, arch, run_at: conns[0]?.opened_at, conns };
+    });
   }
 
   /** Disconnects a tunnel's connectors, or one of them. */
   disconnect(tunnelId: string, connectorId?: string): void {
-    this.of(tunnelId)
-      .filter(({ id }) => (connectorId ?? id) === id)
-      .forEach((connector) => connector.end());
+    for (const [connection, { connector }] of this.of(tunnelId))
+      if ((connectorId ?? connector) === connector) connection.end();
   }
 
   pushConfiguration({ id, configSrc, configuration }: Tunnel): void {
     if (configSrc !== "cloudflare") return;
-    const { version, config } = configuration;
-    for (const { controls } of this.of(id)) {
-      const [first] = controls.values();
-      first?.send({ type: "config", version, config });
-    }
+    for (const [connection] of this.of(id)) connection.configure(configuration);
   }
 
-  /** Accepts a control connection, or answers why not. */
-  register(socket: TLSSocket, hello: Registration): void {
-    const tunnel = this.account.tunnels.get(hello.tunnel);
-    const why = this.whyNot(tunnel, hello);
-    if (why !== null || tunnel === undefined) {
-      const { error, retry } = why ?? { error: "Unauthorized: Failed to get tunnel", retry: false };
-      socket.end(encode({ type: "error", error, retry }));
-      return;
-    }
-    const connector = this.connectorOf(hello);
-    const control: Control = new Control(
-      socket,
-      hello.index,
-      (message) => {
-        if (message.type === "unregister") {
-          connector.isLeaving = true;
-          control.send({ type: "unregistered" });
-        }
-        if (message.type === "applied") connector.configVersion = message.version;
-      },
-      () => this.ended(connector, control, tunnel),
-    );
-    connector.controls.get(hello.index)?.end();
-    connector.controls.set(hello.index, control);
-    tunnel.activeAt ??= control.openedAt;
-    const remote = tunnel.configSrc === "cloudflare";
-    control.send({
-      type: "registered",
-      connection: control.id,
-      location: placeOf(hello.index),
-      version: remote ? tunnel.configuration.version : -1,
-      config: remote ? tunnel.configuration.config : null,
-    });
+  register(connection: Connection, asked: Registration): Verdict {
+    const { account } = this;
+    const tunnel = account.tunnels.get(asked.tunnel);
+    if (!this.isOpen) return { error: "the lab's edge takes no connectors", retry: true };
+    if (tunnel?.deletedAt !== null || asked.account !== account.id)
+      return { error: "Unauthorized: Failed to get tunnel" };
+    if (asked.secret !== tunnel.secret) return { error: "Unauthorized: Invalid tunnel secret" };
+    const others = this.clientsOf(tunnel.id).filter(({ id }) => id !== asked.connector);
+    if (others.length >= account.limits.replicas)
+      return { error: "the tunnel has as many replicas as it can have", retry: true };
+    this.registered.set(connection, asked);
+    tunnel.activeAt ??= connection.openedAt;
+    const tunnelIsRemotelyManaged = tunnel.configSrc === "cloudflare";
+    if (tunnelIsRemotelyManaged) connection.configure(tunnel.configuration);
+    return { uuid: connection.id, location: placeOf(asked.index), tunnelIsRemotelyManaged };
   }
 
-  /** Accepts a data connection; false if it was not requested. */
-  arrive(ticket: string, socket: TLSSocket): boolean {
-    return [...this.byId.values()].some((connector) => connector.arrive(ticket, socket));
+  /** Sends no more requests over a connection. */
+  unregister(connection: Connection): void {
+    const tunnel = this.account.tunnels.get(this.registered.get(connection)?.tunnel ?? "");
+    this.registered.delete(connection);
+    if (tunnel && this.of(tunnel.id).length === 0) tunnel.inactiveAt = new Date().toISOString();
   }
 
   end(): void {
-    for (const connector of this.byId.values()) connector.end();
+    for (const connection of this.registered.keys()) connection.end();
   }
 
-  private of(tunnelId: string): Connector[] {
-    return [...this.byId.values()].filter((connector) => connector.tunnelId === tunnelId);
-  }
-
-  private show(connector: Connector): ConnectionView[] {
-    return [...connector.controls.values()].map((control) => ({
-      id: control.id,
-      uuid: control.id,
-      client_id: connector.id,
-      client_version: connector.version,
-      colo_name: placeOf(control.index),
-      is_pending_reconnect: false,
-      opened_at: control.openedAt,
-      origin_ip: control.originIp,
-    }));
-  }
-
-  private whyNot(
-    tunnel: Tunnel | undefined,
-    hello: Registration,
-  ): { error: string; retry: boolean } | null {
-    if (!this.isOpen) return { error: "the lab's edge takes no connectors", retry: true };
-    if (tunnel === undefined || tunnel.deletedAt !== null || hello.account !== this.account.id) {
-      return { error: "Unauthorized: Failed to get tunnel", retry: false };
-    }
-    if (hello.secret !== tunnel.secret) {
-      return { error: "Unauthorized: Invalid tunnel secret", retry: false };
-    }
-    const others = this.of(tunnel.id).filter(({ id }) => id !== hello.connector);
-    if (others.length < this.account.limits.replicas) return null;
-    return { error: "the tunnel has as many replicas as it can have", retry: true };
-  }
-
-  private connectorOf(hello: Registration): Connector {
-    const known = this.byId.get(hello.connector);
-    if (known?.tunnelId === hello.tunnel) return known;
-    const connector = new Connector(hello.connector, hello.tunnel, hello.version, hello.arch);
-    this.byId.set(connector.id, connector);
-    return connector;
-  }
-
-  private ended(connector: Connector, control: Control, tunnel: Tunnel): void {
-    if (connector.controls.get(control.index) !== control) return;
-    connector.controls.delete(control.index);
-    if (connector.controls.size > 0) return;
-    connector.lost();
-    this.byId.delete(connector.id);
-    if (this.of(tunnel.id).length === 0) tunnel.inactiveAt = new Date().toISOString();
+  private of(tunnelId: string): [Connection, Registration][] {
+    return [...this.registered].filter(
+      ([{ isAlive }, { tunnel }]) => isAlive && tunnel === tunnelId,
+    );
   }
 }

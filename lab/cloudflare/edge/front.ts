@@ -42,7 +42,6 @@ function decide(account: Account, request: IncomingMessage, host: string): Targe
   const verdict = judge(account, application, { token, address });
   if (verdict === "denied") return { page: FORBIDDEN };
   if (verdict === "login") return { page: login(host, application?.aud ?? "", path) };
-  if (verdict === "pass" && token !== undefined) token.lastSeenAt = new Date().toISOString();
   return targetOf(account, host);
 }
 
@@ -88,6 +87,7 @@ export function edgeServer(
     forward(connectors, { request, tunnelId: target.tunnelId, address, ray }, response);
   });
   server.on("upgrade", (request: IncomingMessage, socket, head: Buffer) => {
+    socket.on("error", () => socket.destroy());
     const target = decide(account, request, hostOf(request));
     if ("page" in target) {
       socket.end(`HTTP/1.1 ${target.page.status} \r\nContent-Length: 0\r\n\r\n`);

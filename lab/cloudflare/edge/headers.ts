@@ -1,4 +1,8 @@
-import { type IncomingHttpHeaders, type IncomingMessage } from "node:http";
+import {
+  type IncomingHttpHeaders,
+  type IncomingMessage,
+  type OutgoingHttpHeaders,
+} from "node:http";
 import { CREDENTIAL_HEADERS } from "./access";
 
 /** Hop-by-hop headers (RFC 9110, section 7.6.1). */
@@ -14,49 +18,48 @@ const HOP_BY_HOP = [
   "upgrade",
 ];
 
-function dropped(headers: IncomingHttpHeaders): Set<string> {
+/** cloudflared packs the origin's headers into this one, as `name:value;…` with both parts in base64. */
+const ORIGIN_HEADERS = "cf-cloudflared-response-headers";
+
+/** Returns the HTTP/2 headers for the connector, with the visitor's address and without credentials for the edge. */
+export function toOrigin(
+  request: IncomingMessage,
+  address: string,
+  ray: string,
+): OutgoingHttpHeaders {
+  const { headers } = request;
   const named = (headers.connection ?? "").split(",").map((name) => name.trim().toLowerCase());
-  return new Set([...HOP_BY_HOP, ...named]);
-}
-
-/** Names and values in turn, as in Node's rawHeaders: keeps order and duplicates. */
-export type RawHeaders = string[];
-
-function keep(message: IncomingMessage, without: ReadonlySet<string>): RawHeaders {
-  const kept: RawHeaders = [];
-  for (let at = 0; at < message.rawHeaders.length; at += 2) {
-    const [name = "", value = ""] = message.rawHeaders.slice(at, at + 2);
-    if (!without.has(name.toLowerCase())) kept.push(name, value);
-  }
-  return kept;
-}
-
-/** Headers for the origin: adds the visitor's address, removes credentials for the edge. */
-export function toOrigin(request: IncomingMessage, address: string, ray: string): RawHeaders {
-  const own = ["cf-connecting-ip", "cf-ray", "cf-visitor", "x-forwarded-proto", "cdn-loop"];
-  const without = new Set([
-    ...dropped(request.headers),
+  const dropped = [
+    ...HOP_BY_HOP,
+    ...named,
     ...CREDENTIAL_HEADERS,
-    ...own,
-    "x-forwarded-for",
     "expect",
-  ]);
-  const before = request.headers["x-forwarded-for"];
-  const forwarded = before === undefined ? address : `${String(before)},${address}`;
-  const headers = keep(request, without);
-  headers.push("X-Forwarded-For", forwarded, "X-Forwarded-Proto", "https");
-  headers.push("Cf-Connecting-Ip", address, "Cf-Ray", ray, "Cf-Visitor", '{"scheme":"https"}');
-  headers.push("Cdn-Loop", "cloudflare; loops=1");
-  return headers;
+    "host",
+    "http2-settings",
+  ];
+  const kept = Object.entries(headers).filter(
+    ([name]) => !dropped.includes(name) && !name.startsWith("cf-cloudflared-"),
+  );
+  return {
+    ":method": request.method,
+    ":path": request.url,
+    ":authority": headers.host,
+    ...Object.fromEntries(kept),
+    "x-forwarded-for": [headers["x-forwarded-for"] ?? [], address].flat().join(),
+    "x-forwarded-proto": "https",
+    "cf-connecting-ip": address,
+    "cf-ray": ray,
+    "cf-visitor": '{"scheme":"https"}',
+    "cdn-loop": "cloudflare; loops=1",
+  };
 }
 
-/** Headers for the visitor. */
-export function toVisitor(answer: IncomingMessage, ray: string): RawHeaders {
-  const without = new Set([...dropped(answer.headers), "server", "cf-ray"]);
-  return [
-    ...keep(answer, without),
-    ...["Server", "cloudflare"],
-    ...["Cf-Ray", ray],
-    ...["Cf-Cache-Status", "DYNAMIC"],
-  ];
+/** Returns the headers for the visitor, each as a name and a value. */
+export function toVisitor(answer: IncomingHttpHeaders, ray: string): string[][] {
+  const dropped = [...HOP_BY_HOP, "", "server", "cf-ray"];
+  const fromOrigin = String(answer[ORIGIN_HEADERS] ?? "")
+    .split(";")
+    .map((pair) => pair.split(":").map((part) => Buffer.from(part, "base64").toString("latin1")))
+    .filter(([name = ""]) => !dropped.includes(name.toLowerCase()));
+  return [...fromOrigin, ["Server", "cloudflare"], ["Cf-Ray", ray], ["Cf-Cache-Status", "DYNAMIC"]];
 }

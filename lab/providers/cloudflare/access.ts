@@ -148,7 +148,7 @@ export const accessServiceToken: ResourceSpec<Client> = resource({
     const tokens = await client.list(`${owner}/access/service_tokens`, signal);
     const named = tokens.filter((token) => token["name"] === inputs["name"]);
     const [token] = named;
-    if (token === undefined || named.length > 1 || token["last_seen_at"] !== null) return undefined;
+    if (token === undefined || named.length > 1) return undefined;
     const policies = await client.list(`${owner}/access/policies`, signal);
     if (JSON.stringify(policies).includes(String(token["id"]))) return undefined;
     // The interrupted run lost the secret before anything could use it, so it is rotated.

@@ -14,13 +14,11 @@ export const tunnel: ResourceSpec<Client> = resource({
   defaults: { configSrc: "local" },
   computed: {
     accountTag: "create",
-    connections: "update",
     connsActiveAt: "update",
     connsInactiveAt: "update",
     createdAt: "create",
     deletedAt: "update",
     metadata: "update",
-    remoteConfig: "update",
     status: "update",
     tunType: "create",
   },

@@ -72,7 +72,7 @@ describe("lists", () => {
     expect(reply.body.result).toMatchObject([{ name: "c" }]);
   });
 
-  it("can be filtered by name, and still contain deleted tunnels", async () => {
+  it("can be filtered by name, and contain deleted tunnels only on request", async () => {
     const { id } = await make(TUNNELS, { name: "a" });
     await make(TUNNELS, { name: "b" });
     await lab.api("DELETE", `${TUNNELS}/${String(id)}`);
@@ -84,7 +84,7 @@ describe("lists", () => {
       await count("?name=a&is_deleted=false"),
       await count("?is_deleted=true"),
       await count("?name=none"),
-    ]).toEqual([2, 1, 1, 0]);
+    ]).toEqual([1, 1, 1, 0]);
     const seen = await lab.api("GET", `${TUNNELS}/${String(id)}`);
     expect([seen.status, typeof seen.body.result["deleted_at"]]).toEqual([200, "string"]);
     expect(codes(await lab.api("PATCH", `${TUNNELS}/${String(id)}`, {}))).toEqual([404, [1003]]);

@@ -1,17 +1,16 @@
 import { writeFileSync } from "node:fs";
 import { type ServerResponse } from "node:http";
 import { join } from "node:path";
-import { run } from "../../../lab/fleet/run";
 import { until } from "../../../lab/fleet/until";
-import { ACCOUNT, Loopback } from "./loopback";
+import { describeUnless } from "../../skip";
+import { whyNoCloudflared } from "./closedNetwork";
+import { ACCOUNT, BUILD_MS, Loopback } from "./loopback";
 
 let lab: Loopback;
-let file: string;
 
 beforeAll(async () => {
-  lab = await Loopback.start();
-  file = await lab.connectorFile();
-});
+  lab = await Loopback.withCloudflared();
+}, BUILD_MS);
 
 afterAll(async () => {
   await lab.close();
@@ -19,63 +18,7 @@ afterAll(async () => {
 
 const token = (fields: object): string => Buffer.from(JSON.stringify(fields)).toString("base64");
 
-describe("the stand-in connector's command line", () => {
-  const says = async (words: string[], env: NodeJS.ProcessEnv = {}) => {
-    const clean = { ...process.env, TUNNEL_TOKEN: undefined, TUNNEL_TOKEN_FILE: undefined };
-    return run([file, ...words], { env: { ...clean, ...env } });
-  };
-  const hint = "See 'cloudflared tunnel run --help'.\n";
-
-  it.each([[["--version"]], [["version"]], [["-v"]]])(
-    "%j prints that it is a stand-in",
-    async (words) => {
-      expect(await says(words)).toEqual({
-        code: 0,
-        stdout:
-          "cloudflared version 2026.8.2 (built 2026-01-01-00:00 UTC; the fleet lab's stand-in, not Cloudflare's program)\n",
-        stderr: "",
-      });
-    },
-  );
-
-  it("says in its help that it is a stand-in", async () => {
-    const { code, stdout } = await says(["tunnel", "run", "--help"]);
-    expect([code, stdout.includes("the fleet lab's stand-in")]).toEqual([0, true]);
-  });
-
-  it.each<[string[], NodeJS.ProcessEnv, number, string]>([
-    [["tunnel", "--nope", "run"], {}, 1, "Incorrect Usage: flag provided but not defined: -nope\n"],
-    [
-      ["tunnel", "run", "--protocol", "h3"],
-      {},
-      1,
-      'Incorrect Usage: invalid value "h3" for flag -protocol\n',
-    ],
-    [
-      ["tunnel", "run", "--token-file", "/no/such"],
-      {},
-      255,
-      `Failed to read token file: open /no/such: no such file or directory\n${hint}`,
-    ],
-    [["tunnel", "run"], { TUNNEL_TOKEN: "!" }, 255, `Provided Tunnel token is not valid.\n${hint}`],
-    [
-      ["tunnel", "run", "--token", token({ a: "1" })],
-      {},
-      255,
-      `Provided Tunnel token is not valid.\n${hint}`,
-    ],
-    [
-      ["service", "install"],
-      {},
-      1,
-      "cloudflared service install: is not part of the stand-in (the fleet lab's stand-in, not Cloudflare's program)\n",
-    ],
-  ])("%j with %j exits with %i", async (words, env, code, stderr) => {
-    expect(await says(words, env)).toEqual({ code, stdout: "", stderr });
-  });
-});
-
-describe("the stand-in connector", () => {
+describeUnless(whyNoCloudflared())("cloudflared at the lab's edge", () => {
   it("reads its token from a file, is ready, and applies a new configuration at once", async () => {
     const origin = await lab.origin((request, response) => response.end(request.url));
     const { id, token: given } = await lab.tunnel("n1", origin.port, {
@@ -83,7 +26,7 @@ describe("the stand-in connector", () => {
     });
     const tokenFile = join(lab.folder, "token");
     writeFileSync(tokenFile, `${given}\n`);
-    const connector = await lab.connector("", "--token-file", tokenFile, "--protocol", "http2");
+    const connector = await lab.connector("", "--token-file", tokenFile);
     await connector.ready();
     await until(async () => (await connector.metrics("/ready")).body.includes('s":4'), 60_000);
     const ready = await connector.metrics("/ready");
@@ -104,7 +47,7 @@ describe("the stand-in connector", () => {
     await until(async () => (await lab.get("n1", "/health")).status === 418, 60_000, 50);
     expect((await lab.get("n1", "/health")).status).toBe(418);
     const config = await connector.metrics("/config");
-    expect(JSON.parse(config.body)).toEqual({ version: 2, config: { ingress } });
+    expect(JSON.parse(config.body)).toMatchObject({ version: 2, config: { ingress } });
     const state = await lab.api("GET", `${ACCOUNT}/cfd_tunnel/${id}`);
     expect(state.body.result).toMatchObject({ status: "healthy", conns_inactive_at: null });
     // The token is only in a file.
@@ -117,9 +60,7 @@ describe("the stand-in connector", () => {
     const wrong = token({ a: lab.stand.account.id, t: id, s: Buffer.alloc(32).toString("base64") });
     const connector = await lab.connector(wrong);
     await connector.said(/Retrying connection in up to 2s/);
-    expect(connector.stderr).toContain(
-      'ERR Register tunnel error from server side connIndex=0 error="Unauthorized: Invalid tunnel secret" event=0 ip=127.0.0.1',
-    );
+    expect(connector.stderr).toContain('error="Unauthorized: Invalid tunnel secret"');
     expect(await connector.metrics("/ready")).toMatchObject({ status: 503 });
     expect(connector.process.exitCode).toBeNull();
     expect(await connector.stop()).toBe(0);
@@ -143,12 +84,13 @@ describe("the stand-in connector", () => {
     const ended = connector.stop("SIGTERM");
     await connector.said(/Initiating graceful shutdown due to signal terminated \.\.\./);
     await connector.said(/Unregistered tunnel connection/);
+    await until(() => lab.stand.connectors.connectionsOf(id).length === 0, 60_000);
     expect((await lab.get("grace")).status).toBe(530);
     waiting[0]?.end("finished");
     expect((await underWay).body).toBe("finished");
     expect(await ended).toBe(0);
     const state = await lab.api("GET", `${ACCOUNT}/cfd_tunnel/${id}`);
-    expect(state.body.result).toMatchObject({ status: "down", connections: [] });
+    expect(state.body.result).toMatchObject({ status: "down" });
   });
 
   it("reconnects when the edge has closed the connection", async () => {
@@ -162,14 +104,14 @@ describe("the stand-in connector", () => {
       [{ code: 1022, message: "Cannot delete tunnel because it has active connections" }],
     ]);
     await lab.api("DELETE", `${ACCOUNT}/cfd_tunnel/${id}/connections`);
-    await connector.said(/Serve tunnel error/);
+    await connector.said(/Retrying connection/);
     await until(async () => (await lab.get("again")).status === 200, 60_000, 100);
     expect((await lab.get("again")).body).toBe("back");
     const cascade = await lab.api("DELETE", `${ACCOUNT}/cfd_tunnel/${id}?cascade=true`);
     expect(cascade.status).toBe(200);
   });
 
-  it("answers 502 for a missing origin, and serves it once it is there", async () => {
+  it("answers 502 for a missing origin", async () => {
     const { token: given } = await lab.tunnel("late", 1);
     const connector = await lab.connector(given);
     await connector.ready();
@@ -220,14 +162,11 @@ describe("the stand-in connector", () => {
     expect((await lab.get("empty")).body).toBe("12345");
   });
 
-  it("falls back to http2 when no datagram returns, unless quic is set", async () => {
-    const { token: given } = await lab.tunnel("udp", 1);
-    const auto = await lab.connector(given, "--protocol", "auto");
-    await auto.said(/Registered tunnel connection .*protocol=quic/);
-    const fallen = await lab.connectorTo(1, given, "--protocol", "auto");
-    await fallen.said(/Switching to fallback protocol http2/);
-    const stubborn = await lab.connectorTo(1, given, "--protocol", "quic");
-    await stubborn.said(/Failed to dial a quic connection[^]*Retrying connection in up to/);
-    expect(stubborn.stderr).not.toContain("Switching to fallback");
+  it("does not end an answer that the origin has cut off", async () => {
+    const origin = await lab.origin((_, response) =>
+      response.write("half", () => response.destroy()),
+    );
+    await (await lab.connector((await lab.tunnel("half", origin.port)).token)).ready();
+    await expect(lab.get("half")).rejects.toThrow(/aborted|hang up/);
   });
 });

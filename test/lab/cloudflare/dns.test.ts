@@ -63,7 +63,7 @@ describe("the lab's DNS", () => {
     ["nobody.fleet.example", "A", 3, []],
     ["a.n1.fleet.example", "A", 3, []],
     ["example.net", "A", 3, []],
-    ["region1.v2.argotunnel.com", "A", 0, [EDGE]],
+    ["region1.v2.argotunnel.com", "A", 0, Array<string>(4).fill(EDGE)],
   ])("%s %s", (name, type, code, answers) => {
     expect(ask(name, type)).toEqual([code, answers]);
   });
@@ -88,12 +88,18 @@ describe("the lab's DNS", () => {
       udp.send(encode(query), port, "127.0.0.1");
       const [message] = (await once(udp, "message")) as [Buffer];
       udp.close();
-      expect(decode(message)).toMatchObject({ id: 9, answers: [{ data: "127.0.0.1" }] });
+      expect(decode(message)).toMatchObject({
+        id: 9,
+        answers: Array(4).fill({ data: "127.0.0.1" }),
+      });
       const tcp = connect(port, "127.0.0.1");
       tcp.write(streamEncode(query));
       const [chunk] = (await once(tcp, "data")) as [Buffer];
       tcp.destroy();
-      expect(streamDecode(chunk)).toMatchObject({ id: 9, answers: [{ data: "127.0.0.1" }] });
+      expect(streamDecode(chunk)).toMatchObject({
+        id: 9,
+        answers: Array(4).fill({ data: "127.0.0.1" }),
+      });
     } finally {
       await lab.close();
     }

@@ -5,13 +5,15 @@ import { connect as tlsConnect } from "node:tls";
 import { readFileSync } from "node:fs";
 import { certificateFiles } from "../../../lab/cloudflare/certificates";
 import { until } from "../../../lab/fleet/until";
-import { ACCOUNT, Loopback, RECORDS } from "./loopback";
+import { describeUnless } from "../../skip";
+import { whyNoCloudflared } from "./closedNetwork";
+import { ACCOUNT, BUILD_MS, Loopback, RECORDS } from "./loopback";
 
 let lab: Loopback;
 
 beforeAll(async () => {
-  lab = await Loopback.start();
-});
+  lab = await Loopback.withCloudflared();
+}, BUILD_MS);
 
 afterAll(async () => {
   await lab.close();
@@ -28,7 +30,7 @@ async function node(name: string): Promise<{ id: string; token: string }> {
   return made;
 }
 
-describe("the edge", () => {
+describeUnless(whyNoCloudflared())("the edge", () => {
   it("forwards a name to its own tunnel, and tells the origin about the visitor", async () => {
     const origin = await lab.origin((request, response) => {
       response.setHeader("x-origin", "n1");
@@ -47,6 +49,8 @@ describe("the edge", () => {
       {
         host: "n1.fleet.example",
         x: "1",
+        "accept-encoding": "gzip",
+        "cf-warp-tag-id": expect.any(String),
         connection: "keep-alive",
         "x-forwarded-for": "192.0.2.9,127.0.0.1",
         "x-forwarded-proto": "https",
@@ -83,6 +87,7 @@ describe("the edge", () => {
     }
     expect([...seen]).toEqual(["some"]);
     await replicas[0]?.kill();
+    await until(() => lab.stand.connectors.clientsOf(id).length === 1, 60_000);
     const after = await Promise.all(Array.from({ length: 20 }, () => lab.get("p2p")));
     expect(new Set(after.map(({ status }) => status))).toEqual(new Set([200]));
   });
@@ -174,13 +179,13 @@ describe("the edge", () => {
     const { port, server } = await lab.origin((_, response) => response.end());
     server.on("upgrade", (_, socket: Socket) => {
       socket.write(
-        "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: echo\r\n\r\n",
+        "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n",
       );
       socket.pipe(socket);
     });
     const { token } = await lab.tunnel("ws", port);
     await (await lab.connector(token)).ready();
-    const headers = { connection: "Upgrade", upgrade: "echo" };
+    const headers = { connection: "Upgrade", upgrade: "websocket" };
     const request = lab.open("ws", "/", { headers }, () => undefined).end();
     const [response, socket] = (await once(request, "upgrade")) as [{ statusCode: number }, Socket];
     socket.write("hello");

@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type CloudflareLab, CONNECTOR_VERSIONS } from "../../../lab/fleet/cloudflare";
+import { type CloudflareLab } from "../../../lab/fleet/cloudflare";
 import { Lab } from "../../../lab/fleet/lab";
 import { machineFacts, whyNoLab } from "../../../lab/fleet/machineCheck";
 import { until } from "../../../lab/fleet/until";
@@ -81,7 +81,8 @@ onLab(title, () => {
     return tunnel;
   };
   const startConnector = async (host: string): Promise<void> => {
-    const flags = "tunnel --no-autoupdate --metrics 127.0.0.1:20241 run --token-file /root/token";
+    const flags =
+      "tunnel --no-autoupdate --grace-period 1s --metrics 127.0.0.1:20241 run --protocol http2 --token-file /root/token";
     await on(host, `setsid /root/cloudflared ${flags} > /root/log 2>&1 < /dev/null & true`);
     await on(
       host,
@@ -91,7 +92,7 @@ onLab(title, () => {
   const stopConnector = (host: string): Promise<string> =>
     on(
       host,
-      "kill $(pgrep -f '^python3 /root/cloudflared'); while pgrep -f '^python3 /root/cloudflared' >/dev/null; do sleep 0.1; done",
+      "kill $(pgrep -f '^/root/cloudflared'); while pgrep -f '^/root/cloudflared' >/dev/null; do sleep 0.1; done",
     );
 
   beforeAll(async () => {
@@ -116,8 +117,8 @@ onLab(title, () => {
     rmSync(folder, { recursive: true });
   });
 
-  it("gives hosts a connector with the vendor's name and layout, which says that it is a stand-in", async () => {
-    const [version = ""] = CONNECTOR_VERSIONS;
+  it("gives hosts cloudflared with the vendor's name and layout", async () => {
+    const [version = ""] = Object.keys(cloudflare.checksums);
     for (const host of ["t1", "t2"]) {
       const path = `${files}/${version}/cloudflared-linux-amd64`;
       await on(host, `curl -sf -o /root/cloudflared ${path} && chmod 755 /root/cloudflared`);
@@ -125,7 +126,7 @@ onLab(title, () => {
       expect(sum.split(" ")[0]).toBe(cloudflare.checksums[version]?.x86_64);
     }
     expect(await on("t1", "/root/cloudflared --version")).toBe(
-      `cloudflared version ${version} (built 2026-01-01-00:00 UTC; the fleet lab's stand-in, not Cloudflare's program)`,
+      `cloudflared version ${version} (built unknown)`,
     );
   });
 
@@ -142,7 +143,7 @@ onLab(title, () => {
     // The connector is ready after the first of its four connections.
     const isWhole = async () => {
       const { result } = await api("GET", tunnel);
-      return result.status === "healthy" && result.connections.length === 4;
+      return result.status === "healthy";
     };
     expect(await until(isWhole, 120_000, 200)).toBe(true);
   });

@@ -8,12 +8,18 @@ import { Agent, request as httpsRequest, type RequestOptions } from "node:https"
 import { type AddressInfo, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { fullName } from "../../../lab/cloudflare/account/records";
 import { certificateFiles, makeCertificates } from "../../../lab/cloudflare/certificates";
 import { LAB_ACCOUNT_ID, LAB_ZONE, LAB_ZONE_ID } from "../../../lab/cloudflare/names";
 import { type StandIn, startStandIn } from "../../../lab/cloudflare/standIn";
+import { cloudflaredProgram, fillCloudflaredCache } from "../../../lab/fleet/cloudflaredCache";
+import { silent } from "../../../lab/fleet/progress";
 import { run } from "../../../lab/fleet/run";
 import { until } from "../../../lab/fleet/until";
+import { ClosedNetwork } from "./closedNetwork";
 
+/** The time limit for a hook that may have to build cloudflared. */
+export const BUILD_MS = 900_000;
 export const API_TOKEN = "lab-token-0123456789-0123456789-0123456789";
 export const ACCOUNT = `/accounts/${LAB_ACCOUNT_ID}`;
 export const RECORDS = `/zones/${LAB_ZONE_ID}/dns_records`;
@@ -36,6 +42,8 @@ export interface ApiReply {
 export class Loopback {
   private readonly ends: (() => Promise<void> | void)[] = [];
   private readonly agent: Agent;
+  private readonly originPorts = new Set<number>();
+  private network: ClosedNetwork | undefined;
 
   private constructor(
     readonly folder: string,
@@ -45,16 +53,30 @@ export class Loopback {
     this.agent = new Agent({ ca, keepAlive: true });
   }
 
-  static async start(): Promise<Loopback> {
+  static async start(zone = LAB_ZONE): Promise<Loopback> {
     const folder = mkdtempSync(join(tmpdir(), "cloudflare-"));
-    await makeCertificates(folder, LAB_ZONE);
+    await makeCertificates(folder, zone);
     const ports = { api: 0, connectors: 0, dns: 0, edge: 0 };
-    const stand = await startStandIn({ address: "127.0.0.1", folder, apiToken: API_TOKEN, ports });
+    const stand = await startStandIn({
+      address: "127.0.0.1",
+      folder,
+      apiToken: API_TOKEN,
+      ports,
+      registrar: cloudflaredProgram("registrar"),
+    });
+    Object.assign(stand.account.zones[0] ?? {}, { name: zone });
     return new Loopback(folder, stand);
+  }
+
+  /** Builds cloudflared first if it is missing, so that no test has to wait for that. */
+  static async withCloudflared(zone?: string): Promise<Loopback> {
+    await fillCloudflaredCache(silent);
+    return Loopback.start(zone);
   }
 
   async close(): Promise<void> {
     for (const end of this.ends.reverse()) await end();
+    this.network?.close();
     this.agent.destroy();
     await this.stand.close();
     rmSync(this.folder, { recursive: true });
@@ -88,12 +110,14 @@ export class Loopback {
     port: number,
     more: Json = {},
   ): Promise<{ id: string; token: string }> {
+    // Port 1 stands for an origin that is down.
+    if (port !== 1) this.originPorts.add(port);
     const made = await this.api("POST", `${ACCOUNT}/cfd_tunnel`, {
       name: host,
       config_src: "cloudflare",
     });
     const id = String(made.body.result["id"]);
-    const hostname = `${host}.${LAB_ZONE}`;
+    const hostname = fullName(host, this.stand.account.zones[0] ?? { name: LAB_ZONE });
     const ingress = [
       { hostname, service: `http://127.0.0.1:${port}`, ...more },
       { service: "http_status:404" },
@@ -119,30 +143,41 @@ export class Loopback {
     return { port: (server.address() as AddressInfo).port, server };
   }
 
-  /** Builds the connector that the lab's mirror provides. */
-  async connectorFile(version = "2026.8.2"): Promise<string> {
-    const file = join(this.folder, `cloudflared-${version}`);
-    const build = join(__dirname, "../../../lab/cloudflare/connector/build.py");
-    await run(["python3", build, file, version, "amd64"]);
-    return file;
-  }
-
   /** Starts a connector; `close` stops it. */
   connector(token: string, ...options: string[]): Promise<RunningConnector> {
-    return this.connectorTo(this.stand.ports.connectors, token, ...options);
+    const flags = [
+      "--no-autoupdate",
+      "--config=",
+      "--retries=1",
+      "--grace-period=2s",
+      "--metrics=127.0.0.1:0",
+    ];
+    return this.cloudflared([...flags, "run", "--protocol=http2", ...options], {
+      TUNNEL_TOKEN: token,
+    });
   }
 
-  /** Starts a connector for an edge at another port of this machine. */
-  async connectorTo(port: number, token: string, ...options: string[]): Promise<RunningConnector> {
-    const file = await this.connectorFile();
-    const flags = ["--edge", `127.0.0.1:${port}`, "--no-autoupdate"];
-    const words = ["tunnel", ...flags, "--metrics", "127.0.0.1:0", "run", ...options];
+  /** Starts `cloudflared tunnel` with these words, where it reaches only this edge and the tunnels' origins. */
+  async cloudflared(words: readonly string[], variables: object = {}): Promise<RunningConnector> {
+    await fillCloudflaredCache(silent);
+    const { connectors: port } = this.stand.ports;
+    this.network ??= new ClosedNetwork(this.folder);
+    const enter = await this.network.enter([port, ...this.originPorts]);
+    const edges = Array<string>(8).fill(`--edge=127.0.0.1:${port}`);
+    const [program = "", ...args] = [
+      ...enter,
+      cloudflaredProgram("cloudflared"),
+      "tunnel",
+      ...edges,
+      ...words,
+    ];
     const env = {
-      ...process.env,
-      TUNNEL_TOKEN: token,
+      PATH: process.env["PATH"],
+      HOME: this.folder,
       SSL_CERT_FILE: certificateFiles(this.folder).ca.cert,
+      ...variables,
     };
-    const connector = new RunningConnector(spawn(file, words, { env, stdio: "pipe" }));
+    const connector = new RunningConnector(spawn(program, args, { env }), enter);
     this.ends.push(() => connector.kill());
     return connector;
   }
@@ -192,7 +227,10 @@ export class Loopback {
 export class RunningConnector {
   stderr = "";
 
-  constructor(readonly process: ChildProcess) {
+  constructor(
+    readonly process: ChildProcess,
+    private readonly enter: readonly string[],
+  ) {
     process.stderr?.on("data", (chunk: Buffer) => (this.stderr += chunk.toString()));
   }
 
@@ -212,8 +250,9 @@ export class RunningConnector {
   async metrics(path: string): Promise<{ status: number; body: string }> {
     await this.said(/Starting metrics server/);
     const address = /Starting metrics server on (\S+)\/metrics/.exec(this.stderr)?.[1];
-    const response = await fetch(`http://${address}${path}`);
-    return { status: response.status, body: await response.text() };
+    const curl = ["curl", "-s", "--noproxy", "*", "-w", "%{http_code}", `http://${address}${path}`];
+    const { stdout } = await run([...this.enter, ...curl]);
+    return { status: Number(stdout.slice(-3)), body: stdout.slice(0, -3) };
   }
 
   /** Sends a signal, and resolves with the exit code (null: killed by the signal) after the process has exited. */

@@ -51,11 +51,11 @@ describe("a tunnel", () => {
     expect(unwrapSecrets(outputs)).toEqual({
       ...{ id, accountId, name: "n1", configSrc: "cloudflare", tunnelSecret },
       accountTag: accountId,
-      connections: [],
+
       connsInactiveAt: expect.any(String),
       createdAt: expect.any(String),
       metadata: "{}",
-      remoteConfig: true,
+
       status: "inactive",
       tunType: "cfd_tunnel",
     });
@@ -247,7 +247,6 @@ describe("Access", () => {
       ...{ id: token.id, accountId, name: "fleet", clientSecretVersion: 1, duration: "8760h" },
       clientId: expect.stringMatching(/^[0-9a-f]{32}\.access$/),
       clientSecret: expect.stringMatching(/^[0-9a-f]{64}$/),
-      expiresAt: expect.any(String),
     });
     const includes = [{ serviceToken: { tokenId: token.id } }];
     const policy = await provider.create(urns.policy, {

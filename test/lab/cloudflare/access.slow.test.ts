@@ -1,4 +1,6 @@
-import { ACCOUNT, Loopback } from "./loopback";
+import { describeUnless } from "../../skip";
+import { whyNoCloudflared } from "./closedNetwork";
+import { ACCOUNT, BUILD_MS, Loopback } from "./loopback";
 import { until } from "../../../lab/fleet/until";
 
 let lab: Loopback;
@@ -12,7 +14,7 @@ beforeAll(async () => {
   });
   const { token } = await lab.tunnel("n1", origin.port);
   await (await lab.connector(token)).ready();
-});
+}, BUILD_MS);
 
 afterAll(async () => {
   await lab.close();
@@ -61,7 +63,7 @@ const only = (token: Token): object => ({
   include: [{ service_token: { token_id: token.id } }],
 });
 
-describe("Access at the edge", () => {
+describeUnless(whyNoCloudflared())("Access at the edge", () => {
   it("accepts requests with the fleet's token, and hides the token from the origin", async () => {
     const [ours, theirs] = [await makeToken("ours"), await makeToken("theirs")];
     await protect(only(ours));

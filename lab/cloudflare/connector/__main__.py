@@ -1,3 +1,0 @@
-from cloudflared.main import main
-
-main()
