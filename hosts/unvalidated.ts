@@ -283,6 +283,7 @@ function readDiscovery(value: unknown, reports: Report[]) {
   const methods = read("methods") as (typeof PATH_KINDS)[number][] | undefined;
   return {
     methods: methods && methods.length > 0 ? [...new Set(methods)] : PATH_KINDS,
+    statesMethods: Boolean(methods?.length),
     cloudflareEndpoint: (read("cloudflare_endpoint") as string | undefined) ?? null,
   };
 }

@@ -4,6 +4,7 @@ from forwarder.http.exchange import error
 from forwarder.http.http1 import write_head
 from forwarder.http.request_server import RequestServer
 from forwarder.relay.relay_report import relay_summary
+from forwarder.routing.file_paths import tunnelled_sources
 from forwarder.routing.inbound import METRICS, METRICS_TYPE
 from forwarder.routing.path_check import PathCheck
 
@@ -153,5 +154,6 @@ def summary(fleet):
             }
             for name, peer in sorted(watched.items())
         },
+        "filesByTunnel": tunnelled_sources(fleet),
         "cutOff": sorted(name for name, peer in fleet.peers.items() if not peer.choice.reachable()),
     }

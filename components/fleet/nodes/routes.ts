@@ -11,6 +11,8 @@ export interface KnownAddresses {
   readonly entry: string | null;
   /** True if this stack joins the hosts to the tailnet: forwarders find them there by name and tag. */
   readonly joins?: boolean;
+  /** True if the inventory states the order of paths, which then holds for files too. */
+  readonly statesMethods?: boolean | undefined;
   /** The kind of broker that the relays run, if they are not path forwarders. */
   readonly broker?: Broker | null;
   /** Tailnet addresses of joined hosts, by node; an address in the inventory takes precedence. */

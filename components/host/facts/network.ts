@@ -95,6 +95,8 @@ export const pathsFact = z.object({
   ),
   /** Nodes without a working path. */
   cutOff: list(text(128), 1024),
+  /** The nodes from which this one copies files through a tunnel; absent if there are none. */
+  filesByTunnel: list(text(128), 1024).optional(),
   /** What does not work yet. */
   waiting: list(text(300), 16),
   /** Why its newest settings were refused; the last good ones are in use. */

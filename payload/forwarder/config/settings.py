@@ -55,11 +55,13 @@ class Way:
 class Node:
     """`device` is its name and tag in the tailnet; None where it is only known by address."""
 
-    __slots__ = ("name", "number", "loopback", "port", "watched", "ways", "device", "relays", "listing")
+    __slots__ = ("name", "number", "loopback", "port", "watched", "ways", "device", "relays", "listing", "keeps_order")
 
-    def __init__(self, name, number, port, watched, ways, device=None, relays=(), listing=Listing()):
+    def __init__(self, name, number, port, watched, ways, device=None, relays=(), listing=Listing(), keeps_order=False):
         self.name, self.number, self.port, self.watched, self.ways = name, number, port, watched, ways
         self.device, self.relays, self.listing = device, relays, listing
+        # The inventory states the order of its paths, so files follow it too.
+        self.keeps_order = keeps_order
         self.loopback = loopback(number)
 
 
@@ -110,6 +112,7 @@ def parse(own, fleet, devices=()):
         if key not in known:
             raise Mistake("the settings: %s is not known" % key)
     methods = _methods(fleet.get("methods", list(KINDS)), "methods")
+    result.keeps_order = values.flag(fleet.get("keepsOrder", False), "keepsOrder")
     result.entry = None
     if fleet.get("entry"):
         result.entry = _url_way(fleet["entry"], "entry")
@@ -223,7 +226,7 @@ def _node(name, body, methods, own, devices):
         elif own.tailnet != "none":
             host, at = values.host_port(address, "%s.%s" % (where, kind), inbound)
             ways.append(Way(kind, host, at, False, own.socks if own.tailnet == "userspace" else None, tailscaled=own.tailscaled))
-    return Node(name, int(number), port, values.flag(body.get("watch", False), where + ".watch"), ways, device, relays, read_listing(body, where))
+    return Node(name, int(number), port, values.flag(body.get("watch", False), where + ".watch"), ways, device, relays, read_listing(body, where), own.keeps_order or "methods" in body)
 
 
 def _json(data, what):

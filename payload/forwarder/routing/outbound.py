@@ -2,7 +2,7 @@
 import asyncio, time
 from forwarder.auth.admission import role_by_name
 from forwarder.auth.daemon_token import HEADERS
-from forwarder.auth.signed.question import Proof
+from forwarder.auth.signed.question import Proof, foreign_answer
 from forwarder.http.dial import Failed
 from forwarder.http.exchange import Exchange, error
 from forwarder.http.http1 import Malformed, Response, write_head
@@ -10,6 +10,7 @@ from forwarder.http.request_server import RequestServer
 from forwarder.http.wire import Gone
 from forwarder.jobs import worker_answers
 from forwarder.jobs.drain import JSON, answer_no_work, pass_without_jobs, read_heartbeat_answer, send_whole
+from forwarder.routing.file_paths import paths_for
 from forwarder.routing.peer import MOST_VOTERS, SUSPICIOUS
 
 # Faults with which the other daemon has not been touched, and that a second signature may correct.
@@ -85,7 +86,7 @@ class Outbound(RequestServer):
         wire, until = exchange.client, time.monotonic() + self.fleet.settings.holdSeconds
         while True:
             tried, may_repeat = [], True
-            for path in self.peer.choice.order():
+            for path in paths_for(self.peer, exchange.request.target):
                 try:
                     return await self._try(exchange, path.key)
                 except Lost as lost:
@@ -142,7 +143,7 @@ class Outbound(RequestServer):
             answer = proof.read(response)
             if answer is None:
                 exchange.part("not the peer's answer")
-                reason = "answered %d, but not by %s" % (response.status, peer.node.name)
+                reason = foreign_answer(response, peer.node.name)
                 if response.status == 401 and response.value(b"x-p2p-fault") == b"signature":
                     if attempts < len(self.fleet.secrets.keys) and exchange.can_repeat():
                         peer.key_index += 1

@@ -11,7 +11,7 @@ from typing import Any
 
 from forwarder.auth.signed.identity import answer_line
 from forwarder.http.exchange import Exchange, reply
-from forwarder.http.http1 import write_head
+from forwarder.http.http1 import Malformed, write_head
 from forwarder.http.wire import Gone, Wire
 from forwarder.relay.relay_pages import Unanswered
 from forwarder.transfers.copy_offer import Offer, standby_of
@@ -30,6 +30,7 @@ TRANSFERS = b"/.p2p/transfers/"
 LIST = TRANSFERS + b"list"
 TARGET = re.compile(re.escape(TRANSFERS) + rb"([0-9a-f]{32})(?:\?offset=(\d{1,15}))?")
 MAX_BODY = 64 << 10
+BODY_RULE = f"a body has a known length of up to {MAX_BODY} bytes"
 # These limit the transfers that run, and those that are remembered so that their result can be
 # asked for again.
 MAX_RUNNING, MAX_SESSIONS = 64, 256
@@ -185,12 +186,22 @@ class TransferServer:
 
 async def read_body(exchange: Exchange) -> bytes:
     body, length = bytearray(), exchange.body.length
-    if length is None or length > MAX_BODY:
-        raise Unanswered(413, f"a body has a known length of up to {MAX_BODY} bytes")
-    if length:
+    if (length or 0) > MAX_BODY:
+        raise Unanswered(413, BODY_RULE)
+    if length is None:
+        # cloudflared sends an empty body as a chunked one.
+        exchange.body.on_content = refuse_content
+    if length != 0:
         exchange.client.patience = exchange.stall
-        await exchange.client.pump(exchange.body, None, tee=body.extend)
+        try:
+            await exchange.client.pump(exchange.body, None, tee=body.extend if length else None)
+        except Malformed as mistake:
+            raise Unanswered(mistake.status, str(mistake)) from mistake
     return bytes(body)
+
+
+def refuse_content(_content: memoryview) -> None:
+    raise Malformed(BODY_RULE, 413)
 
 
 async def send_output(exchange: Exchange, chunks: list[bytes], lines: list[bytes]) -> bool:

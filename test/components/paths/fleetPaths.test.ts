@@ -19,6 +19,7 @@ const NOW = "2026-11-20T12:00:00.000Z";
 async function open(
   changes: Partial<FleetConfig> = {},
   previous: Parameters<typeof openPaths>[3] = BARE,
+  text = ENTRY,
 ) {
   const paths = readPaths(
     { enabled: true },
@@ -36,7 +37,7 @@ async function open(
     ...changes,
   } as FleetConfig;
   const { tailnet } = config;
-  const inventory = loadInventory(ENTRY, "hosts.yaml", {
+  const inventory = loadInventory(text, "hosts.yaml", {
     paths: { inboundPort: 8779 },
     tailnet: tailnet !== null,
   });
@@ -67,6 +68,16 @@ const METHODS = ["tailscale", "cloudflare", "direct"];
 const entry = "https://p2p.example.org";
 
 describe("openPaths", () => {
+  it("tells forwarders that the inventory states an order, even if it is the default one", async () => {
+    const text = ENTRY.replace("p2p_number: 1,", "$& p2p_url: 'https://h1.example.org',");
+    const stated = text.replace(
+      "{cloudflare_",
+      "{methods: [tailscale, cloudflare, direct, relay], cloudflare_",
+    );
+    expect((await open({}, BARE, text)).of("h1").nodes).not.toHaveProperty("keepsOrder");
+    expect((await open({}, BARE, stated)).of("h1").nodes).toHaveProperty("keepsOrder", true);
+  });
+
   it("lets only a host that knows just the entry learn the nodes there", async () => {
     const { of, opened } = await open();
     expect(of("new").nodes).toEqual({ methods: METHODS, entry, learn: true, nodes: NODES });

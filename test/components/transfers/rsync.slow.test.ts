@@ -18,6 +18,11 @@ import {
   pair,
   temporaryFolder,
 } from "../paths/forwarders";
+import { certificateFiles } from "../../../lab/cloudflare/certificates";
+import { whyNoCloudflared } from "../../lab/cloudflare/closedNetwork";
+import { BUILD_MS, Loopback } from "../../lab/cloudflare/loopback";
+import { describeUnless } from "../../skip";
+import { certified } from "../paths/certified";
 import { isAt, relayed } from "../relay/relayed";
 
 const MODEL = randomBytes(6 << 20);
@@ -301,3 +306,53 @@ withRsync(`large and slow copies${skipped}`, () => {
     expect((await put("")).status).toBe(410);
   }, 400_000);
 });
+
+describeUnless(hasRsync ? whyNoCloudflared() : "rsync is not installed")(
+  "through the real cloudflared",
+  () => {
+    let lab: Loopback;
+    // Forwarders find the edge by this name without the lab's DNS.
+    beforeEach(async () => void (lab = await Loopback.withCloudflared("localhost")), BUILD_MS);
+    afterEach(async () => {
+      await cleanUp();
+      await lab.close();
+    });
+
+    it.each([
+      [200, "required"],
+      [6, "off"],
+    ] as const)(
+      "carries a model of %i MB, and empty requests, with identity %s",
+      async (megabytes, mode) => {
+        const paths = async (inbound: number) => {
+          await (await lab.connector((await lab.tunnel("@", inbound)).token)).ready();
+          return { cloudflare: `https://localhost:${lab.stand.ports.edge}` };
+        };
+        const {
+          nodes: { a, b },
+        } = await certified(
+          { a: { role: "voter" }, b: { paths } },
+          {
+            mode,
+            own: () => ({ caFile: certificateFiles(lab.folder).ca.cert, timeoutSeconds: 10 }),
+          },
+        );
+        const model = randomBytes(megabytes * 1e6);
+        write(join(serve(b.forwarder), "models", "candidate.pth"), model);
+        const { code, text, into } = await daemonOf(a.forwarder).fetch(b.address, MODEL_PATH);
+        expect({ code, text }).toEqual({ code: 0, text: "" });
+        expect(digest(fs.readFileSync(join(into, "candidate.pth")))).toBe(digest(model));
+        const unknown = `/.p2p/transfers/${"0".repeat(32)}`;
+        expect((await a.ask("b", { method: "POST", path: "/heartbeat" })).status).toBe(200);
+        expect((await a.ask("b", { method: "PUT", path: unknown })).status).toBe(410);
+        const chunked = {
+          method: "PUT",
+          path: unknown,
+          headers: { "transfer-encoding": "chunked" },
+          body: "x",
+        };
+        expect((await a.ask("b", chunked)).status).toBe(413);
+      },
+    );
+  },
+);

@@ -2,10 +2,17 @@
 from typing import Any
 from forwarder.auth.signed.identity import ANYBODY, read_answer, sign
 from forwarder.http.dial import Failed
-from forwarder.http.http1 import Length, write_head
+from forwarder.http.http1 import Chunked, Length, Response, write_head
 
 # Edges may challenge visitors without one.
 AGENT = b"User-Agent: p2p-fleet"
+
+
+def foreign_answer(response: Response, node: str) -> str:
+    """Describes an answer that has come from something on the way to a node."""
+    if response.value(b"cf-mitigated") == b"challenge":
+        return "Cloudflare answered with a challenge: turn off Bot Fight Mode and Under Attack mode for the zone"
+    return "answered %d, but not by %s" % (response.status, node)
 
 
 class Again(Exception):
@@ -24,6 +31,9 @@ class Proof:
         if not fleet.trust.may_sign_to(peer.node.name):
             raise Failed(fleet.trust.obstacle() or "mutual TLS is required now")
         self.secret = peer.key()
+        if route.way.tls and body.length == 0 and method in (b"POST", b"PUT", b"PATCH"):
+            # cloudflared passes such an empty body on as a chunked one, so the receiver sees no length.
+            body = Chunked()
         signature, self._nonce = sign(self.secret, fleet.name, fleet.settings.number, receiver, method, target, body, peer.now())
         self.lines = [*route.lines(), signature]
 
@@ -49,7 +59,7 @@ class Question:
         peer, answer = self.route.peer, self.proof.read(response)
         if answer is None:
             if response.status != 401 or response.value(b"x-p2p-fault") != b"signature":
-                raise Failed("answered %d, but not by %s" % (response.status, peer.node.name))
+                raise Failed(foreign_answer(response, peer.node.name))
             peer.key_index += 1
             raise Again("it knows another fleet secret")
         _, fault, theirs = answer

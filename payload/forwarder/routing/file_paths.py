@@ -1,0 +1,58 @@
+"""Chooses the paths for files. Cloudflare's terms restrict large files, so they avoid tunnels."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from forwarder.fleet import Fleet
+    from forwarder.routing.choice import Path
+    from forwarder.routing.peer import Peer
+
+TUNNEL = "cloudflare"
+PREFERRED = ("tailscale", "direct")
+# These are our transfers, and the daemon's own routes for models, games and databases.
+FILE_TARGETS = (
+    b"/.p2p/transfers/",
+    b"/files/models/",
+    b"/files/data/",
+    b"/sync/file",
+    b"/sync/push",
+    b"/elo/sync/db",
+    b"/elo/sync/upload",
+    b"/elo/progress/db",
+)
+
+
+def paths_for(peer: Peer, target: bytes) -> list[Path]:
+    """Returns the paths in the order in which a request tries them."""
+    return file_order(peer) if target.startswith(FILE_TARGETS) else list(peer.choice.order())
+
+
+def file_order(peer: Peer) -> list[Path]:
+    usual: list[Path] = peer.choice.order()
+    if peer.node.keeps_order or TUNNEL not in peer.routes:
+        return usual
+    return sorted(usual, key=lambda path: not is_preferred(path))
+
+
+def is_preferred(path: Path) -> bool:
+    """A path that has never worked gets one try, because each failure may cost a timeout."""
+    return path.key in PREFERRED and bool(path.misses == 0 if path.up is None else path.up)
+
+
+def tunnelled_sources(fleet: Fleet) -> list[str]:
+    """
+    Returns the nodes from which this one would copy through a tunnel now. The leader copies from
+    all nodes, and the others from the leader.
+    """
+    settings = fleet.settings
+    if settings is None or settings.leader is None:
+        return []
+    return [
+        name
+        for name, peer in sorted(fleet.peers.items())
+        if not peer.is_entry and settings.leader.node in (settings.node, name)
+        for path in file_order(peer)[:1]
+        if path.key == TUNNEL and path.up is not False
+    ]
