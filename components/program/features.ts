@@ -1,5 +1,6 @@
 /** Lists all features. A new feature needs a folder in components/ and an entry here. */
 
+import { apiCredentialsFeature } from "../apiCredentials/feature";
 import { copiesFeature } from "../copies/feature";
 import { drainFeature } from "../drain/feature";
 import { failoverFeature } from "../failover/feature";
@@ -37,6 +38,7 @@ export const FEATURES: readonly Feature[] = [
   membershipFeature,
   tailnetFeature,
   tunnelsFeature,
+  apiCredentialsFeature,
   identityFeature,
   pathsFeature,
   watchdogFeature,
