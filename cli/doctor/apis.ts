@@ -4,7 +4,15 @@ import { apiAccess, SETTINGS } from "../../components/tailnet/credentials";
 import { TailnetApiError, TailnetHttp } from "../../components/tailnet/http";
 import { type TailnetSettings } from "../../components/fleet/settings/features/tailnet";
 import { CLOUDFLARE_SETTINGS, cloudflareCredentials } from "../../components/tunnels/credentials";
-import { CloudflareError, CloudflareHttp } from "../../components/tunnels/http";
+import { CloudflareApi } from "../../components/tunnels/api";
+import {
+  CloudflareError,
+  CloudflareHttp,
+  NO_ZERO_TRUST,
+  NoZeroTrustError,
+  unlessHidden,
+} from "../../components/tunnels/http";
+import { findZone, zoneCaveat, zoneObstacle } from "../../components/tunnels/zone";
 import { type CloudflareSettings } from "../../components/fleet/settings/features/tunnels";
 import { type ProviderName } from "../../hosts/providers";
 import { fetchPages, LIST_APIS } from "../sync/fetchPages";
@@ -75,8 +83,11 @@ export async function checkCloudflare(
       "add that to the token in Cloudflare's dashboard, or correct accountId and zone in p2p:cloudflare",
     );
   try {
-    const zoneId = settings.zoneId ?? (await findZone(http, settings.zone));
-    if (zoneId === undefined) return lacks(`Zone Read for ${settings.zone}`);
+    const api = new CloudflareApi(credentials, undefined, DEADLINE_MS);
+    const zone = await unlessHidden(findZone(api, settings));
+    if (zone === undefined) return lacks(`Zone Read for ${settings.zone}`);
+    const obstacle = zoneObstacle(zone, settings);
+    if (obstacle) return failed("cloudflare", obstacle.problem, obstacle.remedy);
     const account = `accounts/${settings.accountId}`;
     const access = [
       { right: "Access: Apps and Policies Edit", path: `${account}/access/apps` },
@@ -84,25 +95,20 @@ export async function checkCloudflare(
     ];
     const needs = [
       { right: "Cloudflare Tunnel Edit", path: `${account}/cfd_tunnel` },
-      { right: "DNS Edit", path: `zones/${zoneId}/dns_records` },
+      { right: "DNS Edit", path: `zones/${zone.id}/dns_records` },
       ...(settings.access ? access : []),
     ];
     const lacking = await forbidden(needs, ({ path }) => http.call("GET", `${path}?per_page=5`));
     if (lacking.length > 0) return lacks(lacking.map(({ right }) => right).join(", "));
+    const caveat = zoneCaveat(zone);
+    if (caveat) return warning("cloudflare", caveat.problem, caveat.remedy);
     const read = settings.access ? "tunnels, DNS and Access" : "tunnels and DNS";
     return ok("cloudflare", `the token reads ${read}; Edit cannot be tested without a change`);
   } catch (error) {
+    if (error instanceof NoZeroTrustError)
+      return failed("cloudflare", NO_ZERO_TRUST.problem, NO_ZERO_TRUST.remedy);
     return failed("cloudflare", reasonOf(error), isOutage(error) ? RETRY : CLOUDFLARE_LOGIN);
   }
-}
-
-async function findZone(http: CloudflareHttp, zone: string): Promise<string | undefined> {
-  const path = `zones?name=${encodeURIComponent(zone)}`;
-  const zones = await http.call<{ id: string; name: string }[]>("GET", path).catch((error) => {
-    if (statusOf(error) === 403) return [];
-    throw error;
-  });
-  return zones.find(({ name }) => name === zone)?.id;
 }
 
 /**
@@ -135,7 +141,7 @@ async function forbidden<T>(needs: readonly T[], use: (need: T) => Promise<unkno
   const found: T[] = [];
   for (const need of needs)
     await use(need).catch((error: unknown) => {
-      if (statusOf(error) !== 403) throw error;
+      if (statusOf(error) !== 403 || error instanceof NoZeroTrustError) throw error;
       found.push(need);
     });
   return found;

@@ -4,12 +4,16 @@ import { type CloudflareSettings } from "../../components/fleet/settings/feature
 import {
   type AccessKind,
   type CloudflareApi,
+  type FoundApplication,
+  type FoundServiceToken,
   type FoundTunnel,
 } from "../../components/tunnels/api";
 import { ENTRY_KEY, nodeKey } from "../../components/fleet/state/tunnels";
 import { tunnelHostname } from "../../hosts/plan/tunnelNames";
 import { recordComment, type Survey, surveyAccount } from "../../components/tunnels/survey";
 import { ownerMark, secretInToken, tunnelSecret } from "../../components/tunnels/token";
+import { NoZeroTrustError } from "../../components/tunnels/http";
+import { findZone } from "../../components/tunnels/zone";
 import { isOld, type Orphan, type OrphanKind } from "./orphan";
 
 export interface CloudflareScope {
@@ -33,7 +37,10 @@ export async function cloudflareOrphans(
 ): Promise<Orphan[]> {
   const { accountId, zone, zoneId } = scope.settings;
   const request = { accountId, zone, zoneId, rulesOf: [], withAccess: true };
-  const survey = await surveyAccount(api, request);
+  const survey = await surveyAccount(api, request).catch((error: unknown) => {
+    if (!(error instanceof NoZeroTrustError)) throw error;
+    return surveyAccount(api, { ...request, withAccess: false });
+  });
   return [
     ...accessOrphans(survey, scope),
     ...recordOrphans(survey, scope),
@@ -41,7 +48,29 @@ export async function cloudflareOrphans(
   ];
 }
 
-function accessOrphans({ access }: Survey, scope: CloudflareScope): Orphan[] {
+/** The API does not promise a token's time of creation, but it follows from the expiry. */
+function datedToken(token: FoundServiceToken): FoundServiceToken {
+  const hours = Number(/^(\d+)h$/.exec(token.duration ?? "")?.[1]);
+  const time = Date.parse(token.expires_at ?? "") - hours * 3_600_000;
+  return Number.isNaN(time) ? token : { created_at: new Date(time).toISOString(), ...token };
+}
+
+/** The API does not promise an application's time of creation. A run makes one just after the tunnels that it guards. */
+function datedApplication(
+  app: FoundApplication,
+  tunnels: readonly FoundTunnel[],
+): FoundApplication {
+  const guarded = tunnels.filter(({ name }) => app.destinations?.some(({ uri }) => uri === name));
+  return {
+    created_at: guarded
+      .flatMap(({ created_at }) => created_at ?? [])
+      .sort()
+      .at(-1),
+    ...app,
+  };
+}
+
+function accessOrphans({ access, tunnels }: Survey, scope: CloudflareScope): Orphan[] {
   const { settings, secret, managed, now } = scope;
   const mark = ownerMark(secret, `access ${settings.zone}`);
   const left = <T extends { id: string; name: string; created_at?: string }>(
@@ -62,13 +91,14 @@ function accessOrphans({ access }: Survey, scope: CloudflareScope): Orphan[] {
         effect: effect(one),
         isOurs: true,
       }));
+  const apps = (access?.apps ?? []).map((app) => datedApplication(app, tunnels));
   return [
-    ...left(access?.apps ?? [], "application", ({ destinations }) => {
+    ...left(apps, "application", ({ destinations }) => {
       const names = (destinations ?? []).flatMap(({ uri }) => uri ?? []);
       return names.length === 0 ? "protects nothing" : `protects ${names.join(", ")}`;
     }),
     ...left(access?.policies ?? [], "policy", () => "accepts old service tokens where it is used"),
-    ...left(access?.service_tokens ?? [], "service token", ({ expires_at }) =>
+    ...left(access?.service_tokens.map(datedToken) ?? [], "service token", ({ expires_at }) =>
       expires_at === undefined ? "may still be accepted" : `valid until ${expires_at.slice(0, 10)}`,
     ),
   ];
@@ -160,13 +190,13 @@ const ACCESS: Readonly<Partial<Record<OrphanKind, AccessKind>>> = {
  */
 export async function removeFromCloudflare(
   api: CloudflareApi,
-  { accountId, zone, zoneId }: CloudflareSettings,
+  settings: CloudflareSettings,
   { kind, id }: Orphan,
 ): Promise<void> {
+  const { accountId } = settings;
   const access = ACCESS[kind];
   if (access !== undefined) return api.deleteAccess(accountId, access, id);
-  if (kind === "DNS record") return api.deleteRecord(zoneId ?? (await api.zoneId(zone)) ?? "", id);
-  // Connectors that died with their machine would prevent the deletion for minutes.
-  await api.dropConnections(accountId, id);
-  await api.deleteTunnel(accountId, id);
+  if (kind === "DNS record") return api.deleteRecord((await findZone(api, settings))?.id ?? "", id);
+  // The connector of a forgotten machine may still run.
+  await api.deleteConnectedTunnel(accountId, id);
 }

@@ -66,7 +66,7 @@ export function renderSupport(
   service: SupportService,
   part: Pick<HostPart, "tools" | "files">,
 ): RenderedService {
-  const { restartSeconds = 5, ...kept } = service;
+  const { restartSeconds = 5, stopSeconds = 20, ...kept } = service;
   const { name, argv, environment, user, secrets } = kept;
   if (!SERVICE_NAME.test(name) || name === "node")
     throw new Error(`${JSON.stringify(name)} cannot be the name of a support service`);
@@ -74,6 +74,7 @@ export function renderSupport(
     .replaceAll("@SERVICE@", supportName(name))
     .replaceAll("@NAME@", name)
     .replaceAll("@USER@", loginName(user))
+    .replace("@STOP_SECONDS@", String(stopSeconds))
     .replace("@RESTART_SECONDS@", String(restartSeconds));
   const made = {
     launch: { argv, environment, user },

@@ -56,6 +56,7 @@ export const selfManagedFeature: Feature = (start): Promise<FeatureRun> => {
     // This is the last feature that changes the options; it is called again if the probe revises them.
     extend: (options) => (latest = options),
     members(seen) {
+      warnings.length = 0;
       for (const host of hosts) {
         const { name } = host;
         const hasDevice = Boolean(previous.devices[name]);
@@ -65,7 +66,7 @@ export const selfManagedFeature: Feature = (start): Promise<FeatureRun> => {
         folders.set(name, folder);
         if (!host.selfManaged) continue;
         if (goal.waits !== undefined)
-          warnings.push(`the folder of ${name} lacks its ${goal.waits}`);
+          warnings.push(`the folder of ${name} lacks its ${goal.waits.detail}`);
         warnings.push(...fatalCommandWarnings([goal]));
         const member = judgeMember({
           name,

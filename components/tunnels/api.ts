@@ -7,12 +7,21 @@
 import { type ApiCredentials, CloudflareError, CloudflareHttp, type FindCreated } from "./http";
 import { type IngressRule } from "./ingress";
 
+export interface FoundZone {
+  readonly id: string;
+  readonly name: string;
+  readonly account?: { readonly id?: string };
+  readonly status?: string;
+  readonly paused?: boolean;
+  readonly type?: string;
+  readonly name_servers?: readonly string[];
+}
+
 export interface FoundTunnel {
   readonly id: string;
   readonly name: string;
   readonly config_src?: string;
-  /** Open connections of its connectors. */
-  readonly connections?: readonly object[] | null;
+  readonly status?: "inactive" | "degraded" | "healthy" | "down";
   readonly deleted_at?: string | null;
   readonly created_at?: string;
 }
@@ -21,7 +30,7 @@ export interface FoundRecord {
   readonly id: string;
   readonly name: string;
   readonly type: string;
-  readonly content: string;
+  readonly content?: string;
   readonly comment?: string | null;
   readonly proxied?: boolean;
   readonly ttl?: number;
@@ -32,6 +41,7 @@ export interface FoundApplication {
   readonly id: string;
   readonly name: string;
   readonly created_at?: string;
+  readonly domain?: string;
   readonly destinations?: readonly { readonly type?: string; readonly uri?: string }[] | null;
   readonly policies?: readonly { readonly id?: string }[] | null;
 }
@@ -50,6 +60,7 @@ export interface FoundServiceToken {
   readonly id: string;
   readonly name: string;
   readonly created_at?: string;
+  readonly client_id?: string;
   readonly duration?: string;
   readonly enabled?: boolean;
   readonly expires_at?: string;
@@ -75,11 +86,17 @@ export class CloudflareApi {
     this.http = new CloudflareHttp(credentials, pause, deadline);
   }
 
-  /** @returns undefined if the token has no access to such a zone */
-  async zoneId(zone: string): Promise<string | undefined> {
-    const path = `zones?name=${encodeURIComponent(zone)}`;
-    const zones = await this.http.call<{ id: string; name: string }[]>("GET", path);
-    return zones.find(({ name }) => name === zone)?.id;
+  /** Returns the zones of this name that the token may read. */
+  async zones(zone: string): Promise<FoundZone[]> {
+    const zones = await this.http.call<FoundZone[]>(
+      "GET",
+      `zones?name=${encodeURIComponent(zone)}`,
+    );
+    return zones.filter(({ name }) => name === zone);
+  }
+
+  zone(id: string): Promise<FoundZone> {
+    return this.http.call<FoundZone>("GET", `zones/${id}`);
   }
 
   /** Returns when the API token expires; undefined if it never does, or Cloudflare does not tell. */
@@ -109,9 +126,10 @@ export class CloudflareApi {
     return this.http.call<RecordUsage>("GET", `zones/${zone}/dns_records/usage`);
   }
 
-  /** Lists the Access objects of one kind. */
-  access<K extends AccessKind>(account: string, kind: K): Promise<AccessObjects[K][]> {
-    return this.http.list(`accounts/${account}/access/${kind}`);
+  /** Lists the Access objects of one kind. A name is optional there, so the ID stands for a missing one. */
+  async access<K extends AccessKind>(account: string, kind: K): Promise<AccessObjects[K][]> {
+    const found = await this.http.list<AccessObjects[K]>(`accounts/${account}/access/${kind}`);
+    return found.map((one) => ({ ...one, name: one.name || one.id }));
   }
 
   /** Replaces all settings of the object. */
@@ -161,10 +179,6 @@ export class CloudflareApi {
   async putRules(account: string, id: string, rules: readonly IngressRule[]): Promise<void> {
     const path = `accounts/${account}/cfd_tunnel/${id}/configurations`;
     await this.http.call("PUT", path, { config: { ingress: rules } });
-  }
-
-  async deleteTunnel(account: string, id: string): Promise<void> {
-    await this.http.remove(`accounts/${account}/cfd_tunnel/${id}`);
   }
 
   /** Deletes a tunnel although its connectors run, as `cloudflared tunnel delete --force` does. */

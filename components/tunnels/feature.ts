@@ -6,17 +6,27 @@ import { isChangeHeld } from "../fleet/membership/feature";
 import { revocationsIn } from "../identity/resources/revoked";
 import { renewalNotices } from "../renewals/notice";
 import { cloudflareApi } from "./resources/connections";
+import { withEntryTurns } from "./resources/entryTurns";
 import { openFleetTunnels } from "./resources/fleetTunnels";
 import { hasRunFailed } from "../fleet/resources/stackRun";
 import { TUNNEL_REFUSED } from "./conditions";
 
 interface TunnelsRun extends FeatureRun {
   accessToken(): string | null;
+  missingUrls(): string[];
+}
+
+const tunnelsAmong = (runs: readonly FeatureRun[]) =>
+  runs.find((run): run is TunnelsRun => "accessToken" in run);
+
+/** Returns the planned URLs that lead to no tunnel, as far as the run knows by now. */
+export function missingUrlsOf(runs: readonly FeatureRun[]): string[] {
+  return tunnelsAmong(runs)?.missingUrls() ?? [];
 }
 
 /** Returns the service token that opens all tunnels' names, for the fleet's other stacks; null without Access. */
 export function accessTokenOf(runs: readonly FeatureRun[]): string | null {
-  return runs.find((run): run is TunnelsRun => "accessToken" in run)?.accessToken() ?? null;
+  return tunnelsAmong(runs)?.accessToken() ?? null;
 }
 
 export const tunnelsFeature: Feature = async (start, before = []): Promise<TunnelsRun> => {
@@ -52,6 +62,8 @@ export const tunnelsFeature: Feature = async (start, before = []): Promise<Tunne
       },
     }),
     publish: (seen) => tunnels.publish(seen, isChangeHeld(before)),
+    missingUrls: () => tunnels.missingUrls(),
+    register: (tasks) => Promise.resolve(withEntryTurns(tasks)),
     async finish(end) {
       const revocationOf = await revocationsIn(start, before, end);
       const isRevoked = (node: string): boolean => revocationOf(node) === "now";

@@ -26,6 +26,33 @@ export class CloudflareError extends Error {
   }
 }
 
+/** Something at Cloudflare that a person has to change. */
+export interface Obstacle {
+  readonly problem: string;
+  readonly remedy: string;
+}
+
+export const describeObstacle = ({ problem, remedy }: Obstacle): string => `${problem}: ${remedy}`;
+
+export const NO_ZERO_TRUST: Obstacle = {
+  problem: "the account has not enabled Zero Trust, which Access needs",
+  remedy: "open Zero Trust in Cloudflare's dashboard, and choose a team name and a plan",
+};
+
+export class NoZeroTrustError extends CloudflareError {
+  constructor() {
+    super(describeObstacle(NO_ZERO_TRUST), 403);
+  }
+}
+
+/** Returns a request's result, or undefined if its object does not exist or the token may not read it. */
+export function unlessHidden<T>(request: Promise<T>): Promise<T | undefined> {
+  return request.catch((error: unknown) => {
+    if (error instanceof CloudflareError && [403, 404].includes(error.status)) return undefined;
+    throw error;
+  });
+}
+
 interface Envelope<T> {
   readonly success?: boolean;
   readonly errors?: readonly { readonly code?: number; readonly message?: string }[];
@@ -159,6 +186,8 @@ function refusal(response: Response, body: string, path: string): CloudflareErro
       : serviceReason(body);
   const words = reason === "" ? "" : `: ${reason}`;
   const error = (text: string) => new CloudflareError(text, status);
+  // Its code, 9999, is also that of other errors.
+  if (body.includes("access.api.error.not_enabled")) return new NoZeroTrustError();
   if (status === 401)
     return error(`Cloudflare rejects the API token (401${words}): set cloudflare:apiToken`);
   if (status === 403)

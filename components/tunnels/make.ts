@@ -83,8 +83,10 @@ export interface WantedRecord {
   readonly comment: string;
 }
 
+export const TUNNEL_DOMAIN = ".cfargotunnel.com";
+
 export function wantedRecord(hostname: string, tunnel: string, comment: string): WantedRecord {
-  const content = `${tunnel}.cfargotunnel.com`;
+  const content = tunnel + TUNNEL_DOMAIN;
   return { name: hostname, type: "CNAME", content, proxied: true, ttl: 1, comment };
 }
 

@@ -9,7 +9,11 @@ export interface OpenNames {
   readonly open: readonly string[];
   /** Names with an unknown result, sorted: no response, or only an error. */
   readonly unknown: readonly string[];
+  /** Names at which the edge answers with a challenge, which hides whether Access guards them; absent if there are none. */
+  readonly challenged?: readonly string[];
 }
+
+type Answer = boolean | "challenge" | undefined;
 
 const PARALLEL = 32;
 const DEADLINE_MS = 10_000;
@@ -21,13 +25,18 @@ export async function findOpenNames(hostnames: readonly string[]): Promise<OpenN
   const answers = await Promise.all(
     hostnames.map((name) => limit(async () => [name, await ask(name)] as const)),
   );
-  const those = (wanted: boolean | undefined): string[] =>
+  const those = (wanted: Answer): string[] =>
     answers.flatMap(([name, isOpen]) => (isOpen === wanted ? [name] : [])).sort();
-  return { open: those(true), unknown: those(undefined) };
+  const challenged = those("challenge");
+  return {
+    open: those(true),
+    unknown: those(undefined),
+    ...(challenged.length > 0 && { challenged }),
+  };
 }
 
 /** Returns whether a name is open to everyone; undefined if that is unknown. */
-async function ask(hostname: string): Promise<boolean | undefined> {
+async function ask(hostname: string): Promise<Answer> {
   try {
     const { status, headers } = await sendRequest(`https://${hostname}${PATH}`, {
       // The edge may challenge clients without a User-Agent.
@@ -47,7 +56,8 @@ async function ask(hostname: string): Promise<boolean | undefined> {
  * Returns whether a response shows an open name; undefined if it proves nothing. Access refuses with 403, or redirects
  * to a login page.
  */
-export function isOpenResponse(status: number, headers: IncomingHttpHeaders): boolean | undefined {
+export function isOpenResponse(status: number, headers: IncomingHttpHeaders): Answer {
+  if (headers["cf-mitigated"] === "challenge") return "challenge";
   // A path forwarder also refuses other clients, but with Access the request would not have reached it.
   if ((status >= 200 && status < 300) || headers["x-p2p-fault"] !== undefined) return true;
   return status === 403 || (status >= 300 && status < 400) ? false : undefined;

@@ -20,18 +20,20 @@ export const ENTRY_TOKEN = "/etc/ringrift/entry-token";
  */
 export const ACCESS_TOKEN = "/etc/ringrift/access-token.json";
 
-/** Loopback ports of the connectors' HTTP servers (`/ready`, `/metrics`). */
-const METRICS = { cloudflared: 20241, entry: 20242 } as const;
-/**
- * Time limit for a connector's first connection, in seconds. If QUIC is blocked, it uses half of that before it tries
- * HTTP/2.
- */
+/** The loopback ports for `/ready` and `/metrics`. Every other cloudflared takes one of 20241 to 20245 by default. */
+const METRICS = { cloudflared: 28771, entry: 28772 } as const;
+
+/** README.md has the measurements behind these flags and times. */
+const TIMING = [
+  // This is how often the pause between attempts doubles. cloudflared never gives up, whatever the number.
+  ...["--retries", "1"],
+  // Where UDP is dropped, it tries QUIC at this many further addresses before it falls back to HTTP/2.
+  ...["--max-edge-addr-retries", "1"],
+  ...["--grace-period", "2s"],
+];
 const READY_SECONDS = 60;
-/**
- * How often the pause between attempts doubles, starting at up to 1 s. With cloudflared's default of 5, the first
- * connection could come 32 s after an outage of the edge, which leaves nodes little time to find each other again.
- */
-const RETRIES = 3;
+/** After SIGTERM, cloudflared takes no new requests, but never exits while a forwarder's WebSocket is open. */
+const STOP_SECONDS = 4;
 
 /** The content of a secret file. It is unknown until Cloudflare has created its object. */
 export interface Secret {
@@ -49,10 +51,11 @@ export interface TunnelPartOptions {
   /** User that runs the connectors and owns the secret files. */
   readonly user: string;
   /**
-   * True in a container. Their providers often drop UDP, so that `auto` would take half a minute longer at each start.
+   * True in a container. Their providers often drop UDP, so that `auto` would take longer at each start.
    */
   readonly container: boolean;
-  readonly token: Secret | null;
+  /** The token of the node's own tunnel; undefined if it has none. */
+  readonly token: Secret | null | undefined;
   /** The entry's token; undefined if the host does not serve the entry. */
   readonly entryToken: Secret | null | undefined;
   /** The service token; undefined if Access is off. */
@@ -69,15 +72,16 @@ export function tunnelPart(options: TunnelPartOptions): HostPart {
     owner: user,
     ...(value ?? PENDING),
   });
+  const services = [
+    ...(token === undefined ? [] : [connector("cloudflared", TUNNEL_TOKEN, token, options)]),
+    ...(entryToken === undefined ? [] : [connector("entry", ENTRY_TOKEN, entryToken, options)]),
+  ];
   return {
-    tools: [cloudflaredTool(options)],
+    tools: services.length > 0 ? [cloudflaredTool(options)] : [],
     files: [],
-    services: [
-      connector("cloudflared", TUNNEL_TOKEN, token, options),
-      ...(entryToken === undefined ? [] : [connector("entry", ENTRY_TOKEN, entryToken, options)]),
-    ],
+    services,
     secrets: [
-      secret(TUNNEL_TOKEN, token),
+      ...(token === undefined ? [] : [secret(TUNNEL_TOKEN, token)]),
       ...(entryToken === undefined ? [] : [secret(ENTRY_TOKEN, entryToken)]),
       ...(accessToken === undefined ? [] : [secret(ACCESS_TOKEN, accessToken)]),
     ],
@@ -100,10 +104,10 @@ function connector(
       toolPath("cloudflared"),
       "tunnel",
       "--no-autoupdate",
-      "--retries",
-      String(RETRIES),
-      "--metrics",
-      metrics,
+      // An empty path means no file. Otherwise it obeys another cloudflared's, in /etc/cloudflared or the home folder.
+      "--config=",
+      ...["--metrics", metrics],
+      ...TIMING,
       "run",
       // cloudflared's own default is QUIC, then http2 if that is blocked.
       ...(protocol === "auto" ? [] : ["--protocol", protocol]),
@@ -117,6 +121,7 @@ function connector(
     secrets: { [tokenFile]: (token ?? PENDING).digest },
     ready: { url: `http://${metrics}/ready` },
     readySeconds: READY_SECONDS,
+    stopSeconds: STOP_SECONDS,
     // The controller connects over SSH, never through a tunnel.
     cutsOff: false,
   };

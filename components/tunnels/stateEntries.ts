@@ -26,7 +26,10 @@ export type Kind = keyof typeof TYPES;
 /** IDs of the account's objects of each kind; null if they were not listed. */
 export type Existing = Readonly<
   Record<Kind, readonly { readonly id: string; readonly name: string }[] | null>
->;
+> & {
+  /** The IDs of the records in former zones. They serve no tunnel now, but the engine still has to delete them. */
+  readonly inFormerZones?: readonly string[] | undefined;
+};
 
 /** Prefix of entries that leave the state without a call to the provider; see `forget`. */
 const FORGOTTEN = "forgotten ";
@@ -62,6 +65,12 @@ export function readEntries(
     known: all.filter((entry) => !isForgotten(entry)),
     forgotten: all.filter(isForgotten),
   };
+}
+
+/** Returns the IDs of the zones in which these entries have records. */
+export function zonesOf(entries: readonly StateEntry[]): string[] {
+  const ids = entries.map(({ type, outputs }) => type === TYPES.record && outputs["zoneId"]);
+  return [...new Set(ids.filter((id) => typeof id === "string"))];
 }
 
 /** How a resource is registered. */
@@ -137,7 +146,10 @@ export class KnownObjects {
 
   /** Returns the entries whose objects were deleted at Cloudflare. */
   gone(): StateEntry[] {
-    return this.entries.filter((entry) => this.objectOf(entry) === undefined);
+    const { inFormerZones = [] } = this.existing;
+    return this.entries.filter(
+      (entry) => this.objectOf(entry) === undefined && !inFormerZones.includes(entry.id ?? ""),
+    );
   }
 
   private entriesOf({ kind, parent, base }: Role): StateEntry[] {

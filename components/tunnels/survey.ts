@@ -9,12 +9,14 @@ import {
   type FoundApplication,
   type FoundRecord,
   type FoundTunnel,
+  type FoundZone,
   type RecordUsage,
 } from "./api";
-import { CloudflareError } from "./http";
+import { CloudflareError, unlessHidden } from "./http";
 import { type IngressRule } from "./ingress";
 import { type Existing } from "./stateEntries";
 import { ownerMark, secretInToken, tunnelSecret } from "./token";
+import { findZone, type WantedZone } from "./zone";
 
 /** One tunnel that the fleet wants. */
 export interface Wanted {
@@ -34,8 +36,17 @@ export function recordComment(secret: string, hostname: string): string {
 
 export type FoundAccess = { readonly [K in AccessKind]: readonly AccessObjects[K][] };
 
+/** What is in the zones that the fleet has had before this one. */
+export interface FormerZones {
+  readonly records: readonly (FoundRecord & { readonly zoneId: string })[];
+  /** The IDs of the zones that are deleted, or that the token may not read. */
+  readonly hidden: readonly string[];
+}
+
 export interface Survey {
   readonly zoneId: string;
+  readonly zone: FoundZone;
+  readonly former: FormerZones;
   readonly tunnels: readonly FoundTunnel[];
   readonly records: readonly FoundRecord[];
   /** The ingress rules by tunnel; missing if they could not be read. */
@@ -46,10 +57,9 @@ export interface Survey {
   readonly usage: RecordUsage | null;
 }
 
-export interface SurveyRequest {
-  readonly accountId: string;
-  readonly zone: string;
-  readonly zoneId: string | null;
+export interface SurveyRequest extends WantedZone {
+  /** The IDs of the zones in which the state has records. @default none */
+  readonly zonesInState?: readonly string[];
   /** Tunnels whose rules are read, with one request each. */
   readonly rulesOf: readonly string[];
   readonly withAccess: boolean;
@@ -60,18 +70,23 @@ const PARALLEL = 16;
 
 /** @throws CloudflareError in one sentence for everything that prevents the use of the API */
 export async function surveyAccount(api: CloudflareApi, request: SurveyRequest): Promise<Survey> {
-  const { accountId, zone, zoneId, rulesOf, withAccess } = request;
-  const id = zoneId ?? (await api.zoneId(zone));
-  if (id === undefined)
+  const { accountId, zone, zonesInState = [], rulesOf, withAccess } = request;
+  const found = await findZone(api, request);
+  if (found === undefined)
     throw new CloudflareError(
       `Cloudflare knows no zone ${zone} that the API token may read: add the zone, or correct p2p:cloudflare.zone`,
       404,
     );
-  const [tunnels, records, usage, access] = await Promise.all([
+  const { id } = found;
+  const [tunnels, records, usage, access, former] = await Promise.all([
     api.tunnels(accountId),
     api.records(id),
     api.recordUsage(id).catch(() => null),
     withAccess ? readAccess(api, accountId) : null,
+    readFormerZones(
+      api,
+      zonesInState.filter((one) => one !== id),
+    ),
   ]);
   const standing = new Set(tunnels.map((tunnel) => tunnel.id));
   const rules = await readRules(
@@ -79,7 +94,17 @@ export async function surveyAccount(api: CloudflareApi, request: SurveyRequest):
     accountId,
     rulesOf.filter((one) => standing.has(one)),
   );
-  return { zoneId: id, tunnels, records, rules, access, usage };
+  return { zoneId: id, zone: found, former, tunnels, records, rules, access, usage };
+}
+
+async function readFormerZones(api: CloudflareApi, ids: readonly string[]): Promise<FormerZones> {
+  const lists = await Promise.all(ids.map((id) => unlessHidden(api.records(id))));
+  return {
+    records: ids.flatMap((zoneId, index) =>
+      (lists[index] ?? []).map((one) => ({ ...one, zoneId })),
+    ),
+    hidden: ids.filter((_, index) => lists[index] === undefined),
+  };
 }
 
 async function readAccess(api: CloudflareApi, accountId: string): Promise<FoundAccess> {
@@ -124,6 +149,7 @@ export function existing(survey: Survey | undefined): Existing {
   return {
     tunnel: tunnels,
     record: records,
+    inFormerZones: survey?.former.records.map(({ id }) => id),
     application: access && access.apps,
     policy: access && access.policies,
     serviceToken: access && access.service_tokens,
@@ -142,7 +168,9 @@ export function foreignApplication(
   return access?.apps.find(
     (application) =>
       !isOurs(application) &&
-      (application.destinations ?? []).some(({ uri = "" }) => uri.toLowerCase() === hostname),
+      (application.destinations ?? [{ uri: application.domain }]).some(
+        ({ uri = "" }) => uri.toLowerCase() === hostname,
+      ),
   );
 }
 
@@ -163,38 +191,19 @@ export function guardedNames({ apps, policies }: Omit<FoundAccess, "service_toke
   );
 }
 
-/** Returns the DNS record for a name. */
-function recordOf(survey: Survey, hostname: string): FoundRecord | undefined {
-  return survey.records.find(
-    ({ name, type }) => name.toLowerCase() === hostname && ["A", "AAAA", "CNAME"].includes(type),
-  );
-}
-
-/**
- * Returns why a tunnel must not be registered: its name or its record belongs to another owner. Objects that an
- * interrupted run created are ours.
- * @param ownsTunnel whether an unknown tunnel of that name is ours
- */
-export async function whyForeign(
-  wanted: Wanted,
+/** Returns another owner's DNS record that is in the way of ours. One that an interrupted run has created is ours. */
+export function foreignRecord(
+  { hostname, adoption, known }: Wanted,
   survey: Survey,
   secret: string,
-  ownsTunnel: (tunnel: FoundTunnel) => Promise<boolean>,
-): Promise<string | undefined> {
-  const { key, hostname, adoption, known } = wanted;
-  const setting = key === "entry" ? "adoptEntry" : `adopt.${key.replace(/^node:/, "")}`;
-  const record = recordOf(survey, hostname);
-  const isOurRecord =
-    record === undefined ||
-    record.id === adoption.record ||
-    record.id === known.record ||
-    record.comment === recordComment(secret, hostname);
-  if (!isOurRecord)
-    return `the DNS record ${hostname} (${record.type} ${record.content}) is not ours and is left alone: delete it, choose another name with p2p_url, or take it over with p2p:cloudflare.${setting}.record: ${record.id}`;
-  const tunnel = survey.tunnels.find(({ name }) => name === hostname);
-  if (!tunnel || [known.tunnel, adoption.tunnel].includes(tunnel.id)) return undefined;
-  if (await ownsTunnel(tunnel)) return undefined;
-  return `the tunnel name ${hostname} is taken by a tunnel that is not ours and is left alone: delete it, choose another name with p2p_url, or take it over with p2p:cloudflare.${setting}.tunnel: ${tunnel.id}`;
+): FoundRecord | undefined {
+  return survey.records.find(
+    ({ id, name, type, comment }) =>
+      name.toLowerCase() === hostname &&
+      ["A", "AAAA", "CNAME", "NS"].includes(type) &&
+      ![adoption.record, known.record].includes(id) &&
+      comment !== recordComment(secret, hostname),
+  );
 }
 
 /**
@@ -207,6 +216,7 @@ export async function provesOwnership(
   tunnel: FoundTunnel,
   { secret, key, generation }: { secret: string; key: string; generation: number },
 ): Promise<boolean> {
+  if (tunnel.config_src === "local") return false;
   let token: string;
   try {
     token = await api.tunnelToken(account, tunnel.id);

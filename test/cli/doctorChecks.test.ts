@@ -15,7 +15,7 @@ import { LAB_ACCOUNT_ID, LAB_ZONE } from "../../lab/cloudflare/names";
 import { dependencies } from "../../package.json";
 import { startRealAgent } from "../components/ssh/realAgent";
 import { makeKeys } from "../components/ssh/sshServer";
-import { Loopback } from "../lab/cloudflare/loopback";
+import { API_TOKEN, Loopback } from "../lab/cloudflare/loopback";
 
 const folder = mkdtempSync(join(tmpdir(), "doctor-"));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -147,6 +147,23 @@ describe("a Cloudflare token", () => {
     const token = makeToken(permissions);
     lab.stand.account.tokens.push(token);
     expect((await check(token.value)).message).toBe(`the token lacks ${lacking}`);
+  });
+
+  it("is not blamed where Zero Trust is not enabled", async () => {
+    lab.stand.account.hasZeroTrust = false;
+    const { fix } = await check(API_TOKEN).finally(() => (lab.stand.account.hasZeroTrust = true));
+    expect(fix).toContain("open Zero Trust");
+  });
+
+  it.each([
+    [{ status: "pending" }, "name servers ns1.lab.example and ns2.lab.example"],
+    [{ paused: true }, "enable Cloudflare again"],
+    [{ accountId: "f".repeat(32) }, `set p2p:cloudflare.accountId to ${"f".repeat(32)}`],
+  ] as const)("does not pass with a zone that has %j", async (fields, remedy) => {
+    const { zones } = lab.stand.account;
+    const usual = zones.splice(0, 1, ...zones.map((zone) => ({ ...zone, ...fields })));
+    const { fix } = await check(API_TOKEN).finally(() => zones.splice(0, 1, ...usual));
+    expect(fix).toContain(remedy);
   });
 
   it("that is unknown has to be replaced", async () => {

@@ -156,16 +156,28 @@ async function probeFleetForGoals(start: RunStart, features: Features): Promise<
 
 /** Compares each host with its goal to get its task. An update also copies the agent to the hosts that have work. */
 async function makeTasks(
-  { config, connector, plan, partial }: RunStart,
+  start: RunStart,
   features: Features,
-  { goals, probes, atOnce }: Found,
+  found: Found,
 ): Promise<readonly Task[]> {
+  const { config, connector, plan, partial } = start;
+  const { probes } = found;
   progress.begin("planning");
-  const decided = goals.map((goal) =>
-    makeTask(goal, probes.get(goal.name) ?? NOT_PROBED, config, config.scope.nonce, atOnce),
+  const decide = ({ goals, atOnce }: Pick<Found, "goals" | "atOnce">): readonly Task[] => {
+    const decided = goals.map((goal) =>
+      makeTask(goal, probes.get(goal.name) ?? NOT_PROBED, config, config.scope.nonce, atOnce),
+    );
+    return withoutSplit(onOwnMachines(decided, plan), partial);
+  };
+  const remake = async (): Promise<readonly Task[]> => {
+    const options = features.extend(await goalOptions(start, features));
+    const goals = withTokens(found.goals, plan, probes, options);
+    return decide(config.probe ? settleToken(goals, probes, plan, options) : { ...found, goals });
+  };
+  const registered = keepRunningWork(
+    await features.register(decide(found), remake),
+    config.rollout,
   );
-  const own = withoutSplit(onOwnMachines(decided, plan), partial);
-  const registered = keepRunningWork(await features.register(own), config.rollout);
   const isPreview = pulumi.runtime.isDryRun();
   const guarded = await guardHeldHosts(registered, connector, { limit: config.limit, isPreview });
   if (isPreview) return guarded;

@@ -73,8 +73,12 @@ export interface FeatureRun {
   /**
    * Publishes what has to wait until all hosts have been probed, such as DNS names.
    * @param seen has the facts by host, and undefined for a host that could not be probed
+   * @returns "revised" if `part` has other results now; the tasks are then made again
    */
-  publish?(seen: ReadonlyMap<string, Facts | undefined>, members?: Members): Promise<void>;
+  publish?(
+    seen: ReadonlyMap<string, Facts | undefined>,
+    members?: Members,
+  ): Promise<void | "revised">;
   /**
    * Registers resources that hosts' tasks need.
    * @returns the tasks, with these resources or with the reason why they wait
@@ -133,13 +137,22 @@ export class Features {
 
   /**
    * Lets the features register their resources, and returns the tasks with what they have added.
-   * @returns the tasks with what the features add to them
+   * @param remake makes the tasks again from the features' parts
    */
-  async register(tasks: readonly Task[]): Promise<readonly Task[]> {
+  async register(
+    tasks: readonly Task[],
+    remake = () => Promise.resolve(tasks),
+  ): Promise<readonly Task[]> {
     const seen = new Map(tasks.map(({ name, facts }) => [name, facts]));
-    this.members = new Map(this.runs.flatMap((run) => [...(run.members?.(seen) ?? [])]));
-    for (const run of this.runs) await run.publish?.(seen, this.members);
+    const judgeMembers = () =>
+      new Map(this.runs.flatMap((run) => [...(run.members?.(seen) ?? [])]));
+    this.members = judgeMembers();
     let registered = tasks;
+    for (const run of this.runs) {
+      if ((await run.publish?.(seen, this.members)) !== "revised") continue;
+      registered = await remake();
+      this.members = judgeMembers();
+    }
     for (const run of this.runs) registered = (await run.register?.(registered)) ?? registered;
     return registered;
   }

@@ -38,6 +38,11 @@ export interface Call {
   readonly enclosed?: Readonly<Record<string, string>>;
   /** Is called when the step begins. If it returns a reason, the command does not run. */
   readonly whyNot?: () => Promise<string | undefined>;
+  /**
+   * Limits how many hosts run the command at once. A turn is taken only within an open step, so its holder never waits
+   * for one of the engine's slots.
+   */
+  readonly inTurn?: (work: () => Promise<CommandResult>) => Promise<CommandResult>;
   /** Is called right after the command, and may change its result. */
   readonly confirm?: (result: CommandResult) => Promise<CommandResult>;
 }
@@ -68,9 +73,10 @@ export class HostCommands {
       const step = await steps().whileQueued(Promise.race([begun, recorded.then(() => undefined)]));
       // A step that comes after the time limit is nobody's turn.
       if (!step) void begun.then((late) => late.refuse("the run has given up this command"));
+      const { inTurn = (work) => work() } = call;
       const result = await (step
-        ? steps().whileOpen(() => this.during(step, call, recorded))
-        : this.withoutStep(call, await recorded));
+        ? steps().whileOpen(() => inTurn(() => this.during(step, call, recorded)))
+        : inTurn(async () => this.withoutStep(call, await recorded)));
       this.isLost ||= result.kind === "lost";
       return result;
     });

@@ -41,6 +41,8 @@ export class HostParent extends pulumi.ComponentResource {
 export interface Step<Spec> {
   readonly spec: Spec;
   readonly decision: CommandDecision;
+  /** Makes `prepare` or `secrets` take turns with those of other hosts. @default all run at once */
+  readonly inTurn?: Call["inTurn"];
 }
 
 /** Holds the packed texts that each phase needs on the host, by digest. */
@@ -97,7 +99,7 @@ export class P2pHost {
    * @param logins go to the host beside the spec, and are neither in the state nor in a diff
    */
   prepare(
-    { spec, decision }: Step<PrepareSpec>,
+    { spec, decision, inTurn }: Step<PrepareSpec>,
     confirm?: Call["confirm"],
     logins?: readonly SettingLogin[],
   ): Promise<CommandResult> {
@@ -105,16 +107,16 @@ export class P2pHost {
     const hasLogins = logins !== undefined && logins.length > 0 && spec.state === "present";
     // The plugin could get them only through the state.
     const secret = hasLogins ? { extra: { logins }, isByPlugin: false } : {};
-    return this.run({ ...this.call("prepare", stdin), confirm, ...secret }, decision);
+    return this.run({ ...this.call("prepare", stdin), confirm, inTurn, ...secret }, decision);
   }
 
   /** Writes the host's secret files, with mode 0600. */
   secrets(
-    { spec, decision }: Step<SecretsSpec>,
+    { spec, decision, inTurn }: Step<SecretsSpec>,
     confirm?: Call["confirm"],
   ): Promise<CommandResult> {
     return this.run(
-      { ...this.call("secrets", stdinOf(briefOf(spec).spec, decision)), confirm },
+      { ...this.call("secrets", stdinOf(briefOf(spec).spec, decision)), confirm, inTurn },
       decision,
     );
   }

@@ -41,9 +41,18 @@ export class AccessGuard {
   }
 
   /** Registers the wanted token, and waits for it. */
-  async createToken(): Promise<void> {
-    const { generation } = this.args.settings;
-    this.token = await this.access.serviceToken(generation);
+  async createToken(api: CloudflareApi | null): Promise<void> {
+    const { accountId, settings, found } = this.args;
+    const token = (this.token = await this.access.serviceToken(settings.generation));
+    if (!token || !api || !found) return;
+    // The API promises the expiry in its list, but not in the answer from which the provider has the token.
+    const expiryIn = (tokens: FoundAccess["service_tokens"]) =>
+      tokens.find(({ client_id }) => client_id === token.clientId)?.expires_at;
+    const expiresAt =
+      expiryIn(found.service_tokens) ||
+      token.expiresAt ||
+      expiryIn(await api.access(accountId, "service_tokens").catch(() => []));
+    this.token = { ...token, expiresAt: expiresAt ?? "" };
   }
 
   /** Returns when the wanted token expires (ISO 8601); undefined if that is not known yet. */

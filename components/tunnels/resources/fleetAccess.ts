@@ -12,9 +12,11 @@ import { type TunnelState } from "../../fleet/state/tunnels";
 import { hostList } from "../../fleet/report/hostList";
 import { guardedNames, recordComment, type Survey } from "../survey";
 import { contentDigest } from "../token";
+import { isInZone } from "../zone";
 import { TUNNEL_OPEN } from "../conditions";
 import { type Guards } from "./access";
 import { AccessGuard } from "./accessGuard";
+import { changesAccount } from "./move";
 import { messageOf, report, type TunnelOwnership } from "./ownership";
 import { accessForRun, maySkipAccess } from "./partialRun";
 import { type TunnelsArgs } from "./types";
@@ -93,14 +95,14 @@ export class FleetAccess implements TunnelAccessControl {
       objects,
       mark,
       settings: access,
-      previous: memory,
+      previous: changesAccount(this.args) ? null : memory,
       found: survey?.access ?? null,
     });
     for (const line of this.guard.drift.lines) announce(`p2p:cloudflare: ${line}`);
     if (this.guard.drift.lines.length > 0) noteOwnWork();
     const { exposed } = this;
     if (exposed.length > 0 && memory !== null) logError(`p2p:cloudflare: ${openText(exposed)}`);
-    await this.guard.createToken();
+    await this.guard.createToken(this.args.api);
   }
 
   /**
@@ -122,8 +124,10 @@ export class FleetAccess implements TunnelAccessControl {
         await this.takeDown(api, survey, names);
       return new Map();
     }
+    // The tunnel of a host that is not deployed may still have its name of a former zone.
+    const inZone = names.filter((name) => isInZone(name, this.args.settings.zone));
+    const all = [...inZone, ...this.namesElsewhere(names)];
     // One name with another owner's application would make Cloudflare refuse the whole application.
-    const all = [...names, ...this.namesElsewhere(names)];
     const own = all.filter((name) => this.ownership.foreignGuard(name) === undefined);
     const others = this.args.others?.tunnels.nodes.size ? [ELSEWHERE] : [];
     const given = new Map([...nodes, ...others].map((node) => [node, seen.get(node)]));
@@ -188,17 +192,18 @@ export class FleetAccess implements TunnelAccessControl {
    */
   private async takeDown(
     api: CloudflareApi,
-    { zoneId, records }: Survey,
+    { zoneId, records, former }: Survey,
     staying: readonly string[],
   ): Promise<string[]> {
     const left = Object.values(this.args.previous?.tunnels ?? {});
     const leaving = left.filter(({ hostname }) => !staying.includes(hostname));
     const served = await Promise.all(
       leaving.map(async ({ hostname, record }) => {
-        const found = records.find(({ id }) => id === record);
+        const moved = former.records.find(({ id }) => id === record);
+        const found = moved ?? records.find(({ id }) => id === record);
         if (!found || found.proxied === false) return [];
         try {
-          await api.editRecord(zoneId, found.id, { proxied: false });
+          await api.editRecord(moved?.zoneId ?? zoneId, found.id, { proxied: false });
           this.takenDown.add(hostname);
           return [];
         } catch (error) {
@@ -227,7 +232,8 @@ export class FleetAccess implements TunnelAccessControl {
       ...own,
       ...Object.values(previous?.tunnels ?? {}).map(({ hostname }) => hostname),
     ]);
-    const records = this.ownership.survey?.records;
+    const { survey } = this.ownership;
+    const records = survey && [...survey.records, ...survey.former.records];
     const isPublished = (name: string) =>
       !records || records.some(({ comment }) => comment === recordComment(secret, name));
     const guarded = Object.values(previous?.access?.groups ?? {}).flat();

@@ -52,6 +52,7 @@ function withoutTunnels(previous: TunnelState | null, scope: Scope): FleetTunnel
     deleteClosed: () => Promise.resolve(),
     exposure: () => null,
     urls: () => ({ nodes: {}, entry: null }),
+    missingUrls: () => [],
     memory: () => null,
     async close() {
       if (previous) await leaveCloudflare(previous, scope);

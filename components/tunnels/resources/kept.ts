@@ -40,8 +40,12 @@ export function stillConnected(
   const alone = known.filter(([key]) => key !== ENTRY_KEY && isLeftAlone(nodeOfKey(key) ?? ""));
   // The entry's connectors run on voters, which may be among them.
   const entry = known.filter(([key]) => key === ENTRY_KEY && alone.length > 0);
-  const connected = (survey?.tunnels ?? []).filter(({ connections }) => connections?.length);
   return [...alone, ...entry]
     .map(([, { id }]) => id)
-    .filter((id) => ids.includes(id) && connected.some((tunnel) => tunnel.id === id));
+    .filter((id) => ids.includes(id) && isConnected(id, survey));
+}
+
+export function isConnected(tunnel: string, survey: Survey | undefined): boolean {
+  const status = survey?.tunnels.find(({ id }) => id === tunnel)?.status;
+  return status === "healthy" || status === "degraded";
 }

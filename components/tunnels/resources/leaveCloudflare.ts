@@ -2,10 +2,11 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { type TunnelState } from "../../fleet/state/tunnels";
-import { KnownObjects } from "../stateEntries";
-import { existing, surveyAccount } from "../survey";
+import { KnownObjects, zonesOf } from "../stateEntries";
+import { existing, type Survey, surveyAccount } from "../survey";
 import { forget, stateEntries } from "./engineState";
-import { cloudflareApi, dropConnections } from "./connections";
+import { cloudflareApi, deleteConnected, dropConnections } from "./connections";
+import { isConnected } from "./kept";
 import { messageOf, report } from "./ownership";
 import { type Scope } from "../../fleet/resources/scope";
 
@@ -14,14 +15,23 @@ export async function leaveCloudflare(left: TunnelState, scope: Scope): Promise<
   if (!api) return;
   const { accountId, zoneId, tunnels, access } = left;
   const request = { accountId, zone: "", zoneId, rulesOf: [], withAccess: access !== null };
+  const { known } = await stateEntries(scope);
+  let survey: Survey;
   try {
-    const found = existing(await surveyAccount(api, request));
-    await forget(scope, new KnownObjects((await stateEntries(scope)).known, found), []);
+    survey = await surveyAccount(api, { ...request, zonesInState: zonesOf(known) });
+    await forget(scope, new KnownObjects(known, existing(survey)), []);
   } catch (error) {
     report(messageOf(error));
     return;
   }
   if (pulumi.runtime.isDryRun()) return;
   const ids = Object.values(tunnels).map(({ id }) => id);
-  await dropConnections(api, accountId, ids);
+  // The hosts that this run has not reached still run their connectors.
+  const connected = ids.filter((id) => isConnected(id, survey));
+  await deleteConnected(api, accountId, connected);
+  await dropConnections(
+    api,
+    accountId,
+    ids.filter((id) => !connected.includes(id)),
+  );
 }

@@ -10,19 +10,24 @@ import {
   type Role,
   type StateEntries,
   type StateEntry,
+  zonesOf,
 } from "../stateEntries";
 import {
   existing,
   foreignApplication,
+  foreignRecord,
   guardedNames,
   provesOwnership,
   recordComment,
   type Survey,
   surveyAccount,
   type Wanted,
-  whyForeign,
 } from "../survey";
+import { describeObstacle } from "../http";
+import { whyTaken } from "../takenNames";
 import { ownerMark } from "../token";
+import { zoneCaveat, zoneObstacle } from "../zone";
+import { warn } from "../../fleet/plan/resources/previewLog";
 import { type TunnelsArgs } from "./types";
 import { failRun } from "../../fleet/resources/stackRun";
 
@@ -92,11 +97,10 @@ export class TunnelOwnership {
     return this.objects.registration(roleOf(kind, key), adopted);
   }
 
-  /** Reads the account; an outage is reported once for the fleet. */
+  /** Reads the account. */
   async inspect(): Promise<void> {
     this.outage = await this.surveyOrOutage();
     this.objects = new KnownObjects(this.entries.known, existing(this.survey));
-    if (this.outage !== undefined) report(this.outage);
   }
 
   /** Returns the suffix that identifies our Access objects. */
@@ -140,7 +144,7 @@ export class TunnelOwnership {
   }
 
   private async surveyOrOutage(): Promise<string | undefined> {
-    const { api, settings, previous } = this.args;
+    const { api, settings, previous, isRemoval } = this.args;
     if (!api) return "there is no API token for Cloudflare: set cloudflare:apiToken (a secret)";
     const { accountId, zone, zoneId } = settings;
     try {
@@ -148,10 +152,15 @@ export class TunnelOwnership {
         accountId,
         zone,
         zoneId,
+        zonesInState: zonesOf(this.entries.known),
         rulesOf: Object.values(previous?.tunnels ?? {}).map(({ id }) => id),
         withAccess: settings.access !== null || (previous?.access ?? null) !== null,
       });
-      return undefined;
+      if (isRemoval) return undefined;
+      const caveat = zoneCaveat(this.survey.zone);
+      if (caveat) warn(`p2p:cloudflare: ${describeObstacle(caveat)}`);
+      const obstacle = zoneObstacle(this.survey.zone, settings);
+      return obstacle && describeObstacle(obstacle);
     } catch (error) {
       return messageOf(error);
     }
@@ -163,16 +172,22 @@ export class TunnelOwnership {
     const { survey, outage } = this;
     if (outage !== undefined) return outage;
     if (!survey || !api) return "it could not be checked";
-    const { key, hostname, adoption } = wanted;
+    const { key, hostname, adoption, known } = wanted;
     const { accountId, tokenGeneration: generation } = settings;
     try {
-      const why = await whyForeign(wanted, survey, secret, (tunnel) =>
-        provesOwnership(api, accountId, tunnel, { secret, key, generation }),
+      const namesake = survey.tunnels.find(
+        ({ id, name }) => name === hostname && ![known.tunnel, adoption.tunnel].includes(id),
       );
+      const isOurs =
+        namesake && (await provesOwnership(api, accountId, namesake, { secret, key, generation }));
+      const holders = {
+        record: foreignRecord(wanted, survey, secret),
+        tunnel: isOurs ? undefined : namesake,
+        application: this.foreignGuard(hostname),
+        isAddress: isHostAddress(this.args, hostname),
+      };
+      const why = whyTaken(wanted, holders, survey);
       if (why !== undefined) return why;
-      const guard = this.foreignGuard(hostname);
-      if (guard !== undefined)
-        return `the Access application ${guard} decides who reaches ${hostname}, and is not ours: take the name out of it, or choose another name with p2p_url`;
       if (adoption.tunnel !== null)
         await checkAdoptableTunnel(api, accountId, survey, adoption.tunnel);
       if (adoption.record !== null) adoptableRecord(survey, adoption.record, hostname);
@@ -181,6 +196,15 @@ export class TunnelOwnership {
       return messageOf(error);
     }
   }
+}
+
+function isHostAddress({ plan }: TunnelsArgs, hostname: string): boolean {
+  return [...plan.hosts.values()]
+    .flatMap((host) => [
+      host.connection?.host,
+      host.action === "deploy" ? host.addresses.direct : null,
+    ])
+    .some((address) => address?.toLowerCase() === hostname);
 }
 
 function roleOf(kind: "tunnel" | "record", key: string): Role {

@@ -11,12 +11,16 @@ import { type MadeTunnel, makeRecord, makeTunnel, wantedRecord } from "../make";
 import { type Registration } from "../stateEntries";
 import { recordComment, type Survey, type Wanted } from "../survey";
 import { contentDigest, secretInToken, tunnelSecret } from "../token";
+import { changesAccount } from "./move";
 import { messageOf, report, type TunnelOwnership } from "./ownership";
 import { type TunnelsArgs } from "./types";
 
 export class TunnelMaker {
   /** The secrets of tunnels whose rotation waits for a complete run, by key. */
   private readonly keptSecrets = new Map<string, string>();
+
+  /** The names whose records this run has not been able to make or confirm. */
+  readonly unpublished = new Set<string>();
 
   constructor(
     private readonly args: TunnelsArgs,
@@ -26,9 +30,13 @@ export class TunnelMaker {
   /** Returns what was deleted or changed at Cloudflare since the last finished run. */
   drift(): string[] {
     const { survey } = this.ownership;
-    return Object.keys(this.args.previous?.tunnels ?? {}).flatMap((key) => {
+    const { previous } = this.args;
+    if (!survey || !previous || changesAccount(this.args)) return [];
+    // The records of a former zone are not missing from this one.
+    const moved = previous.zoneId === survey.zoneId ? {} : { record: null };
+    return Object.keys(previous.tunnels).flatMap((key) => {
       const left = this.asLeft(key);
-      return left && survey ? tunnelDrift(left, survey) : [];
+      return left ? tunnelDrift({ ...left, ...moved }, survey) : [];
     });
   }
 
@@ -109,6 +117,7 @@ export class TunnelMaker {
         report(messageOf(error));
       }
     } else if (wanted && isGuarded && pulumi.runtime.isDryRun()) return registration;
+    this.unpublished.add(hostname);
     const known = this.args.previous?.tunnels[key]?.record ?? null;
     return registration.isInState ? { ...registration, id: registration.id ?? known } : null;
   }

@@ -28,12 +28,14 @@ import { deleteConnected, deleteWithNames, dropConnections } from "./connections
 import { idleTunnels, stillConnected } from "./kept";
 import { maySkipTunnel, postponedTunnels } from "./partialRun";
 import { refusePlan, warnOfLimits } from "./limits";
+import { missingUrls } from "./missingNames";
+import { checkMove } from "./move";
 import { TunnelMaker } from "./tunnelMaker";
 import { urlsOf } from "./otherStacks";
 import { messageOf, report, TunnelOwnership } from "./ownership";
 import { type FleetTunnels, type TunnelsArgs } from "./types";
 import { accessControl } from "./sharedAccess";
-import { announce } from "../../fleet/plan/resources/previewLog";
+import { announce, warn } from "../../fleet/plan/resources/previewLog";
 
 interface Registered {
   readonly tunnel: Tunnel;
@@ -82,6 +84,8 @@ class Tunnels implements FleetTunnels {
   async open(): Promise<void> {
     const { ownership } = this;
     await ownership.inspect();
+    checkMove(this.args, ownership);
+    if (ownership.outage !== undefined) report(ownership.outage);
     this.keepPostponed();
     const wanted = ownership
       .wanted()
@@ -122,12 +126,14 @@ class Tunnels implements FleetTunnels {
     return true;
   }
 
-  /** Returns the host's connectors and their secrets; undefined for a host without a tunnel. */
+  /** Returns the host's connectors and their secrets. Without a tunnel, it still needs the token for the others' names. */
   part(host: DeployHostPlan): HostPart | undefined {
-    const own = this.registered.get(nodeKey(host.name));
-    if (!own || this.whyWaiting(host.name) !== undefined) return undefined;
-    const { settings, mirror, tunnels } = this.args;
-    const servesEntry = tunnels.entry?.nodes.includes(host.name) === true;
+    const { settings, mirror, tunnels, plan } = this.args;
+    if (!plan.hosts.has(host.name)) return undefined;
+    const key = nodeKey(host.name);
+    const isRefused = this.refused.has(key);
+    const own = isRefused ? undefined : this.registered.get(key);
+    const servesEntry = (own || isRefused) && tunnels.entry?.nodes.includes(host.name);
     const entry = servesEntry ? this.registered.get(ENTRY_KEY) : undefined;
     const isPreview = pulumi.runtime.isDryRun();
     const access = this.access.secret();
@@ -138,7 +144,7 @@ class Tunnels implements FleetTunnels {
       protocol: settings.protocol,
       user: host.connection.user,
       container: host.container,
-      token: this.tokenOf(nodeKey(host.name), own),
+      token: own && this.tokenOf(key, own),
       // In `up`, a value that is still unknown was lost; it must not be written as an empty one.
       entryToken:
         entry && (entry.id !== undefined || isPreview) ? this.tokenOf(ENTRY_KEY, entry) : undefined,
@@ -157,7 +163,12 @@ class Tunnels implements FleetTunnels {
     const last = keepsAll ? Object.entries(this.args.previous?.tunnels ?? {}) : [];
     for (const [key, { hostname, port }] of last)
       if (!this.registered.has(key)) this.keep(key, hostname, port);
-    const nodes = [...this.registered.keys()].flatMap((key) => nodeOfKey(key) ?? []);
+    const nodes = [
+      ...[...this.registered.keys()].flatMap((key) => nodeOfKey(key) ?? []),
+      ...[...this.args.plan.hosts.values()].flatMap(({ name, action }) =>
+        action === "deploy" ? name : [],
+      ),
+    ];
     const names = [...this.registered.values()].map(({ hostname }) => hostname);
     const guards = await this.access.apply(names, nodes, seen);
     await Promise.all(
@@ -241,6 +252,13 @@ class Tunnels implements FleetTunnels {
     return urlsOf(tunnels, others, (key) => this.registered.has(key));
   }
 
+  missingUrls(): string[] {
+    const published = [...this.registered.values()].flatMap(({ hostname, wanted }) =>
+      wanted && !this.maker.unpublished.has(hostname) ? hostname : [],
+    );
+    return missingUrls(this.args, this.ownership, published);
+  }
+
   exposure(): ReturnType<FleetTunnels["exposure"]> {
     return this.access.exposure();
   }
@@ -285,6 +303,9 @@ class Tunnels implements FleetTunnels {
       report(why);
     }
     if (why !== undefined && !registration.isInState) {
+      // A node's reason is in the recap, but the entry has no row there.
+      if (node === undefined && why !== this.ownership.outage)
+        warn(`p2p:cloudflare: the entry has no tunnel: ${why}`);
       this.refused.set(key, why);
       return;
     }

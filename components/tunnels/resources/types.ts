@@ -36,7 +36,7 @@ export interface TunnelsArgs {
 export interface FleetTunnels {
   /** The service token for all names; expiry in ISO 8601. */
   readonly access?: { readonly expiresAt: string | undefined; secret(): Secret | null };
-  /** Returns the host's connectors and their secrets; undefined if it has no tunnel. */
+  /** Returns the host's connectors and their secrets; undefined if it needs none. */
   part(host: DeployHostPlan): HostPart | undefined;
   /** Returns why a host has to wait for its tunnel; undefined if it does not. */
   whyWaiting(node: string): string | undefined;
@@ -57,6 +57,8 @@ export interface FleetTunnels {
   /** Returns a notice about names that are open to everybody; null if none was found. */
   exposure(): Notice | null;
   urls(): { readonly nodes: Readonly<Record<string, string>>; readonly entry: string | null };
+  /** Returns the planned URLs that lead to no tunnel. Before `publish`, this expects that it succeeds. */
+  missingUrls(): string[];
   /** Returns the state for the next run; null without tunnels. */
   memory(): TunnelState | null;
 }

@@ -107,8 +107,8 @@ describe("CloudflareApi", () => {
 
   it("accepts only the zone with exactly this name", async () => {
     const { api, close } = await serve(ok([{ id: "1", name: "sub.example.com" }]), ok([]));
-    expect(await api.zoneId("example.com")).toBeUndefined();
-    expect(await api.zoneId("example.com")).toBeUndefined();
+    expect(await api.zones("example.com")).toEqual([]);
+    expect(await api.zones("example.com")).toEqual([]);
     await close();
   });
 

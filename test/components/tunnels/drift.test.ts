@@ -21,6 +21,8 @@ const SURVEY: Survey = {
   rules: new Map([["t1", ingressRules(HOST, 8770, "p2p")]]),
   access: null,
   usage: null,
+  zone: { id: "z", name: "example.com" },
+  former: { records: [], hidden: [] },
 };
 
 describe("tunnelDrift", () => {

@@ -46,9 +46,8 @@ describe("tunnelPart", () => {
             "/opt/ringrift-p2p/bin/cloudflared",
             "tunnel",
             "--no-autoupdate",
-            ...["--retries", "3"],
-            "--metrics",
-            "127.0.0.1:20241",
+            ...["--config=", "--metrics", "127.0.0.1:28771"],
+            ...["--retries", "1", "--max-edge-addr-retries", "1", "--grace-period", "2s"],
             "run",
             "--token-file",
             TUNNEL_TOKEN,
@@ -58,8 +57,9 @@ describe("tunnelPart", () => {
           tools: ["cloudflared"],
           files: [],
           secrets: { [TUNNEL_TOKEN]: "d1" },
-          ready: { url: "http://127.0.0.1:20241/ready" },
+          ready: { url: "http://127.0.0.1:28771/ready" },
           readySeconds: 60,
+          stopSeconds: 4,
           cutsOff: false,
         },
       ],
@@ -75,9 +75,9 @@ describe("tunnelPart", () => {
       entryToken: { content: "the entry's", digest: "d2" },
       accessToken: { content: "{}", digest: "d3" },
     });
-    expect(part.services.map(({ name, argv, secrets }) => [name, argv[6], secrets])).toEqual([
-      ["cloudflared", "127.0.0.1:20241", { [TUNNEL_TOKEN]: "d1" }],
-      ["entry", "127.0.0.1:20242", { [ENTRY_TOKEN]: "d2" }],
+    expect(part.services.map(({ name, argv, secrets }) => [name, argv[5], secrets])).toEqual([
+      ["cloudflared", "127.0.0.1:28771", { [TUNNEL_TOKEN]: "d1" }],
+      ["entry", "127.0.0.1:28772", { [ENTRY_TOKEN]: "d2" }],
     ]);
     // A new Access token does not restart the connectors.
     expect(part.secrets.map(({ path, digest }) => [path, digest])).toEqual([
@@ -102,7 +102,7 @@ describe("tunnelPart", () => {
     ["quic", true, ["--protocol", "quic"]],
   ] as const)("with protocol %s, in a container: %s, gives %j", (protocol, container, words) => {
     const argv = tunnelPart({ ...OPTIONS, protocol, container }).services[0]?.argv;
-    expect(argv?.slice(8, -2)).toEqual(words);
+    expect(argv?.slice(argv.indexOf("run") + 1, -2)).toEqual(words);
   });
 
   it("downloads the tool from a mirror by the vendor's path, and has no token in argv", () => {

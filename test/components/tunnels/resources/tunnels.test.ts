@@ -322,9 +322,11 @@ describe("foreign objects at Cloudflare", () => {
     const tunnels = await runThrough();
     expect(listOf(registered)).toEqual(CREATED.filter((line) => !line.includes("h1")));
     expect(tunnels.whyWaiting("h1")).toBe(
-      `tunnel: the DNS record h1.example.com (A 192.0.2.7) is not ours and is left alone: delete it, choose another name with p2p_url, or take it over with p2p:cloudflare.adopt.h1.record: ${record.id}`,
+      `tunnel: the DNS record h1.example.com (A 192.0.2.7) is not ours and is left alone: choose another name with p2p_url: https://h1-tunnel.example.com in the host's entry`,
     );
-    expect([tunnels.part(planOf({ name: "h1" })), fake.changes]).toEqual([undefined, []]);
+    const secrets = tunnels.part(planOf({ name: "h1" }))?.secrets.map(({ path }) => path);
+    expect([secrets, fake.changes]).toEqual([[ENTRY_TOKEN, ACCESS_TOKEN], []]);
+    expect(tunnels.missingUrls()).toEqual(["https://h1.example.com"]);
     expect(tunnels.urls().nodes).toEqual({ h2: "https://h2.example.com" });
   });
 
@@ -591,7 +593,7 @@ describe("D tunnels of removed hosts", () => {
 
   it("are deleted at once while the connector of a dropped host runs", async () => {
     await startCloudflareMocks(false, stand(previous));
-    fake.tunnels = fake.tunnels.map((tunnel) => ({ ...tunnel, connections: [{}] }));
+    fake.tunnels = fake.tunnels.map((tunnel) => ({ ...tunnel, status: "healthy" }));
     await runThrough({ previous });
     expect(fake.calls.filter((call) => call.startsWith("DELETE"))).toEqual([
       `DELETE accounts/${ACCOUNT}/cfd_tunnel/h3-tunnel-id?cascade=true`,

@@ -7,7 +7,9 @@ import { LAB_ACCOUNT_ID, LAB_ZONE } from "../../../lab/cloudflare/names";
 import { run } from "../../../lab/fleet/run";
 import { isOpenResponse } from "../../../components/tunnels/openNames";
 import { root } from "../../cli/run";
-import { ACCOUNT, Loopback } from "../../lab/cloudflare/loopback";
+import { describeUnless } from "../../skip";
+import { whyNoCloudflared } from "../../lab/cloudflare/closedNetwork";
+import { ACCOUNT, BUILD_MS, Loopback } from "../../lab/cloudflare/loopback";
 
 describe("isOpenResponse", () => {
   it.each([
@@ -15,6 +17,7 @@ describe("isOpenResponse", () => {
     ["a path forwarder's refusal", 401, { "x-p2p-fault": "signature" }, true],
     ["Access's refusal", 403, {}, false],
     ["Access's login page", 302, { location: "https://lab.cloudflareaccess.com/" }, false],
+    ["a challenge", 403, { "cf-mitigated": "challenge" }, "challenge"],
     ["no connector", 530, {}, undefined],
     ["a dead daemon", 502, {}, undefined],
   ])("recognizes %s", (_, status, headers, isOpen) => {
@@ -22,7 +25,7 @@ describe("isOpenResponse", () => {
   });
 });
 
-describe("D fleet status with protected tunnels", () => {
+describeUnless(whyNoCloudflared())("fleet status with protected tunnels", () => {
   let cloudflare: Loopback;
   let folder: string;
 
@@ -52,7 +55,7 @@ describe("D fleet status with protected tunnels", () => {
       const { token } = await cloudflare.tunnel(name, port);
       await (await cloudflare.connector(token)).ready();
     }
-  });
+  }, BUILD_MS);
 
   afterAll(async () => {
     await cloudflare.close();

@@ -1,0 +1,27 @@
+/** Keeps the entry reachable while its connectors restart. */
+
+import pLimit from "p-limit";
+import { type Task } from "../../fleet/resources/task";
+import { ENTRY_TOKEN } from "../part";
+
+/** Drift in one of these restarts the entry's connector. */
+const RESTARTING = ["service entry", "cloudflared", ENTRY_TOKEN];
+
+/** Makes the hosts that restart a running connector of the entry take turns. A turn lasts until the new one is ready. */
+export function withEntryTurns(tasks: readonly Task[]): Task[] {
+  const inTurn = pLimit(1);
+  return tasks.map((task) => {
+    if (!restartsEntry(task)) return task;
+    const { prepare, secrets } = task;
+    return { ...task, prepare: { ...prepare, inTurn }, secrets: secrets && { ...secrets, inTurn } };
+  });
+}
+
+function restartsEntry({ facts, prepare, secrets }: Task): boolean {
+  const { spec } = prepare;
+  const keepsEntry = spec.state === "present" && spec.services.some(({ name }) => name === "entry");
+  if (!keepsEntry || facts?.services["entry"]?.state !== "running") return false;
+  return [prepare.decision, secrets?.decision]
+    .flatMap((decision) => (decision?.kind === "needed" ? decision.drift : []))
+    .some(({ what }) => RESTARTING.some((part) => what.includes(part)));
+}

@@ -1,0 +1,32 @@
+/** Finds the names that forwarders must not look up, because resolvers remember for up to 30 minutes that one is missing. */
+
+import { TUNNEL_DOMAIN } from "../make";
+import { type TunnelOwnership } from "./ownership";
+import { type TunnelsArgs } from "./types";
+
+/**
+ * Returns the URLs of the planned names that lead to no tunnel.
+ * @param published the names whose records this run has made or confirmed, or is about to
+ */
+export function missingUrls(
+  { tunnels: { nodes, entry }, previous, others }: TunnelsArgs,
+  { survey, outage }: TunnelOwnership,
+  published: readonly string[],
+): string[] {
+  const standing = survey
+    ? survey.records.flatMap(({ name, content, proxied }) =>
+        proxied !== false && content?.endsWith(TUNNEL_DOMAIN) ? name.toLowerCase() : [],
+      )
+    : Object.values(previous?.tunnels ?? {}).flatMap(({ hostname, record }) =>
+        record === null ? [] : hostname,
+      );
+  const existing = new Set([...standing, ...published]);
+  // Other stacks run after the one with the voters, and need its list as it is. So their names are left out only while
+  // that stack cannot begin to use Cloudflare.
+  const isStalled =
+    outage !== undefined && existing.size === 0 && others?.accessToken === undefined;
+  const elsewhere = isStalled ? (others?.tunnels.nodes.values() ?? []) : [];
+  return [...nodes.values(), ...elsewhere, ...(entry ? [entry] : [])].flatMap(
+    ({ hostname, url }) => (existing.has(hostname) ? [] : url),
+  );
+}

@@ -1,0 +1,53 @@
+/** Says why a tunnel cannot have its name, with only those remedies that work and do no harm. Pure. */
+
+import { nodeOfKey } from "../fleet/state/tunnels";
+import { type FoundRecord, type FoundTunnel } from "./api";
+import { type Survey, type Wanted } from "./survey";
+
+/** The objects of other owners that have a tunnel's name. */
+export interface Holders {
+  readonly record: FoundRecord | undefined;
+  readonly tunnel: FoundTunnel | undefined;
+  /** The name of an Access application. */
+  readonly application: string | undefined;
+  /** True if the inventory reaches a machine by this name, which would end if it led to our tunnel. */
+  readonly isAddress: boolean;
+}
+
+/** Returns undefined if nobody else has the name. */
+export function whyTaken(wanted: Wanted, holders: Holders, survey: Survey): string | undefined {
+  const { key, hostname } = wanted;
+  const { record, tunnel, application, isAddress } = holders;
+  const rename = renaming(wanted, survey);
+  if (!record && !tunnel)
+    return (
+      application &&
+      `the Access application ${application} decides who reaches ${hostname}, and is not ours: take the name out of it, or ${rename}`
+    );
+  const problem = record
+    ? `the DNS record ${hostname} (${record.type} ${record.content}) is not ours`
+    : `the tunnel name ${hostname} is taken by a tunnel that is not ours`;
+  const isAdoptable =
+    !isAddress &&
+    !application &&
+    (!record || record.type === "CNAME") &&
+    tunnel?.config_src !== "local";
+  const node = nodeOfKey(key);
+  const setting = `p2p:cloudflare.${node === undefined ? "adoptEntry" : `adopt.${node}`}`;
+  const ids = Object.entries({ record, tunnel }).flatMap(([kind, found]) =>
+    found ? `${setting}.${kind}: ${found.id}` : [],
+  );
+  const adopt = isAdoptable ? `, or take it over with ${ids.join(" and ")}` : "";
+  return `${problem} and is left alone: ${rename}${adopt}`;
+}
+
+function renaming({ key, hostname }: Wanted, { records, tunnels }: Survey): string {
+  const taken = new Set([...records, ...tunnels].map(({ name }) => name.toLowerCase()));
+  const [first = ""] = hostname.split(".");
+  const zone = hostname.slice(first.length);
+  let label = `${first}-tunnel`;
+  for (let number = 2; taken.has(label + zone); number++) label = `${first}-tunnel${number}`;
+  return nodeOfKey(key) === undefined
+    ? `choose another name with p2p:cloudflare.entry: ${label}`
+    : `choose another name with p2p_url: https://${label}${zone} in the host's entry`;
+}
