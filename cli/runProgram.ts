@@ -1,5 +1,6 @@
 /** Runs `pulumi up` or `pulumi preview` on the terminal, with the settings that a fleet needs, and prints the recap last. */
 
+import { readEngineCommand } from "../components/fleet/engineCommand";
 import { hasSwitch, parseArguments, valuesOf, wordsOf } from "../components/fleet/pulumiArguments";
 import { interruptedText } from "../components/fleet/report/stepNotes";
 import { readEngineCommand } from "../components/fleet/engineCommand";
@@ -75,6 +76,15 @@ export async function runProgram(
     const { selection } = readEngineCommand([verb, ...args], process.env);
     process.stderr.write(`${withFlags(interruptedText(interrupted, retry.up, selection))}\n`);
   }
+  // A refresh comes before the program, so its failure leaves no recap.
+  if (
+    result.code !== 0 &&
+    result.recap === "" &&
+    readEngineCommand([verb, ...args], process.env).refreshes
+  )
+    process.stderr.write(
+      `A refresh uses the earlier credentials that the state has. If you have replaced Cloudflare's or Tailscale's, store the new ones first: ${retry.up} --refresh=false\n`,
+    );
   return { ...result, interrupted };
 }
 

@@ -25,7 +25,7 @@ def fact():
                 "watched": watched, "cutOff": told["cutOff"], "waiting": waiting, "mistake": told["mistake"], "troubles": troubles,
                 "error": None, "lendsToken": told.get("lendsToken") is True, "relays": told.get("relays") or {},
                 **({"results": told["results"]} if (told.get("results") or {}).get("newest") else {}),
-                **({"absence": told["absence"]} if told.get("absence") else {}),
+                **{key: told[key] for key in ("absence", "filesByTunnel") if told.get(key)},
                 **_identity(told.get("identity")),
             }
         except (OSError, ValueError, KeyError, TypeError, AttributeError) as error:
