@@ -98,6 +98,8 @@ export interface CheckedInventory {
   /** Declared voters in file order, duplicates included; undefined where `p2p_voters` is absent. */
   readonly voters: readonly DeclaredVoter[] | undefined;
   readonly methods: readonly ("tailscale" | "cloudflare" | "direct" | "relay")[];
+  /** True if `methods` comes from the file, and is not the default. */
+  readonly statesMethods?: boolean;
   readonly cloudflareEndpoint: string | null;
   readonly eloCoordinator: string | undefined;
   /** The top-level `preferred_leader`. */

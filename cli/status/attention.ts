@@ -21,6 +21,7 @@ import { followsFromLostContact, NetworkConcerns } from "./networkConcerns";
 import { REMEDIES } from "./problems";
 import { byNumber } from "./providers";
 import { describeRollout } from "./rollout";
+import { tunnelRemarks } from "./tunnelRemarks";
 
 const SHOWN_HOSTS = 3;
 
@@ -79,6 +80,7 @@ export function remarksOf(status: FleetStatus): string[] {
     ...linkNotes(round),
     ...(identity ? describeIdentity(identity).slice(1) : []),
     ...about(tunnels?.unknown ?? [], "nobody answers at this tunnel's name"),
+    ...tunnelRemarks(status, SHOWN_HOSTS),
     ...about(
       unmanaged.map(({ node }) => node),
       "joined by itself, and is not in the inventory; --full shows the entry to add",

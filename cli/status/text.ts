@@ -14,6 +14,7 @@ import { NOBODY_ASKED, describeNoContact } from "../../components/fleet/report/n
 import { minute } from "../../components/fleet/report/text";
 import { describeUnmanaged } from "../../components/rentals/unmanaged";
 import { type OpenNames } from "../../components/tunnels/openNames";
+import { tunnelRemarks } from "./tunnelRemarks";
 import { singleLine } from "../../components/untrusted";
 import { foldColumns, renderTable } from "../table";
 import { colour } from "../terminal";
@@ -92,6 +93,7 @@ export function renderStatus(status: FleetStatus, width: number): string {
       (line, index) => `${index === 0 ? "identity" : "        "} ${line}`,
     ),
     ...(tunnels ? [`tunnels  ${describeTunnels(tunnels)}`] : []),
+    ...tunnelRemarks(status, Infinity).map((line) => `tunnels  ${line}`),
     ...(status.cost ? describeCost(status.cost) : []).map(
       (line, index) => `${index === 0 ? "cost    " : "        "} ${line}`,
     ),
@@ -129,7 +131,7 @@ function describeTrouble({ hosts, state, detail, since }: Trouble): string {
   return `${hostList(hosts, SHOWN_HOSTS)}: ${state}${when}${detail === "" ? "" : `, ${detail}`}`;
 }
 
-function describeTunnels({ open, unknown }: OpenNames): string {
+function describeTunnels({ open, unknown, challenged }: OpenNames): string {
   const parts = [
     ...(open.length > 0
       ? [
@@ -138,6 +140,7 @@ function describeTunnels({ open, unknown }: OpenNames): string {
         ]
       : []),
     ...(unknown.length > 0 ? [`unknown, no answer: ${unknown.join(", ")}`] : []),
+    ...(challenged ? ["a challenge hides whether Access guards every name"] : []),
   ];
   return parts.length > 0 ? parts.join("; ") : "every name needs the service token";
 }

@@ -126,10 +126,12 @@ export interface SupportService {
   readonly cutsOff: boolean;
   /** Seconds from a crash to the next start, with systemd; other supervisors restart at once. @default 5 */
   readonly restartSeconds?: number;
+  /** Seconds from SIGTERM to SIGKILL. @default 20 */
+  readonly stopSeconds?: number;
 }
 
 /** Describes a support service as it is installed on a host. */
-export interface RenderedService extends Omit<SupportService, "restartSeconds"> {
+export interface RenderedService extends Omit<SupportService, "restartSeconds" | "stopSeconds"> {
   /** The digest of everything whose change restarts the service. */
   readonly digest: string;
   /** Text of the unit or program. */

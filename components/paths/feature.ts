@@ -8,15 +8,22 @@ import { FLEET_SECRET } from "../host/forwarderNames";
 import { identityOf } from "../identity/feature";
 import { guestsHead } from "../rentals/guestList";
 import { planGuests } from "../rentals/resources/guests";
+import { missingUrlsOf } from "../tunnels/feature";
 import { openPaths } from "./resources";
 
 export const pathsFeature: Feature = async (start, before = []) => {
   const { config, plan, inventory, previous, partial, now } = start;
   const identity = identityOf(before);
   const guests = guestsHead((await planGuests(start)).guests);
-  const paths = await openPaths(config, plan, inventory, previous, now, { identity, guests });
+  const paths = await openPaths(config, plan, inventory, previous, now, {
+    identity,
+    guests,
+    missingUrls: () => missingUrlsOf(before),
+  });
   return {
     ...paths,
+    // The tunnels have published their names by now, and may have failed to.
+    publish: () => Promise.resolve(paths.revise?.() ? "revised" : undefined),
     register: (tasks) =>
       Promise.resolve(
         partial.splits(tasks, dropsFleetSecret)

@@ -21,6 +21,8 @@ export interface PathsStatus {
   readonly silent: readonly string[];
   /** For a host that is reached only over relays: each relay, with null if connected, else the reason. */
   readonly relays: Readonly<Record<string, string | null>>;
+  /** The nodes from which the host copies files through a tunnel; absent if there are none. */
+  readonly filesByTunnel?: readonly string[];
   /** Problems of the forwarder itself; empty if there are none. */
   readonly problem: string;
 }
@@ -56,6 +58,7 @@ export function pathsOf(
     unreachable: via.filter(([, path]) => path === null).map(([name]) => name),
     silent: watched.filter(([, peer]) => isSilent(peer)).map(([name]) => name),
     relays: paths.relays,
+    ...(paths.filesByTunnel && { filesByTunnel: paths.filesByTunnel }),
     problem: problemOf(paths),
   };
   return { ...base, ...judge(paths, electorate) };

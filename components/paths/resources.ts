@@ -8,7 +8,7 @@ import { fenceOf } from "../failover/fence";
 import { assignLeader } from "../fleet/state/leader";
 import { certificatesOf } from "./certificates";
 import { type FleetIdentity } from "../identity/resources/fleetIdentity";
-import { formatNodes, listNodes } from "../fleet/nodes/list";
+import { formatNodes, listNodes, withoutUrls } from "../fleet/nodes/list";
 import { reusedNumbers } from "../fleet/nodes/numbers";
 import { forwarderContents, forwarderPart } from "./part";
 import { type KnownAddresses } from "../fleet/nodes/routes";
@@ -35,6 +35,8 @@ export interface Admission {
   readonly identity?: FleetIdentity | undefined;
   /** The list's `guests`. */
   readonly guests?: object | undefined;
+  /** Returns the tunnels' URLs that the list leaves out, because they do not exist. */
+  readonly missingUrls?: () => readonly string[];
 }
 
 /** Ends the program without a stack trace. */
@@ -51,7 +53,7 @@ export async function openPaths(
   { fleet }: Pick<Inventory, "fleet">,
   previous: Pick<PreviousRun, "numbers" | "leftNumbers" | "leader">,
   now: string,
-  { identity, guests }: Admission = {},
+  { identity, guests, missingUrls = () => [] }: Admission = {},
 ): Promise<FleetPaths> {
   const { paths: settings, fleetSecret, joinAccess } = config;
   if (!settings || !(fleetSecret || identity)) return { part: () => undefined, staged: new Map() };
@@ -62,11 +64,13 @@ export async function openPaths(
     // Without their addresses, which are known only after the hosts have joined during the run.
     joins: config.tailnet !== null,
     broker: brokerOf(config.relay),
+    statesMethods: fleet?.statesMethods,
   };
   const { term } = assignLeader(plan.coordinator, previous.leader);
-  const routes = listNodes(plan, known, term, fenceOf(config, plan));
+  const planned = listNodes(plan, known, term, fenceOf(config, plan));
   const staged = new Map<string, string>();
   const render = () => {
+    const routes = withoutUrls(planned, missingUrls());
     const list = identity?.complete({ ...routes, head: { ...routes.head, guests } }) ?? routes;
     const texts = { nodes: formatNodes(list, false), learning: formatNodes(list, true) };
     for (const nodes of Object.values(texts))
@@ -81,7 +85,6 @@ export async function openPaths(
   return {
     staged,
     revise() {
-      if (!identity) return false;
       const before = lists.nodes;
       lists = render();
       return lists.nodes !== before;

@@ -9,6 +9,7 @@ import { bootAll } from "./bootAll";
 import { fillCache } from "./cache";
 import { type Checkout, describeLeftOut, readCheckout, stageCheckout } from "./checkout";
 import { startCloudflare } from "./cloudflare";
+import { fillCloudflaredCache } from "./cloudflaredCache";
 import { endLab, type Guard, startGuard } from "./guard";
 import { makeKeyPair } from "./keys";
 import { defaultLabId, LabDirectory, type LabRecord, listLabs } from "./labDirectory";
@@ -74,6 +75,7 @@ export async function makeLab(options: LabOptions): Promise<MadeLab> {
     fillCache(progress, signal),
     hasTailnet ? fillTailnetCache(progress, signal) : null,
     requirements.length > 0 ? fillTeamWheels(requirements, progress, signal) : null,
+    options.with?.includes("cloudflare") ? fillCloudflaredCache(progress, signal) : null,
   ]).catch((error: unknown) => {
     throw signal?.aborted === true ? interrupted() : error;
   });

@@ -51,6 +51,8 @@ export interface Fence {
 export interface NodeList {
   readonly head: {
     readonly methods: readonly string[];
+    /** Files follow `methods` too. Otherwise they prefer the tailnet and the direct path to a tunnel. */
+    readonly keepsOrder?: true;
     readonly entry?: string;
     readonly leader?: { readonly node: string; readonly term: number; readonly fence?: Fence };
     readonly brokers?: object;
@@ -98,6 +100,9 @@ export function listNodes(
     methods: plan.methods.filter(
       (method) => method !== "none" && (method !== "relay" || relays.length > 0),
     ),
+    ...(known.statesMethods && entries.some(([, node]) => node.cloudflare)
+      ? { keepsOrder: true as const }
+      : {}),
     ...(known.entry === null ? {} : { entry: known.entry }),
     ...(term === undefined || plan.coordinator === null
       ? {}
@@ -105,6 +110,18 @@ export function listNodes(
     ...(Object.keys(brokers).length === 0 ? {} : { brokers }),
   };
   return { head, nodes: Object.fromEntries(entries) };
+}
+
+/** Returns the list without these URLs of tunnels. */
+export function withoutUrls({ head, nodes }: NodeList, urls: readonly string[]): NodeList {
+  const entries = Object.entries(nodes).map(([name, node]): [string, NodeEntry] => [
+    name,
+    urls.includes(node.cloudflare ?? "") ? { ...node, cloudflare: undefined } : node,
+  ]);
+  return {
+    head: urls.includes(head.entry ?? "") ? { ...head, entry: undefined } : head,
+    nodes: Object.fromEntries(entries),
+  };
 }
 
 /** Writes one line for each node, so that a diff shows which nodes differ. */

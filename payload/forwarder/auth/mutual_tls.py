@@ -12,7 +12,7 @@ from typing import Any, Callable
 
 from forwarder.auth.admission import Member, admit, certificate_of
 from forwarder.auth.signed.identity import ANYBODY, read_answer, sign
-from forwarder.auth.signed.question import AGENT, Again
+from forwarder.auth.signed.question import AGENT, Again, foreign_answer
 from forwarder.config.identity_settings import VOTER
 from forwarder.http.connection_limit import first_to_go
 from forwarder.http.dial import Failed
@@ -129,7 +129,7 @@ def _declined(route: Any, response: Response, secret: bytes | None, nonce: bytes
             return Again("it knows another fleet secret")
         if response.value(b"x-p2p-fault"):
             return Failed(f"answered {response.status}: it does not offer mutual TLS")
-        return Failed(f"answered {response.status}, but not by {peer.node.name}")
+        return Failed(foreign_answer(response, peer.node.name))
     name = answer[0].decode("ascii", "replace")
     if trust.may_sign_to(name) and (peer.is_entry or name == peer.node.name):
         peer.is_mutual = False
