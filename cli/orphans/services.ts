@@ -14,6 +14,7 @@ import { type Orphan } from "./orphan";
 import { type StackKnowledge } from "./stack";
 import { deviceOrphans, keyOrphans } from "./tailnet";
 import { providerTag, voterTag } from "../../hosts/plan/fleetId";
+import { secretOfFleet } from "../../components/tunnels/token";
 
 export interface OrphanService {
   find(): Promise<readonly Orphan[]>;
@@ -57,7 +58,13 @@ function cloudflareService({
     return closed("Cloudflare: set cloudflare:apiToken and p2p:cloudflareSecret (secrets)");
   const api = new CloudflareApi(credentials);
   const names = [...new Set([...fleet.names, ...stack.names])];
-  const scope = { settings: cloudflare, secret, managed: stack.managed, names, now };
+  const scope = {
+    settings: cloudflare,
+    secret: secretOfFleet(secret, settings.fleetId),
+    managed: stack.managed,
+    names,
+    now,
+  };
   return {
     find: () => cloudflareOrphans(api, scope),
     remove: (orphan) => removeFromCloudflare(api, cloudflare, orphan),

@@ -29,6 +29,7 @@ import { deployedHosts } from "../tailnet/tags";
 import { tunnelsFeature } from "../tunnels/feature";
 import { declaredTunnels, tunnelObjects } from "../tunnels/resources/declared";
 import { FEATURES } from "./features";
+import { apiCredentialsFeature } from "../apiCredentials/feature";
 
 const nothing: Feature = () => Promise.resolve({});
 
@@ -36,6 +37,7 @@ const nothing: Feature = () => Promise.resolve({});
 const OFFLINE = new Map([
   [tailnetFeature, declaredTailnet],
   [tunnelsFeature, declaredTunnels],
+  [apiCredentialsFeature, nothing],
   [repairFeature, nothing],
   [shardFeature, nothing],
 ]);

@@ -1,12 +1,19 @@
 /** Secrets of tunnels. They are derived, so that tokens are known without a request to Cloudflare. */
 
 import { createHmac } from "node:crypto";
+import { type FleetId } from "../../hosts/plan/fleetId";
 
 /** Returns an HMAC-SHA256 under the stack's secret; `purpose` keeps the uses apart. */
 function keyed(secret: string, purpose: string, ...parts: readonly (string | number)[]): Buffer {
   return createHmac("sha256", secret)
     .update(JSON.stringify([`p2p ${purpose}`, ...parts]))
     .digest();
+}
+
+/** Returns the secret that the functions below take. Fleets with different IDs share nothing, even if their setting is equal. */
+export function secretOfFleet(cloudflareSecret: string, fleetId: FleetId): string {
+  if (fleetId === undefined) return cloudflareSecret;
+  return keyed(cloudflareSecret, "fleet", fleetId).toString("hex");
 }
 
 /**

@@ -2,6 +2,7 @@
 
 import { type CloudflareApi, type FoundZone } from "./api";
 import { type Obstacle, unlessHidden } from "./http";
+import { isInZone } from "../../hosts/plan/tunnelNames";
 
 export interface WantedZone {
   readonly accountId: string;
@@ -23,9 +24,6 @@ export async function findZone(
   const zones = await api.zones(name);
   return zones.find(({ account }) => account?.id === wanted.accountId) ?? zones[0];
 }
-
-export const isInZone = (hostname: string, zone: string): boolean =>
-  `.${hostname}`.endsWith(`.${zone}`);
 
 /** Returns why no request would get from the zone's names to the account's tunnels; undefined if nothing prevents it. */
 export function zoneObstacle(

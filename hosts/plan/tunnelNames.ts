@@ -45,7 +45,7 @@ function asciiName(text: string): string {
   return /^[\x21-\x7e]*$/.test(lower) ? lower : domainToASCII(lower) || lower;
 }
 
-function isInZone(name: string, zone: string): boolean {
+export function isInZone(name: string, zone: string): boolean {
   return name === zone || name.endsWith(`.${zone}`);
 }
 

@@ -7,13 +7,13 @@ import { ENTRY_KEY, nodeKey } from "../../fleet/state/tunnels";
 import { ingressRules } from "../ingress";
 import { type Secret, tunnelPart } from "../part";
 import { planTunnels } from "../plan";
-import { contentDigest, tunnelSecret } from "../token";
+import { secretOfFleet, contentDigest, tunnelSecret } from "../token";
 
 export const declaredTunnels: Feature = async ({ config, plan }) => {
   const { cloudflare: settings, cloudflareSecret, mirror } = config;
   if (!settings || !cloudflareSecret) return {};
   const { nodes, entry } = planTunnels(plan, settings);
-  const secret = await textOf(cloudflareSecret);
+  const secret = secretOfFleet(await textOf(cloudflareSecret), plan.fleetId);
   // Only Cloudflare knows the real tokens. These change whenever those would.
   const standIn = (content: string): Secret => ({
     content,

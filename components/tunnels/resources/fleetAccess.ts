@@ -12,7 +12,7 @@ import { type TunnelState } from "../../fleet/state/tunnels";
 import { hostList } from "../../fleet/report/hostList";
 import { guardedNames, recordComment, type Survey } from "../survey";
 import { contentDigest } from "../token";
-import { isInZone } from "../zone";
+import { isInZone } from "../../../hosts/plan/tunnelNames";
 import { TUNNEL_OPEN } from "../conditions";
 import { type Guards } from "./access";
 import { AccessGuard } from "./accessGuard";

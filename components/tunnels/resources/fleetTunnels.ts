@@ -10,6 +10,7 @@ import { leaveCloudflare } from "./leaveCloudflare";
 import { cloudflareApi } from "./connections";
 import { type FleetTunnels } from "./types";
 import { type Scope } from "../../fleet/resources/scope";
+import { secretOfFleet } from "../token";
 
 /** Registers the fleet's tunnels, and resolves once every tunnel's ID is known or has failed. */
 export async function openFleetTunnels(
@@ -25,7 +26,7 @@ export async function openFleetTunnels(
       `p2p:cloudflare is turned off, so this run would delete the tunnels of hosts that it leaves out: ${losing.join(", ")}. Nothing was changed. Run up on all hosts`,
     );
   }
-  const secret = await textOf(cloudflareSecret);
+  const secret = secretOfFleet(await textOf(cloudflareSecret), plan.fleetId);
   // The package takes a second to load, so it is loaded only if there are tunnels.
   const { openTunnels } = await import("./tunnels");
   return openTunnels({

@@ -3,7 +3,7 @@
 import { announce } from "../../fleet/plan/resources/previewLog";
 import { hostList } from "../../fleet/report/hostList";
 import { ConfigError } from "../../fleet/resources/config";
-import { isInZone } from "../zone";
+import { isInZone } from "../../../hosts/plan/tunnelNames";
 import { type TunnelOwnership } from "./ownership";
 import { type TunnelsArgs } from "./types";
 

@@ -35,7 +35,8 @@ import { urlsOf } from "./otherStacks";
 import { messageOf, report, TunnelOwnership } from "./ownership";
 import { type FleetTunnels, type TunnelsArgs } from "./types";
 import { accessControl } from "./sharedAccess";
-import { announce, warn } from "../../fleet/plan/resources/previewLog";
+import { announce, leaveOut, warn } from "../../fleet/plan/resources/previewLog";
+import { guardFirstRun } from "./firstRun";
 
 interface Registered {
   readonly tunnel: Tunnel;
@@ -85,7 +86,11 @@ class Tunnels implements FleetTunnels {
     const { ownership } = this;
     await ownership.inspect();
     checkMove(this.args, ownership);
-    if (ownership.outage !== undefined) report(ownership.outage);
+    guardFirstRun(this.args, ownership);
+    if (ownership.outage !== undefined) {
+      report(ownership.outage);
+      leaveOut("tunnels, DNS names and Access", ownership.outage);
+    }
     this.keepPostponed();
     const wanted = ownership
       .wanted()

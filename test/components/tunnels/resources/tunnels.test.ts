@@ -13,6 +13,7 @@ import { NO_TUNNELS, planTunnels } from "../../../../components/tunnels/plan";
 import { recordComment } from "../../../../components/tunnels/survey";
 import { TYPES } from "../../../../components/tunnels/stateEntries";
 import {
+  secretOfFleet,
   contentDigest,
   ownerMark,
   tunnelSecret,
@@ -765,4 +766,34 @@ describe("adoption", () => {
       expect(listOf(registered).filter((line) => line.includes("h1"))).toEqual([]);
     },
   );
+});
+
+describe("the first run of a stack with a running fleet's secret", () => {
+  const name = "prod-7.example.com";
+  beforeEach(async () => {
+    await startCloudflareMocks();
+    fake.records.push({ id: "r7", ...wantedRecord(name, "t7", recordComment(SECRET, name)) });
+  });
+
+  it("stops before it changes anything, if the other fleet's tunnels are connected", async () => {
+    fake.tunnels.push({ id: "t7", name, status: "healthy" });
+    await expect(runThrough()).rejects.toThrow(
+      /first run is held.*from prod-7.example.com.*p2p:fleetId/,
+    );
+    expect([...fake.made, ...fake.changes]).toEqual([]);
+  });
+
+  it.each([
+    ["the tunnel is a leftover", "down", {}],
+    [
+      "its host is in the inventory",
+      "healthy",
+      { plan: fleet(new Map([idle("prod-7", "skip", false)])) },
+    ],
+    ["the stack has an ID of its own", "healthy", { secret: secretOfFleet(SECRET, "staging") }],
+  ] as const)("goes on if %s", async (_, status, more) => {
+    fake.tunnels.push({ id: "t7", name, status });
+    await runThrough(more);
+    expect(fake.made).toContain("tunnel h1.example.com");
+  });
 });

@@ -1,0 +1,34 @@
+/** Stops the first run of a stack that has a running fleet's ID and secret, but other hosts. */
+
+import { entryHostname, tunnelHostname } from "../../../hosts/plan/tunnelNames";
+import { copiedSettingsText } from "../../fleet/membership/owner";
+import { ALLOW_CUT_OFF, isSet } from "../../fleet/overrides";
+import { ConfigError } from "../../fleet/resources/config";
+import { isConnected } from "./kept";
+import { type TunnelOwnership } from "./ownership";
+import { type TunnelsArgs } from "./types";
+
+/**
+ * Such a stack would take the other one's Access applications for its own, and replace their service token.
+ * @throws ConfigError if connected tunnels have this stack's mark, and belong to no host of its inventory
+ */
+export function guardFirstRun(args: TunnelsArgs, ownership: TunnelOwnership): void {
+  const { previous, plan, settings, others } = args;
+  const hasTunnels = Object.keys(previous?.tunnels ?? {}).length > 0;
+  if (hasTunnels || others !== undefined || isSet(ALLOW_CUT_OFF)) return;
+  const expected = [
+    entryHostname(settings),
+    ...ownership.wanted().map(({ hostname }) => hostname),
+    ...[...plan.hosts.keys()].map((name) => tunnelHostname(name, null, settings)),
+  ];
+  const { survey } = ownership;
+  const isInUse = (hostname: string) =>
+    survey?.tunnels.some(({ id, name }) => name === hostname && isConnected(id, survey));
+  const strangers = ownership
+    .publishedNames()
+    .filter((name) => !expected.includes(name) && isInUse(name));
+  if (strangers.length > 0)
+    throw new ConfigError(
+      `p2p:cloudflare: ${copiedSettingsText("would take access from", strangers)}`,
+    );
+}
