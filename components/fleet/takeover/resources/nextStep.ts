@@ -160,6 +160,6 @@ function endOfStage({ config, plan }: RunStart): string[] {
   return [
     "pulumi config set p2p:inventoryCopy without-ssh",
     "pulumi config set --path p2p:paths.enabled true",
-    ...(needsRelay && !config.relay ? ["pulumi config set p2p:relay on"] : []),
+    ...(needsRelay && !config.relay ? ["pulumi config set p2p:relay open"] : []),
   ];
 }
