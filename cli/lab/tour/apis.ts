@@ -52,7 +52,7 @@ function tailscaleServer(): Server {
 
   function answer(path: string, body: string): string | object | undefined {
     if (path === "acl") return (policy = body || policy);
-    if (path === "acl/validate") return {};
+    if (path === "acl/validate" || path === "dns/configuration") return {};
     if (path !== "keys") return keys.get(path);
     return body
       ? createKey(JSON.parse(body) as { expirySeconds: number })
