@@ -11,12 +11,7 @@ import {
   type RunEnd,
   type RunStart,
 } from "../fleet/resources/feature";
-import {
-  deviceAddresses,
-  deviceOutput,
-  type DeviceOutput,
-  withDevices,
-} from "../fleet/resources/outputs";
+import { type DeviceOutput } from "../fleet/resources/outputs";
 import { type PreviousRun } from "../fleet/resources/previousRun";
 import { type Task } from "../fleet/resources/task";
 import { isLeaving } from "../host/join";
@@ -36,6 +31,7 @@ import { deleteAbandonedDevices } from "./resources/abandoned";
 import { deleteLeftDevices } from "./resources/devices";
 import { TailnetRun } from "./resources/run";
 import { deviceTagsOf } from "./resources/policy";
+import { deviceAddresses, deviceOutput, withDevices } from "./resources/deviceOutputs";
 
 export const tailnetFeature: Feature = async (start, before = []) => {
   const { config, previous, partial } = start;

@@ -25,7 +25,7 @@ import {
 import { registerProviders, registerUnchanged } from "./unchanged";
 import { ResourceSteps } from "../plan/resources/resourceSteps";
 
-export interface FleetRequest {
+export interface FleetResourceArgs {
   readonly source: () => Promise<ConfigSource | UnknownArguments>;
   readonly features: readonly Feature[];
   /** True if the package's function has made this fleet, and false for `new Fleet`. */
@@ -50,10 +50,10 @@ export class FleetResource extends pulumi.ComponentResource {
   /** Resolves to the run's outputs, or to undefined in a preview whose arguments are not known yet. */
   readonly #result: Promise<CommonOutputs | undefined>;
 
-  constructor(name: string, request: FleetRequest, opts: pulumi.ComponentResourceOptions = {}) {
+  constructor(name: string, args: FleetResourceArgs, opts: pulumi.ComponentResourceOptions = {}) {
     requireSdkMembers();
-    const names = declare(name, request, opts);
-    const prepared = prepare(names, request);
+    const names = declare(name, args, opts);
+    const prepared = prepare(names, args);
     /** Maps `pathInFleet` of each resource that moves to its URN in the state. */
     const moved = new Map<string, string>();
     const steps = new ResourceSteps(name);
@@ -74,7 +74,7 @@ export class FleetResource extends pulumi.ComponentResource {
     );
     // An inline program would otherwise end during the probe, and the engine would delete the fleet's resources.
     const release = pulumi.runtime.rpcKeepAlive();
-    this.#result = this.#run(prepared, request, moved, steps)
+    this.#result = this.#run(prepared, args, moved, steps)
       .catch((error: unknown) => {
         preventDeletions();
         throw withoutStack(error);
@@ -93,7 +93,7 @@ export class FleetResource extends pulumi.ComponentResource {
 
   async #run(
     prepared: Promise<Prepared>,
-    { features, connector }: FleetRequest,
+    { features, connector }: FleetResourceArgs,
     moved: Map<string, string>,
     steps: ResourceSteps,
   ): Promise<CommonOutputs | undefined> {
@@ -147,7 +147,7 @@ const NO_ALIAS: pulumi.Alias = {};
  */
 function declare(
   name: string,
-  { isProgram }: FleetRequest,
+  { isProgram }: FleetResourceArgs,
   { aliases = [] }: pulumi.ComponentResourceOptions,
 ): Promise<readonly string[]> {
   const run = stackRun();
@@ -173,7 +173,7 @@ function declare(
 
 async function prepare(
   names: Promise<readonly string[]>,
-  { source, isProgram }: FleetRequest,
+  { source, isProgram }: FleetResourceArgs,
 ): Promise<Prepared> {
   const [name = "", ...formerNames] = await names;
   const work = await Promise.resolve()

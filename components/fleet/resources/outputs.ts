@@ -11,7 +11,6 @@ import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
 import { type Debt } from "../report/outcome";
 import { type WrittenBy } from "../../version";
 import { type Recap } from "../report/report";
-import { type TailnetFact } from "../../host/facts";
 import { type Machine } from "../../host/machine";
 import { type TailnetState } from "../state/tailnet";
 import { type GuestsOutput } from "../state/guests";
@@ -22,51 +21,6 @@ import { isMapped, type KnownAddresses, type Route, routesTo } from "../nodes/ro
 import { type TunnelState } from "../state/tunnels";
 import { type ShownAction } from "../../../hosts/plan/selfManaged";
 import { type FolderOutput } from "../member";
-
-export interface HostOutput {
-  readonly action: ShownAction;
-  readonly provider: string;
-  /** Outcome of the last run; docs/operate/runs.md lists them. */
-  readonly state: string;
-  readonly detail: string;
-  /** Digest of the release that was last seen healthy; null where unknown. */
-  readonly release: string | null;
-  /** The commit that it was last seen to run; null if that is unknown, and left out before 0.6.0. */
-  readonly commit?: string | null;
-  /** What the last probe found on the host, kept for the next run. It is null if the host was never probed. */
-  readonly machine: Machine | null;
-  /** Whether our daemon was installed there, and the host has not left; omitted for a healthy host. */
-  readonly deployed?: boolean;
-  /** Only a self-managed host has a folder. */
-  readonly folder?: FolderOutput;
-  /** The device in the tailnet; omitted without a tailnet. */
-  readonly tailnet?: DeviceOutput | null;
-}
-
-/** Describes a host's device in the tailnet. */
-export interface DeviceOutput {
-  /** MagicDNS name. */
-  readonly name: string | null;
-  readonly addresses: readonly string[];
-  readonly tags: readonly string[];
-  /** This is null if the key does not expire, as for every tagged device. */
-  readonly keyExpiry: string | null;
-}
-
-export interface DiscoveryNode {
-  readonly number: number;
-  readonly loopback: string;
-  readonly tailscale_ip: string | null;
-  readonly p2p_url: string | null;
-  readonly direct: string | null;
-  /** Port of `direct` that is mapped to the forwarder; null if it is the same port. */
-  readonly direct_port: number | null;
-  /** The node's own order of paths, or null if it uses the fleet's. */
-  readonly methods: readonly string[] | null;
-  /** Paths to the node, in the order in which they are tried. */
-  readonly paths: readonly Route[];
-  readonly tailnet?: DeviceOutput | null;
-}
 
 export interface FleetOutputs {
   /** `p2p:fleetId`; left out if the fleet has none. */
@@ -141,6 +95,51 @@ export interface FleetOutputs {
   readonly guests?: GuestsOutput;
 }
 
+export interface HostOutput {
+  readonly action: ShownAction;
+  readonly provider: string;
+  /** Outcome of the last run; docs/operate/runs.md lists them. */
+  readonly state: string;
+  readonly detail: string;
+  /** Digest of the release that was last seen healthy; null where unknown. */
+  readonly release: string | null;
+  /** The commit that it was last seen to run; null if that is unknown, and left out before 0.6.0. */
+  readonly commit?: string | null;
+  /** What the last probe found on the host, kept for the next run. It is null if the host was never probed. */
+  readonly machine: Machine | null;
+  /** Whether our daemon was installed there, and the host has not left; omitted for a healthy host. */
+  readonly deployed?: boolean;
+  /** Only a self-managed host has a folder. */
+  readonly folder?: FolderOutput;
+  /** The device in the tailnet; omitted without a tailnet. */
+  readonly tailnet?: DeviceOutput | null;
+}
+
+/** Describes a host's device in the tailnet. */
+export interface DeviceOutput {
+  /** MagicDNS name. */
+  readonly name: string | null;
+  readonly addresses: readonly string[];
+  readonly tags: readonly string[];
+  /** This is null if the key does not expire, as for every tagged device. */
+  readonly keyExpiry: string | null;
+}
+
+export interface DiscoveryNode {
+  readonly number: number;
+  readonly loopback: string;
+  readonly tailscale_ip: string | null;
+  readonly p2p_url: string | null;
+  readonly direct: string | null;
+  /** Port of `direct` that is mapped to the forwarder; null if it is the same port. */
+  readonly direct_port: number | null;
+  /** The node's own order of paths, or null if it uses the fleet's. */
+  readonly methods: readonly string[] | null;
+  /** Paths to the node, in the order in which they are tried. */
+  readonly paths: readonly Route[];
+  readonly tailnet?: DeviceOutput | null;
+}
+
 /** The outputs that follow from the list of voters. */
 export type VoterOutputs = Pick<
   FleetOutputs,
@@ -210,50 +209,6 @@ function address(name: string, plan: FleetPlan): string[] {
   const newcomer = { addresses: { ...host.addresses, tailscale }, port: host.port };
   const text = peerAddress(newcomer, host, plan.methods);
   return [text ?? hostPort(host.loopback, host.port)];
-}
-
-/**
- * Returns the output for a host's tailnet device, or null if it has none.
- * @param previous the last run's output, which is kept if the host could not be probed
- */
-export function deviceOutput(
-  found: (DeviceOutput & Partial<Pick<TailnetFact, "backend">>) | null | undefined,
-  previous: DeviceOutput | null,
-): DeviceOutput | null {
-  if (found === undefined || found?.backend === null) return previous;
-  if (found === null || found.addresses.length === 0) return null;
-  const { name, addresses, tags, keyExpiry } = found;
-  return { name, addresses, tags, keyExpiry };
-}
-
-/**
- * Adds the devices that were found to the discovery data. The addresses stay those of the inventory, which `fleet sync
- * tailscale` updates.
- */
-export function withDevices(
-  discovery: FleetOutputs["p2pDiscovery"],
-  devices: Readonly<Record<string, DeviceOutput | null>>,
-): FleetOutputs["p2pDiscovery"] {
-  const nodes = Object.entries(discovery.nodes).map(([name, node]) => [
-    name,
-    { ...node, tailnet: devices[name] ?? null },
-  ]);
-  return {
-    ...discovery,
-    nodes: Object.fromEntries(nodes) as FleetOutputs["p2pDiscovery"]["nodes"],
-  };
-}
-
-/** Returns the first tailnet address of each device. Tailscale lists IPv4 first. */
-export function deviceAddresses(
-  devices: Readonly<Record<string, DeviceOutput | null>>,
-): Record<string, string> {
-  return Object.fromEntries(
-    Object.entries(devices).flatMap(([name, device]) => {
-      const address = device?.addresses[0];
-      return address === undefined ? [] : [[name, address]];
-    }),
-  );
 }
 
 function discoveryNode(

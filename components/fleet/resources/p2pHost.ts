@@ -1,23 +1,20 @@
+/** Declares the remote commands of each host. */
+
 import * as command from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
-import { describeDrift, nonceOf, type CommandDecision } from "../commandDecision";
+import { nonceOf, type CommandDecision } from "../commandDecision";
 import { isLeftOutBy } from "../engineCommand";
 import { type Connection } from "../../../hosts/plan/types";
 import { briefOf, joinDetails } from "../../host/brief";
 import { type Phase, phaseText } from "../../host/remoteText";
-import {
-  type ActivatePresent,
-  type ActivateSpec,
-  type PrepareSpec,
-  type SecretsSpec,
-} from "../../host/spec";
+import { type ActivateSpec, type PrepareSpec, type SecretsSpec } from "../../host/spec";
 import { type SettingLogin } from "../../host/urlCredentials";
 import { type JoinSpec } from "../../host/join";
 import { type CommandResult, valueOf } from "./commandResult";
 import { connectionInputs, pluginConnection } from "./connection";
 import { type Call, HostCommands, type Runner } from "./hostCommands";
-import { hasStoredInputs, inputForPlan } from "./operations";
-import { type Scope, TOP_LEVEL } from "./scope";
+import { inputForPlan } from "./operations";
+import { type ActivateOptions, diffSettings, optionsInInput, stdinOf } from "./commandInputs";
 import { engineCommand } from "./stackRun";
 import { steps } from "./steps";
 
@@ -28,11 +25,18 @@ const COMPONENT = "p2p:components:P2pHost";
  * name.
  */
 export class HostParent extends pulumi.ComponentResource {
+  /** The commands' names begin with this, so that a stack can have several fleets. */
+  readonly prefix: string;
+  readonly fleet: pulumi.Resource | undefined;
+
   constructor(
     name: string,
-    readonly scope: Scope = TOP_LEVEL,
+    args: { readonly prefix?: string } = {},
+    opts?: pulumi.ComponentResourceOptions,
   ) {
-    super(COMPONENT, scope.prefix + name, {}, { parent: scope.parent });
+    super(COMPONENT, name, {}, opts);
+    this.prefix = args.prefix ?? "";
+    this.fleet = opts?.parent;
     this.registerOutputs({});
   }
 }
@@ -48,14 +52,14 @@ export interface Step<Spec> {
 /** Holds the packed texts that each phase needs on the host, by digest. */
 export type Enclosed = ReadonlyMap<Phase, Readonly<Record<string, string>>>;
 
-/**
- * These options belong to one run. The program sends them beside the spec, so they are neither in the state nor in a
- * diff.
- */
-export type ActivateOptions = Pick<
-  ActivatePresent,
-  "soakSeconds" | "drainSeconds" | "endJobs" | "operator" | "runStart"
->;
+export interface P2pHostArgs {
+  readonly connection: Connection;
+  readonly runner: Runner;
+  /** This is true if the inputs in the state may have passwords. They are then replaced, and no diff shows them. @default false */
+  readonly replacesInputs?: boolean;
+  /** @default none */
+  readonly enclosed?: Enclosed;
+}
 
 /**
  * One host of the fleet: installed files (`prepare`), secret files (`secrets`) and the running daemon (`activate`).
@@ -66,11 +70,11 @@ export type ActivateOptions = Pick<
  * turn. Each runs during its resource's step: see hostCommands.ts.
  *
  * @example
- * const host = new P2pHost("gpu-7", connection, new HostParent("hosts"), { connector });
+ * const host = new P2pHost("gpu-7", { connection, runner }, { parent: new HostParent("hosts") });
  * host.prepare({ spec, decision: { kind: "needed", drift, nonce } });
  */
 export class P2pHost {
-  private last: pulumi.Resource[] = [];
+  private previousCommand: pulumi.Resource | undefined;
   private readonly calls: Call[] = [];
   private readonly commands: HostCommands;
   /** The latest call of `activate`, which `activateAgain` repeats. */
@@ -78,20 +82,45 @@ export class P2pHost {
 
   constructor(
     private readonly name: string,
-    private readonly connection: Connection,
-    private readonly parent: HostParent,
-    private readonly runner: Runner,
-    /** True if the inputs in the state may have passwords. They are then replaced, and no diff shows them. */
-    private readonly replacesInputs = false,
-    private readonly enclosed: Enclosed = new Map(),
+    private readonly args: P2pHostArgs,
+    private readonly opts: { readonly parent: HostParent },
   ) {
-    this.commands = new HostCommands(name, connection, runner.connector);
+    this.commands = new HostCommands(name, args.connection, args.runner.connector);
+  }
+
+  /** Declares one command, which depends on the host's previous one. */
+  private register(call: Call, decision: CommandDecision): command.remote.Command {
+    const { connection, runner, replacesInputs = false } = this.args;
+    const diff = diffSettings(call, decision, runner, replacesInputs);
+    const resource = new command.remote.Command(
+      call.name,
+      {
+        // By default the program runs the command itself. Without `create`, the plugin never connects.
+        ...(call.isByPlugin && decision.kind === "needed"
+          ? { connection: pluginConnection(connection), create: phaseText(call.phase) }
+          : { connection: connectionInputs(connection) }),
+        stdin: inputForPlan(call.stdin, decision),
+        logging: command.remote.Logging.None,
+        addPreviousOutputInEnv: false,
+        ...diff.inputs,
+      },
+      {
+        parent: this.opts.parent,
+        dependsOn: this.previousCommand,
+        hooks: steps().hooks,
+        // The input of `join` has the auth key, and the provider repeats its inputs as outputs.
+        ...(call.phase === "join" && { additionalSecretOutputs: ["stdin"] }),
+        ...diff.options,
+      },
+    );
+    this.previousCommand = resource;
+    return resource;
   }
 
   /** Returns a resource for log messages, so that Pulumi shows them beside the host's name. */
   get messages(): pulumi.Resource {
-    const { prefix, parent } = this.parent.scope;
-    return rowOf(prefix + this.name, COMPONENT, parent);
+    const { prefix, fleet } = this.opts.parent;
+    return rowOf(prefix + this.name, COMPONENT, fleet);
   }
 
   /**
@@ -143,9 +172,7 @@ export class P2pHost {
     options: ActivateOptions = {},
     whyNot?: Call["whyNot"],
   ): Promise<CommandResult> {
-    // The plugin sends nothing but the resource's input. A saved plan binds that, whoever applies it and when.
-    const unplanned = engineCommand().usesPlan ? { operator: undefined, runStart: undefined } : {};
-    const recorded = this.runner.commandRunner === "plugin" ? { ...options, ...unplanned } : {};
+    const recorded = optionsInInput(options, this.args.runner);
     this.activation = this.call(
       "activate",
       stdinOf({ ...briefOf(spec).spec, ...recorded }, decision),
@@ -170,10 +197,10 @@ export class P2pHost {
   }
 
   private call(phase: Phase, stdin: pulumi.Input<string>): Call {
-    const name = `${this.parent.scope.prefix}${this.name}-${phase}`;
-    const row = () => rowOf(name, "command:remote:Command", this.parent);
-    const isByPlugin = this.runner.commandRunner === "plugin";
-    return { name, phase, stdin, row, isByPlugin, enclosed: this.enclosed.get(phase) };
+    const name = `${this.opts.parent.prefix}${this.name}-${phase}`;
+    const row = () => rowOf(name, "command:remote:Command", this.opts.parent);
+    const isByPlugin = this.args.runner.commandRunner === "plugin";
+    return { name, phase, stdin, row, isByPlugin, enclosed: this.args.enclosed?.get(phase) };
   }
 
   private run(call: Call, decision: CommandDecision): Promise<CommandResult> {
@@ -183,44 +210,6 @@ export class P2pHost {
     register();
     return Promise.resolve({ kind: "not run" });
   }
-
-  private register(
-    { name, phase, stdin, isByPlugin }: Call,
-    decision: CommandDecision,
-  ): command.remote.Command {
-    const isReplaced = this.replacesInputs && (phase === "prepare" || phase === "activate");
-    const isInDiff = pulumi.runtime.isDryRun() && engineCommand().printsDiff === true;
-    const isHidden =
-      isInDiff && (isReplaced || (decision.kind === "needed" && !this.runner.showInputs));
-    const resource = new command.remote.Command(
-      name,
-      {
-        // Without `create`, the plugin never connects.
-        ...(isByPlugin && decision.kind === "needed"
-          ? { connection: pluginConnection(this.connection), create: phaseText(phase) }
-          : { connection: connectionInputs(this.connection) }),
-        // If every difference is hidden, the CLI prints all the old inputs. So this preview, which runs and stores
-        // nothing, gets one that is visible.
-        ...(isHidden && {
-          update: isByPlugin ? phaseText(phase) : "# The plan says what changes.",
-        }),
-        stdin: inputForPlan(stdin, decision),
-        logging: command.remote.Logging.None,
-        addPreviousOutputInEnv: false,
-      },
-      {
-        parent: this.parent,
-        dependsOn: this.last,
-        hooks: steps().hooks,
-        // Only a command with work to do may change: see components/fleet/commandDecision.ts.
-        ignoreChanges: decision.kind === "needed" || isReplaced ? [] : ["*"],
-        ...(isReplaced || isHidden ? { hideDiffs: ["stdin"] } : {}),
-        ...(phase === "join" ? { additionalSecretOutputs: ["stdin"] } : {}),
-      },
-    );
-    this.last = [resource];
-    return resource;
-  }
 }
 
 /**
@@ -229,19 +218,4 @@ export class P2pHost {
  */
 function rowOf(name: string, type: string, parent: pulumi.Resource | undefined): pulumi.Resource {
   return { urn: pulumi.createUrn(name, type, parent) } as pulumi.Resource;
-}
-
-/** Returns a command's input as JSON: the desired state first, then why the command runs or waits. */
-function stdinOf(spec: object, decision: CommandDecision): string {
-  switch (decision.kind) {
-    case "in-order":
-      return JSON.stringify(spec);
-    case "needed": {
-      const drift = describeDrift(decision.drift, hasStoredInputs());
-      // The nonce is the key, so that the same drift in a later run is a difference again.
-      return JSON.stringify({ ...spec, drift: { [decision.nonce]: drift } });
-    }
-    case "waiting":
-      return JSON.stringify({ ...spec, waiting: decision.why });
-  }
 }

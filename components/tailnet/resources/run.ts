@@ -168,15 +168,17 @@ export class TailnetRun {
     const waiting = tasks.map((task) => this.orWait(task));
     const sdk = await import("@pulumi/tailscale");
     this.dns = this.dnsPlan();
-    const tailnet = new Tailnet("tailnet", {
+    const { prefix, parent } = config.scope;
+    const args = {
       sdk,
       fleetId: config.fleetId,
-      scope: config.scope,
+      prefix,
       policy: policyArgs(context, survey, decision),
       dns: this.dns,
       keySeconds: settings.keyMinutes * 60,
       nonce: config.scope.nonce,
-    });
+    };
+    const tailnet = new Tailnet(`${prefix}tailnet`, args, { parent });
     this.tailnet = tailnet;
     // Reported before, because the engine ends the program as soon as the resource fails.
     if (decision?.kind === "write" && !decision.overwrite)

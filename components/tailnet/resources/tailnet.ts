@@ -1,10 +1,11 @@
+/** Declares the fleet's resources at Tailscale: the policy, the DNS settings and the auth keys. */
+
 import * as pulumi from "@pulumi/pulumi";
 import type * as tailscale from "@pulumi/tailscale";
 import { keyName, type WantedKey } from "../classKeys";
 import { type PolicyDecision } from "../decidePolicy";
 import { type DnsPlan } from "../dns";
 import { keyDescription, stamped } from "../plannedKeys";
-import { type Scope, TOP_LEVEL } from "../../fleet/resources/scope";
 import { type FleetId, inFleet } from "../../../hosts/plan/fleetId";
 
 /** Tailscale's Pulumi package. It is loaded only if needed, because that takes half a second. */
@@ -22,8 +23,8 @@ export interface JoinKey {
 export const TAILNET_TYPE = "p2p:components:Tailnet";
 
 export interface TailnetArgs {
-  /** @default directly below the stack */
-  readonly scope?: Scope;
+  /** The children's names begin with this, so that a stack can have several fleets. @default "" */
+  readonly prefix?: string;
   /** It begins the keys' descriptions, by which `fleet orphans` tells whose they are. @default none */
   readonly fleetId?: FleetId;
   readonly sdk: TailscaleSdk;
@@ -38,7 +39,7 @@ export interface TailnetArgs {
 }
 
 /**
- * The fleet's part of a tailnet: its policy, DNS settings, a reusable key for each class of start scripts, and a
+ * Has what the fleet needs in a tailnet: the policy, DNS settings, a reusable key for each class of start scripts, and a
  * single-use key for every host that joins now. Keys are registered one by one, because an error usually affects all of
  * them. Deleting the component keeps policy and DNS settings and revokes the keys; devices stay until they are logged
  * out.
@@ -50,24 +51,24 @@ export interface TailnetArgs {
 export class Tailnet extends pulumi.ComponentResource {
   public readonly policy: pulumi.Output<string> | undefined;
   /** Keys depend on the policy, because it assigns the tags to their owners. */
-  private readonly before: pulumi.Resource[];
+  private readonly keyDependencies: pulumi.Resource[];
   private readonly prefix: string;
 
   constructor(
     name: string,
     private readonly args: TailnetArgs,
+    opts?: pulumi.ComponentResourceOptions,
   ) {
-    const { prefix, parent } = args.scope ?? TOP_LEVEL;
-    super(TAILNET_TYPE, prefix + name, {}, { parent });
-    this.prefix = prefix;
-    const acl = this.createPolicy(prefix + name);
-    this.before = acl ? [acl] : [];
+    super(TAILNET_TYPE, name, {}, opts);
+    this.prefix = args.prefix ?? "";
+    const acl = this.createPolicy(name);
+    this.createDns(name);
+    this.keyDependencies = acl ? [acl] : [];
     this.policy = acl?.acl;
-    this.createDns(prefix + name);
     this.registerOutputs({});
   }
 
-  private createPolicy(name: string) {
+  private createPolicy(name: string): tailscale.Acl | undefined {
     const { sdk, policy, nonce } = this.args;
     if (policy === null) return undefined;
     const isWritten = policy.kind === "write";
@@ -110,7 +111,7 @@ export class Tailnet extends pulumi.ComponentResource {
         expiry: key.days * 86_400,
         description: keyDescription(inFleet(key.class, this.args.fleetId), key.generation),
       },
-      { parent: this, dependsOn: this.before },
+      { parent: this, dependsOn: this.keyDependencies },
     );
   }
 
@@ -130,7 +131,7 @@ export class Tailnet extends pulumi.ComponentResource {
       },
       {
         parent: this,
-        dependsOn: this.before,
+        dependsOn: this.keyDependencies,
         ignoreChanges: isNeeded ? [] : ["*"],
       },
     );

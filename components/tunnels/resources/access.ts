@@ -1,9 +1,10 @@
+/** Declares Cloudflare Access for the tunnels' names: service tokens, one policy, and the applications. */
+
 import * as cloudflare from "@pulumi/cloudflare";
 import * as pulumi from "@pulumi/pulumi";
 import { type Groups } from "../../fleet/state/tunnels";
 import { type Kind, type KnownObjects, type Role } from "../stateEntries";
 import { valueOf } from "../../fleet/resources/commandResult";
-import { type Scope, TOP_LEVEL } from "../../fleet/resources/scope";
 
 export interface TunnelAccessArgs {
   readonly accountId: string;
@@ -14,8 +15,8 @@ export interface TunnelAccessArgs {
   /** Lifetime of a service token, such as `8760h`. */
   readonly duration: string;
   readonly objects: KnownObjects;
-  /** @default directly below the stack */
-  readonly scope?: Scope;
+  /** The children's names begin with this, so that a stack can have several fleets. @default "" */
+  readonly prefix?: string;
 }
 
 export interface ServiceToken {
@@ -45,27 +46,85 @@ export class TunnelAccess extends pulumi.ComponentResource {
   private readonly tokens = new Map<number, cloudflare.ZeroTrustAccessServiceToken>();
   private readonly prefix: string;
   private policy: cloudflare.ZeroTrustAccessPolicy | undefined;
-  private applications: Readonly<Record<string, cloudflare.ZeroTrustAccessApplication>> = {};
+  private readonly applications = new Map<string, cloudflare.ZeroTrustAccessApplication>();
 
-  constructor(private readonly args: TunnelAccessArgs) {
-    const { prefix, parent } = args.scope ?? TOP_LEVEL;
-    super(TYPE, `${prefix}access`, {}, { parent });
-    this.prefix = prefix;
+  constructor(
+    name: string,
+    private readonly args: TunnelAccessArgs,
+    opts?: pulumi.ComponentResourceOptions,
+  ) {
+    super(TYPE, name, {}, opts);
+    this.prefix = args.prefix ?? "";
     this.registerOutputs({});
+  }
+
+  /**
+   * Registers the policy and the applications, and returns the application of each DNS name.
+   * @param generations are those of the service tokens that the policy accepts
+   * @param groups has the DNS names of each application, by its number
+   */
+  guard(generations: readonly number[], groups: Groups): Guards {
+    this.policy = this.createPolicy(generations);
+    const guards = new Map<string, pulumi.Resource>();
+    for (const [number, hostnames] of Object.entries(groups)) {
+      const application = this.createApplication(number, hostnames, this.policy);
+      this.applications.set(number, application);
+      for (const hostname of hostnames) guards.set(hostname, application);
+    }
+    return guards;
+  }
+
+  private createPolicy(generations: readonly number[]): cloudflare.ZeroTrustAccessPolicy {
+    return new cloudflare.ZeroTrustAccessPolicy(
+      this.childName("policy", "access-policy"),
+      {
+        accountId: this.args.accountId,
+        name: this.nameOf(),
+        // No other decision accepts a service token without a login.
+        decision: "non_identity",
+        includes: generations.map((generation) => ({
+          serviceToken: { tokenId: this.token(generation).id },
+        })),
+      },
+      { parent: this },
+    );
+  }
+
+  private createApplication(
+    number: string,
+    hostnames: readonly string[],
+    policy: cloudflare.ZeroTrustAccessPolicy,
+  ): cloudflare.ZeroTrustAccessApplication {
+    return new cloudflare.ZeroTrustAccessApplication(
+      this.childName("application", `access-app-${number}`),
+      {
+        accountId: this.args.accountId,
+        name: this.nameOf(number),
+        type: "self_hosted",
+        destinations: hostnames.map((uri) => ({ type: "public", uri })),
+        policies: [{ id: policy.id, precedence: 1 }],
+      },
+      { parent: this },
+    );
   }
 
   /** Registers one generation's token, once. */
   private token(generation: number): cloudflare.ZeroTrustAccessServiceToken {
     const known = this.tokens.get(generation);
     if (known) return known;
-    const { accountId, duration, objects } = this.args;
+    const { accountId, duration } = this.args;
     const token = new cloudflare.ZeroTrustAccessServiceToken(
-      this.prefix + objects.registration(roleOf("serviceToken", `access-token-${generation}`)).name,
+      this.childName("serviceToken", `access-token-${generation}`),
       { accountId, name: this.nameOf(generation), duration },
       { parent: this },
     );
     this.tokens.set(generation, token);
     return token;
+  }
+
+  /** Returns a child's name in the stack. It differs from `base` after the object was deleted at Cloudflare and made again. */
+  private childName(kind: Kind, base: string): string {
+    return this.prefix + this.args.objects.registration(roleOf(kind, base)).name;
   }
 
   /** Returns the name at Cloudflare of the policy, or of a numbered token or application. */
@@ -91,7 +150,7 @@ export class TunnelAccess extends pulumi.ComponentResource {
     return {
       tokens: await idsOf(this.tokens),
       policy: this.policy && (await valueOf(this.policy.id, MAX_WAIT_MS)),
-      applications: await idsOf(Object.entries(this.applications)),
+      applications: await idsOf(this.applications),
     };
   }
 
@@ -106,49 +165,5 @@ export class TunnelAccess extends pulumi.ComponentResource {
     const [id, secret, end] = values;
     if (id === undefined || secret === undefined) return undefined;
     return { clientId: id, clientSecret: secret, expiresAt: end ?? "" };
-  }
-
-  /**
-   * Allows the tokens at the names.
-   * @param generations tokens that are allowed
-   * @returns each name's application
-   */
-  guard(generations: readonly number[], groups: Groups): Guards {
-    const { accountId, objects } = this.args;
-    const policy = new cloudflare.ZeroTrustAccessPolicy(
-      this.prefix + objects.registration(roleOf("policy", "access-policy")).name,
-      {
-        accountId,
-        name: this.nameOf(),
-        // The only decision that accepts service tokens.
-        decision: "non_identity",
-        includes: generations.map((generation) => ({
-          serviceToken: { tokenId: this.token(generation).id },
-        })),
-      },
-      { parent: this },
-    );
-    this.policy = policy;
-    this.applications = Object.fromEntries(
-      Object.entries(groups).map(([number, names]) => [
-        number,
-        new cloudflare.ZeroTrustAccessApplication(
-          this.prefix + objects.registration(roleOf("application", `access-app-${number}`)).name,
-          {
-            accountId,
-            name: this.nameOf(number),
-            type: "self_hosted",
-            destinations: names.map((uri) => ({ type: "public", uri })),
-            policies: [{ id: policy.id, precedence: 1 }],
-          },
-          { parent: this },
-        ),
-      ]),
-    );
-    return new Map(
-      Object.entries(this.applications).flatMap(([number, application]) =>
-        (groups[number] ?? []).map((name) => [name, application] as const),
-      ),
-    );
   }
 }

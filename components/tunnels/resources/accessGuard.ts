@@ -11,7 +11,7 @@ import { accessDrift, type AccessDrift } from "../drift";
 import { type Kind, type KnownObjects } from "../stateEntries";
 import { type FoundAccess } from "../survey";
 import { type Guards, roleOf, type ServiceToken, TunnelAccess } from "./access";
-import { type Scope } from "../../fleet/resources/scope";
+import { TOP_LEVEL, type Scope } from "../../fleet/resources/scope";
 
 export interface GuardArgs {
   readonly accountId: string;
@@ -35,7 +35,12 @@ export class AccessGuard {
   constructor(private readonly args: GuardArgs) {
     const { settings, previous, found } = args;
     this.left = previous;
-    this.access = new TunnelAccess({ ...args, duration: settings.duration });
+    const { prefix, parent } = args.scope ?? TOP_LEVEL;
+    this.access = new TunnelAccess(
+      `${prefix}access`,
+      { ...args, prefix, duration: settings.duration },
+      { parent },
+    );
     this.drift =
       found && previous ? accessDrift(this.leftAccess(previous), found) : { lines: [], open: [] };
   }

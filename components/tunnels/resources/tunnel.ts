@@ -1,10 +1,16 @@
+/** Declares one Cloudflare tunnel, with its ingress rules and its DNS record. */
+
 import * as cloudflare from "@pulumi/cloudflare";
 import * as pulumi from "@pulumi/pulumi";
 import { type IngressRule } from "../ingress";
 import { type Registration } from "../stateEntries";
-import { type Scope, TOP_LEVEL } from "../../fleet/resources/scope";
+import { importOnce, updatedBeforeImport } from "./imports";
+
+const TYPES = { node: "p2p:components:NodeTunnel", entry: "p2p:components:EntryTunnel" };
 
 export interface TunnelArgs {
+  /** A node's tunnel leads to that node alone. The voters share the entry's, and Cloudflare chooses one of them. */
+  readonly kind: keyof typeof TYPES;
   readonly accountId: string;
   readonly zoneId: string;
   /** DNS name, and name of the tunnel. */
@@ -17,8 +23,8 @@ export interface TunnelArgs {
   readonly registration: Registration;
   /** True for a tunnel that is kept, unchanged, only until its connector is known to be stopped. */
   readonly isKept?: boolean;
-  /** @default directly below the stack */
-  readonly scope?: Scope;
+  /** The children's names begin with this, so that a stack can have several fleets. @default "" */
+  readonly prefix?: string;
 }
 
 /**
@@ -27,19 +33,22 @@ export interface TunnelArgs {
  * tunnel with a running connector cannot be deleted, so its host is converged to `absent` before.
  *
  * The name is published by a separate method, because its access control has to exist first.
+ *
+ * @example
+ * const tunnel = new Tunnel("gpu-7", { kind: "node", hostname: "gpu-7.example.com", … }, { parent });
+ * tunnel.publish(accessApplication, recordRegistration);
  */
-export abstract class Tunnel extends pulumi.ComponentResource {
+export class Tunnel extends pulumi.ComponentResource {
   private readonly tunnel: cloudflare.ZeroTrustTunnelCloudflared;
   private readonly prefix: string;
 
-  protected constructor(
-    type: string,
-    private readonly resourceName: string,
+  constructor(
+    private readonly name: string,
     private readonly args: TunnelArgs,
+    opts?: pulumi.ComponentResourceOptions,
   ) {
-    const { prefix, parent } = args.scope ?? TOP_LEVEL;
-    super(type, prefix + resourceName, {}, { parent });
-    this.prefix = prefix;
+    super(TYPES[args.kind], name, {}, opts);
+    this.prefix = args.prefix ?? "";
     const { accountId, hostname, secret, registration, isKept } = args;
     this.tunnel = new cloudflare.ZeroTrustTunnelCloudflared(
       this.prefix + registration.name,
@@ -51,11 +60,11 @@ export abstract class Tunnel extends pulumi.ComponentResource {
       },
       {
         parent: this,
-        ...imported(accountId, registration),
+        ...importOnce(accountId, registration),
         // Its source never changes here, and its secret cannot be read back: the program updates it through the API.
         ignoreChanges: isKept
           ? ["*"]
-          : ["configSrc", "tunnelSecret", ...unprepared(registration, ["name"])],
+          : ["configSrc", "tunnelSecret", ...updatedBeforeImport(registration, ["name"])],
       },
     );
     this.registerOutputs({});
@@ -69,7 +78,7 @@ export abstract class Tunnel extends pulumi.ComponentResource {
   publish(guard: pulumi.Resource | undefined | null, registration: Registration | null): void {
     const { accountId, zoneId, hostname, rules, comment, isKept } = this.args;
     const config = new cloudflare.ZeroTrustTunnelCloudflaredConfig(
-      `${this.prefix}${this.resourceName}-config`,
+      `${this.name}-config`,
       {
         accountId,
         tunnelId: this.tunnel.id,
@@ -93,28 +102,12 @@ export abstract class Tunnel extends pulumi.ComponentResource {
       {
         parent: this,
         dependsOn: guard ? [config, guard] : [config],
-        ...imported(zoneId, registration),
+        ...importOnce(zoneId, registration),
         ignoreChanges:
           isKept || guard === null
             ? ["*"]
-            : unprepared(registration, ["content", "comment", "proxied", "ttl"]),
+            : updatedBeforeImport(registration, ["content", "comment", "proxied", "ttl"]),
       },
     );
   }
-}
-
-/**
- * Returns the option to import an object, only if the state does not have it yet: importing one twice could end with
- * its deletion.
- */
-function imported(owner: string, { id, isInState }: Registration): { import?: string } {
-  return id === null || isInState ? {} : { import: `${owner}/${id}` };
-}
-
-/**
- * Returns the keys whose differences a preview ignores. `up` updates objects before their import, but a preview does
- * not.
- */
-function unprepared({ id, isInState }: Registration, keys: readonly string[]): string[] {
-  return id !== null && !isInState && pulumi.runtime.isDryRun() ? [...keys] : [];
 }

@@ -20,10 +20,8 @@ import { type Registration } from "../stateEntries";
 import { recordComment, type Wanted } from "../survey";
 import { contentDigest, tunnelSecret, tunnelToken } from "../token";
 import { forget, stateEntries } from "./engineState";
-import { EntryTunnel } from "./entryTunnel";
 import { type TunnelAccessControl } from "./fleetAccess";
-import { NodeTunnel } from "./nodeTunnel";
-import { type Tunnel } from "./tunnel";
+import { Tunnel, type TunnelArgs } from "./tunnel";
 import { deleteConnected, deleteWithNames, dropConnections } from "./connections";
 import { idleTunnels, stillConnected } from "./kept";
 import { maySkipTunnel, postponedTunnels } from "./partialRun";
@@ -37,6 +35,7 @@ import { type FleetTunnels, type TunnelsArgs } from "./types";
 import { accessControl } from "./sharedAccess";
 import { announce, leaveOut, warn } from "../../fleet/plan/resources/previewLog";
 import { guardFirstRun } from "./firstRun";
+import { TOP_LEVEL } from "../../fleet/resources/scope";
 
 interface Registered {
   readonly tunnel: Tunnel;
@@ -354,7 +353,9 @@ class Tunnels implements FleetTunnels {
   ): Tunnel {
     const { settings, secret, scope } = this.args;
     const node = nodeOfKey(key);
-    const args = {
+    const { prefix, parent } = scope ?? TOP_LEVEL;
+    const args: TunnelArgs = {
+      kind: node === undefined ? "entry" : "node",
       accountId: settings.accountId,
       zoneId: this.zoneId ?? "",
       hostname,
@@ -363,9 +364,9 @@ class Tunnels implements FleetTunnels {
       comment: recordComment(secret, hostname),
       registration,
       isKept,
-      scope,
+      prefix,
     };
-    return node === undefined ? new EntryTunnel(args) : new NodeTunnel(node, args);
+    return new Tunnel(prefix + (node ?? "entry"), args, { parent });
   }
 
   private tokenOf(key: string, { id }: Registered): Secret | null {

@@ -8,7 +8,7 @@ import { trainingOf } from "../../../host/facts/jobs";
 import { bringsNewCode } from "../../../host/restart";
 import { type Verdict } from "../../../host/verdict";
 import { isAlive, isWitnessed } from "../../quorum";
-import { type ActivateOptions } from "../../resources/p2pHost";
+import { type ActivateOptions } from "../../resources/commandInputs";
 import { type Task, type TaskResult } from "../../resources/task";
 
 export class Forecast {

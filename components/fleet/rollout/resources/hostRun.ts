@@ -2,7 +2,7 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { type CommandResult, failureOf } from "../../resources/commandResult";
-import { type ActivateOptions, type HostParent, P2pHost } from "../../resources/p2pHost";
+import { type HostParent, P2pHost } from "../../resources/p2pHost";
 import { type Runner } from "../../resources/hostCommands";
 import { type CommandDecision } from "../../commandDecision";
 import { LIMITED } from "../../conditions/probe";
@@ -14,6 +14,7 @@ import { type Task, type TaskResult } from "../../resources/task";
 import { isReplaced } from "../../takeover/succession";
 import { logError } from "../../resources/stackRun";
 import { warn } from "../../plan/resources/previewLog";
+import { type ActivateOptions } from "../../resources/commandInputs";
 
 /** A host that the operator has left out gets this decision, which is no failure. */
 export const LEFT_OUT = hold(LIMITED, "skipped: left out by --target or --exclude");
@@ -34,15 +35,8 @@ export class HostRun {
     private readonly runner: Runner,
   ) {
     const { name, connection, replacesInputs, enclosed } = task;
-    const host = new P2pHost(
-      name,
-      connection,
-      parent,
-      runnerOf(task, runner),
-      replacesInputs,
-      enclosed,
-    );
-    this.host = host;
+    const args = { connection, runner: runnerOf(task, runner), replacesInputs, enclosed };
+    this.host = new P2pHost(name, args, { parent });
     for (const warning of task.warnings) this.log("warn", warning);
     if (!isReplaced(task.facts)) this.earlier = this.prepare(task);
   }

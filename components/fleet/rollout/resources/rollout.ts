@@ -22,6 +22,7 @@ import { type RolloutOptions } from "./rolloutOptions";
 import { isActivated, type Task, type TaskResult } from "../../resources/task";
 import { type ActivationResult, Turns } from "./turns";
 import { behind, obstacleOf, waiting } from "./waiting";
+import { TOP_LEVEL } from "../../resources/scope";
 
 export { type RolloutOptions } from "./rolloutOptions";
 export { type Task, type TaskResult } from "../../resources/task";
@@ -40,10 +41,12 @@ export async function rollOut(
   );
   // Every `prepare` is registered before the first wait: they restart nothing, and if the program stopped before
   // registering them, the engine would delete them. Only a host whose daemon is replaced waits for its turn.
-  const shared = options.stateFormat === 1 ? undefined : new HostParent("hosts", options.scope);
+  const { prefix, parent } = options.scope ?? TOP_LEVEL;
+  const newParent = (name: string) => new HostParent(prefix + name, { prefix }, { parent });
+  const shared = options.stateFormat === 1 ? undefined : newParent("hosts");
   const forecast = pulumi.runtime.isDryRun() && new Forecast(tasks, options.selfManaged);
   const hosts = tasks.map((task) => {
-    const host = [task, shared ?? new HostParent(task.name, options.scope), options] as const;
+    const host = [task, shared ?? newParent(task.name), options] as const;
     return forecast ? new PreviewRun(forecast, ...host) : new HostRun(...host);
   });
   if (hosts.some((host) => isActing(host) && host.task.together === "paths"))

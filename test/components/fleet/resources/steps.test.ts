@@ -29,7 +29,11 @@ it("runs a prepare with passwords itself, also if the plugin is chosen", async (
     connector: { runPhase: run, disarm: jest.fn() },
     commandRunner: "plugin",
   } as const;
-  const host = new P2pHost("w1", CONNECTION, new HostParent("hosts"), runner);
+  const host = new P2pHost(
+    "w1",
+    { connection: CONNECTION, runner },
+    { parent: new HostParent("hosts") },
+  );
   const spec = { state: "present", node: "w1", files: [], services: [] } as unknown as PrepareSpec;
   const login = { setting: "proxy", password: "planted" } as never;
   await host.prepare({ spec, decision: { kind: "needed", drift: [], nonce: "1" } }, undefined, [

@@ -1,0 +1,55 @@
+/**
+ * Looks after the process that Pulumi has started for the program: its working folder, heap, lifetime and exit code.
+ * An inline program of the Automation API runs in the caller's process, which is left as it is.
+ */
+
+import * as pulumi from "@pulumi/pulumi";
+import { hasOtherResources } from "../fleet/placement";
+import { type CommonOutputs } from "../fleet/resources/feature";
+import { type FleetResource, RUN_FAILED } from "../fleet/resources/fleetResource";
+import { childrenOf, isInline, requireSdkMembers } from "../fleet/resources/sdk";
+import { keepHeapSmall } from "../fleet/resources/smallerHeap";
+import { stackSource } from "../fleet/resources/source";
+import { hasRunFailed, stackState } from "../fleet/resources/stackRun";
+import { endWithEngine, limitEnd } from "./runEnd";
+
+/** With this exit code, the language host fails the run without adding "an unhandled error occurred". */
+const ALREADY_REPORTED = 32;
+
+/** Checks the SDK, and enters the folder of Pulumi.yaml. Users' programs rely on that, wherever their `main` is. */
+export function prepareProcess(): void {
+  requireSdkMembers();
+  const { directory } = stackSource();
+  if (!isInline() && directory !== process.cwd()) process.chdir(directory);
+}
+
+/** Waits for the fleet's outputs, and gives the process an exit code that tells the engine whether the run has failed. */
+export async function superviseRun(fleet: FleetResource): Promise<CommonOutputs> {
+  // Outputs are missing only while arguments are unknown, and a stack's configuration is always known.
+  const outputs = fleet.result() as Promise<CommonOutputs>;
+  if (isInline()) return outputs;
+  keepHeapSmall();
+  endWithEngine();
+  try {
+    return await outputs;
+  } catch (error) {
+    // The run has to fail even if the caller catches the error. Otherwise the engine would delete the fleet's resources.
+    if (pulumi.runtime.hasEngine()) process.exitCode = 1;
+    throw error;
+  } finally {
+    if (hasRunFailed()) {
+      void pulumi.log.error(RUN_FAILED);
+      process.exitCode = ALREADY_REPORTED;
+    }
+    limitEnd(() => isAlone(fleet));
+  }
+}
+
+/** Returns whether the fleet is all that the program and the state contain, so that providers work for nothing else. */
+async function isAlone(fleet: pulumi.Resource): Promise<boolean> {
+  const resources = childrenOf(pulumi.runtime.getStackResource());
+  const isOurs = (one: pulumi.Resource) => one === fleet || one instanceof pulumi.StackReference;
+  return (
+    resources.includes(fleet) && resources.every(isOurs) && !hasOtherResources(await stackState())
+  );
+}
