@@ -120,6 +120,18 @@ export default tseslint.config(
           message:
             'import * as z from "zod": otherwise every bundle contains its messages in all languages.',
         },
+        {
+          selector: "SpreadElement > :matches(ArrayExpression, ObjectExpression)",
+          message: "Write the items directly, without spreading a literal.",
+        },
+        {
+          selector: "MemberExpression[object.name=/^(describe|it|test)$/][property.name='skip']",
+          message: "Use describeUnless or itUnless of test/skip.ts, which report the reason.",
+        },
+        {
+          selector: "CallExpression[arguments.1.type='ArrowFunctionExpression']:matches([arguments.0.value=/^[B-HJ-Z] /], [arguments.0.quasis.0.value.raw=/^[B-HJ-Z] /])",
+          message: "Begin a test's title with a word, not with a code letter.",
+        },
       ],
     },
   },

@@ -1,6 +1,5 @@
 /** Runs `pulumi up` or `pulumi preview` on the terminal, with the settings that a fleet needs, and prints the recap last. */
 
-import { readEngineCommand } from "../components/fleet/engineCommand";
 import { hasSwitch, parseArguments, valuesOf, wordsOf } from "../components/fleet/pulumiArguments";
 import { interruptedText } from "../components/fleet/report/stepNotes";
 import { readEngineCommand } from "../components/fleet/engineCommand";

@@ -15,7 +15,7 @@ const suite = (name: string, tests: Record<string, Status>, status = "passed") =
 const flakyCount = (count: number) =>
   `${count} flaky (passed only on the second try; not counted below)`;
 
-describe("D the summary of a full run", () => {
+describe("the summary of a full run", () => {
   const count = join(__dirname, "count.js");
   const folder = mkdtempSync(join(tmpdir(), "count-"));
   afterAll(() => {

@@ -106,7 +106,7 @@ function propertiesOf({ plan, prepare, activate, join }: DeclaredHost): Properti
   const { requirements } = python;
   const { host, port, user, hostKey, jump } = plan.connection;
   return {
-    commit: commitOf(activate.release),
+    commit: commitOf(activate.release) ?? undefined,
     repository: source?.repository,
     SSH: `${user}@${host}:${port}${jump ? ` through ${jump.name ?? jump.host}` : ""}`,
     "SSH host key ends with": hostKey?.slice(-12),

@@ -26,10 +26,13 @@ const METRICS = { cloudflared: 28771, entry: 28772 } as const;
 /** README.md has the measurements behind these flags and times. */
 const TIMING = [
   // This is how often the pause between attempts doubles. cloudflared never gives up, whatever the number.
-  ...["--retries", "1"],
+  "--retries",
+  "1",
   // Where UDP is dropped, it tries QUIC at this many further addresses before it falls back to HTTP/2.
-  ...["--max-edge-addr-retries", "1"],
-  ...["--grace-period", "2s"],
+  "--max-edge-addr-retries",
+  "1",
+  "--grace-period",
+  "2s",
 ];
 const READY_SECONDS = 60;
 /** After SIGTERM, cloudflared takes no new requests, but never exits while a forwarder's WebSocket is open. */
@@ -106,7 +109,8 @@ function connector(
       "--no-autoupdate",
       // An empty path means no file. Otherwise it obeys another cloudflared's, in /etc/cloudflared or the home folder.
       "--config=",
-      ...["--metrics", metrics],
+      "--metrics",
+      metrics,
       ...TIMING,
       "run",
       // cloudflared's own default is QUIC, then http2 if that is blocked.

@@ -26,17 +26,35 @@ export async function makeCertificates(folder: string, zone: string): Promise<vo
   const files = certificateFiles(folder);
   const request = async (subject: string, out: { key: string; cert: string }, more: string[]) =>
     runChecked(`openssl: ${subject}`, [
-      ...["openssl", "req", "-x509", ...KEY, "-days", DAYS, "-subj", `/CN=${subject}`],
-      ...["-keyout", out.key, "-out", out.cert, ...more],
+      "openssl",
+      "req",
+      "-x509",
+      ...KEY,
+      "-days",
+      DAYS,
+      "-subj",
+      `/CN=${subject}`,
+      "-keyout",
+      out.key,
+      "-out",
+      out.cert,
+      ...more,
     ]);
   await request("fleet lab CA", files.ca, [
-    ...["-addext", "basicConstraints=critical,CA:TRUE"],
-    ...["-addext", "keyUsage=critical,keyCertSign,cRLSign"],
+    "-addext",
+    "basicConstraints=critical,CA:TRUE",
+    "-addext",
+    "keyUsage=critical,keyCertSign,cRLSign",
   ]);
   const signed = (names: string[]): string[] => [
-    ...["-CA", files.ca.cert, "-CAkey", files.ca.key],
-    ...["-addext", "basicConstraints=critical,CA:FALSE"],
-    ...["-addext", `subjectAltName=${names.map((name) => `DNS:${name}`).join(",")}`],
+    "-CA",
+    files.ca.cert,
+    "-CAkey",
+    files.ca.key,
+    "-addext",
+    "basicConstraints=critical,CA:FALSE",
+    "-addext",
+    `subjectAltName=${names.map((name) => `DNS:${name}`).join(",")}`,
   ];
   await Promise.all([
     request(zone, files.edge, signed([zone, `*.${zone}`])),

@@ -48,8 +48,15 @@ export function cachePaths(env: NodeJS.ProcessEnv = process.env): LabCache {
 
 /** Own process and mount namespaces: an aborted build leaves neither processes nor mounts. */
 const DIES_WITH_US = [
-  ...["setpriv", "--pdeathsig", "KILL"],
-  ...["unshare", "--pid", "--mount", "--fork", "--kill-child=KILL", "--mount-proc"],
+  "setpriv",
+  "--pdeathsig",
+  "KILL",
+  "unshare",
+  "--pid",
+  "--mount",
+  "--fork",
+  "--kill-child=KILL",
+  "--mount-proc",
 ];
 
 /**

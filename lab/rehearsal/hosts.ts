@@ -52,9 +52,12 @@ export function addToCheckout(copy: string): void {
 }
 
 const REAL_PROGRAMS = {
-  ...{ OMP_NUM_THREADS: "1", OPENBLAS_NUM_THREADS: "1", RINGRIFT_DATALOADER_WORKERS: "0" },
+  OMP_NUM_THREADS: "1",
+  OPENBLAS_NUM_THREADS: "1",
+  RINGRIFT_DATALOADER_WORKERS: "0",
   // The programs have to trust the mock of the providers' APIs.
-  ...{ SSL_CERT_FILE: API_CERTIFICATE, REQUESTS_CA_BUNDLE: API_CERTIFICATE },
+  SSL_CERT_FILE: API_CERTIFICATE,
+  REQUESTS_CA_BUNDLE: API_CERTIFICATE,
 };
 /** All four daemons import torch at once, which takes minutes on a busy machine. */
 const REAL_START_SECONDS = 400;

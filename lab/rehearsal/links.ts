@@ -65,8 +65,15 @@ export interface Verdict {
 }
 
 export const NO_VIEW: HostView = {
-  ...{ leader: null, runsLoop: false, games: [], dataBytes: 0, models: {} },
-  ...{ queued: {}, jobs: [], rejection: null, notes: [] },
+  leader: null,
+  runsLoop: false,
+  games: [],
+  dataBytes: 0,
+  models: {},
+  queued: {},
+  jobs: [],
+  rejection: null,
+  notes: [],
 };
 
 /** The same games, exported again, give a file whose size differs by a few bytes. */

@@ -12,8 +12,13 @@ export const API_CERTIFICATE = `${HOST_FOLDER}/api.crt`;
 
 const COMMANDS = ["vastai", "hcloud", "vultr-cli", "runpodctl", "nebius", "aws"];
 const API_NAMES = [
-  ...["cloud.lambdalabs.com", "cloud.lambda.ai", "api.runpod.io", "rest.runpod.io"],
-  ...["console.vast.ai", "api.vultr.com", "api.hetzner.cloud"],
+  "cloud.lambdalabs.com",
+  "cloud.lambda.ai",
+  "api.runpod.io",
+  "rest.runpod.io",
+  "console.vast.ai",
+  "api.vultr.com",
+  "api.hetzner.cloud",
 ];
 const VARIABLES = ["LAMBDA", "RUNPOD", "VAST", "VULTR"].map((name) => `${name}_API_KEY`);
 /** The files below the home folder in which the team's code looks for keys. */

@@ -60,8 +60,14 @@ export async function rehearse(options: RehearsalOptions): Promise<Rehearsal> {
   const trainingSeconds = options.longTraining ? LONG_TRAINING_SECONDS : 0;
 
   const lab = await Lab.up({
-    ...{ id: options.id, checkout, python, progress, paths: true, diskSize: DISK_MIB },
-    ...{ inventory: ownFile("hosts.yaml"), machines: ownFile("machines.yaml") },
+    id: options.id,
+    checkout,
+    python,
+    progress,
+    paths: true,
+    diskSize: DISK_MIB,
+    inventory: ownFile("hosts.yaml"),
+    machines: ownFile("machines.yaml"),
     requirements: isReal ? withDaemonPackages([]) : [],
     settings: stackSettings(isReal),
     adjustCheckout: (copy) => {

@@ -51,6 +51,9 @@ export function remoteConnector(socketPath: string): Connector {
     runPhase: (...words) => call("runPhase", words),
     disarm: (...words) => call("disarm", words),
     run: (...words) => call("run", words),
-    ...{ stream: missing, withPorts: missing, scanKeys: missing, close: () => Promise.resolve() },
+    stream: missing,
+    withPorts: missing,
+    scanKeys: missing,
+    close: () => Promise.resolve(),
   };
 }

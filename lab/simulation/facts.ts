@@ -34,10 +34,14 @@ function allFacts(host: SimulatedHost, request: FactsRequest, around: Surroundin
   const { prepared, agent, commit } = host;
   const isMoving = commit !== null && request.commit !== undefined && request.commit !== commit;
   return factsSchema.parse({
-    ...{ ...SOUND_HOST, ...NOTHING_FOUND, node: request.node, error: null },
+    ...SOUND_HOST,
+    ...NOTHING_FOUND,
+    node: request.node,
+    error: null,
     ...releaseFacts(host, around),
     ...(prepared && preparedFacts(host)),
-    ...{ installedAgent: agent, traces: agent === null ? [] : ["/opt/ringrift-p2p"] },
+    installedAgent: agent,
+    traces: agent === null ? [] : ["/opt/ringrift-p2p"],
     files: filesOf(host, request),
     secrets: Object.fromEntries(
       host.secrets.map(({ path, digest, owner }) => [path, { digest, mode: "0600", owner }]),
@@ -68,15 +72,25 @@ const unit = ({ service }: { readonly service: string }) =>
   ({ kind: "file", digest: sha256(service), mode: "0644", owner: "root" }) as const;
 
 const running = (service: Pick<RenderedService, "digest" | "service">) => ({
-  ...{ state: "running", enabled: true, pid: 8, startedAt: 1, restarts: 0, detail: "running" },
-  ...{ digest: service.digest, file: unit(service), ready: true, lastError: null },
+  state: "running",
+  enabled: true,
+  pid: 8,
+  startedAt: 1,
+  restarts: 0,
+  detail: "running",
+  digest: service.digest,
+  file: unit(service),
+  ready: true,
+  lastError: null,
 });
 
 function preparedFacts(host: SimulatedHost): object {
   const { tools = [], services = [], firewall, transfers } = host.prepared ?? {};
   const has = (name: string) => services.some((service) => service.name === name);
   return {
-    ...{ runner: VENV_PYTHON, writtenBy: THIS_VERSION, lacksDataGuard: host.lacksDataGuard },
+    runner: VENV_PYTHON,
+    writtenBy: THIS_VERSION,
+    lacksDataGuard: host.lacksDataGuard,
     fleetId: host.prepared?.fleetId ?? null,
     killGuard: host.text(`${BASE}/kill-guard`)?.endsWith("off\n") ? "inactive" : "active",
     tools: Object.fromEntries(
@@ -87,8 +101,13 @@ function preparedFacts(host: SimulatedHost): object {
     ),
     services: Object.fromEntries(services.map((service) => [service.name, running(service)])),
     firewall: firewall && {
-      ...{ able: true, backend: "nft", state: "intact", digest: shortDigest(firewall) },
-      ...{ boot: true, edits: null, managers: [] },
+      able: true,
+      backend: "nft",
+      state: "intact",
+      digest: shortDigest(firewall),
+      boot: true,
+      edits: null,
+      managers: [],
     },
     ...(transfers && { transfers: { access: "current", rsync: true, inbox: true, guard: null } }),
     ...(has(FORWARDER_SERVICE) && { paths: forwarderFacts(host) }),
@@ -107,7 +126,12 @@ function forwarderFacts(host: SimulatedHost): object {
   const { serial = null } = JSON.parse(host.text(NODES) ?? "{}") as { serial?: number };
   const fingerprint = fingerprintOf(host);
   return {
-    ...{ watched: {}, cutOff: [], waiting: [], mistake: null, lendsToken: true, error: null },
+    watched: {},
+    cutOff: [],
+    waiting: [],
+    mistake: null,
+    lendsToken: true,
+    error: null,
     identity: identity && { mode: identity.mode, ready: fingerprint !== null, fingerprint, serial },
   };
 }
@@ -115,10 +139,22 @@ function forwarderFacts(host: SimulatedHost): object {
 function tailnetFacts({ device }: SimulatedHost): object {
   const { hostname = null, tags = [], loginServer = null, acceptDns = null } = device?.spec ?? {};
   return {
-    ...{ ours: true, joined: Boolean(device), backend: device ? "Running" : "NeedsLogin" },
-    ...{ nodeId: device ? `n${hostname}` : null, name: device ? `${hostname}.lab.ts.net` : null },
-    ...{ hostname, tags, loginServer, acceptDns, addresses: device ? [device.address] : [] },
-    ...{ version: null, keyExpiry: null, tun: true, online: true, health: [], error: null },
+    ours: true,
+    joined: Boolean(device),
+    backend: device ? "Running" : "NeedsLogin",
+    nodeId: device ? `n${hostname}` : null,
+    name: device ? `${hostname}.lab.ts.net` : null,
+    hostname,
+    tags,
+    loginServer,
+    acceptDns,
+    addresses: device ? [device.address] : [],
+    version: null,
+    keyExpiry: null,
+    tun: true,
+    online: true,
+    health: [],
+    error: null,
   };
 }
 
@@ -129,14 +165,20 @@ function releaseFacts(host: SimulatedHost, around: Surroundings): object {
   const services = (active.release.services ?? []).map((service) => [
     service.name.replace(/^team-/, ""),
     {
-      ...{ condition: "running", why: null, exits: 0, since: 1, leaderOnly: false, wanted: true },
+      condition: "running",
+      why: null,
+      exits: 0,
+      since: 1,
+      leaderOnly: false,
+      wanted: true,
       installed: running(service),
     },
   ]);
   return {
     release: {
       ...sound.release,
-      ...{ requires: requiredToken(active.release), goodCommit: commitOf(active.release) },
+      requires: requiredToken(active.release),
+      goodCommit: commitOf(active.release),
       failed: host.failed.filter(({ digest }) => digest !== active.digest),
     },
     installed: installedFrom(prepared, active.release),
@@ -160,7 +202,9 @@ function daemonFacts(host: SimulatedHost, sound: Facts, { running, isNew }: Surr
   const heard = Object.fromEntries(alive.map((one) => [one, 1]));
   const voters = host.setting("RINGRIFT_P2P_VOTERS").split(",");
   return {
-    ...{ service, port, listening: host.active ? [host.active.health] : [] },
+    service,
+    port,
+    listening: host.active ? [host.active.health] : [],
     health: { ...health, ...view, uptimeSeconds: isNew ? 5 : 3600 },
     status: { ...status, ...view, alive, voters, heard },
   };

@@ -31,8 +31,13 @@ export type Fault =
 export const NO_SPACE = "No space left on device";
 export const LOCK = ".git/index.lock belongs to another git";
 export const TRAINING: RunningJob = {
-  ...{ pid: 9, kind: "training", program: "app.training.train", startedAt: SOUND_HOST.at },
-  ...{ ageSeconds: 60, accounted: true, endsWithDaemon: true },
+  pid: 9,
+  kind: "training",
+  program: "app.training.train",
+  startedAt: SOUND_HOST.at,
+  ageSeconds: 60,
+  accounted: true,
+  endsWithDaemon: true,
 };
 
 export interface Device {
@@ -169,8 +174,10 @@ export class SimulatedHost {
     if (refusal !== undefined) return failed(`login: ${refusal}`);
     this.device = { spec, address: this.world.addressOf(this.name) };
     const tailnet = {
-      ...{ name: `${spec.hostname}.lab.ts.net`, addresses: [this.device.address] },
-      ...{ tags: spec.tags, keyExpiry: null },
+      name: `${spec.hostname}.lab.ts.net`,
+      addresses: [this.device.address],
+      tags: spec.tags,
+      keyExpiry: null,
     };
     return { ok: true, steps: ["login"], tailnet };
   }

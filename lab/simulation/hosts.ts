@@ -133,7 +133,10 @@ export class SimulatedHosts implements Connector {
 
   private logIn(connection: Connection, call?: string): SimulatedHost | Obstacle {
     const refuse = (kind: Obstacle["kind"], reason: string): Obstacle => ({
-      ...{ ok: false, kind, reason, milliseconds: 1 },
+      ok: false,
+      kind,
+      reason,
+      milliseconds: 1,
     });
     const host = this.machines.get(endpoint(connection));
     if (connection.hostKey === null) return refuse("untrusted", "no ssh_host_key is pinned");

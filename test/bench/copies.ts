@@ -31,8 +31,12 @@ function labFiles(folder: string, names: readonly string[]): LabFiles {
   const hosts = names.map((name, index) => [
     name,
     {
-      ...{ ssh_host: address(index), p2p_public_host: address(index), ssh_user: "root" },
-      ...{ ringrift_path: "~/ringrift/ai-service", status: "ready", p2p_enabled: true },
+      ssh_host: address(index),
+      p2p_public_host: address(index),
+      ssh_user: "root",
+      ringrift_path: "~/ringrift/ai-service",
+      status: "ready",
+      p2p_enabled: true,
       ...(name === LEADER && { role: "coordinator" }),
     },
   ]);

@@ -54,25 +54,24 @@ function nodeMetrics(): string {
   const now = Date.now() / 1000;
   const services = ["alertmanager", "cloudflared", "forwarder", "prometheus", "tailscaled"];
   return [
-    ...[
-      "p2p_forwarder_ready 1",
-      "p2p_exporter_up 1",
-      `p2p_time_seconds ${now.toFixed(3)}`,
-      ...lines,
-    ],
-    ...[
-      "p2p_daemon_running 1",
-      "p2p_daemon_answers 1",
-      "p2p_daemon_start_time_seconds 1766000000.25",
-    ],
-    ...["p2p_daemon_starts_total 1", "p2p_daemon_peers 400", "p2p_daemon_is_leader 0"],
-    ...["p2p_daemon_knows_leader 1", 'p2p_release_info{release="0123456789ab"} 1', "p2p_drift 0"],
+    "p2p_forwarder_ready 1",
+    "p2p_exporter_up 1",
+    `p2p_time_seconds ${now.toFixed(3)}`,
+    ...lines,
+    "p2p_daemon_running 1",
+    "p2p_daemon_answers 1",
+    "p2p_daemon_start_time_seconds 1766000000.25",
+    "p2p_daemon_starts_total 1",
+    "p2p_daemon_peers 400",
+    "p2p_daemon_is_leader 0",
+    "p2p_daemon_knows_leader 1",
+    'p2p_release_info{release="0123456789ab"} 1',
+    "p2p_drift 0",
     ...services.map((service) => `p2p_service_ready{service="${service}"} 1`),
-    ...[
-      "p2p_failures_to_cut_off 2",
-      `p2p_disk_free_bytes{path="/"} ${Math.floor(now / 60) * 4096}`,
-    ],
-    ...['p2p_disk_size_bytes{path="/"} 500000000000', ""],
+    "p2p_failures_to_cut_off 2",
+    `p2p_disk_free_bytes{path="/"} ${Math.floor(now / 60) * 4096}`,
+    'p2p_disk_size_bytes{path="/"} 500000000000',
+    "",
   ].join("\n");
 }
 
@@ -112,8 +111,13 @@ function writeConfiguration(folder: string, count: number, ports: Ports): void {
   const config = renderPrometheus(self, files, reach);
   const targets = renderTargets(inventory.plan, reach);
   const rules = renderRules({
-    ...{ self: self.name, other: other?.name ?? null, standsBy: false, forwarded: true },
-    ...{ voters: inventory.plan.voters, runbook: "docs/runbook.md", expiries: {} },
+    self: self.name,
+    other: other?.name ?? null,
+    standsBy: false,
+    forwarded: true,
+    voters: inventory.plan.voters,
+    runbook: "docs/runbook.md",
+    expiries: {},
   });
   writeFileSync(
     join(folder, "prometheus.yml"),
@@ -141,8 +145,10 @@ function startAlertmanager(folder: string, cache: string, port: number): ChildPr
   spawnSync("tar", ["-xzf", archive.path, "-C", folder]);
   const program = join(folder, archive.folder, "alertmanager");
   const args = [
-    ...["--config.file=alertmanager.yml", "--storage.path=alerts"],
-    ...[`--web.listen-address=127.0.0.1:${port}`, "--cluster.listen-address="],
+    "--config.file=alertmanager.yml",
+    "--storage.path=alerts",
+    `--web.listen-address=127.0.0.1:${port}`,
+    "--cluster.listen-address=",
   ];
   // What Debian's reads beside its own binary, seen by it alone.
   const share = 'mount --bind "$0" /usr/share && exec "$@"';
@@ -184,7 +190,9 @@ async function main(): Promise<void> {
   const archive = monitoringArchive(cache, "prometheus");
   spawnSync("tar", ["-xzf", archive.path, "-C", folder]);
   const args = [
-    ...["--config.file=prometheus.yml", "--storage.tsdb.path=data", "--web.enable-admin-api"],
+    "--config.file=prometheus.yml",
+    "--storage.tsdb.path=data",
+    "--web.enable-admin-api",
     `--web.listen-address=127.0.0.1:${own}`,
   ];
   const prometheus = spawn(join(folder, archive.folder, "prometheus"), args, {

@@ -3,7 +3,9 @@ import { reportOf } from "./fleet/report";
 const COSTS = { processor: 1, hosts: 5, memory: 2 ** 20, others: 0, failed: false };
 
 const result = (contender: string, times: number[], more = {}, hosts = 50) => ({
-  ...{ hosts, scenario: "nothing to change", contender },
+  hosts,
+  scenario: "nothing to change",
+  contender,
   runs: times.map((seconds) => ({ ...COSTS, seconds, ...more })),
 });
 

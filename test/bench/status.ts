@@ -24,12 +24,12 @@ async function main(): Promise<void> {
     const hosts = makeTargets(Number(count), servers).map(({ name, connection }) => [
       name,
       {
-        ...{
-          ssh_host: connection.host.replace(/^127/, "10"),
-          ssh_port: connection.port,
-          ssh_key: connection.keyPath,
-        },
-        ...{ ssh_host_key: connection.hostKey, status: "ready", p2p_enabled: true },
+        ssh_host: connection.host.replace(/^127/, "10"),
+        ssh_port: connection.port,
+        ssh_key: connection.keyPath,
+        ssh_host_key: connection.hostKey,
+        status: "ready",
+        p2p_enabled: true,
         ringrift_path: "/srv/ringrift/ai-service",
       },
     ]);

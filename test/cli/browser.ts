@@ -12,8 +12,12 @@ export const CHROMIUM = ["/usr/bin/chromium", "/usr/bin/chromium-browser"].find(
 
 /** The browser asks no server for updates or anything else. */
 const FLAGS = [
-  ...["--headless", "--no-sandbox", "--disable-gpu", "--virtual-time-budget=5000"],
-  ...["--disable-background-networking", "--host-resolver-rules=MAP * ~NOTFOUND"],
+  "--headless",
+  "--no-sandbox",
+  "--disable-gpu",
+  "--virtual-time-budget=5000",
+  "--disable-background-networking",
+  "--host-resolver-rules=MAP * ~NOTFOUND",
 ];
 
 const attribute = (text: string) => text.replaceAll("&", "&amp;").replaceAll('"', "&quot;");

@@ -32,17 +32,13 @@ const SETTINGS = {
 const rental = (name: string, provider = "vast"): [string, Entry] => [
   name,
   {
-    ...{
-      ssh_host: `ssh.${provider}.example.com`,
-      ssh_port: 2000 + Number(/\d+/.exec(name)),
-      ssh_host_key: hostKeyOf(name),
-    },
-    ...{
-      provider,
-      is_container: true,
-      ringrift_path: "/workspace/r/ai-service",
-      p2p_enabled: true,
-    },
+    ssh_host: `ssh.${provider}.example.com`,
+    ssh_port: 2000 + Number(/\d+/.exec(name)),
+    ssh_host_key: hostKeyOf(name),
+    provider,
+    is_container: true,
+    ringrift_path: "/workspace/r/ai-service",
+    p2p_enabled: true,
   },
 ];
 const VOTERS = ["hub-1", "hub-2", "hub-3"];

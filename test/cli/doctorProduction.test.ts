@@ -24,7 +24,10 @@ const COMPLETE = {
   monitoring: { prometheus: pin("3.5.3"), alertmanager: pin("0.30.0") },
   repair: "on",
   failover: { fence: true },
-  ...{ identitySecret: "s", cloudflareSecret: "s", slackWebhook: "s", watchdogUrl: "s" },
+  identitySecret: "s",
+  cloudflareSecret: "s",
+  slackWebhook: "s",
+  watchdogUrl: "s",
 };
 const INVENTORY = stringify({
   p2p_voters: ["h1", "h2", "h3"],

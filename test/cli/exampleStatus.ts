@@ -38,9 +38,19 @@ const FULL = "disk 74 % full (limit 70 %)";
 const ERROR = "subprocess_failed:rc=1:hex8_2p";
 const NONE = { running: 0, completed: 0, failed: 0, lastError: null };
 const QUEUE: Queue = {
-  ...{ leader: "hetzner-1", error: null, windowSeconds: 7200, lastError: ERROR },
-  ...{ pending: 12, running: 1, completed: 14, failed: 3, failedInARow: 0 },
-  ...{ completedAgeSeconds: 40, pendingAgeSeconds: 300, nodesOmitted: 0, claims: [] },
+  leader: "hetzner-1",
+  error: null,
+  windowSeconds: 7200,
+  lastError: ERROR,
+  pending: 12,
+  running: 1,
+  completed: 14,
+  failed: 3,
+  failedInARow: 0,
+  completedAgeSeconds: 40,
+  pendingAgeSeconds: 300,
+  nodesOmitted: 0,
+  claims: [],
   types: [
     { ...NONE, type: "selfplay", pending: 12, completed: 12 },
     { type: "training", pending: 0, running: 1, completed: 2, failed: 3, lastError: ERROR },

@@ -18,8 +18,13 @@ describe("fleet --help", () => {
 
   it("groups the commands by task, with the daily ones first", () => {
     expect(text.match(/^\S.*:$/gm)).toEqual([
-      ...["Options:", "Every day:", "Work on hosts:", "Change the inventory:"],
-      ...["Set up and maintain:", "Automate:", "Help:"],
+      "Options:",
+      "Every day:",
+      "Work on hosts:",
+      "Change the inventory:",
+      "Set up and maintain:",
+      "Automate:",
+      "Help:",
     ]);
   });
 

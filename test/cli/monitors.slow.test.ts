@@ -199,14 +199,12 @@ describe("fleet silence", () => {
 
   it("lists a silence of both monitors once, sorted by end", () => {
     const silence = (endsAt: string, state: "active" | "expired" = "active"): Silence => ({
-      ...{
-        id: endsAt,
-        status: { state },
-        matchers: [NODE],
-        endsAt,
-        createdBy: "ann",
-        comment: "x",
-      },
+      id: endsAt,
+      status: { state },
+      matchers: [NODE],
+      endsAt,
+      createdBy: "ann",
+      comment: "x",
     });
     const [late, early] = ["2026-12-19T20:00:00.500Z", "2026-12-19T19:00:00.000Z"];
     const held = silencedOf([

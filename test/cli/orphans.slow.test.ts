@@ -47,7 +47,11 @@ describe("orphans at Cloudflare", () => {
   const record = (node: string, id: string, comment?: string) =>
     make(RECORDS, {
       name: `${node}.${LAB_ZONE}`,
-      ...{ type: "CNAME", content: `${id}.cfargotunnel.com`, proxied: true, ttl: 1, comment },
+      type: "CNAME",
+      content: `${id}.cfargotunnel.com`,
+      proxied: true,
+      ttl: 1,
+      comment,
     });
 
   it("finds and removes only this stack's orphans", async () => {
@@ -77,7 +81,10 @@ describe("orphans at Cloudflare", () => {
     );
     if (!settings) throw new Error("no settings");
     const scope: CloudflareScope = {
-      ...{ settings, secret: SECRET, names: [], now: LATER },
+      settings,
+      secret: SECRET,
+      names: [],
+      now: LATER,
       managed: new Set([kept, keptRecord]),
     };
     const place = {
@@ -119,8 +126,12 @@ describe("commands that ask Pulumi for the stack's settings", () => {
   const run = (program: string, ...args: string[]) =>
     new Promise<{ code: unknown; stdout: string; stderr: string }>((resolve) => {
       const env = {
-        ...{ PATH: process.env["PATH"], HOME: folder, NO_COLOR: "1", PULUMI_ENGINE: "embedded" },
-        ...{ PULUMI_BACKEND_URL: `file://${folder}`, PULUMI_CONFIG_PASSPHRASE: "test" },
+        PATH: process.env["PATH"],
+        HOME: folder,
+        NO_COLOR: "1",
+        PULUMI_ENGINE: "embedded",
+        PULUMI_BACKEND_URL: `file://${folder}`,
+        PULUMI_CONFIG_PASSPHRASE: "test",
       };
       execFile(join(root, program), args, { cwd: folder, env }, (error, stdout, stderr) =>
         resolve({ code: error ? error.code : 0, stdout, stderr }),
@@ -134,8 +145,10 @@ describe("commands that ask Pulumi for the stack's settings", () => {
     write("distributed_hosts.yaml", "hosts:\n  a: {ssh_host: 192.0.2.1, status: stopped}\n");
     expect((await run("lab/bin/pulumi", "stack", "init", "t")).code).toBe(0);
     const config = [
-      ...[`p2p:cloudflare: ${zone}`, `p2p:cloudflareSecret: ${SECRET}`],
-      ...[`cloudflare:apiToken: ${API_TOKEN}`, `cloudflare:baseUrl: ${lab.apiUrl}`],
+      `p2p:cloudflare: ${zone}`,
+      `p2p:cloudflareSecret: ${SECRET}`,
+      `cloudflare:apiToken: ${API_TOKEN}`,
+      `cloudflare:baseUrl: ${lab.apiUrl}`,
     ];
     const file = join(folder, "Pulumi.t.yaml");
     const salt = readFileSync(file, "utf8").match(/^encryptionsalt:.*$/m)?.[0] ?? "";
@@ -187,13 +200,20 @@ describe("commands that ask Pulumi for the stack's settings", () => {
     // User data contains the keys, so it can only be generated after them.
     expect((await onstart("--provider", "aws")).stderr).toMatch(/no key for machines of aws$/m);
     const { stderr } = await run(
-      ...["bin/fleet.js", "outputs", "-s", "t"],
-      ...["--format", "onstart-env", "--provider", "aws"],
+      "bin/fleet.js",
+      "outputs",
+      "-s",
+      "t",
+      "--format",
+      "onstart-env",
+      "--provider",
+      "aws",
     );
     expect(stderr).toMatch(/^fleet: machines of AWS get no variables: their keys are in the user/m);
     // A service that could not be checked is an error, not a clean result.
     expect(await run("bin/fleet.js", "orphans", "-s", "t")).toMatchObject({
-      ...{ code: 1, stdout: "" },
+      code: 1,
+      stdout: "",
       stderr: expect.stringMatching(/^fleet: Tailscale: set tailscale:apiKey/) as string,
     });
   });
@@ -247,7 +267,10 @@ describe("orphans in the tailnet", () => {
 
   it("lists auth keys that are still valid and in no state", () => {
     const key = (id: string, description: string, expires = "2027-01-01T00:00:00Z") => ({
-      ...{ id, description, expires, created: "2026-11-01T00:00:00Z" },
+      id,
+      description,
+      expires,
+      created: "2026-11-01T00:00:00Z",
     });
     const found = keyOrphans(
       [
@@ -266,7 +289,7 @@ describe("orphans in the tailnet", () => {
   });
 });
 
-describe("D the stack's resources", () => {
+describe("the stack's resources", () => {
   it("are read from its state", () => {
     const outputs = { hosts: { a: {} }, leftNumbers: [{ node: "b", number: 1, since: "x" }] };
     const state = {

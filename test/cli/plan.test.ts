@@ -70,7 +70,8 @@ entry        c1 h1
 
   it("exits 2 when the stack's settings are invalid", async () => {
     expect(await plan("-s", "bad")).toEqual({
-      ...{ code: 2, stdout: "" },
+      code: 2,
+      stdout: "",
       stderr: "fleet: Pulumi.bad.yaml: p2p:cloudflare.zone: expected a DNS name, got 7\n",
     });
     expect((await plan("-s", "none")).stderr).toBe(

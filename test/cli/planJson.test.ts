@@ -33,7 +33,9 @@ describe("the plan's JSON", () => {
 
   it("names mailboxes only in a fleet that has them", () => {
     expect(hostsOf({ paths, relay: true })).toMatchObject({
-      ...{ c1: { mailboxes: ["v1"] }, v1: { mailboxes: [] }, old: { mailboxes: [] } },
+      c1: { mailboxes: ["v1"] },
+      v1: { mailboxes: [] },
+      old: { mailboxes: [] },
     });
     expect(hostsOf({ paths })["c1"]).not.toHaveProperty("mailboxes");
   });

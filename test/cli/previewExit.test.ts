@@ -4,8 +4,14 @@ import { recapVariable } from "../../components/fleet/report/recapFile";
 import { failsPreview } from "../../components/fleet/report/report";
 
 const RECAP = {
-  ...{ reasons: [], voters: { declared: 1, effective: 1, quorum: 1, margin: 0 } },
-  ...{ groups: [], providers: [], notes: [], debts: [], paid: [], retry: null },
+  reasons: [],
+  voters: { declared: 1, effective: 1, quorum: 1, margin: 0 },
+  groups: [],
+  providers: [],
+  notes: [],
+  debts: [],
+  paid: [],
+  retry: null,
 };
 
 it.each([

@@ -9,7 +9,7 @@ function stream(isTTY: boolean): { written: string[]; stream: NodeJS.WriteStream
   return { written, stream: { isTTY, write } as unknown as NodeJS.WriteStream };
 }
 
-describe("D the progress counter", () => {
+describe("the progress counter", () => {
   beforeEach(() => jest.useFakeTimers());
   afterEach(() => jest.useRealTimers());
 

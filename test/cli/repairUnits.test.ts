@@ -8,8 +8,13 @@ import { itUnless } from "../skip";
 
 const FLEET = join(__dirname, "..", "..", "bin", "fleet.js");
 const PLAIN: Installation = {
-  ...{ stack: "prod", user: "ops", project: "/srv/f", node: "/opt/node/bin/node" },
-  ...{ fleet: "/srv/f/fleet.js", pulumi: "/usr/bin/pulumi", environment: {} },
+  stack: "prod",
+  user: "ops",
+  project: "/srv/f",
+  node: "/opt/node/bin/node",
+  fleet: "/srv/f/fleet.js",
+  pulumi: "/usr/bin/pulumi",
+  environment: {},
 };
 const lines = (text: string, start: RegExp) => text.split("\n").filter((one) => start.test(one));
 

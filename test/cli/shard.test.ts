@@ -6,7 +6,7 @@ import { fleet } from "./inProcess";
 const host = (name: string, more = ""): string =>
   `  ${name}: {ssh_host: 203.0.113.10, status: ready, p2p_enabled: true, ringrift_path: ~/r/ai-service${more}}\n`;
 
-describe("D --stack with a fleet in several stacks", () => {
+describe("--stack with a fleet in several stacks", () => {
   const folder = mkdtempSync(join(tmpdir(), "fleet-shard-"));
   const write = (name: string, text: string) => writeFileSync(join(folder, name), text);
   const here = (...args: string[]) => fleet(args, "", folder);

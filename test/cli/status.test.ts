@@ -26,8 +26,12 @@ function host(name: string, peers: Peers | null, more: Partial<Paths> = {}, deta
   const bare = { ...none, relays: {}, lendsToken: true };
   const paths = { ...bare, watched, ...more };
   return {
-    ...{ host: name, provider: "vast", voter: VOTERS.includes(name), listens: "loopback" as const },
-    ...{ state: detail === "" ? ("HEALTHY" as const) : ("UNREACHABLE" as const), detail },
+    host: name,
+    provider: "vast",
+    voter: VOTERS.includes(name),
+    listens: "loopback" as const,
+    state: detail === "" ? ("HEALTHY" as const) : ("UNREACHABLE" as const),
+    detail,
     since: null,
     paths: pathsOf(peers ? { paths } : undefined, { self: name, voters: VOTERS, quorum: 2 }),
   };
@@ -45,7 +49,7 @@ const summary = (...hosts: ReturnType<typeof host>[]) =>
 const TWO = ["tailscale", "cloudflare"];
 const WELL = { h1: TWO, h2: TWO, h3: TWO };
 
-describe("D fleet status with path forwarders", () => {
+describe("fleet status with path forwarders", () => {
   it("shows each host's active paths, and which failure would cut it off", () => {
     expect(
       show(
@@ -105,7 +109,7 @@ paths    c2 cannot reach enough voters; c1 depends on cloudflare, h1 and h2; not
   });
 });
 
-describe("D fleet status with tunnels", () => {
+describe("fleet status with tunnels", () => {
   const voters = { declared: 3, alive: 3, quorum: 2, margin: 1 };
   const name = "g1.example.com";
 
@@ -125,10 +129,12 @@ describe("D fleet status with tunnels", () => {
   });
 });
 
-describe("D fleet status by provider", () => {
+describe("fleet status by provider", () => {
   const since = "2026-01-02T03:04:05.000Z";
   const node = (name: string, provider: string, more: Partial<HostStatus> = {}): HostStatus => ({
-    ...{ ...host(name, null), provider, since },
+    ...host(name, null),
+    provider,
+    since,
     ...more,
   });
   const psutil = { state: "CRASHED", detail: "No module named 'psutil'" } as const;
@@ -146,16 +152,22 @@ describe("D fleet status by provider", () => {
     expect(byProvider(hosts)).toEqual([
       { provider: "hetzner", hosts: 1, healthy: 1, troubles: [] },
       {
-        ...{ provider: "runpod", hosts: 2, healthy: 0 },
+        provider: "runpod",
+        hosts: 2,
+        healthy: 0,
         troubles: [
           {
-            ...{ state: "UNTRUSTED", since, hosts: ["r1", "r2"] },
+            state: "UNTRUSTED",
+            since,
+            hosts: ["r1", "r2"],
             detail: "run fleet trust r1; similar on the others",
           },
         ],
       },
       {
-        ...{ provider: "vast", hosts: 3, healthy: 1 },
+        provider: "vast",
+        hosts: 3,
+        healthy: 1,
         troubles: [{ ...psutil, since: "2026-01-01T00:00:00.000Z", hosts: ["v2", "v3"] }],
       },
     ]);
@@ -218,7 +230,7 @@ hosts:
   });
 });
 
-describe("D fleet status with an error in a host's entry", () => {
+describe("fleet status with an error in a host's entry", () => {
   it("reports that the host is missing", () => {
     const inventory = `p2p_voters: [a]
 hosts:

@@ -19,7 +19,9 @@ const SERVICE = factsInOrder(
   } as unknown as ActivatePresent,
 );
 const down = (changes: Partial<Facts>): Partial<Facts> => ({
-  ...{ port: [], health: null, status: null },
+  port: [],
+  health: null,
+  status: null,
   ...changes,
 });
 const stopped = (state: "failed" | "restarting", detail: string): Partial<Facts> => ({
@@ -34,22 +36,26 @@ const KINDS = {
       ...stopped("restarting", "activating (auto-restart), exit-code, status 1"),
       lastError: "ModuleNotFoundError: No module named 'psutil'",
     }),
-    ...{ state: "CRASHED", told: "ModuleNotFoundError: No module named 'psutil'" },
+    state: "CRASHED",
+    told: "ModuleNotFoundError: No module named 'psutil'",
   },
   yaml: {
     facts: down({
       ...stopped("restarting", "activating (auto-restart), exit-code, status 1"),
       lastError: "ModuleNotFoundError: No module named 'yaml'",
     }),
-    ...{ state: "CRASHED", told: "ModuleNotFoundError: No module named 'yaml'" },
+    state: "CRASHED",
+    told: "ModuleNotFoundError: No module named 'yaml'",
   },
   neverStarted: {
     facts: down({ service: null }),
-    ...{ state: "NOT STARTED", told: "the service is not installed" },
+    state: "NOT STARTED",
+    told: "the service is not installed",
   },
   noLogs: {
     facts: down({ ...stopped("failed", "failed (failed), exit-code, status 1"), lastError: null }),
-    ...{ state: "CRASHED", told: "failed (failed), exit-code, status 1" },
+    state: "CRASHED",
+    told: "failed (failed), exit-code, status 1",
   },
 } as const satisfies Record<string, { facts: Partial<Facts>; state: string; told: string }>;
 type Kind = keyof typeof KINDS;
@@ -96,10 +102,16 @@ describe("fleet status of 26 nodes", () => {
     const hosts = NODES.map(({ name, provider }, index) => [
       name,
       {
-        ...{ ssh_host: `192.0.2.${index + 1}`, ssh_jump: "gateway", ...login, provider },
+        ssh_host: `192.0.2.${index + 1}`,
+        ssh_jump: "gateway",
+        ...login,
+        provider,
         tailscale_ip: `100.64.0.${index + 1}`,
         cost_per_hour: provider === "vast" ? 0.5 : null,
-        ...{ status: "ready", p2p_enabled: true, ringrift_path: "/srv/r", supervisor: "systemd" },
+        status: "ready",
+        p2p_enabled: true,
+        ringrift_path: "/srv/r",
+        supervisor: "systemd",
       },
     ]);
     // The inventory rejects loopback addresses, so the hosts are reached through a gateway.
@@ -107,11 +119,10 @@ describe("fleet status of 26 nodes", () => {
       NODES.map((_, index) => [`192.0.2.${index + 1}:22`, `127.0.0.1:${port}`]),
     );
     const gateway = {
-      ...{
-        ssh_host: "127.0.0.1",
-        ssh_port: await start("127.0.0.1", { forwards: true, standIns }),
-      },
-      ...{ ...login, p2p_enabled: false },
+      ssh_host: "127.0.0.1",
+      ssh_port: await start("127.0.0.1", { forwards: true, standIns }),
+      ...login,
+      p2p_enabled: false,
     };
     const inventory = {
       p2p_voters: ["hetzner-1", "hetzner-2", "nebius-1"],
@@ -134,7 +145,9 @@ describe("fleet status of 26 nodes", () => {
     for (const { name, provider, state, told } of NODES) {
       const row = rows.find((line) => line.startsWith(`${name} `))?.split(/ {2,}/);
       expect([name, row?.[1], row?.includes(state), row?.at(-1)]).toEqual([
-        ...[name, provider, true],
+        name,
+        provider,
+        true,
         told || state,
       ]);
     }

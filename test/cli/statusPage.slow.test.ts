@@ -9,6 +9,7 @@ import {
   type ExampleHost,
   exampleStatus,
 } from "./exampleStatus";
+import { describeUnless } from "../skip";
 
 const textOf = (html: string) => html.replace(/(<[^>]*>)+/g, "|");
 
@@ -31,8 +32,13 @@ describe("the status page", () => {
 
   it("has the hosts before the queue, each with its commit", () => {
     expect(page.match(/(?<=^<h2>)[^<]+/gm)).toEqual([
-      ...["Problems", "By provider", "Hosts", "Queue by type", "Queue by node"],
-      ...["Services", "Copies"],
+      "Problems",
+      "By provider",
+      "Hosts",
+      "Queue by type",
+      "Queue by node",
+      "Services",
+      "Copies",
     ]);
     expect(lineWith("<tr><td>vast-1<")).toContain('data-label="Commit">9c41d7e<');
   });
@@ -112,8 +118,8 @@ const MEASURE = `(frame) => {
   };
 }`;
 
-(CHROMIUM ? describe : describe.skip)(
-  `the status page of 500 hosts in a browser${CHROMIUM ? "" : " (skipped here: there is no Chromium)"}`,
+describeUnless(!CHROMIUM && "there is no Chromium")(
+  "the status page of 500 hosts in a browser",
   () => {
     const copies = Array.from({ length: 498 }, (_, index): ExampleHost => {
       const example = EXAMPLE_HOSTS[index % EXAMPLE_HOSTS.length];

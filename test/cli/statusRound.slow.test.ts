@@ -94,8 +94,13 @@ it("says the same about the round in text, JSON and page", async () => {
   ]);
   const { round = [] } = JSON.parse(json.stdout) as FleetStatus;
   expect(Object.fromEntries(round.map(({ link, ageSeconds }) => [link, ageSeconds]))).toEqual({
-    ...{ games: 40, export: 600, training: null, candidate: null, evaluation: null },
-    ...{ promotion: 900, workers: 903 },
+    games: 40,
+    export: 600,
+    training: null,
+    candidate: null,
+    evaluation: null,
+    promotion: 900,
+    workers: 903,
   });
   const notes = round.flatMap(({ note }) => note ?? []);
   expect(notes).toEqual([
@@ -114,14 +119,14 @@ it("says the same about the round in text, JSON and page", async () => {
 const crashed = { condition: "crashed", why: "exit code 1: KeyError", exits: 3, since: null };
 const loop = { ...crashed, leaderOnly: false, wanted: true, installed: null };
 const rule = {
-  ...{
-    name: "models",
-    behindFiles: 2,
-    behindBytes: 2 << 20,
-    behindSeconds: 900,
-    checkedSeconds: 5,
-  },
-  ...{ copiedFiles: 0, copiedBytes: 0, failingSources: 1 },
+  name: "models",
+  behindFiles: 2,
+  behindBytes: 2 << 20,
+  behindSeconds: 900,
+  checkedSeconds: 5,
+  copiedFiles: 0,
+  copiedBytes: 0,
+  failingSources: 1,
   problems: [{ source: "v1", kind: "error", error: "rsync failed", seconds: 900, persists: true }],
 };
 const result = {

@@ -90,7 +90,8 @@ function look({ names = VOTERS, changes = {}, full = [], notes, more, width = 10
   const entries = names.map((name, index): [string, object] => [
     name,
     {
-      ...{ ...entryOf(`h${index + 1}`), cost_per_hour: 0.25 },
+      ...entryOf(`h${index + 1}`),
+      cost_per_hour: 0.25,
       ...(index === 0 ? { role: "coordinator" } : {}),
     },
   ]);
@@ -111,7 +112,10 @@ function look({ names = VOTERS, changes = {}, full = [], notes, more, width = 10
     };
   });
   const status: FleetStatus = {
-    ...{ ...judged, hosts, tunnels: null, queue: exampleStatus().queue },
+    ...judged,
+    hosts,
+    tunnels: null,
+    queue: exampleStatus().queue,
     cost: fleetCost(hosts, plan, fleet),
     rollout: rolloutOf(hosts, COMMIT),
     repair: repairStatus(notes ?? { pass: PASS }, { silentMinutes: 60 }, EXAMPLE_TIME),
@@ -305,11 +309,19 @@ describe("a failure of the network", () => {
   const [LEADER = "", ...OTHERS] = VOTERS;
   const names = [...VOTERS, "vast-1"];
   const failing = (name: string, hosts: string[]): FailedCheck => ({
-    ...{ kind: "path", name, direction: "to" },
-    ...{ cause: "timed out", reason: "", hosts },
+    kind: "path",
+    name,
+    direction: "to",
+    cause: "timed out",
+    reason: "",
+    hosts,
   });
   const paths = pathsFact.parse({
-    ...{ watched: {}, cutOff: [], waiting: [], mistake: null, error: null },
+    watched: {},
+    cutOff: [],
+    waiting: [],
+    mistake: null,
+    error: null,
     absence: { leader: LEADER, missedSeconds: 200, heardSecondsAgo: 200 },
   });
 

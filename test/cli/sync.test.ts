@@ -76,7 +76,9 @@ describe("matchDevices", () => {
     const devices = [device("gpu-7", "100.64.0.1"), device("other", "100.64.0.2")];
     expect(match(hosts, devices)).toEqual({
       changes: [{ host: "other", before: null, after: "100.64.0.2" }],
-      ...{ doubles: [], alike: ["gpu.7", "gpu_7"], unclaimed: [] },
+      doubles: [],
+      alike: ["gpu.7", "gpu_7"],
+      unclaimed: [],
     });
   });
 

@@ -37,8 +37,12 @@ it.each<[ProviderName, object, string | undefined, number]>([
 /** Vast.ai lists two machines with two GPUs each; the file has only the first. */
 function sync(text: string, standby?: string) {
   const machines = [1, 2].map((id) => ({
-    ...{ id, actual_status: "running", ssh_host: "203.0.113.7", ssh_port: 4000 + id },
-    ...{ gpu_name: "RTX 4090", num_gpus: 2 },
+    id,
+    actual_status: "running",
+    ssh_host: "203.0.113.7",
+    ssh_port: 4000 + id,
+    gpu_name: "RTX 4090",
+    num_gpus: 2,
   }));
   const list = readInstances("vast", JSON.stringify(machines), "list");
   const options = { today: "2026-12-01", unlisted: undefined, enable: false, standby };

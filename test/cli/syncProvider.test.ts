@@ -165,7 +165,9 @@ describe("fleet sync with a provider's list", () => {
     const inventory = loadInventory(text, "f.yaml").fleet;
     if (!inventory) throw new Error("no fleet");
     const data = ["198.51.100.6", "198.51.100.8"].map((ip, index) => ({
-      ...{ id: `0a1b${index}`, ip, status: "active" },
+      id: `0a1b${index}`,
+      ip,
+      status: "active",
     }));
     const list = readInstances("lambda", JSON.stringify({ data }), "list");
     const { changes, added } = decideInstances("lambda", inventory, list, OPTIONS);

@@ -38,7 +38,8 @@ describe("the summary of a preview", () => {
         steps: hosts.map((host) => ({ op: "update", urn: urn("command:remote:Command", host) })),
         diagnostics: [
           { severity: "info", message: "probed 300 hosts" },
-          ...[warning, warning],
+          warning,
+          warning,
           ...hosts.map((host) => ({
             ...warning,
             message: host,

@@ -7,6 +7,7 @@ import { projectRoot } from "../../components/projectRoot";
 import { run } from "../../lab/fleet/run";
 import { fleet } from "./run";
 import { findLinter, type LinterName } from "./workflowLinters";
+import { describeUnless } from "../skip";
 
 const FILE = join(".github", "workflows", "fleet.yml");
 
@@ -31,8 +32,8 @@ const LINTERS: readonly {
 
 for (const { name, args, complaint } of LINTERS) {
   const linter = findLinter(name);
-  const title = linter === null ? `${name} (skipped here: it cannot be installed)` : name;
-  (linter === null ? describe.skip : describe)(`${title} on the workflow for GitHub`, () => {
+  const withLinter = describeUnless(linter === null && "it cannot be installed");
+  withLinter(`${name} on the workflow for GitHub`, () => {
     let folder: string;
     const lint = async (cwd = folder, file = FILE) => {
       const { code, stdout, stderr } = await run([linter ?? "", ...args(file)], { cwd });

@@ -1,25 +1,21 @@
 /** Today's code continues the stack and the hosts that each release stored, on the real CLI. */
 
 import { projectRoot } from "../../components/projectRoot";
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { isSoak } from "../e2e/soak";
 import { remediesFor, titleOf } from "./exceptions";
 import { bootLab, restoreHosts, waitForStatus, watchingDaemons } from "./hosts";
 import { projectsOf, versions } from "./releases";
 import { expectAsReleased } from "./today";
 import { type OnLab, Workspace } from "./workspace";
+import { onLab } from "../onLab";
 
-const why = whyNoLab(machineFacts());
-const withLab = why === null ? describe : describe.skip;
-const title =
-  why === null ? "the hosts of a release" : `the hosts of a release (skipped here: ${why})`;
 // CI tries the hosts of the newest release. projects.slow.test.ts opens the stacks of all releases.
 const projects = versions()
   .slice(isSoak ? 0 : -1)
   .flatMap(projectsOf)
   .filter(({ lab }) => lab.length > 0);
 
-withLab(title, () => {
+onLab("the hosts of a release", () => {
   let onLab: OnLab;
   beforeAll(async () => {
     onLab = await bootLab();

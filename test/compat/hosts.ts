@@ -23,15 +23,13 @@ const STORED =
   /^(etc|opt|root|home|workspace|var\/lib\/systemd\/linger|var\/log\/ringrift-p2p)(\/|$)/;
 /** Bytecode, which depends on the lab's Python; logs; and the daemon's own data. */
 const NOT_STORED = [
-  ...[
-    "*/__pycache__",
-    "*/cache/pycache/*",
-    "*/agent/*/code",
-    "*/.cache",
-    "*.log",
-    "*.sock",
-    "*.pid",
-  ],
+  "*/__pycache__",
+  "*/cache/pycache/*",
+  "*/agent/*/code",
+  "*/.cache",
+  "*.log",
+  "*.sock",
+  "*.pid",
   // The hidden marker in `data` stays, or the leader would count as having lost its data.
   ...["data/[!.]*", "logs", "p2p_state"].map((name) => `*/ai-service/${name}`),
 ];

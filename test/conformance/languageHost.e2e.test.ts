@@ -4,12 +4,13 @@ import { findPulumiCli } from "../../components/pulumiFiles/executables";
 import { silent } from "../../lab/fleet/progress";
 import { ensurePulumi } from "../../lab/fleet/pulumiCli";
 import { run } from "../../lab/fleet/run";
+import { itUnless } from "../skip";
 
 /** An installed or downloaded CLI has the official language host. */
 const isInstalled = findPulumiCli(process.env["PATH"] ?? "") !== undefined;
 
 describe("the language host of a built CLI", () => {
-  (isInstalled ? it.skip : it)(
+  itUnless(isInstalled && "the Pulumi CLI is installed, so none is built")(
     "is beside the CLI, is built once, and names its argument",
     async () => {
       const cli = await ensurePulumi(silent);

@@ -101,7 +101,7 @@ function replaceIn(file: string, pattern: RegExp, text: string): (project: Proje
 const refused = { changes: 0, missing: [] };
 
 if (fs.existsSync(embeddedCli)) {
-  describe("D the embedded engine names unsupported features, and changes nothing", () => {
+  describe("the embedded engine names unsupported features, and changes nothing", () => {
     it.concurrent.each(features)(
       "in a program: %s",
       async (feature, words) => {

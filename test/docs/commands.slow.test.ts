@@ -89,8 +89,16 @@ const RUN_BY: Readonly<Record<string, { readonly test?: string; readonly why?: s
   ),
   ...Object.fromEntries(
     [
-      ...["ci drift", "ci preview", "exec", "logs", "outputs", "preview", "ssh", "status"],
-      ...["trust", "up"],
+      "ci drift",
+      "ci preview",
+      "exec",
+      "logs",
+      "outputs",
+      "preview",
+      "ssh",
+      "status",
+      "trust",
+      "up",
     ].map((part) => [`fleet ${part}`, { test: "test/e2e/documentedFleet.ts" }]),
   ),
   ...Object.fromEntries(

@@ -18,8 +18,13 @@ import { itUnless } from "../skip";
 
 const manual = filesIn("docs", ".md").filter((page) => !page.startsWith("docs/decisions/"));
 const pages = [
-  ...["README.md", "ARCHITECTURE.md", "CHANGELOG.md", "CONTRIBUTING.md"],
-  ...["lab/README.md", "lab/daemon/README.md", "test/compat/README.md"],
+  "README.md",
+  "ARCHITECTURE.md",
+  "CHANGELOG.md",
+  "CONTRIBUTING.md",
+  "lab/README.md",
+  "lab/daemon/README.md",
+  "test/compat/README.md",
   ...["cli", "components", "docs", "hosts", "lab/engine", "payload", "test/bench"].flatMap(
     (folder) => filesIn(folder, ".md"),
   ),

@@ -52,7 +52,8 @@ export class CloudflareStack extends HostlessStack {
   protected override env(): NodeJS.ProcessEnv {
     return {
       ...super.env(),
-      ...{ CLOUDFLARE_API_TOKEN: API_TOKEN, LAB_CLOUDFLARE_BACKOFF_MS: "5" },
+      CLOUDFLARE_API_TOKEN: API_TOKEN,
+      LAB_CLOUDFLARE_BACKOFF_MS: "5",
       ...this.environment,
     };
   }

@@ -9,6 +9,7 @@ import { API_TOKEN, Loopback } from "../lab/cloudflare/loopback";
 import { installPackage } from "../package/installed";
 import { unpackCommit, hasCommit } from "../history";
 import { example, OwnProgram } from "./ownProgram";
+import { itUnless } from "../skip";
 
 /** The last release without the component. */
 const RELEASED = "79b2d2c";
@@ -190,7 +191,8 @@ describe("the component, with hosts that cannot be logged in to", () => {
     expect(await stack.urns()).toContainEqual(expect.stringMatching(/::database$/));
   });
 
-  (hasHistory ? it : it.skip)("is all that is added to a stack of the last release", async () => {
+  const withHistory = itUnless(!hasHistory && "no Git history");
+  withHistory("is all that is added to a stack of the last release", async () => {
     const released = join(stack.folder, "released");
     await unpackCommit(RELEASED, released);
     cloudflare = await Loopback.start();

@@ -17,6 +17,7 @@ import { type Entry, hostKeyOf } from "../../lab/simulation/inventory";
 import { SimulatedStack, sourceAt } from "../simulation/stack";
 import { LabFleet } from "./labFleet";
 import { smallLab } from "./smallLab";
+import { describeUnless } from "../skip";
 
 const HOSTS = ["h1", "h2"];
 
@@ -95,145 +96,146 @@ for (const [title, start, obstacle] of [
   ["simulated hosts", simulation, null],
   ["hosts of a lab", lab, why],
 ] as const)
-  (obstacle === null ? describe : describe.skip)(
-    obstacle === null ? title : `${title} (skipped here: ${obstacle})`,
-    () => {
-      let world: World;
-      let target: ProbeTarget;
-      /** What the hosts answered in the last run. */
-      let answers: string[];
+  describeUnless(obstacle)(title, () => {
+    let world: World;
+    let target: ProbeTarget;
+    /** What the hosts answered in the last run. */
+    let answers: string[];
 
-      /** Runs `up`, and returns each of the worker's phases with its outcome. */
-      async function up(): Promise<string[]> {
-        answers = [];
-        await world.stack.up();
-        return answers;
-      }
+    /** Runs `up`, and returns each of the worker's phases with its outcome. */
+    async function up(): Promise<string[]> {
+      answers = [];
+      await world.stack.up();
+      return answers;
+    }
 
-      async function factsOfWorker(): Promise<Facts> {
-        const probe = (await world.stack.hosts.probe([target])).get("h2");
-        if (probe?.class !== "ready") throw new Error(JSON.stringify(probe));
-        return probe.facts;
-      }
+    async function factsOfWorker(): Promise<Facts> {
+      const probe = (await world.stack.hosts.probe([target])).get("h2");
+      if (probe?.class !== "ready") throw new Error(JSON.stringify(probe));
+      return probe.facts;
+    }
 
-      beforeAll(async () => {
-        world = await start();
-        const { hosts, settings } = world.stack;
-        Object.assign(settings, {
-          ...{ clusterToken: "planted-token", requireAuth: true, firewall: { enabled: true } },
-          ...{ policy: { maxUnreachable: 1 }, rollout: { soakSeconds: 1 } },
-        });
-        const [probe, runPhase] = [hosts.probe.bind(hosts), hosts.runPhase.bind(hosts)];
-        hosts.probe = (targets, options = {}) => {
-          target =
-            targets.find(({ name, request }) => name === "h2" && !request.daemonOnly) ?? target;
-          return probe(targets, options);
-        };
-        hosts.runPhase = async (connection, phase, stdin) => {
-          const result = await runPhase(connection, phase, stdin);
-          if (result.kind === "lost") answers.push(`${phase} lost`);
-          else if (result.verdict.node === "h2")
-            answers.push(
-              [phase, result.verdict.outcome, ...(result.verdict.armed ?? [])].join(" "),
-            );
-          return result;
-        };
+    beforeAll(async () => {
+      world = await start();
+      const { hosts, settings } = world.stack;
+      Object.assign(settings, {
+        clusterToken: "planted-token",
+        requireAuth: true,
+        firewall: { enabled: true },
+        policy: { maxUnreachable: 1 },
+        rollout: { soakSeconds: 1 },
       });
-      afterAll(() => (world as World | undefined)?.close());
+      const [probe, runPhase] = [hosts.probe.bind(hosts), hosts.runPhase.bind(hosts)];
+      hosts.probe = (targets, options = {}) => {
+        target =
+          targets.find(({ name, request }) => name === "h2" && !request.daemonOnly) ?? target;
+        return probe(targets, options);
+      };
+      hosts.runPhase = async (connection, phase, stdin) => {
+        const result = await runPhase(connection, phase, stdin);
+        if (result.kind === "lost") answers.push(`${phase} lost`);
+        else if (result.verdict.node === "h2")
+          answers.push([phase, result.verdict.outcome, ...(result.verdict.armed ?? [])].join(" "));
+        return result;
+      };
+    });
+    afterAll(() => (world as World | undefined)?.close());
 
-      it("have nothing of ours at first, and run no phase before the agent is staged", async () => {
-        await world.stack.preview();
-        expect(await factsOfWorker()).toMatchObject({
-          ...{ installedAgent: null, traces: [], secrets: {}, health: null },
-          release: { current: null },
-        });
-        answers = [];
-        expect(await world.stack.hosts.runPhase(target.connection, "prepare", "{}")).toMatchObject({
-          verdict: { ok: false, error: "the agent was not staged" },
-        });
+    it("have nothing of ours at first, and run no phase before the agent is staged", async () => {
+      await world.stack.preview();
+      expect(await factsOfWorker()).toMatchObject({
+        installedAgent: null,
+        traces: [],
+        secrets: {},
+        health: null,
+        release: { current: null },
       });
+      answers = [];
+      expect(await world.stack.hosts.runPhase(target.connection, "prepare", "{}")).toMatchObject({
+        verdict: { ok: false, error: "the agent was not staged" },
+      });
+    });
 
-      it("are installed behind a dead-man timer, and then have nothing to change", async () => {
-        expect(await up()).toEqual(["prepare ok firewall", "secrets ok", "activate ok"]);
-        const { release, secrets, health, firewall } = await factsOfWorker();
-        expect(release).toMatchObject({ good: release.current, requires: expect.any(String) });
-        expect(Object.values(secrets)).toEqual([
-          expect.objectContaining({ digest: release.requires, mode: "0600" }),
-        ]);
-        expect([health?.nodeId, firewall?.state]).toEqual(["h2", "intact"]);
-        expect(await world.stack.pending()).toEqual([]);
-      });
+    it("are installed behind a dead-man timer, and then have nothing to change", async () => {
+      expect(await up()).toEqual(["prepare ok firewall", "secrets ok", "activate ok"]);
+      const { release, secrets, health, firewall } = await factsOfWorker();
+      expect(release).toMatchObject({ good: release.current, requires: expect.any(String) });
+      expect(Object.values(secrets)).toEqual([
+        expect.objectContaining({ digest: release.requires, mode: "0600" }),
+      ]);
+      expect([health?.nodeId, firewall?.state]).toEqual(["h2", "intact"]);
+      expect(await world.stack.pending()).toEqual([]);
+    });
 
-      it("report the values that they run, which a plan starts from", async () => {
-        const { stack } = world;
-        stack.settings["env"] = { THREADS: "2" };
-        const { said } = await stack.preview();
-        delete stack.settings["env"];
-        expect(said).toContain("Changed values: h2: THREADS: (not set) → 2 Expected after up:");
-      });
+    it("report the values that they run, which a plan starts from", async () => {
+      const { stack } = world;
+      stack.settings["env"] = { THREADS: "2" };
+      const { said } = await stack.preview();
+      delete stack.settings["env"];
+      expect(said).toContain("Changed values: h2: THREADS: (not set) → 2 Expected after up:");
+    });
 
-      it("refuse a command whose details were not staged", async () => {
-        const request = JSON.stringify({ state: "present", node: "h2", details: "0".repeat(16) });
-        expect(
-          await world.stack.hosts.runPhase(target.connection, "activate", request),
-        ).toMatchObject({
-          verdict: { ok: false },
-        });
+    it("refuse a command whose details were not staged", async () => {
+      const request = JSON.stringify({ state: "present", node: "h2", details: "0".repeat(16) });
+      expect(
+        await world.stack.hosts.runPhase(target.connection, "activate", request),
+      ).toMatchObject({
+        verdict: { ok: false },
       });
+    });
 
-      it("show a stopped daemon, and start it", async () => {
-        await world.stop("h2");
-        expect(await factsOfWorker()).toMatchObject({
-          service: { state: "stopped" },
-          health: null,
-        });
-        expect(await up()).toEqual(["activate ok"]);
+    it("show a stopped daemon, and start it", async () => {
+      await world.stop("h2");
+      expect(await factsOfWorker()).toMatchObject({
+        service: { state: "stopped" },
+        health: null,
       });
+      expect(await up()).toEqual(["activate ok"]);
+    });
 
-      it("get a missing data guard from prepare, or with the agent", async () => {
-        await world.removeGuard("h2");
-        expect(await up()).toEqual(["prepare ok"]);
-        expect((await factsOfWorker()).lacksDataGuard).toBe(false);
-        await world.removeGuard("h2");
-        expect((await factsOfWorker()).lacksDataGuard).toBe(true);
-        await world.stack.hosts.stage(target.connection, { ...stageScript(), deadline: 60_000 });
-        expect(await world.stack.pending()).toEqual([]);
-      });
+    it("get a missing data guard from prepare, or with the agent", async () => {
+      await world.removeGuard("h2");
+      expect(await up()).toEqual(["prepare ok"]);
+      expect((await factsOfWorker()).lacksDataGuard).toBe(false);
+      await world.removeGuard("h2");
+      expect((await factsOfWorker()).lacksDataGuard).toBe(true);
+      await world.stack.hosts.stage(target.connection, { ...stageScript(), deadline: 60_000 });
+      expect(await world.stack.pending()).toEqual([]);
+    });
 
-      it("get no command while their disk is full", async () => {
-        await world.fillDisk("h2");
-        world.stack.edit("h2", { p2p_env: { FULL: "1" } });
-        expect([await up(), world.stack.states()["h2"]]).toEqual([[], "unreachable"]);
-        world.stack.edit("h2", { p2p_env: undefined });
-        await world.freeDisk("h2");
-      });
+    it("get no command while their disk is full", async () => {
+      await world.fillDisk("h2");
+      world.stack.edit("h2", { p2p_env: { FULL: "1" } });
+      expect([await up(), world.stack.states()["h2"]]).toEqual([[], "unreachable"]);
+      world.stack.edit("h2", { p2p_env: undefined });
+      await world.freeDisk("h2");
+    });
 
-      it("go back to the last release if a new one does not start, and remember the failure", async () => {
-        const before = (await factsOfWorker()).release.current;
-        await world.refuseBadRelease("h2");
-        world.stack.edit("h2", { p2p_env: { BAD: "1" } });
-        expect(await up()).toEqual(["prepare ok", "activate rolled-back"]);
-        expect(await factsOfWorker()).toMatchObject({
-          release: { current: before, failed: [{ commit: null }] },
-          health: { status: 200 },
-        });
-        world.stack.edit("h2", { p2p_env: undefined });
+    it("go back to the last release if a new one does not start, and remember the failure", async () => {
+      const before = (await factsOfWorker()).release.current;
+      await world.refuseBadRelease("h2");
+      world.stack.edit("h2", { p2p_env: { BAD: "1" } });
+      expect(await up()).toEqual(["prepare ok", "activate rolled-back"]);
+      expect(await factsOfWorker()).toMatchObject({
+        release: { current: before, failed: [{ commit: null }] },
+        health: { status: 200 },
       });
+      world.stack.edit("h2", { p2p_env: undefined });
+    });
 
-      it.each([
-        ["no pinned key", undefined, "untrusted"],
-        ["another pinned key", hostKeyOf("another host"), "unreachable"],
-      ])("get no command with %s", async (_, key, state) => {
-        const pinned = world.stack.entries["h2"]?.["ssh_host_key"];
-        world.stack.edit("h2", { ssh_host_key: key, p2p_env: { NEW: "1" } });
-        expect([await up(), world.stack.states()["h2"]]).toEqual([[], state]);
-        world.stack.edit("h2", { ssh_host_key: pinned, p2p_env: undefined });
-      });
+    it.each([
+      ["no pinned key", undefined, "untrusted"],
+      ["another pinned key", hostKeyOf("another host"), "unreachable"],
+    ])("get no command with %s", async (_, key, state) => {
+      const pinned = world.stack.entries["h2"]?.["ssh_host_key"];
+      world.stack.edit("h2", { ssh_host_key: key, p2p_env: { NEW: "1" } });
+      expect([await up(), world.stack.states()["h2"]]).toEqual([[], state]);
+      world.stack.edit("h2", { ssh_host_key: pinned, p2p_env: undefined });
+    });
 
-      it("keep nothing of ours when they are retired", async () => {
-        world.stack.edit("h2", { status: "retired" });
-        expect((await up()).at(-1)).toBe("activate absent");
-        expect(await factsOfWorker()).toMatchObject({ installedAgent: null, traces: [] });
-      });
-    },
-  );
+    it("keep nothing of ours when they are retired", async () => {
+      world.stack.edit("h2", { status: "retired" });
+      expect((await up()).at(-1)).toBe("activate absent");
+      expect(await factsOfWorker()).toMatchObject({ installedAgent: null, traces: [] });
+    });
+  });

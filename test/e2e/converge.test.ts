@@ -6,12 +6,11 @@ import { until } from "../../lab/fleet/until";
 import { difference, type HostSnapshot, snapshot } from "./hostSnapshot";
 import { LabFleet } from "./labFleet";
 import { findInFolder, findOnHost, watchCommandLines } from "./secretSearch";
+import { describeUnless } from "../skip";
 
 // Not covered: the real orchestrator, which is a stand-in here, and macOS (launchd files are only rendered and parsed).
 
 const why = whyNoLab(machineFacts());
-const onLab = why === null ? describe : describe.skip;
-const title = why === null ? "the program on a lab" : `the program on a lab (skipped here: ${why})`;
 
 const LIVE = ["h1", "h2", "h3", "h4", "h5", "h6", "c1", "c2"];
 /** One host of each kind, removed from the fleet during the test. */
@@ -21,7 +20,7 @@ const TOKEN = "planted-cluster-token-5f1e7c";
 /** Printed by every run without changes, whatever it reports about drift, unreachable hosts or notes. */
 const NOTHING = /Resources:\n\s+\d+ unchanged\n/;
 
-onLab(title, () => {
+describeUnless(why)("the program on a lab", () => {
   let fleet: LabFleet;
   let before: Record<string, HostSnapshot>;
 

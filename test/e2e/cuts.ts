@@ -59,7 +59,10 @@ export class Cuts {
         "nsenter",
         `--mount=/proc/${init}/root/proc/${leader}/ns/mnt`,
         `--net=/proc/${init}/ns/net`,
-        ...["--", "nft", "-f", "-"],
+        "--",
+        "nft",
+        "-f",
+        "-",
       ],
       { input },
     );

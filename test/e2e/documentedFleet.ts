@@ -4,14 +4,28 @@ import { commandsToRun } from "../docs/commandsToRun";
 import { type TeamProject } from "./teamProject";
 
 const NAMES = {
-  ...{ "gpu-7": "h2", h4: "h2", HOST: "h2", NAME: "h2" },
-  ...{ "vast-*": "h*", "vast-3": "h2", d1: "h2", MONITOR: "h1" },
+  "gpu-7": "h2",
+  h4: "h2",
+  HOST: "h2",
+  NAME: "h2",
+  "vast-*": "h*",
+  "vast-3": "h2",
+  d1: "h2",
+  MONITOR: "h1",
 };
 
 /** In this order: commands that restart a daemon come before the `up` that waits for it. */
 const PARTS = [
-  ...["status", "logs", "outputs", "preview", "ci preview", "ci drift"],
-  ...["trust", "ssh", "exec", "up"],
+  "status",
+  "logs",
+  "outputs",
+  "preview",
+  "ci preview",
+  "ci drift",
+  "trust",
+  "ssh",
+  "exec",
+  "up",
 ] as const;
 
 /** Commands with these words are tested elsewhere. */

@@ -20,8 +20,16 @@ const CONFIG = "config";
 
 /** In this order, because the first ones create the stack, and the last ones delete its resources. */
 const PARTS: readonly string[] = [
-  ...["login --local", "stack init", "up", "preview", "refresh", "cancel", "policy analyze"],
-  ...["stack output", "stack change-secrets-provider", "destroy"],
+  "login --local",
+  "stack init",
+  "up",
+  "preview",
+  "refresh",
+  "cancel",
+  "policy analyze",
+  "stack output",
+  "stack change-secrets-provider",
+  "destroy",
 ];
 
 /** Commands that cannot run here, and why. */

@@ -2,20 +2,18 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { until } from "../../lab/fleet/until";
 import { eventually } from "../eventually";
 import { AFTER_SECONDS, FailoverLab } from "./failoverLab";
 import { QUEUE_TRAINING, TRAINER } from "./hostCommands";
+import { onLab } from "../onLab";
 
-const why = whyNoLab(machineFacts());
-const title = why === null ? "failover" : `failover (skipped here: ${why})`;
 jest.setTimeout(900_000);
 
 const MODEL = "models/candidate_square8_2p.pth";
 const MINUTES = 60_000;
 
-(why === null ? describe : describe.skip)(title, () => {
+onLab("failover", () => {
   const folder = mkdtempSync(join(tmpdir(), "failover-"));
   let lab: FailoverLab;
 

@@ -1,18 +1,16 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { until } from "../../lab/fleet/until";
 import { FailoverLab, VOTERS } from "./failoverLab";
 import { copyNodeFolder } from "./nodeFolder";
+import { onLab } from "../onLab";
 
-const why = whyNoLab(machineFacts());
-const title = `the standby of a self-managed leader${why === null ? "" : ` (skipped here: ${why})`}`;
 jest.setTimeout(900_000);
 
 const MINUTES = 60_000;
 
-(why === null ? describe : describe.skip)(title, () => {
+onLab(`the standby of a self-managed leader`, () => {
   it("keeps its ratings, and takes over when it is destroyed", async () => {
     const folder = mkdtempSync(join(tmpdir(), "failover-"));
     const lab = await FailoverLab.up(folder);

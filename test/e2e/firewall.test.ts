@@ -2,7 +2,6 @@ import { randomBytes } from "node:crypto";
 import { join } from "node:path";
 import { notesOf } from "../../components/fleet/report/warnings";
 import { Lab } from "../../lab/fleet/lab";
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { until } from "../../lab/fleet/until";
 import { comparePrepare } from "../../components/host/compare";
 import { renderAbsent } from "../../components/host/render";
@@ -10,13 +9,10 @@ import { type FirewallSpec } from "../../components/host/spec";
 import { textsOf } from "../../components/host/notes/note";
 import { AgentOnLab } from "./agentOnLab";
 import { inside, listen, openPorts, wishFor } from "./firewallLab";
+import { onLab } from "../onLab";
 
 // Not covered: other kernels, and provider firewalls outside of the host. These scans do not use the tailnet or
 // tunnels.
-
-const why = whyNoLab(machineFacts());
-const onLab = why === null ? describe : describe.skip;
-const title = why === null ? "the firewall" : `the firewall (skipped here: ${why})`;
 
 // The first run fills the cache: packages, base root, wheels.
 jest.setTimeout(900_000);
@@ -42,7 +38,7 @@ const SOURCES = {
 const FLEET_HOST = ["10.77.1.3", "fd77:0:0:1::3"] as const;
 const TARGETS = { s1: ["10.77.1.1", "fd77:0:0:1::1"], n1: ["10.77.1.2", "fd77:0:0:1::2"] } as const;
 
-onLab(title, () => {
+onLab("the firewall", () => {
   let lab: Lab;
 
   /** Firewall rules that are not ours, from nftables and iptables, without counters. */

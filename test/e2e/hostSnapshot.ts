@@ -15,9 +15,25 @@ export interface HostSnapshot {
 
 /** Files that a running system writes by itself, and the daemon's own data. */
 const NOISE = [
-  ...["proc", "sys", "dev", "run", "tmp", "var/tmp", "var/cache", "var/log", "root/.ssh"],
-  ...["var/lib/systemd", "var/lib/apt", "var/lib/dpkg", "var/lib/sudo", "var/lib/private"],
-  ...["etc/machine-id", "etc/.pwd.lock", "etc/.updated", "var/.updated", "var/lib/dbus"],
+  "proc",
+  "sys",
+  "dev",
+  "run",
+  "tmp",
+  "var/tmp",
+  "var/cache",
+  "var/log",
+  "root/.ssh",
+  "var/lib/systemd",
+  "var/lib/apt",
+  "var/lib/dpkg",
+  "var/lib/sudo",
+  "var/lib/private",
+  "etc/machine-id",
+  "etc/.pwd.lock",
+  "etc/.updated",
+  "var/.updated",
+  "var/lib/dbus",
 ];
 const DATA = ["data", "logs", "p2p_state", "models", "games", "runs"];
 
@@ -33,7 +49,8 @@ export async function snapshot(lab: Lab, host: string): Promise<HostSnapshot> {
   ].join(" -o ");
   const find = `find ${root} -xdev \\( ${prune} \\) -prune -o`;
   const text = await runChecked("listing a host", [
-    ...["sh", "-ec"],
+    "sh",
+    "-ec",
     `{ ${find} -type d -printf 'D /%P %m %U:%G\\n' -o -type l -printf 'L /%P %l\\n' -o -printf '%y /%P %m %U:%G %s\\n'; } | sort
 echo ---
 cd ${root}; find etc root home opt srv workspace usr/local -xdev -type f ${DATA.map((name) => `-not -path '*/ai-service/${name}/*'`).join(" ")} -not -path 'root/.ssh/*' -not -name '*.pyc' -exec cksum {} + 2>/dev/null | sort -k 3`,

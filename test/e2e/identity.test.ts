@@ -6,7 +6,6 @@ import { join } from "node:path";
 import { stringify } from "yaml";
 import { type FleetStatus } from "../../cli/status/fleetStatus";
 import { hashNumber, loopbackAddress } from "../../hosts/plan/number";
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { fillMonitoringCache, monitoringArchive } from "../../lab/fleet/monitoringCache";
 import { MIRROR } from "../../lab/fleet/network";
 import { silent } from "../../lab/fleet/progress";
@@ -16,10 +15,8 @@ import { rootFromOutside } from "../../lab/hosts/boot";
 import { LabFleet } from "./labFleet";
 import { MeshLab } from "./meshLab";
 import { PeerWatch } from "./peerWatch";
+import { onLab } from "../onLab";
 
-const why = whyNoLab(machineFacts());
-const onLab = why === null ? describe : describe.skip;
-const title = why === null ? "identities" : `identities (skipped here: ${why})`;
 jest.setTimeout(900_000);
 
 /** h1 votes and leads. w1's disk is copied to x1. */
@@ -59,7 +56,7 @@ function labFiles(folder: string) {
   return files;
 }
 
-onLab(title, () => {
+onLab("identities", () => {
   const folder = mkdtempSync(join(tmpdir(), "identity-"));
   let fleet: LabFleet;
   let mesh: MeshLab;

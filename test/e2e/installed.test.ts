@@ -13,10 +13,9 @@ import { installed, installPackage } from "../package/installed";
 import { linesOf } from "./reader";
 import { smallLab } from "./smallLab";
 import { chapter, HUBS, Tutorial } from "./tutorial";
+import { describeUnless } from "../skip";
 
 const why = whyNoLab(machineFacts());
-const onLab = why === null ? describe : describe.skip;
-const title = why === null ? "fleet lab, installed" : `fleet lab, installed (skipped here: ${why})`;
 
 /** The lab's ID, which no other test uses. */
 const ID = "packed";
@@ -28,7 +27,7 @@ const OTHER_FLEET = "--inventory";
 /** Needs a team's own daemon; test/lab/fleet/checkout.test.ts covers the option. */
 const OWN_DAEMON = "--checkout";
 
-onLab(title, () => {
+describeUnless(why)("fleet lab, installed", () => {
   const folder = mkdtempSync(join(tmpdir(), "installed-lab-"));
   const voters = ["h1", "h2"];
   const hosts = [...voters, "c1"];
@@ -141,7 +140,9 @@ onLab(title, () => {
       const commands = others.filter(needServices).map(([, [, , ...words]]) => words);
       const [tailnet = [], cloudflare = [], request = [], ...rest] = commands;
       expect([tailnet.at(-1), cloudflare.at(-1), request[2], rest]).toEqual([
-        ...["tailnet", "cloudflare", "curl"],
+        "tailnet",
+        "cloudflare",
+        "curl",
         [],
       ]);
       // test/e2e/tailnet.test.ts and tunnels.test.ts converge such labs.

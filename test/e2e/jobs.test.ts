@@ -3,14 +3,11 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { until } from "../../lab/fleet/until";
 import { waitForLogin } from "../../lab/hosts/boot";
 import { LabFleet } from "./labFleet";
 import { findInFolder, findOnHost } from "./secretSearch";
-
-const why = whyNoLab(machineFacts());
-const onLab = why === null ? describe : describe.skip;
+import { onLab } from "../onLab";
 
 const HOSTS = ["h1", "c2"];
 const [FOR_ALL, FOR_MACHINES] = ["planted-for-all-7f3a", "planted-for-machines-9c1e"];
@@ -48,7 +45,7 @@ printf '%s\\n' $variables > /etc/environment`;
 const LOGIND = `sudo sh -ec 'apt-get update; apt-get install -y libpam-systemd
 echo UserStopDelaySec=0 >> /etc/systemd/logind.conf; systemctl restart systemd-logind'`;
 
-onLab(why === null ? "jobs" : `jobs (skipped here: ${why})`, () => {
+onLab("jobs", () => {
   const folder = mkdtempSync(join(tmpdir(), "jobs-"));
   let fleet: LabFleet;
 

@@ -12,7 +12,9 @@ import { smallLab } from "./smallLab";
 
 /** Hosts by provider. The first three are voters. */
 const PROVIDERS = {
-  ...{ hetzner: ["h1"], aws: ["h2", "h3"], nebius: ["h4", "h5", "h6"] },
+  hetzner: ["h1"],
+  aws: ["h2", "h3"],
+  nebius: ["h4", "h5", "h6"],
   // A container with supervisord.
   vast: ["c1"],
   // A bare container.

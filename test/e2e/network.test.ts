@@ -3,13 +3,10 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { LAB_ADDRESS } from "../../lab/fleet/network";
 import { LabFleet } from "./labFleet";
 import { findInFolder } from "./secretSearch";
-
-const why = whyNoLab(machineFacts());
-const onLab = why === null ? describe : describe.skip;
+import { onLab } from "../onLab";
 
 const PASSWORD = "planted-proxy-5d1c";
 const PROXY = `http://al:${PASSWORD}@127.0.0.1:3128`;
@@ -44,7 +41,7 @@ ${readFileSync(join(__dirname, "http_proxy.py"), "utf8")}END
 printf al:${PASSWORD} > /root/login
 systemd-run -p StandardOutput=append:/root/proxy.log python3 /root/proxy.py /root/login ${LAB_ADDRESS}`;
 
-onLab(why === null ? "hosts' networks" : `hosts' networks (skipped here: ${why})`, () => {
+onLab("hosts' networks", () => {
   const folder = mkdtempSync(join(tmpdir(), "network-"));
   let fleet: LabFleet;
 

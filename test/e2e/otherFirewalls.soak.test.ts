@@ -42,7 +42,9 @@ interface Other {
 
 const OTHERS: readonly Other[] = [
   {
-    ...{ host: "u1", number: 1, name: "ufw" },
+    host: "u1",
+    number: 1,
+    name: "ufw",
     setUp: `ufw allow 22/tcp
 ufw allow from 10.77.60.0/24 to any port 8770 proto tcp
 ufw allow from 10.77.62.0/24 to any port 8770 proto tcp
@@ -52,7 +54,9 @@ ufw --force enable`,
     told: "ufw status verbose; find /etc/ufw /etc/default/ufw -type f | sort | xargs sha256sum",
   },
   {
-    ...{ host: "w1", number: 2, name: "firewalld" },
+    host: "w1",
+    number: 2,
+    name: "firewalld",
     setUp: `systemctl start firewalld
 firewall-cmd -q --permanent --add-service=ssh
 for range in 10.77.60.0/24 10.77.62.0/24; do
@@ -94,7 +98,9 @@ for tool in iptables-save ip6tables-save; do $tool | grep -v '^#' | sed 's/\\[[0
       machines: join(folder, "machines.yaml"),
     };
     const host = ({ number }: Other) => ({
-      ...{ ssh_host: `10.77.1.${number}`, ssh_user: "root", ringrift_path: "~/r/ai-service" },
+      ssh_host: `10.77.1.${number}`,
+      ssh_user: "root",
+      ringrift_path: "~/r/ai-service",
     });
     const hosts = Object.fromEntries(OTHERS.map((other) => [other.host, host(other)]));
     const machines = Object.fromEntries(OTHERS.map((other) => [other.host, { kind: "systemd" }]));
@@ -139,7 +145,11 @@ ${setUp}`,
     // A source has to be allowed by both firewalls.
     expect(await reaching(other)).toEqual(["both"]);
     expect((await agent.facts(request)).firewall).toMatchObject({
-      ...{ able: true, backend: "nft", state: "intact", boot: true, managers: [name] },
+      able: true,
+      backend: "nft",
+      state: "intact",
+      boot: true,
+      managers: [name],
     });
 
     await inside(lab, host, again);

@@ -169,7 +169,10 @@ it.each(SEEDS)("takes nothing from the hosts outside a random run, seed %d", asy
     const losses = (await Promise.all(outside.map(lossesOf))).flat();
     const open = await openNames();
     expect({ way, losses, open, hasRecap: /Fleet: /.test(stdout) || stdout + stderr }).toEqual({
-      ...{ way, losses: [], open: [], hasRecap: true },
+      way,
+      losses: [],
+      open: [],
+      hasRecap: true,
     });
     await expectConverged();
   }

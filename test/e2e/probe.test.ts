@@ -5,15 +5,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseDocument, stringify } from "yaml";
 import { Lab } from "../../lab/fleet/lab";
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { type RunOptions } from "../../lab/fleet/run";
 import { type RealAgent, startRealAgent } from "../components/ssh/realAgent";
 import { makeKeys } from "../components/ssh/sshServer";
 import { eventually } from "../eventually";
-
-const why = whyNoLab(machineFacts());
-const onLab = why === null ? describe : describe.skip;
-const title = why === null ? "a probe" : `a probe (skipped here: ${why})`;
+import { onLab } from "../onLab";
 
 // The first run fills the cache: packages, base root, wheels.
 jest.setTimeout(900_000);
@@ -37,7 +33,7 @@ const NOT_OURS = [
   /^\/run\/systemd\/netif(\/|$)/,
 ];
 
-onLab(title, () => {
+onLab("a probe", () => {
   let lab: Lab;
   const directory = mkdtempSync(join(tmpdir(), "e2e-probe-"));
 

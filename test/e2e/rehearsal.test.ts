@@ -6,7 +6,6 @@ import { join } from "node:path";
 import { COPIER } from "../../components/copies/part";
 import { VENV_PYTHON } from "../../components/host/names";
 import { Lab } from "../../lab/fleet/lab";
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { inCheckout } from "../../lab/fleet/onHosts";
 import { survivesCleanUp } from "../../lab/rehearsal/cleanUp";
 import { LEADER, observe, STANDBY, TRAINER } from "../../lab/rehearsal/hosts";
@@ -14,6 +13,7 @@ import { judgeProviders } from "../../lab/rehearsal/providers";
 import { configOf } from "../../lab/rehearsal/rounds";
 import { root } from "../cli/run";
 import { LAST, rehearse, ROUND } from "./rehearse";
+import { onLab } from "../onLab";
 
 const ID = "rehtest";
 
@@ -22,10 +22,7 @@ function on(host: string, script: string): Promise<string | null> {
   return inCheckout(lab, lab.machine(host), script);
 }
 
-const why = whyNoLab(machineFacts());
-const title = why === null ? "the rehearsal" : `the rehearsal (skipped here: ${why})`;
-
-(why === null ? describe : describe.skip)(title, () => {
+onLab("the rehearsal", () => {
   afterAll(() => Lab.find(ID)?.down());
 
   it("goes round, and no program calls a provider although the hosts have keys", async () => {

@@ -36,8 +36,11 @@ describeUnless(whyNoLab(machineFacts()))("a relay", () => {
     expect(await fleet.steps()).toEqual([]);
     expect(await relayed.wheelsOn("c2")).toEqual([]);
     expect(await mailboxes()).toEqual({
-      ...{ h1: [], h2: [], h3: [] },
-      ...{ c2: ["h2", "h1"], c3: ["h1", "h2"] },
+      h1: [],
+      h2: [],
+      h3: [],
+      c2: ["h2", "h1"],
+      c3: ["h1", "h2"],
     });
   });
 

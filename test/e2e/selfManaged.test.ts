@@ -5,16 +5,12 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type FleetStatus } from "../../cli/status/fleetStatus";
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { trainOnce } from "../../lab/fleet/training";
 import { until } from "../../lab/fleet/until";
 import { LabFleet } from "./labFleet";
 import { copyNodeFolder } from "./nodeFolder";
 import { smallLab } from "./smallLab";
-
-const why = whyNoLab(machineFacts());
-const onLab = why === null ? describe : describe.skip;
-const title = why === null ? "a self-managed leader" : `self-managed nodes (skipped here: ${why})`;
+import { onLab } from "../onLab";
 
 /** h4 leads, and runs its daemon as ubuntu. */
 const HOSTS = ["h2", "h4", "c1"];
@@ -25,7 +21,7 @@ const TOKEN = randomBytes(32).toString("hex");
 
 const oneLine = (text: string) => text.replace(/[\s│]+/g, " ");
 
-onLab(title, () => {
+onLab("a self-managed leader", () => {
   const folder = mkdtempSync(join(tmpdir(), "self-managed-"));
   let fleet: LabFleet;
 

@@ -1,18 +1,14 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { programCommands } from "../../lab/fleet/program";
 import { run, type RunResult } from "../../lab/fleet/run";
 import { MeshLab } from "./meshLab";
 import { CHEAP_SECRETS } from "./cheapRuns";
 import { TunnelLab } from "./tunnelLab";
+import { onLab } from "../onLab";
 
 // Not covered: the real Cloudflare, and large fleets: two stacks share three hosts here.
-
-const why = whyNoLab(machineFacts());
-const onLab = why === null ? describe : describe.skip;
-const title = why === null ? "one fleet in two stacks" : `two stacks (skipped here: ${why})`;
 
 jest.setTimeout(900_000);
 
@@ -22,7 +18,7 @@ const HOSTS = ["h1", "h5", "h6"];
 const NOTHING = /Resources:\n\s+\d+ unchanged\n/;
 const named = (...nodes: string[]): string[] => nodes.map((node) => `${node}.${ZONE}`).sort();
 
-onLab(title, () => {
+onLab("one fleet in two stacks", () => {
   let lab: TunnelLab;
   const fleet = () => lab.fleet;
 

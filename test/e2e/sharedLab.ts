@@ -3,7 +3,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
+import { onLab } from "../onLab";
 import { LabFleet } from "./labFleet";
 import { type SmallLab, smallLab } from "./smallLab";
 
@@ -19,10 +19,7 @@ export function withSharedLab(
   lab: SmallLab,
   define: (lab: SharedLab) => void,
 ): void {
-  const why = whyNoLab(machineFacts());
-  const [onLab, name] =
-    why === null ? [describe, title] : [describe.skip, `${title} (skipped here: ${why})`];
-  onLab(name, () => {
+  onLab(title, () => {
     let folder: string;
     let fleet: LabFleet;
     beforeAll(async () => {

@@ -4,18 +4,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stringify } from "yaml";
 import { cachePaths } from "../../lab/fleet/cache";
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { LAB_ADDRESS } from "../../lab/fleet/network";
 import { projectRoot } from "../../components/projectRoot";
 import { until } from "../../lab/fleet/until";
 import { rootFromOutside } from "../../lab/hosts/boot";
 import { LabFleet } from "./labFleet";
 import { smallLab } from "./smallLab";
-
-const why = whyNoLab(machineFacts());
-const onLab = why === null ? describe : describe.skip;
-const title =
-  why === null ? "a host with nothing on it" : `a host with nothing on it (skipped: ${why})`;
+import { onLab } from "../onLab";
 
 const PORT = 8099;
 const HOSTS = ["h1", "c2"];
@@ -51,7 +46,7 @@ apt-get -qq -y purge libpython3.11-minimal > /dev/null 2>&1
 rm -rf /srv/repack
 ! command -v python3`;
 
-onLab(title, () => {
+onLab("a host with nothing on it", () => {
   let fleet: LabFleet;
   let server: ChildProcess;
   const folder = mkdtempSync(join(tmpdir(), "e2e-source-"));

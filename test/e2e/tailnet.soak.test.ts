@@ -45,7 +45,9 @@ describeUnless(whyNoLab(machineFacts()))("a tailnet with faults", () => {
       const pairs = HOSTS.map((to, index) => [HOSTS[(index + 1) % 4] ?? "", to] as const);
       for (const [from, to] of pairs)
         expect({ what, to, node: await tailnet.healthOf(from, addresses[to] ?? "") }).toEqual({
-          ...{ what, to, node: to },
+          what,
+          to,
+          node: to,
         });
     }
     const preview = await fleet.pulumi("preview", "--expect-no-changes");

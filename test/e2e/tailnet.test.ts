@@ -6,10 +6,9 @@ import { until } from "../../lab/fleet/until";
 import { LabFleet } from "./labFleet";
 import { findInFolder, findOnHost, watchCommandLines } from "./secretSearch";
 import { both, NOTHING, tailnetFiles, TailnetLab } from "./tailnetLab";
+import { describeUnless } from "../skip";
 
 const obstacle = whyNoLab(machineFacts());
-const onLab = obstacle === null ? describe : describe.skip;
-const title = `a tailnet on a lab${obstacle === null ? "" : ` (no lab here: ${obstacle})`}`;
 
 jest.setTimeout(900_000);
 
@@ -28,7 +27,7 @@ const SOMEBODYS = `{
 }
 `;
 
-onLab(title, () => {
+describeUnless(obstacle)(`a tailnet on a lab`, () => {
   let fleet: LabFleet;
   let tailnet: TailnetLab;
   const folder = mkdtempSync(join(tmpdir(), "tailnet-"));
@@ -116,7 +115,9 @@ onLab(title, () => {
       // The daemon on a machine listens on IPv4 only, so only closed ports are checked over both families.
       for (const [from, to] of everyone(["h1", "c1", "c2"], 8770))
         expect({ from, to, node: await tailnet.healthOf(from, at(to, 0)) }).toEqual({
-          ...{ from, to, node: to },
+          from,
+          to,
+          node: to,
         });
       const asked = closed.flatMap((one) => [0, 1].map((family) => ({ one, family })));
       const reached = await Promise.all(

@@ -2,9 +2,9 @@
 
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { both, NOTHING } from "./tailnetLab";
 import { TailnetStack } from "./tailnetStack";
+import { onLab } from "../onLab";
 
 const API = "/api/v2/tailnet/-";
 const DNS = `${API}/dns/configuration`;
@@ -16,10 +16,7 @@ interface Key {
   readonly capabilities: { devices: { create: { reusable: boolean } } };
 }
 
-const why = whyNoLab(machineFacts());
-const title = `a tailnet with joined hosts${why === null ? "" : ` (skipped here: ${why})`}`;
-
-(why === null ? describe : describe.skip)(title, () => {
+onLab(`a tailnet with joined hosts`, () => {
   let stack: TailnetStack;
   const ask = async <T>(path: string) => JSON.parse(await stack.tailnet.request("GET", path)) as T;
   const classKeys = async () =>

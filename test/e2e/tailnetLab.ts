@@ -22,13 +22,25 @@ export function tailnetFiles(
   names: readonly string[] = ["h1", "h2", "h3", "x1", "c1", "c2"],
 ): { inventory: string; machines: string } {
   const machine = (last: number, provider: string, more: object = {}) => ({
-    ...{ ssh_host: `10.77.0.${last}`, p2p_public_host: `10.77.0.${last}`, ssh_user: "root" },
-    ...{ ringrift_path: HOME, role: "backbone", status: "ready", p2p_enabled: true, provider },
+    ssh_host: `10.77.0.${last}`,
+    p2p_public_host: `10.77.0.${last}`,
+    ssh_user: "root",
+    ringrift_path: HOME,
+    role: "backbone",
+    status: "ready",
+    p2p_enabled: true,
+    provider,
     ...more,
   });
   const container = (last: number, provider: string, more: object) => ({
-    ...{ ssh_host: `10.77.0.${last}`, ssh_user: "root", is_container: true, role: "gpu_selfplay" },
-    ...{ status: "ready", p2p_enabled: true, provider, ...more },
+    ssh_host: `10.77.0.${last}`,
+    ssh_user: "root",
+    is_container: true,
+    role: "gpu_selfplay",
+    status: "ready",
+    p2p_enabled: true,
+    provider,
+    ...more,
   });
   const only = <T extends object>(all: T): object =>
     Object.fromEntries(Object.entries(all).filter(([name]) => names.includes(name)));
@@ -49,8 +61,12 @@ export function tailnetFiles(
   };
   const systemd = { kind: "systemd", tun: true, modules: true };
   const machines = only({
-    ...{ h1: systemd, h2: systemd, h3: systemd, x1: systemd },
-    ...{ c1: { kind: "supervisord", modules: true }, c2: { kind: "bare", modules: true } },
+    h1: systemd,
+    h2: systemd,
+    h3: systemd,
+    x1: systemd,
+    c1: { kind: "supervisord", modules: true },
+    c2: { kind: "bare", modules: true },
   });
   const files = { inventory: join(folder, "fleet.yaml"), machines: join(folder, "machines.yaml") };
   writeFileSync(files.inventory, stringify(fleet));
@@ -171,7 +187,15 @@ export class TailnetLab {
   async reaches(from: string, address: string, port: number): Promise<boolean> {
     const proxy = from.startsWith("c") ? ["-x", "socks5h://localhost:1055"] : [];
     const { code } = await this.fleet.lab.inside(from, [
-      ...["curl", "-s", "-g", "-o", "/dev/null", "-m", "4", ...proxy, urlOf(address, port)],
+      "curl",
+      "-s",
+      "-g",
+      "-o",
+      "/dev/null",
+      "-m",
+      "4",
+      ...proxy,
+      urlOf(address, port),
     ]);
     // 1: the server does not speak HTTP, like sshd.
     return code === 0 || code === 1;

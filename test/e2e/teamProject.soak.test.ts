@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { parse } from "yaml";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { commandsOfShell } from "../docs/documentedCommands";
-import { describeUnless } from "../skip";
+import { itUnless, describeUnless } from "../skip";
 import { faultOf, fleetCommands } from "./documentedFleet";
 import { LabFleet } from "./labFleet";
 import { smallLab } from "./smallLab";
@@ -76,7 +76,7 @@ describeUnless(whyNoLab(machineFacts()))("a team's project", () => {
     for (const used of [folder, files]) rmSync(used, { recursive: true });
   });
 
-  const released = hasReleased() ? it : it.skip;
+  const released = itUnless(!hasReleased() && "no Git history");
   released("goes on with the stack and the hosts of the released version", async () => {
     await project.upWithReleased(join(files, "released"));
     const { code, said } = await preview("", "--details");

@@ -36,14 +36,18 @@ async function makeTheirs(): Promise<string[]> {
   const token = await objects.make(TOKENS, { name: `p2p ${LAB_ZONE} 1` });
   const include = [{ service_token: { token_id: token } }];
   const policy = await objects.make(POLICIES, {
-    ...{ name: `p2p ${LAB_ZONE}`, decision: "non_identity", include },
+    name: `p2p ${LAB_ZONE}`,
+    decision: "non_identity",
+    include,
   });
   const tunnel = await objects.make(TUNNELS, { name: name("g2"), config_src: "cloudflare" });
   const ingress = [{ service: "http_status:418" }];
   await objects.ask("PUT", `${TUNNELS}/${tunnel}/configurations`, { config: { ingress } });
   const record = { type: "CNAME", content: `${tunnel}.cfargotunnel.com`, proxied: true, ttl: 1 };
   const application = {
-    ...{ name: `p2p ${LAB_ZONE} 1`, type: "self_hosted", policies: [{ id: policy }] },
+    name: `p2p ${LAB_ZONE} 1`,
+    type: "self_hosted",
+    policies: [{ id: policy }],
     destinations: ["www", "g4"].map((label) => ({ type: "public", uri: name(label) })),
   };
   return [
@@ -128,7 +132,10 @@ it("is detected on every object and repaired, and foreign objects are not change
   const { destinations, policies } = await objects.ask("GET", String(app));
   const less = (destinations as object[]).slice(1);
   await objects.ask("PUT", String(app), {
-    ...{ name: "less", type: "self_hosted", destinations: less, policies },
+    name: "less",
+    type: "self_hosted",
+    destinations: less,
+    policies,
   });
   expect(said(await must(stack, "preview"))).toEqual(
     [
@@ -156,7 +163,9 @@ it("is detected on every object and repaired, and foreign objects are not change
     expect(await connections()).not.toEqual([]);
   }
   Object.assign(stack.settings, {
-    ...{ tokenGeneration: 2, accessGeneration: 2, accessOverlap: false },
+    tokenGeneration: 2,
+    accessGeneration: 2,
+    accessOverlap: false,
   });
   await stack.mustUp();
   await eventually(async () => ((await connections()).length === 0 ? true : undefined));

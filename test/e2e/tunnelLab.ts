@@ -109,8 +109,14 @@ export class TunnelLab {
 
   private async request(method: string, url: string, body: unknown): Promise<unknown> {
     const argv = [
-      ...["curl", "-s", "-m", "110", "-X", method],
-      ...["-H", `Authorization: Bearer ${this.cloudflare.apiToken}`],
+      "curl",
+      "-s",
+      "-m",
+      "110",
+      "-X",
+      method,
+      "-H",
+      `Authorization: Bearer ${this.cloudflare.apiToken}`,
       ...(body === undefined ? [] : ["-d", JSON.stringify(body)]),
       url,
     ];

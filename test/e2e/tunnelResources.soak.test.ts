@@ -143,7 +143,10 @@ describe("tunnels at Cloudflare", () => {
       config_src: "cloudflare",
     });
     const record = await stack.cloudflare.api("POST", RECORDS, {
-      ...{ type: "CNAME", name: `g1.${LAB_ZONE}`, content: "old.example.com", proxied: false },
+      type: "CNAME",
+      name: `g1.${LAB_ZONE}`,
+      content: "old.example.com",
+      proxied: false,
       ttl: 300,
     });
     const ids = {

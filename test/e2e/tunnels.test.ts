@@ -1,6 +1,5 @@
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { until } from "../../lab/fleet/until";
 import {
   bootTunnelLab,
@@ -13,16 +12,13 @@ import {
   ZONE,
 } from "./tunnelFleet";
 import { type TunnelLab } from "./tunnelLab";
+import { onLab } from "../onLab";
 
 // Not covered: the real Cloudflare; its API, edge and DNS are stand-ins here.
 
-const why = whyNoLab(machineFacts());
-const onLab = why === null ? describe : describe.skip;
-const title = why === null ? "tunnels on a lab" : `tunnels on a lab (skipped here: ${why})`;
-
 jest.setTimeout(900_000);
 
-onLab(title, () => {
+onLab("tunnels on a lab", () => {
   let lab: TunnelLab;
   const fleet = () => lab.fleet;
 

@@ -81,7 +81,8 @@ describeUnless(why)(`the way back to ${RELEASE}`, () => {
     const [tailnet, cloudflare] = [tailnetSettings(directory), cloudflareSettings(directory)];
     const path = labEngine(directory).env["PATH"] ?? process.env["PATH"];
     project.environment = {
-      ...{ ...tailnet.env, ...(cloudflare.env as Record<string, string>) },
+      ...tailnet.env,
+      ...(cloudflare.env as Record<string, string>),
       PATH: `${writePrograms(join(files, "bin"))}:${path}`,
       // The only voter has to restart.
       P2P_ALLOW_QUORUM_LOSS: "true",
@@ -92,7 +93,8 @@ describeUnless(why)(`the way back to ${RELEASE}`, () => {
       readFileSync(join(projectRoot(), "Pulumi.lab.yaml"), "utf8"),
       INVENTORY,
       {
-        ...{ ...tailnet.config, ...cloudflare.config },
+        ...tailnet.config,
+        ...cloudflare.config,
         "p2p:paths": { enabled: true },
         "p2p:policy": { maxUnreachable: "50%" },
       },

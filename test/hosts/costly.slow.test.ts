@@ -4,7 +4,7 @@ import { loadInventory } from "../../hosts/inventory";
 import { MAX_BYTES } from "../../hosts/limits";
 import { COSTLY_TEXTS } from "./costlyTexts";
 
-describe("D texts that are expensive to parse", () => {
+describe("texts that are expensive to parse", () => {
   it.each(COSTLY_TEXTS)("%s", (_name, make, expected) => {
     const text = make();
     expect(Buffer.byteLength(text)).toBeLessThanOrEqual(MAX_BYTES);

@@ -71,7 +71,7 @@ describe("hostile texts", () => {
   });
 });
 
-describe("D names of JavaScript properties", () => {
+describe("names of JavaScript properties", () => {
   it.each(["constructor", "toString", "hasOwnProperty", "valueOf"])(
     "%s is a valid host",
     (name) => {
@@ -106,7 +106,7 @@ describe("D names of JavaScript properties", () => {
   });
 });
 
-describe("D messages for YAML errors", () => {
+describe("messages for YAML errors", () => {
   const messagesOf = (text: string) =>
     loadInventory(text, "hosts.yaml").findings.map(({ line, message }) => [line, message]);
 

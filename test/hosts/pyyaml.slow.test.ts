@@ -11,6 +11,7 @@ import { ensurePython } from "../lab/daemon/venv";
 import { RUN } from "./support/arbitrary";
 import { plainWord, yamlText } from "./support/yamlTexts";
 import { anyText } from "./support/userTexts";
+import { describeUnless, itUnless } from "../skip";
 
 type Scalar = readonly [kind: string, text: string];
 type Value = Scalar | { readonly map: [Value, Value][] } | { readonly list: Value[] };
@@ -81,54 +82,51 @@ function faultOf(text: string, { value, error }: Answer): string | undefined {
   return isSame(value, document.root) ? undefined : "another value";
 }
 
-const title = "the daemon's reader";
-(python === null ? describe.skip : describe)(
-  python === null ? `${title} (skipped here: PyYAML cannot be installed)` : title,
-  () => {
-    it("reads a word without quotes like the daemon", () => {
-      const words = [...new Set(fc.sample(plainWord, { seed, numRuns: 8000 }))];
-      const answers = askDaemon(words.map((word) => `- ${word}`));
-      const wrong = words.flatMap((word, index) => {
-        const { value } = answers[index] ?? {};
-        const [item] = value && "list" in value ? value.list : [];
-        const [kind, text] = item && isScalar(item) ? item : ["unreadable", ""];
-        const own = readPlainWord(word);
-        const isEqual =
-          kind !== own.kind
-            ? false
-            : kind === "number"
-              ? Number(text.replace("inf", "Infinity")) ===
-                  Number(own.text.replace("inf", "Infinity")) || text === own.text
-              : kind === "date" || kind === "unreadable" || text === own.text;
-        return isEqual ? [] : [{ word, theirs: [kind, text], own }];
-      });
-      expect({ seed, wrong }).toEqual({ seed, wrong: [] });
+const noPyYaml = python === null && "PyYAML cannot be installed";
+describeUnless(noPyYaml)("the daemon's reader", () => {
+  it("reads a word without quotes like the daemon", () => {
+    const words = [...new Set(fc.sample(plainWord, { seed, numRuns: 8000 }))];
+    const answers = askDaemon(words.map((word) => `- ${word}`));
+    const wrong = words.flatMap((word, index) => {
+      const { value } = answers[index] ?? {};
+      const [item] = value && "list" in value ? value.list : [];
+      const [kind, text] = item && isScalar(item) ? item : ["unreadable", ""];
+      const own = readPlainWord(word);
+      const isEqual =
+        kind !== own.kind
+          ? false
+          : kind === "number"
+            ? Number(text.replace("inf", "Infinity")) ===
+                Number(own.text.replace("inf", "Infinity")) || text === own.text
+            : kind === "date" || kind === "unreadable" || text === own.text;
+      return isEqual ? [] : [{ word, theirs: [kind, text], own }];
     });
+    expect({ seed, wrong }).toEqual({ seed, wrong: [] });
+  });
 
-    it("reads the same file as the daemon, or reports that the daemon cannot", () => {
-      const texts = [...new Set(fc.sample(yamlText, { seed, numRuns: 6000 }))];
-      const answers = askDaemon(texts);
-      const wrong = texts.flatMap((text, index) => {
-        const fault = faultOf(text, answers[index] ?? {});
-        return fault === undefined ? [] : [{ text, fault }];
-      });
-      const shortest = wrong.sort((a, b) => a.text.length - b.text.length).slice(0, 8);
-      expect({ seed, count: wrong.length, shortest }).toEqual({ seed, count: 0, shortest: [] });
-      // Ensures that enough texts were compared.
-      expect(answers.filter(({ value }) => value !== undefined).length).toBeGreaterThan(1000);
+  it("reads the same file as the daemon, or reports that the daemon cannot", () => {
+    const texts = [...new Set(fc.sample(yamlText, { seed, numRuns: 6000 }))];
+    const answers = askDaemon(texts);
+    const wrong = texts.flatMap((text, index) => {
+      const fault = faultOf(text, answers[index] ?? {});
+      return fault === undefined ? [] : [{ text, fault }];
     });
+    const shortest = wrong.sort((a, b) => a.text.length - b.text.length).slice(0, 8);
+    expect({ seed, count: wrong.length, shortest }).toEqual({ seed, count: 0, shortest: [] });
+    // Ensures that enough texts were compared.
+    expect(answers.filter(({ value }) => value !== undefined).length).toBeGreaterThan(1000);
+  });
 
-    it("accepts every word that a hint puts in quotes", () => {
-      const words = fc.sample(plainWord, { seed, numRuns: 500 });
-      const answers = askDaemon(words.map((word) => `- "${word}"`));
-      expect(answers.map(({ value }) => value)).toEqual(
-        words.map((word) => ({ list: [["text", word]] })),
-      );
-    });
-  },
-);
+  it("accepts every word that a hint puts in quotes", () => {
+    const words = fc.sample(plainWord, { seed, numRuns: 500 });
+    const answers = askDaemon(words.map((word) => `- "${word}"`));
+    expect(answers.map(({ value }) => value)).toEqual(
+      words.map((word) => ({ list: [["text", word]] })),
+    );
+  });
+});
 
-(python ? it : it.skip)("PyYAML reads every text that we write as that text", () => {
+itUnless(noPyYaml)("PyYAML reads every text that we write as that text", () => {
   const cases = fc.sample(anyText, { seed, numRuns: 1000 }).flatMap((text) => {
     const [value, scalar] = [{ [text]: [text] }, yamlScalar(text)];
     const documents = [

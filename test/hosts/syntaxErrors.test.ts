@@ -156,7 +156,7 @@ const SLIPS: readonly (readonly [number, string, number, string, string | null])
   ],
 ];
 
-describe("D a YAML syntax error", () => {
+describe("a YAML syntax error", () => {
   it.each(SLIPS)("in line %i: %j", (number, written, line, message, hint) => {
     const text = LINES.map((each, index) => (index === number - 1 ? written : each)).join("\n");
     const { plan, findings } = loadInventory(`${text}\n`, "hosts.yaml");
@@ -172,7 +172,7 @@ describe("D a YAML syntax error", () => {
   });
 });
 
-describe("D an address with a port, user or URL", () => {
+describe("an address with a port, user or URL", () => {
   it.each([
     ["root@192.0.2.1:2222", "write ssh_host: 192.0.2.1, ssh_user: root, ssh_port: 2222"],
     ["[2001:db8::1]", "write ssh_host: 2001:db8::1"],

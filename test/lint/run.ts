@@ -30,8 +30,13 @@ function typeChecks(sources: string[], platform: "linux" | "darwin"): Command[] 
   return [...byImportRoot(root, sources)].map(([folder, files]) => ({
     tool: "python",
     options: [
-      ...["-m", "mypy", "--no-error-summary", "--platform", platform],
-      ...["--cache-dir", join(".cache/mypy", platform, folder)],
+      "-m",
+      "mypy",
+      "--no-error-summary",
+      "--platform",
+      platform,
+      "--cache-dir",
+      join(".cache/mypy", platform, folder),
     ],
     files,
     // Scripts below payload/ also import its packages.

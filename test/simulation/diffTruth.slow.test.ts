@@ -138,8 +138,11 @@ it.each(cases)("tells the truth about %s and %s", async (...edits) => {
   stack.hosts.redeem = () => Promise.resolve(undefined);
   stack.settings = {
     ...(await startApis()),
-    ...{ identitySecret: "i".repeat(40), cloudflareSecret: "c".repeat(40) },
-    ...{ source: sourceAt(1), ringrift: true, onboarding: "automatic" },
+    identitySecret: "i".repeat(40),
+    cloudflareSecret: "c".repeat(40),
+    source: sourceAt(1),
+    ringrift: true,
+    onboarding: "automatic",
   };
   // A name behind Access is only registered once the API has the application, which Pulumi's mocks do not create.
   within("p2p:cloudflare", { access: false })(stack);

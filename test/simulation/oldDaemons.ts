@@ -12,8 +12,12 @@ export interface OldDaemon {
 }
 
 export const NO_OBSTACLE = {
-  ...{ user: "root", folder: "/srv/r/ai-service" },
-  ...{ closed: null, readOnly: null, foreign: null, leftBehind: null },
+  user: "root",
+  folder: "/srv/r/ai-service",
+  closed: null,
+  readOnly: null,
+  foreign: null,
+  leftBehind: null,
 };
 
 /** Gives every host an old daemon. The test may change the returned entries. */

@@ -25,7 +25,10 @@ export const declaredTunnels: Feature = async ({ config, plan }) => {
       plan.hosts.has(name)
         ? tunnelPart({
             ...settings.cloudflared,
-            ...{ mirror, container, protocol: settings.protocol, user: connection.user },
+            mirror,
+            container,
+            protocol: settings.protocol,
+            user: connection.user,
             token: nodes.has(name) ? tokenOf(nodeKey(name)) : undefined,
             entryToken: entry?.nodes.includes(name) ? tokenOf(ENTRY_KEY) : undefined,
             accessToken: settings.access ? standIn(String(settings.access.generation)) : undefined,

@@ -8,18 +8,29 @@ import * as stacks from "./stackCommands";
 
 /** Options of the real CLI that this engine does not support. They are refused by name, not as unknown options. */
 const REFUSED = [
-  ...[
-    "--refresh",
-    "--run-program",
-    "--target-dependents",
-    "--exclude-dependents",
-    "--attach-debugger",
-  ],
-  ...["--exclude-protected", "--show-replacement-steps", "--show-sames", "--remote", "--neo"],
+  "--refresh",
+  "--run-program",
+  "--target-dependents",
+  "--exclude-dependents",
+  "--attach-debugger",
+  "--exclude-protected",
+  "--show-replacement-steps",
+  "--show-sames",
+  "--remote",
+  "--neo",
 ];
 const REFUSED_WITH_VALUE = [
-  ...["--target", "--exclude", "--replace", "--target-replace", "--plan", "--save-plan"],
-  ...["--policy-pack", "--policy-pack-config", "--import-file", "--config", "--secrets-provider"],
+  "--target",
+  "--exclude",
+  "--replace",
+  "--target-replace",
+  "--plan",
+  "--save-plan",
+  "--policy-pack",
+  "--policy-pack-config",
+  "--import-file",
+  "--config",
+  "--secrets-provider",
 ];
 
 /** Runs one command line. @returns the exit code */

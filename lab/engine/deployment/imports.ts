@@ -73,7 +73,9 @@ export class Imports {
     const secrets = next.additionalSecretOutputs ?? [];
     return {
       ...newState(next.urn, goal),
-      ...{ provider: next.provider, id: found.id, inputs: found.inputs },
+      provider: next.provider,
+      id: found.id,
+      inputs: found.inputs,
       outputs: markOutputs(found.outputs, found.inputs, secrets),
       created: now,
       modified: now,

@@ -11,15 +11,42 @@ export interface Deployment {
 }
 
 const RESOURCE_FIELDS = new Set([
-  ...["urn", "custom", "delete", "id", "type", "inputs", "outputs", "parent", "protect"],
-  ...["external", "dependencies", "initErrors", "provider", "propertyDependencies"],
-  ...["pendingReplacement", "additionalSecretOutputs", "aliases", "customTimeouts", "importID"],
-  ...["retainOnDelete", "created", "modified", "sourcePosition", "stackTrace", "ignoreChanges"],
-  ...["hideDiff", "replaceOnChanges", "resourceHooks"],
+  "urn",
+  "custom",
+  "delete",
+  "id",
+  "type",
+  "inputs",
+  "outputs",
+  "parent",
+  "protect",
+  "external",
+  "dependencies",
+  "initErrors",
+  "provider",
+  "propertyDependencies",
+  "pendingReplacement",
+  "additionalSecretOutputs",
+  "aliases",
+  "customTimeouts",
+  "importID",
+  "retainOnDelete",
+  "created",
+  "modified",
+  "sourcePosition",
+  "stackTrace",
+  "ignoreChanges",
+  "hideDiff",
+  "replaceOnChanges",
+  "resourceHooks",
 ]);
 
 const DEPLOYMENT_FIELDS = new Set([
-  ...["manifest", "secrets_providers", "resources", "pending_operations", "metadata"],
+  "manifest",
+  "secrets_providers",
+  "resources",
+  "pending_operations",
+  "metadata",
 ]);
 
 /**

@@ -35,7 +35,8 @@ const rest: ResourceSpec<Client> = resource({
   collection: base,
   body: (inputs, olds) =>
     toApi({
-      ...{ proxied: false, ...(olds?.["settings"] ? { settings: olds["settings"] } : {}) },
+      proxied: false,
+      ...(olds?.["settings"] ? { settings: olds["settings"] } : {}),
       ...without(inputs, ["zoneId"]),
     }),
   show(result) {

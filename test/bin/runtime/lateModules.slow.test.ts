@@ -19,7 +19,7 @@ function inNode(script: string): unknown {
 const LOADED = `const loaded = () => ["typescript/lib/typescript.js", "@npmcli/arborist/lib/node.js"].map(
   (name) => Object.keys(require.cache).some((file) => file.endsWith("/node_modules/" + name)));`;
 
-describe("D modules that the SDK loads late", () => {
+describe("modules that the SDK loads late", () => {
   it("are not loaded when a program starts", () => {
     expect(
       inNode(`${LOADED} require("@pulumi/pulumi"); console.log(JSON.stringify(loaded()))`),

@@ -80,7 +80,18 @@ Host b.*
 
   it("on generated files", () => {
     const pattern = fc.constantFrom(
-      ...["a1", "a2", "b1", "B1", "a*", "?1", "a1?", "*", "!a2", "!b*", "*.test", "a1.test"],
+      "a1",
+      "a2",
+      "b1",
+      "B1",
+      "a*",
+      "?1",
+      "a1?",
+      "*",
+      "!a2",
+      "!b*",
+      "*.test",
+      "a1.test",
     );
     const list = fc.array(pattern, { minLength: 1, maxLength: 3 });
     const criterion = fc.oneof(

@@ -14,7 +14,12 @@ import { SimulatedStack, sourceAt, withoutWaiting } from "../../simulation/stack
 
 const GONE = "the marker file data/.p2p-marker is gone";
 const FRESH: StandbyCopy = {
-  ...{ source: "h1", term: 1, ageSeconds: 40, maxAgeSeconds: 600, error: null, generations: 1 },
+  source: "h1",
+  term: 1,
+  ageSeconds: 40,
+  maxAgeSeconds: 600,
+  error: null,
+  generations: 1,
 };
 
 describe("a run", () => {

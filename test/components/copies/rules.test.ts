@@ -126,11 +126,21 @@ it.each<[unknown, Record<string, string>, boolean, string | undefined]>([
 
 it("tells failures from problems that may pass", () => {
   const problem = (source: string, kind: string, persists: boolean) => ({
-    ...{ source, kind, persists, error: kind, seconds: 700 },
+    source,
+    kind,
+    persists,
+    error: kind,
+    seconds: 700,
   });
   const rule = {
-    ...{ name: "games", behindFiles: 2, behindBytes: 3 << 20, behindSeconds: 240 },
-    ...{ checkedSeconds: 5, copiedFiles: 0, copiedBytes: 0, failingSources: 1 },
+    name: "games",
+    behindFiles: 2,
+    behindBytes: 3 << 20,
+    behindSeconds: 240,
+    checkedSeconds: 5,
+    copiedFiles: 0,
+    copiedBytes: 0,
+    failingSources: 1,
     problems: [
       problem("a", "open", true),
       problem("b", "disk", false),

@@ -21,7 +21,12 @@ function read(standby: unknown, more: Record<string, string> = {}) {
 
 const STANDBY = read("b").settings.standby!;
 const COPY: StandbyCopy = {
-  ...{ source: "a", term: 1, ageSeconds: 40, maxAgeSeconds: 600, error: null, generations: 2 },
+  source: "a",
+  term: 1,
+  ageSeconds: 40,
+  maxAgeSeconds: 600,
+  error: null,
+  generations: 2,
 };
 
 describe("the setting", () => {

@@ -21,7 +21,8 @@ it("ends a minute before the default failover, and is in the list of nodes", () 
   const { plan } = planned();
   const { head } = listNodes(plan, { nodes: {}, entry: null }, 1, fenceOf(settingsOf(), plan));
   expect(head.leader).toEqual({
-    ...{ node: "a", term: 1 },
+    node: "a",
+    term: 1,
     fence: { seconds: 840, standby: "b", witnesses: ["b", "c"], quorum: 2 },
   });
 });

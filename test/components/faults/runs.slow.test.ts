@@ -26,8 +26,9 @@ const LOOP = { command: "python scripts/master_loop.py", hosts: "leader" };
 async function run(commit: string | null, settings: object = {}, leader = "h1", isPreview = false) {
   stack.leader = leader;
   stack.settings = {
-    ...{ ringrift: { loop: false }, policy: { maxUnreachable: 1 } },
-    ...{ services: { own: LOOP, other: { command: "python other.py", hosts: "leader" } } },
+    ringrift: { loop: false },
+    policy: { maxUnreachable: 1 },
+    services: { own: LOOP, other: { command: "python other.py", hosts: "leader" } },
     ...(commit ? { source: { repository: "file:///repo", commit } } : {}),
     ...settings,
   };

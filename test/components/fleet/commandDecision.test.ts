@@ -11,7 +11,7 @@ const degraded = (reason: string, facts: Partial<Facts> | null): ProbeResult => 
 const decide = (probe: ProbeResult) =>
   decideWork(probe, false, () => [{ what: "firewall", want: "rules", is: "absent" }], "now");
 
-describe("D a degraded host", () => {
+describe("a degraded host", () => {
   it("is changed when the run can install what is missing", () => {
     const probe = degraded("python3 is missing", { python: null, elevated: false });
     expect(factsOf(probe)).toEqual({ python: null, elevated: false });

@@ -15,7 +15,7 @@ const decide = (wanted: string | null, hosts: readonly TokenHolder[]) => {
   return { ...rest, required: Object.fromEntries(required) };
 };
 
-describe("D decideToken without forwarders", () => {
+describe("decideToken without forwarders", () => {
   it("requires the token at once in a new fleet, since every host gets its file first", () => {
     expect(decide("new", [host("a", true), host("b", true)])).toEqual({
       required: { a: "new", b: "new" },
@@ -83,7 +83,7 @@ describe("D decideToken without forwarders", () => {
   });
 });
 
-describe("D decideToken with forwarders that add the token", () => {
+describe("decideToken with forwarders that add the token", () => {
   it("enables, rotates and disables it in waves", () => {
     for (const [wanted, before] of [
       ["new", null],

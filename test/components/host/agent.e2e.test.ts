@@ -26,6 +26,7 @@ import { agentDir, packAgent } from "../../../components/host/agent";
 import { Box } from "./box";
 import { planOf } from "./plans";
 import { parseFacts } from "./strictFacts";
+import { itUnless } from "../../skip";
 
 // The tests end on their own; this limit only allows for a busy machine.
 jest.setTimeout(900_000);
@@ -64,9 +65,9 @@ const withEnvironment = (more: Record<string, string>, changes: Partial<RenderOp
   );
 
 if (obstacle !== null) {
-  it.skip(`the agent is not run here: ${obstacle}`, () => undefined);
+  itUnless(obstacle)("the agent in its own container", () => undefined);
 } else {
-  describe("D the agent in its own container", () => {
+  describe("the agent in its own container", () => {
     let box: Box;
     let before: string[];
     beforeAll(async () => {

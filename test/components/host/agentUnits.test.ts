@@ -47,7 +47,7 @@ describe("the agent's modules", () => {
   });
 });
 
-describe("D remote commands", () => {
+describe("remote commands", () => {
   it("identify the agent by the digest of its modules", () => {
     const modules = packPython("agent.boot").map(([path]) => [
       path,

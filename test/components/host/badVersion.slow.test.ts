@@ -36,8 +36,13 @@ async function render() {
     watchdogPart(plan, { seconds: 600, startSeconds: 600 }),
     leaderPart(plan, { node: "c2", term: 1, stepsDown: true, pending: [], movedFrom: [] }, false),
     forwarderPart(plan, {
-      ...{ settings, nodes, secret: { text: secret, digest: sha256(secret).slice(0, 16) } },
-      ...{ certificates: null, tailnet: "none", accessFile: null, servesEntry: false },
+      settings,
+      nodes,
+      secret: { text: secret, digest: sha256(secret).slice(0, 16) },
+      certificates: null,
+      tailnet: "none",
+      accessFile: null,
+      servesEntry: false,
     }),
   ];
   const options = { ...host.options, inventory: null, parts };

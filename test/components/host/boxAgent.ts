@@ -22,6 +22,7 @@ import { parseVerdict, type Verdict } from "../../../components/host/verdict";
 import { Box } from "./box";
 import { planOf } from "./plans";
 import { parseFacts } from "./strictFacts";
+import { describeUnless } from "../../skip";
 
 const INVENTORY = "hosts:\n  c2: {}\n";
 
@@ -33,7 +34,7 @@ export function describeInBox(
 ): void {
   const missing = Object.keys(folders).find((name) => folders[name] === null);
   const obstacle = Box.obstacle() ?? (missing && `needs ${missing}`);
-  (obstacle ? describe.skip : describe)(obstacle ? `${title} (${obstacle})` : title, () => {
+  describeUnless(obstacle ?? null)(title, () => {
     let agent: BoxAgent;
     beforeEach(async () => {
       const shared = Object.values(folders).flatMap((folder) => folder ?? []);

@@ -6,12 +6,15 @@ import { tailnetPart } from "../../../components/tailnet/part";
 
 const sources = (count: number) => Array.from({ length: count }, (_, one) => `192.0.2.${one}`);
 const firewallTo = (ipv4: readonly string[]) => ({
-  ...{ ports: [8770], interfaces: ["lo"], ipv6: ["2001:db8::1"] },
+  ports: [8770],
+  interfaces: ["lo"],
+  ipv6: ["2001:db8::1"],
   ipv4,
 });
 const options = { inventory: null, clusterToken: null };
 const tool = {
-  ...{ version: "1.102.2", mirror: null },
+  version: "1.102.2",
+  mirror: null,
   sha256: { x86_64: "a".repeat(64), aarch64: "b".repeat(64) },
 };
 
@@ -60,7 +63,10 @@ describe("the input of a host's command", () => {
     const { spec, staged } = read(renderPrepare(planOf(), { ...options, firewall }));
     expect(spec).toMatchObject({
       firewall: {
-        ...{ ports: [8770], ipv4: ["0.0.0.0/0"], ipv6: [], more: 201 },
+        ports: [8770],
+        ipv4: ["0.0.0.0/0"],
+        ipv6: [],
+        more: 201,
         reserved: [{ port: 8766, ipv4: ["0.0.0.0/0"], ipv6: [], more: 200 }],
       },
     });

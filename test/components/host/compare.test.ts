@@ -180,7 +180,8 @@ describe("compareActivate", () => {
       inOrder({
         release: {
           ...inOrder().release,
-          ...{ intact: false, text: canonicalJson({ ...activate.release, user: "eve" }) },
+          intact: false,
+          text: canonicalJson({ ...activate.release, user: "eve" }),
           altered: [
             { what: "/run mode", want: "0755 root", is: "0644 root" },
             { what: "/run", want: "as written", is: "edited", detail: "-# by hand" },
@@ -347,7 +348,7 @@ describe("host keys of a container", () => {
   });
 });
 
-describe("D a host that leaves the fleet", () => {
+describe("a host that leaves the fleet", () => {
   const absent = renderAbsent("h4");
 
   it("needs work as long as anything of ours is there", () => {

@@ -10,7 +10,10 @@ export interface Mistake {
 }
 
 const mistake = (file: string, from: string, to: string, named: string): Mistake => ({
-  ...{ file, from, to, named },
+  file,
+  from,
+  to,
+  named,
 });
 
 /** Every one of these files still parses. */

@@ -19,12 +19,15 @@ const old = (told: Record<string, string>, changes: Partial<OldDaemon> = {}): Pa
     { pid: 9, ours: false, name: "ringrift-p2p.service, pid 9 (python3 p2p_orchestrator.py)" },
   ],
   oldDaemon: {
-    ...{ manager: "ringrift-p2p.service", user, folder: launch.workingDirectory },
-    ...{ told, ...changes },
+    manager: "ringrift-p2p.service",
+    user,
+    folder: launch.workingDirectory,
+    told,
+    ...changes,
   },
 });
 
-describe("D a daemon that another tool set up", () => {
+describe("a daemon that another tool set up", () => {
   const differences = (spec: ActivatePresent, changes: Partial<Facts>) =>
     compareActivate(spec, factsInOrder(prepare, activate, changes)).filter(({ what }) =>
       what.startsWith("daemon "),

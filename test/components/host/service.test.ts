@@ -61,7 +61,7 @@ describe("renderService", () => {
     }
   });
 
-  const withPython = canRun("python3", ["--version"]) ? it : it.skip;
+  const withPython = itUnless(!canRun("python3", ["--version"]) && "needs python3");
   withPython("gives a property list that plistlib reads", () => {
     const script =
       "import plistlib,sys,json;print(json.dumps(plistlib.loads(sys.stdin.buffer.read())))";

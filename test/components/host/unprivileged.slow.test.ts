@@ -21,6 +21,7 @@ import { sha256 } from "../../../components/host/digest";
 import { Box } from "./box";
 import { planOf } from "./plans";
 import { parseFacts } from "./strictFacts";
+import { describeUnless } from "../../skip";
 
 // The tests end on their own; this limit only allows for a busy machine.
 jest.setTimeout(900_000);
@@ -63,117 +64,119 @@ const plan = planOf({
   voterHosts: {},
 });
 
-(obstacle === null ? describe : describe.skip)(
-  `a host whose daemon is not root's, with private addresses${obstacle ? ` (${obstacle})` : ""}`,
-  () => {
-    let box: Box;
-    let options: RenderOptions;
-    let logins: readonly SettingLogin[];
+describeUnless(obstacle)(`a host whose daemon is not root's, with private addresses`, () => {
+  let box: Box;
+  let options: RenderOptions;
+  let logins: readonly SettingLogin[];
 
-    beforeAll(async () => {
-      box = await Box.create();
-      box.sh(
-        "cat > /tmp/server.py",
-        readFileSync(join(__dirname, "fixtures/privateServer.py"), "utf8"),
-      );
-      box.sh("cat > /srv/private.login", `deploy:${PASSWORD}`);
-      box.sh(SETUP, `$ git fetch ${SERVER}/repo/.git, by an earlier agent\n`);
-      const given = separateLogins({
-        source: {
-          repository: `${SERVER}/repo/.git`,
-          commit: box.sh("git -C /srv/private/repo rev-parse HEAD").trim(),
+  beforeAll(async () => {
+    box = await Box.create();
+    box.sh(
+      "cat > /tmp/server.py",
+      readFileSync(join(__dirname, "fixtures/privateServer.py"), "utf8"),
+    );
+    box.sh("cat > /srv/private.login", `deploy:${PASSWORD}`);
+    box.sh(SETUP, `$ git fetch ${SERVER}/repo/.git, by an earlier agent\n`);
+    const given = separateLogins({
+      source: {
+        repository: `${SERVER}/repo/.git`,
+        commit: box.sh("git -C /srv/private/repo rev-parse HEAD").trim(),
+      },
+      packageIndex: { kind: "index", url: `${SERVER}/simple` },
+      mirror: SERVER,
+      aptMirror: `${SERVER}/debian`,
+      requirements: {
+        list: [`aiohttp_socks @ ${SERVER}/simple/aiohttp-socks/aiohttp_socks-1.0-py3-none-any.whl`],
+      },
+    });
+    const source = { url: `${given.mirror}/tool`, sha256: sha256(TOOL), member: null };
+    const part: HostPart = {
+      ...EMPTY_PART,
+      tools: [{ name: "tool", version: "1", sources: { x86_64: source, aarch64: source } }],
+      services: [
+        {
+          name: "broker",
+          user: "alice",
+          argv: ["/bin/sleep", "9999"],
+          environment: {},
+          tools: [],
+          files: [],
+          secrets: {},
+          readySeconds: 240,
+          cutsOff: false,
+          ready: { argv: [VENV_PYTHON, "-IBc", "pass"] },
         },
-        packageIndex: { kind: "index", url: `${SERVER}/simple` },
-        mirror: SERVER,
-        aptMirror: `${SERVER}/debian`,
-        requirements: {
-          list: [
-            `aiohttp_socks @ ${SERVER}/simple/aiohttp-socks/aiohttp_socks-1.0-py3-none-any.whl`,
-          ],
-        },
-      });
-      const source = { url: `${given.mirror}/tool`, sha256: sha256(TOOL), member: null };
-      const part: HostPart = {
-        ...EMPTY_PART,
-        tools: [{ name: "tool", version: "1", sources: { x86_64: source, aarch64: source } }],
-        services: [
-          {
-            ...{ name: "broker", user: "alice", argv: ["/bin/sleep", "9999"], environment: {} },
-            ...{ tools: [], files: [], secrets: {}, readySeconds: 240, cutsOff: false },
-            ready: { argv: [VENV_PYTHON, "-IBc", "pass"] },
-          },
-        ],
-      };
-      const parts = [part, exporterPart({ kind: "forwarder", ownPort: 8778 }, {}, "alice")];
-      logins = given.logins ?? [];
-      options = {
-        ...given,
-        index: given.packageIndex,
-        parts,
-        inventory: null,
-        clusterToken: null,
-        deadlineSeconds: 240,
-      };
-      box.exec(stageScript({ [sha256(exporterProgram())]: packContent(exporterProgram()) }));
-    });
-    afterAll(() => box.destroy());
+      ],
+    };
+    const parts = [part, exporterPart({ kind: "forwarder", ownPort: 8778 }, {}, "alice")];
+    logins = given.logins ?? [];
+    options = {
+      ...given,
+      index: given.packageIndex,
+      parts,
+      inventory: null,
+      clusterToken: null,
+      deadlineSeconds: 240,
+    };
+    box.exec(stageScript({ [sha256(exporterProgram())]: packContent(exporterProgram()) }));
+  });
+  afterAll(() => box.destroy());
 
-    function run(phase: Phase, spec: object): Verdict {
-      const result = parseVerdict(
-        box.exec({ command: phaseText(phase), stdin: JSON.stringify(spec) }),
-      );
-      if (!result.ok) throw new Error(result.error);
-      return result.value;
-    }
+  function run(phase: Phase, spec: object): Verdict {
+    const result = parseVerdict(
+      box.exec({ command: phaseText(phase), stdin: JSON.stringify(spec) }),
+    );
+    if (!result.ok) throw new Error(result.error);
+    return result.value;
+  }
 
-    it("says that a wrong password was refused, without the password", () => {
-      const wrong = logins.map((login) => ({ ...login, password: "planted-wrong" }));
-      const verdict = run("prepare", { ...renderPrepare(plan, options), logins: wrong });
-      expect(verdict.error).toMatch(/^source: .*Authentication failed/);
-      expect(JSON.stringify(verdict)).not.toContain("planted");
-    });
+  it("says that a wrong password was refused, without the password", () => {
+    const wrong = logins.map((login) => ({ ...login, password: "planted-wrong" }));
+    const verdict = run("prepare", { ...renderPrepare(plan, options), logins: wrong });
+    expect(verdict.error).toMatch(/^source: .*Authentication failed/);
+    expect(JSON.stringify(verdict)).not.toContain("planted");
+  });
 
-    it("gets its checkout, packages and tools, and runs", () => {
-      const [prepare, activate] = [renderPrepare(plan, options), renderActivate(plan, options)];
-      expect(JSON.stringify([prepare, activate])).not.toContain("planted");
-      expect(run("prepare", { ...prepare, logins }).error).toBeUndefined();
-      box.sh(
-        "runuser -u alice -- sh -ec 'cd ~/ringrift; git config core.fsmonitor ~/tell; git config filter.x.clean ~/tell\\;cat; mkdir -p .git/info; echo \"* filter=x\" > .git/info/attributes; touch ai-service/scripts/*.py'",
-      );
-      expect(run("activate", activate).error).toBeUndefined();
-      const facts = parseFacts(box.exec(probeScript(factsRequest(prepare, activate, null))));
-      expect(facts.ok && comparePrepare(prepare, facts.value)).toEqual([]);
-      box.sh(
-        "for i in $(seq 200); do [ -s /run/ringrift-p2p/metrics.prom ] && exit; sleep 0.3; done; false",
-      );
-    });
+  it("gets its checkout, packages and tools, and runs", () => {
+    const [prepare, activate] = [renderPrepare(plan, options), renderActivate(plan, options)];
+    expect(JSON.stringify([prepare, activate])).not.toContain("planted");
+    expect(run("prepare", { ...prepare, logins }).error).toBeUndefined();
+    box.sh(
+      "runuser -u alice -- sh -ec 'cd ~/ringrift; git config core.fsmonitor ~/tell; git config filter.x.clean ~/tell\\;cat; mkdir -p .git/info; echo \"* filter=x\" > .git/info/attributes; touch ai-service/scripts/*.py'",
+    );
+    expect(run("activate", activate).error).toBeUndefined();
+    const facts = parseFacts(box.exec(probeScript(factsRequest(prepare, activate, null))));
+    expect(facts.ok && comparePrepare(prepare, facts.value)).toEqual([]);
+    box.sh(
+      "for i in $(seq 200); do [ -s /run/ringrift-p2p/metrics.prom ] && exit; sleep 0.3; done; false",
+    );
+  });
 
-    it("gives apt the mirror's login", () => {
-      const script = `import json, sys
+  it("gives apt the mirror's login", () => {
+    const script = `import json, sys
 from agent.system import logins, packages, shell
 logins.use(json.load(sys.stdin))
 shell.run(["apt-get", *packages.apt_options("http://127.0.0.1:8000/debian"), "update"])
 logins.forget()`;
-      box.sh(`cd ${agentDir()}; python3 -Bc '${script}'`, JSON.stringify(logins));
-      expect(box.sh("grep /debian/dists/ /tmp/seen")).toContain("served ");
-    });
+    box.sh(`cd ${agentDir()}; python3 -Bc '${script}'`, JSON.stringify(logins));
+    expect(box.sh("grep /debian/dists/ /tmp/seen")).toContain("served ");
+  });
 
-    it("has the password on no command line and in no file, also not in an earlier agent's log", () => {
-      expect(box.sh("grep -c 'pip install' /tmp/seen")).not.toBe("0\n");
-      const places = "/tmp/seen /opt/ringrift-p2p /var/log/ringrift-p2p /etc/ringrift /home/alice";
-      expect(box.sh(`grep -rlE 'planted-(p|wrong)' ${places}; true`)).toBe("");
-      expect(box.sh("head -1 /var/log/ringrift-p2p/agent.log")).toContain("http://****@127.0.0.1");
-    });
+  it("has the password on no command line and in no file, also not in an earlier agent's log", () => {
+    expect(box.sh("grep -c 'pip install' /tmp/seen")).not.toBe("0\n");
+    const places = "/tmp/seen /opt/ringrift-p2p /var/log/ringrift-p2p /etc/ringrift /home/alice";
+    expect(box.sh(`grep -rlE 'planted-(p|wrong)' ${places}; true`)).toBe("");
+    expect(box.sh("head -1 /var/log/ringrift-p2p/agent.log")).toContain("http://****@127.0.0.1");
+  });
 
-    it("ran the user's files only as that user", () => {
-      expect(box.sh("sort -u /tmp/ran-as")).toBe(box.sh("id -u alice"));
-    });
+  it("ran the user's files only as that user", () => {
+    expect(box.sh("sort -u /tmp/ran-as")).toBe(box.sh("id -u alice"));
+  });
 
-    it("leaves the user nothing of ours to write but its compiled modules", () => {
-      const writable = box.sh(
-        "runuser -u alice -- find /opt/ringrift-p2p ! -type l -writable -prune 2> /dev/null; true",
-      );
-      expect(writable).toBe("/opt/ringrift-p2p/cache/pycache\n");
-    });
-  },
-);
+  it("leaves the user nothing of ours to write but its compiled modules", () => {
+    const writable = box.sh(
+      "runuser -u alice -- find /opt/ringrift-p2p ! -type l -writable -prune 2> /dev/null; true",
+    );
+    expect(writable).toBe("/opt/ringrift-p2p/cache/pycache\n");
+  });
+});

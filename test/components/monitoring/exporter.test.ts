@@ -37,7 +37,7 @@ print("ready" if hasattr(sys.modules["exporter.exporter"], "main") else "not loa
 const PATHS = ["tailscale", "cloudflare", "direct"];
 const VERDICTS = { "cut off": 0, last: 1, spare: 2, unknown: null } as const;
 
-describe("D the number of failures that would cut off a node", () => {
+describe("the number of failures that would cut off a node", () => {
   it("is the same in the exporter and in fleet status", () => {
     const names = ["h1", "h2", "h3", "h4", "h5", "relay"];
     const peers = fc.dictionary(

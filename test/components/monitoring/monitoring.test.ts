@@ -97,7 +97,11 @@ describe("monitoring", () => {
     const { part, run } = await begin();
     const files = part("h3").files.filter(({ path }) => /\.(yml|json|tmpl)$/.test(path));
     expect(files.map(({ path }) => path.replace(/.*\//, "")).sort()).toEqual([
-      ...["alertmanager.yml", "messages.tmpl", "nodes.json", "prometheus.yml", "rules.yml"],
+      "alertmanager.yml",
+      "messages.tmpl",
+      "nodes.json",
+      "prometheus.yml",
+      "rules.yml",
     ]);
     for (const file of files) expect([file, run.staged?.has(file.digest)]).toEqual([file, true]);
     for (const file of files) expect(file).toMatchObject({ staged: true });

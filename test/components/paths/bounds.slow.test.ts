@@ -62,7 +62,7 @@ describe("many idle connections", () => {
   });
 });
 
-describe("D a process with a low limit of open files", () => {
+describe("a process with a low limit of open files", () => {
   it("accepts only so many connections that it can still dial", async () => {
     const few = { descriptors: 128 };
     const patient = { idleSeconds: 3600 };
@@ -76,7 +76,7 @@ describe("D a process with a low limit of open files", () => {
   });
 });
 
-describe("D a request head that arrives slowly", () => {
+describe("a request head that arrives slowly", () => {
   it("is cut off at the deadline, however many bytes still arrive", async () => {
     const mesh = await pair({ ownB: { headSeconds: 1 } });
     const socket = net.connect(mesh.b.inbound, "127.0.0.1");
@@ -91,7 +91,7 @@ describe("D a request head that arrives slowly", () => {
   });
 });
 
-describe("D a thousand connections from strangers", () => {
+describe("a thousand connections from strangers", () => {
   it.each([
     ["half a head of any size", `GET / HTTP/1.1\r\nX: ${"y".repeat(15_500)}`],
     ["half a head that is too large", `GET / HTTP/1.1\r\nX: ${"y".repeat(31_000)}`],
@@ -205,7 +205,7 @@ describe("a large body", () => {
   });
 });
 
-describe("D more requests to one node than the limit", () => {
+describe("more requests to one node than the limit", () => {
   it("are answered with a request to retry later", async () => {
     const waiting: (() => void)[] = [];
     const mesh = await pair({

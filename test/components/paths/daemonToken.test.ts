@@ -52,12 +52,14 @@ const handle = (request: http.IncomingMessage, response: http.ServerResponse): b
   return true;
 };
 
-describe("D a forwarder in front of a daemon that requires a token", () => {
+describe("a forwarder in front of a daemon that requires a token", () => {
   const [hostA, hostB] = [new Host(), new Host()];
   let mesh: Pair;
   const send = (token: string | null, more: Parameters<typeof ask>[2] = {}): Promise<Answer> =>
     ask(mesh.toB.host, mesh.toB.port, {
-      ...{ method: "POST", path: "/heartbeat", body: "{}" },
+      method: "POST",
+      path: "/heartbeat",
+      body: "{}",
       ...more,
       headers: token === null ? {} : { Authorization: `Bearer ${token}`, "X-RingRift-Auth": token },
     });
@@ -212,7 +214,7 @@ describe("D a forwarder in front of a daemon that requires a token", () => {
   });
 });
 
-describe("D a forwarder without a release", () => {
+describe("a forwarder without a release", () => {
   it("keeps the sender's token, and reports that it adds none", async () => {
     const mesh = await pair();
     asked = null;

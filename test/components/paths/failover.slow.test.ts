@@ -135,7 +135,9 @@ describe("a path that is cut", () => {
     await eventually(isCutOff);
     const held = post(mesh, "/anything");
     const chunked = ask(mesh.toB.host, mesh.toB.port, {
-      ...{ method: "POST", path: "/chunked", body: Readable.from(["a", "b"]) },
+      method: "POST",
+      path: "/chunked",
+      body: Readable.from(["a", "b"]),
     });
     await eventually(async () =>
       (await mesh.a.status()).peers["b"]?.requests === 2 ? true : undefined,
@@ -223,7 +225,7 @@ describe("ten flaps in a minute's worth of probes", () => {
   });
 });
 
-describe("D the tailnet with userspace networking", () => {
+describe("the tailnet with userspace networking", () => {
   it("is reached through the SOCKS proxy", async () => {
     const socks = await recordSocks("127.0.0.1");
     recorders.push(socks);

@@ -27,13 +27,11 @@ async function open(
     () => undefined,
   );
   const config = {
-    ...{
-      paths,
-      fleetSecret: pulumi.secret("a fleet secret of some length"),
-      tailnet: null,
-      cloudflare: null,
-      relay: null,
-    },
+    paths,
+    fleetSecret: pulumi.secret("a fleet secret of some length"),
+    tailnet: null,
+    cloudflare: null,
+    relay: null,
     ...changes,
   } as FleetConfig;
   const { tailnet } = config;
@@ -108,7 +106,8 @@ describe("openPaths", () => {
     const tailnet = {} as FleetConfig["tailnet"];
     const device = (name: string) => ({ device: name, deviceTag: "tag:unknown-nodes" });
     expect((await open({ tailnet })).of("h1").nodes).toEqual({
-      ...{ methods: METHODS, entry },
+      methods: METHODS,
+      entry,
       nodes: { h1: { ...NODES.h1, ...device("h1") }, new: { ...NODES.new, ...device("new") } },
     });
   });

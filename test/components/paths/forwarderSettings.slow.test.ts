@@ -16,6 +16,7 @@ import {
   type Pair,
   temporaryFolder,
 } from "./forwarders";
+import { itUnless } from "../../skip";
 
 jest.setTimeout(180_000);
 afterEach(cleanUp);
@@ -193,7 +194,7 @@ const canMount = ((): boolean => {
 })();
 
 describe("a full disk", () => {
-  (canMount ? it : it.skip)(
+  itUnless(!canMount && "needs the right to mount")(
     "is said, and costs no request; what could not be written is written when there is room",
     async () => {
       const folder = temporaryFolder();
@@ -236,8 +237,12 @@ describe("an entry", () => {
     const [inbound, entryPort] = [await freePort(), await freePort()];
     const newcomer = { number: freeNumber(), port: mesh.toB.port };
     const late = await forwarder({
-      ...{ name: "late", daemonPort: own.port, inbound, nodes: { late: newcomer } },
-      ...{ entry: `https://localhost:${door.port}`, learn: true },
+      name: "late",
+      daemonPort: own.port,
+      inbound,
+      nodes: { late: newcomer },
+      entry: `https://localhost:${door.port}`,
+      learn: true,
       own: { caFile: door.certificate, entryPort },
     });
     const told = () => ask("127.64.0.0", entryPort, { method: "POST", body: "hello" });

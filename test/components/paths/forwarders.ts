@@ -242,9 +242,23 @@ export async function edge(target: number | (() => number)): Promise<Edge> {
   execFileSync(
     "openssl",
     [
-      ...["req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes"],
-      ...["-days", "2", "-keyout", key, "-out", certificate],
-      ...["-subj", "/CN=localhost", "-addext", "subjectAltName=DNS:localhost"],
+      "req",
+      "-x509",
+      "-newkey",
+      "ec",
+      "-pkeyopt",
+      "ec_paramgen_curve:prime256v1",
+      "-nodes",
+      "-days",
+      "2",
+      "-keyout",
+      key,
+      "-out",
+      certificate,
+      "-subj",
+      "/CN=localhost",
+      "-addext",
+      "subjectAltName=DNS:localhost",
     ],
     { stdio: "ignore" },
   );
@@ -264,8 +278,11 @@ export async function edge(target: number | (() => number)): Promise<Edge> {
       }
       const passed = http.request(
         {
-          ...{ host: "127.0.0.1", port: typeof target === "number" ? target : target() },
-          ...{ path: url, method, agent },
+          host: "127.0.0.1",
+          port: typeof target === "number" ? target : target(),
+          path: url,
+          method,
+          agent,
           headers: {
             ...headers,
             "cf-connecting-ip": "198.51.100.7",
@@ -661,7 +678,9 @@ export async function pair(options: PairOptions = {}): Promise<Pair> {
   const nodes: Record<string, NodeEntry> = {
     a: { number: freeNumber(), port, watch: true, direct: `127.0.0.1:${inboundA}` },
     b: {
-      ...{ number: freeNumber(), port, watch: true },
+      number: freeNumber(),
+      port,
+      watch: true,
       ...((await options.waysToB?.(inboundB)) ?? { direct: `127.0.0.1:${inboundB}` }),
     },
   };

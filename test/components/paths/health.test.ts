@@ -3,7 +3,9 @@ import { type Facts } from "../../../components/host/facts";
 
 type Watched = NonNullable<Facts["paths"]>["watched"];
 const peer = (active: string | null, ...up: string[]): Watched[string] => ({
-  ...{ active, up, daemon: "up" },
+  active,
+  up,
+  daemon: "up",
   down: {},
 });
 /** A worker's paths to three voters. */
@@ -24,7 +26,7 @@ const look = (
 };
 const both = (...up: string[]) => peer(up[0] ?? null, ...up);
 
-describe("D the summary of a host's paths", () => {
+describe("the summary of a host's paths", () => {
   it("is null without a forwarder", () => {
     expect(pathsOf(undefined, WORKER)).toBeNull();
     expect(pathsOf({ paths: null }, WORKER)).toBeNull();
@@ -41,8 +43,13 @@ describe("D the summary of a host's paths", () => {
     expect(look(watched)).toEqual({
       active: { tailscale: 2, cloudflare: 1 },
       peers: { h1: "tailscale", h2: null, h3: "cloudflare", r1: "tailscale" },
-      ...{ verdict: "last", lastPath: null, lastVoters: ["h1", "h3"] },
-      ...{ unreachable: ["h2"], silent: ["r1"], relays: {}, problem: "" },
+      verdict: "last",
+      lastPath: null,
+      lastVoters: ["h1", "h3"],
+      unreachable: ["h2"],
+      silent: ["r1"],
+      relays: {},
+      problem: "",
     });
     expect(describePaths(look(watched))).toBe(
       "2 peers over tailscale, 1 over cloudflare; no path to h2; no daemon at r1; depends on h1 and h3",

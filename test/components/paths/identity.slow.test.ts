@@ -196,7 +196,10 @@ describe("a new fleet secret", () => {
       b: { number: freeNumber(), port, watch: true, direct: `127.0.0.1:${mesh.b.inbound}` },
     };
     const lone = await forwarder({
-      ...{ name: "a", daemonPort: other.port, inbound, nodes: strangers },
+      name: "a",
+      daemonPort: other.port,
+      inbound,
+      nodes: strangers,
       secret: "a secret that nobody else knows",
     });
     const path = await eventually(async () => {

@@ -119,7 +119,10 @@ describe("an entry with several voters behind it", () => {
       w: { ...entries.w, watch: true },
     };
     newcomer = await forwarder({
-      ...{ name: "late", daemonPort: mesh.daemonA.port, inbound: await freePort(), nodes },
+      name: "late",
+      daemonPort: mesh.daemonA.port,
+      inbound: await freePort(),
+      nodes,
       learn: true,
       entry: `https://localhost:${many.port}`,
       own: { caFile: many.certificate, entryPort },
@@ -181,7 +184,9 @@ describe("an entry whose edge always takes the same voter", () => {
       names.map((name) => [
         name,
         {
-          ...{ number: freeNumber(), port, watch: name !== "worker" },
+          number: freeNumber(),
+          port,
+          watch: name !== "worker",
           // This voter is reachable only through the entry.
           ...(name === "v" ? {} : { direct: `127.0.0.1:${inbound[name]}` }),
         },
@@ -190,7 +195,9 @@ describe("an entry whose edge always takes the same voter", () => {
     const serving = await Promise.all(
       names.map((name) =>
         forwarder({
-          ...{ name, daemonPort: mesh.daemonB.port, inbound: inbound[name] ?? 0 },
+          name,
+          daemonPort: mesh.daemonB.port,
+          inbound: inbound[name] ?? 0,
           // All nodes run on one machine here, so only the first one listens for the others and announces them.
           nodes: name === "v" ? nodes : { [name]: nodes[name] as (typeof nodes)[string] },
           own: { servesEntry: name !== "worker" },
@@ -199,7 +206,10 @@ describe("an entry whose edge always takes the same voter", () => {
     );
     const same = await edge(inbound["v"] ?? 0);
     const newcomer = await forwarder({
-      ...{ name: "new", daemonPort: mesh.daemonA.port, inbound: await freePort(), learn: true },
+      name: "new",
+      daemonPort: mesh.daemonA.port,
+      inbound: await freePort(),
+      learn: true,
       nodes: { new: { number: freeNumber(), port } },
       entry: `https://localhost:${same.port}`,
       own: { caFile: same.certificate, entryPort: await freePort() },
@@ -232,7 +242,7 @@ describe("an entry whose edge always takes the same voter", () => {
   });
 });
 
-describe("D local information", () => {
+describe("local information", () => {
   it("is on loopback only: the status page and the nodes' addresses", async () => {
     const listening = readFileSync("/proc/net/tcp", "latin1")
       .split("\n")

@@ -70,7 +70,11 @@ describe("a plan with paths", () => {
       ["h1", "127.0.0.1", "127.64.0.1", 8770, 8779, ["127.64.0.2:8770", "127.64.0.3:9000"]],
       ["h3", "127.0.0.1", "127.64.0.3", 9000, 8779, ["127.64.0.1:8770", "127.64.0.2:8770"]],
       [
-        ...["vast-1", "127.0.0.1", "127.65.17.112", 8770, 8779],
+        "vast-1",
+        "127.0.0.1",
+        "127.65.17.112",
+        8770,
+        8779,
         ["127.64.0.1:8770", "127.64.0.2:8770", "127.64.0.3:9000"],
       ],
     ]);
@@ -145,12 +149,20 @@ describe("the list of nodes", () => {
       entry: "https://p2p.example.net",
       nodes: {
         h1: {
-          ...{ number: 1, port: 8770, watch: true, tailscale: "100.64.0.1" },
-          ...{ cloudflare: "https://h1.example.net", direct: "192.0.2.1" },
+          number: 1,
+          port: 8770,
+          watch: true,
+          tailscale: "100.64.0.1",
+          cloudflare: "https://h1.example.net",
+          direct: "192.0.2.1",
         },
         h2: {
-          ...{ number: 2, port: 8770, watch: true, tailscale: "100.64.0.2" },
-          ...{ cloudflare: "https://h2.example.com", direct: "192.0.2.2" },
+          number: 2,
+          port: 8770,
+          watch: true,
+          tailscale: "100.64.0.2",
+          cloudflare: "https://h2.example.com",
+          direct: "192.0.2.2",
         },
         h3: {
           number: 3,
@@ -187,7 +199,7 @@ describe("the list of nodes", () => {
   });
 });
 
-describe("D the files of a host", () => {
+describe("the files of a host", () => {
   const plan = planOf(HOSTS, ON);
   const host = deployed(plan, "vast-1");
 
@@ -208,10 +220,16 @@ describe("D the files of a host", () => {
     expect(service).toEqual({
       name: "forwarder",
       argv: [
-        ...["/opt/ringrift-p2p/venv/bin/python", "-IB", "/opt/ringrift-p2p/paths/forwarder.py"],
-        ...["--settings", "/opt/ringrift-p2p/paths/settings.json"],
-        ...["--nodes", "/opt/ringrift-p2p/paths/nodes.json"],
-        ...["--state", "/opt/ringrift-p2p/paths/state", "--own-address"],
+        "/opt/ringrift-p2p/venv/bin/python",
+        "-IB",
+        "/opt/ringrift-p2p/paths/forwarder.py",
+        "--settings",
+        "/opt/ringrift-p2p/paths/settings.json",
+        "--nodes",
+        "/opt/ringrift-p2p/paths/nodes.json",
+        "--state",
+        "/opt/ringrift-p2p/paths/state",
+        "--own-address",
       ],
       environment: { PYTHONUNBUFFERED: "1" },
       user: "root",
@@ -225,18 +243,23 @@ describe("D the files of a host", () => {
     });
     const own = part.files.find(({ path }) => path.endsWith("settings.json"));
     expect(JSON.parse(own && "text" in own ? own.text : "")).toEqual({
-      ...{ node: "vast-1", daemonPort: 8770, inboundPort: 8779, adminPort: 8778 },
-      ...{ tailnet: "userspace", socks: "127.0.0.1:1055", secretFile: FLEET_SECRET },
-      ...{ accessFile: "/etc/access", servesEntry: true },
-      ...{ releaseFile: RELEASE_FILE, tokenPrefix: CLUSTER_TOKEN },
-      ...{
-        probeSeconds: 5,
-        standbySeconds: 10,
-        timeoutSeconds: 3,
-        misses: 2,
-        returns: 3,
-        settleSeconds: 60,
-      },
+      node: "vast-1",
+      daemonPort: 8770,
+      inboundPort: 8779,
+      adminPort: 8778,
+      tailnet: "userspace",
+      socks: "127.0.0.1:1055",
+      secretFile: FLEET_SECRET,
+      accessFile: "/etc/access",
+      servesEntry: true,
+      releaseFile: RELEASE_FILE,
+      tokenPrefix: CLUSTER_TOKEN,
+      probeSeconds: 5,
+      standbySeconds: 10,
+      timeoutSeconds: 3,
+      misses: 2,
+      returns: 3,
+      settleSeconds: 60,
     });
   });
 

@@ -64,19 +64,22 @@ describe("a request to a node's loopback address", () => {
     const answer = await get("/hello?x=1");
     expect(answer.status).toBe(200);
     expect(JSON.parse(answer.body)).toEqual({
-      ...{ method: "GET", url: "/hello?x=1", from: mesh.fromA, length: 0 },
+      method: "GET",
+      url: "/hello?x=1",
+      from: mesh.fromA,
+      length: 0,
     });
     expect(mesh.daemonA.seen).toEqual([]);
   });
 
   it("hides the path from the daemon, and ignores what the sender claims to be", async () => {
     const headers = {
-      ...{
-        "X-Forwarded-For": "192.0.2.1",
-        "X-Real-IP": "192.0.2.1",
-        "CF-Connecting-IP": "192.0.2.1",
-      },
-      ...{ Forwarded: "for=192.0.2.1", "X-P2P-Identity": "forged", Authorization: "Bearer kept" },
+      "X-Forwarded-For": "192.0.2.1",
+      "X-Real-IP": "192.0.2.1",
+      "CF-Connecting-IP": "192.0.2.1",
+      Forwarded: "for=192.0.2.1",
+      "X-P2P-Identity": "forged",
+      Authorization: "Bearer kept",
     };
     await get("/", { headers });
     const seen = mesh.daemonB.seen[0]?.headers ?? {};
@@ -131,7 +134,7 @@ describe("a request to a node's loopback address", () => {
   });
 });
 
-describe("D a request head that the next forwarder would reject", () => {
+describe("a request head that the next forwarder would reject", () => {
   it("is rejected at once, and does not count against the path", async () => {
     const large = `GET / HTTP/1.1\r\nHost: x\r\nA: ${"b".repeat(16_200)}\r\n\r\n`;
     const many = `GET / HTTP/1.1\r\nHost: x\r\n${"A: b\r\n".repeat(100)}\r\n`;

@@ -49,7 +49,9 @@ let nodes: Pair;
 let leader: Leader;
 const post = (route: string, body: unknown, headers = {}) =>
   ask(nodes.toB.host, nodes.toB.port, {
-    ...{ method: "POST", path: route, headers },
+    method: "POST",
+    path: route,
+    headers,
     body: JSON.stringify(body),
   });
 const report = (id: string, result?: object) => post("/work/complete", bodyOf(id, result));

@@ -5,6 +5,7 @@ import { authorityOf } from "../../../components/identity/certificates";
 import { eventually } from "../../eventually";
 import { answers, certified, type CertifiedNode, changed, without } from "./certified";
 import { cleanUp } from "./forwarders";
+import { itUnless } from "../../skip";
 
 jest.setTimeout(240_000);
 afterEach(cleanUp);
@@ -65,7 +66,8 @@ describe("a node that has left the list", () => {
     await answers(nodes.relay, "stays");
   });
 
-  (fs.existsSync("/usr/bin/rsync") ? it : it.skip)("loses its running transfers", async () => {
+  const withRsync = itUnless(!fs.existsSync("/usr/bin/rsync") && "needs rsync");
+  withRsync("loses its running transfers", async () => {
     const { nodes, entries } = await certified({ voter: { role: "voter" }, gone: {} });
     const { folder } = nodes.voter.forwarder;
     const access = JSON.stringify({ folders: [folder], home: folder });

@@ -28,7 +28,10 @@ async function tailscaled(): Promise<Tailscaled> {
   const server = http.createServer((request, response) => {
     found.asked.push(`${request.method} ${request.url} ${request.headers.host}`);
     const device = {
-      ...{ HostName: "b", DNSName: "b.tailnet.example.", Tags: ["tag:nodes"], Online: true },
+      HostName: "b",
+      DNSName: "b.tailnet.example.",
+      Tags: ["tag:nodes"],
+      Online: true,
       TailscaleIPs: [found.address],
     };
     const peers = found.address === null ? {} : { key: device };
@@ -37,7 +40,10 @@ async function tailscaled(): Promise<Tailscaled> {
   await once(server.listen(socket), "listening");
   closers.push(() => server.close().closeAllConnections());
   const found: Tailscaled = {
-    ...{ socket, asked: [], address: null, state: "Running" },
+    socket,
+    asked: [],
+    address: null,
+    state: "Running",
     close: () => new Promise((resolve) => server.close(() => resolve())),
   };
   return found;
@@ -57,7 +63,7 @@ const becomes = (nodes: Pair, wanted: string | undefined) =>
 const moves = async ({ a }: Pair) =>
   (await a.events()).filter(({ what }) => what === "tailnet").map(({ reason }) => reason);
 
-describe("D a node that is known by its tailnet device", () => {
+describe("a node that is known by its tailnet device", () => {
   it("is found once it has joined, and again when it joins anew", async () => {
     const says = await tailscaled();
     const nodes = await mesh(says);

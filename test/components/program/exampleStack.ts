@@ -6,7 +6,7 @@ import { MockMonitor } from "@pulumi/pulumi/runtime/mocks";
 import { parse, stringify } from "yaml";
 import { startApis } from "../../../cli/lab/tour/apis";
 import { exampleInventory } from "../../../cli/lab/tour/project";
-import { type CommonOutputs } from "../../../components/fleet/resources/feature";
+import { type FleetOutputs } from "../../../components/fleet/resources/outputs";
 import { FleetResource } from "../../../components/fleet/resources/fleetResource";
 import { stackSource } from "../../../components/fleet/resources/source";
 import { FEATURES } from "../../../components/program/features";
@@ -23,7 +23,7 @@ export const SECRET = "[secret]";
 export interface ExampleRun {
   /** Maps each name to the resource's type, parent, inputs, and those options that are set. */
   readonly resources: Record<string, Record<string, unknown>>;
-  readonly outputs: CommonOutputs;
+  readonly outputs: FleetOutputs;
 }
 
 const nameOf = (urn: string): string => urn.split("::").at(-1) ?? "";
@@ -104,7 +104,7 @@ export async function exampleStack(
       features: FEATURES,
       isProgram: true,
       connector: hosts,
-    }).result()) as CommonOutputs;
+    }).result()) as FleetOutputs;
     await pulumi.runtime.disconnect();
 
     for (const [urn, { state: stored }] of engine.resources) {

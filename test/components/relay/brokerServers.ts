@@ -132,7 +132,10 @@ export async function brokerServer(
   await start();
   const group = () => child?.pid ?? NaN;
   return {
-    ...{ port, start, kill, signal: (name) => process.kill(-group(), name) },
+    port,
+    start,
+    kill,
+    signal: (name) => process.kill(-group(), name),
     memory: (which = "VmRSS") => memoryOf(group(), which),
   };
 }
@@ -162,11 +165,15 @@ const OWN: Readonly<Record<Kind, (port: number, address: string) => readonly str
     `authorization { user: fleet, password: "${PASSWORD}" }`,
   ],
   redis: (port, address) => [
-    ...[`port ${port}`, `bind ${address}`, 'save ""', `requirepass ${PASSWORD}`],
+    `port ${port}`,
+    `bind ${address}`,
+    'save ""',
+    `requirepass ${PASSWORD}`,
   ],
   rabbitmq: (port, address) => [
     `listeners.tcp.1 = ${address}:${port}`,
-    ...["default_user = fleet", `default_pass = ${PASSWORD}`],
+    "default_user = fleet",
+    `default_pass = ${PASSWORD}`,
   ],
 };
 const SCHEMES = { nats: "nats", redis: "redis", rabbitmq: "amqp" } as const;

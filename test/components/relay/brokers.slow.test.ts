@@ -7,6 +7,7 @@ import { CUT_SETTINGS, Halves } from "../paths/halves";
 import { hasCommit } from "../../history";
 import { type Broker, type Kind, ownServer } from "./brokerServers";
 import { isAt, type Member, relayed } from "./relayed";
+import { itUnless } from "../../skip";
 
 // Two nodes whose only relay is the user's own broker, with one login for all nodes. servers.slow.test.ts covers failing
 // servers, for which there is no difference to the stack's own.
@@ -48,7 +49,10 @@ describe.each<Kind>(["nats", "redis", "rabbitmq"])("%s as the relay", (kind) => 
   it("forwards requests in the sender's name", async () => {
     await answers();
     expect(JSON.parse((await ask("/hello")).body)).toEqual({
-      ...{ method: "POST", url: "/hello", from: member("a").at("a").host, length: 1 },
+      method: "POST",
+      url: "/hello",
+      from: member("a").at("a").host,
+      length: 1,
     });
   });
 
@@ -86,8 +90,8 @@ describe.each<Kind>(["nats", "redis", "rabbitmq"])("%s as the relay", (kind) => 
     });
   });
 
-  const skipped = released ? "" : " (skipped here: no Git history)";
-  (released ? it : it.skip)(`connects to a forwarder of the last release${skipped}`, async () => {
+  const withHistory = itUnless(!released && "no Git history");
+  withHistory("connects to a forwarder of the last release", async () => {
     const nodes = (await relayed({
       nodes: ["older", "newer"],
       brokers: { [relay]: { kind, loginOf: () => ({ url: server.url }) } },

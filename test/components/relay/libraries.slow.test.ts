@@ -9,6 +9,7 @@ import { ask, cleanUp, temporaryFolder } from "../paths/forwarders";
 import { wheelsOf } from "../paths/wheels";
 import { ownServer } from "./brokerServers";
 import { isAt, type Member, relayed } from "./relayed";
+import { itUnless } from "../../skip";
 
 jest.setTimeout(240_000);
 afterEach(cleanUp);
@@ -24,15 +25,12 @@ for (const [name, python] of [
   ["this Python", "python3"],
   ["Python 3.8", findPython38()],
 ] as const)
-  (python ? it : it.skip)(
-    `reads within bounds on ${name}${python ? "" : " (not here)"}`,
-    async () => {
-      const env = { ...process.env, WHEELS: (await wheelsOf(Object.keys(LIBRARIES))).join(":") };
-      const checks = join(__dirname, "../../payload/forwarder/library_checks.py");
-      const done = spawnSync(python ?? "", ["-B", checks], { env, encoding: "utf8" });
-      expect(done.stderr).toMatch(/\nOK\n$/);
-    },
-  );
+  itUnless(!python && `needs ${name}`)(`reads within bounds on ${name}`, async () => {
+    const env = { ...process.env, WHEELS: (await wheelsOf(Object.keys(LIBRARIES))).join(":") };
+    const checks = join(__dirname, "../../payload/forwarder/library_checks.py");
+    const done = spawnSync(python ?? "", ["-B", checks], { env, encoding: "utf8" });
+    expect(done.stderr).toMatch(/\nOK\n$/);
+  });
 
 it("keeps the other paths while a library is missing, says why, and uses it once it is there", async () => {
   const { url } = await ownServer("nats");

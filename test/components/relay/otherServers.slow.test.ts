@@ -7,6 +7,7 @@ import { fromCondaForge } from "../../payload/otherPrograms";
 import { atTheEnd, cleanUp, freePort, link, raw } from "../paths/forwarders";
 import { ownServer } from "./brokerServers";
 import { type Member, relayed, type RelayedOptions } from "./relayed";
+import { itUnless } from "../../skip";
 
 // Servers that differ from those that the stack runs.
 
@@ -63,10 +64,9 @@ it("works over a Redis cluster, between nodes at different members, and after it
 const RABBITMQ = "4.2.5";
 const DENIED = "deprecated_features.permit.transient_nonexcl_queues = false";
 const prefix = fromCondaForge("rabbitmq-server", RABBITMQ);
-const skipped = prefix ? "" : ` (skipped here: no micromamba for RabbitMQ ${RABBITMQ})`;
 
-(prefix ? it : it.skip)(
-  `works over a RabbitMQ that denies transient queues and has a smaller frame_max${skipped}`,
+itUnless(!prefix && `no micromamba for RabbitMQ ${RABBITMQ}`)(
+  "works over a RabbitMQ that denies transient queues and has a smaller frame_max",
   async () => {
     const bin = join(prefix ?? "", "bin");
     const mapper = { ERL_EPMD_PORT: String(await freePort()), ERL_EPMD_ADDRESS: "127.0.0.1" };

@@ -68,15 +68,21 @@ export async function relayed(options: RelayedOptions = {}): Promise<Record<stri
     const entries = [...doors].map(([other, { way, number }]): [string, NodeEntry] => [
       other,
       {
-        ...{ number, port, watch: true },
+        number,
+        port,
+        watch: true,
         ...(relays.includes(other) ? { direct: `127.0.0.1:${way.port}` } : { relay: mailboxes }),
       },
     ]);
     const { inbound, way } = doors.get(name) as { inbound: number; way: Link };
     const theirs = await daemon(handle);
     const started = await forwarder({
-      ...{ name, daemonPort: theirs.port, inbound, nodes: Object.fromEntries(entries) },
-      ...{ methods: ["direct", "relay"], own },
+      name,
+      daemonPort: theirs.port,
+      inbound,
+      nodes: Object.fromEntries(entries),
+      methods: ["direct", "relay"],
+      own,
       ...(brokers ? { brokers: loginsOf(brokers, name) } : {}),
       ...options.forwarders?.[name],
     });
@@ -85,7 +91,11 @@ export async function relayed(options: RelayedOptions = {}): Promise<Record<stri
       port,
     });
     members[name] = {
-      ...{ name, forwarder: started, daemon: theirs, way, at },
+      name,
+      forwarder: started,
+      daemon: theirs,
+      way,
+      at,
       ask: (peer, request) => ask(at(peer).host, port, request),
     };
   }

@@ -36,11 +36,9 @@ describe.each<Kind>(["nats", "redis", "rabbitmq"])("%s servers of the stack", (k
       return [relay, stackBroker(kind, server)];
     });
     members = await relayed({
-      ...{
-        nodes: NODES,
-        brokers: Object.fromEntries(brokers),
-        own: { ...PATIENT, silenceSeconds: 6 },
-      },
+      nodes: NODES,
+      brokers: Object.fromEntries(brokers),
+      own: { ...PATIENT, silenceSeconds: 6 },
       handle: (request, response) => {
         if (request.url !== "/digest") return false;
         const hash = createHash("sha256");

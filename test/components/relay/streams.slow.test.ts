@@ -22,11 +22,14 @@ beforeAll(async () => {
 });
 afterAll(cleanUp);
 
-describe("D two nodes that can only connect outwards", () => {
+describe("two nodes that can only connect outwards", () => {
   it("reach each other over a relay, in their own names", async () => {
     const answer = await member("a").ask("b", { path: "/hello", method: "POST", body: "x" });
     expect(JSON.parse(answer.body)).toEqual({
-      ...{ method: "POST", url: "/hello", from: member("a").at("a").host, length: 1 },
+      method: "POST",
+      url: "/hello",
+      from: member("a").at("a").host,
+      length: 1,
     });
     const { peers } = await member("a").forwarder.status();
     expect(peers["b"]?.paths).toMatchObject([{ path: "relay:r1", address: "over r1", up: true }]);
@@ -44,7 +47,7 @@ describe("D two nodes that can only connect outwards", () => {
   });
 });
 
-describe("D a relay's HTTP API", () => {
+describe("a relay's HTTP API", () => {
   const page = async (path: string, request: Parameters<Member["ask"]>[1] = {}) => {
     const answer = await member("a").ask("r1", { path: `/.p2p/${path}`, ...request });
     return [answer.status, JSON.parse(answer.body)] as const;

@@ -51,11 +51,19 @@ async function fleet(text: string, changes: Partial<FleetConfig> = {}) {
   );
   const config: FleetConfig = {
     ...readConfig(NO_SETTINGS),
-    ...{ paths, firewall: null, fleetSecret: pulumi.secret(SECRET), healthSeconds: 300 },
+    paths,
+    firewall: null,
+    fleetSecret: pulumi.secret(SECRET),
+    healthSeconds: 300,
     packageIndex: { kind: "wheelhouse", path: "/tmp/wheels" },
     selfProvisioning: {
-      ...{ generation: 1, vast: { ringrift_path: "/srv/ringrift" }, runpod: null },
-      ...{ vultr: null, hetzner: null, lambda: null, aws: null },
+      generation: 1,
+      vast: { ringrift_path: "/srv/ringrift" },
+      runpod: null,
+      vultr: null,
+      hetzner: null,
+      lambda: null,
+      aws: null,
       joinsPerHour: 60,
       keysExpire: true,
     },
@@ -78,7 +86,9 @@ async function fleet(text: string, changes: Partial<FleetConfig> = {}) {
   };
   const features = await Features.begin([identityFeature, pathsFeature], start);
   const options: GoalOptions = {
-    ...{ ...features.forHosts(), config, token: { text: "a planted token", digest: "0123456789" } },
+    ...features.forHosts(),
+    config,
+    token: { text: "a planted token", digest: "0123456789" },
     requiredToken: () => (config.requireAuth ? "0123456789" : null),
     inventory: inventoryCopy(text, plan, {
       copy: "without-ssh",
@@ -193,7 +203,11 @@ describe("selfProvisioning with identities", () => {
     expect(worker).toEqual([]);
     expect(voter).toEqual([
       ...(mode === "both" ? ["start-vast.json"] : []),
-      ...["guest-vast.json", "join.json", "join-secret", "join-identity.pem", "guest-issuer.pem"],
+      "guest-vast.json",
+      "join.json",
+      "join-secret",
+      "join-identity.pem",
+      "guest-issuer.pem",
     ]);
     const { files, settings } = bundle("guest-vast.json");
     expect(files.map(({ path, source }) => [basename(path), source])).toEqual([

@@ -13,7 +13,10 @@ const plan = (given: Record<string, unknown>) => planPlaceholder(fleet, "vast", 
 describe("planPlaceholder", () => {
   it("plans an unknown container like its siblings, with the values of the settings", () => {
     expect(plan({})).toMatchObject({
-      ...{ name: "vast-not-yet-named", provider: "vast", voter: false, peers: ["h1"] },
+      name: "vast-not-yet-named",
+      provider: "vast",
+      voter: false,
+      peers: ["h1"],
       aiServicePath: "/workspace/r/ai-service",
     });
     expect(plan({ ringrift_path: "/own/ai-service" })).toMatchObject({

@@ -11,7 +11,8 @@ import {
 const SUM = "0123456789abcdef".repeat(4);
 /** Longer values than most teams have. */
 const TAILNET = {
-  ...{ version: "1.102.2", sha256: { x86_64: SUM, aarch64: SUM.split("").reverse().join("") } },
+  version: "1.102.2",
+  sha256: { x86_64: SUM, aarch64: SUM.split("").reverse().join("") },
   mirror: "https://mirror.example.com/a/rather/long/path/to/packages/of/others",
   loginServer: "https://login.tailnet.example.com",
 };

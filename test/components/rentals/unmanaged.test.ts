@@ -33,17 +33,18 @@ it("prints an entry for each unknown node that can be pasted", () => {
   expect(entries).toEqual([
     {
       "runpod-12e4567": {
-        ...{ ssh_host: "ADDRESS", runpod_id: "12e4567", status: "ready", p2p_enabled: true },
+        ssh_host: "ADDRESS",
+        runpod_id: "12e4567",
+        status: "ready",
+        p2p_enabled: true,
       },
     },
     {
       "vast-4711003": {
-        ...{
-          ssh_host: "100.64.0.9",
-          vast_instance_id: 4711003,
-          status: "ready",
-          p2p_enabled: true,
-        },
+        ssh_host: "100.64.0.9",
+        vast_instance_id: 4711003,
+        status: "ready",
+        p2p_enabled: true,
         ringrift_path: "/workspace/r/ai-service",
       },
     },

@@ -42,8 +42,12 @@ describeUnless(obstacle)("a service on one host", () => {
 
   function specsOf(tag: string, services: object = { loop: LOOP }) {
     const plan = planOf({
-      ...{ name: "c2", supervisor: "own", home: "/root", aiServicePath: FOLDER },
-      ...{ connection: { ...planOf().connection, user: "root" }, listen: "127.0.0.1" },
+      name: "c2",
+      supervisor: "own",
+      home: "/root",
+      aiServicePath: FOLDER,
+      connection: { ...planOf().connection, user: "root" },
+      listen: "127.0.0.1",
       voterHosts: {},
     });
     const commit = box.sh(`git -C /srv/origin rev-parse ${tag}`).trim();

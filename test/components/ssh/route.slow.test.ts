@@ -113,7 +113,7 @@ describe("runOnHost", () => {
   });
 });
 
-describe("D a jump host", () => {
+describe("a jump host", () => {
   async function setUp(jumpChange: Partial<Jump> = {}, options: Partial<ServerOptions> = {}) {
     const server = await serve("127.4.1.1");
     const bastion = await serve("127.4.1.2", {
@@ -249,7 +249,7 @@ describe("D a jump host", () => {
   });
 });
 
-describe("D the ssh agent", () => {
+describe("the ssh agent", () => {
   const socket = join(directory, "agent.sock");
   const before = process.env["SSH_AUTH_SOCK"];
   let agent: Server | undefined;

@@ -10,7 +10,9 @@ import {
 const CLASS = { class: "vast-nodes", tags: ["tag:vast-nodes"], days: 90, ephemeral: false };
 const known = (generation: string, expires: string | null = null, id: string | null = null) => ({
   class: "vast-nodes",
-  ...{ generation, expires, id },
+  generation,
+  expires,
+  id,
 });
 const at = (day: string) => new Date(`${day}T10:00:00Z`);
 const names = (days: string, keys: ReturnType<typeof known>[]) =>

@@ -44,7 +44,9 @@ describe("dnsDifferences", () => {
 
 const live = (settings: DnsSettings, more: Partial<LiveDns> = {}): LiveDns => ({
   ...settings,
-  ...{ splitDns: {}, withExitNode: [], ...more },
+  splitDns: {},
+  withExitNode: [],
+  ...more,
 });
 
 describe("planDns", () => {

@@ -2,7 +2,12 @@ import { expiriesOf, type WantedKey } from "../../../components/tailnet/classKey
 
 it("reads the expiry of each class's newest key from its name", () => {
   const key = (name: string, generation: string, isNewest: boolean): WantedKey => ({
-    ...{ class: name, generation, isNewest, days: 90, tags: [], ephemeral: true },
+    class: name,
+    generation,
+    isNewest,
+    days: 90,
+    tags: [],
+    ephemeral: true,
   });
   const keys = [key("vast", "2026-10-01", false), key("vast", "2026-12-01-2", true)];
   expect(expiriesOf([...keys, key("runpod", "2026-12-02", true)])).toEqual({

@@ -8,7 +8,12 @@ const noticesOf = (...given: Parameters<typeof expiringNodeKeys>): string[] =>
   renewalNotices(expiringNodeKeys(...given), NOW).map(({ reason }) => reason);
 const factsOf = (nodeId: string) => ({ tailnet: { nodeId } }) as unknown as Facts;
 const device = (id: string, more: Partial<Device>): Device => ({
-  ...{ id, nodeId: `n${id}`, name: "", hostname: "", addresses: [], tags: [] },
+  id,
+  nodeId: `n${id}`,
+  name: "",
+  hostname: "",
+  addresses: [],
+  tags: [],
   ...more,
 });
 

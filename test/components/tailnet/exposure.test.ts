@@ -4,7 +4,10 @@ import { planOf } from "../host/plans";
 
 const container = (name: string, more: Partial<DeployHostPlan> = {}) =>
   planOf({
-    ...{ name, networking: "userspace", forwarded: true, networkPort: 8779 },
+    name,
+    networking: "userspace",
+    forwarded: true,
+    networkPort: 8779,
     authKey: { class: "vast-nodes", tags: ["tag:vast-nodes"] },
     ...more,
   });
@@ -13,7 +16,7 @@ const said = (rule: string, hosts: string, port = 8770) => [
   `tailnet: its policy opens port ${port} of tag:vast-nodes by ${rule}: in userspace networking that leads to the daemons of ${hosts} around their forwarders, and they record these peers as 127.0.0.1; close it (docs/network/paths.md)`,
 ];
 
-describe("D loopback ports that a foreign policy leaves open", () => {
+describe("loopback ports that a foreign policy leaves open", () => {
   const hosts = [container("v2"), container("v1")];
   const warned = (who: string, rule: string) => [
     `tailnet: its policy lets ${who} reach every port of tag:vast-nodes by ${rule}; in userspace networking that includes everything that listens on the loopback of v2, v1`,
@@ -71,7 +74,7 @@ describe("D loopback ports that a foreign policy leaves open", () => {
   });
 });
 
-describe("D rules that bypass the forwarders of userspace nodes", () => {
+describe("rules that bypass the forwarders of userspace nodes", () => {
   const hosts = [container("v2"), container("v1")];
 
   it.each<[string, object]>([

@@ -3,7 +3,12 @@ import { type Device } from "../../../components/tailnet/api";
 import { otherTailnetWarnings } from "../../../components/tailnet/otherTailnets";
 
 const device = (nodeId: string, name: string): Device => ({
-  ...{ id: `1${nodeId}`, nodeId, name, hostname: "", addresses: [], tags: [] },
+  id: `1${nodeId}`,
+  nodeId,
+  name,
+  hostname: "",
+  addresses: [],
+  tags: [],
 });
 const joined = (nodeId: string, name: string | null, backend = "Running") =>
   ({ tailnet: { nodeId, name, backend } }) as Facts;
@@ -25,16 +30,21 @@ describe("otherTailnetWarnings", () => {
 
   it("is empty for hosts in no tailnet, and for unknown ones", () => {
     const hosts = {
-      ...{ away: undefined, none: { tailnet: null } as Facts, bare: joined("nX", null) },
-      ...{ out: joined("nX", "x.else.ts.net", "NeedsLogin"), odd: joined("nX", "x") },
+      away: undefined,
+      none: { tailnet: null } as Facts,
+      bare: joined("nX", null),
+      out: joined("nX", "x.else.ts.net", "NeedsLogin"),
+      odd: joined("nX", "x"),
     };
     expect(warnings(hosts, OURS)).toEqual([]);
   });
 
   it("names hosts in another tailnet once per tailnet", () => {
     const hosts = {
-      ...{ a: joined("nA", "a.fleet.ts.net"), x: joined("nX", "x.else.ts.net") },
-      ...{ y: joined("nY", "y.else.ts.net"), z: joined("nZ", "z.more.ts.net") },
+      a: joined("nA", "a.fleet.ts.net"),
+      x: joined("nX", "x.else.ts.net"),
+      y: joined("nY", "y.else.ts.net"),
+      z: joined("nZ", "z.more.ts.net"),
     };
     expect(warnings(hosts, OURS)).toEqual([
       "tailnet: x, y are in else.ts.net, and the credentials are for another tailnet (fleet.ts.net): its policy and its keys are not for them; log out there (tailscale logout), and the next up joins them",

@@ -31,8 +31,7 @@ const MODEL_PATH = "~/ringrift/ai-service/models/candidate.pth";
 const LOGIN = ["-e", "ssh -p 2222 -i ~/.ssh/none -o StrictHostKeyChecking=no -o ConnectTimeout=30"];
 
 const hasRsync = spawnSync("rsync", ["--version"]).status === 0;
-const withRsync = hasRsync ? describe : describe.skip;
-const skipped = hasRsync ? "" : " (skipped here: rsync is not installed)";
+const withRsync = describeUnless(!hasRsync && "rsync is not installed");
 
 const digest = (data: Buffer) => createHash("sha256").update(data).digest("hex");
 
@@ -84,7 +83,7 @@ function daemonOf({ folder }: Forwarder) {
   return { run, fetch, fetchInto, fetchesModel };
 }
 
-withRsync(`over the direct path${skipped}`, () => {
+withRsync("over the direct path", () => {
   let nodes: Awaited<ReturnType<typeof pair>>;
   let a: ReturnType<typeof daemonOf>;
   let service: string;
@@ -224,7 +223,7 @@ withRsync(`over the direct path${skipped}`, () => {
   });
 });
 
-withRsync(`over other paths${skipped}`, () => {
+withRsync("over other paths", () => {
   afterEach(cleanUp);
 
   it("continues on a tunnel when the direct path is cut in the middle", async () => {
@@ -280,7 +279,7 @@ withRsync(`over other paths${skipped}`, () => {
   });
 });
 
-withRsync(`large and slow copies${skipped}`, () => {
+withRsync("large and slow copies", () => {
   afterEach(cleanUp);
 
   /** Shortens a time in a packed program. The soak keeps the real one. */

@@ -113,17 +113,16 @@ describe("standingTokens", () => {
 
 describe("foreignApplication", () => {
   const survey = (name: string, uri: string): Survey => ({
-    ...{
-      zoneId: "z1",
-      tunnels: [],
-      records: [],
-      rules: new Map(),
-      usage: null,
-      zone: { id: "z", name: "example.com" },
-      former: { records: [], hidden: [] },
-    },
+    zoneId: "z1",
+    tunnels: [],
+    records: [],
+    rules: new Map(),
+    usage: null,
+    zone: { id: "z", name: "example.com" },
+    former: { records: [], hidden: [] },
     access: {
-      ...{ policies: [], service_tokens: [] },
+      policies: [],
+      service_tokens: [],
       apps: [{ id: "a1", name, destinations: [{ type: "public", uri }] }],
     },
   });

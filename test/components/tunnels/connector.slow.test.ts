@@ -16,15 +16,15 @@ describeUnless(whyNoCloudflared())("a host's connector", () => {
     const { port } = await lab.origin((_, response) => response.end("ours"));
     const { token } = await lab.tunnel("n1", port);
     const { services, secrets } = tunnelPart({
-      ...{
-        version: "2026.10.2",
-        sha256: {},
-        mirror: null,
-        protocol: "auto",
-        user: "root",
-        container,
-      },
-      ...{ token: { content: token, digest: "1" }, entryToken: undefined, accessToken: undefined },
+      version: "2026.10.2",
+      sha256: {},
+      mirror: null,
+      protocol: "auto",
+      user: "root",
+      container,
+      token: { content: token, digest: "1" },
+      entryToken: undefined,
+      accessToken: undefined,
     });
     const moved = (path: string): string => join(lab.folder, basename(path));
     for (const { path, content } of secrets) writeFileSync(moved(path), content);

@@ -11,8 +11,12 @@ import { type FoundAccess, type Survey } from "../../../components/tunnels/surve
 
 const HOST = "g1.example.com";
 const LEFT = {
-  ...{ id: "t1", record: "r1", hostname: HOST, port: 8770 },
-  ...{ paths: "p2p" as const, comment: "p2p-fleet 01234567" },
+  id: "t1",
+  record: "r1",
+  hostname: HOST,
+  port: 8770,
+  paths: "p2p" as const,
+  comment: "p2p-fleet 01234567",
 };
 const SURVEY: Survey = {
   zoneId: "z1",
@@ -70,7 +74,9 @@ describe("accessDrift", () => {
     tokens: ["s1"],
   };
   const policy: FoundPolicy = {
-    ...{ id: "p1", name: "fleet", decision: "non_identity" },
+    id: "p1",
+    name: "fleet",
+    decision: "non_identity",
     include: [{ service_token: { token_id: "s1" } }],
   };
   const destinations = ["g1.example.com", "g2.example.com"].map((uri) => ({ uri }));

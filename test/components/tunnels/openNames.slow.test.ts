@@ -36,15 +36,19 @@ describeUnless(whyNoCloudflared())("fleet status with protected tunnels", () => 
       ["g1", "h1"].map((name, index) => [
         name,
         {
-          ...{ ssh_host: `192.0.2.${index + 1}`, ringrift_path: "/opt/ai-service" },
-          ...{ p2p_enabled: true, status: "ready", role: name === "h1" ? "coordinator" : "worker" },
+          ssh_host: `192.0.2.${index + 1}`,
+          ringrift_path: "/opt/ai-service",
+          p2p_enabled: true,
+          status: "ready",
+          role: name === "h1" ? "coordinator" : "worker",
         },
       ]),
     );
     writeFileSync(join(folder, "distributed_hosts.yaml"), stringify({ p2p_voters: ["h1"], hosts }));
     const config = {
       "p2p:cloudflare": {
-        ...{ accountId: LAB_ACCOUNT_ID, zone: LAB_ZONE },
+        accountId: LAB_ACCOUNT_ID,
+        zone: LAB_ZONE,
         cloudflared: { version: "2026.8.2", sha256: { x86_64: "0".repeat(64) } },
       },
       "p2p:cloudflareSecret": { secure: "v1:unread" },
@@ -66,7 +70,8 @@ describeUnless(whyNoCloudflared())("fleet status with protected tunnels", () => 
     run([process.execPath, join(root, "bin", "fleet.js"), "status", "--stack", "lab", ...args], {
       cwd: folder,
       env: {
-        ...{ PATH: process.env["PATH"], NO_COLOR: "1" },
+        PATH: process.env["PATH"],
+        NO_COLOR: "1",
         NODE_OPTIONS: `--require ${join(__dirname, "toEdge.js")}`,
         NODE_EXTRA_CA_CERTS: certificateFiles(cloudflare.folder).ca.cert,
         LAB_EDGE_PORT: String(cloudflare.stand.ports.edge),
@@ -75,10 +80,14 @@ describeUnless(whyNoCloudflared())("fleet status with protected tunnels", () => 
 
   it("names tunnels that answer without the service token", async () => {
     const { body } = await cloudflare.api("POST", `${ACCOUNT}/access/policies`, {
-      ...{ name: "fleet", decision: "non_identity", include: [{ any_valid_service_token: {} }] },
+      name: "fleet",
+      decision: "non_identity",
+      include: [{ any_valid_service_token: {} }],
     });
     await cloudflare.api("POST", `${ACCOUNT}/access/apps`, {
-      ...{ name: "fleet", type: "self_hosted", policies: [{ id: body.result["id"] }] },
+      name: "fleet",
+      type: "self_hosted",
+      policies: [{ id: body.result["id"] }],
       destinations: [{ type: "public", uri: `h1.${LAB_ZONE}` }],
     });
     const [table, json] = [await status(), await status("--json")];

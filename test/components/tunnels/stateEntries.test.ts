@@ -8,7 +8,11 @@ import {
 const PARENT = "p2p:components:NodeTunnel";
 const ROLE = { kind: "record", parent: PARENT, base: "g1-record" } as const;
 const NOBODY_LOOKED: Existing = {
-  ...{ tunnel: null, record: null, application: null, policy: null, serviceToken: null },
+  tunnel: null,
+  record: null,
+  application: null,
+  policy: null,
+  serviceToken: null,
 };
 
 const state = (records: Record<string, string | undefined>) =>

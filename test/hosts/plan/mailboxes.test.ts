@@ -25,10 +25,12 @@ function load(options: PlanOptions, text = HOSTS) {
 }
 const paths = { inboundPort: 8779 };
 
-describe("D the relays of a node without another path", () => {
+describe("the relays of a node without another path", () => {
   it("are two: those it names, or two of different providers", () => {
     expect(load({ paths, relay: true }).mailboxes).toEqual({
-      ...{ v1: ["direct"], v2: ["direct"], v3: ["direct"] },
+      v1: ["direct"],
+      v2: ["direct"],
+      v3: ["direct"],
       c1: ["relay", "v1", "v3"],
       c2: ["relay", "v2", "v1"],
       c3: ["relay", "v1", "v3"],

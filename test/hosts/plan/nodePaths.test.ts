@@ -64,8 +64,11 @@ describe("hosts without an address in the inventory", () => {
   it("vote, relay and have a path when this stack creates their tunnels", () => {
     const { plan, codes } = load(UNADDRESSED, { paths, tunnels });
     expect(plan.voters).toEqual({
-      ...{ declared: ["c1", "h1", "v1"], effective: ["c1", "h1", "v1"], rejected: [] },
-      ...{ quorum: 2, margin: 1 },
+      declared: ["c1", "h1", "v1"],
+      effective: ["c1", "h1", "v1"],
+      rejected: [],
+      quorum: 2,
+      margin: 1,
     });
     expect(plan.relays).toEqual(["v1"]);
     expect(plan.entry).toEqual(["c1", "h1", "v1"]);
@@ -132,7 +135,10 @@ describe("a host that knows only the entry", () => {
     const { plan, codes } = load(alone, { paths });
     const { entryOnly, peers, peerAddresses, seeds, environment, nodeConf } = host(plan, "new");
     expect({ entryOnly, peers, peerAddresses, seeds }).toEqual({
-      ...{ entryOnly: true, peers: [], peerAddresses: ["127.64.0.0:8770"], seeds: ["new"] },
+      entryOnly: true,
+      peers: [],
+      peerAddresses: ["127.64.0.0:8770"],
+      seeds: ["new"],
     });
     expect(environment["RINGRIFT_P2P_BOOTSTRAP_SEEDS"]).toBe("127.64.0.0:8770");
     expect(nodeConf["P2P_PEERS"]).toBe("127.64.0.0:8770");

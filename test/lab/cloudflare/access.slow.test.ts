@@ -47,7 +47,9 @@ async function protect(...policies: object[]): Promise<string> {
     ids.push({ id, precedence: index + 1 });
   }
   const { id } = await make<{ id: string }>("/apps", {
-    ...{ name: "app", type: "self_hosted", policies: ids },
+    name: "app",
+    type: "self_hosted",
+    policies: ids,
     destinations: [{ type: "public", uri: "n1.fleet.example" }],
   });
   return id;
@@ -107,10 +109,12 @@ describeUnless(whyNoCloudflared())("Access at the edge", () => {
 
   it("applies only to the URL path that an application names", async () => {
     await make("/apps", {
-      ...{ name: "app", type: "self_hosted", domain: "n1.fleet.example/admin" },
+      name: "app",
+      type: "self_hosted",
+      domain: "n1.fleet.example/admin",
     });
     expect([await statusWith({}, "/admin/x"), await statusWith({}, "/administrator")]).toEqual([
-      ...[403, 200],
+      403, 200,
     ]);
   });
 
@@ -126,11 +130,11 @@ describeUnless(whyNoCloudflared())("Access at the edge", () => {
     const next = { ...token, client_secret: String(rotated["client_secret"]) };
     expect(next.client_secret).not.toBe(token.client_secret);
     expect([await statusWith(headersOf(token)), await statusWith(headersOf(next))]).toEqual([
-      ...[200, 200],
+      200, 200,
     ]);
     await lab.api("PUT", path, { ...body, ...expiry(-1) });
     expect([await statusWith(headersOf(token)), await statusWith(headersOf(next))]).toEqual([
-      ...[403, 200],
+      403, 200,
     ]);
     await lab.api("PUT", path, { ...body, enabled: false });
     expect(await statusWith(headersOf(next))).toBe(403);

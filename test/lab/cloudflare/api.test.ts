@@ -15,8 +15,11 @@ beforeEach(async () => {
   for (const path of ["/faults", "/limits", "/requests"]) await lab.admin("DELETE", path);
   const { account } = lab.stand;
   for (const map of [
-    ...[account.tunnels, account.records, account.applications],
-    ...[account.policies, account.serviceTokens],
+    account.tunnels,
+    account.records,
+    account.applications,
+    account.policies,
+    account.serviceTokens,
   ]) {
     map.clear();
   }
@@ -30,7 +33,7 @@ const make = async (path: string, body: object): Promise<Record<string, unknown>
   return reply.body.result;
 };
 
-describe("D authentication and permissions", () => {
+describe("authentication and permissions", () => {
   it.each([
     ["nobody", undefined, [400, [9106]]],
     ["a malformed header", "Bearer x", [400, [6003]]],
@@ -67,7 +70,10 @@ describe("lists", () => {
     const reply = await lab.api("GET", `${TUNNELS}?page=2&per_page=2`);
     expect(reply.body["result_info"]).toEqual({
       // For tunnels, the API does not return the number of pages.
-      ...{ page: 2, per_page: 2, count: 1, total_count: 3 },
+      page: 2,
+      per_page: 2,
+      count: 1,
+      total_count: 3,
     });
     expect(reply.body.result).toMatchObject([{ name: "c" }]);
   });
@@ -145,10 +151,15 @@ describe("DNS records", () => {
 
   it("get full names, and a proxied one has Cloudflare's time to live", async () => {
     expect(await make(RECORDS, { ...tunnel, name: "N1", ttl: 300 })).toMatchObject({
-      ...{ name: "n1.fleet.example", ttl: 1, proxied: true, proxiable: true },
+      name: "n1.fleet.example",
+      ttl: 1,
+      proxied: true,
+      proxiable: true,
     });
     expect(await make(RECORDS, { type: "TXT", name: "@", content: "x", ttl: 60 })).toMatchObject({
-      ...{ name: "fleet.example", ttl: 60, proxiable: false },
+      name: "fleet.example",
+      ttl: 60,
+      proxiable: false,
     });
   });
 
@@ -222,7 +233,8 @@ describe("limits", () => {
   it("apply to an application's domains, which must be unique", async () => {
     const apps = `${ACCOUNT}/access/apps`;
     const app = (uris: string[]): object => ({
-      ...{ name: "a", type: "self_hosted" },
+      name: "a",
+      type: "self_hosted",
       destinations: uris.map((uri) => ({ type: "public", uri })),
     });
     const six = Array.from({ length: 6 }, (_, n) => `n${n}.fleet.example`);

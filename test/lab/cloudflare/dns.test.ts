@@ -20,9 +20,18 @@ function accountWith(...records: [name: string, type: string, content: string, p
   const account = new Account();
   for (const [name, type, content, proxied = false] of records) {
     account.records.set(name + type, {
-      ...{ id: name, zoneId: LAB_ZONE_ID, name: `${name}fleet.example`, type, content, proxied },
-      ...{ ttl: proxied ? 1 : 60, comment: null, tags: [], settings: {} },
-      ...{ createdOn: "", modifiedOn: "" },
+      id: name,
+      zoneId: LAB_ZONE_ID,
+      name: `${name}fleet.example`,
+      type,
+      content,
+      proxied,
+      ttl: proxied ? 1 : 60,
+      comment: null,
+      tags: [],
+      settings: {},
+      createdOn: "",
+      modifiedOn: "",
     });
   }
   return account;
@@ -80,7 +89,8 @@ describe("the lab's DNS", () => {
     try {
       const { dns: port } = lab.stand.ports;
       const query: Packet = {
-        ...{ id: 9, type: "query" },
+        id: 9,
+        type: "query",
         questions: [{ name: "region1.v2.argotunnel.com", type: "A" }],
       };
       const udp = createSocket("udp4");

@@ -4,13 +4,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type CloudflareLab } from "../../../lab/fleet/cloudflare";
 import { Lab } from "../../../lab/fleet/lab";
-import { machineFacts, whyNoLab } from "../../../lab/fleet/machineCheck";
 import { until } from "../../../lab/fleet/until";
 import { pinned, tracesOf, unpin } from "../hosts/traces";
-
-const why = whyNoLab(machineFacts());
-const onLab = why === null ? describe : describe.skip;
-const title = why === null ? "hosts with Cloudflare" : `hosts with Cloudflare (skipped: ${why})`;
+import { onLab } from "../../onLab";
 
 // The first run fills the cache: packages, base root, wheels.
 jest.setTimeout(900_000);
@@ -32,7 +28,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
 http.server.ThreadingHTTPServer(("127.0.0.1", 8770), Handler).serve_forever()
 `;
 
-onLab(title, () => {
+onLab("hosts with Cloudflare", () => {
   let folder: string;
   let lab: Lab;
   let cloudflare: CloudflareLab;
@@ -47,7 +43,12 @@ onLab(title, () => {
   /** Calls the API from the lab's network. */
   const api = async (method: string, path: string, body?: unknown): Promise<Json> => {
     const argv = [
-      ...["curl", "-s", "-X", method, "-H", `Authorization: Bearer ${cloudflare.apiToken}`],
+      "curl",
+      "-s",
+      "-X",
+      method,
+      "-H",
+      `Authorization: Bearer ${cloudflare.apiToken}`,
       ...(body === undefined ? [] : ["-d", JSON.stringify(body)]),
     ];
     const { stdout } = await lab.exec([...argv, cloudflare.apiUrl + path]);
@@ -73,8 +74,11 @@ onLab(title, () => {
     ];
     await api("PUT", `${tunnel}/configurations`, { config: { ingress } });
     await api("POST", `/zones/${cloudflare.zoneId}/dns_records`, {
-      ...{ type: "CNAME", name: hostname, content: `${made.result.id}.cfargotunnel.com` },
-      ...{ proxied: true, ttl: 1 },
+      type: "CNAME",
+      name: hostname,
+      content: `${made.result.id}.cfargotunnel.com`,
+      proxied: true,
+      ttl: 1,
     });
     const { result: token } = await api("GET", `${tunnel}/token`);
     await lab.ssh(name, "umask 077; cat > /root/token", { input: String(token) });
@@ -166,18 +170,22 @@ onLab(title, () => {
     const access = `${account()}/access`;
     const { result: token } = await api("POST", `${access}/service_tokens`, { name: "fleet" });
     const { result: policy } = await api("POST", `${access}/policies`, {
-      ...{ name: "fleet", decision: "non_identity" },
+      name: "fleet",
+      decision: "non_identity",
       include: [{ service_token: { token_id: token.id } }],
     });
     const { result: app } = await api("POST", `${access}/apps`, {
-      ...{ name: "t1", type: "self_hosted" },
+      name: "t1",
+      type: "self_hosted",
       destinations: [{ type: "public", uri: "t1.fleet.example" }],
       policies: [{ id: policy.id, precedence: 1 }],
     });
     const url = "https://t1.fleet.example/health";
     const headers = [
-      ...["-H", `'CF-Access-Client-Id: ${token.client_id}'`],
-      ...["-H", `'CF-Access-Client-Secret: ${token.client_secret}'`],
+      "-H",
+      `'CF-Access-Client-Id: ${token.client_id}'`,
+      "-H",
+      `'CF-Access-Client-Secret: ${token.client_secret}'`,
     ];
     expect(await get("t2", url)).toMatch(/\|403$/);
     expect(await get("t2", url, ...headers)).toBe("t1 /health []|200");
@@ -187,7 +195,10 @@ onLab(title, () => {
 
   it("is listed in the lab's status", async () => {
     expect(await lab.cloudflareStatus()).toEqual({
-      ...{ url: cloudflare.apiUrl, state: "up", tunnels: 1, connected: 1 },
+      url: cloudflare.apiUrl,
+      state: "up",
+      tunnels: 1,
+      connected: 1,
     });
   });
 

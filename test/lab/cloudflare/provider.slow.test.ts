@@ -40,7 +40,9 @@ afterEach(async () => {
 
 const makeTunnel = (name = "n1"): ReturnType<ProviderUnderTest["create"]> =>
   provider.create(urns.tunnel, {
-    ...{ accountId, name, configSrc: "cloudflare" },
+    accountId,
+    name,
+    configSrc: "cloudflare",
     tunnelSecret: secret(tunnelSecret),
   });
 
@@ -49,7 +51,11 @@ describe("a tunnel", () => {
     const { id, outputs } = await makeTunnel();
     expect(isSecret(outputs["tunnelSecret"])).toBe(true);
     expect(unwrapSecrets(outputs)).toEqual({
-      ...{ id, accountId, name: "n1", configSrc: "cloudflare", tunnelSecret },
+      id,
+      accountId,
+      name: "n1",
+      configSrc: "cloudflare",
+      tunnelSecret,
       accountTag: accountId,
 
       connsInactiveAt: expect.any(String),
@@ -61,7 +67,9 @@ describe("a tunnel", () => {
     });
     const token = await lab.api("GET", `${ACCOUNT}/cfd_tunnel/${id}/token`);
     expect(JSON.parse(Buffer.from(String(token.body.result), "base64").toString())).toEqual({
-      ...{ a: accountId, t: id, s: tunnelSecret },
+      a: accountId,
+      t: id,
+      s: tunnelSecret,
     });
   });
 
@@ -85,7 +93,8 @@ describe("a tunnel", () => {
       await provider.diff(urns.tunnel, id, outputs, inputs, { ...inputs, configSrc: "local" }),
     ).toEqual({ changes: "some", detailed: { configSrc: "update-replace" } });
     expect(await provider.diff(urns.tunnel, id, outputs, inputs, inputs)).toEqual({
-      ...{ changes: "none", detailed: {} },
+      changes: "none",
+      detailed: {},
     });
     await provider.update(urns.tunnel, id, outputs, inputs, { ...inputs, name: "n2" });
     expect((await lab.api("GET", `${ACCOUNT}/cfd_tunnel/${id}`)).body.result["name"]).toBe("n2");
@@ -183,14 +192,20 @@ describe("a tunnel's configuration", () => {
 
 describe("a DNS record", () => {
   const inputs = {
-    ...{ zoneId, name: "n1.fleet.example", type: "CNAME", content: "x.cfargotunnel.com" },
-    ...{ proxied: true, ttl: 1, comment: "fleet" },
+    zoneId,
+    name: "n1.fleet.example",
+    type: "CNAME",
+    content: "x.cfargotunnel.com",
+    proxied: true,
+    ttl: 1,
+    comment: "fleet",
   };
 
   it("is created, read, changed and deleted", async () => {
     const { id, outputs } = await provider.create(urns.record, inputs);
     expect(outputs).toEqual({
-      ...{ ...inputs, id },
+      ...inputs,
+      id,
       commentModifiedOn: expect.any(String),
       createdOn: expect.any(String),
       modifiedOn: expect.any(String),
@@ -203,7 +218,8 @@ describe("a DNS record", () => {
     expect([read.id, read.inputs]).toEqual([id, inputs]);
     const news = { ...inputs, content: "y.cfargotunnel.com" };
     expect(await provider.diff(urns.record, id, outputs, inputs, news)).toEqual({
-      ...{ changes: "some", detailed: { content: "update" } },
+      changes: "some",
+      detailed: { content: "update" },
     });
     await provider.update(urns.record, id, outputs, inputs, news);
     expect((await lab.api("GET", `${RECORDS}/${id}`)).body.result["content"]).toBe(news.content);
@@ -244,17 +260,26 @@ describe("Access", () => {
     const token = await provider.create(urns.token, { accountId, name: "fleet" });
     expect(isSecret(token.outputs["clientSecret"])).toBe(true);
     expect(unwrapSecrets(token.outputs)).toEqual({
-      ...{ id: token.id, accountId, name: "fleet", clientSecretVersion: 1, duration: "8760h" },
+      id: token.id,
+      accountId,
+      name: "fleet",
+      clientSecretVersion: 1,
+      duration: "8760h",
       clientId: expect.stringMatching(/^[0-9a-f]{32}\.access$/),
       clientSecret: expect.stringMatching(/^[0-9a-f]{64}$/),
     });
     const includes = [{ serviceToken: { tokenId: token.id } }];
     const policy = await provider.create(urns.policy, {
-      ...{ accountId, name: "fleet", decision: "non_identity", includes },
+      accountId,
+      name: "fleet",
+      decision: "non_identity",
+      includes,
     });
     expect(policy.outputs).toMatchObject({ includes, excludes: [], sessionDuration: "24h" });
     const app = {
-      ...{ accountId, name: "fleet", type: "self_hosted" },
+      accountId,
+      name: "fleet",
+      type: "self_hosted",
       destinations: [{ type: "public", uri: "n1.fleet.example" }],
       policies: [{ id: policy.id, precedence: 1 }],
     };
@@ -270,7 +295,9 @@ describe("Access", () => {
     await provider.delete(urns.policy, policy.id, policy.outputs);
     await provider.delete(urns.token, token.id, token.outputs);
     expect(await lab.admin("GET", "/state")).toMatchObject({
-      ...{ applications: [], policies: [], serviceTokens: [] },
+      applications: [],
+      policies: [],
+      serviceTokens: [],
     });
   });
 
@@ -298,7 +325,9 @@ describe("Access", () => {
     const found = await provider.read(urns.token, "", {}, inputs);
     expect([found.id, isSecret(found.outputs["clientSecret"])]).toEqual([made.id, true]);
     await provider.create(urns.policy, {
-      ...{ accountId, name: "p", decision: "non_identity" },
+      accountId,
+      name: "p",
+      decision: "non_identity",
       includes: [{ serviceToken: { tokenId: made.id } }],
     });
     expect((await provider.read(urns.token, "", {}, inputs)).id).toBe("");

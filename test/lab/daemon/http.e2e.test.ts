@@ -215,7 +215,7 @@ it("reports healthy:false with HTTP 200 when configured", async () => {
   ]);
 });
 
-describe("D the recorded address of a peer", () => {
+describe("the recorded address of a peer", () => {
   afterAll(cleanUp);
 
   let url: string;

@@ -175,7 +175,7 @@ describe("a peer that arrives from 127.0.0.1", () => {
   });
 });
 
-describe("D an empty peer argument", () => {
+describe("an empty peer argument", () => {
   it("aborts every cycle: peers before it get heartbeats, peers after it only the join", async () => {
     const before = keep(await recordHttp("before", "127.23.1.1"));
     const behind = keep(await recordHttp("behind", "127.23.1.2"));
@@ -262,7 +262,7 @@ describe("relay mode", () => {
   });
 });
 
-describe("D a peer that rejects heartbeats", () => {
+describe("a peer that rejects heartbeats", () => {
   it("is asked for the others again and again, and never becomes one of them", async () => {
     const b = await node("b", "127.23.1.1");
     const listed = { b: { node_id: "b", host: b.host, port: b.port } };

@@ -62,7 +62,8 @@ echo '[{"id": 1}]'
   write(join(home, ".runpod/config.toml"), '[default]\napikey = "team-home"\n');
   write(join(dir, ".env.local"), "LAMBDA_API_KEY=team-file\n");
   const leader = await deployLeader({
-    ...{ settings, dir },
+    settings,
+    dir,
     // This machine's own commands are out of reach.
     systemPath: system,
     env: {
@@ -74,7 +75,9 @@ echo '[{"id": 1}]'
   });
   const commands = () => fs.readFileSync(log, "utf8").split("\n").filter(Boolean);
   return {
-    ...{ ...leader, dir, system },
+    ...leader,
+    dir,
+    system,
     /** The different calls that have reached a mock. */
     seen: () => [...new Set([...commands(), ...accepted])].sort(),
     async runDaemon() {

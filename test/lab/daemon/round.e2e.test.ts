@@ -10,6 +10,7 @@ import { deployLeader, LEADER } from "./deployedLeader";
 import { fakeSsh, type Node, node, withGpu } from "./nodes";
 import { checkout, cleanUp, getJson, prepareStandIns, type StandIn } from "./standIn";
 import { ensureCommand } from "./venv";
+import { describeUnless } from "../../skip";
 
 prepareStandIns();
 afterEach(cleanUp);
@@ -54,7 +55,9 @@ async function fleet(ringrift: unknown = true, env: Record<string, string> = {})
   const often = { PATH: withGpu(ssh.PATH), RINGRIFT_STANDIN_CLAIM_SECONDS: "0.1" };
   return {
     ...leader,
-    ...{ dir, workerDir, daemon },
+    dir,
+    workerDir,
+    daemon,
     startWorker: (more = {}) => node("b", WORKER, { ...often, ...more }, daemon.at, workerDir),
     playGame() {
       const game = "data/games/synced/b/p2p/square8_2p/first";
@@ -68,7 +71,7 @@ async function fleet(ringrift: unknown = true, env: Record<string, string> = {})
   };
 }
 
-(ensureCommand("rsync") ? describe : describe.skip)("with a worker", () => {
+describeUnless(!ensureCommand("rsync") && "needs rsync")("with a worker", () => {
   it("the daemon gets one training and one evaluation, also after its restart", async () => {
     // Only the product's variable keeps Raft from granting the loop its lock.
     const lab = await fleet(true, { RINGRIFT_STANDIN_ASSUME_INSTALLED: "pysyncobj" });

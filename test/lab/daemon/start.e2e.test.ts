@@ -13,6 +13,7 @@ import {
   prepareStandIns,
 } from "./standIn";
 import { ensureCommand, pythonWithout, REQUIRED } from "./venv";
+import { itUnless } from "../../skip";
 
 prepareStandIns();
 const hasLsof = ensureCommand("lsof");
@@ -57,7 +58,7 @@ describe("the lsof check", () => {
     expect((await healthy("127.20.0.1", port)).node_id).toBe("a");
   });
 
-  const itWithLsof = hasLsof ? it : it.skip;
+  const itWithLsof = itUnless(!hasLsof && "needs lsof");
   itWithLsof("lets a node start where lsof is installed", async () => {
     const port = await freePort();
     const args = nodeFlags("a", "127.20.0.1", port).slice(1);
@@ -104,11 +105,30 @@ describe("flags", () => {
       dir,
       args: [
         ...nodeFlags("a", "127.20.0.1", port),
-        ...["--advertise-host", "192.0.2.7", "--advertise-port", "9999"],
-        ...["--peers", "", "--relay-peers", "", "--ringrift-path", dir, "--auth-token", "t0ken"],
-        ...["--require-auth", "--storage-type", "disk", "--sync-to-disk-interval", "60"],
-        ...["--supervised", "--kill-duplicates", "--force-takeover", "--skip-port-check"],
-        ...["--ignore-supervisor", "--force-supervisor", "--managed-by-master-loop"],
+        "--advertise-host",
+        "192.0.2.7",
+        "--advertise-port",
+        "9999",
+        "--peers",
+        "",
+        "--relay-peers",
+        "",
+        "--ringrift-path",
+        dir,
+        "--auth-token",
+        "t0ken",
+        "--require-auth",
+        "--storage-type",
+        "disk",
+        "--sync-to-disk-interval",
+        "60",
+        "--supervised",
+        "--kill-duplicates",
+        "--force-takeover",
+        "--skip-port-check",
+        "--ignore-supervisor",
+        "--force-supervisor",
+        "--managed-by-master-loop",
         "--training-only",
       ],
     });

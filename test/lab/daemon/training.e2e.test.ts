@@ -8,6 +8,7 @@ import { eventually } from "../../eventually";
 import { fakeSsh, LEADS, type Node, node, withGpu } from "./nodes";
 import { checkout, cleanUp, getJson, prepareStandIns, start } from "./standIn";
 import { ensureCommand } from "./venv";
+import { describeUnless } from "../../skip";
 
 prepareStandIns();
 afterEach(cleanUp);
@@ -131,7 +132,7 @@ it("counts running jobs, and ends them at a clean stop", async () => {
   await eventually(() => !isRunning() || undefined);
 });
 
-(ensureCommand("rsync") ? describe : describe.skip)("training", () => {
+describeUnless(!ensureCommand("rsync") && "needs rsync")("training", () => {
   const MODEL = "models/candidate_hex8_2p.pth";
   const WORK = { work_type: "training", config: { board_type: "hex8", num_players: 2 } };
   const data = randomBytes(4096);

@@ -5,7 +5,7 @@ import { parse } from "yaml";
 import { configRemove, configSet } from "../../../lab/engine/commands/configCommands";
 
 /** Output of the real CLI (3.248) for the same commands, except for quotes. */
-describe("D nested settings", () => {
+describe("nested settings", () => {
   const folder = mkdtempSync(join(tmpdir(), "config-paths-"));
   const file = join(folder, "Pulumi.s1.yaml");
   const options = { cwd: folder, stack: "s1", path: true };
@@ -28,7 +28,8 @@ describe("D nested settings", () => {
     await configSet("p2p:firewall.hosts.h4.allow[0]", "198.51.100.7", options);
     await configSet("p2p:cloudflare.accessOverlap", "false", options);
     const firewall = {
-      ...{ allow: ["192.0.2.0/24"], hosts: { h4: { allow: ["198.51.100.7"] } } },
+      allow: ["192.0.2.0/24"],
+      hosts: { h4: { allow: ["198.51.100.7"] } },
     };
     expect(written()).toEqual({
       "p2p:firewall": firewall,

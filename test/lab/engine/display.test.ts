@@ -372,7 +372,7 @@ describe("diffReport", () => {
   });
 });
 
-describe("D Masker with secrets that begin alike", () => {
+describe("Masker with secrets that begin alike", () => {
   it("masks the longest match, and short secrets too", () => {
     const masker = new Masker();
     for (const text of ["abcdefgh", "abcdefghij", "abcdefghijkl", "abc", "abcd"])

@@ -196,7 +196,7 @@ describe("readPassphrase", () => {
   });
 });
 
-describe("D the stack of a command", () => {
+describe("the stack of a command", () => {
   it("is the named one, else that of the environment, else the selected one", () => {
     const project = readProject(path.join(folder, "Pulumi.yaml"), "name: p\nruntime: nodejs");
     const store = new Store(folder);

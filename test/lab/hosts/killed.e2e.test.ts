@@ -6,16 +6,12 @@ import { join } from "node:path";
 import { downLabs } from "../../../lab/fleet/down";
 import { Lab } from "../../../lab/fleet/lab";
 import { LabDirectory } from "../../../lab/fleet/labDirectory";
-import { machineFacts, whyNoLab } from "../../../lab/fleet/machineCheck";
 import { cleanOrphans } from "../../../lab/fleet/makeLab";
 import { silent } from "../../../lab/fleet/progress";
 import { projectRoot } from "../../../components/projectRoot";
 import { until } from "../../../lab/fleet/until";
 import { pinned, tracesOf, unpin } from "./traces";
-
-const why = whyNoLab(machineFacts());
-const onLab = why === null ? describe : describe.skip;
-const title = why === null ? "a lab that is killed" : `a lab that is killed (skipped here: ${why})`;
+import { onLab } from "../../onLab";
 
 // The first run fills the cache: packages, base root, wheels.
 jest.setTimeout(900_000);
@@ -29,7 +25,7 @@ function parentOf(pid: number): number {
   return Number(stat.slice(stat.lastIndexOf(")") + 2).split(" ")[1]);
 }
 
-onLab(title, () => {
+onLab("a lab that is killed", () => {
   let id: string;
   let namespaces: string[];
 

@@ -133,7 +133,12 @@ fcntl.ioctl(open("/dev/net/tun", "r+b", 0), 0x400454CA, struct.pack("16sH22x", b
   it("reports the state of every host", async () => {
     const look = async () =>
       (await lab.status()).map(({ name, kind, state, sshd, daemon, node, faults }) => [
-        ...[name, kind, state, sshd, daemon, node],
+        name,
+        kind,
+        state,
+        sshd,
+        daemon,
+        node,
         ...faults,
       ]);
     // A daemon that needs more than 3 s to answer is reported as `silent`, which happens on a busy machine.

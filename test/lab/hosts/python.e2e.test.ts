@@ -5,13 +5,10 @@ import * as fs from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Lab } from "../../../lab/fleet/lab";
-import { machineFacts, whyNoLab } from "../../../lab/fleet/machineCheck";
 import { readPython } from "../../../lab/fleet/python";
+import { onLab } from "../../onLab";
 
-const why = whyNoLab(machineFacts());
-const onLab = why === null ? describe : describe.skip;
-
-onLab(`a lab with this machine's Python${why === null ? "" : ` (skipped here: ${why})`}`, () => {
+onLab(`a lab with this machine's Python`, () => {
   const folder = fs.mkdtempSync(join(tmpdir(), "lab-python-"));
   // The colon means something to systemd-nspawn, and only root can enter the parent folder.
   const venv = join(folder, "my env:1");

@@ -5,16 +5,15 @@ import { type AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text as textOf } from "node:stream/consumers";
-import { machineFacts, whyNoLab } from "../../../lab/fleet/machineCheck";
 import { fillMonitoringCache, monitoringArchive } from "../../../lab/fleet/monitoringCache";
 import { silent } from "../../../lab/fleet/progress";
 import { until } from "../../../lab/fleet/until";
 import { renderAlertmanager } from "../../../components/monitoring/alertmanager";
+import { onLab } from "../../onLab";
 
 // The real Alertmanager with the stack's routes, and a fake receiver on loopback for Slack and Discord, whose own handling
 // of messages is not covered. Delays are shortened.
 
-const why = whyNoLab(machineFacts());
 const title = "messages to people";
 jest.setTimeout(3_600_000);
 
@@ -64,145 +63,148 @@ class Chats {
   }
 }
 
-(why === null ? describe : describe.skip)(
-  why === null ? title : `${title} (skipped here: ${why})`,
-  () => {
-    const folder = mkdtempSync(join(tmpdir(), "messages-"));
-    const chats = new Chats();
-    let alertmanager: ChildProcess;
-    let api: string;
+onLab(title, () => {
+  const folder = mkdtempSync(join(tmpdir(), "messages-"));
+  const chats = new Chats();
+  let alertmanager: ChildProcess;
+  let api: string;
 
-    const listen = (server: Server) =>
-      new Promise<number>((resolve) => {
-        server.listen(0, "127.0.0.1", () => resolve((server.address() as AddressInfo).port));
-      });
-
-    /** Sends alerts as Prometheus does. @param seconds until they end; negative: since they ended */
-    const tell = async (
-      name: string,
-      hosts: readonly string[],
-      seconds = 3600,
-      provider = "vast",
-    ) => {
-      const alerts = hosts.map((node) => ({
-        labels: { alertname: name, provider, node, severity: "warning", scope: "node" },
-        annotations: {
-          summary: "no monitor reaches the host",
-          runbook_url: "https://example.com/r",
-        },
-        // For a resolved alert, Alertmanager keeps the original start time.
-        ...(seconds > 0 ? { startsAt: new Date().toISOString() } : {}),
-        endsAt: new Date(Date.now() + seconds * 1000).toISOString(),
-      }));
-      const body = JSON.stringify(alerts);
-      const headers = { "content-type": "application/json" };
-      const answer = await fetch(`${api}/api/v2/alerts`, { method: "POST", headers, body });
-      expect(answer.status).toBe(200);
-    };
-    const heard = (chat: Chat, wanted: string) =>
-      until(() => chats.titles(chat).includes(wanted), 60_000, 100);
-
-    beforeAll(async () => {
-      const cache = await fillMonitoringCache(silent);
-      const archive = monitoringArchive(cache, "alertmanager");
-      expect(spawnSync("tar", ["-xzf", archive.path, "-C", folder]).status).toBe(0);
-      const port = await listen(chats.server);
-      for (const chat of ["slack", "discord"])
-        writeFileSync(join(folder, `${chat}-webhook`), `http://127.0.0.1:${port}/${chat}\n`);
-      writeFileSync(
-        join(folder, "messages.tmpl"),
-        readFileSync("components/monitoring/messages.tmpl", "utf8"),
-      );
-      const rendered = renderAlertmanager({
-        ...{ slack: true, discord: true, watchdog: false, paired: true, receiver: {} },
-        templates: "messages.tmpl",
-      });
-      const config = Object.entries(WAITS).reduce(
-        (text, [key, wait]) => text.replace(new RegExp(`^(  ${key}: ).*$`, "m"), `$1${wait}`),
-        rendered.replaceAll("/etc/ringrift/", `${folder}/`),
-      );
-      writeFileSync(join(folder, "alertmanager.yml"), config);
-      const free = createServer();
-      const own = await listen(free);
-      await new Promise((resolve) => free.close(resolve));
-      api = `http://127.0.0.1:${own}`;
-      const args = [
-        ...["--config.file=alertmanager.yml", `--storage.path=${folder}/data`],
-        ...[`--web.listen-address=127.0.0.1:${own}`, "--cluster.listen-address="],
-      ];
-      // Templates that Debian's version reads from disk, mounted for this process only.
-      const share = 'mount --bind "$0" /usr/share && exec "$@"';
-      const inside = ["--mount", "sh", "-c", share, join(cache, "share")];
-      const program = join(folder, archive.folder, "alertmanager");
-      alertmanager = spawn("unshare", [...inside, program, ...args], {
-        cwd: folder,
-        stdio: "ignore",
-      });
-      const isReady = () =>
-        fetch(`${api}/-/ready`).then(
-          ({ ok }) => ok,
-          () => false,
-        );
-      expect(await until(isReady, 60_000, 200)).toBe(true);
+  const listen = (server: Server) =>
+    new Promise<number>((resolve) => {
+      server.listen(0, "127.0.0.1", () => resolve((server.address() as AddressInfo).port));
     });
 
-    afterAll(async () => {
-      alertmanager?.kill("SIGKILL");
-      chats.server.closeAllConnections();
-      await new Promise((resolve) => chats.server.close(resolve));
-      rmSync(folder, { recursive: true, force: true });
-    });
-
-    it("are one for twenty hosts of a provider, and one when they recover, with the duration", async () => {
-      const hosts = Array.from({ length: 20 }, (_, index) => `v${index + 10}`);
-      await tell("NodeDown", hosts);
-      for (const chat of ["/slack", "/discord"] as const)
-        expect([chat, await heard(chat, "20 × NodeDown at vast")]).toEqual([chat, true]);
-      await tell("NodeDown", hosts, -1);
-      for (const chat of ["/slack", "/discord"] as const)
-        expect([chat, await heard(chat, "OK: NodeDown at vast")]).toEqual([chat, true]);
-      const [first, last] = chats.accepted.filter(({ chat }) => chat === "/slack");
-      const lines = hosts.slice(0, 15).map((host) => `• ${host}: no monitor reaches the host`);
-      expect(first?.text).toBe([...lines, "20 in all", "https://example.com/r"].join("\n"));
-      expect(chats.accepted.find(({ chat }) => chat === "/discord")?.text).toBe(
-        ["```", ...lines, "20 in all", "```", "https://example.com/r"].join("\n"),
-      );
-      expect(last?.text).toMatch(/^✓ v10: no monitor reaches the host, over after \d+s\n/);
-      expect(chats.accepted).toHaveLength(4);
-    });
-
-    it("do not mention a provider's hosts while all of it is down", async () => {
-      await tell("ProviderDown", [""], 3600, "aws");
-      await tell("NodeDown", ["a1", "a2", "a3"], 3600, "aws");
-      expect(await heard("/slack", "1 × ProviderDown at aws")).toBe(true);
-      await tell("NodeDown", ["h1"], 3600, "hetzner");
-      expect(await heard("/slack", "1 × NodeDown at hetzner")).toBe(true);
-      expect(chats.titles("/slack")).not.toContainEqual(expect.stringContaining("NodeDown at aws"));
-    });
-
-    it.each([429, 500, "never"] as const)(
-      "reach the other chat while one answers %s, and that one later",
-      async (answer) => {
-        chats.answers.set("/slack", answer);
-        const provider = `answers-${answer}`;
-        const wanted = `1 × DiskNearlyFull at ${provider}`;
-        await tell("DiskNearlyFull", ["h1"], 3600, provider);
-        expect(await heard("/discord", wanted)).toBe(true);
-        expect(await until(() => chats.refused.length > 0, 60_000, 100)).toBe(true);
-        expect(chats.titles("/slack")).not.toContain(wanted);
-        chats.answers.delete("/slack");
-        expect(await heard("/slack", wanted)).toBe(true);
-        chats.refused.length = 0;
+  /** Sends alerts as Prometheus does. @param seconds until they end; negative: since they ended */
+  const tell = async (
+    name: string,
+    hosts: readonly string[],
+    seconds = 3600,
+    provider = "vast",
+  ) => {
+    const alerts = hosts.map((node) => ({
+      labels: { alertname: name, provider, node, severity: "warning", scope: "node" },
+      annotations: {
+        summary: "no monitor reaches the host",
+        runbook_url: "https://example.com/r",
       },
-    );
+      // For a resolved alert, Alertmanager keeps the original start time.
+      ...(seconds > 0 ? { startsAt: new Date().toISOString() } : {}),
+      endsAt: new Date(Date.now() + seconds * 1000).toISOString(),
+    }));
+    const body = JSON.stringify(alerts);
+    const headers = { "content-type": "application/json" };
+    const answer = await fetch(`${api}/api/v2/alerts`, { method: "POST", headers, body });
+    expect(answer.status).toBe(200);
+  };
+  const heard = (chat: Chat, wanted: string) =>
+    until(() => chats.titles(chat).includes(wanted), 60_000, 100);
 
-    it("are held back while the other monitor sends", async () => {
-      await tell("StandBy", ["h1"], 15, "hetzner");
-      const from = Date.now();
-      await tell("ClockOff", ["h2"], 3600, "hetzner");
-      expect(await heard("/slack", "1 × ClockOff at hetzner")).toBe(true);
-      expect(Date.now() - from).toBeGreaterThan(14_000);
-      expect(chats.titles("/slack")).not.toContainEqual(expect.stringContaining("StandBy"));
+  beforeAll(async () => {
+    const cache = await fillMonitoringCache(silent);
+    const archive = monitoringArchive(cache, "alertmanager");
+    expect(spawnSync("tar", ["-xzf", archive.path, "-C", folder]).status).toBe(0);
+    const port = await listen(chats.server);
+    for (const chat of ["slack", "discord"])
+      writeFileSync(join(folder, `${chat}-webhook`), `http://127.0.0.1:${port}/${chat}\n`);
+    writeFileSync(
+      join(folder, "messages.tmpl"),
+      readFileSync("components/monitoring/messages.tmpl", "utf8"),
+    );
+    const rendered = renderAlertmanager({
+      slack: true,
+      discord: true,
+      watchdog: false,
+      paired: true,
+      receiver: {},
+      templates: "messages.tmpl",
     });
-  },
-);
+    const config = Object.entries(WAITS).reduce(
+      (text, [key, wait]) => text.replace(new RegExp(`^(  ${key}: ).*$`, "m"), `$1${wait}`),
+      rendered.replaceAll("/etc/ringrift/", `${folder}/`),
+    );
+    writeFileSync(join(folder, "alertmanager.yml"), config);
+    const free = createServer();
+    const own = await listen(free);
+    await new Promise((resolve) => free.close(resolve));
+    api = `http://127.0.0.1:${own}`;
+    const args = [
+      "--config.file=alertmanager.yml",
+      `--storage.path=${folder}/data`,
+      `--web.listen-address=127.0.0.1:${own}`,
+      "--cluster.listen-address=",
+    ];
+    // Templates that Debian's version reads from disk, mounted for this process only.
+    const share = 'mount --bind "$0" /usr/share && exec "$@"';
+    const inside = ["--mount", "sh", "-c", share, join(cache, "share")];
+    const program = join(folder, archive.folder, "alertmanager");
+    alertmanager = spawn("unshare", [...inside, program, ...args], {
+      cwd: folder,
+      stdio: "ignore",
+    });
+    const isReady = () =>
+      fetch(`${api}/-/ready`).then(
+        ({ ok }) => ok,
+        () => false,
+      );
+    expect(await until(isReady, 60_000, 200)).toBe(true);
+  });
+
+  afterAll(async () => {
+    alertmanager?.kill("SIGKILL");
+    chats.server.closeAllConnections();
+    await new Promise((resolve) => chats.server.close(resolve));
+    rmSync(folder, { recursive: true, force: true });
+  });
+
+  it("are one for twenty hosts of a provider, and one when they recover, with the duration", async () => {
+    const hosts = Array.from({ length: 20 }, (_, index) => `v${index + 10}`);
+    await tell("NodeDown", hosts);
+    for (const chat of ["/slack", "/discord"] as const)
+      expect([chat, await heard(chat, "20 × NodeDown at vast")]).toEqual([chat, true]);
+    await tell("NodeDown", hosts, -1);
+    for (const chat of ["/slack", "/discord"] as const)
+      expect([chat, await heard(chat, "OK: NodeDown at vast")]).toEqual([chat, true]);
+    const [first, last] = chats.accepted.filter(({ chat }) => chat === "/slack");
+    const lines = hosts.slice(0, 15).map((host) => `• ${host}: no monitor reaches the host`);
+    expect(first?.text).toBe([...lines, "20 in all", "https://example.com/r"].join("\n"));
+    expect(chats.accepted.find(({ chat }) => chat === "/discord")?.text).toBe(
+      ["```", ...lines, "20 in all", "```", "https://example.com/r"].join("\n"),
+    );
+    expect(last?.text).toMatch(/^✓ v10: no monitor reaches the host, over after \d+s\n/);
+    expect(chats.accepted).toHaveLength(4);
+  });
+
+  it("do not mention a provider's hosts while all of it is down", async () => {
+    await tell("ProviderDown", [""], 3600, "aws");
+    await tell("NodeDown", ["a1", "a2", "a3"], 3600, "aws");
+    expect(await heard("/slack", "1 × ProviderDown at aws")).toBe(true);
+    await tell("NodeDown", ["h1"], 3600, "hetzner");
+    expect(await heard("/slack", "1 × NodeDown at hetzner")).toBe(true);
+    expect(chats.titles("/slack")).not.toContainEqual(expect.stringContaining("NodeDown at aws"));
+  });
+
+  it.each([429, 500, "never"] as const)(
+    "reach the other chat while one answers %s, and that one later",
+    async (answer) => {
+      chats.answers.set("/slack", answer);
+      const provider = `answers-${answer}`;
+      const wanted = `1 × DiskNearlyFull at ${provider}`;
+      await tell("DiskNearlyFull", ["h1"], 3600, provider);
+      expect(await heard("/discord", wanted)).toBe(true);
+      expect(await until(() => chats.refused.length > 0, 60_000, 100)).toBe(true);
+      expect(chats.titles("/slack")).not.toContain(wanted);
+      chats.answers.delete("/slack");
+      expect(await heard("/slack", wanted)).toBe(true);
+      chats.refused.length = 0;
+    },
+  );
+
+  it("are held back while the other monitor sends", async () => {
+    await tell("StandBy", ["h1"], 15, "hetzner");
+    const from = Date.now();
+    await tell("ClockOff", ["h2"], 3600, "hetzner");
+    expect(await heard("/slack", "1 × ClockOff at hetzner")).toBe(true);
+    expect(Date.now() - from).toBeGreaterThan(14_000);
+    expect(chats.titles("/slack")).not.toContainEqual(expect.stringContaining("StandBy"));
+  });
+});

@@ -37,12 +37,21 @@ const EARLIER = [
 const PLAYED_EARLIER = note("played", { round: 1, sha256: OLD });
 const before: HostView = {
   ...NO_VIEW,
-  ...{ leader: "hub", runsLoop: true, games: ["g1"], dataBytes: 1e6, jobs: EARLIER },
+  leader: "hub",
+  runsLoop: true,
+  games: ["g1"],
+  dataBytes: 1e6,
+  jobs: EARLIER,
   models: { [CHAMPION]: OLD, [CANDIDATE]: OLD },
 };
 const round: Round = {
-  ...{ number: 2, config: "hex8_2p", leader: "hub", trainer: "gpu", before },
-  ...{ dataBytes: 1_020_001, candidate: NEW },
+  number: 2,
+  config: "hex8_2p",
+  leader: "hub",
+  trainer: "gpu",
+  before,
+  dataBytes: 1_020_001,
+  candidate: NEW,
 };
 
 type Changes = Partial<Record<"hub" | "gpu" | "cpu", Partial<HostView>>>;
@@ -159,13 +168,11 @@ it("prints the verdict, a line for each link, the edits and what was made small"
     consequence: "Bad.",
   } as const;
   const text = renderRehearsal({
-    ...{
-      ok: false,
-      checkout: "/team",
-      seconds: 600,
-      hasOldPatch: false,
-      smaller: ["Eight games."],
-    },
+    ok: false,
+    checkout: "/team",
+    seconds: 600,
+    hasOldPatch: false,
+    smaller: ["Eight games."],
     links: [
       { ...link, link: "candidate", state: "ok", text: "it is there" },
       { ...link, link: "evaluation", state: "failed", text: "none came", faults: ["wrong-file"] },

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { NEEDED, presentGo } from "../../../lab/fleet/goToolchain";
 import { projectRoot } from "../../../components/projectRoot";
 import { run, type RunResult } from "../../../lab/fleet/run";
+import { describeUnless } from "../../skip";
 
 const go = presentGo();
 const title = "programs of the lab in Go";
@@ -22,50 +23,47 @@ it("fetches Go from its makers for a machine that has none", async () => {
   expect(stdout).toContain(`go version go${NEEDED} linux/`);
 });
 
-(go === null ? describe.skip : describe)(
-  go === null ? `${title} (skipped here: there is no Go 1.26.5 or newer)` : title,
-  () => {
-    // With the same options as lab/scripts/lab-tailnet.sh, to reuse its build cache.
-    const script = readFileSync(join(projectRoot(), "lab", "scripts", "lab-tailnet.sh"), "utf8");
-    const omitted = /^omit="([^"]+)"/m.exec(script)?.[1]?.split(/\s+/) ?? [];
-    const tags = omitted.map((feature) => `ts_omit_${feature}`).join();
-    const env = {
-      ...process.env,
-      GOTOOLCHAIN: "local",
-      GOFLAGS: `-mod=readonly -trimpath -tags=${tags}`,
-      CGO_ENABLED: "0",
-      GOWORK: "off",
-    };
-    const inModule = (...argv: string[]): Promise<RunResult> =>
-      run([go ?? "", ...argv], { cwd: `${projectRoot()}/lab/tailnet`, env });
+describeUnless(go === null && "there is no Go 1.26.5 or newer")(title, () => {
+  // With the same options as lab/scripts/lab-tailnet.sh, to reuse its build cache.
+  const script = readFileSync(join(projectRoot(), "lab", "scripts", "lab-tailnet.sh"), "utf8");
+  const omitted = /^omit="([^"]+)"/m.exec(script)?.[1]?.split(/\s+/) ?? [];
+  const tags = omitted.map((feature) => `ts_omit_${feature}`).join();
+  const env = {
+    ...process.env,
+    GOTOOLCHAIN: "local",
+    GOFLAGS: `-mod=readonly -trimpath -tags=${tags}`,
+    CGO_ENABLED: "0",
+    GOWORK: "off",
+  };
+  const inModule = (...argv: string[]): Promise<RunResult> =>
+    run([go ?? "", ...argv], { cwd: `${projectRoot()}/lab/tailnet`, env });
 
-    it("passes its own tests", async () => {
-      const { code, stdout, stderr } = await inModule("test", "-vet=off", "./...");
-      expect([code, code === 0 ? "" : stdout + stderr]).toEqual([0, ""]);
-    });
+  it("passes its own tests", async () => {
+    const { code, stdout, stderr } = await inModule("test", "-vet=off", "./...");
+    expect([code, code === 0 ? "" : stdout + stderr]).toEqual([0, ""]);
+  });
 
-    it("does not contain code that no server uses", () => {
-      expect(omitted.slice(0, 2)).toEqual(["acme", "aws"]);
-    });
+  it("does not contain code that no server uses", () => {
+    expect(omitted.slice(0, 2)).toEqual(["acme", "aws"]);
+  });
 
-    it("satisfies go vet", async () => {
-      const { code, stderr } = await inModule("vet", "./...");
-      expect([code, code === 0 ? "" : stderr]).toEqual([0, ""]);
-    });
+  it("satisfies go vet", async () => {
+    const { code, stderr } = await inModule("vet", "./...");
+    expect([code, code === 0 ? "" : stderr]).toEqual([0, ""]);
+  });
 
-    it("has no mistakes in the language host of a built Pulumi CLI", async () => {
-      const options = { cwd: `${projectRoot()}/lab/pulumi/host`, env };
-      const { code, stderr } = await run([go ?? "", "vet", "."], options);
-      expect([code, code === 0 ? "" : stderr]).toEqual([0, ""]);
-    });
+  it("has no mistakes in the language host of a built Pulumi CLI", async () => {
+    const options = { cwd: `${projectRoot()}/lab/pulumi/host`, env };
+    const { code, stderr } = await run([go ?? "", "vet", "."], options);
+    expect([code, code === 0 ? "" : stderr]).toEqual([0, ""]);
+  });
 
-    it("lists its modules without URLs, and is formatted", async () => {
-      const { stdout } = await inModule("mod", "verify");
-      expect(stdout).toBe("all modules verified\n");
-      const gofmt = (go ?? "").replace(/go$/, "gofmt");
-      const folders = ["tailnet", "pulumi/host"].map((name) => `${projectRoot()}/lab/${name}`);
-      const { stdout: unformatted } = await run([gofmt, "-l", ...folders]);
-      expect(unformatted).toBe("");
-    });
-  },
-);
+  it("lists its modules without URLs, and is formatted", async () => {
+    const { stdout } = await inModule("mod", "verify");
+    expect(stdout).toBe("all modules verified\n");
+    const gofmt = (go ?? "").replace(/go$/, "gofmt");
+    const folders = ["tailnet", "pulumi/host"].map((name) => `${projectRoot()}/lab/${name}`);
+    const { stdout: unformatted } = await run([gofmt, "-l", ...folders]);
+    expect(unformatted).toBe("");
+  });
+});

@@ -6,12 +6,11 @@ import { MIRROR } from "../../../lab/fleet/network";
 import { TAILNET_URL, tailnetSettings } from "../../../lab/fleet/tailnet";
 import { until } from "../../../lab/fleet/until";
 import { pinned, tracesOf, unpin } from "../hosts/traces";
+import { describeUnless } from "../../skip";
 
 // lab/README.md lists what is not covered: the control server is the lab's own, and only the nodes are real.
 
 const why = whyNoLab(machineFacts());
-const onLab = why === null ? describe : describe.skip;
-const title = "a lab with a tailnet";
 
 // The first run fills the cache, including a compiler.
 jest.setTimeout(1_200_000);
@@ -44,7 +43,7 @@ interface KeyWish {
   readonly expirySeconds?: number;
 }
 
-onLab(why === null ? title : `${title} (skipped here: ${why})`, () => {
+describeUnless(why)("a lab with a tailnet", () => {
   let lab: Lab;
   let namespaces: string[];
 

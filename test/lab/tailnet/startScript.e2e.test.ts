@@ -6,13 +6,14 @@ import { fillTailnetCache, labTailscaleVersion } from "../../../lab/fleet/tailne
 import { until } from "../../../lab/fleet/until";
 import { renderStartScript, STARTS } from "../../../components/rentals/startScript";
 import { Box } from "../../components/host/box";
+import { describeUnless } from "../../skip";
 
 const URL = "http://127.0.0.1:8081";
 const API_KEY = "tskey-api-1";
 const obstacle = Box.obstacle();
 
 /** The real tailscale, in an empty container without access to other networks. */
-(obstacle === null ? describe : describe.skip)("the start script of a rented container", () => {
+describeUnless(obstacle)("the start script of a rented container", () => {
   let box: Box;
   let script: string;
 
@@ -23,14 +24,22 @@ const obstacle = Box.obstacle();
     const stable = join(cache.mirror, "stable");
     const sum = readFileSync(join(stable, `${archive}.sha256`), "utf8").slice(0, 64);
     script = renderStartScript("vast", {
-      ...{ version, sha256: { x86_64: sum, aarch64: sum } },
-      ...{ mirror: "http://127.0.0.1:8082", loginServer: URL },
+      version,
+      sha256: { x86_64: sum, aarch64: sum },
+      mirror: "http://127.0.0.1:8082",
+      loginServer: URL,
     });
     box = await Box.create();
     const config = {
-      ...{ listen: "127.0.0.1:8081", url: URL, derpListen: "127.0.0.1:8443" },
-      ...{ stunListen: "127.0.0.1:3478", tailnet: "lab.example", domain: "lab.ts.net" },
-      ...{ user: "operator@lab.example", apiKeys: [API_KEY], oauthClients: [] },
+      listen: "127.0.0.1:8081",
+      url: URL,
+      derpListen: "127.0.0.1:8443",
+      stunListen: "127.0.0.1:3478",
+      tailnet: "lab.example",
+      domain: "lab.ts.net",
+      user: "operator@lab.example",
+      apiKeys: [API_KEY],
+      oauthClients: [],
     };
     box.sh("cat > /run/config.json", JSON.stringify(config));
     // tailscaled stays idle if there is only a loopback interface.
@@ -110,7 +119,9 @@ const obstacle = Box.obstacle();
 
   it("is within Vast.ai's limit, and one shell word as a start command of RunPod", () => {
     const options = {
-      ...{ version: "1.102.2", mirror: null, loginServer: null },
+      version: "1.102.2",
+      mirror: null,
+      loginServer: null,
       sha256: { x86_64: "a".repeat(64), aarch64: "b".repeat(64) },
     };
     expect(renderStartScript("vast", options).length).toBeLessThanOrEqual(STARTS.vast.limit);

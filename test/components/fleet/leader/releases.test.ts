@@ -31,7 +31,8 @@ function releaseWith(leader: string, variant: Variant = {}): ActivatePresent {
   const { setting = "old", forwarded = false, services = {}, spared = false } = variant;
   const coordinator = leader === "h4";
   const host = planOf({
-    ...{ coordinator, forwarded },
+    coordinator,
+    forwarded,
     environment: { SETTING: setting, RINGRIFT_IS_COORDINATOR: String(coordinator) },
     nodeConf: {
       COORDINATOR_URL: `http://${leader}:8770`,

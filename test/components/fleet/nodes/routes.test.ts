@@ -43,8 +43,12 @@ describe("the output p2pDiscovery", () => {
       entry: ["h1"],
       nodes: {
         h1: {
-          ...{ number: 1, loopback: "127.64.0.1", tailscale_ip: "100.64.0.1" },
-          ...{ p2p_url: "https://h1.example.com", direct: "192.0.2.1", direct_port: null },
+          number: 1,
+          loopback: "127.64.0.1",
+          tailscale_ip: "100.64.0.1",
+          p2p_url: "https://h1.example.com",
+          direct: "192.0.2.1",
+          direct_port: null,
           methods: ["direct", "cloudflare"],
           paths: [
             { path: "direct", address: "192.0.2.1:8779" },
@@ -52,16 +56,25 @@ describe("the output p2pDiscovery", () => {
           ],
         },
         h2: {
-          ...{ number: 2, loopback: "127.64.0.2", tailscale_ip: "fd7a:115c:a1e0::2" },
-          ...{ p2p_url: null, direct: "2001:db8::2", direct_port: null, methods: null },
+          number: 2,
+          loopback: "127.64.0.2",
+          tailscale_ip: "fd7a:115c:a1e0::2",
+          p2p_url: null,
+          direct: "2001:db8::2",
+          direct_port: null,
+          methods: null,
           paths: [
             { path: "tailscale", address: "[fd7a:115c:a1e0::2]:8779" },
             { path: "direct", address: "[2001:db8::2]:8779" },
           ],
         },
         c1: {
-          ...{ number: 3, loopback: "127.64.0.3", tailscale_ip: null },
-          ...{ p2p_url: "https://c1.example.com", direct: "203.0.113.7", direct_port: 30779 },
+          number: 3,
+          loopback: "127.64.0.3",
+          tailscale_ip: null,
+          p2p_url: "https://c1.example.com",
+          direct: "203.0.113.7",
+          direct_port: 30779,
           methods: null,
           paths: [
             { path: "cloudflare", address: "https://c1.example.com" },
@@ -70,13 +83,24 @@ describe("the output p2pDiscovery", () => {
         },
         // Accepts no incoming connections, whatever its provider maps.
         c2: {
-          ...{ number: 4, loopback: "127.64.0.4", tailscale_ip: null, p2p_url: null },
-          ...{ direct: null, direct_port: null, methods: null, paths: [] },
+          number: 4,
+          loopback: "127.64.0.4",
+          tailscale_ip: null,
+          p2p_url: null,
+          direct: null,
+          direct_port: null,
+          methods: null,
+          paths: [],
         },
         // A mapped port is useless without its host.
         c3: {
-          ...{ number: 5, loopback: "127.64.0.5", tailscale_ip: null, p2p_url: null },
-          ...{ direct: null, direct_port: null, methods: null },
+          number: 5,
+          loopback: "127.64.0.5",
+          tailscale_ip: null,
+          p2p_url: null,
+          direct: null,
+          direct_port: null,
+          methods: null,
           paths: [{ path: "tailscale", address: "100.64.0.33:8779" }],
         },
       },

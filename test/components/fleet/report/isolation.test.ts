@@ -38,7 +38,12 @@ describe("isolatedNodes", () => {
 
 describe("withIsolated", () => {
   const outcome = (host: string, kind: Outcome["kind"]): Outcome => ({
-    ...{ host, kind, provider: "vast", role: "worker", detail: "", notes: [] },
+    host,
+    kind,
+    provider: "vast",
+    role: "worker",
+    detail: "",
+    notes: [],
   });
   const none = { maxUnreachable: 0, maxFailed: 0 };
 

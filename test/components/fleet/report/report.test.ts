@@ -207,7 +207,10 @@ To try again:
       Array.from({ length: count }, (_, index): Outcome => {
         const host = `gpu-${index + 10}`;
         return {
-          ...{ host, provider: "vast", role: "worker", kind: "blocked" },
+          host,
+          provider: "vast",
+          role: "worker",
+          kind: "blocked",
           detail: `port 8770: blocked by old.service, pid ${1000 + index} (p2p.py --node-id ${host})`,
           notes: [`competes: process ${index}`],
         };
@@ -215,7 +218,9 @@ To try again:
     const said = (count: number) =>
       renderText(
         makeRecap({
-          ...{ ...input, outcomes: every(count), previous: {} },
+          ...input,
+          outcomes: every(count),
+          previous: {},
           debts: Object.fromEntries(
             Array.from({ length: count }, (_, index) => [
               `gpu-${index + 10}`,

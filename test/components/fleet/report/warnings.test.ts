@@ -15,13 +15,18 @@ const specs = (listen: string, firewall: FirewallSpec | null) => {
 const told = (changes: Partial<NonNullable<Facts["firewall"]>>): Facts => {
   const { prepare, activate } = specs("0.0.0.0", FIREWALL);
   const firewall = {
-    ...{ able: true, backend: "nft" as const, state: "intact" as const, digest: null },
-    ...{ boot: true, edits: null, managers: [] },
+    able: true,
+    backend: "nft" as const,
+    state: "intact" as const,
+    digest: null,
+    boot: true,
+    edits: null,
+    managers: [],
   };
   return factsInOrder(prepare, activate, { firewall: { ...firewall, ...changes } });
 };
 
-describe("D a daemon that others can reach", () => {
+describe("a daemon that others can reach", () => {
   const unable = told({ able: false, backend: null, state: "absent" });
 
   it("is reported when the host may lack the rules that the plan relies on", () => {
@@ -39,7 +44,7 @@ describe("D a daemon that others can reach", () => {
   });
 });
 
-describe("D the warning before a first join", () => {
+describe("the warning before a first join", () => {
   const drift = [{ what: "tailnet hostname", want: "h4", is: "mine" }];
   const decision = { kind: "needed" as const, drift, nonce: "n" };
   const warned = (ours: boolean) => {

@@ -15,16 +15,14 @@ import { factsInOrder } from "../../../../lab/simulation/factsInOrder";
 import { planOf } from "../../host/plans";
 
 const PATHS: NonNullable<Facts["paths"]> = {
-  ...{
-    watched: {},
-    cutOff: [],
-    waiting: [],
-    mistake: null,
-    troubles: [],
-    error: null,
-    lendsToken: true,
-    relays: {},
-  },
+  watched: {},
+  cutOff: [],
+  waiting: [],
+  mistake: null,
+  troubles: [],
+  error: null,
+  lendsToken: true,
+  relays: {},
 };
 const BEHIND = { listening: [{ address: "127.0.0.1", port: 8770 }], paths: PATHS };
 
@@ -73,7 +71,7 @@ describe("the fleet's token", () => {
   });
 });
 
-describe("D what a host has of the cluster token", () => {
+describe("what a host has of the cluster token", () => {
   it("counts a forwarder only when no path bypasses it, before and after the run", () => {
     expect(holderOf("127.0.0.1", BEHIND)?.addsToken).toBe(true);
     expect(holderOf("0.0.0.0", BEHIND)?.addsToken).toBe(false);
@@ -91,7 +89,10 @@ describe("D what a host has of the cluster token", () => {
 
   it("can be written where the run can log in, unless the host is outside p2p:limit", () => {
     expect(holderOf("127.0.0.1", null)).toEqual({
-      ...{ name: "h4", canHave: false, requires: undefined, addsToken: false },
+      name: "h4",
+      canHave: false,
+      requires: undefined,
+      addsToken: false,
     });
     expect(holderOf("127.0.0.1", BEHIND)?.canHave).toBe(true);
     expect(holderOf("127.0.0.1", BEHIND, ["other"])?.canHave).toBe(false);
@@ -100,9 +101,12 @@ describe("D what a host has of the cluster token", () => {
   });
 });
 
-describe("D the warning about a switch of the token", () => {
+describe("the warning about a switch of the token", () => {
   const host = (name: string, addsToken: boolean, canHave = true) => ({
-    ...{ name, canHave, requires: "old", addsToken },
+    name,
+    canHave,
+    requires: "old",
+    addsToken,
   });
   const on = { paths: {} as never };
 

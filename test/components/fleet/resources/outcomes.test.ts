@@ -17,18 +17,24 @@ describe("the notes on a host", () => {
   const decision = { kind: "in-order" } as const;
   const step = { spec: renderAbsent("h1"), decision };
   const task: Task = {
-    ...{ name: "h1", connection: CONNECTION, isVoter: false, facts: undefined },
-    ...{ prepare: step, secrets: undefined, activate: step, contents: new Map(), warnings: [] },
+    name: "h1",
+    connection: CONNECTION,
+    isVoter: false,
+    facts: undefined,
+    prepare: step,
+    secrets: undefined,
+    activate: step,
+    contents: new Map(),
+    warnings: [],
   };
   const notes = (secrets: CommandResult) => {
     const waits = ["cloudflared waits for /etc/ringrift/tunnel-token", "competes: unit p2p"];
     const result: TaskResult = {
-      ...{
-        prepare: ended("prepare", { notes: waits, untilSecrets: [0] }),
-        secrets,
-        activateDecision: decision,
-      },
-      ...{ join: { kind: "not run" }, activate: { kind: "not run" } },
+      prepare: ended("prepare", { notes: waits, untilSecrets: [0] }),
+      secrets,
+      activateDecision: decision,
+      join: { kind: "not run" },
+      activate: { kind: "not run" },
     };
     const plan = { hosts: new Map([["h1", planOf({ name: "h1" })]]) } as unknown as FleetPlan;
     const tasks = new Map([["h1", task]]);

@@ -123,8 +123,13 @@ describe("the state of one host of 500", () => {
     parts: (host, facts) => [
       tailnetPart(host, facts, tool),
       tunnelPart({
-        ...{ ...tool, protocol: "http2", user: host.connection.user, container: host.container },
-        ...{ token: TUNNEL_SECRET, entryToken: TUNNEL_SECRET, accessToken: TUNNEL_SECRET },
+        ...tool,
+        protocol: "http2",
+        user: host.connection.user,
+        container: host.container,
+        token: TUNNEL_SECRET,
+        entryToken: TUNNEL_SECRET,
+        accessToken: TUNNEL_SECRET,
       }),
     ],
     join: ({ name }) => ({ node: name, hostname: name, tags: TAGS, ...ANY_SERVER }),

@@ -22,9 +22,15 @@ const decision = {
 const NOT_RUN = { kind: "not run" } as const;
 
 const task = (facts: Partial<Facts> = {}): Task => ({
-  ...{ name: "h1", connection: CONNECTION, isVoter: true, secrets: undefined },
-  ...{ prepare: { spec: prepare, decision }, activate: { spec: activate, decision } },
-  ...{ facts: { ...sound, ...facts }, contents: new Map(), warnings: [] },
+  name: "h1",
+  connection: CONNECTION,
+  isVoter: true,
+  secrets: undefined,
+  prepare: { spec: prepare, decision },
+  activate: { spec: activate, decision },
+  facts: { ...sound, ...facts },
+  contents: new Map(),
+  warnings: [],
 });
 
 function endOf(host: Task, activate: CommandResult = NOT_RUN) {
@@ -69,7 +75,11 @@ it("warns of a release that has failed before", () => {
 
 describe("the voters that are alive", () => {
   const voters = (name: string) => ({
-    ...{ declared: [name], effective: [name], rejected: [], quorum: 1, margin: 0 },
+    declared: [name],
+    effective: [name],
+    rejected: [],
+    quorum: 1,
+    margin: 0,
   });
   const failed = (more: Partial<Verdict>): CommandResult => ({
     kind: "verdict",

@@ -2,17 +2,28 @@ import fc from "fast-check";
 import { orderRestarts, type Restart } from "../../../../components/fleet/rollout/waves";
 
 const worker = (name: string, isAlive = true): Restart => ({
-  ...{ name, isVoter: false, isAlive, keepsRunning: false },
+  name,
+  isVoter: false,
+  isAlive,
+  keepsRunning: false,
 });
 const voter = (name: string, isAlive: boolean, keepsRunning = false): Restart => ({
-  ...{ name, isVoter: true, isAlive, keepsRunning },
+  name,
+  isVoter: true,
+  isAlive,
+  keepsRunning,
 });
 
 describe("orderRestarts", () => {
   it("starts stopped daemons together, and restarts live voters and workers separately", () => {
     const hosts = [
-      ...[worker("w3"), voter("v2", true), worker("w1", false), voter("v1", true)],
-      ...[voter("v9", false), worker("w2"), voter("v3", true, true)],
+      worker("w3"),
+      voter("v2", true),
+      worker("w1", false),
+      voter("v1", true),
+      voter("v9", false),
+      worker("w2"),
+      voter("v3", true, true),
     ];
     expect(orderRestarts(hosts)).toEqual({
       starting: ["v9", "w1"],

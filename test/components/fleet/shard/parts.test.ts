@@ -64,8 +64,11 @@ describe("stacksOfHosts", () => {
     const stacks = { b: ["gpu-1*"], a: ["gpu-12"], c: [] };
     const placed = place(["gpu-1", "gpu-12", "gpu-2"], stacks);
     expect(Object.fromEntries(placed)).toEqual({
-      ...{ v1: "prod", v2: "prod" },
-      ...{ "gpu-1": "b", "gpu-12": "a", "gpu-2": "c" },
+      v1: "prod",
+      v2: "prod",
+      "gpu-1": "b",
+      "gpu-12": "a",
+      "gpu-2": "c",
     });
   });
 
@@ -99,7 +102,7 @@ describe("partOf", () => {
   });
 });
 
-describe("D the report on a division", () => {
+describe("the report on a division", () => {
   it("counts every stack's hosts, also of a stack without any", () => {
     const { part, ...told } = divisionOf(
       fleet(["gpu-1"]),

@@ -58,7 +58,9 @@ describe("readPartSettings", () => {
     const { settings, mistakes, missing } = part({ maxParallel: "20", inventory: "other.yaml" });
     expect([mistakes, missing]).toEqual([[], []]);
     expect(settings).toMatchObject({
-      ...{ maxParallel: 20, inventory: "other.yaml", inventoryCopy: "whole" },
+      maxParallel: 20,
+      inventory: "other.yaml",
+      inventoryCopy: "whole",
       shard: { voters: "prod", stacks: { "prod-2": [] } },
     });
     // The secret is set, so nodes have forwarders in both stacks.
@@ -68,10 +70,14 @@ describe("readPartSettings", () => {
 
   it("leaves settings that a fleet has once to the voters' stack", () => {
     expect(readSettings(source(VOTERS)).settings.tailnet).toMatchObject({
-      ...{ policy: { manage: true }, classes: { "vast-nodes": {} } },
+      policy: { manage: true },
+      classes: { "vast-nodes": {} },
     });
     expect(part({}).settings.tailnet).toMatchObject({
-      ...{ version: "1.98.3", policy: { manage: false }, dns: null, classes: {} },
+      version: "1.98.3",
+      policy: { manage: false },
+      dns: null,
+      classes: {},
     });
   });
 

@@ -225,7 +225,10 @@ function hostsOf({ h1 = {}, v1 = {}, v2 = {} }: Case) {
   const hosts: Record<string, Host> = { ...(h1 && { h1: { ...OFF, ...h1 } }), v1, v2 };
   return Object.entries(hosts).map(
     ([name, { uptime = 9 * DAY, isDrained, isGpuBroken, ...work }]) => ({
-      ...{ name, uptime, isDrained, isGpuBroken },
+      name,
+      uptime,
+      isDrained,
+      isGpuBroken,
       work: { ...WORKING, claimProcesses: 0, ...work },
     }),
   );

@@ -88,7 +88,7 @@ afterEach(async () => {
 
 afterAll(() => rmSync(directory, { recursive: true }));
 
-describe("D probeHost, after the login", () => {
+describe("probeHost, after the login", () => {
   it("returns the facts of a healthy host, after one login with one key", async () => {
     let stdin = "";
     const server = await serve("127.1.0.1", { run: answer((text) => ((stdin = text), factsLine)) });
@@ -259,7 +259,7 @@ describe("probeHost, slow answers", () => {
   });
 });
 
-describe("D probeHost, stalled connections", () => {
+describe("probeHost, stalled connections", () => {
   const sshFor = async (options: Partial<ServerOptions>) => {
     const server = await serve("127.1.1.1", options);
     return { port: server.port, open: server.open };
@@ -349,7 +349,7 @@ describe("D probeHost, stalled connections", () => {
   });
 });
 
-describe("D probeHost, unreachable hosts", () => {
+describe("probeHost, unreachable hosts", () => {
   it("reports a refused connection", async () => {
     const gone = await startRaw("127.1.2.1", () => undefined);
     await gone.close();
@@ -548,7 +548,7 @@ describe("probeFleet", () => {
 });
 
 /** Stalled hosts must not block the others, even with a low concurrency limit. */
-describe("D probeFleet with stalled hosts", () => {
+describe("probeFleet with stalled hosts", () => {
   it("delays the others by at most one lease", async () => {
     const stalls: Partial<ServerOptions>[] = [
       { stall: "auth" },

@@ -41,7 +41,12 @@ async function register(wanted: Wanted, preview = false) {
     preview,
   );
   const tailnet = new Tailnet("tailnet", {
-    ...{ sdk, policy: null, dns: null, keySeconds: 1800, nonce: NOW, ...args },
+    sdk,
+    policy: null,
+    dns: null,
+    keySeconds: 1800,
+    nonce: NOW,
+    ...args,
   });
   const keys = new TailnetKeys(tailnet, { ...NO_TAILNET_STATE, ...previous });
   const areMade = await keys.register(joinKeys, classKeys, isPossible);
@@ -50,13 +55,19 @@ async function register(wanted: Wanted, preview = false) {
   const hosts = keys.hosts();
   return {
     registered: registered.sort((a, b) => (a.name < b.name ? -1 : 1)),
-    ...{ areMade, made, hosts },
+    areMade,
+    made,
+    hosts,
   };
 }
 
 const CLASS = {
-  ...{ class: "vast-nodes", tags: ["tag:vast-nodes"], days: 90, ephemeral: true },
-  ...{ generation: "2026-11-22", isNewest: true },
+  class: "vast-nodes",
+  tags: ["tag:vast-nodes"],
+  days: 90,
+  ephemeral: true,
+  generation: "2026-11-22",
+  isNewest: true,
 };
 const WRITE = { kind: "write", text: "{}", overwrite: false, memory: MEMORY, notes: [] } as const;
 
@@ -67,7 +78,9 @@ const DNS = {
     searchPaths: [],
     overrideLocalDns: false,
   },
-  ...{ generation: "", isKept: false, memory: { generation: "", wish: null } },
+  generation: "",
+  isKept: false,
+  memory: { generation: "", wish: null },
 };
 
 describe("Tailnet", () => {
@@ -164,7 +177,8 @@ describe("TailnetKeys", () => {
     const result = await register({
       joinKeys: [key("a"), key("b"), key("c", false), key("d")],
       classKeys: [CLASS],
-      ...{ previous, isPossible: false },
+      previous,
+      isPossible: false,
     });
     expect(names(result)).toEqual(["b-join-key", "c-join-key", "vast-nodes-2026-11-22"]);
     expect(result).toMatchObject({ areMade: false, hosts: ["b", "c"] });

@@ -18,19 +18,28 @@ import { type Registered } from "../../mocks";
 
 const SECRET = "planted stack secret";
 const SETTINGS: CloudflareSettings = {
-  ...{ accountId: "0123456789abcdef0123456789abcdef", zone: "example.com", zoneId: null },
-  ...{ hostname: "{node}.{zone}", entry: "p2p", paths: "all", protocol: "auto" },
+  accountId: "0123456789abcdef0123456789abcdef",
+  zone: "example.com",
+  zoneId: null,
+  hostname: "{node}.{zone}",
+  entry: "p2p",
+  paths: "all",
+  protocol: "auto",
   access: { generation: 1, overlap: true, duration: "8760h" },
   tokenGeneration: 1,
   cloudflared: { version: "2026.8.2", sha256: { x86_64: "a".repeat(64) } },
-  ...{ adopt: {}, adoptEntry: { tunnel: null, record: null } },
+  adopt: {},
+  adoptEntry: { tunnel: null, record: null },
 };
 /** The other stack has h1, a voter, and h2; this stack is given any part of the fleet. */
 const HOSTS = [planOf({ name: "h1" }), planOf({ name: "h2", voter: false })];
 const PLAN: FleetPlan = {
   hosts: new Map(HOSTS.map((host) => [host.name, host])),
   voters: { declared: ["h1"], effective: ["h1"], rejected: [], quorum: 1, margin: 0 },
-  ...{ relays: [], coordinator: "h1", entry: ["h1"], methods: ["cloudflare"] },
+  relays: [],
+  coordinator: "h1",
+  entry: ["h1"],
+  methods: ["cloudflare"],
 };
 const partOf = (...names: string[]): FleetPlan => ({
   ...PLAN,
@@ -62,8 +71,15 @@ async function runStack(part: FleetPlan, accessToken?: string): Promise<void> {
   const shard = { stacks: { other: [] }, voters };
   const others = otherStacks({ shard, ...fromVoters }, SETTINGS, PLAN, part) as OtherStacks;
   const args: TunnelsArgs = {
-    ...{ settings: SETTINGS, plan: part, previous: null, secret: SECRET, mirror: null },
-    ...{ api: fake.api, tunnels: planTunnels(part, SETTINGS), others, partial: new PartialRun() },
+    settings: SETTINGS,
+    plan: part,
+    previous: null,
+    secret: SECRET,
+    mirror: null,
+    api: fake.api,
+    tunnels: planTunnels(part, SETTINGS),
+    others,
+    partial: new PartialRun(),
   };
   const tunnels = await openTunnels(args);
   await tunnels.publish(new Map());

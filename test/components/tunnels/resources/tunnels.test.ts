@@ -88,7 +88,12 @@ const args = (more: Partial<TunnelsArgs> = {}): TunnelsArgs => {
   const plan = more.plan ?? fleet();
   const settings = more.settings ?? SETTINGS;
   return {
-    ...{ settings, plan, previous: null, secret: SECRET, mirror: null, api: fake.api },
+    settings,
+    plan,
+    previous: null,
+    secret: SECRET,
+    mirror: null,
+    api: fake.api,
     tunnels: planTunnels(plan, settings),
     partial: new PartialRun(),
     ...more,
@@ -165,13 +170,15 @@ function stand({ tunnels, access }: TunnelState = MEMORY): Record<string, unknow
     service_token: { token_id: `access-token-${one}-id` },
   }));
   fake.serviceTokens = tokens.map((one) => ({
-    ...{ id: `access-token-${one}-id`, name: `p2p example.com ${one} ${MARK}` },
+    id: `access-token-${one}-id`,
+    name: `p2p example.com ${one} ${MARK}`,
   }));
   fake.policies = [
     { id: "access-policy-id", name: `p2p example.com ${MARK}`, decision: "non_identity", include },
   ];
   fake.apps = Object.entries(access?.groups ?? {}).map(([number, names]) => ({
-    ...{ id: `access-app-${number}-id`, name: `p2p example.com ${number} ${MARK}` },
+    id: `access-app-${number}-id`,
+    name: `p2p example.com ${number} ${MARK}`,
     destinations: names.map((uri) => ({ type: "public", uri })),
     policies: [{ id: "access-policy-id" }],
   }));
@@ -358,7 +365,7 @@ describe("foreign objects at Cloudflare", () => {
   });
 });
 
-describe("D a failing API", () => {
+describe("a failing API", () => {
   it.each([
     [
       {
@@ -413,7 +420,7 @@ describe("D a failing API", () => {
   });
 });
 
-describe("D duplicates from an interrupted run", () => {
+describe("duplicates from an interrupted run", () => {
   it("are deleted, and nothing else of that kind", async () => {
     const token = { id: "double", name: `p2p example.com 1 ${MARK}` };
     fake.serviceTokens = [
@@ -504,7 +511,7 @@ describe("a new secret of the tunnels", () => {
   });
 });
 
-describe("D tunnels of removed hosts", () => {
+describe("tunnels of removed hosts", () => {
   const previous: TunnelState = {
     ...MEMORY,
     tunnels: {
@@ -724,7 +731,9 @@ describe("adoption", () => {
     await pulumi.runtime.disconnect();
     fake.tunnels = [
       {
-        ...{ id: tunnel, name: "h1.example.com", config_src: "cloudflare" },
+        id: tunnel,
+        name: "h1.example.com",
+        config_src: "cloudflare",
         token: tunnelToken(ACCOUNT, tunnel, tunnelSecret(SECRET, "node:h1", 1)),
       },
     ];

@@ -41,7 +41,7 @@ function relayUpTo(port: number, limit: number) {
   };
 }
 
-describe("D a host that accepts connections and then stalls", () => {
+describe("a host that accepts connections and then stalls", () => {
   it.each([
     ["not even its version", 0, /no answer within 5 s while waiting for its version$/],
     ["after its version", 30, /no answer within 5 s while waiting for the key exchange$/],

@@ -133,7 +133,7 @@ describe("local.Command", () => {
   });
 });
 
-describe("D processes of a local command", () => {
+describe("processes of a local command", () => {
   const create = "echo $$; sleep 600 & echo $!; wait";
 
   it.each(["cancel", "SIGINT", "SIGKILL", "stdin"] as const)("ends with %s", async (how) => {

@@ -152,7 +152,7 @@ async function answerOf(plugin: ProviderUnderTest, ask: (typeof cases)[string], 
 }
 
 if (isThere) {
-  describe("D the official plugin and the embedded one answer alike:", () => {
+  describe("the official plugin and the embedded one answer alike:", () => {
     let engine: FakeEngine;
     let server: SshServer;
     let plugins: ProviderUnderTest[];

@@ -38,7 +38,10 @@ const answers =
   (failing: readonly string[]): Answer =>
   (name) => ({
     stdout: JSON.stringify({
-      ...{ phase: "activate", node: "n", steps: [], notes: [] },
+      phase: "activate",
+      node: "n",
+      steps: [],
+      notes: [],
       ...(failing.includes(name)
         ? { ok: false, outcome: "failed", error: "boom" }
         : { ok: true, outcome: "ok" }),

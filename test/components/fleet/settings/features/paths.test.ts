@@ -15,9 +15,16 @@ describe("p2p:paths", () => {
   it("is on by default with a secret and more than one path", () => {
     expect(read({})).toEqual({
       settings: {
-        ...{ inboundPort: 8779, adminPort: 8778, socks: "127.0.0.1:1055", caFile: null },
-        ...{ probeSeconds: 5, standbySeconds: 10, timeoutSeconds: 3 },
-        ...{ misses: 2, returns: 3, settleSeconds: 60 },
+        inboundPort: 8779,
+        adminPort: 8778,
+        socks: "127.0.0.1:1055",
+        caFile: null,
+        probeSeconds: 5,
+        standbySeconds: 10,
+        timeoutSeconds: 3,
+        misses: 2,
+        returns: 3,
+        settleSeconds: 60,
       },
       told: [],
     });

@@ -28,7 +28,10 @@ describe("readRelay", () => {
     expect(read({ kind: "nats" }).settings).toMatchObject({ kind: "nats", nats: null });
     expect(read({ kind: "nats", nats: NATS, port: 4222 })).toEqual({
       settings: {
-        ...{ kind: "nats", port: 4222, redis: null, rabbitmq: null },
+        kind: "nats",
+        port: 4222,
+        redis: null,
+        rabbitmq: null,
         nats: { version: "2.10.29", sha256: { x86_64: SHA, aarch64: null } },
       },
       mistakes: [],

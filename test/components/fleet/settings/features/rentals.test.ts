@@ -5,7 +5,11 @@ function read(raw: object, more: Record<string, string> = {}) {
   return readSettings({ names: Object.keys(values), get: (name) => values[name] });
 }
 const NONE = {
-  ...{ generation: 1, vast: null, runpod: null, vultr: null, hetzner: null },
+  generation: 1,
+  vast: null,
+  runpod: null,
+  vultr: null,
+  hetzner: null,
   lambda: null,
   aws: null,
   joinsPerHour: 60,

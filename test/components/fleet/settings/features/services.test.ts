@@ -32,8 +32,12 @@ describe("p2p:services", () => {
   it("has defaults, and takes what Pulumi passes as text", () => {
     const given = { command: ["a", 5], hosts: "h1, vast-*", ports: ["81"], env: { A: false } };
     expect(readServices({ one: given })["one"]).toEqual({
-      ...{ command: ["a", "5"], hosts: ["h1", "vast-*"], ports: [81], env: { A: "false" } },
-      ...{ memory: null, startSeconds: 10 },
+      command: ["a", "5"],
+      hosts: ["h1", "vast-*"],
+      ports: [81],
+      env: { A: "false" },
+      memory: null,
+      startSeconds: 10,
     });
   });
 

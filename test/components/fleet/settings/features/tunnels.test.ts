@@ -55,7 +55,8 @@ describe("readCloudflare", () => {
 
   it("requires at least one checksum, and a release that reads its token from a file", () => {
     const cloudflared = (version: string, sha256: object) => ({
-      ...{ ...NEEDED, cloudflared: { version, sha256 } },
+      ...NEEDED,
+      cloudflared: { version, sha256 },
     });
     expect(read(cloudflared("2025.4.0", { x86_64: SUM })).mistakes).toEqual([]);
     expect(read(cloudflared("2025.2.1", {})).mistakes).toEqual([
