@@ -15,6 +15,11 @@ config:
     type: string
     default: distributed_hosts.yaml
     description: Path of the inventory, relative to the folder of Pulumi.yaml.
+  fleetId:
+    type: string
+    default: ""
+    description: >-
+      Keeps this fleet apart from others in the same tailnet or zone: docs/operate/pull-requests.md.
   controller:
     type: string
     default: ""
@@ -163,9 +168,10 @@ config:
   relay:
     default: "off"
     description: >-
-      on: nodes without inbound connectivity get their traffic through relay hosts (docs/network/relay.md).
-      Keys: enabled (true), kind (own), nats (your own server at p2p:relayUrl), redis (your own server at
-      p2p:relayUrl), rabbitmq (your own server at p2p:relayUrl), port (8776).
+      open: nodes behind NAT get their traffic through relay hosts; with on, those admit only known addresses
+      (docs/network/relay.md). Keys: enabled (true), kind (own), open (false), nats (your own server at
+      p2p:relayUrl), redis (your own server at p2p:relayUrl), rabbitmq (your own server at p2p:relayUrl), port
+      (8776).
   transfers:
     default: "on"
     description: >-

@@ -6,6 +6,8 @@ import { type Input } from "@pulumi/pulumi";
 export interface Settings {
   /** Path of the inventory, relative to the folder of Pulumi.yaml. */
   readonly inventory?: Input<string>;
+  /** Keeps this fleet apart from others in the same tailnet or zone: [docs/operate/pull-requests.md](docs/operate/pull-requests.md#a-staging-fleet). */
+  readonly fleetId?: Input<string>;
   /** The host on which the program runs; only that one may have `ssh_host: localhost`. */
   readonly controller?: Input<string>;
   /** Probe every host first. With `off`, a run neither inspects nor changes any host. */
@@ -248,11 +250,12 @@ export interface Settings {
   }>;
   /** Seconds after which a host restarts a hung daemon, or `off` ([docs/troubleshoot/hosts.md](docs/troubleshoot/hosts.md#a-hung-daemon)). */
   readonly watchdog?: Input<number | "off" | false>;
-  /** `on`: nodes without inbound connectivity get their traffic through relay hosts ([docs/network/relay.md](docs/network/relay.md)). */
+  /** `open`: nodes behind NAT get their traffic through relay hosts; with `on`, those admit only known addresses ([docs/network/relay.md](docs/network/relay.md)). */
   readonly relay?: Input<
     | "on"
     | "true"
     | true
+    | "open"
     | "off"
     | "false"
     | false
@@ -261,6 +264,8 @@ export interface Settings {
         readonly enabled?: Input<boolean>;
         /** `own`: the forwarders of relay-capable hosts relay the traffic. `nats`, `redis`, `rabbitmq`: a broker of that kind does. */
         readonly kind?: Input<"own" | "nats" | "redis" | "rabbitmq">;
+        /** `true`: our own relays admit nodes from any address, and every node gets a path over them. It opens their forwarders' port while `p2p:identity` is `required`. `p2p:relay: open` is short for it. */
+        readonly open?: Input<boolean>;
         /** With `kind: nats`: `{version, sha256: {x86_64, aarch64}}` of the nats-server that relay-capable hosts run. They download it from the vendor, or from your mirror if `p2p:mirror` is set. */
         readonly nats?: Input<{
           readonly version: Input<string>;
@@ -269,13 +274,15 @@ export interface Settings {
             readonly aarch64?: Input<string>;
           }>;
         }>;
-        /** With `kind: redis`: `{version}` of Debian's `redis-server` that relay-capable hosts run. They need apt, and get it from their own package sources, or from `p2p:aptMirror`. */
+        /** With `kind: redis`: `{version, hosts}` of Debian's `redis-server` that relay-capable hosts run; `hosts` maps a relay with another system to its own version. They need apt, and get it from their own package sources, or from `p2p:aptMirror`. */
         readonly redis?: Input<{
           readonly version: Input<string>;
+          readonly hosts?: Input<Readonly<Record<string, Input<string>>>>;
         }>;
-        /** With `kind: rabbitmq`: `{version}` of Debian's `rabbitmq-server` package. */
+        /** With `kind: rabbitmq`: `{version, hosts}` of Debian's `rabbitmq-server` package. */
         readonly rabbitmq?: Input<{
           readonly version: Input<string>;
+          readonly hosts?: Input<Readonly<Record<string, Input<string>>>>;
         }>;
         /** Port of the brokers that the stack runs. */
         readonly port?: Input<number>;
