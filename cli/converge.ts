@@ -43,7 +43,7 @@ export function convergeCommand(name: keyof typeof COMMANDS): Command {
       )
       .action(async (args: string[], { details, limit, message, cwd, dryRun }: Options) => {
         applyLimit({ limit });
-        const { runProgram } = await import("./runProgram");
+        const { launchProgram } = await import("./runProgram");
         const isDry = dryRun ?? hasSwitch(parseArguments(args), "n");
         const words = [
           ...(isDry ? forPreview(args) : args),
@@ -51,7 +51,7 @@ export function convergeCommand(name: keyof typeof COMMANDS): Command {
           ...(cwd === undefined ? [] : ["--cwd", cwd]),
           ...(details ? ["--details"] : []),
         ];
-        process.exitCode = (await runProgram(isDry ? "preview" : name, words)).code;
+        process.exitCode = (await launchProgram(isDry ? "preview" : name, words)).code;
       })
   );
 }

@@ -57,8 +57,8 @@ export function logsCommand(): Command {
         const target = findTarget(pattern, options);
         if (!target) return;
         const { runSsh } = await import("./remote/sshClient");
-        const { HostOutput } = await import("./remote/hostOutput");
-        const output = new HostOutput("", (stream, text) => process[stream].write(text), true);
+        const { RemoteOutput } = await import("./remote/hostOutput");
+        const output = new RemoteOutput("", (stream, text) => process[stream].write(text), true);
         process.exitCode = await runSsh(target, command, output);
         output.end();
       },

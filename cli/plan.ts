@@ -56,16 +56,16 @@ export function planCommand(): Command {
         return;
       }
       const division = divide?.(plan);
-      const part = division?.part ?? plan;
+      const shardPlan = division?.shardPlan ?? plan;
       if (options.json)
         printJson({
-          ...planJson(part),
+          ...planJson(shardPlan),
           ...(division ? { shard: shardJson(division) } : {}),
           ...presetJson(settings),
         });
       else
         process.stdout.write(
-          renderPlan(part, tableWidth()) +
+          renderPlan(shardPlan, tableWidth()) +
             renderDivision(division) +
             renderPreset(settings, tableWidth()),
         );

@@ -35,7 +35,7 @@ interface Place {
  * Runs `pulumi up` or `pulumi preview`.
  * @param args Pulumi's arguments, and `--details`
  */
-export async function runProgram(
+export async function launchProgram(
   verb: "up" | "preview",
   args: readonly string[],
   { showsRecap = true, collect }: RunOptions = {},

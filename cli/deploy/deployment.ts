@@ -54,14 +54,19 @@ export function unaskedChanges(
   );
   const planned = preview.groups.flatMap(({ kind, hosts }) => (kind === "planned" ? hosts : []));
   const outside = planned.filter((host) => !matchesLimit(host, limit ?? []));
-  return [...new Set([...moved, ...outside, ...unshownHarm(shown, preview)])].sort();
+  return [
+    ...new Set([...moved, ...outside, ...hostsWithUnapprovedDisruption(shown, preview)]),
+  ].sort();
 }
 
 /**
  * Returns the hosts with a deletion or a service's restart that the user's plan did not have. Such a change may have waited
  * with the new commit, and be free with the old one.
  */
-function unshownHarm(shown: readonly PlanEntry[], { plan, commits = [] }: RunRecap): string[] {
+function hostsWithUnapprovedDisruption(
+  shown: readonly PlanEntry[],
+  { plan, commits = [] }: RunRecap,
+): string[] {
   const stopped = commits.filter(({ daemon }) => daemon === "start").map(({ host }) => host);
   return (plan?.entries ?? []).flatMap(({ section, name, text, hosts }) => {
     const known = shown.flatMap((one) => (one.name === name && one.text === text ? one.hosts : []));

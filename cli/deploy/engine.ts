@@ -7,7 +7,7 @@ import { withOtherSteps } from "../../components/fleet/plan/steps";
 import { type RunRecap } from "../../components/fleet/report/commits";
 import { parsePreview } from "../previewJson";
 import { type ProgramRun } from "../recapLast";
-import { runProgram } from "../runProgram";
+import { launchProgram } from "../runProgram";
 import { askIfLocked } from "../secrets/session";
 import { UsageError } from "../usageError";
 
@@ -71,7 +71,7 @@ export async function up(stack: string, message: string): Promise<ProgramRun> {
 
 async function collected(verb: "up" | "preview", args: readonly string[]) {
   const chunks = { stdout: [] as Buffer[], stderr: [] as Buffer[] };
-  const run = await runProgram(verb, args, {
+  const run = await launchProgram(verb, args, {
     showsRecap: false,
     collect: (text, stream) => chunks[stream].push(text),
   });

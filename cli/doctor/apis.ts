@@ -1,6 +1,6 @@
 /** Tries the credentials for Tailscale, Cloudflare and the providers, with requests that only read. */
 
-import { apiAccess, SETTINGS } from "../../components/tailnet/credentials";
+import { apiAccess, TAILSCALE_SETTINGS } from "../../components/tailnet/credentials";
 import { TailnetApiError, TailnetHttp } from "../../components/tailnet/http";
 import { type TailnetSettings } from "../../components/fleet/settings/features/tailnet";
 import { CLOUDFLARE_SETTINGS, cloudflareCredentials } from "../../components/tunnels/credentials";
@@ -32,7 +32,7 @@ export async function checkTailscale(
   env: NodeJS.ProcessEnv,
 ): Promise<Check> {
   try {
-    const own = SETTINGS.map((key) => [key, config.get(`tailscale:${key}`)]);
+    const own = TAILSCALE_SETTINGS.map((key) => [key, config.get(`tailscale:${key}`)]);
     const access = apiAccess(Object.fromEntries(own) as object, env);
     if (!access)
       return config.has("p2p:tailnetAuthKey")

@@ -40,7 +40,7 @@ export class HostSelection {
     /** The hosts that the command is about. */
     readonly chosen: readonly DeployHostPlan[],
     /** The plan with this stack's hosts only. */
-    readonly part: FleetPlan,
+    readonly shardPlan: FleetPlan,
     /** This is undefined outside a project. */
     readonly stack: string | undefined,
   ) {}
@@ -66,10 +66,10 @@ export class HostSelection {
     if (!planned) return undefined;
     const { plan, fleet } = planned;
     refuseSelfManaged(patterns, fleet);
-    const part = divide ? divide(plan).part : plan;
-    const own = deployedHosts(part);
+    const shardPlan = divide ? divide(plan).shardPlan : plan;
+    const own = deployedHosts(shardPlan);
     const wanted = patterns.length > 0 ? patterns : settings.limit;
-    tellLeftOut(wanted, part);
+    tellLeftOut(wanted, shardPlan);
     const names = own.map(({ name }) => name);
     const [useless] = uselessPatterns(wanted, names);
     if (useless !== undefined)
@@ -77,11 +77,11 @@ export class HostSelection {
         `${JSON.stringify(useless)} matches no deployed host of ${file}`,
         hintFor(useless, plan),
       );
-    for (const { name, action } of part.hosts.values())
+    for (const { name, action } of shardPlan.hosts.values())
       if (action === "refused" && matchesLimit(name, wanted))
         tell(name, `left out, because its entry has errors: npx fleet check ${file}`);
     const chosen = own.filter(({ name }) => matchesLimit(name, wanted));
-    return new HostSelection(plan, settings, chosen, part, stack);
+    return new HostSelection(plan, settings, chosen, shardPlan, stack);
   }
 
   /** Probes the hosts, and shows the progress on standard error. */

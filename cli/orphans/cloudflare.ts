@@ -10,7 +10,11 @@ import {
 } from "../../components/tunnels/api";
 import { ENTRY_KEY, nodeKey } from "../../components/fleet/state/tunnels";
 import { tunnelHostname } from "../../hosts/plan/tunnelNames";
-import { recordComment, type Survey, surveyAccount } from "../../components/tunnels/survey";
+import {
+  recordComment,
+  type CloudflareSurvey,
+  surveyAccount,
+} from "../../components/tunnels/survey";
 import { ownerMark, secretInToken, tunnelSecret } from "../../components/tunnels/token";
 import { NoZeroTrustError } from "../../components/tunnels/http";
 import { findZone } from "../../components/tunnels/zone";
@@ -70,7 +74,7 @@ function datedApplication(
   };
 }
 
-function accessOrphans({ access, tunnels }: Survey, scope: CloudflareScope): Orphan[] {
+function accessOrphans({ access, tunnels }: CloudflareSurvey, scope: CloudflareScope): Orphan[] {
   const { settings, secret, managed, now } = scope;
   const mark = ownerMark(secret, `access ${settings.zone}`);
   const left = <T extends { id: string; name: string; created_at?: string }>(
@@ -104,7 +108,7 @@ function accessOrphans({ access, tunnels }: Survey, scope: CloudflareScope): Orp
   ];
 }
 
-function recordOrphans({ records, usage }: Survey, scope: CloudflareScope): Orphan[] {
+function recordOrphans({ records, usage }: CloudflareSurvey, scope: CloudflareScope): Orphan[] {
   const { secret, managed, now } = scope;
   const quota = usage?.record_quota
     ? `, one of ${usage.record_usage} records (${usage.record_quota} allowed)`
@@ -126,7 +130,7 @@ function recordOrphans({ records, usage }: Survey, scope: CloudflareScope): Orph
 
 async function tunnelOrphans(
   api: CloudflareApi,
-  survey: Survey,
+  survey: CloudflareSurvey,
   scope: CloudflareScope,
 ): Promise<Orphan[]> {
   const { settings, managed, now } = scope;

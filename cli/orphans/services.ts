@@ -4,7 +4,7 @@ import { type CheckedInventory } from "../../hosts/checkedInventory";
 import { type FleetPlan } from "../../hosts/plan/types";
 import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
 import { TailnetApi } from "../../components/tailnet/api";
-import { apiAccess, SETTINGS } from "../../components/tailnet/credentials";
+import { apiAccess, TAILSCALE_SETTINGS } from "../../components/tailnet/credentials";
 import { fleetTags } from "../../components/tailnet/tags";
 import { CloudflareApi } from "../../components/tunnels/api";
 import { CLOUDFLARE_SETTINGS, cloudflareCredentials } from "../../components/tunnels/credentials";
@@ -78,7 +78,7 @@ function tailnetService({
   plan,
   now,
 }: OrphanServiceArgs): OrphanService | undefined {
-  const configured = SETTINGS.map((key) => [key, stack.config.get(`tailscale:${key}`)]);
+  const configured = TAILSCALE_SETTINGS.map((key) => [key, stack.config.get(`tailscale:${key}`)]);
   const access = apiAccess(Object.fromEntries(configured) as object);
   if (!settings.tailnet) return undefined;
   if (!access)

@@ -9,7 +9,7 @@ import { judge, type Judgement } from "../../components/fleet/report/policy";
 import { sshConnector } from "../../components/host/sshConnector";
 import { probeProgress } from "../progress";
 import { colour, printJson } from "../terminal";
-import { HostOutput, isDataOutput } from "./hostOutput";
+import { RemoteOutput, isDataOutput } from "./hostOutput";
 import { type RemoteExit, type Stream } from "../../components/host/connector";
 import { type Target, type Targets } from "./target";
 import { columnsOf, pad } from "../../components/columns";
@@ -53,13 +53,13 @@ export async function runEverywhere(
   const isAlone = hosts.length === 1;
   const isRaw = isAlone && mayBeData && isDataOutput();
   const outputByHost = new Map<string, HostLines>();
-  const outputs = new Map<string, HostOutput>();
+  const outputs = new Map<string, RemoteOutput>();
   const exits = new Map<string, RemoteExit>();
   const runOn = async (target: Target): Promise<void> => {
     const { name } = target;
     const whole: HostLines = { stdout: [], stderr: [] };
     const label = isAlone ? "" : `${colour.dim(pad(name, width))}  `;
-    const output = new HostOutput(label, print, follow || isAlone);
+    const output = new RemoteOutput(label, print, follow || isAlone);
     outputByHost.set(name, whole);
     outputs.set(name, output);
     const onData = (stream: Stream, chunk: Buffer): void => {

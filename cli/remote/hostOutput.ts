@@ -16,7 +16,7 @@ export function isDataOutput(): boolean {
   return !process.stdout.isTTY && (!isLog || fstatSync(process.stdout.fd).isFile());
 }
 
-export class HostOutput {
+export class RemoteOutput {
   readonly #decoders = { stdout: new StringDecoder("utf8"), stderr: new StringDecoder("utf8") };
   /** Holds the incomplete last line of each stream. */
   readonly #open = { stdout: "", stderr: "" };

@@ -7,7 +7,7 @@ import { boundToLogin } from "../../components/host/operatorText";
 import { Credentials } from "../../components/ssh/credentials";
 import { foreground } from "../foreground";
 import { UsageError } from "../usageError";
-import { type HostOutput } from "./hostOutput";
+import { type RemoteOutput } from "./hostOutput";
 import { renderSshFiles } from "./sshConfig";
 import { type Target } from "./target";
 
@@ -20,7 +20,7 @@ import { type Target } from "./target";
 export async function runSsh(
   { name, connection }: Target,
   command: string | undefined,
-  output?: HostOutput,
+  output?: RemoteOutput,
 ): Promise<number> {
   const { jump } = connection;
   const folder = mkdtempSync(join(tmpdir(), "fleet-ssh-"));

@@ -6,8 +6,8 @@ import { HostSelection } from "../operate/hostSelection";
 import { NETWORK } from "../stack/mistakes";
 import { type RepairOptions } from "./options";
 
-export const keepersIn = ({ part, settings }: HostSelection) =>
-  keepersOf(part, settings.monitoring?.hosts);
+export const keepersIn = ({ shardPlan, settings }: HostSelection) =>
+  keepersOf(shardPlan, settings.monitoring?.hosts);
 
 export async function setPause({ stack, json, pause = false }: RepairOptions): Promise<void> {
   const fleet = HostSelection.open([], { stack }, NETWORK);

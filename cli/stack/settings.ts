@@ -20,7 +20,7 @@ import { strayNames } from "../../components/fleet/settings/strayNames";
 import { checkSecretEnv } from "../../components/jobs/secretEnv";
 import { loginsInClear } from "../../components/host/urlCredentials";
 import { type Division, divisionOf, shardFaults } from "../../components/fleet/shard/parts";
-import { readPartSettings } from "../../components/fleet/shard/sharedSettings";
+import { readShardSettings } from "../../components/fleet/shard/sharedSettings";
 import { planTunnels } from "../../components/tunnels/plan";
 import { DEFAULT_INVENTORY } from "../inventoryFile";
 import { stackForInventory } from "./choice";
@@ -212,7 +212,7 @@ export function readOf(
   try {
     const { values, unopened } = readStackFiles(siblingOf(stack, voters), refuse);
     const shared = sourceOf({ values, unopened });
-    return { ...readPartSettings(own, shared, voters), unopened };
+    return { ...readShardSettings(own, shared, voters), unopened };
   } catch (error) {
     if (!refuse || !(error instanceof UsageError)) throw error;
     refuse("p2p:shard", `p2p:shard.voters: ${error.message}`);

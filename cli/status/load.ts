@@ -46,8 +46,8 @@ export async function loadStatus(
   if (!whole) throw new UsageError(`${file} cannot be used`, `npx fleet check ${file}`);
   const parallel = positive("--parallel", options.parallel);
   const longest = positive("--seconds", options.seconds ?? String(probeSeconds)) * 1000;
-  const part = divide?.(whole).part;
-  const plan = part ? withVoters(part, whole) : whole;
+  const shardPlan = divide?.(whole).shardPlan;
+  const plan = shardPlan ? withVoters(shardPlan, whole) : whole;
   const alerts = settings.monitoring?.alerts;
   const names = guardedNames(plan);
   const [observed, tunnels] = await Promise.all([
@@ -58,7 +58,7 @@ export async function loadStatus(
   const hosts = withSince(observed.status.hosts, recall(memory), new Date());
   remember(memory, hosts);
   const rollout = rolloutOf(hosts, settings.source?.commit ?? null);
-  const repair = await askOfRepair(subject, part ?? whole, observed);
+  const repair = await askOfRepair(subject, shardPlan ?? whole, observed);
   const invocations = invocationsIn(subject, whole, { file: given, stack: options.stack });
   return {
     status: {
@@ -82,11 +82,11 @@ export async function loadStatus(
  */
 async function askOfRepair(
   { settings: { repair, monitoring } }: StackContext,
-  part: FleetPlan,
+  shardPlan: FleetPlan,
   { facts }: Observation,
 ): Promise<RepairStatus | undefined> {
   if (!repair) return undefined;
-  const keepers = keepersOf(part, monitoring?.hosts).filter(({ name }) => facts.get(name));
+  const keepers = keepersOf(shardPlan, monitoring?.hosts).filter(({ name }) => facts.get(name));
   const notes = await readNotes(keepers);
   return notes && repairStatus(notes, repair, new Date());
 }
@@ -94,8 +94,8 @@ async function askOfRepair(
 /**
  * Adds the voters and the leader to a stack's hosts. Without them nobody knows whether there is a quorum, or who leads.
  */
-function withVoters(part: FleetPlan, { hosts, voters, coordinator }: FleetPlan): FleetPlan {
+function withVoters(shardPlan: FleetPlan, { hosts, voters, coordinator }: FleetPlan): FleetPlan {
   const isSeen = (name: string) =>
-    part.hosts.has(name) || voters.declared.includes(name) || name === coordinator;
-  return { ...part, hosts: new Map([...hosts].filter(([name]) => isSeen(name))) };
+    shardPlan.hosts.has(name) || voters.declared.includes(name) || name === coordinator;
+  return { ...shardPlan, hosts: new Map([...hosts].filter(([name]) => isSeen(name))) };
 }

@@ -1,7 +1,11 @@
 /** Finds the credentials with which `fleet sync tailscale` asks the API. */
 
 import { readFileSync } from "node:fs";
-import { type ApiAccess, apiAccess, SETTINGS } from "../../components/tailnet/credentials";
+import {
+  type ApiAccess,
+  apiAccess,
+  TAILSCALE_SETTINGS,
+} from "../../components/tailnet/credentials";
 import { readStackConfig } from "../stack/config";
 import { hasEnvironment, peekStackFiles } from "../stack/files";
 import { UsageError } from "../usageError";
@@ -24,7 +28,7 @@ function accessOfStack(stack: string): ApiAccess | null {
   const isInFile = /^[^#\n]*\btailscale:\w/m.test(readFileSync(file, "utf8"));
   if (!isInFile && !hasEnvironment(stack)) return null;
   const config = readStackConfig(stack, true);
-  const configured = SETTINGS.map((key) => [key, config.get(`tailscale:${key}`)]);
+  const configured = TAILSCALE_SETTINGS.map((key) => [key, config.get(`tailscale:${key}`)]);
   return accessWith(Object.fromEntries(configured) as object, folder);
 }
 

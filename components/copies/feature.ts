@@ -16,7 +16,8 @@ export const copiesFeature: Feature = (start): Promise<FeatureRun> => {
   const said =
     config.state === "present" ? copiesNotices(config, plan, previous.knowsCopies === true) : [];
   const notices = said.map((reason): Notice => ({ light: "green", reason }));
-  if (config.state === "present") notices.push(...uncoveredStorage(start.text, start.part, config));
+  if (config.state === "present")
+    notices.push(...uncoveredStorage(start.text, start.shardPlan, config));
   const finish = (end: RunEnd): Promise<void> =>
     Promise.resolve(void notices.push(...aboutData(end, start), ...restoreNotices(end)));
   if (!carriesTransfers(config)) return Promise.resolve({ finish, notices: () => notices });

@@ -102,7 +102,7 @@ export function restoreNotices({ results }: Pick<RunEnd, "results">): Notice[] {
  */
 export function aboutData(
   { tasks, results }: RunEnd,
-  { config, plan, part, previous }: RunStart,
+  { config, plan, shardPlan, previous }: RunStart,
 ): Notice[] {
   const to = plan.coordinator;
   if (config.state !== "present" || to === null) return [];
@@ -113,7 +113,7 @@ export function aboutData(
   const hasCopies = carriesTransfers(config);
   if (!isNew || from === undefined)
     return hasCopies ? dataNotices(facts, to, config.standby?.host) : [];
-  const moves = tasks.has(to) ? isPlanned(results.get(to)) : part.hosts.has(to);
+  const moves = tasks.has(to) ? isPlanned(results.get(to)) : shardPlan.hosts.has(to);
   if (!pulumi.runtime.isDryRun() || !moves) return [];
   const standby = hasCopies ? config.standby : null;
   const games = hasCopies ? gamesWarning(to, standby) : undefined;

@@ -90,7 +90,7 @@ export function describeAccount(copy: StandbyCopy): string {
 export function roomRemarks({ purged, passedLimit }: StandbyCopy): string[] {
   return [
     purged &&
-      `gave up deleted training files early, to stay below ${CAP_PERCENT} % disk: ${namePaths(purged)}`,
+      `dropped its copies of deleted training files early, to stay below ${CAP_PERCENT} % disk: ${namePaths(purged)}`,
     passedLimit &&
       `is over your limit of ${passedLimit} % disk because of its copy, so the daemon gives it no jobs`,
   ].filter((text) => typeof text === "string");

@@ -23,7 +23,10 @@ export function withWrongFile(checkouts: Checkouts): string[] {
   return [...checkouts].flatMap(([host, { faults }]) => (faults.includes(WRONG_FILE) ? host : []));
 }
 
-/** Returns the hosts for whose sake the controller withholds the variables. */
+/**
+ * Returns the hosts whose code would evaluate the wrong model file. While there are any, the training loop does not get
+ * the variables that send its evaluations to the daemon.
+ */
 export function withholdingHosts(
   { source, limit, rollout }: Pick<FleetSettings, "source" | "limit" | "rollout">,
   leader: string,

@@ -23,9 +23,9 @@ const deployedIn = ({ hosts }: FleetPlan): DeployHostPlan[] =>
   [...hosts.values()].filter((host) => host.action === "deploy");
 
 export const faultsFeature: Feature = (start): Promise<FeatureRun> => {
-  const { config, plan, part } = start;
+  const { config, plan, shardPlan } = start;
   if (config.state !== "present") return Promise.resolve({});
-  const leader = deployedIn(part).find(({ coordinator }) => coordinator);
+  const leader = deployedIn(shardPlan).find(({ coordinator }) => coordinator);
   const url =
     leader && config.ringrift?.evaluations ? daemonUrl(leader, config.requireAuth) : undefined;
   let checkouts: Checkouts = new Map();
@@ -70,10 +70,10 @@ export const faultsFeature: Feature = (start): Promise<FeatureRun> => {
  * Returns each host's checkout. A host that cannot be probed may still get work, so it keeps the faults that it had in
  * the last run.
  */
-function knownCheckouts({ config, part }: RunStart, seen: Seen): Checkouts {
+function knownCheckouts({ config, shardPlan }: RunStart, seen: Seen): Checkouts {
   const remembered = rememberedCheckouts(config.scope.lastOutputs);
   return new Map(
-    deployedIn(part).flatMap(({ name, selfManaged }) => {
+    deployedIn(shardPlan).flatMap(({ name, selfManaged }) => {
       const checkout = checkoutOf(seen.get(name)) ?? remembered.get(name);
       return checkout && !selfManaged ? [[name, checkout] as const] : [];
     }),

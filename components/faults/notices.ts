@@ -65,7 +65,7 @@ export interface EvaluationState {
   readonly leader: DeployHostPlan | undefined;
   /** The checkouts as they are after the run. */
   readonly checkouts: Checkouts;
-  /** The hosts for whose sake the controller has withheld the variables. */
+  /** These hosts would evaluate the wrong model file, so the loop's evaluations are not sent to the daemon. */
   readonly withheldFor: readonly string[];
   /** Hosts that get work, and whose code this stack has not seen. */
   readonly unknown: readonly string[];

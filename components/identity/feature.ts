@@ -22,7 +22,7 @@ export const identityFeature: Feature = async (start, before = []) => {
   const warnings =
     trust.mode === "off"
       ? [splitWarning(start.previous.identity, undefined, new Map())]
-      : [rentedVotersWarning(start.part), workerRelaysWarning(start.plan)];
+      : [rentedVotersWarning(start.shardPlan), workerRelaysWarning(start.plan)];
   for (const warning of start.config.state === "present" ? warnings : [])
     if (warning !== undefined) warn(warning);
   if (trust.mode === "off") return withoutIdentity(start);

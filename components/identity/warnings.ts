@@ -23,6 +23,6 @@ export function workerRelaysWarning(plan: FleetPlan): string | undefined {
     (name) => name !== plan.coordinator && !plan.voters.declared.includes(name),
   );
   return isUsed && workers.length > 0
-    ? `relays that are no voters cannot pass commands on to daemons in relay mode: ${workers.join(", ")}; turn p2p:relay on, or move relay_capable to voters`
+    ? `relays that are not voters cannot pass commands on to daemons in relay mode: ${workers.join(", ")}; turn p2p:relay on, or move relay_capable to voters`
     : undefined;
 }

@@ -104,7 +104,7 @@ export function describePaths(status: PathsStatus | null): string {
   if (status === null) return "-";
   const { verdict, active, unreachable, silent, problem } = status;
   const taken = Object.entries(active)
-    .sort(([a, many], [b, more]) => more - many || (a < b ? -1 : 1))
+    .sort(([pathA, countA], [pathB, countB]) => countB - countA || (pathA < pathB ? -1 : 1))
     .map(([path, count], index) => {
       const peers = index === 0 ? plural(count, "peer") : String(count);
       return `${peers} ${path === "direct" ? "directly" : `over ${path}`}`;

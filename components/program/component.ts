@@ -15,6 +15,7 @@ import { FEATURES } from "./features";
 
 type Property<Key extends keyof FleetOutputs> = pulumi.Output<pulumi.Unwrap<FleetOutputs[Key]>>;
 
+/** Declares one fleet inside a user's own Pulumi program. Its arguments are the `p2p:` settings. */
 export class Fleet extends FleetResource {
   readonly peers = this.#output("peers");
   readonly seeds = this.#output("seeds");
@@ -36,7 +37,7 @@ export class Fleet extends FleetResource {
       return argumentSource(args);
     };
     super(name, { source, features: FEATURES, isProgram: false }, opts);
-    // The SDK reports a rejection that nobody handles, lets the program finish, and then fails the run.
+    // This rejection is unhandled on purpose: the SDK reports it, lets the program finish, and then fails the run.
     void this.result().then(() => {
       if (hasRunFailed() && !isInline())
         throw Object.assign(new pulumi.RunError(RUN_FAILED), { stack: undefined });

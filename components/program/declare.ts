@@ -1,6 +1,6 @@
 /**
- * Runs the program's first steps, up to the hosts' specifications, for `fleet diff`. It needs no engine, registers no
- * resource, and reaches neither a host nor an API.
+ * Computes the desired state that an inventory and its settings declare, so that `fleet diff` can compare two commits.
+ * It runs the program's first steps without an engine: it registers no resource, and contacts no host or API.
  */
 
 import { type DeployHostPlan } from "../../hosts/plan/types";
@@ -14,7 +14,7 @@ import { planOutputs } from "../fleet/resources/outputs";
 import { PartialRun } from "../fleet/resources/partialRun";
 import { previousRun } from "../fleet/resources/previousRun";
 import { TOP_LEVEL } from "../fleet/resources/scope";
-import { partOf } from "../fleet/shard/parts";
+import { shardPlanOf } from "../fleet/shard/parts";
 import { assignLeader } from "../fleet/state/leader";
 import { type Connector } from "../host/connector";
 import { MAC } from "../host/machine";
@@ -33,7 +33,7 @@ import { apiCredentialsFeature } from "../apiCredentials/feature";
 
 const nothing: Feature = () => Promise.resolve({});
 
-/** These features begin by asking an API, a host or the engine. All others run unchanged. */
+/** Maps each feature that would contact an API, a host or the engine to its offline replacement. */
 const OFFLINE = new Map([
   [tailnetFeature, declaredTailnet],
   [tunnelsFeature, declaredTunnels],
@@ -42,19 +42,20 @@ const OFFLINE = new Map([
   [shardFeature, nothing],
 ]);
 
-/** Both commits are declared for the same time, so that no key expires between them. */
+/** Both compared commits use the same time, so that a key's expiry never shows up as a difference. */
 const NOW = new Date().toISOString();
 
+/** Returns what one commit declares. `last` stands in for the previous run. */
 export const declare: Declare = async (sources, last) => {
   const start = startOf(sources, last?.outputs ?? {});
-  const { config, plan, part, inventory, previous } = start;
+  const { config, plan, shardPlan, inventory, previous } = start;
   const features = await Features.begin(
     FEATURES.map((one) => OFFLINE.get(one) ?? one),
     start,
   );
   const options = features.extend(await goalOptions(start, features));
   const { identity } = (await identityOf(features.runs)?.outputs()) ?? {};
-  const deployed = config.state === "present" ? deployedHosts(part) : [];
+  const deployed = config.state === "present" ? deployedHosts(shardPlan) : [];
   const outputs = planOutputs(plan, inventory, { nodes: {}, entry: null });
   const converged = ({ name, authKey }: DeployHostPlan) =>
     [name, { state: "healthy", tailnet: config.tailnet && authKey }] as const;
@@ -104,7 +105,7 @@ function startOf(
     config,
     // No feature uses the connector before the probe, except those that are replaced above.
     connector: {} as Connector,
-    part: partOf(planned.plan, { ...config, shard }, stack),
+    shardPlan: shardPlanOf(planned.plan, { ...config, shard }, stack),
     previous: previousRun(lastOutputs),
     partial: new PartialRun(),
     now: NOW,

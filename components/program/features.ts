@@ -64,6 +64,6 @@ export const FEATURES: readonly Feature[] = [
   gpuFeature,
   renewalsFeature,
   repairEndFeature,
-  // Last, because its folders contain what all others add to a host.
+  // This comes last, because a self-managed host's install folder contains what all other features add to it.
   selfManagedFeature,
 ];

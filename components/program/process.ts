@@ -11,7 +11,7 @@ import { childrenOf, isInline, requireSdkMembers } from "../fleet/resources/sdk"
 import { keepHeapSmall } from "../fleet/resources/smallerHeap";
 import { stackSource } from "../fleet/resources/source";
 import { hasRunFailed, stackState } from "../fleet/resources/stackRun";
-import { endWithEngine, limitEnd } from "./runEnd";
+import { endWithEngine, limitProviderWait } from "./runEnd";
 
 /** With this exit code, the language host fails the run without adding "an unhandled error occurred". */
 const ALREADY_REPORTED = 32;
@@ -41,12 +41,12 @@ export async function superviseRun(fleet: FleetResource): Promise<CommonOutputs>
       void pulumi.log.error(RUN_FAILED);
       process.exitCode = ALREADY_REPORTED;
     }
-    limitEnd(() => isAlone(fleet));
+    limitProviderWait(() => stackHasOnlyFleet(fleet));
   }
 }
 
-/** Returns whether the fleet is all that the program and the state contain, so that providers work for nothing else. */
-async function isAlone(fleet: pulumi.Resource): Promise<boolean> {
+/** Returns whether the program and the state contain only the fleet. Only then is it safe to stop the providers. */
+async function stackHasOnlyFleet(fleet: pulumi.Resource): Promise<boolean> {
   const resources = childrenOf(pulumi.runtime.getStackResource());
   const isOurs = (one: pulumi.Resource) => one === fleet || one instanceof pulumi.StackReference;
   return (

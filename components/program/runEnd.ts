@@ -19,13 +19,12 @@ export function endWithEngine(): void {
 }
 
 /**
- * The official providers wait forever for a response, and the engine waits for them. Once the program is done, only
- * providers are still busy, for example with deletions, and this process stays until the engine ends. If that takes too
- * long, this ends their plugins: the engine then reports the failed resources and saves its state, and the next run
- * continues from there.
- * @param isAlone whether they work for nothing else; other people's resources may take as long as they need
+ * Stops the provider plugins if they are still busy long after the program has finished. The official providers wait
+ * forever for an API response, and the engine waits for them. Once they are stopped, the engine reports the failed
+ * resources and saves its state, and the next run continues from there.
+ * @param isAlone returns whether the stack has only the fleet. If it has other resources, no plugin is stopped.
  */
-export function limitEnd(isAlone: () => Promise<boolean>): void {
+export function limitProviderWait(isAlone: () => Promise<boolean>): void {
   const seconds = Number(process.env["P2P_END_SECONDS"]) || MAX_END_SECONDS;
   const waited = setTimeout(seconds * 1000, undefined, { ref: false });
   void waited.then(async () => {
@@ -34,7 +33,7 @@ export function limitEnd(isAlone: () => Promise<boolean>): void {
 }
 
 async function endPlugins(seconds: number): Promise<void> {
-  const plugins = pluginsBeside(process.pid, runningProcesses());
+  const plugins = pluginsOfEngine(process.pid, runningProcesses());
   const what = plugins.length > 0 ? "they are stopped now" : "end the run with Ctrl-C";
   const reported = pulumi.log.error(
     `everything else was done ${seconds} s ago, and providers are still busy, perhaps with a request that gets no answer: ${what}; the next run continues from here`,
@@ -51,7 +50,7 @@ async function endPlugins(seconds: number): Promise<void> {
 }
 
 /** Returns the process IDs of the plugins of the engine that runs the process `program`. */
-export function pluginsBeside(program: number, processes: readonly RunningProcess[]): number[] {
+export function pluginsOfEngine(program: number, processes: readonly RunningProcess[]): number[] {
   let pid: number | undefined = program;
   for (let generation = 0; generation < GENERATIONS; generation++) {
     pid = processes.find((one) => one.pid === pid)?.parent;

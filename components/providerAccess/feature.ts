@@ -9,14 +9,16 @@ import { providerNotices } from "./notices";
 import { isWithheld, missesVastai, standInProgram, withoutProviders } from "./part";
 
 export const providerAccessFeature: Feature = (start): Promise<FeatureRun> => {
-  const { config, plan, part, previous } = start;
+  const { config, plan, shardPlan, previous } = start;
   if (config.state !== "present" || config.providerAccess) return Promise.resolve({});
   const program = standInProgram();
   const former = assignLeader(plan.coordinator, previous.leader).movedFrom.map(({ host }) => host);
   // A host's goal is made again after its probe, and the last one counts.
   const found = new Map<string, { fromDaemon: boolean; isIdle: boolean }>();
   const hostsWith = (key: "fromDaemon" | "isIdle"): string[] =>
-    [...found].flatMap(([name, one]) => (one[key] && part.hosts.has(name) ? [name] : [])).sort();
+    [...found]
+      .flatMap(([name, one]) => (one[key] && shardPlan.hosts.has(name) ? [name] : []))
+      .sort();
   const isDeployed = Object.keys(previous.hosts).length > 0;
   // Such a fleet never has a vote to spare, so its leader would keep the means for good.
   const cannotWait = isDeployed && !previous.withoutProviders && plan.voters.margin <= 0;

@@ -4,8 +4,8 @@ import { type Feature } from "../fleet/resources/feature";
 import { readCertificate } from "../ssh/keyFile";
 import { type Credential, NOTICE_MS, renewalNotices } from "./notice";
 
-export const renewalsFeature: Feature = async ({ part, now }) => {
-  const keyPaths = [...part.hosts.values()]
+export const renewalsFeature: Feature = async ({ shardPlan, now }) => {
+  const keyPaths = [...shardPlan.hosts.values()]
     .flatMap((host) => (host.action === "deploy" ? [host.connection, host.connection.jump] : []))
     .flatMap((login) => login?.keyPath ?? []);
   const certificates = await Promise.all([...new Set(keyPaths)].map(longLivedCertificate));

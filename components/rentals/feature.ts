@@ -12,7 +12,7 @@ import { selfProvisioning } from "./resources/selfProvisioning";
 import { warn } from "../fleet/plan/resources/previewLog";
 
 const KEYS_EXPIRE =
-  "p2p:selfProvisioning.keysExpire: has no effect without p2p:identity, because such start keys buy the fleet's secret";
+  "p2p:selfProvisioning.keysExpire: has no effect without p2p:identity, because such start keys give access to the fleet's secret";
 
 export const rentalsFeature: Feature = async (start) => {
   const { config, inventory, previous } = start;

@@ -51,7 +51,7 @@ export function planPlaceholder(
       options,
     ).hosts.get(name);
   if (planned?.action === "deploy") return planned;
-  return planned?.reason ?? "no host can be made of it";
+  return planned?.reason ?? "these settings do not describe a deployable host";
 }
 
 /** Returns the mistakes in the keys, with misspelt ones, which would otherwise be ignored. */

@@ -140,8 +140,8 @@ function confirming(start: RunStart, inputs: Inputs): FeatureRun {
   };
 }
 
-function notesOf({ part, config, connector }: RunStart): Promise<Notes | undefined> {
-  return readNotes(keepersOf(part, config.monitoring?.hosts), connector);
+function notesOf({ shardPlan, config, connector }: RunStart): Promise<Notes | undefined> {
+  return readNotes(keepersOf(shardPlan, config.monitoring?.hosts), connector);
 }
 
 function tell(result: PassResult): void {

@@ -50,13 +50,16 @@ export type Notes = { readonly [Kind in Note["kind"]]?: Extract<Note, { kind: Ki
  * @param part the stack's hosts
  * @param monitors `p2p:monitoring.hosts`
  */
-export function keepersOf(part: FleetPlan, monitors: readonly string[] = []): DeployHostPlan[] {
-  const hosts = [...part.hosts.values()]
+export function keepersOf(
+  shardPlan: FleetPlan,
+  monitors: readonly string[] = [],
+): DeployHostPlan[] {
+  const hosts = [...shardPlan.hosts.values()]
     .filter((host): host is DeployHostPlan => host.action === "deploy" && !host.selfManaged)
     .sort((a, b) => Number(b.voter) - Number(a.voter) || (a.name < b.name ? -1 : 1));
   return hosts.filter(
     ({ name, voter }, index) =>
-      index < KEEPERS || voter || name === part.coordinator || monitors.includes(name),
+      index < KEEPERS || voter || name === shardPlan.coordinator || monitors.includes(name),
   );
 }
 

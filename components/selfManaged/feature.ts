@@ -34,8 +34,8 @@ const MEMBER_OUTDATED = condition({
 const BEFORE_DATA_GUARD = /^0\.[0-5]\./;
 
 export const selfManagedFeature: Feature = (start): Promise<FeatureRun> => {
-  const { config, plan, part, previous, now } = start;
-  const hosts = config.state === "present" ? hostsWithFolder(part) : [];
+  const { config, plan, shardPlan, previous, now } = start;
+  const hosts = config.state === "present" ? hostsWithFolder(shardPlan) : [];
   const withInstallers = (tasks: readonly Task[]) =>
     Promise.resolve(tasks.map((task) => withInstaller(task, start)));
   if (hosts.length === 0) return Promise.resolve({ register: withInstallers });

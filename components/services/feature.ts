@@ -7,7 +7,7 @@ import { servicesPart } from "./part";
 import { leaveToSupervisors, supervisedNotices } from "./resources";
 import { unenforcedNotes } from "./warnings";
 
-export const servicesFeature: Feature = ({ config, plan, part }): Promise<FeatureRun> => {
+export const servicesFeature: Feature = ({ config, plan, shardPlan }): Promise<FeatureRun> => {
   const { services, state } = config;
   if (state !== "present" || Object.keys(services).length === 0) return Promise.resolve({});
   let notes: readonly string[] = [];
@@ -17,7 +17,7 @@ export const servicesFeature: Feature = ({ config, plan, part }): Promise<Featur
     part: (host) =>
       plan.hosts.has(host.name) ? servicesPart(services, host, config.failover?.fence) : undefined,
     publish: (seen) => {
-      notes = unenforcedNotes(services, part, seen, config.firewall !== null);
+      notes = unenforcedNotes(services, shardPlan, seen, config.firewall !== null);
       return Promise.resolve();
     },
     register: (given) => {

@@ -11,12 +11,12 @@ import { accessTokenOf } from "../tunnels/feature";
 import { type Shared } from "../fleet/shard/resources/types";
 import { warn } from "../fleet/plan/resources/previewLog";
 
-export const shardFeature: Feature = ({ config, plan, part }, before = []) => {
+export const shardFeature: Feature = ({ config, plan, shardPlan }, before = []) => {
   const { shard } = config;
   if (shard === null) return Promise.resolve({});
   for (const fault of shardFaults(plan, config, pulumi.getStack())) warn(fault);
   const ownOnly = <T>(all: Readonly<Record<string, T>>): Record<string, T> =>
-    Object.fromEntries(Object.entries(all).filter(([host]) => part.hosts.has(host)));
+    Object.fromEntries(Object.entries(all).filter(([host]) => shardPlan.hosts.has(host)));
   return Promise.resolve({
     async outputs(_, { nodeConf, p2pDiscovery }: CommonOutputs) {
       if (shard.voters === null)

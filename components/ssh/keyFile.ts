@@ -48,7 +48,7 @@ export async function readCertificate(
   if (typeof text !== "string")
     return text.kind === "missing" ? undefined : `${label} is not used: ${text.why}`;
   const certificate = parseCertificate(keyOfLine(text), label);
-  if (!certificate) return `${path} is no certificate that can be read`;
+  if (!certificate) return `${path} is not a readable certificate`;
   const fits = publicKey === undefined || certificate.publicKey.equals(publicKey);
   return fits ? certificate : `${label} is for another key`;
 }
@@ -74,7 +74,7 @@ function parseKeyFile(content: Buffer): KeyFile {
   if (key === undefined || key instanceof Error) {
     return /encrypted|passphrase/i.test(key?.message ?? "") || text.includes("BEGIN ENCRYPTED")
       ? { kind: "encrypted", why: "it has a passphrase", publicKey }
-      : { kind: "invalid", why: "it is no private key that can be read", publicKey };
+      : { kind: "invalid", why: "it is not a readable private key", publicKey };
   }
   return key.isPrivateKey()
     ? { kind: "private", key: signingFast(key) }

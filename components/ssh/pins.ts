@@ -8,7 +8,7 @@ import { type HostKey, parseHostKey } from "./hostKey";
 export function pinnedKey({ hostKey }: Connection): HostKey {
   if (hostKey === null) throw new Untrusted("no ssh_host_key is pinned");
   const key = parseHostKey(hostKey);
-  if (!key) throw new Untrusted("ssh_host_key is no public key");
+  if (!key) throw new Untrusted("ssh_host_key is not a public key");
   return key;
 }
 
@@ -23,6 +23,6 @@ export function pinnedJumpKey(jump: Jump): HostKey {
     );
   }
   const key = parseHostKey(jump.hostKey);
-  if (!key) throw new Untrusted(`ssh_host_key of its jump host ${where} is no public key`);
+  if (!key) throw new Untrusted(`ssh_host_key of its jump host ${where} is not a public key`);
   return key;
 }

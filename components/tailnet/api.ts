@@ -1,4 +1,4 @@
-/** Requests to the Tailscale API that Pulumi's provider does not make. */
+/** Makes the requests to the Tailscale API that Pulumi's provider does not offer. */
 
 import * as z from "zod";
 import { text } from "../untrusted";
@@ -61,7 +61,7 @@ const authKeySchema = z.object({
 });
 export type AuthKey = z.infer<typeof authKeySchema>;
 
-const verdictSchema = z.object({
+const validationSchema = z.object({
   message: z.string().default(""),
   data: z
     .array(
@@ -75,7 +75,7 @@ const verdictSchema = z.object({
 });
 
 /** The API's result for a policy that was sent for validation. */
-export interface PolicyVerdict {
+export interface PolicyValidation {
   /** Errors for which it would refuse the policy. */
   readonly fault: string | undefined;
   /** Warnings about a valid policy. */
@@ -105,7 +105,7 @@ export class TailnetApi {
   }
 
   /** Validates a policy without setting it. */
-  async policyVerdict(text: string): Promise<PolicyVerdict> {
+  async validatePolicy(text: string): Promise<PolicyValidation> {
     const headers = { "content-type": "application/hujson" };
     const more = { headers, body: text };
     const response = await this.http.request(
@@ -115,9 +115,9 @@ export class TailnetApi {
       more,
     );
     this.http.require("policy_file");
-    const verdict = verdictSchema.safeParse(await jsonOf(response));
-    if (!verdict.success) return { fault: undefined, warnings: [] };
-    const { message, data } = verdict.data;
+    const validation = validationSchema.safeParse(await jsonOf(response));
+    if (!validation.success) return { fault: undefined, warnings: [] };
+    const { message, data } = validation.data;
     const textsOf = (kind: "errors" | "warnings"): string[] =>
       (data ?? []).flatMap((one) => {
         const texts = one[kind] ?? [];

@@ -1,6 +1,7 @@
 /**
- * Reusable keys for start scripts: which are kept, and which are replaced before they expire. The old key stays valid
- * until it expires, so that there is time to update the start scripts.
+ * Decides when the reusable auth keys for start scripts are renewed. A key class is a named entry of the settings, and
+ * each renewal adds a generation of its key. The old key stays valid until it expires, so that there is time to update
+ * the start scripts.
  */
 
 import { type ApiResult } from "./survey";
@@ -37,7 +38,7 @@ export function keysOf(
 ): WantedKey[] {
   return classes.flatMap((wanted) => {
     const ofClass = known.filter((key) => key.class === wanted.class);
-    const today = nameOfDay(now, ofClass);
+    const today = newGenerationName(now, ofClass);
     const own = ofClass
       .filter((key) => !isGone(key, gone) && expiryOf(key, wanted.days) > now.getTime())
       .map(({ generation, expires }) => ({
@@ -64,7 +65,7 @@ function isGone({ id }: KnownKey, gone: readonly string[]): boolean {
 }
 
 /** Names a new generation by today's date, with a number if the class has that name already. */
-function nameOfDay(now: Date, ofClass: readonly KnownKey[]): string {
+function newGenerationName(now: Date, ofClass: readonly KnownKey[]): string {
   const day = now.toISOString().slice(0, 10);
   const numbers = ofClass
     .filter(({ generation }) => generation.startsWith(day))
@@ -106,12 +107,12 @@ export function replacedKeys(keys: readonly WantedKey[], known: readonly KnownKe
     }));
 }
 
-export type AskedKey = KnownKey & { readonly id: string };
+export type CheckedKey = KnownKey & { readonly id: string };
 
 /** Returns the keys whose validity is checked with the API; expired ones are skipped. */
-export function askedKeys(known: readonly KnownKey[], now: Date): AskedKey[] {
+export function keysToCheck(known: readonly KnownKey[], now: Date): CheckedKey[] {
   return known.filter(
-    (key): key is AskedKey =>
+    (key): key is CheckedKey =>
       typeof key.id === "string" &&
       (key.expires === null || Date.parse(key.expires) > now.getTime()),
   );
@@ -120,7 +121,7 @@ export function askedKeys(known: readonly KnownKey[], now: Date): AskedKey[] {
 /** Returns warnings about keys for start scripts that were revoked or could not be checked. */
 export function goneWarnings(
   gone: ApiResult<readonly string[]>,
-  asked: readonly AskedKey[],
+  asked: readonly CheckedKey[],
 ): string[] {
   if ("why" in gone)
     return asked.length === 0
@@ -146,7 +147,7 @@ const TAGGED_RESOURCES = 50;
 const EPHEMERAL_MINUTES = 1_000;
 
 /** Returns warnings about the limits of Tailscale's plans, from the number of hosts. */
-export function limitWarnings(
+export function pricingWarnings(
   hosts: number,
   ephemeralClasses: readonly string[],
   ephemeralHosts: number,

@@ -1,10 +1,10 @@
-/** Credentials for the Tailscale API, from the settings of Tailscale's Pulumi provider. */
+/** Reads the credentials for the Tailscale API from the settings of Tailscale's Pulumi provider. */
 
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { maskLogins } from "../../hosts/logins";
 
-export type Credentials =
+export type TailscaleCredentials =
   | { readonly kind: "key"; readonly key: string }
   | { readonly kind: "oauth"; readonly id: string; readonly secret: string }
   | { readonly kind: "identity"; readonly id: string; readonly token: string }
@@ -15,7 +15,7 @@ export interface ApiAccess {
   readonly baseUrl: string;
   /** The tailnet's name; `-` means the credentials' own tailnet. */
   readonly tailnet: string;
-  readonly credentials: Credentials;
+  readonly credentials: TailscaleCredentials;
 }
 
 /** The provider's settings, and the environment variables that replace them. */
@@ -30,21 +30,22 @@ const VARIABLES = {
   baseUrl: ["TAILSCALE_BASE_URL"],
 } as const;
 
-export type Setting = keyof typeof VARIABLES;
-export const SETTINGS = Object.keys(VARIABLES) as Setting[];
+export type TailscaleSetting = keyof typeof VARIABLES;
+export const TAILSCALE_SETTINGS = Object.keys(VARIABLES) as TailscaleSetting[];
 
 /**
+ * Returns the API's address and credentials.
  * @param configured the provider's settings in the stack; they override the environment
  * @param directory where the path of a `file:` value starts
  * @returns null without credentials
  * @throws Error when a value's file cannot be read, the base URL is invalid, or there are two kinds of credentials
  */
 export function apiAccess(
-  configured: Readonly<Partial<Record<Setting, string>>>,
+  configured: Readonly<Partial<Record<TailscaleSetting, string>>>,
   environment: Readonly<Record<string, string | undefined>> = process.env,
   directory = ".",
 ): ApiAccess | null {
-  const value = (setting: Setting): string | undefined => {
+  const value = (setting: TailscaleSetting): string | undefined => {
     const named = setting === "identityToken" && configured.identityTokenEnvironmentVariableName;
     const fromEnvironment = (named ? [named] : VARIABLES[setting])
       .map((name) => environment[name])
@@ -57,11 +58,13 @@ export function apiAccess(
   const credentials = credentialsOf(value);
   if (credentials === null) return null;
   const baseUrl = (value("baseUrl") ?? "https://api.tailscale.com").replace(/\/+$/, "");
-  if (!URL.canParse(baseUrl)) throw new Error(`baseUrl is no URL: ${maskLogins(baseUrl)}`);
+  if (!URL.canParse(baseUrl)) throw new Error(`baseUrl is not a URL: ${maskLogins(baseUrl)}`);
   return { baseUrl, tailnet: value("tailnet") ?? "-", credentials };
 }
 
-function credentialsOf(value: (setting: Setting) => string | undefined): Credentials | null {
+function credentialsOf(
+  value: (setting: TailscaleSetting) => string | undefined,
+): TailscaleCredentials | null {
   const key = value("apiKey");
   const id = value("oauthClientId");
   const secret = value("oauthClientSecret");

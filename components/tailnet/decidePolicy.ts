@@ -4,11 +4,11 @@ import { createHash } from "node:crypto";
 import { readRules } from "./access/rules";
 import { isUntouched, withoutAllowAll } from "./defaultPolicy";
 import { type Breach, failingTests } from "./evaluate";
-import { canonical, formatDigest, readPolicy, valueOf } from "./hujson";
-import { mergePolicy, type PolicyPart, otherOwners } from "./mergePolicy";
+import { canonical, formatDigest, readPolicy, jsonValueOf } from "./hujson";
+import { mergePolicy, type FleetPolicy, otherOwners } from "./mergePolicy";
 import { SSH_PORT } from "./policy";
 import { type Outside, replacementAdvice } from "./wideRules";
-import { fleetParts, foreignPart, otherFleets, withFleets } from "./otherFleets";
+import { fleetPolicies, teamPolicyText, otherFleets, withFleets } from "./otherFleets";
 
 /** Name of the live policy in messages. */
 export const LIVE = "the tailnet's policy";
@@ -16,21 +16,24 @@ export const LIVE = "the tailnet's policy";
 export interface PolicyQuestion {
   /** The tailnet's current policy. */
   readonly live: string;
-  /** The team's own base policy; null: the live one is the base. */
+  /**
+   * This is the team's policy file, into which the fleet's rules are merged. If it is null, the live policy is used.
+   */
   readonly base: { readonly text: string; readonly path: string } | null;
-  readonly part: PolicyPart;
+  /** The fleet needs these entries in the policy. */
+  readonly part: FleetPolicy;
   /** What to do with a policy that this stack did not write. */
   readonly existing: "refuse" | "adopt" | "overwrite";
   /** State of the last finished run; null if unknown. */
   readonly last: PolicyState | null;
-  /** @default there are no subnets, and SSH has its usual port */
+  /** Describes the tailnet outside the fleet. By default it has no subnets, and SSH uses port 22. */
   readonly outside?: Outside;
 }
 
 export interface PolicyState {
-  /** `foreignDigest` of the policy as it was written. */
+  /** This digest covers the team's own entries in the written policy, so that the next run notices manual edits. */
   readonly foreign: string;
-  /** `formatDigest` of the base; null without one. */
+  /** This is the `formatDigest` of the team's policy file, or null without one. */
   readonly base: string | null;
 }
 
@@ -47,28 +50,31 @@ export type PolicyDecision =
   /** Nothing is written; `why` gives the reason, and says what to do. */
   | { readonly kind: "held"; readonly why: string };
 
-/** @throws PolicyTextError when a text is invalid */
+/**
+ * Merges the fleet's rules into the policy, tests the result, and decides whether to write it.
+ * @throws PolicyTextError when a text is invalid
+ */
 export function decidePolicy(question: PolicyQuestion): PolicyDecision {
-  const { live, part } = question;
-  const others = otherFleets(live, LIVE, part.fleetId);
-  const parts = [part, ...others];
-  const start = startOf(question, parts);
+  const { live, part: fleetPolicy } = question;
+  const others = otherFleets(live, LIVE, fleetPolicy.fleetId);
+  const fleets = [fleetPolicy, ...others];
+  const start = startOf(question, fleets);
   if ("why" in start) return { kind: "held", why: start.why };
-  const text = withFleets(start.text, start.name, parts);
-  const tests = part.tests.map(({ value }) => value);
+  const text = withFleets(start.text, start.name, fleets);
+  const tests = fleetPolicy.tests.map(({ value }) => value);
   const breaches = failingTests(text, tests, start.name);
   if (breaches.length > 0)
     return { kind: "held", why: whyFailing(breaches, text, start.name, question) };
   const memory = {
-    foreign: digest(foreignPart(text, parts, start.name)),
+    foreign: digest(teamPolicyText(text, fleets, start.name)),
     base: question.base && formatDigest(question.base.text),
   };
   const same =
     text === live ||
-    (mergePolicy(live, part, LIVE) === live &&
-      memory.foreign === digest(foreignPart(live, parts, LIVE)) &&
+    (mergePolicy(live, fleetPolicy, LIVE) === live &&
+      memory.foreign === digest(teamPolicyText(live, fleets, LIVE)) &&
       (question.last === null || question.last.base === memory.base));
-  const notes = [...start.notes, ...otherOwners(start.text, part, start.name)];
+  const notes = [...start.notes, ...otherOwners(start.text, fleetPolicy, start.name)];
   if (same) return { kind: "in-order", memory, notes };
   notes.push(...closingNotes(start));
   return { kind: "write", text, overwrite: start.overwrite, memory, notes };
@@ -82,7 +88,7 @@ function closingNotes({ text, name }: { readonly text: string; readonly name: st
   const { grants, acls } = readPolicy(text, name);
   if (grants !== undefined || acls !== undefined) return [];
   return [
-    `${name} has neither grants nor acls, which lets everybody reach everything: with the fleet's grants in it only what it names is open`,
+    `${name} has neither grants nor acls, which lets everybody reach everything: once the fleet's grants are added, everything that no rule allows is blocked`,
   ];
 }
 
@@ -97,7 +103,7 @@ function whyFailing(
   const entriesOf = (text: string) =>
     readRules(text, name).map(({ place, node }) => ({
       place,
-      entry: node && canonical(valueOf(node)),
+      entry: node && canonical(jsonValueOf(node)),
     }));
   const [ofMerged, ofOwn] = [entriesOf(merged), entriesOf(own)];
   const found = breaches.map(({ what, rule }) => {
@@ -113,8 +119,10 @@ function whyFailing(
   return `${name} would fail the fleet's tests: ${described.join("; ")}${more}; narrow those rules, nothing was written${advice && `. To keep all access outside the fleet, ${advice}`}`;
 }
 
-function outsideOf({ part, outside }: PolicyQuestion): Outside {
-  return outside ?? { fleetTags: Object.keys(part.tagOwners), peers: [], sshPorts: [SSH_PORT] };
+function outsideOf({ part: fleetPolicy, outside }: PolicyQuestion): Outside {
+  return (
+    outside ?? { fleetTags: Object.keys(fleetPolicy.tagOwners), peers: [], sshPorts: [SSH_PORT] }
+  );
 }
 
 type Start =
@@ -126,9 +134,9 @@ type Start =
     }
   | { readonly why: string };
 
-/** Chooses the text into which the fleet's part is merged, or says why there is none. */
-function startOf(question: PolicyQuestion, parts: readonly PolicyPart[]): Start {
-  const { live, base, part, existing, last } = question;
+/** Chooses the text into which the fleet's rules are merged, or says why there is none. */
+function startOf(question: PolicyQuestion, fleets: readonly FleetPolicy[]): Start {
+  const { live, base, part: fleetPolicy, existing, last } = question;
   const fromLive = { text: live, name: LIVE, overwrite: true, notes: [] };
   const fromBase = base && { text: base.text, name: base.path, overwrite: true, notes: [] };
   const adopted = () => ({ ...fromLive, text: withoutAllowAll(live, LIVE, outsideOf(question)) });
@@ -138,7 +146,7 @@ function startOf(question: PolicyQuestion, parts: readonly PolicyPart[]): Start 
     return { ...(fromBase ?? adopted()), overwrite };
   }
   // Marks are comments, which may have been removed: a policy that contains all of our entries counts as ours too.
-  if (fleetParts(live, LIVE).length === 0 && mergePolicy(live, part, LIVE) !== live) {
+  if (fleetPolicies(live, LIVE).length === 0 && mergePolicy(live, fleetPolicy, LIVE) !== live) {
     if (existing === "adopt" || (existing === "overwrite" && !fromBase)) return adopted();
     if (existing === "overwrite" && fromBase) return fromBase;
     return {
@@ -146,8 +154,8 @@ function startOf(question: PolicyQuestion, parts: readonly PolicyPart[]): Start 
     };
   }
   if (!fromBase) return fromLive;
-  const liveDigest = digest(foreignPart(live, parts, LIVE));
-  const isAsBase = liveDigest === digest(foreignPart(base.text, parts, base.path));
+  const liveDigest = digest(teamPolicyText(live, fleets, LIVE));
+  const isAsBase = liveDigest === digest(teamPolicyText(base.text, fleets, base.path));
   if (isAsBase || existing === "overwrite" || last?.foreign === liveDigest) return fromBase;
   if (last?.base === formatDigest(base.text)) {
     const note = `the tailnet's policy was edited by hand, and the edit is kept: copy it into ${base.path}; until then changes of that file are not written`;

@@ -1,8 +1,8 @@
 /** Recognizes the policy of a new tailnet, and replaces its rule that allows everything. Pure. */
 
 import { fieldsOf, readRules } from "./access/rules";
-import { append, oneLine, replaceEntry } from "./edit";
-import { canonical, parseHujson, readLeniently, valueOf } from "./hujson";
+import { append, inlineJson, replaceEntry } from "./edit";
+import { canonical, parseHujson, readLeniently, jsonValueOf } from "./hujson";
 import { narrowRule, type Outside } from "./wideRules";
 
 const ALLOW_ALL_GRANT = { src: ["*"], dst: ["*"], ip: ["*"] };
@@ -36,7 +36,10 @@ export function isUntouched(text: string): boolean {
   return sections.every(isDefault) && sections.some(([key]) => key === "acls" || key === "grants");
 }
 
-/** These comments have no mark, because the rules are the team's from then on. */
+/**
+ * These comments lack the `p2p-fleet:` marker, because the replacement rules belong to the team, and later runs leave
+ * them alone.
+ */
 const COMMENTS = [
   "// This replaces the rule that allowed everything. It leaves out the tags of p2p-fleet; add new tags and subnets of your own.",
   "// People reach SSH on tagged devices. Do not open all ports there, because they lead to a container's loopback.",
@@ -47,7 +50,7 @@ const COMMENTS = [
  * @throws PolicyTextError when the text is invalid
  */
 export function withoutAllowAll(text: string, name: string, outside: Outside): string {
-  const rule = readRules(text, name).find(({ node }) => !node || isAllowAll(valueOf(node)));
+  const rule = readRules(text, name).find(({ node }) => !node || isAllowAll(jsonValueOf(node)));
   if (!rule) return text;
   // A policy without rules has the default rule without saying so.
   const edited = rule.node
@@ -55,9 +58,9 @@ export function withoutAllowAll(text: string, name: string, outside: Outside): s
         text,
         rule.node,
         narrowRule(text, name, rule.place, outside).map(
-          (entry, index) => `${COMMENTS[index]}\n${oneLine(entry)}`,
+          (entry, index) => `${COMMENTS[index]}\n${inlineJson(entry)}`,
         ),
       )
-    : append(text, parseHujson(text, name), [`"grants": [\n  ${oneLine(ALLOW_ALL_GRANT)},\n]`]);
+    : append(text, parseHujson(text, name), [`"grants": [\n  ${inlineJson(ALLOW_ALL_GRANT)},\n]`]);
   return withoutAllowAll(edited, name, outside);
 }

@@ -1,4 +1,4 @@
-/** The tailnet's DNS settings: differences from the wanted ones, and when they are written. Pure. */
+/** Compares the tailnet's DNS settings with the wanted ones, and decides when to write them. Pure. */
 
 import { canonicalIPv6 } from "../../hosts/fields";
 import { type DnsSettings, type DnsState } from "../fleet/state/tailnet";
@@ -70,7 +70,7 @@ function wholeDns(settings: DnsSettings, live: LiveDns | null): DnsConfiguration
 
 export interface DnsPlan {
   readonly configuration: DnsConfiguration;
-  /** Part of the resource's name. */
+  /** The resource's name ends with this. A new value replaces the resource, which writes the settings again. */
   readonly generation: string;
   /** True if the resource keeps its inputs. */
   readonly isKept: boolean;

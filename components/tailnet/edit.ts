@@ -3,7 +3,10 @@
 import { type Node, visit } from "jsonc-parser";
 import { type FleetId } from "../../hosts/plan/fleetId";
 
-/** Returns the mark in the comment before each of a fleet's entries. Versions that know no ID leave one with an ID alone. */
+/**
+ * Returns the mark that begins the comment above each policy entry of a fleet. Older versions do not recognize a mark
+ * with a fleet ID, so they leave that entry alone.
+ */
 export const markFor = (fleetId: FleetId): string =>
   fleetId === undefined ? "p2p-fleet:" : `p2p-fleet[${fleetId}]:`;
 
@@ -191,11 +194,11 @@ function indentOf(text: string, offset: number): string {
 }
 
 /** Returns JSON on one line with a blank after commas and colons, as in hand-written policies. */
-export function oneLine(value: unknown): string {
-  if (Array.isArray(value)) return `[${value.map(oneLine).join(", ")}]`;
+export function inlineJson(value: unknown): string {
+  if (Array.isArray(value)) return `[${value.map(inlineJson).join(", ")}]`;
   if (value === null || typeof value !== "object") return JSON.stringify(value);
   const entries = Object.entries(value).map(
-    ([key, item]) => `${JSON.stringify(key)}: ${oneLine(item)}`,
+    ([key, item]) => `${JSON.stringify(key)}: ${inlineJson(item)}`,
   );
   return `{${entries.join(", ")}}`;
 }

@@ -1,10 +1,11 @@
 /** Finds the rules of a policy that open a port of a tag, and runs the fleet's tests with that. Pure. */
 
 import { isCertain } from "./access/access";
-import { opensPort, Policy } from "./access/policy";
+import { opensPort, TailnetPolicy } from "./access/policy";
 import { type Rule, splitPorts } from "./access/rules";
-import { tagPeer, texts } from "./access/selectors";
+import { tagPeer, stringsIn } from "./access/selectors";
 
+/** Describes a policy test that fails. */
 export interface Breach {
   /** Text of the test's expectation, such as `tag:a reaches tag:b:22`. */
   readonly what: string;
@@ -12,11 +13,16 @@ export interface Breach {
   readonly rule: string | null;
 }
 
-const meansTag = ({ selectors }: Policy, among: readonly string[], tag: string): boolean =>
+const meansTag = ({ selectors }: TailnetPolicy, among: readonly string[], tag: string): boolean =>
   isCertain(selectors.matchAny(among, tagPeer(tag)));
 
 /** Returns the rules by which anybody reaches this port of every device with the tag. */
-export function rulesTo(policy: Policy, tag: string, port: number, protocol = "tcp"): Rule[] {
+export function rulesTo(
+  policy: TailnetPolicy,
+  tag: string,
+  port: number,
+  protocol = "tcp",
+): Rule[] {
   return policy.rules.filter(
     (rule) =>
       rule.sources.length > 0 &&
@@ -35,11 +41,11 @@ export function failingTests(
   tests: readonly Readonly<Record<string, unknown>>[],
   name: string,
 ): Breach[] {
-  const policy = new Policy(text, name);
+  const policy = new TailnetPolicy(text, name);
   return tests.flatMap((test) => {
     const { src, proto } = test;
     if (typeof src !== "string" || !src.startsWith("tag:")) return [];
-    const aboutTags = (key: string) => texts(test[key]).filter((to) => to.startsWith("tag:"));
+    const aboutTags = (key: string) => stringsIn(test[key]).filter((to) => to.startsWith("tag:"));
     const check = (to: string, isWanted: boolean): Breach[] => {
       const [tag, port] = splitPorts(to);
       const rule = rulesTo(
@@ -67,7 +73,7 @@ export function whoReaches(
   port: number,
   name: string,
 ): { readonly place: string; readonly who: string } | null {
-  const policy = new Policy(text, name);
+  const policy = new TailnetPolicy(text, name);
   const [rule] = rulesTo(policy, tag, port);
   if (!rule) return null;
   const isAnybody = meansTag(policy, rule.sources, "");

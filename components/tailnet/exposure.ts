@@ -5,7 +5,7 @@
 
 import { type DeployHostPlan } from "../../hosts/plan/types";
 import { LIVE } from "./decidePolicy";
-import { Policy } from "./access/policy";
+import { TailnetPolicy } from "./access/policy";
 import { rulesTo, whoReaches } from "./evaluate";
 import { type Outside, replacementAdvice } from "./wideRules";
 
@@ -66,7 +66,7 @@ export function wideRuleAdvice(
   text: string,
   outside: Outside,
 ): string[] {
-  const policy = new Policy(text, LIVE);
+  const policy = new TailnetPolicy(text, LIVE);
   const tags = new Set(userspace.flatMap((host) => host.authKey.tags));
   const places = [...tags].flatMap((tag) =>
     rulesTo(policy, tag, ANY_PORT).map(({ place }) => place),

@@ -159,19 +159,24 @@ function keptDevice(name: string, { plan, previous, partial }: RunStart, { tasks
   return tasks.has(name) || (plan.hosts.has(name) && hasLeft) ? undefined : previous.devices[name];
 }
 
-/** Returns the hosts that SSH reaches over the tailnet. They are recorded only if nodes have identities. */
+/**
+ * Returns the hosts that SSH reaches over the tailnet, so that a later run knows what deleting their devices would cut.
+ * They are recorded only while `p2p:identity` is on.
+ */
 async function sshHostsOf(
   start: RunStart,
   { tasks }: RunEnd,
   hosts: CommonOutputs["hosts"],
 ): Promise<string[]> {
-  const { plan, part, previous } = start;
+  const { plan, shardPlan, previous } = start;
   const known = previous.tailnet.sshHosts;
   const hasIdentity = (await openAuthorities(start)).mode !== "off";
   // While a run is held, dropped hosts stay in the outputs.
   const dropped = known?.filter((name) => name in hosts && !plan.hosts.has(name)) ?? [];
   return [
-    ...(hasIdentity ? hostsDialledOverTailnet(part, known, (name) => tasks.get(name)?.facts) : []),
+    ...(hasIdentity
+      ? hostsDialledOverTailnet(shardPlan, known, (name) => tasks.get(name)?.facts)
+      : []),
     ...dropped,
   ];
 }

@@ -1,4 +1,7 @@
-/** Finds each host's device, and tells those that the team has joined from the fleet's own. Pure. */
+/**
+ * Matches each host to its Tailscale device, and decides whether the team or a run added that device to the tailnet. A
+ * host could lie about its device, so its report is checked against the API and the inventory. Pure.
+ */
 
 import { isGone } from "../../hosts/plan/action";
 import { deviceName } from "../../hosts/plan/deviceName";
@@ -11,10 +14,10 @@ import { isNameOf } from "../host/join";
 import { isForeign, type Machine, machineOf } from "../host/machine";
 import { INTERNET, type Peer, subnetPeer } from "./access/selectors";
 import { type Device } from "./api";
-import { type Survey } from "./survey";
+import { type TailnetSurvey } from "./survey";
 import { inFleet } from "../../hosts/plan/fleetId";
 
-/** What a host has said of its device, in this run or an earlier one. */
+/** Holds what a host has reported about its device, in this run or an earlier one. */
 interface Report {
   readonly name: string | null;
   readonly addresses: readonly string[];
@@ -24,7 +27,7 @@ interface Report {
 export interface DeviceSources {
   readonly plan: FleetPlan;
   readonly fleetTags: readonly string[];
-  /** True in a stack from before 0.8.0, where one tag of the fleet makes a device the fleet's. */
+  /** This is true in a stack from before 0.8.0, where any device with one of the fleet's tags counts as the fleet's. */
   readonly tagsOnTakeover: boolean;
   /** Has the tailnet address of each host's entry in the inventory. */
   readonly written: ReadonlyMap<string, string | null>;
@@ -41,14 +44,17 @@ export interface DeviceSources {
 }
 
 export interface HostDevice {
-  /** The device under the host's name. It may rest on the host's word, so it only serves to predict losses. */
+  /**
+   * Describes the device, named after its host. It may come from an unverified report, so it is only used to predict
+   * lost access.
+   */
   readonly peer: Peer;
   readonly machine: Machine | undefined;
   /** The addresses that the inventory or the API confirm. Only these may enter the policy. */
   readonly confirmed: readonly string[];
-  /** True if the team has joined the device. That stays so when it gets the fleet's tags. */
-  readonly isTeams: boolean;
-  /** The device's ID, if the host, the API and the inventory all mean this device. */
+  /** This is true if the team added the device to the tailnet, even if it has got the fleet's tags since. */
+  readonly isTeamDevice: boolean;
+  /** The device's ID is set only if the host, the API and the inventory agree on the device. */
   readonly id?: string;
 }
 
@@ -85,14 +91,14 @@ function deviceOf(host: HostPlan, sources: DeviceSources): HostDevice | undefine
     : withoutApi(name, report, sources);
   if (!found) return undefined;
   const hasFleetTag = found.peer.tags.some((tag) => fleetTags.includes(tag));
-  const wasTeams = found.peer.addresses.some((address) => remembered.includes(address));
+  const wasTeamDevice = found.peer.addresses.some((address) => remembered.includes(address));
   return {
     ...found,
     peer: { ...found.peer, runsSsh: facts?.tailnet?.runsSsh ?? found.peer.runsSsh },
     machine,
-    isTeams:
+    isTeamDevice:
       (!isAsked || isForeign(machine)) &&
-      (wasTeams || !hasFleetTag || isTaggedByHand(host, sources)),
+      (wasTeamDevice || !hasFleetTag || isTaggedByHand(host, sources)),
   };
 }
 
@@ -131,14 +137,14 @@ function fromApi(
     claimed ??
     remembered ??
     (host.action === "deploy" && hasFolder(host) ? named : undefined);
-  // A host that has answered for itself is not taken for a device that merely has its name.
+  // A match by name alone is the last resort, and is only used for a host that could not be probed.
   const device = claimed ?? confirmed ?? reported ?? (sources.seen.get(name) ? undefined : named);
   if (!device) return undefined;
   const id = claimed && claimed === (written ?? named) ? idOf(claimed) : undefined;
   return { peer: { ...peerOf(device), name }, confirmed: confirmed?.addresses ?? [], id };
 }
 
-/** Returns whether the API bears out the host's report, and the device is not known to be somebody else's. */
+/** Returns whether the API confirms the host's report, and the device is not known to belong to another machine. */
 function mayClaim(
   host: string,
   device: Device,
@@ -185,7 +191,7 @@ function peerOf({ name, user, tags, addresses, sshEnabled }: Device): Peer {
 
 /** Returns everything that a policy can be about: the hosts, the other devices, the subnets and the internet. */
 export function allPeers(
-  { devices, sharedIn = [] }: Survey,
+  { devices, sharedIn = [] }: TailnetSurvey,
   hosts: HostDevices = new Map(),
 ): Peer[] {
   const listed = "value" in devices ? devices.value : [];

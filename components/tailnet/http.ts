@@ -1,4 +1,4 @@
-/** Requests to the Tailscale API: credentials, time limit, and explanations of errors. */
+/** Sends authenticated requests to the Tailscale API within a time limit, and explains its errors. */
 
 import * as z from "zod";
 import { type HttpRequest, sendRequest } from "../http";
@@ -47,6 +47,7 @@ export class TailnetHttp {
   }
 
   /**
+   * Sends a request, and throws a TailnetApiError unless it succeeds.
    * @param scope the scope that the request needs, for the advice if it is refused
    */
   async request(
@@ -146,6 +147,7 @@ export async function jsonOf(response: Response): Promise<unknown> {
 }
 
 /**
+ * Turns an error response into an error with advice.
  * @param scope the scope that the request needs, for the advice
  */
 async function refusal(response: Response, scope: string): Promise<TailnetApiError> {

@@ -15,6 +15,7 @@ import {
 export class PolicyTextError extends Error {}
 
 /**
+ * Parses a policy into a syntax tree.
  * @param name of the text in messages: a path, or "the tailnet's policy"
  */
 export function parseHujson(text: string, name: string): Node {
@@ -76,7 +77,7 @@ function sectionName(key: string): string {
  * @throws PolicyTextError when it is invalid
  */
 export function readPolicy(text: string, name: string): Record<string, unknown> {
-  return sectionsOf(valueOf(parseHujson(text, name)));
+  return sectionsOf(jsonValueOf(parseHujson(text, name)));
 }
 
 /** Returns a policy's sections like `readPolicy`, but ignores syntax errors. */
@@ -120,7 +121,7 @@ export function section(
   return node;
 }
 
-export function valueOf(node: Node): unknown {
+export function jsonValueOf(node: Node): unknown {
   return getNodeValue(node) as unknown;
 }
 
@@ -141,9 +142,9 @@ function sorted(value: unknown): unknown {
 
 /** Returns a digest that does not change when the text is only reformatted. Comments count, trailing commas do not. */
 export function formatDigest(text: string): string {
-  const parts: string[] = [];
+  const tokens: string[] = [];
   const add = (offset: number, length: number): void => {
-    parts.push(
+    tokens.push(
       text
         .slice(offset, offset + length)
         .replace(/\s+/g, " ")
@@ -151,7 +152,7 @@ export function formatDigest(text: string): string {
     );
   };
   const close = (offset: number, length: number): void => {
-    if (parts.at(-1) === ",") parts.pop();
+    if (tokens.at(-1) === ",") tokens.pop();
     add(offset, length);
   };
   visit(
@@ -168,5 +169,5 @@ export function formatDigest(text: string): string {
     },
     { allowTrailingComma: true },
   );
-  return createHash("sha256").update(parts.join("\n")).digest("hex").slice(0, 16);
+  return createHash("sha256").update(tokens.join("\n")).digest("hex").slice(0, 16);
 }

@@ -53,7 +53,8 @@ export function hostsDialledOverTailnet(
       looksLikeTailnet(address, deviceName(host.name, plan.fleetId))
     )
       return true;
-    // A host keeps its device by being listed here, so its own word counts only for a short name, as MagicDNS has them.
+    // Being listed here protects a device from deletion, so a host's own report is trusted only if its `ssh_host` could
+    // be a short MagicDNS name.
     const session = factsOf(host.name)?.sshSession;
     return (
       !/[.:]/.test(address) && (session ? session.tailnetPeer !== null : last.includes(host.name))

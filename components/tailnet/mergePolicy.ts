@@ -4,7 +4,7 @@
  */
 
 import { type Node } from "jsonc-parser";
-import { append, isMarked, markFor, markOf, moveMark, oneLine, removeEntry } from "./edit";
+import { append, isMarked, markFor, markOf, moveMark, inlineJson, removeEntry } from "./edit";
 import {
   canonical,
   parseHujson,
@@ -12,7 +12,7 @@ import {
   PolicyTextError,
   rejectDuplicates,
   section,
-  valueOf,
+  jsonValueOf,
 } from "./hujson";
 import { type FleetId } from "../../hosts/plan/fleetId";
 
@@ -26,37 +26,40 @@ export interface OwnedEntry {
 export const LISTS = ["grants", "ssh", "tests", "sshTests"] as const;
 export type ListName = (typeof LISTS)[number];
 
-/** The fleet's part of a policy. */
-export interface PolicyPart extends Readonly<Record<ListName, readonly OwnedEntry[]>> {
+/**
+ * Holds the entries that one fleet owns in the tailnet's policy. In the text, a `p2p-fleet:` comment marks each rule.
+ */
+export interface FleetPolicy extends Readonly<Record<ListName, readonly OwnedEntry[]>> {
   readonly fleetId?: FleetId;
   /** Tags and their owners, who may assign them to devices. */
   readonly tagOwners: Readonly<Record<string, readonly string[]>>;
 }
 
 /**
+ * Adds the fleet's missing entries to the text, and removes its outdated ones.
  * @param name of the text in messages
  * @throws PolicyTextError when the text is invalid
  */
-export function mergePolicy(text: string, part: PolicyPart, name: string): string {
-  const owned = Object.entries(part.tagOwners).reduce(
+export function mergePolicy(text: string, fleetPolicy: FleetPolicy, name: string): string {
+  const owned = Object.entries(fleetPolicy.tagOwners).reduce(
     (result, [tag, owners]) => mergeTag(result, tag, owners, name),
     text,
   );
-  return LISTS.reduce((result, list) => mergeList(result, list, part, name), owned);
+  return LISTS.reduce((result, list) => mergeList(result, list, fleetPolicy, name), owned);
 }
 
 /** Adds a tag's owners, and keeps its other ones. Tags are never removed, because devices may have them. */
 function mergeTag(text: string, tag: string, owners: readonly string[], name: string): string {
   const root = parseHujson(text, name);
   const tags = section(root, "tagOwners", "object", name);
-  const line = `${JSON.stringify(tag)}: ${oneLine(owners)}`;
+  const line = `${JSON.stringify(tag)}: ${inlineJson(owners)}`;
   if (tags) rejectDuplicates(text, tags, name, "tagOwners.");
   if (!tags) return append(text, root, [`"tagOwners": {\n  ${line},\n}`]);
   const property = (tags.children ?? []).find(({ children }) => children?.[0]?.value === tag);
   const list = property?.children?.[1];
   if (!list) return append(text, tags, [line]);
   if (list.type !== "array") throw new PolicyTextError(`${name}: tagOwners.${tag} is not an array`);
-  const present = valueOf(list) as unknown[];
+  const present = jsonValueOf(list) as unknown[];
   const missing = owners.filter((owner) => !present.includes(owner));
   return append(
     text,
@@ -65,27 +68,28 @@ function mergeTag(text: string, tag: string, owners: readonly string[], name: st
   );
 }
 
-function mergeList(text: string, key: ListName, part: PolicyPart, name: string): string {
-  const { [key]: wanted, fleetId } = part;
+function mergeList(text: string, key: ListName, fleetPolicy: FleetPolicy, name: string): string {
+  const { [key]: wanted, fleetId } = fleetPolicy;
   const root = parseHujson(text, name);
   const list = section(root, key, "array", name);
   if (!list) {
     if (wanted.length === 0) return text;
     const withSection = append(text, root, [`"${key}": []`]);
-    return mergeList(withSection, key, part, name);
+    return mergeList(withSection, key, fleetPolicy, name);
   }
   const strayed = firstMisplaced(text, list, wanted, fleetId);
-  if (strayed !== undefined) return mergeList(moveMark(text, list, strayed), key, part, name);
+  if (strayed !== undefined)
+    return mergeList(moveMark(text, list, strayed), key, fleetPolicy, name);
   const surplus = firstSurplus(text, list, wanted, fleetId);
   if (surplus !== undefined)
-    return mergeList(removeEntry(text, list, surplus, fleetId), key, part, name);
+    return mergeList(removeEntry(text, list, surplus, fleetId), key, fleetPolicy, name);
   // An entry with the same meaning is enough, whoever wrote it.
-  const present = (list.children ?? []).map((entry) => canonical(valueOf(entry)));
+  const present = (list.children ?? []).map((entry) => canonical(jsonValueOf(entry)));
   const missing = wanted.filter(({ value }) => !present.includes(canonical(value)));
   return append(
     text,
     list,
-    missing.map(({ why, value }) => `// ${markFor(fleetId)} ${why}\n${oneLine(value)}`),
+    missing.map(({ why, value }) => `// ${markFor(fleetId)} ${why}\n${inlineJson(value)}`),
   );
 }
 
@@ -97,7 +101,7 @@ function firstMisplaced(
   fleetId: FleetId,
 ): number | undefined {
   const entries = list.children ?? [];
-  const values = entries.map((entry) => canonical(valueOf(entry)));
+  const values = entries.map((entry) => canonical(jsonValueOf(entry)));
   const index = entries.findIndex((_, place) => {
     const mark = markOf(text, list, place, fleetId);
     if (mark === undefined || markOf(text, list, place + 1, fleetId) !== undefined) return false;
@@ -118,7 +122,7 @@ function firstSurplus(
   const values = new Set(wanted.map(({ value }) => canonical(value)));
   const seen = new Set<string>();
   const index = (list.children ?? []).findIndex((entry, place) => {
-    const value = canonical(valueOf(entry));
+    const value = canonical(jsonValueOf(entry));
     const isSurplus =
       isMarked(text, list, place, fleetId) && (!values.has(value) || seen.has(value));
     seen.add(value);
@@ -128,13 +132,13 @@ function firstSurplus(
 }
 
 /** Returns notes about other owners of our tags, who can make any device count as a node of the fleet. */
-export function otherOwners(text: string, part: PolicyPart, name: string): string[] {
+export function otherOwners(text: string, fleetPolicy: FleetPolicy, name: string): string[] {
   const tags = section(parseHujson(text, name), "tagOwners", "object", name)?.children ?? [];
   return tags.flatMap(({ offset, children = [] }) => {
     const [key, list] = children;
     const tag = String(key?.value);
-    const ours = Object.hasOwn(part.tagOwners, tag) ? part.tagOwners[tag] : undefined;
-    const owners = list?.type === "array" ? (valueOf(list) as unknown[]).map(String) : [];
+    const ours = Object.hasOwn(fleetPolicy.tagOwners, tag) ? fleetPolicy.tagOwners[tag] : undefined;
+    const owners = list?.type === "array" ? (jsonValueOf(list) as unknown[]).map(String) : [];
     const others = owners.filter((owner) => ours !== undefined && !ours.includes(owner));
     if (others.length === 0) return [];
     const place = placeOf(text, offset, name);
@@ -145,7 +149,7 @@ export function otherOwners(text: string, part: PolicyPart, name: string): strin
 }
 
 /** Returns the entries of a policy that have the fleet's mark. */
-export function markedPart(text: string, name: string, fleetId: FleetId): PolicyPart {
+export function markedFleetPolicy(text: string, name: string, fleetId: FleetId): FleetPolicy {
   const root = parseHujson(text, name);
   const entriesOf = (key: ListName): OwnedEntry[] => {
     const list = section(root, key, "array", name);
@@ -153,7 +157,7 @@ export function markedPart(text: string, name: string, fleetId: FleetId): Policy
       const why = list && markOf(text, list, index, fleetId);
       return why === undefined
         ? []
-        : [{ why, value: Object(valueOf(entry)) as OwnedEntry["value"] }];
+        : [{ why, value: Object(jsonValueOf(entry)) as OwnedEntry["value"] }];
     });
   };
   const lists = Object.fromEntries(LISTS.map((key) => [key, entriesOf(key)]));

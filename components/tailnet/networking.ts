@@ -28,8 +28,8 @@ export function withNetworking(host: DeployHostPlan, machine: Machine | undefine
 }
 
 /**
- * Returns how the host's own tailscaled was started, if the node uses that one.
- * @param isManaged true with `p2p:tailnet`, which brings our tailscaled unless the host's answers on the usual socket
+ * Returns the networking mode of a tailscaled that the team has installed, or undefined if the node uses ours.
+ * @param isManaged is true with `p2p:tailnet`, which installs our tailscaled unless the host already runs one
  */
 export function ownMode(
   machine: Machine | undefined,
@@ -49,8 +49,9 @@ export function lacksProxy(
 }
 
 /**
- * Returns a host's plan, corrected by its own tailscaled's arguments. A daemon changes only if the plan is wrong about its proxy.
- * @param offTailnet returns the host's plan with its peers' other addresses
+ * Adapts a host's plan to the tailscaled that the team has installed. The daemon's environment changes only if the plan
+ * assumed the wrong proxy.
+ * @param offTailnet returns a plan in which the host reaches its peers without the tailnet
  */
 export function withOwnTailscaled(
   host: DeployHostPlan,

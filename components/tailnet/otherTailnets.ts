@@ -1,4 +1,4 @@
-/** Warnings about hosts in another tailnet than that of the credentials. Pure. */
+/** Warns of hosts that are logged in to a different tailnet from the one that the API credentials belong to. Pure. */
 
 import { type Facts } from "../host/facts";
 import { type Device } from "./api";
@@ -31,6 +31,6 @@ export function otherTailnetWarnings(
   const which = ours.length === 0 ? "which has no device" : ours.join(", ");
   return [...found].map(
     ([tailnet, names]) =>
-      `tailnet: ${names.join(", ")} ${names.length === 1 ? "is" : "are"} in ${tailnet}, and the credentials are for another tailnet (${which}): its policy and its keys are not for them; log out there (tailscale logout), and the next up joins them`,
+      `tailnet: ${names.join(", ")} ${names.length === 1 ? "is" : "are"} in ${tailnet}, and the credentials are for another tailnet (${which}): its policy and its keys do not apply to these hosts; log out there (tailscale logout), and the next up joins them`,
   );
 }

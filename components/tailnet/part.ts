@@ -1,4 +1,4 @@
-/** Files and services for the tailnet: tailscale, tailscaled, and the daemon's proxy settings. */
+/** Builds what the tailnet adds to a host: tailscale, tailscaled, and the daemon's proxy settings. */
 
 import { PROXY, proxyVariables } from "../../hosts/plan/environment";
 import { type DeployHostPlan } from "../../hosts/plan/types";
@@ -47,12 +47,12 @@ export function tailnetPart(
   const isUserspace = networkingOf(host, machine) === "userspace";
   const { socks } = ownMode(machine, true) ?? { socks: PROXY };
   // With a path forwarder, only the forwarder uses the proxy, not the daemon.
-  const through =
+  const proxyPart =
     isUserspace && !host.forwarded && socks ? userspacePart(socks, options.version) : EMPTY_PART;
-  if (isForeign(machine)) return through;
+  if (isForeign(machine)) return proxyPart;
   const directory = stateDirectory(host, machine);
   return {
-    ...through,
+    ...proxyPart,
     tools: [tool("tailscale", options), tool(TAILSCALED, options)],
     services: [
       {

@@ -1,12 +1,12 @@
-/** Decides which keys a run registers: those that are needed now, and those whose removal would be a change. */
+/** Checks whether the policy and the credentials allow auth keys to be created, and labels the keys and the policy. */
 
 import { type TailnetState } from "../fleet/state/tailnet";
 import { type PolicyDecision } from "./decidePolicy";
 import { readLeniently } from "./hujson";
-import { type Survey } from "./survey";
+import { type TailnetSurvey } from "./survey";
 
 /** Describes the resources that the last finished run had at the API. Deleting or changing them needs credentials. */
-export function madeAtApi({ joinKeys, classKeys, policy, dns }: TailnetState): string[] {
+export function describeApiResources({ joinKeys, classKeys, policy, dns }: TailnetState): string[] {
   const keys = joinKeys.length + classKeys.length;
   return [
     ...(policy === null ? [] : ["the policy"]),
@@ -16,7 +16,10 @@ export function madeAtApi({ joinKeys, classKeys, policy, dns }: TailnetState): s
 }
 
 /** Returns the policy as it will be when keys are created; null if it cannot be read. */
-export function policyAhead(survey: Survey, decision: PolicyDecision | null): string | null {
+export function expectedPolicy(
+  survey: TailnetSurvey,
+  decision: PolicyDecision | null,
+): string | null {
   if (decision?.kind === "write") return decision.text;
   return "value" in survey.policy ? survey.policy.value : null;
 }
@@ -24,12 +27,12 @@ export function policyAhead(survey: Survey, decision: PolicyDecision | null): st
 /** Returns why no key with these tags can be created; undefined if it can, as far as known. */
 export function whyNoKey(
   tags: readonly string[],
-  survey: Survey,
+  survey: TailnetSurvey,
   decision: PolicyDecision | null,
   managed: boolean,
 ): string | undefined {
   if ("why" in survey.keys) return survey.keys.why;
-  const ahead = policyAhead(survey, decision);
+  const ahead = expectedPolicy(survey, decision);
   // Keys may work even if the credentials cannot read the policy.
   if (ahead === null) return managed && "why" in survey.policy ? survey.policy.why : undefined;
   const owners = tagOwners(ahead);
@@ -59,7 +62,7 @@ export function clientWarnings(tags: readonly string[], policy: string | null): 
   });
   if (unowned.length === 0) return [];
   return [
-    `tailnet: no tag owns ${unowned.join(", ")}, and an OAuth client gives only tags that its own tag owns (or is): add that one to p2p:tailnet.policy.owners`,
+    `tailnet: no tag owns ${unowned.join(", ")}, and an OAuth client can assign only its own tag and the tags which that tag owns: add the client's tag to p2p:tailnet.policy.owners`,
   ];
 }
 

@@ -1,10 +1,10 @@
 /**
- * The fleet's part of the tailnet's policy, generated from the plan: owners of its tags, allowed connections, and
- * matching tests.
+ * Generates the fleet's entries in the tailnet's policy: the owners of its tags, the allowed connections, and tests for
+ * them.
  */
 
 import { type FleetPlan } from "../../hosts/plan/types";
-import { type OwnedEntry, type PolicyPart } from "./mergePolicy";
+import { type OwnedEntry, type FleetPolicy } from "./mergePolicy";
 import { deployedHosts, fleetTags } from "./tags";
 import { type FleetId, tagOf, voterTag } from "../../hosts/plan/fleetId";
 
@@ -39,11 +39,12 @@ export interface PolicyOptions {
   readonly moreTags: readonly string[];
   /** Tags of skipped hosts' devices, which stay reachable on the fleet's ports. @default none */
   readonly keptTags?: readonly string[];
-  /** @default none */
+  /** The policy admits these devices of the team by their addresses. */
   readonly admitted?: readonly AdmittedDevice[];
 }
 
-export function policyPart(plan: FleetPlan, options: PolicyOptions): PolicyPart {
+/** Returns the policy entries that the planned fleet needs. */
+export function policyPart(plan: FleetPlan, options: PolicyOptions): FleetPolicy {
   const deployed = fleetTags(plan);
   const kept = (options.keptTags ?? []).filter((tag) => !deployed.includes(tag));
   const tags = fleetTags(plan, [...options.moreTags, ...kept]);
@@ -105,7 +106,10 @@ function daemonGrants(
   }));
 }
 
-/** Tags outlast the fleet, and the team's old daemons have no forwarders. Ours listen only on the loopback meanwhile. */
+/**
+ * Keeps the daemon's own port open between the team's devices. They stay tagged after an uninstall, and the team's old
+ * daemons then need that port. Our daemons are not exposed by this, because they listen on loopback.
+ */
 function oldDaemonGrants(plan: FleetPlan, admitted: readonly AdmittedDevice[]): OwnedEntry[] {
   const hosts = deployedHosts(plan).filter(
     ({ name, forwarded }) => forwarded && admitted.some(({ host }) => host === name),

@@ -1,12 +1,14 @@
-/** Takes hosts that have left out of a policy whose other changes are held. Pure. */
+/**
+ * Revokes the access of hosts that have left the fleet, even while all other changes to the policy have to wait. Pure.
+ */
 
-import { isRange } from "./access/ranges";
-import { type Peer, texts } from "./access/selectors";
+import { isPolicyRange } from "./access/ranges";
+import { type Peer, stringsIn } from "./access/selectors";
 import { LIVE } from "./decidePolicy";
-import { markedPart, mergePolicy, type PolicyPart } from "./mergePolicy";
+import { markedFleetPolicy, mergePolicy, type FleetPolicy } from "./mergePolicy";
 
-const selectorsOf = ({ grants }: PolicyPart): string[] =>
-  grants.flatMap(({ value }) => [...texts(value["src"]), ...texts(value["dst"])]);
+const selectorsOf = ({ grants }: FleetPolicy): string[] =>
+  grants.flatMap(({ value }) => [...stringsIn(value["src"]), ...stringsIn(value["dst"])]);
 
 /**
  * Returns the live policy without those addresses and tags of our grants that are no longer wanted.
@@ -15,19 +17,20 @@ const selectorsOf = ({ grants }: PolicyPart): string[] =>
  */
 export function withRevocations(
   live: string,
-  wanted: PolicyPart,
+  wanted: FleetPolicy,
   staying: readonly Peer[],
 ): string {
-  const present = markedPart(live, LIVE, wanted.fleetId);
+  const present = markedFleetPolicy(live, LIVE, wanted.fleetId);
   const kept = new Set([
     ...selectorsOf(wanted),
     ...staying.flatMap(({ tags, addresses }) => [...tags, ...addresses]),
   ]);
   const revoked = selectorsOf(present).filter(
-    (one) => !kept.has(one) && (one.startsWith("tag:") || isRange(one)),
+    (one) => !kept.has(one) && (one.startsWith("tag:") || isPolicyRange(one)),
   );
   if (revoked.length === 0) return live;
-  const without = (selectors: unknown) => texts(selectors).filter((one) => !revoked.includes(one));
+  const without = (selectors: unknown) =>
+    stringsIn(selectors).filter((one) => !revoked.includes(one));
   const grants = present.grants
     .map(({ why, value }) => ({
       why,

@@ -1,4 +1,4 @@
-/** Warnings about hosts that are one device in the tailnet, because one machine's disk is a copy of another's. Pure. */
+/** Warns of hosts that share one tailnet device, because one machine's disk is a copy of another's. Pure. */
 
 import { type Facts } from "../host/facts";
 

@@ -1,4 +1,7 @@
-/** Reads the tailnet's state before a run changes anything. What cannot be read has the reason instead. */
+/**
+ * Reads the tailnet's state before a run changes anything. Each result has either a value or the reason why it is
+ * missing.
+ */
 
 import { type Device, type TailnetApi } from "./api";
 import { TailnetApiError } from "./http";
@@ -6,7 +9,7 @@ import { type LiveDns } from "./dns";
 
 export type ApiResult<T> = { readonly value: T } | { readonly why: string };
 
-export interface Survey {
+export interface TailnetSurvey {
   /** Text of the policy file. */
   readonly policy: ApiResult<string>;
   readonly devices: ApiResult<readonly Device[]>;
@@ -26,26 +29,27 @@ const NO_CREDENTIALS =
   "there are no credentials for the Tailscale API (tailscale:apiKey, or tailscale:oauthClientId and oauthClientSecret)";
 
 /**
- * @param api null: there are no credentials
- * @param withDns whether the stack manages the tailnet's DNS settings
- * @param keyIds of the known keys for start scripts
+ * Makes all requests in parallel.
+ * @param api is null if there are no credentials
+ * @param withDns says whether the stack manages the tailnet's DNS settings
+ * @param keyIds names the start scripts' keys whose validity is checked
  */
 export async function surveyTailnet(
   api: TailnetApi | null,
   withDns: boolean,
   keyIds: readonly string[] = [],
-): Promise<Survey> {
+): Promise<TailnetSurvey> {
   if (api === null) {
     const nothing = { why: NO_CREDENTIALS };
     const dns = withDns ? nothing : null;
     return { policy: nothing, devices: nothing, keys: nothing, goneKeys: nothing, dns };
   }
   const [policy, all, keys, goneKeys, dns, ownExpiry] = await Promise.all([
-    resultOf(api.policy()),
-    resultOf(api.allDevices()),
-    resultOf(api.allowsKeys()),
-    resultOf(api.goneKeys(keyIds)),
-    withDns ? resultOf(api.dns()) : null,
+    apiResultOf(api.policy()),
+    apiResultOf(api.allDevices()),
+    apiResultOf(api.allowsKeys()),
+    apiResultOf(api.goneKeys(keyIds)),
+    withDns ? apiResultOf(api.dns()) : null,
     api.ownExpiry(),
   ]);
   const sharedIn = "why" in all ? [] : all.value.filter(({ isExternal }) => isExternal);
@@ -54,7 +58,7 @@ export async function surveyTailnet(
 }
 
 /** Returns a request's result, or the API's reason why there is none. */
-export async function resultOf<T>(answer: Promise<T>): Promise<ApiResult<T>> {
+export async function apiResultOf<T>(answer: Promise<T>): Promise<ApiResult<T>> {
   try {
     return { value: await answer };
   } catch (error) {

@@ -1,4 +1,4 @@
-/** The tags of the fleet's devices. */
+/** Lists the deployed hosts and the tags of their devices. */
 
 import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
 

@@ -1,12 +1,15 @@
-/** Rewrites a rule that is about every device, so that it leaves out the fleet's tags and keeps all other access. Pure. */
+/**
+ * Narrows a wide rule, which is one with a selector such as `*`, so that it excludes the fleet's tags and keeps all
+ * other access. Pure.
+ */
 
 import { isCertain } from "./access/access";
-import { opensPort, Policy } from "./access/policy";
+import { opensPort, TailnetPolicy } from "./access/policy";
 import { contains, overlaps, TAILNET_RANGES } from "./access/ranges";
 import { fieldsOf, splitPorts } from "./access/rules";
-import { INTERNET, type Peer, subnetPeer, tagPeer, texts } from "./access/selectors";
-import { oneLine } from "./edit";
-import { readPolicy, valueOf } from "./hujson";
+import { INTERNET, type Peer, subnetPeer, tagPeer, stringsIn } from "./access/selectors";
+import { inlineJson } from "./edit";
+import { readPolicy, jsonValueOf } from "./hujson";
 
 /** Describes the tailnet outside the fleet, as far as the policy's text does not. */
 export interface Outside {
@@ -53,12 +56,12 @@ function outsiders(text: string, name: string, { fleetTags, peers }: Outside) {
 }
 
 /**
- * Returns the entries to put in the place of one: the narrowed entry, and then one that keeps people's SSH. It returns
- * none if the entry has no wide selector, or nothing would be left of it.
- * @param place the entry's place, as its rules have it
+ * Returns the replacements for a wide policy entry: the narrowed entry, and one that keeps users' SSH access. It
+ * returns none if the entry is not wide, or nothing would be left of it.
+ * @param place identifies the entry, as in `Rule.place`
  */
 export function narrowRule(text: string, name: string, place: string, outside: Outside): object[] {
-  const { rules: all, selectors } = new Policy(text, name);
+  const { rules: all, selectors } = new TailnetPolicy(text, name);
   const rules = all.filter((rule) => rule.place === place);
   const [rule] = rules;
   const means = (selector: string, peer: Peer): boolean =>
@@ -72,11 +75,11 @@ export function narrowRule(text: string, name: string, place: string, outside: O
     isWide(selector)
       ? [...among].flatMap(([one, peer]) => (means(selector, peer) ? [one] : []))
       : [selector];
-  const entry = valueOf(rule.node) as object;
+  const entry = jsonValueOf(rule.node) as object;
   const fields = fieldsOf(entry);
   const isAcl = "action" in fields;
   const src = [...new Set(rule.sources.flatMap((selector) => narrow(selector, sources)))];
-  const dst = [...texts(fields["dst"]), ...texts(fields["ports"])].flatMap((target) => {
+  const dst = [...stringsIn(fields["dst"]), ...stringsIn(fields["ports"])].flatMap((target) => {
     if (!isAcl) return narrow(target, destinations);
     const [selector, ports] = splitPorts(target);
     return narrow(selector, destinations).map((one) => `${one}:${ports}`);
@@ -103,7 +106,10 @@ export function narrowRule(text: string, name: string, place: string, outside: O
   ];
 }
 
-/** The entry names no tag of the fleet, so it is valid before these exist, and covers those that come later. */
+/**
+ * Builds the entry that keeps users' SSH access. It uses `autogroup:tagged`, so it is valid before the fleet's tags
+ * exist.
+ */
 function sshEntry(
   src: string[],
   ports: number[],
@@ -124,6 +130,8 @@ export function replacementAdvice(
 ): string[] {
   return [...new Set(places)].flatMap((place) => {
     const entries = narrowRule(text, name, place, outside);
-    return entries.length === 0 ? [] : [`replace ${place} with ${entries.map(oneLine).join(", ")}`];
+    return entries.length === 0
+      ? []
+      : [`replace ${place} with ${entries.map(inlineJson).join(", ")}`];
   });
 }

@@ -1,4 +1,6 @@
-/** Distributes names over Access applications, and decides which service tokens stay valid. */
+/**
+ * Distributes the tunnels' DNS names over Cloudflare Access applications, and decides which service tokens stay valid.
+ */
 
 import { type Groups } from "../fleet/state/tunnels";
 
@@ -33,7 +35,7 @@ export function groupNames(names: readonly string[], previous: Groups): Record<s
   );
 }
 
-export interface TokenStanding {
+export interface ValidTokens {
   /** Generations of valid service tokens, ascending. */
   readonly generations: readonly number[];
   /** Hosts without the current token, sorted: old tokens stay valid for them. */
@@ -45,12 +47,12 @@ export interface TokenStanding {
  * @param previous generations that were valid after the last finished run
  * @param hosts every host that gets the token; true if the probe found the current one there
  */
-export function standingTokens(
+export function validTokens(
   wanted: number,
   previous: readonly number[],
   hosts: ReadonlyMap<string, boolean>,
   overlap: boolean,
-): TokenStanding {
+): ValidTokens {
   const old = [...new Set(previous)].filter((generation) => generation !== wanted);
   const missing = [...hosts].flatMap(([name, hasIt]) => (hasIt ? [] : [name])).sort();
   if (old.length === 0 || !overlap) return { generations: [wanted], missing: [] };

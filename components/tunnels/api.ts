@@ -1,6 +1,6 @@
 /**
- * Requests to Cloudflare's API that the provider does not make: reading the state before anything is registered,
- * creating objects exactly once, and cleaning up. Pages:
+ * Calls Cloudflare's API for what the provider does not do: reading the state before anything is registered,
+ * creating objects exactly once, and cleaning up. The API is documented at
  * developers.cloudflare.com/api/resources/zero_trust/subresources/tunnels, …/access, …/dns/subresources/records.
  */
 
@@ -101,7 +101,7 @@ export class CloudflareApi {
 
   /** Returns when the API token expires; undefined if it never does, or Cloudflare does not tell. */
   async tokenExpiry(account: string): Promise<string | undefined> {
-    // A token belongs to a user or to an account, and only its owner's path knows it.
+    // A token belongs to a user or to an account, and only the matching endpoint can verify it.
     for (const owner of ["user", `accounts/${account}`]) {
       try {
         const path = `${owner}/tokens/verify`;

@@ -1,4 +1,7 @@
-/** Has the conditions of tunnels. They stand apart from the resources, which are loaded only for a fleet that has tunnels. */
+/**
+ * Defines the tunnel problems that a recap can report. They have their own file, because the resources are loaded only
+ * for a fleet with tunnels.
+ */
 
 import { condition } from "../fleet/conditions/catalogue";
 

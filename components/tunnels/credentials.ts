@@ -1,4 +1,4 @@
-/** Credentials for Cloudflare's API, from the settings of Cloudflare's Pulumi provider. */
+/** Reads the credentials for Cloudflare's API from the settings of Cloudflare's Pulumi provider. */
 
 import { type ApiCredentials, DEFAULT_BASE_URL } from "./http";
 

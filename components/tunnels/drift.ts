@@ -5,17 +5,17 @@ import { type Groups, type RememberedTunnel } from "../fleet/state/tunnels";
 import { type FoundPolicy } from "./api";
 import { ingressRules, type IngressRule } from "./ingress";
 import { recordDifferences, wantedRecord } from "./make";
-import { type FoundAccess, type Survey } from "./survey";
+import { type FoundAccess, type CloudflareSurvey } from "./survey";
 
 /** A tunnel's state after the last run. */
-export interface LeftTunnel extends RememberedTunnel {
+export interface PreviousTunnel extends RememberedTunnel {
   readonly paths: "p2p" | "all";
   readonly comment: string;
 }
 
 /** Returns a line for each object of the tunnel that has changed. */
-export function tunnelDrift(left: LeftTunnel, survey: Survey): string[] {
-  const { id, record: recordId, hostname, comment } = left;
+export function tunnelDrift(previous: PreviousTunnel, survey: CloudflareSurvey): string[] {
+  const { id, record: recordId, hostname, comment } = previous;
   const tunnel = survey.tunnels.find((one) => one.id === id);
   const record = survey.records.find((one) => one.id === recordId);
   const wanted = wantedRecord(hostname, id, comment);
@@ -25,7 +25,9 @@ export function tunnelDrift(left: LeftTunnel, survey: Survey): string[] {
     ...(tunnel && tunnel.name !== hostname
       ? [`the tunnel ${hostname} was renamed to ${tunnel.name}`]
       : []),
-    ...(hasOtherRules(left, survey) ? [`the rules of the tunnel ${hostname} were changed`] : []),
+    ...(hasOtherRules(previous, survey)
+      ? [`the rules of the tunnel ${hostname} were changed`]
+      : []),
     ...(recordId !== null && record === undefined
       ? [`the DNS record ${hostname} was deleted`]
       : []),
@@ -37,7 +39,10 @@ export function tunnelDrift(left: LeftTunnel, survey: Survey): string[] {
   ];
 }
 
-export function hasOtherRules({ id, hostname, port, paths }: LeftTunnel, survey: Survey): boolean {
+export function hasOtherRules(
+  { id, hostname, port, paths }: PreviousTunnel,
+  survey: CloudflareSurvey,
+): boolean {
   const rules = survey.rules.get(id);
   return !!rules && !areSameRules(rules, ingressRules(hostname, port, paths));
 }
@@ -60,7 +65,7 @@ const isEmpty = (value: unknown): boolean =>
   typeof value === "object" && value !== null && Object.keys(value).length === 0;
 
 /** State of Access after the last run. IDs come from the engine's state; undefined if they are not there. */
-export interface LeftAccess {
+export interface PreviousAccess {
   /** The names of each application, by its number. */
   readonly groups: Groups;
   readonly applications: ReadonlyMap<string, string | undefined>;
@@ -75,39 +80,42 @@ export interface AccessDrift {
   readonly open: readonly string[];
 }
 
-export function accessDrift(left: LeftAccess, found: FoundAccess): AccessDrift {
+/** Describes each change to Cloudflare Access, and lists the DNS names that it has left unprotected. */
+export function accessDrift(previous: PreviousAccess, found: FoundAccess): AccessDrift {
   const lines: string[] = [];
   const open = new Set<string>();
-  const all = Object.values(left.groups).flat();
-  const policy = found.policies.find(({ id }) => id === left.policy);
-  if (left.policy !== undefined && policy === undefined)
+  const all = Object.values(previous.groups).flat();
+  const policy = found.policies.find(({ id }) => id === previous.policy);
+  if (previous.policy !== undefined && policy === undefined)
     lines.push("the Access policy was deleted");
-  if (policy && allowsOthers(policy, left.tokens)) {
+  if (policy && allowsOthers(policy, previous.tokens)) {
     lines.push("the Access policy was changed: it lets in more than the fleet's service token");
     for (const name of all) open.add(name);
-  } else if (policy && tokensOf(policy).length < left.tokens.length)
+  } else if (policy && tokensOf(policy).length < previous.tokens.length)
     lines.push("the Access policy was changed: it does not let in the fleet's service token");
-  for (const id of left.tokens.filter((one) => one !== undefined)) {
+  for (const id of previous.tokens.filter((one) => one !== undefined)) {
     const token = found.service_tokens.find((one) => one.id === id);
     if (token === undefined) lines.push("the Access service token was deleted");
     else if (token.enabled === false) lines.push("the Access service token was turned off");
   }
-  for (const [number, names] of Object.entries(left.groups)) {
-    const id = left.applications.get(number);
+  for (const [number, names] of Object.entries(previous.groups)) {
+    const id = previous.applications.get(number);
     if (id === undefined) continue;
     const application = found.apps.find((one) => one.id === id);
     const uris = (application?.destinations ?? []).map(({ uri }) => uri);
     const missing = names.filter((name) => !uris.includes(name));
     if (application === undefined) lines.push(`the Access application ${number} was deleted`);
     else if (missing.length > 0)
-      lines.push(`the Access application ${number} was changed: it misses ${missing.join(", ")}`);
+      lines.push(
+        `the Access application ${number} was changed: it no longer covers ${missing.join(", ")}`,
+      );
     for (const name of missing) open.add(name);
     if (application === undefined) continue;
     const policies = (application.policies ?? []).map((one) => one.id);
-    if (isDeepStrictEqual(policies, [left.policy])) continue;
+    if (isDeepStrictEqual(policies, [previous.policy])) continue;
     lines.push(`the Access application ${number} was changed: it has other policies`);
     // Without any policy Access refuses every request.
-    if (policies.some((one) => one !== left.policy)) for (const name of names) open.add(name);
+    if (policies.some((one) => one !== previous.policy)) for (const name of names) open.add(name);
   }
   return { lines, open: [...open].sort() };
 }

@@ -1,4 +1,4 @@
-/** A Cloudflare tunnel and a DNS name for every node. */
+/** Gives every node a Cloudflare tunnel and a DNS name. */
 
 import { type Feature, type FeatureRun, type RunStart } from "../fleet/resources/feature";
 import { isUnattended } from "../fleet/unattended";
@@ -24,15 +24,15 @@ export function missingUrlsOf(runs: readonly FeatureRun[]): string[] {
   return tunnelsAmong(runs)?.missingUrls() ?? [];
 }
 
-/** Returns the service token that opens all tunnels' names, for the fleet's other stacks; null without Access. */
+/** Returns the Access service token, which the fleet's other stacks need too. It is null without Access. */
 export function accessTokenOf(runs: readonly FeatureRun[]): string | null {
   return tunnelsAmong(runs)?.accessToken() ?? null;
 }
 
 export const tunnelsFeature: Feature = async (start, before = []): Promise<TunnelsRun> => {
-  const { config, plan, part, previous, partial } = start;
+  const { config, plan, shardPlan, previous, partial } = start;
   const [tunnels, apiEnd] = await Promise.all([
-    openFleetTunnels(config, { plan, part, partial }, previous.tunnels),
+    openFleetTunnels(config, { plan, shardPlan, partial }, previous.tunnels),
     apiTokenExpiry(start),
   ]);
   const end = tunnels.access?.expiresAt;
@@ -77,7 +77,7 @@ export const tunnelsFeature: Feature = async (start, before = []): Promise<Tunne
       ),
     addresses: () => tunnels.urls(),
     async outputs() {
-      // The engine deletes nothing after a run that has failed its policy.
+      // The engine deletes nothing after a failed run, so revoked nodes' tunnels are deleted through the API.
       if (hasRunFailed()) await tunnels.deleteClosed();
       const state = tunnels.memory();
       return state ? { tunnels: state } : {};

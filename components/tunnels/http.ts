@@ -1,6 +1,6 @@
 /**
- * Requests to Cloudflare's API: credentials, time limits, retries, pagination, and explanations of errors. The
- * provider's own requests have no time limit.
+ * Sends requests to Cloudflare's API with time limits, retries and pagination, and explains its errors. The provider's
+ * own requests have no time limit.
  */
 
 import { setTimeout as sleep } from "node:timers/promises";
@@ -27,14 +27,15 @@ export class CloudflareError extends Error {
 }
 
 /** Something at Cloudflare that a person has to change. */
-export interface Obstacle {
+export interface CloudflareObstacle {
   readonly problem: string;
   readonly remedy: string;
 }
 
-export const describeObstacle = ({ problem, remedy }: Obstacle): string => `${problem}: ${remedy}`;
+export const describeObstacle = ({ problem, remedy }: CloudflareObstacle): string =>
+  `${problem}: ${remedy}`;
 
-export const NO_ZERO_TRUST: Obstacle = {
+export const NO_ZERO_TRUST: CloudflareObstacle = {
   problem: "the account has not enabled Zero Trust, which Access needs",
   remedy: "open Zero Trust in Cloudflare's dashboard, and choose a team name and a plan",
 };
@@ -186,7 +187,7 @@ function refusal(response: Response, body: string, path: string): CloudflareErro
       : serviceReason(body);
   const words = reason === "" ? "" : `: ${reason}`;
   const error = (text: string) => new CloudflareError(text, status);
-  // Its code, 9999, is also that of other errors.
+  // The error is recognized by its text, because other errors share its code, 9999.
   if (body.includes("access.api.error.not_enabled")) return new NoZeroTrustError();
   if (status === 401)
     return error(`Cloudflare rejects the API token (401${words}): set cloudflare:apiToken`);

@@ -1,4 +1,4 @@
-/** A tunnel's ingress rules, in the format of its remote configuration. */
+/** Builds a tunnel's ingress rules, in the format of its remote configuration. */
 
 export interface OriginRequest {
   /** The time limit for a connection, in seconds. */

@@ -18,14 +18,17 @@ const LIMITS = {
   calls: 1200,
 } as const;
 
-/** Requests to create one node's tunnel: tunnel and record, each created and imported, and the rules. */
+/** One new tunnel takes this many requests: creating and importing the tunnel and its record, and setting its rules. */
 const CALLS_TO_MAKE = 5;
 
 export interface TunnelCounts {
   readonly nodes: number;
   /** Nodes of the fleet's other stacks. @default none */
   readonly elsewhere?: number;
-  /** Effective voters that could serve the entry, before the limit. */
+  /**
+   * Counts the voters that could serve their shared tunnel (the entry), before Cloudflare's limit on connectors
+   * applies.
+   */
   readonly voters: number;
   readonly hasEntry: boolean;
   /** Number of Access applications; 0 without Access. */

@@ -5,12 +5,12 @@
 
 import { type CloudflareApi, type FoundRecord } from "./api";
 import { CloudflareError } from "./http";
-import { type Survey, type Wanted } from "./survey";
+import { type CloudflareSurvey, type WantedTunnel } from "./survey";
 import { secretInToken } from "./token";
 
-export interface WantedTunnel {
+export interface TunnelRequest {
   readonly accountId: string;
-  readonly wanted: Wanted;
+  readonly wanted: WantedTunnel;
   /** The tunnel's secret in base64. */
   readonly secret: string;
   /** True if an earlier run has verified the tunnel's secret, so that it is not read again. */
@@ -20,14 +20,17 @@ export interface WantedTunnel {
 export interface MadeTunnel {
   readonly id: string;
   /** Whether connectors with an older secret may be connected. */
-  readonly mayHaveOld: boolean;
+  readonly mayHaveOldConnectors: boolean;
 }
 
-/** @throws CloudflareError in one sentence if it cannot be created or adopted */
+/**
+ * Creates the tunnel, or gives an existing one the wanted name and secret.
+ * @throws CloudflareError in one sentence if it cannot be created or adopted
+ */
 export async function makeTunnel(
   api: CloudflareApi,
-  survey: Survey,
-  { accountId, wanted, secret, hasSecret }: WantedTunnel,
+  survey: CloudflareSurvey,
+  { accountId, wanted, secret, hasSecret }: TunnelRequest,
 ): Promise<MadeTunnel> {
   const { hostname, adoption, known } = wanted;
   const found =
@@ -39,13 +42,13 @@ export async function makeTunnel(
       const left = (await api.tunnels(accountId)).find(({ name }) => name === hostname);
       return left && (await isSecretOf(api, accountId, left.id, secret)) ? left : undefined;
     });
-    return { id, mayHaveOld: false };
+    return { id, mayHaveOldConnectors: false };
   }
   const { id, name } = found;
   const isCurrent = hasSecret || (await isSecretOf(api, accountId, id, secret));
   if (name !== hostname || !isCurrent)
     await api.editTunnel(accountId, id, { name: hostname, tunnel_secret: secret });
-  return { id, mayHaveOld: !hasSecret };
+  return { id, mayHaveOldConnectors: !hasSecret };
 }
 
 async function isSecretOf(
@@ -57,11 +60,14 @@ async function isSecretOf(
   return secretInToken(await api.tunnelToken(accountId, id)) === secret;
 }
 
-/** @throws CloudflareError in one sentence if the tunnel cannot be adopted */
+/**
+ * Checks that an existing tunnel can be adopted.
+ * @throws CloudflareError in one sentence if the tunnel cannot be adopted
+ */
 export async function checkAdoptableTunnel(
   api: CloudflareApi,
   accountId: string,
-  survey: Survey,
+  survey: CloudflareSurvey,
   id: string,
 ): Promise<void> {
   const tunnel = survey.tunnels.find((one) => one.id === id) ?? (await api.tunnel(accountId, id));
@@ -100,11 +106,14 @@ export function recordDifferences(
   );
 }
 
-/** @returns its ID @throws CloudflareError in one sentence if it cannot be created or adopted */
+/**
+ * Creates or updates the DNS record, and returns its ID.
+ * @throws CloudflareError if it cannot be created or adopted
+ */
 export async function makeRecord(
   api: CloudflareApi,
-  survey: Survey,
-  { adoption, known }: Pick<Wanted, "adoption" | "known">,
+  survey: CloudflareSurvey,
+  { adoption, known }: Pick<WantedTunnel, "adoption" | "known">,
   wanted: WantedRecord,
 ): Promise<string> {
   const { zoneId } = survey;
@@ -127,8 +136,15 @@ export async function makeRecord(
   return found.id;
 }
 
-/** @throws CloudflareError in one sentence if the record cannot be adopted */
-export function adoptableRecord(survey: Survey, id: string, hostname: string): FoundRecord {
+/**
+ * Returns the existing DNS record that the settings ask to adopt.
+ * @throws CloudflareError in one sentence if the record cannot be adopted
+ */
+export function adoptableRecord(
+  survey: CloudflareSurvey,
+  id: string,
+  hostname: string,
+): FoundRecord {
   const record = survey.records.find((one) => one.id === id);
   if (!record) throw refuse(`there is no DNS record ${id} in the zone that could be taken over`);
   if (record.type !== "CNAME" || record.name.toLowerCase() !== hostname)

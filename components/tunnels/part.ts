@@ -1,4 +1,4 @@
-/** Files and services for tunnels: cloudflared, its connectors, and their secret files. */
+/** Builds what tunnels add to a host: cloudflared, its connector services, and their secret files. */
 
 import { downloadUrl } from "../host/pinnedPrograms";
 import { toolPath } from "../host/names";
@@ -107,7 +107,8 @@ function connector(
       toolPath("cloudflared"),
       "tunnel",
       "--no-autoupdate",
-      // An empty path means no file. Otherwise it obeys another cloudflared's, in /etc/cloudflared or the home folder.
+      // An empty path disables the config file. Otherwise cloudflared would read that of another installation on the
+      // host.
       "--config=",
       "--metrics",
       metrics,

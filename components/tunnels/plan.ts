@@ -1,4 +1,4 @@
-/** The fleet's tunnels, from the plan and the settings. */
+/** Plans the fleet's tunnels: one for each node, and the entry, which is a tunnel that the voters share. */
 
 import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
 import { MAX_REPLICAS } from "../../hosts/plan/planFleet";
@@ -26,7 +26,7 @@ export interface EntryTunnelPlan {
   readonly port: number;
   /** Effective voters that run a connector for it, sorted. */
   readonly nodes: readonly string[];
-  /** Effective voters that cannot, because their daemon listens on another port. */
+  /** These voters cannot serve the entry, because they listen on another port. */
   readonly passedOver: readonly string[];
 }
 
@@ -71,5 +71,8 @@ function planEntry(plan: FleetPlan, naming: TunnelNaming): EntryTunnelPlan | nul
 function commonest(ports: readonly number[]): number | undefined {
   const counts = new Map<number, number>();
   for (const port of ports) counts.set(port, (counts.get(port) ?? 0) + 1);
-  return [...counts].sort(([a, many], [b, more]) => more - many || a - b)[0]?.[0];
+  const byFrequency = [...counts].sort(
+    ([portA, countA], [portB, countB]) => countB - countA || portA - portB,
+  );
+  return byFrequency[0]?.[0];
 }

@@ -1,4 +1,6 @@
-/** Cloudflare's objects in the engine's state, and the name under which each is registered. Pure. */
+/**
+ * Matches the Cloudflare resources in Pulumi's state to the account's objects, and chooses each resource's name. Pure.
+ */
 
 import { pathInFleet } from "../fleet/placement";
 import { nameInUrn } from "../fleet/record";
@@ -47,8 +49,9 @@ export interface StateEntries {
 }
 
 /**
- * @param resources URN → type and outputs, from the engine
- * @param prefix of all their names
+ * Picks Cloudflare's resources from the state.
+ * @param resources maps each URN to its type and outputs
+ * @param prefix is the fleet's prefix, which is removed from the names
  */
 export function readEntries(
   resources: Readonly<Record<string, { type: string; outputs?: Record<string, unknown> }>>,
@@ -83,7 +86,7 @@ export interface Registration {
 }
 
 /** Identifies a resource by its name and its component. */
-export interface Role {
+export interface ResourceKey {
   readonly kind: Kind;
   /** Type of the component. */
   readonly parent: string;
@@ -102,7 +105,7 @@ export class KnownObjects {
    * an object that is already deleted, so a new object gets a name with the next free number.
    * @param wanted required ID of the object, such as that of an adopted one
    */
-  registration(role: Role, wanted: string | null = null): Registration {
+  registration(role: ResourceKey, wanted: string | null = null): Registration {
     const own = this.entriesOf(role);
     for (const entry of own) {
       const object = this.objectOf(entry);
@@ -116,13 +119,13 @@ export class KnownObjects {
   }
 
   /** Returns the ID of the last run's object, even if it is deleted; undefined if the state has none. */
-  leftId(role: Role): string | undefined {
+  previousId(role: ResourceKey): string | undefined {
     const entry = this.entriesOf(role).at(-1);
     return entry && (entry.id ?? this.objectOf(entry)?.id ?? entry.urn);
   }
 
   /** Returns an output of the object in the state. */
-  output(role: Role, key: string): unknown {
+  output(role: ResourceKey, key: string): unknown {
     const { name } = this.registration(role);
     return this.entriesOf(role).find((entry) => entry.name === name)?.outputs[key];
   }
@@ -152,7 +155,7 @@ export class KnownObjects {
     );
   }
 
-  private entriesOf({ kind, parent, base }: Role): StateEntry[] {
+  private entriesOf({ kind, parent, base }: ResourceKey): StateEntry[] {
     return this.entries.filter(
       ({ urn, name }) =>
         pathInFleet(urn).startsWith(`${parent}$${TYPES[kind]}::`) &&

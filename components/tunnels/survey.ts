@@ -19,7 +19,7 @@ import { ownerMark, secretInToken, tunnelSecret } from "./token";
 import { findZone, type WantedZone } from "./zone";
 
 /** One tunnel that the fleet wants. */
-export interface Wanted {
+export interface WantedTunnel {
   /** Stable key: `node:<name>` or `entry`. */
   readonly key: string;
   /** The DNS name, which is also the tunnel's name. */
@@ -43,7 +43,7 @@ export interface FormerZones {
   readonly hidden: readonly string[];
 }
 
-export interface Survey {
+export interface CloudflareSurvey {
   readonly zoneId: string;
   readonly zone: FoundZone;
   readonly former: FormerZones;
@@ -68,8 +68,14 @@ export interface SurveyRequest extends WantedZone {
 /** Concurrent requests. */
 const PARALLEL = 16;
 
-/** @throws CloudflareError in one sentence for everything that prevents the use of the API */
-export async function surveyAccount(api: CloudflareApi, request: SurveyRequest): Promise<Survey> {
+/**
+ * Reads the zone, its DNS records, and the account's tunnels and Access objects.
+ * @throws CloudflareError if the API cannot be used
+ */
+export async function surveyAccount(
+  api: CloudflareApi,
+  request: SurveyRequest,
+): Promise<CloudflareSurvey> {
   const { accountId, zone, zonesInState = [], rulesOf, withAccess } = request;
   const found = await findZone(api, request);
   if (found === undefined)
@@ -144,7 +150,7 @@ async function readRules(
 }
 
 /** Returns the surveyed objects by kind of resource. */
-export function existing(survey: Survey | undefined): Existing {
+export function existing(survey: CloudflareSurvey | undefined): Existing {
   const { tunnels = null, records = null, access = null } = survey ?? {};
   return {
     tunnel: tunnels,
@@ -161,7 +167,7 @@ export function existing(survey: Survey | undefined): Existing {
  * @param isOurs whether an application belongs to the fleet
  */
 export function foreignApplication(
-  { access }: Survey,
+  { access }: CloudflareSurvey,
   hostname: string,
   isOurs: (application: FoundApplication) => boolean,
 ): FoundApplication | undefined {
@@ -193,8 +199,8 @@ export function guardedNames({ apps, policies }: Omit<FoundAccess, "service_toke
 
 /** Returns another owner's DNS record that is in the way of ours. One that an interrupted run has created is ours. */
 export function foreignRecord(
-  { hostname, adoption, known }: Wanted,
-  survey: Survey,
+  { hostname, adoption, known }: WantedTunnel,
+  survey: CloudflareSurvey,
   secret: string,
 ): FoundRecord | undefined {
   return survey.records.find(

@@ -1,8 +1,10 @@
-/** Says why a tunnel cannot have its name, with only those remedies that work and do no harm. Pure. */
+/**
+ * Explains that somebody else's object already uses a tunnel's DNS name, and suggests the remedies that are safe. Pure.
+ */
 
 import { nodeOfKey } from "../fleet/state/tunnels";
 import { type FoundRecord, type FoundTunnel } from "./api";
-import { type Survey, type Wanted } from "./survey";
+import { type CloudflareSurvey, type WantedTunnel } from "./survey";
 
 /** The objects of other owners that have a tunnel's name. */
 export interface Holders {
@@ -10,12 +12,16 @@ export interface Holders {
   readonly tunnel: FoundTunnel | undefined;
   /** The name of an Access application. */
   readonly application: string | undefined;
-  /** True if the inventory reaches a machine by this name, which would end if it led to our tunnel. */
+  /** This is true if the inventory uses the name as a host's address. Pointing it at a tunnel would break that. */
   readonly isAddress: boolean;
 }
 
 /** Returns undefined if nobody else has the name. */
-export function whyTaken(wanted: Wanted, holders: Holders, survey: Survey): string | undefined {
+export function whyTaken(
+  wanted: WantedTunnel,
+  holders: Holders,
+  survey: CloudflareSurvey,
+): string | undefined {
   const { key, hostname } = wanted;
   const { record, tunnel, application, isAddress } = holders;
   const rename = renaming(wanted, survey);
@@ -41,7 +47,7 @@ export function whyTaken(wanted: Wanted, holders: Holders, survey: Survey): stri
   return `${problem} and is left alone: ${rename}${adopt}`;
 }
 
-function renaming({ key, hostname }: Wanted, { records, tunnels }: Survey): string {
+function renaming({ key, hostname }: WantedTunnel, { records, tunnels }: CloudflareSurvey): string {
   const taken = new Set([...records, ...tunnels].map(({ name }) => name.toLowerCase()));
   const [first = ""] = hostname.split(".");
   const zone = hostname.slice(first.length);

@@ -1,12 +1,12 @@
-/** Secrets of tunnels. They are derived, so that tokens are known without a request to Cloudflare. */
+/** Derives the tunnels' secrets from the stack's, so that their tokens are known without a request to Cloudflare. */
 
 import { createHmac } from "node:crypto";
 import { type FleetId } from "../../hosts/plan/fleetId";
 
 /** Returns an HMAC-SHA256 under the stack's secret; `purpose` keeps the uses apart. */
-function keyed(secret: string, purpose: string, ...parts: readonly (string | number)[]): Buffer {
+function keyed(secret: string, purpose: string, ...values: readonly (string | number)[]): Buffer {
   return createHmac("sha256", secret)
-    .update(JSON.stringify([`p2p ${purpose}`, ...parts]))
+    .update(JSON.stringify([`p2p ${purpose}`, ...values]))
     .digest();
 }
 

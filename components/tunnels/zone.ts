@@ -1,7 +1,7 @@
 /** Finds the fleet's zone, and decides whether it can serve tunnels. */
 
 import { type CloudflareApi, type FoundZone } from "./api";
-import { type Obstacle, unlessHidden } from "./http";
+import { type CloudflareObstacle, unlessHidden } from "./http";
 import { isInZone } from "../../hosts/plan/tunnelNames";
 
 export interface WantedZone {
@@ -29,7 +29,7 @@ export async function findZone(
 export function zoneObstacle(
   found: FoundZone,
   { accountId, zone }: WantedZone,
-): Obstacle | undefined {
+): CloudflareObstacle | undefined {
   const { name, status = "active", name_servers: servers = [] } = found;
   const owner = found.account?.id ?? accountId;
   if (!isInZone(zone, name))
@@ -55,8 +55,10 @@ export function zoneObstacle(
   return undefined;
 }
 
-/** Returns what a zone with its DNS elsewhere needs besides our records. No API shows whether that has been done. */
-export function zoneCaveat({ name, type }: FoundZone): Obstacle | undefined {
+/**
+ * Returns the manual step that a zone needs if another provider serves its DNS. No API shows whether it has been done.
+ */
+export function zoneCaveat({ name, type }: FoundZone): CloudflareObstacle | undefined {
   if (type !== "partial") return undefined;
   return {
     problem: `another provider serves the DNS of ${name}, so the stack's records alone do not publish a name`,

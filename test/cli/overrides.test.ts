@@ -1,13 +1,13 @@
-import { runProgram } from "../../cli/runProgram";
+import { launchProgram } from "../../cli/runProgram";
 import { recapWithFlags, withFlags } from "../../components/fleet/overrides";
 import { fleet } from "./inProcess";
 
-jest.mock("../../cli/runProgram", () => ({ runProgram: jest.fn() }));
+jest.mock("../../cli/runProgram", () => ({ launchProgram: jest.fn() }));
 
 /** Returns Pulumi's words, followed by the overrides in its environment. */
 async function started(line: string): Promise<string> {
   let seen = "";
-  jest.mocked(runProgram).mockImplementation((verb, words) => {
+  jest.mocked(launchProgram).mockImplementation((verb, words) => {
     const variables = Object.entries(process.env).filter(([name]) => name.startsWith("P2P_"));
     seen = [verb, ...words, ...variables.map((pair) => pair.join("="))].join(" ");
     return Promise.resolve({ code: 0, recap: "" });

@@ -5,7 +5,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "no
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type ServerChannel } from "ssh2";
-import { HostOutput } from "../../cli/remote/hostOutput";
+import { RemoteOutput } from "../../cli/remote/hostOutput";
 import { run } from "../../lab/fleet/run";
 import { eventually } from "../eventually";
 import {
@@ -148,7 +148,7 @@ describe("commands on hosts", () => {
 
   it("prints new lines as they arrive with --follow", () => {
     const printed: string[] = [];
-    const output = new HostOutput("a  ", (_, text) => printed.push(text), true);
+    const output = new RemoteOutput("a  ", (_, text) => printed.push(text), true);
     output.add("stdout", Buffer.from("one\ntw"));
     expect(printed).toEqual(["a  one\n"]);
     output.end();

@@ -62,7 +62,7 @@ jest.mock("../../cli/repair/fetch");
 jest.mock("../../cli/monitors/tell", () => ({ tellMonitors: () => Promise.resolve([]) }));
 jest.mock("../../cli/operate/hostSelection", () => {
   const host = { name: "h1", action: "deploy", voter: true, connection: { host: "192.0.2.1" } };
-  const fleet = { part: { hosts: new Map([["h1", host]]) }, settings: { monitoring: null } };
+  const fleet = { shardPlan: { hosts: new Map([["h1", host]]) }, settings: { monitoring: null } };
   return { HostSelection: { open: () => fleet } };
 });
 jest.mock("../../components/host/sshConnector", () => ({

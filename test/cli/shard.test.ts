@@ -59,7 +59,7 @@ describe("--stack with a fleet in several stacks", () => {
     const { code, stderr } = await here("check", "-s", "other");
     expect([code, stderr]).toEqual([
       2,
-      "fleet: Pulumi.other.yaml: p2p:inventoryCopy: is that of the stack prod, and another one here: remove it\n",
+      "fleet: Pulumi.other.yaml: p2p:inventoryCopy: differs from its value in the stack prod, which sets it for the whole fleet: remove it from this stack\n",
     ]);
   });
 });

@@ -1,5 +1,5 @@
 import { renderPreview } from "../../cli/ci/markdown";
-import { HostOutput } from "../../cli/remote/hostOutput";
+import { RemoteOutput } from "../../cli/remote/hostOutput";
 import { safeJson } from "../../cli/terminal";
 import { renderMarkdown } from "../../components/fleet/report/markdown";
 import { type Recap } from "../../components/fleet/report/report";
@@ -38,7 +38,7 @@ describe("a host's text on a terminal", () => {
 
   it("is cleaned in a command's output, also where a sequence comes in pieces or a line never ends", () => {
     const printed: string[] = [];
-    const output = new HostOutput("c1 ", (_, line) => printed.push(line), true);
+    const output = new RemoteOutput("c1 ", (_, line) => printed.push(line), true);
     for (const byte of Buffer.from("\u001b[2Ja\u202eb\n")) output.add("stdout", Buffer.of(byte));
     expect(printed).toEqual(["c1 ab\n"]);
     output.add("stderr", Buffer.alloc(2 ** 20 + 1, "x"));

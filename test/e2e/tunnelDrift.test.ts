@@ -142,7 +142,7 @@ it("is detected on every object and repaired, and foreign objects are not change
       open(NAMES),
       "the Access policy was changed: it lets in more than the fleet's service token",
       "the Access service token was turned off",
-      `the Access application 1 was changed: it misses ${NAMES[0]}`,
+      `the Access application 1 was changed: it no longer covers ${NAMES[0]}`,
       `the DNS record ${name("h1")} was changed: content is "elsewhere.example.com"`,
       `the rules of the tunnel ${name("g1")} were changed`,
       `the tunnel ${name("g1")} was renamed to renamed`,

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { Command } from "commander";
 import { deploy } from "../../deploy/run";
 import { foreground } from "../../foreground";
-import { runProgram } from "../../runProgram";
+import { launchProgram } from "../../runProgram";
 import { runPulumi } from "../../stack/pulumi";
 import { projectRoot } from "../../../components/projectRoot";
 import { canCreateNamespaces, machineFacts, whyNoLab } from "../../../lab/fleet/machineCheck";
@@ -86,7 +86,7 @@ async function converge(hosts: SimulatedHosts, verb: "up" | "preview"): Promise<
   hosts.beginRun();
   const output: Buffer[] = [];
   const options = ["--stack", STACK, ...(verb === "up" ? ["--yes", "--skip-preview"] : [])];
-  const { code } = await runProgram(verb, options, { collect: (text) => output.push(text) });
+  const { code } = await launchProgram(verb, options, { collect: (text) => output.push(text) });
   if (code === 0) return;
   process.stderr.write(Buffer.concat(output));
   process.exit(code);

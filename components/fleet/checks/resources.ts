@@ -8,7 +8,7 @@ import { setTimeout } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
 import { type Outcome, type OutcomeKind } from "../report/outcome";
 import { type RunEnd, type RunStart } from "../resources/feature";
-import { progress } from "../resources/progress";
+import { runProgress } from "../resources/progress";
 import { type Task } from "../resources/task";
 import { factsOf } from "../commandDecision";
 import { withoutGpuCheck } from "../../host/probe/types";
@@ -64,7 +64,7 @@ export async function checkFleet(
       ask: (hosts) => ask(hosts, check, start, end),
       sleep: (seconds) => setTimeout(seconds * 1000),
       now: () => performance.now() / 1000,
-      onWait: (waiting) => progress.waitFor(waitsOf(waiting)),
+      onWait: (waiting) => runProgress.waitFor(waitsOf(waiting)),
     },
   );
   return groupChecks(open);

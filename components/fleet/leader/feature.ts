@@ -121,7 +121,7 @@ function noticesOf(start: RunStart, former: readonly FormerLeader[], end: RunEnd
 }
 
 function remember(
-  { config, part }: RunStart,
+  { config, shardPlan }: RunStart,
   state: LeaderState,
   unknownHosts: UnknownHosts,
   end: RunEnd,
@@ -131,7 +131,7 @@ function remember(
     isActivated(end.results.get(host)) ||
     end.tasks.get(host)?.activate.decision.kind === "in-order";
   const mayHaveFlag = ({ host }: FormerLeader): boolean => {
-    if (!part.hosts.has(host) || isCurrent(host)) return false;
+    if (!shardPlan.hosts.has(host) || isCurrent(host)) return false;
     const task = end.tasks.get(host);
     return !task?.facts || task.activate.spec.state === "absent" || isFlagged(task.facts, false);
   };

@@ -44,8 +44,9 @@ interface DiffSettings {
 }
 
 /**
- * Returns the inputs and options with which only a command that has work changes, and its long `stdin` stays out of diffs.
- * @param replacesInputs is true if an older release may have stored passwords in the inputs. They are then overwritten unseen.
+ * Returns the inputs and options that make Pulumi update a command only if it has work, and that hide its long `stdin`.
+ * @param replacesInputs is true if an older release may have stored passwords in the inputs. They are then overwritten,
+ * and no diff shows them.
  */
 export function diffSettings(
   { phase, isByPlugin }: Call,

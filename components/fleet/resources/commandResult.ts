@@ -13,12 +13,13 @@ export type CommandResult =
   | { readonly kind: "left out" }
   | PhaseResult;
 
-/** The wait for the engine is longer than the providers' API timeout of one minute. */
+/** This time limit for the engine's answer is longer than the providers' API timeout of one minute. */
 const MAX_ANSWER_MS = 120_000;
 const TICK_MS = 1000;
 
 /**
- * Waits for an answer of the engine. The time does not count while hosts' commands occupy its slots.
+ * Waits for an answer from the engine. The clock stops while hosts' commands run, because they may occupy all of the
+ * engine's parallel slots.
  * @returns undefined if it did not come in time
  */
 async function answerOf<T>(answer: Promise<T>, milliseconds: number): Promise<T | undefined> {
@@ -53,29 +54,30 @@ export interface CommandOutputs {
 }
 
 /** Says what the engine did with a command. */
-export type Recorded =
+export type EngineRecord =
   | { readonly kind: "recorded"; readonly stdout: string }
   | { readonly kind: "left out" }
   /** Its step has failed, or that of a resource which it depends on. */
   | { readonly kind: "failed" };
 
 /**
- * Waits until the engine is done with a command, which it records only within `--target`, its plan and the policy packs.
+ * Waits until the engine has recorded a command, left it out because of `--target`, or failed it.
  * @param asked the command's `stdin` in this run
  */
 export async function recordOf(
   { stdin, stdout }: CommandOutputs,
   asked: pulumi.Input<string>,
-): Promise<Recorded> {
-  // Not through `apply`: after a failed step that never settles, and the engine deletes what was not registered yet.
+): Promise<EngineRecord> {
+  // `apply` would never settle after a failed step, and the engine would delete the resources not yet registered.
   const isKnown = await answerOf(internalsOf(stdout).isKnown, MAX_COMMAND_MS);
   const isPreview = pulumi.runtime.isDryRun();
   if (!isKnown && !isPreview) return { kind: "failed" };
   const outputs = [stdout, stdin, pulumi.output(asked)].map((output) => valueOf(output));
-  const [said, given, expected] = await Promise.all(outputs);
+  const [printed, given, expected] = await Promise.all(outputs);
   // The output of an excluded new command is known to be empty, and the SDK fills in its inputs.
-  const isLeftOut = (said === undefined && !isPreview) || given === undefined || given !== expected;
-  return isLeftOut ? { kind: "left out" } : { kind: "recorded", stdout: said ?? "" };
+  const isLeftOut =
+    (printed === undefined && !isPreview) || given === undefined || given !== expected;
+  return isLeftOut ? { kind: "left out" } : { kind: "recorded", stdout: printed ?? "" };
 }
 
 /** Returns the error of a failed command, or undefined. `blocked` and `deferred` do not count as failures. */

@@ -3,7 +3,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { loginsInClear } from "../../host/urlCredentials";
 import { type FromVoters } from "../shard/resources/types";
-import { readPartSettings } from "../shard/sharedSettings";
+import { readShardSettings } from "../shard/sharedSettings";
 import { type FleetSettings, readSettings } from "../settings/fleetSettings";
 import { type SecretName, secretsInClear } from "../settings/secrets";
 import { isUnattended, withoutRisks } from "../unattended";
@@ -20,7 +20,7 @@ export interface FleetConfig extends FleetSettings, Readonly<Record<SecretName, 
   readonly cloudflareSecret: Secret;
   /** Path forwarders authenticate each other with it, unless `p2p:identity` is `required`. */
   readonly fleetSecret: Secret;
-  /** The root and all nodes' keys are derived from it. It reaches no host. */
+  /** The root certificate and all nodes' keys are derived from this secret. It is never sent to a host. */
   readonly identitySecret: Secret;
   /** The Access service token for the entry of another stack's mesh, as JSON with `client_id` and `client_secret`. */
   readonly joinAccess: Secret;
@@ -37,7 +37,7 @@ export interface FleetConfig extends FleetSettings, Readonly<Record<SecretName, 
   readonly receiverSecret: Secret;
   /** The daemons' secret variables as JSON, for all hosts or by host pattern. */
   readonly secretEnv: Secret;
-  /** A stack without the voters gets these values from the stack that has them. Other stacks have none. */
+  /** In a sharded fleet, the stack with the voters shares these values. They are undefined in that stack itself. */
   readonly fromVoters?: FromVoters;
   /** Where the settings come from. */
   readonly origin: ConfigSource;
@@ -58,10 +58,10 @@ export class ConfigError extends pulumi.RunError {}
 export function readConfig(own = stackSource(), fromVoters?: FromVoters): FleetConfig {
   const isEncrypted = (name: string): boolean => own.isEncrypted(name);
   const read = fromVoters
-    ? readPartSettings(own, fromVoters.settings, fromVoters.stack)
+    ? readShardSettings(own, fromVoters.settings, fromVoters.stack)
     : readSettings(own);
   const secret = (name: SecretName) => fromVoters?.secrets[name] ?? secretIn(own, name);
-  // Before other mistakes, whose messages quote values.
+  // This check comes first, because the messages about other mistakes could quote the secret.
   const exposed = ["env", "services"].find(isEncrypted);
   if (exposed) throw new ConfigError(`p2p:${exposed}: ${SECRET_IN_CLEAR}`);
   const mistakes = [...read.mistakes, ...read.missing];

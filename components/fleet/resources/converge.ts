@@ -16,13 +16,13 @@ import { operatorName } from "../operator";
 import { isUnattended } from "../unattended";
 import { factsOf } from "../commandDecision";
 import { type ProbeResult } from "../../host/probe/types";
-import { partOf } from "../shard/parts";
+import { shardPlanOf } from "../shard/parts";
 import { carriesTransfers } from "../settings/transfersMode";
 import { strayNames } from "../settings/strayNames";
 import { type CommonOutputs, type Feature, Features, type RunStart } from "./feature";
 import { settleToken, tokenOf } from "./fleetToken";
-import { checkContact, probeAgain, probeHosts } from "./probe";
-import { progress } from "./progress";
+import { checkContact, probeAgain, probeAndCorrectGoals } from "./probe";
+import { runProgress } from "./progress";
 import { guardHeldHosts, hasWork, stageAll } from "./stage";
 import { resultsWithoutProbe } from "./withoutProbe";
 import { findPartialRun, type PartialRun } from "./partialRun";
@@ -30,7 +30,7 @@ import { type PreviousRun, previousRun } from "./previousRun";
 import { rollOut, type RolloutOptions, type Task } from "../rollout/resources/rollout";
 import { keepRunningWork } from "../rollout/resources/runningWork";
 import { endOfRun, report } from "./runReport";
-import { makeGoals, type HostGoal, type GoalOptions, withTokens } from "./goals";
+import { makeGoals, type HostGoal, type GoalOptions, rebuildGoals } from "./goals";
 import { InventoryRunError, planInventory, type Planned, withFailover } from "./inventory";
 import { keepHeapSmaller } from "./smallerHeap";
 import { onOwnMachines } from "../membership/resources/tasks";
@@ -38,8 +38,8 @@ import { makeTask } from "./tasks";
 import { selfManagedVoters } from "../../../hosts/plan/selfManaged";
 import { warn, withPreviewLog } from "../plan/resources/previewLog";
 
-/** Every host's goal, and what the probe found there. */
-interface Found {
+/** Holds every host's goal (its desired state), and what the probe found there. */
+interface ProbedFleet {
   readonly goals: readonly HostGoal[];
   readonly probes: ReadonlyMap<string, ProbeResult>;
   /** Whether daemons that will require another token restart together. */
@@ -62,7 +62,7 @@ export function convergeFleet(
     withPreviewLog(async () => converge(await beginRun(config, planned, chosen), features));
   if (connector) return runWith(connector);
   reportWaitsTo((message) => void pulumi.log.info(message));
-  // A preview has only one command for most hosts, so it gains nothing from agents that stay.
+  // A preview sends most hosts only one command, so it does not keep their agents running between commands.
   return withConnectionPool(() => withSsh(runWith, !pulumi.runtime.isDryRun()));
 }
 
@@ -70,7 +70,7 @@ async function converge(start: RunStart, all: readonly Feature[]): Promise<Commo
   const features = await Features.begin(all, start);
   const found = await probeFleetForGoals(start, features);
   const tasks = await makeTasks(start, features, found);
-  prepareForMany(tasks.filter(hasWork).length);
+  prepareForLargeRollout(tasks.filter(hasWork).length);
   const results = await rollOut(tasks, rolloutOptions(start, found.goals, tasks));
   const end = endOfRun(start, tasks, results, found.missing, features.members);
   await features.finish(end);
@@ -87,17 +87,23 @@ async function beginRun(
   const { text, inventory, plan: asked } = withFailover(planned, given, previous.leader?.failover);
   const plan = given.probe ? await withLockedMacs(asked, connector) : asked;
   reportFindings(inventory, given, plan);
-  const part = partOf(plan, given, pulumi.getStack());
-  const hosts = { planned: [...part.hosts.keys()], last: previous.hosts };
+  const shardPlan = shardPlanOf(plan, given, pulumi.getStack());
+  const hosts = { planned: [...shardPlan.hosts.keys()], last: previous.hosts };
   const { partial, limit } = await findPartialRun(given, hosts);
-  const firewall = given.firewall && { ...given.firewall, kept: lastSources(partial, previous) };
+  const firewall = given.firewall && {
+    ...given.firewall,
+    kept: addressesOfLeftOutHosts(partial, previous),
+  };
   const config = { ...given, limit, firewall };
   const now = new Date().toISOString();
-  return { text, config, connector, plan, part, inventory, previous, partial, now };
+  return { text, config, connector, plan, shardPlan, inventory, previous, partial, now };
 }
 
 /** Returns the addresses that the hosts outside this run had in the last one, except shared SSH gateways. */
-function lastSources({ leftOut }: PartialRun, { sshHosts = {}, identity }: PreviousRun) {
+function addressesOfLeftOutHosts(
+  { leftOut }: PartialRun,
+  { sshHosts = {}, identity }: PreviousRun,
+) {
   const logins = Object.values(sshHosts);
   const isOwn = (address = ""): boolean => logins.indexOf(address) === logins.lastIndexOf(address);
   return new Map(
@@ -129,10 +135,10 @@ export async function goalOptions(start: RunStart, features: Features): Promise<
 }
 
 /** Probes all hosts, and returns their goals, corrected by what the probe found. */
-async function probeFleetForGoals(start: RunStart, features: Features): Promise<Found> {
-  const { config, plan, part, previous } = start;
+async function probeFleetForGoals(start: RunStart, features: Features): Promise<ProbedFleet> {
+  const { config, plan, shardPlan, previous } = start;
   const options = features.extend(await goalOptions(start, features));
-  const guesses = makeGoals(part, options);
+  const guesses = makeGoals(shardPlan, options);
   if (!config.probe) {
     return {
       goals: guesses,
@@ -142,12 +148,12 @@ async function probeFleetForGoals(start: RunStart, features: Features): Promise<
     };
   }
   const began = Date.now();
-  const { goals, probes } = await probeHosts(guesses, start, options);
+  const { goals, probes } = await probeAndCorrectGoals(guesses, start, options);
   const isRevised = features.revise(
     new Map([...probes].map(([name, one]) => [name, factsOf(one)])),
   );
   const final = isRevised ? features.extend(await goalOptions(start, features)) : options;
-  const revised = isRevised ? withTokens(goals, plan, probes, final) : goals;
+  const revised = isRevised ? rebuildGoals(goals, plan, probes, final) : goals;
   const settled = settleToken(revised, probes, plan, final);
   const seconds = ((Date.now() - began) / 1000).toFixed(1);
   void pulumi.log.info(`probed ${goals.length} hosts in ${seconds} s`);
@@ -158,20 +164,20 @@ async function probeFleetForGoals(start: RunStart, features: Features): Promise<
 async function makeTasks(
   start: RunStart,
   features: Features,
-  found: Found,
+  found: ProbedFleet,
 ): Promise<readonly Task[]> {
   const { config, connector, plan, partial } = start;
   const { probes } = found;
-  progress.begin("planning");
-  const decide = ({ goals, atOnce }: Pick<Found, "goals" | "atOnce">): readonly Task[] => {
+  runProgress.begin("planning");
+  const decide = ({ goals, atOnce }: Pick<ProbedFleet, "goals" | "atOnce">): readonly Task[] => {
     const decided = goals.map((goal) =>
       makeTask(goal, probes.get(goal.name) ?? NOT_PROBED, config, config.scope.nonce, atOnce),
     );
-    return withoutSplit(onOwnMachines(decided, plan), partial);
+    return holdIfFleetWouldSplit(onOwnMachines(decided, plan), partial);
   };
   const remake = async (): Promise<readonly Task[]> => {
     const options = features.extend(await goalOptions(start, features));
-    const goals = withTokens(found.goals, plan, probes, options);
+    const goals = rebuildGoals(found.goals, plan, probes, options);
     return decide(config.probe ? settleToken(goals, probes, plan, options) : { ...found, goals });
   };
   const registered = keepRunningWork(
@@ -185,7 +191,7 @@ async function makeTasks(
 }
 
 /** Holds all tasks if daemons have to change together, but the run leaves some of them out: they would lose contact. */
-function withoutSplit(tasks: readonly Task[], partial: PartialRun): readonly Task[] {
+function holdIfFleetWouldSplit(tasks: readonly Task[], partial: PartialRun): readonly Task[] {
   if (partial.splits(tasks, ({ together }) => together === "token"))
     return partial.holdAll("the daemons switch their cluster token together", tasks);
   if (partial.splits(tasks, ({ together }) => together === "paths"))
@@ -197,7 +203,7 @@ function withoutSplit(tasks: readonly Task[], partial: PartialRun): readonly Tas
  * Limits the heap if many hosts change, and advises how to save the state less often.
  * @param changing the number of hosts that the run will change
  */
-function prepareForMany(changing: number): void {
+function prepareForLargeRollout(changing: number): void {
   if (changing >= MANY_HOSTS) keepHeapSmaller();
   const advice = adviseOnSaves(changing, pulumi.getOrganization(), process.env);
   if (advice !== undefined) void pulumi.log.info(advice);
@@ -208,7 +214,7 @@ function rolloutOptions(
   goals: readonly HostGoal[],
   tasks: readonly Task[],
 ): RolloutOptions {
-  const { config, connector, plan, part, previous, now } = start;
+  const { config, connector, plan, shardPlan, previous, now } = start;
   const isWriting = !pulumi.runtime.isDryRun() && tasks.some(hasWork);
   return {
     scope: config.scope,
@@ -219,7 +225,10 @@ function rolloutOptions(
     leader: plan.coordinator,
     hasOtherWorkers: [...plan.hosts.values()].some(
       (host) =>
-        host.action === "deploy" && !host.selfManaged && !host.voter && !part.hosts.has(host.name),
+        host.action === "deploy" &&
+        !host.selfManaged &&
+        !host.voter &&
+        !shardPlan.hosts.has(host.name),
     ),
     operator: isWriting ? operatorName() : undefined,
     runStart: isWriting ? now : undefined,

@@ -8,7 +8,8 @@ import { listenOf, whyUnguarded } from "../report/warnings";
 const EVERYWHERE: ReadonlySet<string> = new Set(["0.0.0.0/0", "::/0"]);
 
 /**
- * Returns the reason for each exposed host: those that a preview calls exposed, and those whose firewall is open.
+ * Returns why each exposed host is exposed: either its plan has no firewall, or its firewall does not protect the
+ * daemon.
  */
 export function exposedHosts(
   plan: FleetPlan,

@@ -22,8 +22,8 @@ export interface RunStart {
   /** Probes the hosts and runs commands on them. */
   readonly connector: Connector;
   readonly plan: FleetPlan;
-  /** The plan with this stack's hosts only. Without `p2p:shard` it equals `plan`. */
-  readonly part: FleetPlan;
+  /** This is the plan with only the hosts of this stack. Without `p2p:shard` it equals `plan`. */
+  readonly shardPlan: FleetPlan;
   readonly inventory: Inventory;
   /** The inventory's text. */
   readonly text: string;
@@ -50,7 +50,7 @@ export interface RunEnd {
 /** Every run has these outputs, whichever features are on. */
 export type CommonOutputs = Omit<FleetOutputs, "leftNumbers" | "tunnels" | "tailnet" | "startKeys">;
 
-/** Describes a feature's share in one run. All members are optional, and they are called in this order. */
+/** Lists the hooks through which a feature acts in one run. All are optional, and they are called in this order. */
 export interface FeatureRun {
   /** Says when each of the feature's credentials expires (ISO 8601), so that monitors can send an alert before. */
   readonly expiries?: Readonly<Record<string, string>>;
@@ -94,7 +94,7 @@ export interface FeatureRun {
 }
 
 /**
- * Begins a feature's share in a run, before any host is probed: it plans, and reads the current state from its API.
+ * Starts a feature for one run, before any host is probed. The feature plans, and reads the current state from its API.
  * @param before the features that have begun already
  */
 export type Feature = (start: RunStart, before?: readonly FeatureRun[]) => Promise<FeatureRun>;
@@ -108,7 +108,7 @@ export class Features {
 
   static async begin(features: readonly Feature[], start: RunStart): Promise<Features> {
     const runs: FeatureRun[] = [];
-    // One after the other, so that resources are registered in the same order in every run.
+    // Features start one after the other, so that resources are registered in the same order in every run.
     for (const feature of features) runs.push(await feature(start, runs));
     return new Features(runs);
   }
@@ -128,7 +128,7 @@ export class Features {
   }
 
   /**
-   * Gives every feature the probe's facts, and returns true if the goals have to be made again.
+   * Gives every feature the probe's facts.
    * @returns true if the goals have to be made again
    */
   revise(seen: ReadonlyMap<string, Facts | undefined>): boolean {

@@ -1,4 +1,7 @@
-/** Declares the fleet's component resource. It is the parent of all others, and keeps the state between runs. */
+/**
+ * Declares the fleet's component resource, which is the parent of all others. Its outputs hold the fleet's record: what
+ * the next run needs to know about this one.
+ */
 
 import * as pulumi from "@pulumi/pulumi";
 import { readFleetConfig } from "../shard/resources/fromVoters";
@@ -28,7 +31,7 @@ import { ResourceSteps } from "../plan/resources/resourceSteps";
 export interface FleetResourceArgs {
   readonly source: () => Promise<ConfigSource | UnknownArguments>;
   readonly features: readonly Feature[];
-  /** True if the package's function has made this fleet, and false for `new Fleet`. */
+  /** This is true if `runProgram` has created the fleet, and false for `new Fleet`. */
   readonly isProgram: boolean;
   /** Reaches the hosts. @default SSH */
   readonly connector?: Connector;
@@ -61,7 +64,8 @@ export class FleetResource extends pulumi.ComponentResource {
       ({ placement }) => placement.urn ?? NO_ALIAS,
       () => NO_ALIAS,
     );
-    // The arguments are no inputs: a component whose inputs are unchanged keeps its outputs until it has new ones.
+    // The arguments are not passed as inputs. With unchanged inputs, the engine keeps the old record until there is a
+    // new one.
     super(
       FLEET_TYPE,
       name,
@@ -79,7 +83,7 @@ export class FleetResource extends pulumi.ComponentResource {
         preventDeletions();
         throw withoutStack(error);
       })
-      // After the SDK has seen the error.
+      // The release is delayed so that the SDK sees the error first.
       .finally(() => setImmediate(release));
   }
 
@@ -99,7 +103,7 @@ export class FleetResource extends pulumi.ComponentResource {
   ): Promise<CommonOutputs | undefined> {
     const { placement, work } = await prepared;
     const { prefix, hasSelfReference } = placement;
-    // Also waits for `dependsOn`.
+    // Waiting for the URN also waits for the resources in `dependsOn`.
     const urn = String((await resolveInput(this.urn)).value);
     const below = `${urn.split("::").slice(0, 3).join("::")}$`;
     const state = await stackState();
@@ -111,7 +115,7 @@ export class FleetResource extends pulumi.ComponentResource {
     }
     for (const old of Object.keys(resources))
       if (!old.startsWith(below)) moved.set(pathInFleet(old), old);
-    // Nothing reads it, but a preview would list its removal.
+    // The state has an unused reference to this stack. It stays registered, or a preview would list its removal.
     if (hasSelfReference) referenceTo(pulumi.getStack());
     if (!work) return registerUnchanged(resources, this).then(() => undefined);
 
@@ -180,7 +184,7 @@ async function prepare(
     .then(source)
     .then((given) => readWork(name, given))
     .catch(async (error: unknown) => {
-      // The mistake may be a setting of the newer version.
+      // If a newer version wrote the state, that is the better error: it would explain an unknown setting.
       refuseNewer(await stackState().catch(() => ({})));
       throw error;
     });

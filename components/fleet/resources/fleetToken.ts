@@ -11,7 +11,7 @@ import { type Facts } from "../../host/facts";
 import { clusterTokenPath } from "../../host/names";
 import { type ActivateSpec } from "../../host/spec";
 import { keyedSecret } from "./secretText";
-import { type HostGoal, type GoalOptions, withTokens } from "./goals";
+import { type HostGoal, type GoalOptions, rebuildGoals } from "./goals";
 import { listenOf } from "../report/warnings";
 import { warn } from "../plan/resources/previewLog";
 
@@ -22,7 +22,7 @@ import { warn } from "../plan/resources/previewLog";
 export async function tokenOf({ clusterToken }: Pick<FleetConfig, "clusterToken">) {
   if (!clusterToken) return null;
   const token = await keyedSecret(clusterToken, "p2p cluster token");
-  const mistake = mistakeOf(token.text);
+  const mistake = whyTokenInvalid(token.text);
   if (mistake === undefined) return token;
   throw new ConfigError(`p2p:clusterToken: ${mistake}. Make one with openssl rand -hex 32`);
 }
@@ -31,7 +31,7 @@ export async function tokenOf({ clusterToken }: Pick<FleetConfig, "clusterToken"
 const [MIN_LENGTH, MAX_LENGTH] = [8, 4096];
 
 /** Returns why a token cannot be used. It travels as a header's value, which has no leading or trailing blanks. */
-export function mistakeOf(token: string): string | undefined {
+export function whyTokenInvalid(token: string): string | undefined {
   if (token.trim() === "") return "it is blank";
   if (/^\s|\s$/.test(token)) return "it has a blank or a line break before or after it";
   if (!/^[\x21-\x7e]+$/.test(token))
@@ -70,7 +70,7 @@ export function settleToken(
     return { goals, atOnce, missing };
   const requiredToken = (node: string) => required.get(node) ?? null;
   return {
-    goals: withTokens(goals, plan, probes, { ...options, requiredToken }),
+    goals: rebuildGoals(goals, plan, probes, { ...options, requiredToken }),
     atOnce,
     missing,
   };

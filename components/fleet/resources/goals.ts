@@ -1,4 +1,4 @@
-/** Builds the wanted state of every host from the plan and from what the features add. */
+/** Builds every host's goal, which is its desired state, from the plan and from what the features add. */
 
 import { factsOf } from "../commandDecision";
 import { type DeployHostPlan, type FleetPlan, type HostPlan } from "../../../hosts/plan/types";
@@ -45,7 +45,7 @@ export interface GoalOptions {
   readonly token: { readonly text: string; readonly digest: string } | null;
   /** Returns the digest of the token that a host's daemon requires, or null if it requires none. @default none */
   readonly requiredToken?: (node: string) => string | null;
-  /** Long texts by digest that parts of hosts refer to. @default none */
+  /** Holds the long texts that the features' files refer to by digest. */
   readonly staged?: ReadonlyMap<string, string>;
   /** Returns what the features add to a host. @default nothing */
   readonly parts?: (host: DeployHostPlan, machine: Machine | undefined) => readonly HostPart[];
@@ -55,7 +55,7 @@ export interface GoalOptions {
   readonly correctPlan?: (host: DeployHostPlan, machine: Machine | undefined) => DeployHostPlan;
   /** Returns the wanted state of the host's device in the tailnet. @default no tailnet */
   readonly join?: (host: DeployHostPlan) => JoinSpec;
-  /** Returns why a host does not get a part in this run. @default nothing */
+  /** Returns why a host does not get one of the features in this run, such as its tunnel. */
   readonly waits?: (node: string) => Reason | undefined;
   /** Returns the proxy through which a host reaches the internet. @default each host's own */
   readonly proxy?: (host: DeployHostPlan) => ProxyRequest | undefined;
@@ -143,11 +143,11 @@ export function presentGoal(
   };
   const rendered = renderSecrets(host, token, parts);
   // Without a secrets phase, `prepare` has to remove secret files of an earlier run.
-  const isLast = rendered.files.length === 0 && Object.keys(facts?.secrets ?? {}).length > 0;
+  const dropsSecrets = rendered.files.length === 0 && Object.keys(facts?.secrets ?? {}).length > 0;
   const prepare = {
     ...renderPrepare(host, render),
     ...(config.fleetId !== undefined && { fleetId: config.fleetId }),
-    ...(isLast ? { dropsSecrets: true } : {}),
+    ...(dropsSecrets ? { dropsSecrets: true } : {}),
   };
   const activate = renderActivate(host, render);
   const secrets = rendered.files.length === 0 ? undefined : rendered;
@@ -178,9 +178,9 @@ function stagedContent(file: ManagedFile, texts: ReadonlyMap<string, string>): [
   return text === undefined ? [] : [[file.digest, text]];
 }
 
-/** An old daemon that cron starts may have to wait this long for its turn. */
+/** After an uninstall, cron may take this long to start the team's old daemon again. */
 const CRON_SECONDS = 60;
-/** The removal has to fit the time limit of a command too. */
+/** The wait for the old daemon is capped, so that the uninstall stays within a command's time limit. */
 const MAX_WAIT_SECONDS = 600;
 
 function absentGoal(
@@ -192,7 +192,7 @@ function absentGoal(
     ...renderAbsent(host.name),
     ...(host.action === "deploy" && { keepsOwnLogin: true }),
   };
-  // Nobody needs the old daemon of a retired host.
+  // An uninstall waits for the team's old daemon to come back, unless the host is retired.
   const activate =
     host.action === "deploy"
       ? {
@@ -219,7 +219,7 @@ function absentGoal(
 }
 
 /** Makes the goals again with other options, such as other required tokens. */
-export function withTokens(
+export function rebuildGoals(
   goals: readonly HostGoal[],
   plan: FleetPlan,
   probes: ReadonlyMap<string, ProbeResult>,

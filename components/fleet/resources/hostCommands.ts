@@ -1,4 +1,7 @@
-/** Runs one host's commands in order, each during the engine's step for its resource. */
+/**
+ * Runs one host's commands in order. Each runs while the engine creates or updates its resource, which Pulumi calls a
+ * step. steps.ts keeps that step open until the command has ended.
+ */
 
 import * as pulumi from "@pulumi/pulumi";
 import { type Connection } from "../../../hosts/plan/types";
@@ -9,7 +12,7 @@ import {
   type CommandOutputs,
   type CommandResult,
   failureOf,
-  type Recorded,
+  type EngineRecord,
   recordOf,
   valueOf,
 } from "./commandResult";
@@ -24,6 +27,7 @@ export interface Runner {
   readonly showInputs?: boolean;
 }
 
+/** Describes one command to run on a host. */
 export interface Call {
   /** The name of the command's resource. */
   readonly name: string;
@@ -39,8 +43,8 @@ export interface Call {
   /** Is called when the step begins. If it returns a reason, the command does not run. */
   readonly whyNot?: () => Promise<string | undefined>;
   /**
-   * Limits how many hosts run the command at once. A turn is taken only within an open step, so its holder never waits
-   * for one of the engine's slots.
+   * Limits how many hosts run the command at once. A host takes its turn only after its step has begun, so it never
+   * blocks the others while it waits for the engine.
    */
   readonly inTurn?: (work: () => Promise<CommandResult>) => Promise<CommandResult>;
   /** Is called right after the command, and may change its result. */
@@ -52,7 +56,7 @@ const NOT_RUN: CommandResult = { kind: "not run" };
 export class HostCommands {
   /** Resolves to the result of the latest command. */
   private previous: Promise<CommandResult> = Promise.resolve(NOT_RUN);
-  /** True once a command was lost. No later command runs then. */
+  /** Becomes true when a command ends without a result, as after a lost connection. No later command runs then. */
   private isLost = false;
 
   constructor(
@@ -71,7 +75,7 @@ export class HostCommands {
     if (pulumi.runtime.isDryRun()) return previewOf(begun, recorded);
     this.previous = this.previous.then(async () => {
       const step = await steps().whileQueued(Promise.race([begun, recorded.then(() => undefined)]));
-      // A step that comes after the time limit is nobody's turn.
+      // If the engine begins the step after the time limit, nothing would close it, so it is refused.
       if (!step) void begun.then((late) => late.refuse("the run has given up this command"));
       const { inTurn = (work) => work() } = call;
       const result = await (step
@@ -91,11 +95,11 @@ export class HostCommands {
   private async during(
     step: OpenStep,
     call: Call,
-    recorded: Promise<Recorded>,
+    recorded: Promise<EngineRecord>,
   ): Promise<CommandResult> {
     try {
       const why = await this.whyNot(call);
-      // Nothing else keeps the plugin from running it.
+      // Failing the step is the only way to keep the plugin from running the command.
       if (why !== undefined && call.isByPlugin) step.refuse(why);
       if (why !== undefined) return NOT_RUN;
       if (!call.isByPlugin) return await this.repeat(call);
@@ -114,7 +118,7 @@ export class HostCommands {
    * Handles a command whose hook was never called: the engine has left it out, or has recorded it without the hook, as
    * it does under mocks or when a transform has replaced the hook.
    */
-  private async withoutStep(call: Call, recorded: Recorded): Promise<CommandResult> {
+  private async withoutStep(call: Call, recorded: EngineRecord): Promise<CommandResult> {
     if (this.isLost) return NOT_RUN;
     if (recorded.kind === "left out") return recorded;
     if (recorded.kind === "failed")
@@ -156,7 +160,7 @@ export class HostCommands {
 /** A preview runs nothing, but its steps show what `--target` excludes. */
 async function previewOf(
   begun: Promise<OpenStep>,
-  recorded: Promise<Recorded>,
+  recorded: Promise<EngineRecord>,
 ): Promise<CommandResult> {
   const step = await Promise.race([begun, recorded.then(() => undefined)]);
   step?.close();
@@ -164,7 +168,7 @@ async function previewOf(
   return isLeftOut ? { kind: "left out" } : NOT_RUN;
 }
 
-function pluginResult(phase: Phase, recorded: Recorded): CommandResult {
+function pluginResult(phase: Phase, recorded: EngineRecord): CommandResult {
   if (recorded.kind !== "recorded")
     return { kind: "lost", why: `${phase}: the command did not finish: the plugin has failed` };
   const parsed = parseVerdict(recorded.stdout);

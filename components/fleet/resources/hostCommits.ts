@@ -1,4 +1,4 @@
-/** Finds each host's commit, and in a preview its restart, in the tasks and results of a run. Pure. */
+/** Works out for the recap which commit each host runs, and whether `up` would restart its daemon. Pure. */
 
 import { commitOf } from "../../host/restart";
 import { type HostCommit } from "../report/commits";

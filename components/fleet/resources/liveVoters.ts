@@ -12,8 +12,8 @@ type End = Pick<RunEnd, "tasks" | "results" | "members">;
 
 /**
  * Counts the live voters. As in `fleet status`, a voter that cannot be probed does not count.
- * @returns undefined if the voters belong to another stack, and no daemon of this one can tell; also if an uninstall
- * may leave a daemon running that it has not waited for
+ * @returns undefined if a voter's state is unknown. That happens if it belongs to another stack and no daemon here
+ * reports on it, or if an uninstall may have brought the team's old daemon back.
  */
 export function votersAlive({ effective }: VoterPlan, end: End): number | undefined {
   const { tasks, results, members } = end;
@@ -48,15 +48,14 @@ function runsAfter({ name, facts }: Task, result: TaskResult | undefined): boole
   if (activation?.kind !== "verdict") return isAlive(name, facts);
   const { rollback, steps } = activation.verdict;
   const wasStopped = steps.some((step) => [SERVICE_RESTART, "service stop"].includes(step.name));
-  // An old daemon that has come back has its old ID again.
+  // A rollback restores the team's old daemon with its old node ID, so it counts only if it did before.
   if (facts?.oldDaemon && !isAlive(name, facts)) return false;
   return rollback?.ok ?? (!wasStopped && isAlive(name, facts));
 }
 
 /**
- * Returns why a fleet without a quorum is not green. That alone does not make it red: `p2p:policy` says which runs
- * fail.
- * @param light the run's light so far; if it is not green, its reasons name the missing voters already
+ * Returns the recap's reason for a missing quorum. It does not fail the run by itself; `p2p:policy` decides that.
+ * @param light is the run's status colour so far. If it is not green, the recap names the missing voters already.
  */
 export function whyNoQuorum(
   { effective, quorum }: VoterPlan,

@@ -1,4 +1,4 @@
-/** Adapts inputs and outputs to the runs that are no plain preview or update: update plans, `refresh` and `destroy`. */
+/** Adapts inputs and outputs to Pulumi's special operations: saved update plans, `refresh` and `destroy`. */
 
 import * as pulumi from "@pulumi/pulumi";
 import { type CommandDecision } from "../commandDecision";
@@ -49,8 +49,8 @@ const kindOf = (key: string) => OUTPUTS[key as keyof typeof OUTPUTS] as string |
 const isMakingPlan = (): boolean => pulumi.runtime.isDryRun() && engineCommand().usesPlan;
 
 /**
- * The engine's protocol writes an unknown value as this text, which can be put inside a secret. The SDK would send an
- * unknown secret as not secret, and the engine would take the secret of the update for a violation of the plan.
+ * The engine's protocol uses this text for an unknown value. It is wrapped in a secret by hand, because the SDK drops
+ * the secret flag of an unknown value, and the engine would then reject the real secret as a violation of the plan.
  */
 const UNKNOWN_TEXT = pulumi.runtime.unknownValue;
 
@@ -88,12 +88,14 @@ export function inputForPlan(
   if (decision.kind !== "needed" || !engineCommand().usesPlan) return stdin;
   const isUnknown = decision.isTentative === true && isMakingPlan();
   if (typeof stdin === "string") return isUnknown ? UNKNOWN_TEXT : stdin;
-  // Also in the update, which has waited for the key: both must have the same dependencies.
+  // The update rebuilds the secret in the same way, because it must have the same dependencies as the saved plan.
   const text = valueOf(pulumi.output(stdin));
   return pulumi.secret(text.then((known) => (isUnknown ? undefined : known) ?? UNKNOWN_TEXT));
 }
 
-/** Returns whether this run's inputs will be stored. Other previews show more drift than the state should keep. */
+/**
+ * Returns whether this run's inputs go into the state or a saved plan. If not, they can describe drift in more detail.
+ */
 export function hasStoredInputs(): boolean {
   return !pulumi.runtime.isDryRun() || engineCommand().usesPlan;
 }

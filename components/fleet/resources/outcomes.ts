@@ -1,4 +1,4 @@
-/** Combines plan and results into one outcome for every host of the file. */
+/** Gives every host of the inventory its outcome for the recap, such as healthy, changed, held or failed. */
 
 import { type Verdict } from "../../host/verdict";
 import { type CommandDecision } from "../commandDecision";
@@ -53,7 +53,9 @@ export function outcomesOf(
       host: host.name,
       provider: host.provider,
       role,
-      ...(task && result ? endOf(task, result, notesFor(host.name)) : { ...idle(host), notes: [] }),
+      ...(task && result
+        ? outcomeOfTask(task, result, notesFor(host.name))
+        : { ...idle(host), notes: [] }),
     };
   });
 }
@@ -83,7 +85,10 @@ function idle(host: HostPlan): { kind: OutcomeKind; detail: string } {
 export const standingNotes = ({ prepare, activate, facts }: Task): Note[] =>
   notesOf({ prepare: prepare.spec, activate: activate.spec }, facts);
 
-function endOf(
+/**
+ * Derives an outcome from the verdicts that the host's agent returned. Failures come first, then waits, then changes.
+ */
+function outcomeOfTask(
   task: Task,
   result: TaskResult,
   more: readonly string[],
@@ -151,6 +156,7 @@ function endOf(
   };
 }
 
+/** Describes what a task changes on its host, for the recap's summary. */
 export function changeOf(task: Task, restarts: boolean): HostChange {
   const { prepare, secrets, join, activate, facts } = task;
   const wanted = activate.spec.state === "present" ? commitOf(activate.spec.release) : null;

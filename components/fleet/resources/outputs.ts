@@ -1,6 +1,6 @@
 /**
- * Defines the stack's outputs. Those for the orchestrator come from the plan alone, so they are complete even if hosts
- * fail.
+ * Defines the stack's outputs. Those that the daemon needs, such as peers and voters, come from the plan alone, so they
+ * are complete even if hosts fail. Others carry state to the next run.
  */
 
 import type * as pulumi from "@pulumi/pulumi";
@@ -23,13 +23,13 @@ import { type ShownAction } from "../../../hosts/plan/selfManaged";
 import { type FolderOutput } from "../member";
 
 export interface FleetOutputs {
-  /** `p2p:fleetId`; left out if the fleet has none. */
+  /** Repeats `p2p:fleetId`, if it is set. */
   readonly fleetId?: string;
-  /** Addresses that a new node gives as `--peers`: effective voters and relays. */
+  /** A new node passes these addresses as `--peers`. They are those of the effective voters and the relays. */
   readonly peers: readonly string[];
   /** A new node tries these addresses first. They are those of the effective voters. */
   readonly seeds: readonly string[];
-  /** Declared voters (RINGRIFT_P2P_VOTERS). */
+  /** Names the declared voters, as in RINGRIFT_P2P_VOTERS. */
   readonly voters: readonly string[];
   readonly quorum: {
     readonly declared: number;
@@ -38,7 +38,7 @@ export interface FleetOutputs {
     readonly margin: number;
   };
   readonly hosts: Readonly<Record<string, HostOutput>>;
-  /** Text of node.conf by host. */
+  /** Holds the text of each host's node.conf. */
   readonly nodeConf: Readonly<Record<string, string>>;
   /** Has the same shape as the inventory's `p2p_discovery`. */
   readonly p2pDiscovery: {
@@ -47,77 +47,80 @@ export interface FleetOutputs {
     readonly entry: readonly string[];
     readonly nodes: Readonly<Record<string, DiscoveryNode>>;
   };
-  /** Numbers that no new node may have yet, because daemons remember who had them. */
+  /** Lists the node numbers that were given up. They cannot be reused yet, because daemons remember who had them. */
   readonly leftNumbers: readonly LeftNumber[];
-  /** The leader and its term, for the next run; left out in a stack without the voters. */
+  /** Records the leader and its term for the next run. Only the stack with the voters has it. */
   readonly leader?: LeaderState;
-  /** The list of nodes with its serial, for the next run; left out with `p2p:identity: off`. */
+  /** Records the list of nodes and its serial number for the next run, unless `p2p:identity` is off. */
   readonly identity?: IdentityState;
-  /** The version of the last run, and the format of what it has stored; left out before 0.4.0. */
+  /** Records the version that made this run, and its storage format. Versions before 0.4.0 did not write it. */
   readonly writtenBy?: WrittenBy;
-  /** This is left out in a stack whose state has format 1. */
+  /** This is 2 if all hosts share one parent component. Older stacks, which have one for each host, omit it. */
   readonly stateFormat?: 2;
-  /** Why others than the fleet can reach a daemon, by host. The policy pack reads it. */
+  /** Says for each exposed host why outsiders can reach its daemon. The policy pack reads it. */
   readonly exposed?: Readonly<Record<string, string>>;
-  /** The inventory's voters, also while a change of them waits. The policy pack reads it. */
+  /** Names the voters that the inventory asks for, even if that change is not applied yet. The policy pack reads it. */
   readonly plannedVoters?: Pick<FleetPlan["voters"], "declared" | "effective">;
-  /** `ssh_host` by host, so that the next run notices a move. */
+  /** Records each host's `ssh_host`, so that the next run notices when it changes. */
   readonly sshHosts?: Readonly<Record<string, string>>;
-  /** Settings with a login in an address; left out where there are none. */
+  /** Names the settings whose URL contains a login, if there are any. */
   readonly privateAddresses?: readonly string[];
-  /** Names of the rules of `p2p:copies`; left out without transfers. */
+  /** Names the rules of `p2p:copies`. It is omitted if transfers are off. */
   readonly copies?: readonly string[];
-  /** Hosts whose daemons get no provider's command or key; left out with `p2p:providerAccess`. */
+  /**
+   * Names the hosts whose daemons are denied the cloud providers' tools and keys. It is omitted with
+   * `p2p:providerAccess`.
+   */
   readonly withoutProviders?: readonly string[];
-  /** The known faults of the team's code, for `fleet doctor` and the next run. */
+  /** Lists the known bugs in the deployed RingRift code, for `fleet doctor` and the next run. */
   readonly codeFaults?: readonly {
     readonly commit: string | null;
     readonly faults: readonly string[];
     readonly hosts: readonly string[];
   }[];
-  /** Hosts that could not be probed, and since when. */
+  /** Lists the hosts that a later run still has to update, with the reason and since when. */
   readonly debt: Readonly<Record<string, Debt>>;
   /** Says what happened in the run, and what to do about it. */
   readonly recap: Recap;
-  /** Our objects at Cloudflare, for the next run; left out where there are no tunnels. */
+  /** Records the fleet's objects at Cloudflare for the next run, if it has tunnels. */
   readonly tunnels?: TunnelState;
-  /** The recap as Markdown. */
+  /** Holds the recap as Markdown. */
   readonly report: string;
-  /** State of keys and policy for the next run; left out where there is no tailnet. */
+  /** Records the auth keys and the policy for the next run, if the fleet has a tailnet. */
   readonly tailnet?: TailnetState;
-  /** The newest auth key of each class, for start scripts. Secret. */
+  /** Holds the newest Tailscale auth key of each key class, for start scripts. It is a secret. */
   readonly startKeys?: pulumi.Output<Record<string, string>>;
-  /** By provider: the key with which a container requests its node configuration. Secret. */
+  /** Holds each provider's key, with which a container requests its node configuration. It is a secret. */
   readonly nodeKeys?: pulumi.Output<Record<string, string>>;
-  /** By self-managed host: its packed folder. Secret. */
+  /** Holds the packed install folder of each self-managed host. It is a secret. */
   readonly nodeFolders?: pulumi.Output<Record<string, string>>;
-  /** Who may be a guest, for the next run; left out if the stack has never admitted guests. */
+  /** Records who may join as a guest, for the next run. It is omitted if the stack has never admitted guests. */
   readonly guests?: GuestsOutput;
 }
 
 export interface HostOutput {
   readonly action: ShownAction;
   readonly provider: string;
-  /** Outcome of the last run; docs/operate/runs.md lists them. */
+  /** Gives the host's outcome in the last run. docs/operate/runs.md lists the values. */
   readonly state: string;
   readonly detail: string;
-  /** Digest of the release that was last seen healthy; null where unknown. */
+  /** Gives the digest of the release that was last seen healthy, or null if that is unknown. */
   readonly release: string | null;
-  /** The commit that it was last seen to run; null if that is unknown, and left out before 0.6.0. */
+  /** Gives the commit that the host was last seen to run, or null if that is unknown. It was added in 0.6.0. */
   readonly commit?: string | null;
-  /** What the last probe found on the host, kept for the next run. It is null if the host was never probed. */
+  /** Records what the last probe found, for the next run. It is null if the host was never probed. */
   readonly machine: Machine | null;
-  /** Whether our daemon was installed there, and the host has not left; omitted for a healthy host. */
+  /** Says whether our daemon is still installed there. It is omitted for a healthy host. */
   readonly deployed?: boolean;
-  /** Only a self-managed host has a folder. */
+  /** Describes the install folder of a self-managed host. */
   readonly folder?: FolderOutput;
-  /** The device in the tailnet; omitted without a tailnet. */
+  /** Describes the host's Tailscale device. It is omitted without a tailnet. */
   readonly tailnet?: DeviceOutput | null;
 }
 
 /** Describes a host's device in the tailnet. */
 export interface DeviceOutput {
-  /** MagicDNS name. */
+  /** This is the device's MagicDNS name. */
   readonly name: string | null;
   readonly addresses: readonly string[];
   readonly tags: readonly string[];
@@ -125,22 +128,23 @@ export interface DeviceOutput {
   readonly keyExpiry: string | null;
 }
 
+/** Says how other nodes reach one node. */
 export interface DiscoveryNode {
   readonly number: number;
   readonly loopback: string;
   readonly tailscale_ip: string | null;
   readonly p2p_url: string | null;
   readonly direct: string | null;
-  /** Port of `direct` that is mapped to the forwarder; null if it is the same port. */
+  /** Gives the port at the `direct` address that is mapped to the forwarder, or null if there is no mapping. */
   readonly direct_port: number | null;
-  /** The node's own order of paths, or null if it uses the fleet's. */
+  /** Gives the node's own order of paths, or null if it uses the fleet's. */
   readonly methods: readonly string[] | null;
-  /** Paths to the node, in the order in which they are tried. */
+  /** Lists the paths to the node in the order in which they are tried. */
   readonly paths: readonly Route[];
   readonly tailnet?: DeviceOutput | null;
 }
 
-/** The outputs that follow from the list of voters. */
+/** These outputs follow from the list of voters. */
 export type VoterOutputs = Pick<
   FleetOutputs,
   "voters" | "quorum" | "peers" | "seeds" | "nodeConf"
@@ -197,10 +201,7 @@ export function planOutputs(
   };
 }
 
-/**
- * Returns the address at which a new node reaches this host, if it joins the tailnet or has a forwarder like the
- * others.
- */
+/** Returns the address at which a new node reaches this host, assuming that the node is set up like the others. */
 function address(name: string, plan: FleetPlan): string[] {
   const host = plan.hosts.get(name);
   if (host?.action !== "deploy") return [];

@@ -21,8 +21,8 @@ import { steps } from "./steps";
 const COMPONENT = "p2p:components:P2pHost";
 
 /**
- * The parent of hosts' commands. One is enough for the whole fleet: a command's URN has its parent's type but not its
- * name.
+ * This component is the parent of the hosts' commands. One is enough for the whole fleet, because a command's URN
+ * contains its parent's type but not its name.
  */
 export class HostParent extends pulumi.ComponentResource {
   /** The commands' names begin with this, so that a stack can have several fleets. */
@@ -42,7 +42,7 @@ export class HostParent extends pulumi.ComponentResource {
 }
 
 /** Pairs the desired state of one phase with the decision whether its command has to run. */
-export interface Step<Spec> {
+export interface PlannedCommand<Spec> {
   readonly spec: Spec;
   readonly decision: CommandDecision;
   /** Makes `prepare` or `secrets` take turns with those of other hosts. @default all run at once */
@@ -57,12 +57,14 @@ export interface P2pHostArgs {
   readonly runner: Runner;
   /** This is true if the inputs in the state may have passwords. They are then replaced, and no diff shows them. @default false */
   readonly replacesInputs?: boolean;
-  /** @default none */
+  /** These texts are sent with the commands, and stay out of the state. */
   readonly enclosed?: Enclosed;
 }
 
 /**
- * One host of the fleet: installed files (`prepare`), secret files (`secrets`) and the running daemon (`activate`).
+ * Declares one host's commands: `prepare` installs files, `secrets` writes secret files, `join` logs in to the tailnet,
+ * and `activate` starts the daemon.
+ *
  * Deleting its commands makes no connection and leaves the host as it is; a host is taken down by converging it to
  * `absent` first.
  *
@@ -77,7 +79,7 @@ export class P2pHost {
   private previousCommand: pulumi.Resource | undefined;
   private readonly calls: Call[] = [];
   private readonly commands: HostCommands;
-  /** The latest call of `activate`, which `activateAgain` repeats. */
+  /** Remembers the latest call of `activate`, which `activateAgain` repeats. */
   private activation: Call | undefined;
 
   constructor(
@@ -128,20 +130,20 @@ export class P2pHost {
    * @param logins go to the host beside the spec, and are neither in the state nor in a diff
    */
   prepare(
-    { spec, decision, inTurn }: Step<PrepareSpec>,
+    { spec, decision, inTurn }: PlannedCommand<PrepareSpec>,
     confirm?: Call["confirm"],
     logins?: readonly SettingLogin[],
   ): Promise<CommandResult> {
     const stdin = stdinOf(briefOf(spec).spec, decision);
     const hasLogins = logins !== undefined && logins.length > 0 && spec.state === "present";
-    // The plugin could get them only through the state.
+    // The program always runs a command with logins itself, because the plugin would store them in the state.
     const secret = hasLogins ? { extra: { logins }, isByPlugin: false } : {};
     return this.run({ ...this.call("prepare", stdin), confirm, inTurn, ...secret }, decision);
   }
 
   /** Writes the host's secret files, with mode 0600. */
   secrets(
-    { spec, decision, inTurn }: Step<SecretsSpec>,
+    { spec, decision, inTurn }: PlannedCommand<SecretsSpec>,
     confirm?: Call["confirm"],
   ): Promise<CommandResult> {
     return this.run(
@@ -155,10 +157,10 @@ export class P2pHost {
    * @param key the auth key, or null if none is needed
    */
   join(
-    { spec, decision }: Step<JoinSpec>,
+    { spec, decision }: PlannedCommand<JoinSpec>,
     key: pulumi.Output<string> | null,
   ): Promise<CommandResult> {
-    // Pulumi masks the words of a secret input everywhere in its output, so there are no others than the key.
+    // Pulumi masks every word of a secret input throughout its output, so this input has only a digest and the key.
     if (decision.kind === "waiting")
       return this.run(this.call("join", JSON.stringify({ waiting: true })), decision);
     const details = joinDetails(spec, nonceOf(decision)).digest;
@@ -168,7 +170,7 @@ export class P2pHost {
 
   /** Switches the release and waits until it is healthy. */
   activate(
-    { spec, decision }: Step<ActivateSpec>,
+    { spec, decision }: PlannedCommand<ActivateSpec>,
     options: ActivateOptions = {},
     whyNot?: Call["whyNot"],
   ): Promise<CommandResult> {
@@ -180,7 +182,10 @@ export class P2pHost {
     return this.run({ ...this.activation, extra: options, whyNot }, decision);
   }
 
-  /** Repeats `activate` on a host that was deferred. Its step has ended, so that the wait occupies no slot. */
+  /**
+   * Repeats `activate` on a host that was busy training. This runs outside the engine, so the wait blocks no other
+   * resource.
+   */
   activateAgain(options: ActivateOptions): Promise<CommandResult> {
     if (this.activation === undefined) return Promise.resolve({ kind: "not run" });
     return this.commands.repeat({ ...this.activation, extra: options });

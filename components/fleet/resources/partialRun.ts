@@ -61,7 +61,7 @@ export class PartialRun {
     this.waiting.add(change);
   }
 
-  /** Postpones a change that is part of every host's work, and with it that work. */
+  /** Postpones a change that affects every host, and holds all tasks until a complete run. */
   holdAll(change: string, tasks: readonly Task[]): readonly Task[] {
     this.postpone(`${change}; no host is changed until then`);
     this.isHeld = true;
@@ -87,7 +87,7 @@ interface Hosts {
 }
 
 /**
- * Finds the hosts that this run leaves out. Also returns `p2p:limit` without the hosts that the engine leaves out.
+ * Finds the hosts that this run leaves out.
  * @returns the run, and `p2p:limit` without the hosts that the engine leaves out
  */
 export async function findPartialRun(
@@ -102,8 +102,8 @@ export async function findPartialRun(
 }
 
 /**
- * Returns the patterns of the hosts for which a printed command may repeat this run's overrides. After `--target` or
- * `--exclude` they match none, because those select commands, and a limit cannot say the same.
+ * Returns the `--limit` for a suggested command that repeats this run's override flags. After `--target` or `--exclude`
+ * it matches no host, because those select resources, which a limit cannot express.
  */
 export function overrideLimit(limit: readonly string[]): readonly string[] {
   return engineCommand().selection ? [NO_HOST] : limit;

@@ -19,21 +19,23 @@ const RELEASE_FAILED_BEFORE = condition({
 const SHOWN_HOSTS = 3;
 
 /**
- * Judges the leader for a preview: the text describes the present state, and the light is that of the state after `up`.
+ * Reports on the leader in a preview. `leader` describes the present state, and `reason` any problem that would remain
+ * after `up`.
  */
 export async function predictLeader(start: RunStart, end: RunEnd): Promise<LeaderVerdict> {
-  const [found, left] = [new Map(end.tasks), new Map(end.tasks)];
+  const [beforeUp, afterUp] = [new Map(end.tasks), new Map(end.tasks)];
   const results = new Map(end.results);
   for (const [name, task] of end.tasks) {
     const result = end.results.get(name);
     if (result && task.facts && isPlanned(result) && !task.keepsRunning) {
-      left.set(name, { ...task, facts: afterRestart(task, task.facts) });
+      afterUp.set(name, { ...task, facts: afterRestart(task, task.facts) });
       const verdict = verdictOf(task, "activate");
       results.set(name, { ...result, activate: { kind: "verdict", verdict } });
-    } else for (const tasks of [found, left]) tasks.set(name, { ...task, keepsRunning: true });
+    } else
+      for (const tasks of [beforeUp, afterUp]) tasks.set(name, { ...task, keepsRunning: true });
   }
-  const { leader } = await judgeLeader(start, { ...end, tasks: found });
-  const { reason } = await judgeLeader(start, { ...end, tasks: left, results });
+  const { leader } = await judgeLeader(start, { ...end, tasks: beforeUp });
+  const { reason } = await judgeLeader(start, { ...end, tasks: afterUp, results });
   return { leader, reason };
 }
 

@@ -46,17 +46,17 @@ export interface PreviousRun extends FleetState {
   readonly guests?: GuestsOutput;
   /** `ssh_host` by host; undefined in the outputs of an older version. */
   readonly sshHosts?: Readonly<Record<string, string>>;
-  /** True if the state has no logins inside addresses: they were taken out, or it has no hosts yet. */
+  /** This is true if no URL in the state contains a login, because a run has removed them or there are no hosts yet. */
   readonly hidesLogins?: boolean;
-  /** True if the last run had rules for copies, or has already said what is missing without them. */
+  /** This is true if the one-time note about missing `p2p:copies` rules was shown already, or is not needed. */
   readonly knowsCopies?: boolean;
   /** Hosts whose daemons had no access to providers; undefined if the run withheld nothing. */
   readonly withoutProviders?: readonly string[];
 }
 
 /**
- * Picks what the next run needs from the last outputs, which are empty on the first run. Only these parts are exported
- * again, because the outputs would otherwise grow with each run.
+ * Picks what this run needs from the last outputs, which are empty on the first run. Nothing else is carried over,
+ * because the outputs would otherwise grow with each run.
  */
 export function previousRun(outputs: Outputs): PreviousRun {
   const { debt, hosts, tailnet, tunnels, stateFormat, privateAddresses, guests } = outputs;

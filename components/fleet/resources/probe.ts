@@ -2,7 +2,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { type RunStart } from "./feature";
-import { progress } from "./progress";
+import { runProgress } from "./progress";
 import { factsOf } from "../commandDecision";
 import { type Facts } from "../../host/facts";
 import {
@@ -33,14 +33,14 @@ async function probe(
 }
 
 /** Probes the hosts, and corrects the goal of each whose service manager or network differs from the inventory's. */
-export async function probeHosts(
+export async function probeAndCorrectGoals(
   guesses: readonly HostGoal[],
   start: RunStart,
   options: GoalOptions,
 ) {
   const probeGoals = (goals: readonly HostGoal[]) =>
-    probe(goals, start, (name) => progress.finish(name));
-  progress.begin(
+    probe(goals, start, (name) => runProgress.finish(name));
+  runProgress.begin(
     "probe",
     guesses.map(({ name }) => name),
   );

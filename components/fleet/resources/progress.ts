@@ -102,7 +102,7 @@ class RunProgress {
     if (this.isRead) this.timer ??= setTimeout(() => this.write(), WRITE_MILLISECONDS).unref();
   }
 
-  /** Adds the time since the last change to its step, and starts the time of the present one. */
+  /** Adds the elapsed time to the step that was being timed, and starts timing the current step. */
   private countTime(): void {
     const now = performance.now();
     if (this.timed) {
@@ -145,7 +145,7 @@ class RunProgress {
     try {
       atomicWrite(file, JSON.stringify(this.current()), { mode: 0o600 });
     } catch {
-      // A run must not fail for its display.
+      // A failure to show progress must not fail the run.
     }
   }
 }
@@ -155,4 +155,4 @@ function progressFile(): string | undefined {
 }
 
 /** Records the progress of this process. It writes nothing unless `fleet up` has asked for it. */
-export const progress = new RunProgress();
+export const runProgress = new RunProgress();

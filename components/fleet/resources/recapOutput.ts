@@ -1,3 +1,5 @@
+/** Delivers the recap, which is the summary at the end of a run, to `fleet up` or to Pulumi's log. */
+
 import { writeFileSync } from "node:fs";
 import * as pulumi from "@pulumi/pulumi";
 import { recapVariable, wantsDetails, isRunByFleet } from "../report/recapFile";
@@ -31,7 +33,7 @@ export function writeRecap(recap: RunRecap, outputs: CommonOutputs, { parent }: 
   void pulumi.log.info(text + read.join("\n"), isOnly ? undefined : parent);
 }
 
-/** Returns the outputs that people read, in a few lines. Pulumi would take a line for each item, so it only names them. */
+/** Summarizes the most useful outputs in a few lines. Pulumi's own listing would take one line for each item. */
 function outputLines({ hosts, voters, peers }: CommonOutputs): string[] {
   const commits = groupBy(
     Object.values(hosts).flatMap(({ commit }) => commit ?? []),

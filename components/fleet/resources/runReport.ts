@@ -35,7 +35,7 @@ import { type FleetOutputs, planOutputs } from "./outputs";
 import { fatalCommandWarnings } from "../report/fatalCommands";
 import { predictLeader, retryNotices } from "./predictedEnd";
 import { type PreviousRun } from "./previousRun";
-import { progress } from "./progress";
+import { runProgress } from "./progress";
 import { storageNotices } from "../conditions/storage";
 import { writeRecap } from "./recapOutput";
 import { type Task, type TaskResult } from "../rollout/resources/rollout";
@@ -80,14 +80,14 @@ export function endOfRun(
 }
 
 function outcomesOfRun(
-  { config, part }: RunStart,
+  { config, shardPlan }: RunStart,
   tasks: ReadonlyMap<string, Task>,
   results: ReadonlyMap<string, TaskResult>,
   missing: readonly string[],
 ): Outcome[] {
   const checkouts = new Map([...tasks].map(([name, { facts }]) => [name, facts?.source ?? null]));
   const versions = config.source === null ? versionNotes(checkouts) : new Map<string, string>();
-  const ended = outcomesOf(part, tasks, results, (host) =>
+  const ended = outcomesOf(shardPlan, tasks, results, (host) =>
     [versions.get(host), missing.includes(host) ? TOKEN_MISSING : undefined].filter(
       (note) => note !== undefined,
     ),
@@ -106,12 +106,12 @@ export async function report(
   const { config, plan, inventory, previous, now } = start;
   const { outcomes, tasks } = end;
   const debt = debtsOf(outcomes, previous.debt, now);
-  progress.begin("checks");
+  runProgress.begin("checks");
   const failedChecks = await checkFleet(start, end);
   const { leader, reason } = await leaderAfter(start, end, noContact);
   const problems = await networkNotices(start, end, failedChecks, !reason && !noContact);
   if (reason !== undefined) problems.push(notice(NO_SINGLE_LEADER, reason));
-  const times = progress.end();
+  const times = runProgress.end();
   const specs = [...tasks.values()].map(({ prepare, activate }) => ({
     prepare: prepare.spec,
     activate: activate.spec,

@@ -72,7 +72,7 @@ export function preventDeletions(): void {
 /** Returns the names of the members that the installed SDK lacks. */
 function missingMembers(): string[] {
   const isFunction = (value: unknown): boolean => typeof value === "function";
-  // An output answers any other name with another output, which is neither a function nor a promise.
+  // An output is a proxy that returns another output for any unknown member, so the checks look for functions.
   const output: Partial<OutputInternals<null>> = internalsOf(pulumi.output(null));
   const monitor = inlineMonitor();
   const guard = "which keeps a failed inline program from deleting the fleet";
@@ -96,7 +96,7 @@ function missingMembers(): string[] {
 export function requireSdkMembers(): void {
   const missing = missingMembers();
   if (missing.length === 0) return;
-  // Also if the caller catches the error, because the engine would delete the fleet's resources.
+  // The run has to fail even if the caller catches the error, or the engine would delete the fleet's resources.
   if (!isInline() && pulumi.runtime.hasEngine()) process.exitCode = 1;
   preventDeletions();
   throw new pulumi.RunError(

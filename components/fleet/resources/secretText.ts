@@ -11,7 +11,7 @@ export function textOf(secret: pulumi.Output<string>): Promise<string> {
 
 /**
  * Returns the secret's text, and a digest that is keyed with the secret itself, so that it reveals nothing.
- * @param purpose gives digests of the same text for different uses different values
+ * @param purpose is mixed into the digest, so that each use of the same secret gets a different one
  */
 export async function keyedSecret(
   secret: pulumi.Output<string>,

@@ -1,4 +1,7 @@
-/** V8's flags hold for the whole process, so only the package's function sets them, in a process that Pulumi started for it. */
+/**
+ * Reduces the program's memory use through V8's flags. These affect the whole process, so they are set only under
+ * `runProgram`, in a process that Pulumi has started.
+ */
 
 import { setFlagsFromString } from "node:v8";
 import { isInline } from "./sdk";

@@ -103,7 +103,7 @@ export async function argumentSource(args: Arguments): Promise<ConfigSource | Un
   const inventory = values.get("inventory");
   const isObject = typeof inventory === "object";
   if (isObject && encrypted.includes("inventory")) throw new pulumi.RunError(SECRET_INVENTORY);
-  // Findings name this as the file.
+  // An inventory that is passed as an object has no file name, so messages call it "inventory".
   if (isObject) values.set("inventory", "inventory");
   return {
     names: [...values.keys()],

@@ -117,7 +117,7 @@ function findEngineCommand(): EngineCommand {
       `this process updates a stack named ${stack} while it refreshes or destroys another of that name with runProgram. Nothing was changed. Run one after the other`,
     );
   const command = commands.find(({ usesPlan }) => usesPlan) ?? commands[0] ?? PLAIN_UPDATE;
-  // The patterns may be those of another engine.
+  // With several candidate engines, it is unknown whose `--target` and `--exclude` apply to this run.
   return commands.length > 1 && commands.some(({ selection }) => selection)
     ? { ...command, selection: { targets: [], excluded: [], isExact: false } }
     : command;
@@ -135,7 +135,10 @@ export function logError(text: string, resource?: pulumi.Resource): void {
   void pulumi.log[isInline() ? "warn" : "error"](text, resource);
 }
 
-/** Says that `up` has work that may change no resource, such as a call to an API. Otherwise `fleet repair` ends after its preview. */
+/**
+ * Records that `up` has work that Pulumi does not see, such as an API call. Without this, `fleet repair` would stop
+ * after a preview with no changes.
+ */
 export function noteOwnWork(): void {
   stackRun().hasOwnWork = true;
 }

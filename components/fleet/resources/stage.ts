@@ -15,7 +15,7 @@ import { UNREACHABLE } from "../conditions/probe";
 import { holdTask } from "../conditions/resources";
 import { hold } from "../conditions/hold";
 import { withoutGpuCheck } from "../../host/probe/types";
-import { progress } from "./progress";
+import { runProgress } from "./progress";
 import { type Task } from "./task";
 
 /** Copying may take this many milliseconds. A host without Python gets longer, because Python is installed first. */
@@ -43,7 +43,7 @@ const hasNewerFormat = ({ facts }: Task): boolean => (facts?.writtenBy?.format ?
 
 const isDowngrade = (task: Task): boolean => allowsDowngrade() && hasNewerFormat(task);
 
-function mayRefuseTexts({ facts }: Task): boolean {
+function mayHaveFullDisk({ facts }: Task): boolean {
   return (facts?.disk ?? []).some((disk) => disk.refusesFiles || disk.freeBytes < ROOM_FOR_TEXTS);
 }
 
@@ -73,9 +73,11 @@ function differingFiles({ prepare, contents, facts }: Task): Content[] {
 }
 
 /**
- * Copies the agent to the hosts that lack it, and returns the tasks with the texts that their commands take along. The
- * plugin sends only a command's input, so for it the texts are copied now. If a copy fails, the host's work waits for
- * the next run. So a host whose disk may be full gets its texts now too: as a failed canary, it would hold all others.
+ * Copies the agent to the hosts that lack it, and attaches to each task the texts that its commands need. If a copy
+ * fails, the host's work waits for the next run.
+ *
+ * In two cases the texts are copied now instead. The command plugin cannot send them later. And a host whose disk may
+ * be full should fail now, because failing as the canary would stop the whole rollout.
  */
 export async function stageAll(
   tasks: readonly Task[],
@@ -89,7 +91,7 @@ export async function stageAll(
     return [digest, known];
   };
   const pack = (contents: readonly Content[]) => Object.fromEntries(contents.map(packOnce));
-  progress.begin(
+  runProgress.begin(
     "agent",
     tasks.filter(needsAgent).map(({ name }) => name),
   );
@@ -97,21 +99,22 @@ export async function stageAll(
     tasks.map(async (task) => {
       if (task.installer) return task;
       const missing = [...missingContents(task)].filter(([, contents]) => contents.length > 0);
-      const isAhead = isByPlugin || mayRefuseTexts(task);
-      const ahead = isAhead ? missing.flatMap(([, contents]) => contents) : [];
+      const copiesTextsNow = isByPlugin || mayHaveFullDisk(task);
+      const ahead = copiesTextsNow ? missing.flatMap(([, contents]) => contents) : [];
       const isDue = ahead.length > 0 || needsAgent(task);
       const failure = isDue ? await stage(task, pack(ahead), connector) : undefined;
-      progress.finish(task.name);
+      runProgress.finish(task.name);
       if (failure !== undefined) return postpone(task, failure);
-      if (isAhead) return task;
+      if (copiesTextsNow) return task;
       return { ...task, enclosed: new Map(missing.map(([phase, texts]) => [phase, pack(texts)])) };
     }),
   );
 }
 
 /**
- * Gives the data guard to hosts whose `prepare` is held, by copying the agent, which installs it. A host outside the
- * limit stays untouched. Each of these hosts gets a warning that says what has happened.
+ * Installs the data guard, which keeps the daemon's disk clean-up from deleting all data, on hosts whose `prepare` is
+ * held. Copying the agent installs it. Hosts outside the limit stay untouched. Each host gets a warning with the
+ * result.
  */
 export function guardHeldHosts(
   tasks: readonly Task[],
@@ -126,7 +129,7 @@ export function guardHeldHosts(
       deadline: STAGE_DEADLINE,
     });
     if (failure !== undefined) return `${NO_DATA_GUARD}; it could not be installed: ${failure}`;
-    // The staging also succeeds if the host has tried the guard and refused it.
+    // The copy succeeds even if the guard fails its test on the host, so only a second probe shows the result.
     const again = target && (await connector.probe([withoutGpuCheck(target)])).get(name);
     return factsOf(again)?.lacksDataGuard
       ? `${NO_DATA_GUARD}; the new guard has failed its trial on the host`

@@ -7,15 +7,15 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { interruptedText, type RunningCommand, slowedText } from "../report/stepNotes";
-import { progress } from "./progress";
+import { runProgress } from "./progress";
 import { isInline } from "./sdk";
 import { engineCommand, stackRun } from "./stackRun";
 
-/** The state has this name for every command, and the engine rewrites the state for each one whose hooks change. */
+/** Do not rename this hook: the state stores its name with every command, and would be rewritten once for each. */
 const HOOK = "p2p";
 
 /** How long an interrupted program waits for the engine to take its last message, in milliseconds. */
-const LAST_WORDS_MS = 2000;
+const FINAL_LOG_MS = 2000;
 
 /** A step that the engine has begun. */
 export interface OpenStep {
@@ -70,12 +70,12 @@ export class Steps {
     // An inline program's process is not ours to end.
     if (this.running.size === 0 && !isInline()) process.once("SIGINT", this.interrupted);
     this.running.add(command);
-    progress.setRunning(this.running);
+    runProgress.setRunning(this.running);
     try {
       return await work();
     } finally {
       this.running.delete(command);
-      progress.setRunning(this.running);
+      runProgress.setRunning(this.running);
       if (this.running.size === 0) process.off("SIGINT", this.interrupted);
     }
   }
@@ -102,7 +102,7 @@ export class Steps {
 
   private readonly interrupted = (): void => {
     const end = (): void => void process.kill(process.pid, "SIGINT");
-    setTimeout(end, LAST_WORDS_MS);
+    setTimeout(end, FINAL_LOG_MS);
     const up = `npx fleet up --stack ${pulumi.getStack()}`;
     pulumi.log.warn(interruptedText([...this.running], up, this.selection)).then(end, end);
   };

@@ -12,25 +12,64 @@ import { type JoinSpec } from "../../host/join";
 import { type ProbeAgain, type ProbeTarget } from "../../host/probe/types";
 import { type Reason } from "../report/outcome";
 import { type CommandResult } from "./commandResult";
-import { type Enclosed, type Step } from "./p2pHost";
+import { type Enclosed, type PlannedCommand } from "./p2pHost";
 
-/** Holds all decisions about one host. */
-export interface Task {
+/** Holds everything that a run has decided about one host. */
+export interface Task extends TaskHost, TaskCommands, CommandDelivery, RestartRules, TaskMessages {}
+
+/** Identifies the host, and holds what the probe found there. */
+interface TaskHost {
   readonly name: string;
   readonly connection: Connection;
   readonly isVoter: boolean;
-  readonly prepare: Step<PrepareSpec>;
-  readonly secrets: Step<SecretsSpec> | undefined;
+  /** Holds what the probe found. It is undefined if the host could not be probed. */
+  readonly facts: Facts | undefined;
+  /** Says how to probe the host again after the run. Without it, the host is not probed again. */
+  readonly target?: ProbeTarget;
+  /** If the host was renamed, this is the name under which it was installed. */
+  readonly formerName?: string;
+}
+
+/** Lists the host's commands in the order in which they run. */
+interface TaskCommands {
+  readonly prepare: PlannedCommand<PrepareSpec>;
+  readonly secrets: PlannedCommand<SecretsSpec> | undefined;
   /** This is undefined if the fleet has no tailnet, or the host is leaving. */
-  readonly join?: Step<JoinSpec> & { readonly key: pulumi.Output<string> | null };
-  readonly activate: Step<ActivateSpec>;
+  readonly join?: PlannedCommand<JoinSpec> & { readonly key: pulumi.Output<string> | null };
+  readonly activate: PlannedCommand<ActivateSpec>;
+}
+
+/** Says how the commands reach the host, and what is sent with them. */
+interface CommandDelivery {
+  /** `prepare` needs these texts. Its input has only their digests. */
+  readonly contents: ReadonlyMap<string, string>;
+  /** Holds the packed texts that are sent with each command, by digest. */
+  readonly enclosed?: Enclosed;
+  /** These logins are secret: they are sent with `prepare`, and are in no resource. @default none */
+  readonly logins?: readonly SettingLogin[];
+  /** On a Mac, this runs the commands through the installer instead of the agent. */
+  readonly installer?: PhaseRunner;
+  /**
+   * True if the inputs in the state may have passwords. They are then replaced even if there is no work. @default false
+   */
+  readonly replacesInputs?: boolean;
+}
+
+/** Tells the rollout whether and when to restart the host's daemon. */
+interface RestartRules {
+  /** True if the daemon keeps running, because `activate` only changes files beside it. @default false */
+  readonly keepsRunning?: boolean;
   /**
    * Is set if the daemon has to restart together with all others, because it will require another token or lose the
    * forwarder that connects it. Changed and unchanged daemons could not reach each other.
    */
   readonly together?: "token" | "paths";
-  /** The host's part in a move of the leader: `from` has to stop leading before `to` starts. @default none */
-  readonly handover?: "from" | "to";
+  /** Says when the host restarts during a change of voters. */
+  readonly voterStep?: VoterStep;
+  /**
+   * Says why the daemon restarts even though the voters have no quorum meanwhile. @default it waits for a spare vote
+   */
+  readonly interruptsQuorum?: string;
   /**
    * True if a failover replaces the host, and no other node hears it, so that it has no vote to lose or regain.
    * @default false
@@ -38,52 +77,26 @@ export interface Task {
   readonly isCutOff?: boolean;
   /** True if the daemon is down, and unattended runs have started it as often as they may. @default false */
   readonly isGivenUp?: boolean;
-  /**
-   * Copies the data of a leader that still runs to this new one. It resolves with the reason if it cannot. @default
-   * none
-   */
+  /** Says which side of a leader change the host is on: `from` has to stop leading before `to` starts. */
+  readonly handover?: "from" | "to";
+  /** Copies the running leader's data to this new leader. If that fails, it resolves to the reason. */
   readonly fetchData?: (probe: ProbeAgain) => Promise<string | undefined>;
-  /**
-   * Is set on a leader that restarts only so that its queue knows these hosts. It restarts after all others. @default
-   * none
-   */
+  /** Lists the new hosts that the leader's queue has to learn of, if it restarts only for that. It then restarts last. */
   readonly restartsFor?: readonly string[];
-  /**
-   * Says why the daemon restarts even though the voters have no quorum meanwhile. @default it waits for a spare vote
-   */
-  readonly interruptsQuorum?: string;
   /** True for an old leader that kills other daemons. It then restarts as early as the quorum allows. @default false */
   readonly killsDaemons?: boolean;
-  /** The host's place in a change of voters. @default none */
-  readonly voterStep?: VoterStep;
-  /** Says how to probe the host again after the run. @default it is not */
-  readonly target?: ProbeTarget;
-  /** The probe's facts; undefined if the host could not be probed. */
-  readonly facts: Facts | undefined;
-  /** The name under which the host's machine was installed. @default its own */
-  readonly formerName?: string;
-  /** Says why nothing is done for this entry: its machine belongs to another one. @default it is its own */
-  readonly skipped?: string;
-  /** True if the daemon keeps running, because `activate` only changes files beside it. @default false */
-  readonly keepsRunning?: boolean;
-  /** `prepare` needs these texts. Its input has only their digests. */
-  readonly contents: ReadonlyMap<string, string>;
-  /** Runs a Mac's commands, each of which takes its folder along. @default the staged agent runs them */
-  readonly installer?: PhaseRunner;
-  /** The packed texts that each command takes along, by digest. @default none */
-  readonly enclosed?: Enclosed;
-  /** Says what the host does not get in this run, and why. Everything else is applied. @default nothing */
-  readonly waits?: Reason;
-  /** These logins are secret: they are sent with `prepare`, and are in no resource. @default none */
-  readonly logins?: readonly SettingLogin[];
-  /**
-   * True if the inputs in the state may have passwords. They are then replaced even if there is no work. @default false
-   */
-  readonly replacesInputs?: boolean;
-  /** Warnings for the user, shown beside the host's name. */
+}
+
+/** Holds what the user is told about the host. */
+interface TaskMessages {
+  /** These warnings are shown beside the host's name. */
   readonly warnings: readonly string[];
   /** Says what `up` would interrupt or undo on this host, for the recap of a preview. @default nothing */
   readonly plannedNotes?: readonly string[];
+  /** Says what the host does not get in this run, and why. Everything else is applied. @default nothing */
+  readonly waits?: Reason;
+  /** Says why the host is skipped, if another inventory entry owns the same machine. */
+  readonly skipped?: string;
 }
 
 /** Holds the results of a host's commands. `activateDecision` says whether the rollout has postponed `activate`. */

@@ -41,7 +41,7 @@ export function makeTask(
   });
   const { secrets, join } = goal;
   const joining = join && decide((found) => compareJoin(join, found));
-  const free: Task = {
+  const beforeHolds: Task = {
     name: goal.name,
     connection: goal.target.connection,
     isVoter: goal.isVoter,
@@ -60,7 +60,7 @@ export function makeTask(
     ...(goal.waits === undefined ? {} : { waits: goal.waits }),
     warnings: [],
   };
-  const task = (facts ? holdsOf(goal, facts, takeover) : []).reduce(holdTask, free);
+  const task = (facts ? holdsOf(goal, facts, takeover) : []).reduce(holdTask, beforeHolds);
   const { decision } = task.prepare;
   const warnings = [
     ...warningsOf([decision, task.activate.decision], goal, facts),

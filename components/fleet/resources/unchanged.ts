@@ -16,9 +16,9 @@ async function providerVersions(): Promise<Readonly<Record<string, string>>> {
 }
 
 /**
- * Has the engine configure the providers of these resources with today's credentials, which is what `--run-program` is
- * for. It does so for the first resource of each package, even one that it skips, as `refresh` and `destroy` do with a new
- * one. The real ones are not registered, because they would lose their dependencies and `retainOnDelete`.
+ * Makes the engine configure the providers with the current credentials during `refresh` or `destroy --run-program`.
+ * Registering one placeholder resource for each provider is enough, and those operations never create it. The real
+ * resources are not registered, because they would lose their dependencies and `retainOnDelete`.
  */
 export async function registerProviders(
   resources: StackState,

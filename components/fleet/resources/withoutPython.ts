@@ -1,6 +1,6 @@
 /**
- * A host without Python cannot say what it runs, which devices it has or who holds the port. So `up` installs Python
- * first, and plans from a second probe.
+ * Installs Python on hosts that lack it. The probe needs Python to inspect a host, so `up` installs it first, and then
+ * probes those hosts again.
  */
 
 import * as pulumi from "@pulumi/pulumi";

@@ -59,7 +59,8 @@ export const firewall = z
 /** Says what was expected instead of a range that rules cannot contain. */
 function wantedFor(text: string): string {
   const [address = "", length = ""] = text.split("/");
-  if (mappedIPv4(address) !== undefined) return "the IPv4 address itself: no packet has it as IPv6";
+  if (mappedIPv4(address) !== undefined)
+    return "the IPv4 address itself: its IPv6-mapped form matches no packet";
   if (isIP(address) !== 0 && /^0+$/.test(length))
     return "a smaller range (`p2p:firewall: off` allows all addresses)";
   return RANGE;

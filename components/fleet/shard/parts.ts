@@ -6,7 +6,7 @@ import { type FleetPlan } from "../../../hosts/plan/types";
 import { type FleetSettings } from "../settings/fleetSettings";
 import { chooseMonitors } from "../monitors";
 
-export type PartSettings = Pick<FleetSettings, "shard" | "monitoring" | "controller">;
+export type ShardingSettings = Pick<FleetSettings, "shard" | "monitoring" | "controller">;
 
 /**
  * Returns each host's stack. The host's name decides alone, so that no host moves when others come and go. Voters,
@@ -15,7 +15,7 @@ export type PartSettings = Pick<FleetSettings, "shard" | "monitoring" | "control
  */
 export function stacksOfHosts(
   plan: FleetPlan,
-  { shard, monitoring, controller }: PartSettings,
+  { shard, monitoring, controller }: ShardingSettings,
   stack: string,
 ): ReadonlyMap<string, string> {
   const names = [...plan.hosts.keys()];
@@ -39,7 +39,7 @@ export function stacksOfHosts(
 }
 
 /** Returns the plan with the hosts of one stack only. Everything else in it stays the whole fleet's. */
-export function partOf(plan: FleetPlan, settings: PartSettings, stack: string): FleetPlan {
+export function shardPlanOf(plan: FleetPlan, settings: ShardingSettings, stack: string): FleetPlan {
   if (settings.shard === null) return plan;
   return hostsOf(stack, plan, stacksOfHosts(plan, settings, stack));
 }
@@ -57,10 +57,10 @@ export interface Division {
   /** Counts the hosts of each stack, sorted by its name. */
   readonly stacks: Readonly<Record<string, number>>;
   /** The plan with this stack's hosts only. */
-  readonly part: FleetPlan;
+  readonly shardPlan: FleetPlan;
 }
 
-export function divisionOf(plan: FleetPlan, settings: PartSettings, stack: string): Division {
+export function divisionOf(plan: FleetPlan, settings: ShardingSettings, stack: string): Division {
   const stackByHost = stacksOfHosts(plan, settings, stack);
   const stacks = [...stackByHost.values()];
   const names = [...new Set([...stacks, ...Object.keys(settings.shard?.stacks ?? {})])].sort();
@@ -70,12 +70,12 @@ export function divisionOf(plan: FleetPlan, settings: PartSettings, stack: strin
     stacks: Object.fromEntries(
       names.map((name) => [name, stacks.filter((one) => one === name).length]),
     ),
-    part: hostsOf(stack, plan, stackByHost),
+    shardPlan: hostsOf(stack, plan, stackByHost),
   };
 }
 
 /** Returns a sentence for each thing in `p2p:shard` that is probably a mistake. */
-export function shardFaults(plan: FleetPlan, settings: PartSettings, stack: string): string[] {
+export function shardFaults(plan: FleetPlan, settings: ShardingSettings, stack: string): string[] {
   const { shard } = settings;
   if (shard === null) return [];
   const names = [...plan.hosts.keys()];
@@ -85,7 +85,7 @@ export function shardFaults(plan: FleetPlan, settings: PartSettings, stack: stri
         (pattern) => `p2p:shard.stacks.${name}: ${JSON.stringify(pattern)} matches no host`,
       ),
   );
-  return partOf(plan, settings, stack).hosts.size > 0
+  return shardPlanOf(plan, settings, stack).hosts.size > 0
     ? useless
     : [...useless, `p2p:shard: no host belongs to the stack ${stack}`];
 }

@@ -56,7 +56,7 @@ export function isShared(name: string): boolean {
  * @param shared the settings of the stack with them
  * @param voters that stack's name
  */
-export function readPartSettings(
+export function readShardSettings(
   own: SettingsSource,
   shared: SettingsSource,
   voters: string,
@@ -74,7 +74,10 @@ export function readPartSettings(
       : [`p2p:shard.voters: the stack ${voters} has no p2p:shard.stacks`];
   const differing = own.names
     .filter((name) => isShared(name) && isOther(name, own.get(name), shared))
-    .map((name) => `p2p:${name}: is that of the stack ${voters}, and another one here: remove it`);
+    .map(
+      (name) =>
+        `p2p:${name}: differs from its value in the stack ${voters}, which sets it for the whole fleet: remove it from this stack`,
+    );
   return {
     settings: withoutCommon({ ...settings, shard: { voters, stacks } }),
     mistakes: [...without, ...differing, ...mistakes],

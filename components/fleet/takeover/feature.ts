@@ -121,9 +121,10 @@ function withoutLogins(task: Task, { config, plan, now }: RunStart): Task {
     : task;
 }
 
-function hasLeaderRestarted({ plan, part }: RunStart, { results, members }: RunEnd): boolean {
+function hasLeaderRestarted({ plan, shardPlan }: RunStart, { results, members }: RunEnd): boolean {
   const leader = plan.coordinator ?? "";
   return (
-    members?.get(leader)?.isCurrent ?? (!part.hosts.has(leader) || isActivated(results.get(leader)))
+    members?.get(leader)?.isCurrent ??
+    (!shardPlan.hosts.has(leader) || isActivated(results.get(leader)))
   );
 }

@@ -183,8 +183,8 @@ export class FleetIdentity implements FeatureRun {
 
   private cutOff(next: IdentityState, end: RunEnd): Notice[] {
     if (this.isHeld()) return [];
-    const { part, previous } = this.start;
-    const running = [...part.hosts.values()]
+    const { shardPlan, previous } = this.start;
+    const running = [...shardPlan.hosts.values()]
       .filter((host) => !losesCertificate(host) && wasDeployed(previous.hosts[host.name]))
       // Nobody probes those that their team installs; their peers report them.
       .filter((host) => host.action !== "deploy" || end.tasks.has(host.name))

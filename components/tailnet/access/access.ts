@@ -1,9 +1,12 @@
 /**
- * Describes whether something is allowed, where the answer may depend on what only Tailscale knows, such as a user's
- * role. Keeping those questions, in place of a plain "maybe", shows that an unchanged rule takes nothing away. Pure.
+ * Represents whether a policy allows a connection. The answer may depend on open questions that only Tailscale can
+ * answer, such as a user's role. They are kept as text, so that access which depends on the same questions before and
+ * after a change does not count as lost. Pure.
  */
 
-/** Lists alternatives. Each has the questions that must all be answered with yes. */
+/**
+ * Access is allowed if all questions of any one inner list are answered with yes: `[[a, b], [c]]` means (a and b) or c.
+ */
 export type Access = readonly (readonly string[])[];
 
 export const ALLOWED: Access = [[]];
@@ -11,7 +14,7 @@ export const DENIED: Access = [];
 
 export const allowedIf = (isAllowed: boolean): Access => (isAllowed ? ALLOWED : DENIED);
 
-/** @param question completes the words "it is not known whether" */
+/** Returns access that depends on one question. Its text has to complete the words "it is not known whether". */
 export const dependsOn = (question: string): Access => [[question]];
 
 export const isCertain = (access: Access): boolean =>
@@ -25,7 +28,10 @@ export function bothOf(first: Access, second: Access): Access {
   return first.flatMap((some) => second.map((more) => [...some, ...more]));
 }
 
-/** Returns undefined if nothing is lost. Otherwise it returns the open questions, of which a certain loss has none. */
+/**
+ * Returns undefined if no access is lost, an empty list if it is certainly lost, and otherwise the questions that
+ * decide it.
+ */
 export function lossBetween(before: Access, after: Access): string[] | undefined {
   const lost = before.filter(
     (given) => !after.some((asked) => asked.every((question) => given.includes(question))),

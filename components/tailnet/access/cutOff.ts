@@ -1,4 +1,7 @@
-/** Decides which parts of a change to the tailnet are held, because they may cut a connection that is needed. Pure. */
+/**
+ * Finds the needed connections that a tailnet change would cut, and holds back the device changes that cause this.
+ * Pure.
+ */
 
 import { SSH_PORT } from "../policy";
 import { lossBetween } from "./access";
@@ -12,7 +15,7 @@ export interface NeededConnection {
   readonly port: number;
   /** The port that it uses after the run. @default the same */
   readonly portAfter?: number;
-  /** The user as whom the run logs in. @default it is a path between nodes */
+  /** For the run's SSH connections, this is the login user. It is undefined for connections between nodes. */
   readonly login?: string;
   /** True if the destination is dialled by its MagicDNS name. @default false */
   readonly isByName?: boolean;
@@ -21,7 +24,7 @@ export interface NeededConnection {
 export interface Cut extends NeededConnection {
   /** Says what is lost: the dialled name, access to the port, or the login by Tailscale SSH. */
   readonly cause: "name" | "port" | "login";
-  /** What the cut depends on; empty if it is certain. */
+  /** Lists the open questions on which the cut depends. It is empty if the cut is certain. */
   readonly questions: readonly string[];
 }
 
@@ -47,7 +50,7 @@ export function findCuts(change: TailnetChange, connections: readonly NeededConn
   });
 }
 
-export interface SafeChange {
+export interface SafeTailnetChange {
   /** The change without the devices that are held. */
   readonly change: TailnetChange;
   /** Has the cuts for which each device is held, by its name. */
@@ -56,11 +59,14 @@ export interface SafeChange {
   readonly remaining: readonly Cut[];
 }
 
-/** Holds the changed devices at the ends of each cut. That may cut others off from them, so it repeats until none is left. */
+/**
+ * Drops the change of each device at either end of a cut connection. That may cut other connections, so it repeats
+ * until no further device is affected.
+ */
 export function holdCuttingDevices(
   wanted: TailnetChange,
   connections: readonly NeededConnection[],
-): SafeChange {
+): SafeTailnetChange {
   const changed = new Map(wanted.changed);
   const change = { ...wanted, changed };
   const held = new Map<string, Cut[]>();

@@ -2,24 +2,24 @@
 
 import { groupBy } from "../../fleet/report/groupBy";
 import { type Access, lossBetween } from "./access";
-import { type Policy, type SshLogin } from "./policy";
+import { type TailnetPolicy, type SshLogin } from "./policy";
 import { LAST_PORT, type PortRange, PROTOCOLS } from "./rules";
 import { type Peer } from "./selectors";
 
 export interface TailnetChange {
-  readonly before: Policy;
-  readonly after: Policy;
-  /** Has the devices that get other tags or another name, as they will be, by the peer's name. */
+  readonly before: TailnetPolicy;
+  readonly after: TailnetPolicy;
+  /** Maps the name of each device that is retagged or renamed to its state after the change. */
   readonly changed: ReadonlyMap<string, Peer>;
 }
 
-/** Says that each of some peers loses the same access to each of some others. */
+/** Says that every peer in `from` loses these ports and logins on every peer in `to`. */
 export interface Loss {
   readonly from: readonly string[];
   readonly to: readonly string[];
   readonly ports: readonly PortRange[];
   readonly logins: readonly SshLogin[];
-  /** What the loss depends on; empty if it is certain. */
+  /** Lists the open questions on which the loss depends. It is empty if the loss is certain. */
   readonly questions: readonly string[];
 }
 
@@ -42,7 +42,7 @@ export function findLosses(change: TailnetChange, peers: readonly Peer[]): Loss[
       })),
     ),
   );
-  // A device's access to itself has only served to make larger groups.
+  // A device's access to itself helps to merge losses into larger groups, but is not reported.
   const without = (names: readonly string[], [only, second]: readonly string[]) =>
     second === undefined ? names.filter((name) => name !== only) : names;
   return merge(merge(losses, "to"), "from")
@@ -56,7 +56,7 @@ export function findLosses(change: TailnetChange, peers: readonly Peer[]): Loss[
 
 type Services = Pick<Loss, "ports" | "logins">;
 
-/** Divides ports and logins into pieces within which no rule makes a difference. */
+/** Splits ports and logins into groups that every rule treats alike, so that one sample of each is enough. */
 function servicesOf({ before, after }: TailnetChange): Services {
   const rules = [...before.rules, ...after.rules];
   const bounds = rules.flatMap(({ ports }) =>
@@ -82,7 +82,7 @@ function servicesOf({ before, after }: TailnetChange): Services {
 
 /** Groups the peers that all rules treat alike, so that a large fleet takes few comparisons. */
 function groupAlike(change: TailnetChange, peers: readonly Peer[]) {
-  const traits = (policy: Policy, peer: Peer) => [
+  const traits = (policy: TailnetPolicy, peer: Peer) => [
     policy.matchesOf(peer),
     peer.kind,
     peer.user,
@@ -98,7 +98,7 @@ function groupAlike(change: TailnetChange, peers: readonly Peer[]) {
 }
 
 function lossesOfPair(change: TailnetChange, from: Peer, to: Peer, services: Services) {
-  const compare = (ask: (policy: Policy, source: Peer, target: Peer) => Access) =>
+  const compare = (ask: (policy: TailnetPolicy, source: Peer, target: Peer) => Access) =>
     lossBetween(
       ask(change.before, from, to),
       ask(change.after, peerAfter(change, from), peerAfter(change, to)),

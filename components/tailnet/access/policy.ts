@@ -16,7 +16,7 @@ export function opensPort({ ports }: Rule, port: number, protocol = "tcp"): bool
   return ports.some((one) => one.protocol === protocol && one.first <= port && port <= one.last);
 }
 
-export class Policy {
+export class TailnetPolicy {
   readonly rules: readonly Rule[];
   readonly selectors: Selectors;
   private readonly matches = new WeakMap<Peer, { source: Access; destination: Access }[]>();
@@ -82,7 +82,10 @@ export class Policy {
     );
   }
 
-  /** Whatever the unknown rules say, a device that keeps its owner, or only gains tags, loses nothing by them. */
+  /**
+   * Models a policy that cannot be read as one open question for each pair of tags. A device that stays untagged, or
+   * only adds to its tags, then loses no access.
+   */
   private byUnknownRules(from: Peer, to: Peer): Access {
     if (!this.hasUnknownRules) return DENIED;
     const identities = ({ tags }: Peer) => (tags.length > 0 ? tags : ["an untagged device"]);

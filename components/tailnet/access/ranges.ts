@@ -16,11 +16,11 @@ function parseRange(text: string) {
   return { first, last, prefix, family: version === 4 ? "ipv4" : "ipv6" } as const;
 }
 
-export const isRange = (text: string): boolean => parseRange(text) !== undefined;
+export const isPolicyRange = (text: string): boolean => parseRange(text) !== undefined;
 
-/** Returns whether a range has all of an address or a CIDR range. */
-export function contains(range: string, part: string): boolean {
-  const [outer, inner] = [parseRange(range), parseRange(part)];
+/** Returns whether `range` fully contains `candidate`, which is an address or a CIDR range. */
+export function contains(range: string, candidate: string): boolean {
+  const [outer, inner] = [parseRange(range), parseRange(candidate)];
   if (!outer || outer.family !== inner?.family || outer.prefix > inner.prefix) return false;
   const list = new BlockList();
   if (!outer.last) list.addSubnet(outer.first, outer.prefix, outer.family);

@@ -1,9 +1,9 @@
 /** Reads the grants, the older `acls` and the `ssh` rules of a policy (tailscale.com/kb/1337/policy-syntax). Pure. */
 
 import { type Node } from "jsonc-parser";
-import { canonical, parseHujson, position, section, valueOf } from "../hujson";
+import { canonical, parseHujson, position, section, jsonValueOf } from "../hujson";
 import { type Access, ALLOWED, anyOf, bothOf, dependsOn } from "./access";
-import { texts } from "./selectors";
+import { stringsIn } from "./selectors";
 
 /** Other protocols are not evaluated. */
 export const PROTOCOLS = ["tcp", "udp"] as const;
@@ -17,15 +17,15 @@ export interface PortRange {
 
 /** An entry of `acls` becomes one rule for each destination, because each has ports of its own. */
 export interface Rule {
-  /** Says where it stands, such as `grants[0] (line 3)`. */
+  /** Says where the rule is in the policy, such as `grants[0] (line 3)`. */
   readonly place: string;
   /** The entry in the text. A policy without any rules has none. */
   readonly node?: Node;
   readonly sources: readonly string[];
   readonly destinations: readonly string[];
-  /** What the rule asks besides its sources and destinations. */
+  /** Holds the rule's further conditions: device postures and `via` routes. */
   readonly condition: Access;
-  /** An `ssh` rule opens none. */
+  /** Lists the ports that the rule opens. It is empty for an `ssh` rule. */
   readonly ports: readonly PortRange[];
   readonly ssh?: { readonly action: string; readonly logins: readonly string[] };
 }
@@ -51,8 +51,9 @@ export function splitPorts(text: string): [string, string] {
 function rangesOf(protocol: string, ports: string): PortRange[] {
   const name = { "6": "tcp", "17": "udp" }[protocol] ?? protocol.toLowerCase();
   return PROTOCOLS.filter((one) => ["", "*", one].includes(name)).flatMap((one) =>
-    ports.split(",").map((part) => {
-      const [first = 1, last = first] = part === "*" ? [1, LAST_PORT] : part.split("-").map(Number);
+    ports.split(",").map((range) => {
+      const [first = 1, last = first] =
+        range === "*" ? [1, LAST_PORT] : range.split("-").map(Number);
       return { protocol: one, first, last };
     }),
   );
@@ -70,15 +71,15 @@ const WITHOUT_RULES: Rule = {
 /** @throws PolicyTextError when the text is invalid */
 export function readRules(text: string, name: string): Rule[] {
   const root = parseHujson(text, name);
-  const policy = fieldsOf(valueOf(root));
+  const policy = fieldsOf(jsonValueOf(root));
   const read = (key: string, toRules: (entry: Fields) => Partial<Rule>[]): Rule[] =>
     (section(root, key, "array", name)?.children ?? []).flatMap((node, index) => {
-      const entry = fieldsOf(valueOf(node));
+      const entry = fieldsOf(jsonValueOf(node));
       const common = {
         place: `${key}[${index}] (line ${position(text, node.offset).line})`,
         node,
-        sources: texts(entry["src"]),
-        destinations: texts(entry["dst"]),
+        sources: stringsIn(entry["src"]),
+        destinations: stringsIn(entry["dst"]),
         condition: conditionOf(entry, policy),
         ports: [],
       };
@@ -87,31 +88,34 @@ export function readRules(text: string, name: string): Rule[] {
   return [
     ...(policy["grants"] || policy["acls"] ? [] : [WITHOUT_RULES]),
     ...read("grants", ({ ip }) => [
-      { ports: texts(ip).flatMap((one) => rangesOf(...splitPorts(one))) },
+      { ports: stringsIn(ip).flatMap((one) => rangesOf(...splitPorts(one))) },
     ]),
     ...read("acls", aclRules),
     ...read("ssh", ({ action, users }) => [
-      { ssh: { action: String(action), logins: texts(users) } },
+      { ssh: { action: String(action), logins: stringsIn(users) } },
     ]),
   ];
 }
 
 function aclRules({ action, src, users, dst, ports, proto }: Fields): Partial<Rule>[] {
   if (action !== "accept") return [];
-  return [...texts(dst), ...texts(ports)].map(splitPorts).map(([destination, list]) => ({
-    sources: [...texts(src), ...texts(users)],
+  return [...stringsIn(dst), ...stringsIn(ports)].map(splitPorts).map(([destination, list]) => ({
+    sources: [...stringsIn(src), ...stringsIn(users)],
     destinations: [destination],
     ports: rangesOf(String(proto ?? ""), list),
   }));
 }
 
-/** A question has the posture's definition, so that a changed posture is another question. */
+/**
+ * Turns a rule's postures and routes into open questions. Each quotes the posture's definition, so that editing it
+ * counts as a change.
+ */
 function conditionOf({ srcposture, via }: Fields, policy: Fields): Access {
   const definitions = Object(policy["postures"]) as Fields;
-  const postures = texts(srcposture ?? policy["defaultsrcposture"]).map((posture) =>
+  const postures = stringsIn(srcposture ?? policy["defaultsrcposture"]).map((posture) =>
     dependsOn(`the source meets ${posture} ${canonical(definitions[posture] ?? [])}`),
   );
-  const routers = texts(via).map((tag) => dependsOn(`the route leads through ${tag}`));
+  const routers = stringsIn(via).map((tag) => dependsOn(`the route leads through ${tag}`));
   const oneOf = (choices: Access[]): Access => (choices.length === 0 ? ALLOWED : anyOf(choices));
   return bothOf(oneOf(postures), oneOf(routers));
 }

@@ -1,4 +1,7 @@
-/** Decides whom a source or destination of a policy means (tailscale.com/kb/1396/targets). Pure. */
+/**
+ * Decides which devices match a selector, which is a rule's source or destination (tailscale.com/kb/1396/targets).
+ * Pure.
+ */
 
 import {
   type Access,
@@ -10,7 +13,7 @@ import {
   dependsOn,
   isCertain,
 } from "./access";
-import { contains, isRange, overlaps, TAILNET_RANGES } from "./ranges";
+import { contains, isPolicyRange, overlaps, TAILNET_RANGES } from "./ranges";
 
 /** One end of a connection. */
 export interface Peer {
@@ -48,7 +51,7 @@ export const subnetPeer = (range: string): Peer => ({
 /** Returns a peer that stands for every device with this tag. */
 export const tagPeer = (tag: string): Peer => ({ name: tag, tags: [tag], addresses: [] });
 
-export const texts = (value: unknown): string[] =>
+export const stringsIn = (value: unknown): string[] =>
   (Array.isArray(value) ? value : []).filter((item): item is string => typeof item === "string");
 
 const isPerson = ({ kind, tags }: Peer): boolean => kind === undefined && tags.length === 0;
@@ -65,21 +68,24 @@ export class Selectors {
   constructor(private readonly sections: Readonly<Record<string, unknown>>) {}
 
   matchAny(selectors: readonly string[], peer: Peer): Access {
-    // A large fleet has long lists of addresses and tags, and most devices are in them as they are.
+    // This is a fast path for large fleets: most devices are listed literally, by address or tag.
     if ([peer.addresses[0] ?? "*", ...peer.tags].some((one) => selectors.includes(one)))
       return ALLOWED;
     return anyOf(selectors.map((selector) => this.match(selector, peer)));
   }
 
-  /** @param within the IP sets that have led to this selector */
+  /**
+   * Matches one selector.
+   * @param within names the IP sets that are being expanded, to stop cycles
+   */
   match(selector: string, peer: Peer, within: readonly string[] = []): Access {
     if (selector === "*" || selector === "autogroup:danger-all") return ALLOWED;
     if (selector === "autogroup:internet") return allowedIf(peer.kind === "internet");
-    // The first depends on both ends, and the second means users whose devices the API does not list.
+    // The caller handles `self`, which depends on both ends. The API does not list the devices of `shared` users.
     if (selector === "autogroup:self" || selector === "autogroup:shared") return DENIED;
     if (selector.startsWith("ipset:")) return this.matchSet(selector, peer, within);
     const range = String(this.definition("hosts", selector.replace(/^host:/, "")) ?? selector);
-    if (isRange(range)) return matchRange(range, peer);
+    if (isPolicyRange(range)) return matchRange(range, peer);
     if (peer.kind === "unknown") return dependsOn(`${peer.name} is in ${selector}`);
     if (selector.startsWith("tag:")) return allowedIf(peer.tags.includes(selector));
     if (selector === "autogroup:tagged") return allowedIf(peer.tags.length > 0);
@@ -93,7 +99,7 @@ export class Selectors {
     // The policy has neither the users' roles, nor the groups that come from an identity provider.
     if (/^(auto)?group:/.test(selector) && members === undefined)
       return dependsOn(`${owner} is in ${selector}`);
-    const logins = members === undefined ? [selector] : texts(members);
+    const logins = members === undefined ? [selector] : stringsIn(members);
     return anyOf(
       logins
         .filter((login) => login.includes("@"))
@@ -106,7 +112,7 @@ export class Selectors {
   /** Applies the set's `add` and `remove` lines in their order. */
   private matchSet(name: string, peer: Peer, within: readonly string[]): Access {
     if (within.includes(name)) return DENIED;
-    return texts(this.definition("ipsets", name)).reduce((access, line) => {
+    return stringsIn(this.definition("ipsets", name)).reduce((access, line) => {
       const target = line.replace(/^(add|remove)\s+/, "");
       const found = this.match(target, peer, [...within, name]);
       if (!line.startsWith("remove ")) return anyOf([access, found]);
@@ -133,7 +139,7 @@ function matchRange(range: string, { kind, addresses }: Peer): Access {
   if (kind === "internet") return allowedIf(contains(range, "0.0.0.0/0"));
   const [first] = addresses;
   const whole = first === undefined ? TAILNET_RANGES : [first];
-  if (whole.some((part) => contains(range, part))) return ALLOWED;
+  if (whole.some((address) => contains(range, address))) return ALLOWED;
   const isPossible =
     first === undefined
       ? kind === "unknown"

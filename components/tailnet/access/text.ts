@@ -1,8 +1,8 @@
-/** Words the losses and cuts of a change to the tailnet. Pure. */
+/** Writes the messages about the access that a tailnet change removes, and the connections that it would cut. Pure. */
 
 import { CUT_OFF_OVERRIDE } from "../../fleet/overrides";
 import { hostList } from "../../fleet/report/hostList";
-import { oneLine } from "../edit";
+import { inlineJson } from "../edit";
 import { type Cut } from "./cutOff";
 import { type Loss, OTHER_LOGINS } from "./losses";
 import { type SshLogin } from "./policy";
@@ -93,7 +93,7 @@ function remediesFor(cuts: readonly Cut[]): string[] {
   const remedies = {
     name: "replace the device's name in the inventory with its tailnet address",
     port: isPrintable
-      ? `add ${oneLine({ src, dst, ip })} to your policy's grants`
+      ? `add ${inlineJson({ src, dst, ip })} to your policy's grants`
       : `allow ${ip.join(", ")} between them in your policy`,
     login: "let an ssh rule of your policy accept the run's login",
   };

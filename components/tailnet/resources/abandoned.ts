@@ -15,7 +15,10 @@ import { tailnetApi } from "./settings";
 import { announce, warn } from "../../fleet/plan/resources/previewLog";
 import { providerTag } from "../../../hosts/plan/fleetId";
 
-/** @returns the devices that a later run has to delete */
+/**
+ * Deletes the devices whose access is revoked now, and warns of those that are kept.
+ * @returns the devices that a later run has to delete
+ */
 export async function deleteAbandonedDevices(
   start: RunStart,
   end: RunEnd,
@@ -25,14 +28,14 @@ export async function deleteAbandonedDevices(
   const due: Record<"now" | "later", Record<string, KnownDevice>> = { now: {}, later: {} };
   for (const [name, device] of Object.entries(knownDevices(start))) {
     const host = plan.hosts.get(name);
-    const isTeams =
+    const isTeamDevice =
       device.rentalId !== undefined || previous.tailnet.teamDevices?.[name] !== undefined;
     const revocation = revocationOf(name);
-    // Unlike our own device, the team's is still there after a clean removal.
-    const isLeftOver = isTeams && host?.action === "skip" && host.leaving;
+    // An uninstall logs out a device that a run has added, but not one that the team has added.
+    const isLeftOver = isTeamDevice && host?.action === "skip" && host.leaving;
     const when = revocation === "no" && isLeftOver ? "now" : revocation;
     if (when === "no") {
-      if (isTeams && isGone(host)) warnOfKept(name, TEAMS_DEVICE);
+      if (isTeamDevice && isGone(host)) warnOfKept(name, TEAMS_DEVICE);
       continue;
     }
     const why = whyKept(name, device, start, end);
@@ -100,7 +103,7 @@ async function deleteDevices(
   }
   try {
     const devices = await api.devices();
-    const doomed = Object.entries(left).flatMap(([host, known]) => {
+    const toDelete = Object.entries(left).flatMap(([host, known]) => {
       const found = devicesOfLeftHost(host, known, devices, staying, config.fleetId);
       const own = devices.find(({ addresses }) =>
         addresses.some((one) => known.addresses.includes(one) && !staying.includes(one)),
@@ -112,8 +115,8 @@ async function deleteDevices(
         );
       return found.map((device) => ({ host, device }));
     });
-    if (doomed.length === 0) return {};
-    const names = [...new Set(doomed.map(({ host }) => host))];
+    if (toDelete.length === 0) return {};
+    const names = [...new Set(toDelete.map(({ host }) => host))];
     const dialled = names.filter((name) => previous.tailnet.sshHosts?.includes(name));
     if (pulumi.runtime.isDryRun()) {
       const ssh = dialled.length > 0 ? `, which ends SSH to ${dialled.join(", ")}` : "";
@@ -121,7 +124,7 @@ async function deleteDevices(
       noteOwnWork();
       return {};
     }
-    for (const { device } of doomed) await api.deleteDevice(idOf(device));
+    for (const { device } of toDelete) await api.deleteDevice(idOf(device));
     void pulumi.log.info(`tailnet: deleted the devices of ${names.join(", ")}`);
     return {};
   } catch (error) {

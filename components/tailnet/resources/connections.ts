@@ -18,7 +18,7 @@ import { type HostDevices } from "../hostDevices";
 import { reachesWithoutTailnet } from "../otherPaths";
 import { deployedHosts } from "../tags";
 
-export interface Surroundings {
+export interface TailnetTopology {
   readonly plan: FleetPlan;
   readonly hosts: HostDevices;
   readonly peers: readonly Peer[];
@@ -31,7 +31,7 @@ export interface Surroundings {
 /** Returns the run's SSH connections to the hosts that stay, also to those that do not answer now. */
 export function sshConnections(
   tasks: readonly Task[],
-  { plan, hosts, peers, operator }: Surroundings,
+  { plan, hosts, peers, operator }: TailnetTopology,
 ): NeededConnection[] {
   const unknown = (name: string): Peer => ({
     name,
@@ -48,7 +48,7 @@ export function sshConnections(
     to: Peer | undefined,
     { host, port, user }: Connection | Jump,
   ) => (from && to && from !== to ? [{ from, to, port, login: user, isByName: !isIP(host) }] : []);
-  // An address in Tailscale's range that is no device's belongs to another network of this machine.
+  // An address in Tailscale's range may belong to another network of this machine, so a known device is preferred.
   const own = operator.map(at);
   const self = own.find(({ kind }) => kind === undefined) ?? own[0];
 
@@ -69,7 +69,7 @@ export function sshConnections(
       // A subnet router hides the client from the host.
       if (session && target?.kind !== "subnet") return first;
       const source = jump ? (hosts.get(jump.name ?? "")?.peer ?? dialled(jump.host)) : self;
-      // The host has answered at a tailnet address, so some device has dialled it.
+      // The host has answered at a tailnet address, so the connection comes from some device, even if it is unknown.
       const hasAnswered = facts !== undefined && looksLikeTailnet(host, target?.dnsName);
       const assumed = hasAnswered ? unknown(jump ? "the jump host" : "this machine") : undefined;
       return [...first, ...hop(source ?? assumed, target, connection)];
@@ -92,7 +92,8 @@ interface Node {
 
 const isForwarded = (facts: Facts): boolean => Boolean(facts.paths && facts.release.good);
 
-function nodesOf(tasks: readonly Task[], { plan, hosts, grantedPorts }: Surroundings): Node[] {
+/** Returns each node that has a daemon, with how it listens now and how it will listen after the run. */
+function nodesOf(tasks: readonly Task[], { plan, hosts, grantedPorts }: TailnetTopology): Node[] {
   const deployed = deployedHosts(plan);
   const byName = new Map(tasks.map((task) => [task.name, task]));
   return [...hosts].flatMap(([name, { peer }]): Node[] => {
@@ -122,8 +123,8 @@ function nodesOf(tasks: readonly Task[], { plan, hosts, grantedPorts }: Surround
 }
 
 /** Returns the pairs of nodes between which no other path than the tailnet is known to work. */
-export function lastPaths(tasks: readonly Task[], surroundings: Surroundings): NeededConnection[] {
-  const nodes = nodesOf(tasks, surroundings);
+export function lastPaths(tasks: readonly Task[], topology: TailnetTopology): NeededConnection[] {
+  const nodes = nodesOf(tasks, topology);
   const canMeet = (one: Node, other: Node): boolean =>
     one !== other &&
     one.now.isForwarded === other.now.isForwarded &&
@@ -131,9 +132,7 @@ export function lastPaths(tasks: readonly Task[], surroundings: Surroundings): N
   return nodes.flatMap((to) => {
     const isByName = isNameOf(to.host?.addresses.direct ?? "", to.peer.dnsName);
     return nodes
-      .filter(
-        (from) => canMeet(from, to) && (isByName || !hasOtherPath(from, to, surroundings.plan)),
-      )
+      .filter((from) => canMeet(from, to) && (isByName || !hasOtherPath(from, to, topology.plan)))
       .map((from) => ({
         from: from.peer,
         to: to.peer,
@@ -155,12 +154,12 @@ function hasOtherPath(from: Node, { peer, host, facts, now }: Node, plan: FleetP
   );
 }
 
-/** Returns the nodes that are to listen on another port, by whether this run moves them there. */
+/** Returns the nodes whose port changes, split into those that change in this run and those that have to wait. */
 export function movingNodes(
   tasks: readonly Task[],
-  surroundings: Surroundings,
+  topology: TailnetTopology,
 ): { now: string[]; later: string[] } {
-  const moving = nodesOf(tasks, surroundings).filter(
+  const moving = nodesOf(tasks, topology).filter(
     ({ host, now }) => host && host.networkPort !== now.port,
   );
   const names = (moves: boolean): string[] =>

@@ -1,4 +1,6 @@
-/** Says what the settings declare for the tailnet, without asking its API or a host. */
+/**
+ * Computes the tailnet's desired keys, policy and host files for `fleet diff`, without contacting the API or a host.
+ */
 
 import { flatten } from "../../declared/properties";
 import { type DeclaredObject, type DeclaredObjects, type Sources } from "../../declared/types";
@@ -6,7 +8,7 @@ import { type Feature, type RunStart } from "../../fleet/resources/feature";
 import { canonical, readPolicy } from "../hujson";
 import { joinSpec, tailnetPart } from "../part";
 import { wantedKeys } from "./keys";
-import { deviceTagsOf, partOf, type PolicyContext } from "./policy";
+import { deviceTagsOf, wantedFleetPolicy, type PolicyContext } from "./policy";
 
 export const declaredTailnet: Feature = ({ config: { tailnet, mirror, fleetId } }) =>
   Promise.resolve(
@@ -50,7 +52,7 @@ export function tailnetObjects(
 
 /** The policy's tests are left out, because they follow from its rules. */
 function policyObjects(context: PolicyContext, read: Sources["read"]): Named[] {
-  const { tagOwners, grants, ssh } = partOf(context);
+  const { tagOwners, grants, ssh } = wantedFleetPolicy(context);
   const { base } = context.settings.policy;
   const sections = base === null ? [] : Object.entries(readPolicy(read(base), base));
   const linesOf = (section: unknown): string[] =>

@@ -1,4 +1,4 @@
-/** Stops the first run of a stack that has a running fleet's ID, but other hosts. */
+/** Protects a running fleet from a new stack with the same fleet ID but other hosts, as when settings were copied. */
 
 import * as pulumi from "@pulumi/pulumi";
 import { deviceName } from "../../../hosts/plan/deviceName";
@@ -11,24 +11,25 @@ import { factsRequest } from "../../host/compare";
 import { type Facts } from "../../host/facts";
 import { renderAbsent } from "../../host/render";
 import { findLosses } from "../access/losses";
-import { Policy } from "../access/policy";
+import { TailnetPolicy } from "../access/policy";
 import { type Peer } from "../access/selectors";
 import { LIVE } from "../decidePolicy";
 import { allPeers } from "../hostDevices";
 import { fleetsIn } from "../otherFleets";
-import { type Survey } from "../survey";
+import { type TailnetSurvey } from "../survey";
 import { deployedHosts } from "../tags";
 import { policyDecision, type TailnetContext } from "./policy";
 import { TeamDevices } from "./teamDevices";
 
 /**
- * It runs before any resource is registered, because such a stack would also take over the other one's tunnels.
+ * Stops such a stack's first run. Call it before any resource is registered, or the stack could take over the tunnels
+ * too.
  * @throws RunError if the run would harm devices that are not in the inventory
  */
-export async function guardFirstRun(
+export async function guardFirstTailnetRun(
   start: RunStart,
   context: TailnetContext,
-  survey: Survey,
+  survey: TailnetSurvey,
 ): Promise<void> {
   const { config, plan, previous } = start;
   if (!isFirstRun(previous.hosts) || config.fromVoters || isSet(ALLOW_CUT_OFF)) return;
@@ -51,7 +52,7 @@ export async function guardFirstRun(
   };
   const decision = await policyDecision({ ...context, admitted: team.admitted() }, survey, null);
   if (isShared && decision?.kind === "write") {
-    const [before, after] = [new Policy(live, LIVE), new Policy(decision.text, LIVE)];
+    const [before, after] = [new TailnetPolicy(live, LIVE), new TailnetPolicy(decision.text, LIVE)];
     const losers = findLosses({ before, after, changed: new Map() }, peers).flatMap(
       ({ from }) => from,
     );
@@ -60,7 +61,7 @@ export async function guardFirstRun(
       strangers.filter(({ name }) => losers.includes(name)),
     );
   }
-  // With the same providers, the two would agree on the policy today, and cut each other off in a later run.
+  // Two fleets with the same tags may need the same policy today, but would cut each other off in a later run.
   const isVoter = ({ addresses }: Peer) => addresses.some((address) => voters.includes(address));
   refuse("would share its tags with the running voters", strangers.filter(isVoter));
 }
@@ -69,9 +70,9 @@ export async function guardFirstRun(
 async function askForDevices({
   config,
   connector,
-  part,
+  shardPlan,
 }: RunStart): Promise<Map<string, Facts | undefined>> {
-  const hosts = deployedHosts(part).filter(({ selfManaged }) => config.probe && !selfManaged);
+  const hosts = deployedHosts(shardPlan).filter(({ selfManaged }) => config.probe && !selfManaged);
   const targets = hosts.map(({ name, connection }) => {
     const nothing = renderAbsent(name);
     return {

@@ -1,4 +1,7 @@
-/** Applies one rule to every change of the tailnet in a run: its losses are named, and it is held if it cuts somebody off. Pure. */
+/**
+ * Holds back policy and device changes that would cut the run's SSH connections, or the last path between two nodes.
+ * Pure.
+ */
 
 import { condition } from "../../fleet/conditions/catalogue";
 import { hold } from "../../fleet/conditions/hold";
@@ -10,11 +13,11 @@ import { keepRunningWork } from "../../fleet/rollout/resources/runningWork";
 import { withoutCutOff } from "../../fleet/takeover/resources/cutOff";
 import { findCuts, holdCuttingDevices } from "../access/cutOff";
 import { type TailnetChange } from "../access/losses";
-import { type Policy } from "../access/policy";
+import { type TailnetPolicy } from "../access/policy";
 import { type Peer } from "../access/selectors";
 import { cutsText, listed } from "../access/text";
 import { type HostDevices } from "../hostDevices";
-import { lastPaths, movingNodes, sshConnections, type Surroundings } from "./connections";
+import { lastPaths, movingNodes, sshConnections, type TailnetTopology } from "./connections";
 import { isJoining } from "./joins";
 
 export const TAILNET_CUT_OFF = condition({
@@ -27,11 +30,13 @@ export const TAILNET_CUT_OFF = condition({
 
 export const WHOLE_HOST = { ...TAILNET_CUT_OFF, scope: "host" } as const;
 
-export interface Guarded {
+export interface GuardedChange {
   readonly tasks: readonly Task[];
-  /** The part of the change that goes ahead. */
+  /** This is the change without what is held back. */
   readonly change: TailnetChange;
-  /** Says why the policy is held. It `waits` if it only has to wait for hosts that are held already. */
+  /**
+   * Says why the policy is not written. `waits` is true if it only waits for hosts that are held for another reason.
+   */
   readonly policyHold?: { readonly why: string; readonly waits: boolean };
 }
 
@@ -51,21 +56,21 @@ function changedDevices(tasks: readonly Task[], hosts: HostDevices): Map<string,
   );
 }
 
-/** @param after is `before` itself if the run writes no policy */
+/**
+ * Returns the tasks and the change that are safe to apply. If the run writes no policy, `after` is the same object as
+ * `before`.
+ */
 export function guardChange(
   tasks: readonly Task[],
-  { before, after }: { readonly before: Policy; readonly after: Policy },
-  surroundings: Surroundings,
+  { before, after }: { readonly before: TailnetPolicy; readonly after: TailnetPolicy },
+  topology: TailnetTopology,
   start: RunStart,
-): Guarded {
-  // The takeover and the rollout add these holds only after the policy is registered.
+): GuardedChange {
+  // The takeover and the rollout will hold some hosts later in the run, so those holds are predicted here.
   const expected = keepRunningWork(withoutCutOff(tasks, start), start.config.rollout);
-  const wanted = { before, after, changed: changedDevices(expected, surroundings.hosts) };
+  const wanted = { before, after, changed: changedDevices(expected, topology.hosts) };
   if (isSet(ALLOW_CUT_OFF)) return { tasks, change: wanted };
-  const connections = [
-    ...sshConnections(tasks, surroundings),
-    ...lastPaths(expected, surroundings),
-  ];
+  const connections = [...sshConnections(tasks, topology), ...lastPaths(expected, topology)];
   const { change, held, remaining } = holdCuttingDevices(wanted, connections);
   if (remaining.length === 0 || after === before) {
     const guarded = tasks.map((task) => {
@@ -77,7 +82,7 @@ export function guardChange(
     return { tasks: guarded, change };
   }
 
-  const moving = movingNodes(expected, surroundings);
+  const moving = movingNodes(expected, topology);
   const waits = remaining.every(
     ({ to, login }) => login === undefined && moving.later.includes(to.name),
   );
@@ -93,5 +98,5 @@ export function guardChange(
     waits ? "deferred" : "held",
   );
   const rest = tasks.map((task) => (stranded.includes(task.name) ? holdTask(task, closed) : task));
-  return { ...guardChange(rest, unchanged, surroundings, start), policyHold: { why, waits } };
+  return { ...guardChange(rest, unchanged, topology, start), policyHold: { why, waits } };
 }

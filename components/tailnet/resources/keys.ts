@@ -1,9 +1,11 @@
-/** The auth keys of a run: new ones, and those of earlier runs that are kept. */
+/**
+ * Registers a run's auth keys: single-use keys for joining hosts, and a reusable key for each class of start scripts.
+ */
 
 import * as pulumi from "@pulumi/pulumi";
 import { keyName, keysOf, type WantedKey } from "../classKeys";
 import { type TailnetState } from "../../fleet/state/tailnet";
-import { type Survey } from "../survey";
+import { type TailnetSurvey } from "../survey";
 import { valueOf } from "../../fleet/resources/commandResult";
 import { type JoinKey, type Tailnet, type TailnetKey } from "./tailnet";
 import { type PolicyContext } from "./policy";
@@ -21,9 +23,9 @@ export class TailnetKeys {
   ) {}
 
   /**
-   * Creates one new key first, so that an error that affects all of them is reported once.
-   * @param isPossible false: none can be created, and existing ones are kept
-   * @returns false if none could be created
+   * Registers all keys. It creates one new key first, so that an error that affects all of them is reported once.
+   * @param isPossible is false if no key can be created. Existing keys are still kept.
+   * @returns false if no key could be created
    */
   async register(
     joins: readonly JoinKey[],
@@ -116,7 +118,7 @@ export function wantedKeys(
     now: string;
     plan: Pick<FleetPlan, "fleetId">;
   },
-  { goneKeys }: Pick<Survey, "goneKeys">,
+  { goneKeys }: Pick<TailnetSurvey, "goneKeys">,
   canBeMade: (tags: readonly string[]) => boolean,
 ): WantedKey[] {
   const gone = "value" in goneKeys ? goneKeys.value : [];

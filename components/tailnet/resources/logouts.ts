@@ -10,7 +10,10 @@ import { listed } from "../access/text";
 import { reachesWithoutTailnet } from "../otherPaths";
 import { WHOLE_HOST } from "./guard";
 
-/** Holds all hosts that stay, because their new list of nodes would lack the devices' names. */
+/**
+ * Holds every remaining host if a logout would cut a needed connection. Holding only some is not enough, because the
+ * others' new node list would lack the devices' names.
+ */
 export function guardLogouts(tasks: readonly Task[], plan: FleetPlan): readonly Task[] {
   const staying = tasks.filter(({ prepare }) => prepare.spec.state === "present");
   const leaving = staying.filter(({ prepare, facts }) => facts && isLeaving(prepare.spec, facts));

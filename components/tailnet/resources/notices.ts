@@ -1,4 +1,4 @@
-/** The recap's notices about hosts' devices, and about the tailscaled that their owners have started. Pure. */
+/** Builds the recap's notices about hosts' devices, and about any tailscaled that the team runs itself. Pure. */
 
 import { shellWord } from "../../../hosts/finding";
 import { deviceName } from "../../../hosts/plan/deviceName";
@@ -90,18 +90,21 @@ export function tailscaledNotices(
   ];
 }
 
-/** @param stack the stack's name for `--stack` */
+/**
+ * Returns notices about the team's own devices that are replaced, untagged, or missing from the inventory.
+ * @param stack the stack's name for `--stack`
+ */
 export function teamDeviceNotices(
   start: RunStart,
   { tasks }: RunEnd,
   team: TeamDevices,
   stack: string,
 ): Notice[] {
-  const { config, plan, part } = start;
+  const { config, plan, shardPlan } = start;
   if (config.state === "absent") return [];
   const kept = deployedHosts(plan).flatMap((host) => {
     const [device, task] = [team.hosts.get(host.name), tasks.get(host.name)];
-    return part.hosts.has(host.name) && device?.isTeams && !(task && isJoining(task))
+    return shardPlan.hosts.has(host.name) && device?.isTeamDevice && !(task && isJoining(task))
       ? [{ host, task, peer: device.peer }]
       : [];
   });
@@ -134,7 +137,7 @@ export function teamDeviceNotices(
   ];
 }
 
-/** Returns whether somebody may work at this machine. Tags would take their access from it. */
+/** Returns whether this may be somebody's personal machine. Tagging it would remove its owner's access rights. */
 function mayBePersonal(
   host: DeployHostPlan,
   task: Task | undefined,

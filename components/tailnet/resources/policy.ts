@@ -10,11 +10,11 @@ import { type TailnetSettings } from "../../fleet/settings/features/tailnet";
 import { type TailnetApi } from "../api";
 import { decidePolicy, type PolicyDecision } from "../decidePolicy";
 import { PolicyTextError } from "../hujson";
-import { type PolicyPart } from "../mergePolicy";
+import { type FleetPolicy } from "../mergePolicy";
 import { type TailnetState } from "../../fleet/state/tailnet";
 import { allPeers } from "../hostDevices";
 import { type AdmittedDevice, policyPart, SSH_PORT } from "../policy";
-import { resultOf, type Survey } from "../survey";
+import { apiResultOf, type TailnetSurvey } from "../survey";
 import { deployedHosts, fleetTags } from "../tags";
 import { type Outside } from "../wideRules";
 import { type TailnetArgs } from "./tailnet";
@@ -31,7 +31,7 @@ export interface PolicyContext {
   readonly deviceTags: Readonly<Record<string, readonly string[]>>;
   /** The hosts that the run leaves out. Their devices keep their place in the policy. @default none */
   readonly leftOut?: readonly string[];
-  /** @default none */
+  /** The policy admits these devices of the team by their addresses. */
   readonly admitted?: readonly AdmittedDevice[];
 }
 
@@ -44,10 +44,13 @@ export interface TailnetContext extends PolicyContext {
   readonly now: string;
 }
 
-/** @returns null if the policy is managed elsewhere, or cannot be read */
+/**
+ * Decides whether to write the policy, and has the API validate a new one.
+ * @returns null if the policy is managed elsewhere, or cannot be read
+ */
 export async function policyDecision(
   context: PolicyContext,
-  survey: Survey,
+  survey: TailnetSurvey,
   api: TailnetApi | null,
 ): Promise<PolicyDecision | null> {
   const decision = decide(context, survey);
@@ -60,11 +63,11 @@ export async function validated(
   api: TailnetApi | null,
 ): Promise<PolicyDecision> {
   if (decision.kind !== "write" || api === null) return decision;
-  const verdict = await resultOf(api.policyVerdict(decision.text));
-  const fault = "value" in verdict ? verdict.value.fault : undefined;
-  const why = "why" in verdict ? verdict.why : fault && `the Tailscale API says: ${fault}`;
+  const validation = await apiResultOf(api.validatePolicy(decision.text));
+  const fault = "value" in validation ? validation.value.fault : undefined;
+  const why = "why" in validation ? validation.why : fault && `the Tailscale API says: ${fault}`;
   if (why === undefined) {
-    const warnings = "value" in verdict ? verdict.value.warnings : [];
+    const warnings = "value" in validation ? validation.value.warnings : [];
     const notes = warnings.map((text) => `the Tailscale API warns of the policy: ${text}`);
     if (await isKeptElsewhere(decision.text, api)) notes.push(KEPT_ELSEWHERE);
     return { ...decision, notes: [...decision.notes, ...notes] };
@@ -78,25 +81,31 @@ export async function validated(
 const KEPT_ELSEWHERE =
   "the tailnet's policy is managed elsewhere, as with GitOps, and its next push would remove the fleet's entries. After this up, copy the policy from the admin console into that repository. Or stop those pushes, and name the file in p2p:tailnet.policy.base";
 
-/** Before Tailscale had a setting for it, teams said so in a comment. */
+/**
+ * Returns whether the policy is managed elsewhere, according to Tailscale's setting or the comment that was usual
+ * before it.
+ */
 async function isKeptElsewhere(text: string, api: TailnetApi): Promise<boolean> {
   if (/ACLs are maintained in/i.test(text)) return true;
-  const setting = await resultOf(api.isPolicyExternal());
+  const setting = await apiResultOf(api.isPolicyExternal());
   return "value" in setting && setting.value;
 }
 
-/** With `policy.ssh.from`, the team has said who reaches SSH, so that people get no port. */
-export function outsideOf(context: PolicyContext, survey: Survey): Outside {
+/**
+ * Describes the tailnet outside the fleet. If `policy.ssh.from` says who may use SSH, no SSH port is kept open for
+ * others.
+ */
+export function outsideOf(context: PolicyContext, survey: TailnetSurvey): Outside {
   const servers = deployedHosts(context.plan).filter(({ container }) => !container);
   const ports = new Set([SSH_PORT, ...servers.map(({ connection }) => connection.port)]);
   return {
-    fleetTags: Object.keys(partOf(context).tagOwners),
+    fleetTags: Object.keys(wantedFleetPolicy(context).tagOwners),
     peers: allPeers(survey),
     sshPorts: context.settings.policy.sshFrom.length > 0 ? [] : [...ports],
   };
 }
 
-function decide(context: PolicyContext, survey: Survey): PolicyDecision | null {
+function decide(context: PolicyContext, survey: TailnetSurvey): PolicyDecision | null {
   const { settings, previous } = context;
   const { manage, base: path, existing } = settings.policy;
   if (!manage || "why" in survey.policy) return null;
@@ -109,7 +118,7 @@ function decide(context: PolicyContext, survey: Survey): PolicyDecision | null {
     return decidePolicy({
       live,
       base,
-      part: partOf(context),
+      part: wantedFleetPolicy(context),
       existing,
       last: previous.policy,
       outside: outsideOf(context, survey),
@@ -148,13 +157,14 @@ function isFileError(error: unknown): error is Error {
   return error instanceof Error && "code" in error;
 }
 
-export function partOf({
+/** Returns the fleet's policy entries, including the tags of hosts that this run skips or leaves out. */
+export function wantedFleetPolicy({
   settings,
   plan,
   deviceTags,
   leftOut = [],
   admitted,
-}: PolicyContext): PolicyPart {
+}: PolicyContext): FleetPolicy {
   const skipped = [...plan.hosts.values()].filter(
     (host) => host.action === "skip" && !isGone(host),
   );
@@ -180,7 +190,7 @@ export function partOf({
 /** Returns the arguments for the policy's resource. */
 export function policyArgs(
   { settings, previous }: PolicyContext,
-  survey: Survey,
+  survey: TailnetSurvey,
   decision: PolicyDecision | null,
 ): TailnetArgs["policy"] {
   if (decision?.kind === "write") return decision;

@@ -6,22 +6,22 @@ import { type Notice, notice } from "../../fleet/report/notice";
 import { type RunStart } from "../../fleet/resources/feature";
 import { type Task } from "../../fleet/resources/task";
 import { findLosses } from "../access/losses";
-import { Policy } from "../access/policy";
+import { TailnetPolicy } from "../access/policy";
 import { splitPorts } from "../access/rules";
-import { type Peer, texts } from "../access/selectors";
+import { type Peer, stringsIn } from "../access/selectors";
 import { lossLine } from "../access/text";
 import { type TailnetApi } from "../api";
 import { LIVE, type PolicyDecision } from "../decidePolicy";
 import { allPeers, type HostDevices } from "../hostDevices";
 import { PolicyTextError } from "../hujson";
-import { markedPart, mergePolicy } from "../mergePolicy";
+import { markedFleetPolicy, mergePolicy } from "../mergePolicy";
 import { SSH_PORT } from "../policy";
 import { withRevocations } from "../revocation";
-import { type Survey } from "../survey";
-import { sshConnections, type Surroundings } from "./connections";
-import { guardChange, type Guarded, TAILNET_CUT_OFF } from "./guard";
+import { type TailnetSurvey } from "../survey";
+import { sshConnections, type TailnetTopology } from "./connections";
+import { guardChange, type GuardedChange, TAILNET_CUT_OFF } from "./guard";
 import { isJoining } from "./joins";
-import { partOf, type PolicyContext, validated } from "./policy";
+import { wantedFleetPolicy, type PolicyContext, validated } from "./policy";
 import { type TeamDevices } from "./teamDevices";
 import { type FleetId, voterTag } from "../../../hosts/plan/fleetId";
 
@@ -36,9 +36,9 @@ export interface Review {
   readonly start: RunStart;
   readonly context: PolicyContext;
   readonly api: TailnetApi | null;
-  readonly survey: Survey;
+  readonly survey: TailnetSurvey;
   readonly team: TeamDevices;
-  /** False if the run must take nothing from anybody, because the inventory's edit is held as a whole. */
+  /** This is false if the whole inventory change is held, in which case no access may be revoked. */
   readonly mayRevoke: boolean;
 }
 
@@ -59,26 +59,26 @@ export async function reviewChanges(
   if (isInOrder && !tasks.some(({ join }) => join?.decision.kind === "needed"))
     return { tasks, decision: wanted, notices: [] };
   const { live, before, grantedPorts } = presentPolicy(review);
-  const policyOf = (decision: PolicyDecision | null): Policy =>
-    decision?.kind === "write" ? new Policy(decision.text, LIVE) : before;
-  const surroundings: Surroundings = {
+  const policyOf = (decision: PolicyDecision | null): TailnetPolicy =>
+    decision?.kind === "write" ? new TailnetPolicy(decision.text, LIVE) : before;
+  const topology: TailnetTopology = {
     plan: start.plan,
     hosts: team.hosts,
     operator: team.operator,
     peers: allPeers(survey, team.hosts),
     grantedPorts,
   };
-  const guarded = guardChange(tasks, { before, after: policyOf(wanted) }, surroundings, start);
+  const guarded = guardChange(tasks, { before, after: policyOf(wanted) }, topology, start);
   const { policyHold } = guarded;
   const why = policyHold?.why ?? (wanted?.kind === "held" ? wanted.why : undefined);
   const staying = [
     ...[...team.hosts.values()].map(({ peer }) => peer),
-    ...sshConnections(tasks, surroundings).map(({ from }) => from),
+    ...sshConnections(tasks, topology).map(({ from }) => from),
   ];
   const decision = why === undefined ? wanted : await heldPolicy(why, live, staying, review);
 
   announceDevices(guarded, team.hosts, start.plan.fleetId);
-  const losses = findLosses({ ...guarded.change, after: policyOf(decision) }, surroundings.peers);
+  const losses = findLosses({ ...guarded.change, after: policyOf(decision) }, topology.peers);
   if (losses.length > 0) announceList("tailnet", "this access ends", losses.map(lossLine));
   if (decision?.kind === "write" && "why" in survey.devices)
     announce(`tailnet: what devices outside the fleet lose is not known: ${survey.devices.why}`);
@@ -86,10 +86,12 @@ export async function reviewChanges(
   return { tasks: guarded.tasks, decision, notices: why === undefined ? [] : [notice(entry, why)] };
 }
 
-/** Of a policy that cannot be read, it is assumed that the fleet's tags reach each other, as the manual asks. */
+/**
+ * Returns the live policy. If it cannot be read, it is assumed to contain the fleet's rules, as the manual requires.
+ */
 function presentPolicy({ survey, context }: Review): {
   live: string | null;
-  before: Policy;
+  before: TailnetPolicy;
   grantedPorts: number[];
 } {
   try {
@@ -97,40 +99,52 @@ function presentPolicy({ survey, context }: Review): {
       const live = survey.policy.value;
       return {
         live,
-        before: new Policy(live, LIVE),
+        before: new TailnetPolicy(live, LIVE),
         grantedPorts: grantedPortsOf(live, context.plan.fleetId),
       };
     }
   } catch (error) {
     if (!(error instanceof PolicyTextError)) throw error;
   }
-  const assumed = mergePolicy('{"grants": []}', partOf({ ...context, admitted: [] }), LIVE);
-  return { live: null, before: new Policy(assumed, LIVE, true), grantedPorts: [] };
+  const assumed = mergePolicy(
+    '{"grants": []}',
+    wantedFleetPolicy({ ...context, admitted: [] }),
+    LIVE,
+  );
+  return { live: null, before: new TailnetPolicy(assumed, LIVE, true), grantedPorts: [] };
 }
 
 function grantedPortsOf(live: string, fleetId: FleetId): number[] {
-  return markedPart(live, LIVE, fleetId)
-    .grants.flatMap(({ value }) => texts(value["ip"]).map((one) => Number(splitPorts(one)[1])))
+  return markedFleetPolicy(live, LIVE, fleetId)
+    .grants.flatMap(({ value }) => stringsIn(value["ip"]).map((one) => Number(splitPorts(one)[1])))
     .filter((port) => port !== SSH_PORT);
 }
 
-/** Returns what is written in place of a policy that is held: its revocations, or else nothing. */
+/**
+ * When the new policy is held, this still removes the hosts that have left from the live policy, and changes nothing
+ * else.
+ */
 async function heldPolicy(
   why: string,
   live: string | null,
   staying: readonly Peer[],
   { context, api, mayRevoke }: Review,
 ): Promise<PolicyDecision> {
-  const text = live !== null && mayRevoke ? withRevocations(live, partOf(context), staying) : live;
+  const text =
+    live !== null && mayRevoke ? withRevocations(live, wantedFleetPolicy(context), staying) : live;
   if (text === null || text === live) return { kind: "held", why };
   // With the last run's digests, the next run still sees the held edit of the base policy.
   const memory = context.previous.policy ?? { foreign: "", base: null };
-  const notes = ["tailnet: the policy only loses the hosts that have left"];
+  const notes = ["tailnet: the only change to the policy is the removal of hosts that have left"];
   return validated({ kind: "write", text, overwrite: true, memory, notes }, api);
 }
 
-function announceDevices({ tasks, change }: Guarded, hosts: HostDevices, fleetId: FleetId): void {
-  // The voters' tag comes and goes, but no run gives a device its owner or another tag back.
+function announceDevices(
+  { tasks, change }: GuardedChange,
+  hosts: HostDevices,
+  fleetId: FleetId,
+): void {
+  // A run can restore the voter tag, but never a device's owner or its other tags, so losing those is irreversible.
   const tagged = tasks.filter(isJoining).flatMap(({ name, join: { spec }, facts }) => {
     const tags = facts?.tailnet?.tags ?? [];
     const losesRights =

@@ -1,6 +1,6 @@
 /**
- * The tailnet in a run: reads its state before anything changes, registers resources before the hosts, and reports at
- * the end.
+ * Manages the tailnet during one run. It reads the tailnet's state, reviews the changes, registers the policy and the
+ * keys before the hosts need them, and returns the outputs.
  */
 
 import { isDeepStrictEqual } from "node:util";
@@ -11,12 +11,18 @@ import { type HostPart } from "../../host/spec";
 import { type JoinSpec } from "../../host/join";
 import { joinSpec, tailnetPart } from "../part";
 import { type TailnetApi } from "../api";
-import { type AskedKey, askedKeys, expiriesOf, replacedKeys, type WantedKey } from "../classKeys";
+import {
+  type CheckedKey,
+  keysToCheck,
+  expiriesOf,
+  replacedKeys,
+  type WantedKey,
+} from "../classKeys";
 import { type PolicyDecision } from "../decidePolicy";
 import { type DnsPlan, keptDnsNote, planDns } from "../dns";
 import { whyNoKey } from "../plannedKeys";
 import { NO_TAILNET_STATE, type TailnetState } from "../../fleet/state/tailnet";
-import { type Survey, surveyTailnet } from "../survey";
+import { type TailnetSurvey, surveyTailnet } from "../survey";
 import { valueOf } from "../../fleet/resources/commandResult";
 import { type Task } from "../../fleet/rollout/resources/rollout";
 import { type JoinKey, Tailnet } from "./tailnet";
@@ -35,7 +41,7 @@ import { type Facts } from "../../host/facts";
 import { deployedHosts } from "../tags";
 import { reviewChanges } from "./review";
 import { TeamDevices } from "./teamDevices";
-import { guardFirstRun } from "./firstRun";
+import { guardFirstTailnetRun } from "./firstRun";
 
 /** Outputs besides those of the hosts. */
 export interface TailnetOutputs {
@@ -60,10 +66,10 @@ export class TailnetRun {
     public team: TeamDevices,
     private context: TailnetContext,
     private readonly api: TailnetApi | null,
-    private readonly survey: Survey,
+    private readonly survey: TailnetSurvey,
     private decision: PolicyDecision | null,
     /** Keys for start scripts that were checked with the API. */
-    private readonly asked: readonly AskedKey[],
+    private readonly asked: readonly CheckedKey[],
   ) {}
 
   /**
@@ -75,10 +81,10 @@ export class TailnetRun {
     if (api === null) await checkMissingCredentials(context);
     // Without credentials nothing is registered, even if there were resources before.
     const known = api === null ? { ...context, previous: NO_TAILNET_STATE } : context;
-    const asked = askedKeys(known.previous.classKeys, new Date(context.now));
+    const asked = keysToCheck(known.previous.classKeys, new Date(context.now));
     const ids = asked.map(({ id }) => id);
     const survey = await surveyTailnet(api, context.settings.dns !== null, ids);
-    await guardFirstRun(start, known, survey);
+    await guardFirstTailnetRun(start, known, survey);
     announceUnread(known, survey);
     const team = new TeamDevices(start, context.settings, survey);
     const withTeam = { ...known, admitted: team.admitted() };
@@ -89,7 +95,7 @@ export class TailnetRun {
   /** Finds the team's devices again, with the probe's facts. Returns true if `join` has other results now. */
   revise(seen: ReadonlyMap<string, Facts | undefined>): boolean {
     this.team = new TeamDevices(this.start, this.context.settings, this.survey, seen);
-    return deployedHosts(this.start.part).some((host) => this.team.ownLogin(host).ownLogin);
+    return deployedHosts(this.start.shardPlan).some((host) => this.team.ownLogin(host).ownLogin);
   }
 
   /** Decides about the policy again if the probe has changed which devices it admits. */
@@ -144,7 +150,7 @@ export class TailnetRun {
   /** Holds the changes that would cut somebody off, and returns the tasks that may go ahead. */
   async review(tasks: readonly Task[], mayRevoke: boolean): Promise<readonly Task[]> {
     const { start, context, api, survey, team } = this;
-    const possible = tasks.map((task) => this.orWait(task));
+    const possible = tasks.map((task) => this.postponeIfNoKey(task));
     const reviewed = await reviewChanges(possible, this.decision, {
       start,
       context,
@@ -165,7 +171,7 @@ export class TailnetRun {
   async register(tasks: readonly Task[]): Promise<Task[]> {
     const { context, survey, decision } = this;
     const { settings, config } = context;
-    const waiting = tasks.map((task) => this.orWait(task));
+    const waiting = tasks.map((task) => this.postponeIfNoKey(task));
     const sdk = await import("@pulumi/tailscale");
     this.dns = this.dnsPlan();
     const { prefix, parent } = config.scope;
@@ -180,7 +186,7 @@ export class TailnetRun {
     };
     const tailnet = new Tailnet(`${prefix}tailnet`, args, { parent });
     this.tailnet = tailnet;
-    // Reported before, because the engine ends the program as soon as the resource fails.
+    // This is logged in advance, because the engine ends the program as soon as the resource fails.
     if (decision?.kind === "write" && !decision.overwrite)
       void pulumi.log.info(FIRST_POLICY, tailnet);
     const joins = config.tailnetAuthKey ? [] : waiting.flatMap((task) => this.joinKey(task));
@@ -188,14 +194,15 @@ export class TailnetRun {
     this.warn(tasks, tagsToGive(joins, classes, context.previous));
     const keys = new TailnetKeys(tailnet, context.previous);
     this.keys = keys;
-    const isPossible = await this.isPolicyThere();
+    const isPossible = await this.isPolicyInPlace();
     const areMade = await keys.register(joins, classes, isPossible);
     if (isPossible && !areMade)
       logError(
         "an auth key could not be created: hosts that have to join wait for the next run; joined hosts are not affected",
         tailnet,
       );
-    // A tagging was judged under the new policy, and a ready-made key would let it go ahead without that.
+    // Retagging a device was only checked against the new policy. If that was not written, it has to wait even with a
+    // ready-made key.
     const isUnsafe = (task: JoiningTask): boolean =>
       !isPossible && task.join.spec.ownLogin === "replace";
     return this.withKeys(
@@ -226,7 +233,7 @@ export class TailnetRun {
   }
 
   /** Postpones a join whose key cannot be created, with the reason. */
-  private orWait(task: Task): Task {
+  private postponeIfNoKey(task: Task): Task {
     if (!isJoining(task) || this.context.config.tailnetAuthKey) return task;
     const why = this.whyNoKey(task.join.spec.tags);
     return why === undefined ? task : waitingFor(task, why);
@@ -240,7 +247,7 @@ export class TailnetRun {
   }
 
   /** Returns false if the policy had to be written and this failed. */
-  private async isPolicyThere(): Promise<boolean> {
+  private async isPolicyInPlace(): Promise<boolean> {
     const policy = this.tailnet?.policy;
     if (pulumi.runtime.isDryRun() || this.decision?.kind !== "write" || !policy) return true;
     if ((await valueOf(policy)) !== undefined) return true;
@@ -250,7 +257,7 @@ export class TailnetRun {
     return false;
   }
 
-  /** Adds its key to every join; in `up`, once the key is created. */
+  /** Gives each joining host its auth key. In `up`, it waits until the key has been created. */
   private async withKeys(tasks: readonly Task[]): Promise<Task[]> {
     const { tailnetAuthKey } = this.context.config;
     const isPreview = pulumi.runtime.isDryRun();

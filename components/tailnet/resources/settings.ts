@@ -1,22 +1,24 @@
+/** Creates the client for the Tailscale API, and handles a stack whose credentials have been removed. */
+
 import * as pulumi from "@pulumi/pulumi";
 import { TailnetApi } from "../api";
-import { apiAccess, SETTINGS } from "../credentials";
+import { apiAccess, TAILSCALE_SETTINGS } from "../credentials";
 import { type FleetConfig } from "../../fleet/resources/config";
 import { providerSettings } from "../../fleet/resources/scope";
 import { resourcesOf } from "../../fleet/placement";
 import { stackState } from "../../fleet/resources/stackRun";
-import { madeAtApi } from "../plannedKeys";
+import { describeApiResources } from "../plannedKeys";
 import { type TailnetContext } from "./policy";
 import { TAILNET_TYPE } from "./tailnet";
 
 /** Returns a client with the provider's credentials; null if there are none. */
 export async function tailnetApi({ scope, origin }: FleetConfig): Promise<TailnetApi | null> {
-  const settings = await providerSettings(scope, "tailscale", SETTINGS);
+  const settings = await providerSettings(scope, "tailscale", TAILSCALE_SETTINGS);
   try {
     const access = apiAccess(settings, process.env, origin.directory);
     return access && new TailnetApi(access);
   } catch (error) {
-    // Such as a missing file of a `file:` value, or an invalid base URL.
+    // For example, the file of a `file:` value is missing, or the base URL is invalid.
     throw new pulumi.RunError(
       `tailscale: its settings cannot be used: ${(error as Error).message}`,
     );
@@ -26,9 +28,12 @@ export async function tailnetApi({ scope, origin }: FleetConfig): Promise<Tailne
 /** Ends the program without a stack trace. */
 export class CredentialsGoneError extends pulumi.RunError {}
 
-/** @throws CredentialsGoneError unless a ready-made key shows that the missing credentials are intended */
+/**
+ * Reports that the stack has resources at Tailscale, but no credentials to manage them.
+ * @throws CredentialsGoneError unless a ready-made key shows that the missing credentials are intended
+ */
 export async function checkMissingCredentials({ previous, config }: TailnetContext): Promise<void> {
-  const made = madeAtApi(previous);
+  const made = describeApiResources(previous);
   if (made.length === 0) return;
   const own = Object.entries(resourcesOf(await stackState(), config.scope.prefix));
   const [urn = "URN"] = own.find(([, { type }]) => type === TAILNET_TYPE) ?? [];

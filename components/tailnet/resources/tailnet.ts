@@ -8,12 +8,14 @@ import { type DnsPlan } from "../dns";
 import { keyDescription, stamped } from "../plannedKeys";
 import { type FleetId, inFleet } from "../../../hosts/plan/fleetId";
 
-/** Tailscale's Pulumi package. It is loaded only if needed, because that takes half a second. */
+/**
+ * The caller passes Tailscale's Pulumi package in. Loading it takes half a second, so only fleets with a tailnet do.
+ */
 export type TailscaleSdk = typeof tailscale;
 
 export type TailnetKey = InstanceType<TailscaleSdk["TailnetKey"]>;
 
-/** The key of one host: created now for a join, or one of an earlier run that is kept. */
+/** Describes one host's auth key. If `isNeeded` is false, the key of an earlier run is kept unchanged. */
 export interface JoinKey {
   readonly host: string;
   readonly tags: readonly string[];
@@ -25,21 +27,21 @@ export const TAILNET_TYPE = "p2p:components:Tailnet";
 export interface TailnetArgs {
   /** The children's names begin with this, so that a stack can have several fleets. @default "" */
   readonly prefix?: string;
-  /** It begins the keys' descriptions, by which `fleet orphans` tells whose they are. @default none */
+  /** The keys' descriptions include this ID, so that `fleet orphans` can tell which fleet owns them. */
   readonly fleetId?: FleetId;
   readonly sdk: TailscaleSdk;
-  /** How the policy's resource is registered; `keep` leaves its inputs unchanged, null registers none. */
+  /** Says what happens to the policy: `write` sets it, `keep` leaves it unchanged, and null registers no resource. */
   readonly policy:
     Extract<PolicyDecision, { kind: "write" }> | { kind: "keep"; text: string } | null;
   readonly dns: DnsPlan | null;
-  /** Lifetime of a host's key in seconds. */
+  /** A host's key is valid for this many seconds. */
   readonly keySeconds: number;
   /** Differs from run to run, so that writing the same content again is a change. */
   readonly nonce: string;
 }
 
 /**
- * Has what the fleet needs in a tailnet: the policy, DNS settings, a reusable key for each class of start scripts, and a
+ * Groups the resources in the tailnet: the policy, DNS settings, a reusable key for each class of start scripts, and a
  * single-use key for every host that joins now. Keys are registered one by one, because an error usually affects all of
  * them. Deleting the component keeps policy and DNS settings and revokes the keys; devices stay until they are logged
  * out.
@@ -78,7 +80,8 @@ export class Tailnet extends pulumi.ComponentResource {
         acl: isWritten ? stamped(policy.text, nonce) : policy.text,
         overwriteExistingContent: isWritten ? policy.overwrite : true,
       },
-      // The program has compared the tailnet itself with the wanted policy, so the inputs in the state are kept.
+      // The program has already compared the live policy with the wanted one. Unless it has to be written, Pulumi
+      // ignores it.
       { parent: this, ignoreChanges: isWritten ? [] : ["*"] },
     );
   }
@@ -126,7 +129,7 @@ export class Tailnet extends pulumi.ComponentResource {
         tags: [...tags],
         expiry: this.args.keySeconds,
         description: keyDescription(inFleet(host, this.args.fleetId), this.args.nonce),
-        // The join uses up the key, which must not cause a new one.
+        // Joining uses up the key, and the provider must not replace it for that reason.
         recreateIfInvalid: "never",
       },
       {

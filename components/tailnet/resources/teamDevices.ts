@@ -1,4 +1,7 @@
-/** The devices that the team has joined, in one run: which of them are tagged, admitted by address, and remembered. */
+/**
+ * Handles the devices that the team has added to the tailnet itself. It decides which of them get the fleet's tags,
+ * which the policy admits by address, and what the next run has to remember about them.
+ */
 
 import { networkInterfaces } from "node:os";
 import { isTailnetIPv4 } from "../../../hosts/fields";
@@ -14,7 +17,7 @@ import { type JoinSpec } from "../../host/join";
 import { isForeign, machineOf } from "../../host/machine";
 import { idOf, allPeers, findHostDevices, type HostDevices } from "../hostDevices";
 import { type AdmittedDevice } from "../policy";
-import { type Survey } from "../survey";
+import { type TailnetSurvey } from "../survey";
 import { fleetTags } from "../tags";
 import { tagOf } from "../../../hosts/plan/fleetId";
 import { fleetsIn } from "../otherFleets";
@@ -28,11 +31,11 @@ export class TeamDevices {
   readonly operator: readonly string[];
   private readonly tags: readonly string[];
 
-  /** @param seen is empty before the probe */
+  /** `seen` has each host's facts, and is empty before the probe. */
   constructor(
     private readonly start: RunStart,
     private readonly settings: TailnetSettings,
-    private readonly survey: Survey,
+    private readonly survey: TailnetSurvey,
     private readonly seen: ReadonlyMap<string, Facts | undefined> = new Map(),
   ) {
     const { plan, inventory, previous } = start;
@@ -44,7 +47,7 @@ export class TeamDevices {
     const othersTags = fleetsIn(survey).flatMap(({ fleetId, tagOwners }) =>
       fleetId === plan.fleetId ? [] : Object.keys(tagOwners),
     );
-    // The device of a host that this run takes from another fleet is known by its probe.
+    // A device with another fleet's tags counts only if this run claims its host, and the probe has found it there.
     const probed = [...seen.values()].map((facts) => facts?.tailnet?.nodeId);
     const mayBeOurs = (device: Device): boolean =>
       !device.tags.some((tag) => othersTags.includes(tag)) ||
@@ -75,7 +78,7 @@ export class TeamDevices {
     return tagHosts.length > 0 && matchesLimit(host, tagHosts);
   }
 
-  /** Returns what `join` leaves alone on a host that runs its own tailscaled. */
+  /** Decides whether a host that runs its own tailscaled keeps its login and its device's name. */
   ownLogin({ name, addresses }: DeployHostPlan): Pick<JoinSpec, "ownLogin" | "keepsName"> {
     const facts = this.seen.get(name);
     if (!facts?.tailnet || !isForeign(machineOf(facts, this.start.previous.machines[name])))
@@ -83,37 +86,42 @@ export class TeamDevices {
     const { backend, addresses: own, hadLogin, loggedIn } = facts.tailnet;
     const isLoggedIn = own.length > 0;
     const tags = (isLoggedIn ? facts.tailnet : this.start.previous.devices[name])?.tags ?? [];
-    // A device of another tailnet is not found at the API, and neither is an expired one without `tailscale_ip`.
+    // This is the fallback for a device that the API does not show: one in another tailnet, or an expired one without
+    // `tailscale_ip`.
     const hasOwner =
       (isLoggedIn || hadLogin) && !loggedIn && !tags.some((tag) => this.tags.includes(tag));
-    const isTeams = this.hosts.get(name)?.isTeams ?? hasOwner;
-    if (this.mayTag(name) && (isTeams || isLoggedIn)) {
+    const isTeamDevice = this.hosts.get(name)?.isTeamDevice ?? hasOwner;
+    if (this.mayTag(name) && (isTeamDevice || isLoggedIn)) {
       // Without its address in the inventory, forwarders find a device by the host's name.
       const keepsName =
         this.settings.tagHosts !== undefined && own.includes(addresses.tailscale ?? "");
       return { ownLogin: "replace", keepsName };
     }
-    return isTeams || backend === null ? { ownLogin: "keep", keepsName: true } : {};
+    return isTeamDevice || backend === null ? { ownLogin: "keep", keepsName: true } : {};
   }
 
   /** Returns the devices that the policy admits by their addresses. */
   admitted(): AdmittedDevice[] {
     const { config, plan } = this.start;
     const isUninstalled = config.state === "absent";
-    const staying = [...this.hosts].flatMap(([host, { peer, confirmed, isTeams, machine }]) => {
-      // The old daemons also come back on hosts that an earlier version has tagged.
-      if (confirmed.length === 0 || !(isTeams || (isUninstalled && isForeign(machine)))) return [];
-      const planned = plan.hosts.get(host);
-      const isUserspace =
-        machine?.ownTailscaled?.userspace ??
-        (planned?.action === "deploy" && planned.networking === "userspace");
-      return {
-        host,
-        addresses: confirmed,
-        isTagged: this.mayTag(host) || peer.tags.some((tag) => this.tags.includes(tag)),
-        hidesDaemon: isUserspace && !isUninstalled,
-      };
-    });
+    const staying = [...this.hosts].flatMap(
+      ([host, { peer, confirmed, isTeamDevice, machine }]) => {
+        // After an uninstall the team's old daemons need access again, even on devices that an earlier version has
+        // tagged.
+        if (confirmed.length === 0 || !(isTeamDevice || (isUninstalled && isForeign(machine))))
+          return [];
+        const planned = plan.hosts.get(host);
+        const isUserspace =
+          machine?.ownTailscaled?.userspace ??
+          (planned?.action === "deploy" && planned.networking === "userspace");
+        return {
+          host,
+          addresses: confirmed,
+          isTagged: this.mayTag(host) || peer.tags.some((tag) => this.tags.includes(tag)),
+          hidesDaemon: isUserspace && !isUninstalled,
+        };
+      },
+    );
     const leftOut = this.leftOut().map(([host, { addresses }]) => ({
       host,
       addresses,
@@ -146,7 +154,7 @@ export class TeamDevices {
   state({ results }: RunEnd): Pick<TailnetState, "teamDevices" | "tagsOnRequest"> {
     const { plan, previous } = this.start;
     const staying = [...this.hosts]
-      .filter(([, { isTeams, confirmed }]) => isTeams && confirmed.length > 0)
+      .filter(([, { isTeamDevice, confirmed }]) => isTeamDevice && confirmed.length > 0)
       .map(([name, { confirmed, id }]): [string, TeamDevice] => {
         const last = previous.tailnet.teamDevices?.[name];
         const isDeployed =

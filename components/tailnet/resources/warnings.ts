@@ -1,18 +1,20 @@
-/** Warnings about the tailnet: limits, keys, devices, DNS settings, and ports that the policy opens. */
+/**
+ * Collects a run's warnings about the tailnet: limits, keys, devices, DNS settings, and ports that the policy opens.
+ */
 
 import { type DeployHostPlan } from "../../../hosts/plan/types";
 import { type Facts } from "../../host/facts";
 import { networkingOf } from "../networking";
 import { type TailnetApi } from "../api";
-import { type AskedKey, goneWarnings, limitWarnings } from "../classKeys";
+import { type CheckedKey, goneWarnings, pricingWarnings } from "../classKeys";
 import { type PolicyDecision } from "../decidePolicy";
 import { dnsDifferences, type DnsPlan } from "../dns";
 import { bypassingRules, exposures, wideRuleAdvice } from "../exposure";
 import { PolicyTextError } from "../hujson";
-import { clientWarnings, ownerWarnings, policyAhead } from "../plannedKeys";
+import { clientWarnings, ownerWarnings, expectedPolicy } from "../plannedKeys";
 import { sharedDeviceWarnings } from "../sharedDevices";
 import { otherTailnetWarnings } from "../otherTailnets";
-import { type Survey } from "../survey";
+import { type TailnetSurvey } from "../survey";
 import { deployedHosts } from "../tags";
 import { type Task } from "../../fleet/rollout/resources/rollout";
 import { isJoining } from "./joins";
@@ -24,14 +26,15 @@ export interface TailnetSnapshot {
   readonly context: TailnetContext;
   /** The API's client; null without credentials. */
   readonly api: TailnetApi | null;
-  readonly survey: Survey;
+  readonly survey: TailnetSurvey;
   readonly decision: PolicyDecision | null;
-  readonly asked: readonly AskedKey[];
+  readonly asked: readonly CheckedKey[];
   readonly dns: DnsPlan | null;
 }
 
 /**
- * @param tags of the keys in this run
+ * Returns all warnings, without duplicates.
+ * @param tags are those of the keys that this run creates
  */
 export function tailnetWarnings(
   snapshot: TailnetSnapshot,
@@ -51,9 +54,9 @@ export function tailnetWarnings(
   const userspace = hosts.filter(
     (host) => networkingOf(host, facts.get(host.name)) === "userspace",
   );
-  const ahead = policyAhead(survey, decision);
+  const ahead = expectedPolicy(survey, decision);
   return new Set([
-    ...limitWarnings(hosts.length, ephemeral, metered),
+    ...pricingWarnings(hosts.length, ephemeral, metered),
     ...(decision?.kind === "held" ? [decision.why] : (decision?.notes ?? [])),
     ...("why" in survey.policy && (settings.policy.manage || waits) && api
       ? [`${survey.policy.why}; the tailnet is left unchanged`]
@@ -62,11 +65,11 @@ export function tailnetWarnings(
     ...dnsWarnings(snapshot),
     ...(api === null ? [] : goneWarnings(survey.goneKeys, snapshot.asked)),
     ...("value" in survey.devices ? otherTailnetWarnings(facts, survey.devices.value) : []),
-    ...orReason(() => ownerWarnings(joinedTags(hosts, facts), ahead)),
+    ...catchInvalidPolicy(() => ownerWarnings(joinedTags(hosts, facts), ahead)),
     ...sharedDeviceWarnings(facts),
-    ...orReason(() => (isOurs ? [] : exposures(userspace, policyAhead(survey, null)))),
-    ...orReason(() => (ahead === null ? [] : bypassingRules(userspace, ahead))),
-    ...orReason(() =>
+    ...catchInvalidPolicy(() => (isOurs ? [] : exposures(userspace, expectedPolicy(survey, null)))),
+    ...catchInvalidPolicy(() => (ahead === null ? [] : bypassingRules(userspace, ahead))),
+    ...catchInvalidPolicy(() =>
       ahead === null || !isOurs ? [] : wideRuleAdvice(userspace, ahead, outsideOf(context, survey)),
     ),
   ]);
@@ -95,7 +98,7 @@ function joinedTags(
 }
 
 /** Returns the warnings that `find` gives, or one that says that the policy's text is invalid. */
-function orReason(find: () => string[]): string[] {
+function catchInvalidPolicy(find: () => string[]): string[] {
   try {
     return find();
   } catch (error) {
@@ -104,15 +107,15 @@ function orReason(find: () => string[]): string[] {
   }
 }
 
-/** Says in the plan what it lacks because the API could not be read. */
-export function announceUnread({ config, settings }: TailnetContext, survey: Survey): void {
-  const parts = [
+/** Notes in the plan what could not be checked, because the API could not be read. */
+export function announceUnread({ config, settings }: TailnetContext, survey: TailnetSurvey): void {
+  const requests = [
     ["auth keys", !config.tailnetAuthKey && survey.keys],
     ["policy", settings.policy.manage && survey.policy],
     ["devices", !config.tailnetAuthKey && survey.devices],
     ["DNS settings", survey.dns],
   ] as const;
-  const unread = parts.flatMap(([what, result]) =>
+  const unread = requests.flatMap(([what, result]) =>
     result && "why" in result ? { what, ...result } : [],
   );
   if (unread[0])

@@ -3,16 +3,16 @@
 import * as cloudflare from "@pulumi/cloudflare";
 import * as pulumi from "@pulumi/pulumi";
 import { type Groups } from "../../fleet/state/tunnels";
-import { type Kind, type KnownObjects, type Role } from "../stateEntries";
+import { type Kind, type KnownObjects, type ResourceKey } from "../stateEntries";
 import { valueOf } from "../../fleet/resources/commandResult";
 
 export interface TunnelAccessArgs {
   readonly accountId: string;
-  /** Name of the zone, used in the objects' names. */
+  /** The zone's name appears in the objects' names. */
   readonly zone: string;
-  /** Suffix of every name. It identifies this stack's objects if others have tunnels in the zone. */
+  /** Every object's name ends with this, which tells this stack's objects from those of others in the zone. */
   readonly mark: string;
-  /** Lifetime of a service token, such as `8760h`. */
+  /** Says how long a service token is valid, such as `8760h`. */
   readonly duration: string;
   readonly objects: KnownObjects;
   /** The children's names begin with this, so that a stack can have several fleets. @default "" */
@@ -22,25 +22,29 @@ export interface TunnelAccessArgs {
 export interface ServiceToken {
   readonly clientId: string;
   readonly clientSecret: string;
-  /** Expiry time, RFC 3339. */
+  /** Says when the token expires, in RFC 3339 format. */
   readonly expiresAt: string;
 }
 
-/** For each name, the resource that has to exist before it is published, so that it is protected first. */
+/** Maps each DNS name to the Access application that has to protect it before it is published. */
 export type Guards = ReadonlyMap<string, pulumi.Resource>;
 
-/** How long hosts wait for Access. What comes later is applied in the next run. */
+/** Hosts wait at most this long for an Access resource. If it takes longer, the next run applies it. */
 const MAX_WAIT_MS = 60_000;
 
 const TYPE = "p2p:components:TunnelAccess";
 
-/** Identifies one of its resources: `access-policy`, `access-app-1`, `access-token-1`. */
-export const roleOf = (kind: Kind, base: string): Role => ({ kind, parent: TYPE, base });
+/** Identifies a child of the component, such as `access-policy`, `access-app-1` or `access-token-1`. */
+export const accessResourceKey = (kind: Kind, base: string): ResourceKey => ({
+  kind,
+  parent: TYPE,
+  base,
+});
 
 /**
- * Access control for the fleet's names: only requests with a service token of the fleet are allowed. The current token
- * is created first, because hosts need it. Policy and applications follow when it is known which older tokens have to
- * stay valid.
+ * Protects the fleet's DNS names, so that only requests with one of its service tokens get through. The current token
+ * is created first, because hosts need it. The policy and the applications follow once it is known which older tokens
+ * have to stay valid.
  */
 export class TunnelAccess extends pulumi.ComponentResource {
   private readonly tokens = new Map<number, cloudflare.ZeroTrustAccessServiceToken>();
@@ -108,7 +112,10 @@ export class TunnelAccess extends pulumi.ComponentResource {
     );
   }
 
-  /** Registers one generation's token, once. */
+  /**
+   * Registers the service token of one generation, unless it is registered already. Each rotation starts a new
+   * generation.
+   */
   private token(generation: number): cloudflare.ZeroTrustAccessServiceToken {
     const known = this.tokens.get(generation);
     if (known) return known;
@@ -124,7 +131,7 @@ export class TunnelAccess extends pulumi.ComponentResource {
 
   /** Returns a child's name in the stack. It differs from `base` after the object was deleted at Cloudflare and made again. */
   private childName(kind: Kind, base: string): string {
-    return this.prefix + this.args.objects.registration(roleOf(kind, base)).name;
+    return this.prefix + this.args.objects.registration(accessResourceKey(kind, base)).name;
   }
 
   /** Returns the name at Cloudflare of the policy, or of a numbered token or application. */

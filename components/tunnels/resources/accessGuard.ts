@@ -1,16 +1,19 @@
-/** The generations of the fleet's service token, and the names that they open. */
+/**
+ * Maintains the fleet's Cloudflare Access objects: it rotates the service token, reverts manual edits, and deletes
+ * duplicates.
+ */
 
 import * as pulumi from "@pulumi/pulumi";
 import { type Facts } from "../../host/facts";
 import { ACCESS_TOKEN } from "../part";
 import { type AccessSettings } from "../../fleet/settings/features/tunnels";
-import { groupNames, standingTokens } from "../access";
+import { groupNames, validTokens } from "../access";
 import { type Groups, type TunnelState } from "../../fleet/state/tunnels";
 import { type AccessKind, type CloudflareApi } from "../api";
 import { accessDrift, type AccessDrift } from "../drift";
 import { type Kind, type KnownObjects } from "../stateEntries";
 import { type FoundAccess } from "../survey";
-import { type Guards, roleOf, type ServiceToken, TunnelAccess } from "./access";
+import { type Guards, accessResourceKey, type ServiceToken, TunnelAccess } from "./access";
 import { TOP_LEVEL, type Scope } from "../../fleet/resources/scope";
 
 export interface GuardArgs {
@@ -30,11 +33,11 @@ export class AccessGuard {
   readonly drift: AccessDrift;
   private readonly access: TunnelAccess;
   private token: ServiceToken | undefined;
-  private left: TunnelState["access"];
+  private state: TunnelState["access"];
 
   constructor(private readonly args: GuardArgs) {
     const { settings, previous, found } = args;
-    this.left = previous;
+    this.state = previous;
     const { prefix, parent } = args.scope ?? TOP_LEVEL;
     this.access = new TunnelAccess(
       `${prefix}access`,
@@ -42,7 +45,9 @@ export class AccessGuard {
       { parent },
     );
     this.drift =
-      found && previous ? accessDrift(this.leftAccess(previous), found) : { lines: [], open: [] };
+      found && previous
+        ? accessDrift(this.previousAccess(previous), found)
+        : { lines: [], open: [] };
   }
 
   /** Registers the wanted token, and waits for it. */
@@ -50,7 +55,7 @@ export class AccessGuard {
     const { accountId, settings, found } = this.args;
     const token = (this.token = await this.access.serviceToken(settings.generation));
     if (!token || !api || !found) return;
-    // The API promises the expiry in its list, but not in the answer from which the provider has the token.
+    // The provider may not know the expiry, because the API guarantees it only in its list of tokens.
     const expiryIn = (tokens: FoundAccess["service_tokens"]) =>
       tokens.find(({ client_id }) => client_id === token.clientId)?.expires_at;
     const expiresAt =
@@ -87,7 +92,7 @@ export class AccessGuard {
     const { generation, overlap } = settings;
     const has = (facts: Facts | undefined): boolean =>
       digest !== undefined && facts?.secrets[ACCESS_TOKEN]?.digest === digest;
-    const { generations, missing } = standingTokens(
+    const { generations, missing } = validTokens(
       generation,
       previous?.tokens ?? [],
       new Map([...seen].map(([host, facts]) => [host, has(facts)])),
@@ -101,7 +106,7 @@ export class AccessGuard {
       );
     }
     const groups = groupNames(hostnames, previous?.groups ?? {});
-    this.left = { groups, tokens: generations };
+    this.state = { groups, tokens: generations };
     return this.access.guard(generations, groups);
   }
 
@@ -111,10 +116,10 @@ export class AccessGuard {
    */
   async deleteLeftovers(api: CloudflareApi): Promise<void> {
     const { accountId, mark, found, objects } = this.args;
-    const left = (found?.apps ?? []).filter(
+    const leftovers = (found?.apps ?? []).filter(
       ({ id, name }) => name.endsWith(` ${mark}`) && !objects.has("application", id),
     );
-    for (const { id } of left) await api.deleteAccess(accountId, "apps", id);
+    for (const { id } of leftovers) await api.deleteAccess(accountId, "apps", id);
   }
 
   /**
@@ -124,12 +129,12 @@ export class AccessGuard {
   async restore(api: CloudflareApi): Promise<boolean> {
     const { accountId, settings } = this.args;
     const { tokens, policy, applications } = await this.access.ids();
-    const { groups = {}, tokens: generations = [] } = this.left ?? {};
-    const isWhole =
+    const { groups = {}, tokens: generations = [] } = this.state ?? {};
+    const hasAllIds =
       policy !== undefined &&
       generations.every((generation) => tokens.has(generation)) &&
       Object.keys(groups).every((number) => applications.has(number));
-    if (!isWhole || this.drift.lines.length === 0) return isWhole;
+    if (!hasAllIds || this.drift.lines.length === 0) return hasAllIds;
     const put = (kind: AccessKind, id: string, body: object) =>
       api.putAccess(accountId, kind, id, body);
     for (const [generation, id] of tokens)
@@ -180,11 +185,12 @@ export class AccessGuard {
 
   /** Returns the state for the next run. */
   memory(): TunnelState["access"] {
-    return this.left;
+    return this.state;
   }
 
-  private leftAccess({ groups, tokens }: { groups: Groups; tokens: readonly number[] }) {
-    const idOf = (kind: Kind, base: string) => this.args.objects.leftId(roleOf(kind, base));
+  private previousAccess({ groups, tokens }: { groups: Groups; tokens: readonly number[] }) {
+    const idOf = (kind: Kind, base: string) =>
+      this.args.objects.previousId(accessResourceKey(kind, base));
     return {
       groups,
       applications: new Map(

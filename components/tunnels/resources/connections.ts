@@ -6,7 +6,7 @@ import { CloudflareError } from "../http";
 import { CLOUDFLARE_SETTINGS, type CloudflareSetting, cloudflareCredentials } from "../credentials";
 import { type RememberedTunnel } from "../../fleet/state/tunnels";
 import { providerSettings, type Scope } from "../../fleet/resources/scope";
-import { messageOf, report } from "./ownership";
+import { messageOf, reportProblem } from "./ownership";
 
 /** Returns a client with the Cloudflare provider's credentials; null if there are none. */
 export async function cloudflareApi(scope: Scope): Promise<CloudflareApi | null> {
@@ -52,7 +52,7 @@ export async function dropConnections(
     }),
   );
   // The engine would get no response either, and has no time limit, so the next run deletes the tunnels.
-  if (outage !== undefined) report(outage);
+  if (outage !== undefined) reportProblem(outage);
   return closed;
 }
 
@@ -64,7 +64,9 @@ export async function deleteConnected(
 ): Promise<void> {
   await Promise.all(
     tunnels.map((id) =>
-      api.deleteConnectedTunnel(accountId, id).catch((error: unknown) => report(messageOf(error))),
+      api
+        .deleteConnectedTunnel(accountId, id)
+        .catch((error: unknown) => reportProblem(messageOf(error))),
     ),
   );
 }
@@ -84,7 +86,8 @@ export async function deleteWithNames(
     api.deleteConnectedTunnel(accountId, id),
   ]);
   const tell = (error: unknown): void => {
-    if (!(error instanceof CloudflareError && error.status === 404)) report(messageOf(error));
+    if (!(error instanceof CloudflareError && error.status === 404))
+      reportProblem(messageOf(error));
   };
   await Promise.all(requests.map((request) => request.catch(tell)));
 }

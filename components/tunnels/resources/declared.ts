@@ -1,4 +1,4 @@
-/** Says what the settings declare for the tunnels, without asking Cloudflare. */
+/** Computes the desired tunnels and their host files for `fleet diff`, without contacting Cloudflare. */
 
 import { type DeclaredObject, type DeclaredObjects } from "../../declared/types";
 import { type Feature, type RunStart } from "../../fleet/resources/feature";
@@ -37,10 +37,10 @@ export const declaredTunnels: Feature = async ({ config, plan }) => {
   };
 };
 
-export function tunnelObjects({ config, part }: RunStart): DeclaredObjects {
+export function tunnelObjects({ config, shardPlan }: RunStart): DeclaredObjects {
   const { cloudflare: settings } = config;
   if (!settings || config.state === "absent") return {};
-  const { nodes, entry } = planTunnels(part, settings);
+  const { nodes, entry } = planTunnels(shardPlan, settings);
   const tunnel = (hostname: string, port: number, host?: string): DeclaredObject => {
     const [rule] = ingressRules(hostname, port, config.paths ? "all" : settings.paths);
     const ingress = `${rule?.service}${rule?.path ? " for the P2P paths" : ""}`;

@@ -1,4 +1,4 @@
-/** Cloudflare's objects in the engine's state, and how an entry is removed without a call to the provider. */
+/** Reads Cloudflare's resources from Pulumi's state, and removes resources from it without calling the provider. */
 
 import * as pulumi from "@pulumi/pulumi";
 import {
@@ -23,10 +23,11 @@ export async function stateEntries({ prefix }: Scope = TOP_LEVEL): Promise<State
 class Forgotten extends pulumi.CustomResource {}
 
 /**
- * Removes entries whose objects were deleted at Cloudflare, because the provider would fail to delete them (404). They
- * are marked as retained, so that the first run that does not register them removes them without a call. That is the
- * next run that finds a deleted object, because removing them alone would show as a change.
- * @param passedOn entries whose objects another stack has now
+ * Removes resources from the state whose objects were deleted at Cloudflare, because the provider would fail to delete
+ * them (404). This takes two runs. The first renames the resource and sets `retainOnDelete`. A later run drops it by
+ * not registering it. That waits until another object is found deleted, so that an otherwise unchanged run shows no
+ * change.
+ * @param passedOn lists the resources that another stack has taken over. They are removed in the same way.
  */
 export async function forget(
   scope: Scope | undefined,
@@ -42,7 +43,7 @@ export async function forget(
     : [...new Set([...deleted, ...passedOn])];
   const taken = new Set(forgotten.map(({ name }) => name));
   for (const entry of gone) {
-    // A host that comes back from another stack and leaves again has the same tunnel.
+    // The name may be taken already, if the host has moved to another stack before.
     let name = forgottenName(entry);
     while (taken.has(name)) name += " again";
     await register(scope, entry.type, name, [entry.urn]);

@@ -1,4 +1,4 @@
-/** Keeps the entry reachable while its connectors restart. */
+/** Keeps the entry, which is the tunnel that the voters share, reachable by restarting its connectors one at a time. */
 
 import pLimit from "p-limit";
 import { type Task } from "../../fleet/resources/task";
@@ -23,5 +23,5 @@ function restartsEntry({ facts, prepare, secrets }: Task): boolean {
   if (!keepsEntry || facts?.services["entry"]?.state !== "running") return false;
   return [prepare.decision, secrets?.decision]
     .flatMap((decision) => (decision?.kind === "needed" ? decision.drift : []))
-    .some(({ what }) => RESTARTING.some((part) => what.includes(part)));
+    .some(({ what }) => RESTARTING.some((name) => what.includes(name)));
 }

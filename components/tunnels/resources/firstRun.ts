@@ -1,4 +1,7 @@
-/** Stops the first run of a stack that has a running fleet's ID and secret, but other hosts. */
+/**
+ * Protects a running fleet from a new stack with the same fleet ID and secret but other hosts, as when settings were
+ * copied.
+ */
 
 import { entryHostname, tunnelHostname } from "../../../hosts/plan/tunnelNames";
 import { copiedSettingsText } from "../../fleet/membership/owner";
@@ -9,10 +12,11 @@ import { type TunnelOwnership } from "./ownership";
 import { type TunnelsArgs } from "./types";
 
 /**
- * Such a stack would take the other one's Access applications for its own, and replace their service token.
+ * Stops such a stack's first run, which would adopt the running fleet's Access applications and replace their service
+ * token.
  * @throws ConfigError if connected tunnels have this stack's mark, and belong to no host of its inventory
  */
-export function guardFirstRun(args: TunnelsArgs, ownership: TunnelOwnership): void {
+export function guardFirstTunnelRun(args: TunnelsArgs, ownership: TunnelOwnership): void {
   const { previous, plan, settings, others } = args;
   const hasTunnels = Object.keys(previous?.tunnels ?? {}).length > 0;
   if (hasTunnels || others !== undefined || isSet(ALLOW_CUT_OFF)) return;

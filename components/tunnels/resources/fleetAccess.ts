@@ -1,6 +1,6 @@
 /**
- * Access for all names of the fleet: creates its token before hosts are changed, and the rest before names are
- * published.
+ * Puts Cloudflare Access in front of all the fleet's DNS names. It creates the service token before hosts are changed,
+ * and the policy and applications before names are published. It also reports names that are unprotected.
  */
 
 import * as pulumi from "@pulumi/pulumi";
@@ -10,20 +10,20 @@ import { type Secret } from "../part";
 import { type CloudflareApi } from "../api";
 import { type TunnelState } from "../../fleet/state/tunnels";
 import { hostList } from "../../fleet/report/hostList";
-import { guardedNames, recordComment, type Survey } from "../survey";
+import { guardedNames, recordComment, type CloudflareSurvey } from "../survey";
 import { contentDigest } from "../token";
 import { isInZone } from "../../../hosts/plan/tunnelNames";
 import { TUNNEL_OPEN } from "../conditions";
 import { type Guards } from "./access";
 import { AccessGuard } from "./accessGuard";
 import { changesAccount } from "./move";
-import { messageOf, report, type TunnelOwnership } from "./ownership";
+import { messageOf, reportProblem, type TunnelOwnership } from "./ownership";
 import { accessForRun, maySkipAccess } from "./partialRun";
 import { type TunnelsArgs } from "./types";
 import { logError, noteOwnWork } from "../../fleet/resources/stackRun";
 import { announce } from "../../fleet/plan/resources/previewLog";
 
-/** What opens the fleet's names, and whether they are guarded. */
+/** Provides the service token for the fleet's DNS names, and says which of them Access protects. */
 export interface TunnelAccessControl {
   readonly isOn: boolean;
   readonly expiresAt: string | undefined;
@@ -106,9 +106,10 @@ export class FleetAccess implements TunnelAccessControl {
   }
 
   /**
-   * @param names to protect
-   * @param nodes that get the token
-   * @param seen facts by host; undefined if a host could not be probed
+   * Registers the policy and the applications, and checks which names they protect.
+   * @param names lists the DNS names to protect
+   * @param nodes lists the nodes that get the token
+   * @param seen has the facts by host, and undefined for a host that could not be probed
    */
   async apply(
     names: readonly string[],
@@ -119,7 +120,7 @@ export class FleetAccess implements TunnelAccessControl {
     const { api } = this.args;
     const { survey } = this.ownership;
     if (!guard) {
-      // An open name fails the run, and the engine would then never delete one that is leaving.
+      // An unprotected name fails the run, after which the engine deletes nothing. So obsolete names are disabled now.
       if (this.exposed.length > 0 && !pulumi.runtime.isDryRun() && api && survey)
         await this.takeDown(api, survey, names);
       return new Map();
@@ -132,13 +133,13 @@ export class FleetAccess implements TunnelAccessControl {
     const others = this.args.others?.tunnels.nodes.size ? [ELSEWHERE] : [];
     const given = new Map([...nodes, ...others].map((node) => [node, seen.get(node)]));
     const apply = () => guard.applyPolicy(own, this.secret()?.digest, given);
-    if (pulumi.runtime.isDryRun() && maySkipAccess(this.args)) this.tellUnguarded(names);
+    if (pulumi.runtime.isDryRun() && maySkipAccess(this.args)) this.reportUnguarded(names);
     if (pulumi.runtime.isDryRun() || !api || !survey) return apply();
     own.push(...(await this.takeDown(api, survey, all)));
     try {
       await guard.deleteLeftovers(api);
     } catch (error) {
-      report(messageOf(error));
+      reportProblem(messageOf(error));
     }
     const guards = apply();
     try {
@@ -147,9 +148,9 @@ export class FleetAccess implements TunnelAccessControl {
       this.guarded = new Set(
         [...guarded].filter((name) => isRestored || !guard.drift.open.includes(name)),
       );
-      this.tellUnguarded(names.filter((name) => own.includes(name)));
+      this.reportUnguarded(names.filter((name) => own.includes(name)));
     } catch (error) {
-      report(messageOf(error));
+      reportProblem(messageOf(error));
     }
     await guard.sweep(api);
     return guards;
@@ -158,7 +159,7 @@ export class FleetAccess implements TunnelAccessControl {
   /** Asks the API which names are guarded now, unless the survey has shown all of them and nothing had to be restored. */
   private async readGuarded(
     api: CloudflareApi,
-    { access }: Survey,
+    { access }: CloudflareSurvey,
     names: readonly string[],
   ): Promise<ReadonlySet<string>> {
     const before = access ? guardedNames(access) : new Set<string>();
@@ -172,7 +173,7 @@ export class FleetAccess implements TunnelAccessControl {
     return guardedNames({ apps, policies });
   }
 
-  private tellUnguarded(names: readonly string[]): void {
+  private reportUnguarded(names: readonly string[]): void {
     const unguarded = hostList(
       names.filter((name) => !this.guards(name)),
       5,
@@ -180,19 +181,22 @@ export class FleetAccess implements TunnelAccessControl {
     if (unguarded === "") return;
     if (maySkipAccess(this.args))
       this.args.partial.postpone(
-        `Access is no target, so it does not guard ${unguarded} yet, and no such name is published`,
+        `Access is not targeted by this run, so it does not guard ${unguarded} yet, and no such name is published`,
       );
-    else report(`Access does not guard ${unguarded} yet: new names are not published in this run`);
+    else
+      reportProblem(
+        `Access does not guard ${unguarded} yet: new names are not published in this run`,
+      );
   }
 
   /**
-   * Takes leaving names out of service: the engine deletes them at the end of the run, and Access guards them no longer from here
-   * on. Without the proxy they lead nowhere.
+   * Disables obsolete DNS names by turning off Cloudflare's proxy for them. Access stops protecting them now, but the
+   * engine deletes them only at the end of the run.
    * @returns names that are still served
    */
   private async takeDown(
     api: CloudflareApi,
-    { zoneId, records, former }: Survey,
+    { zoneId, records, former }: CloudflareSurvey,
     staying: readonly string[],
   ): Promise<string[]> {
     const left = Object.values(this.args.previous?.tunnels ?? {});
@@ -207,7 +211,7 @@ export class FleetAccess implements TunnelAccessControl {
           this.takenDown.add(hostname);
           return [];
         } catch (error) {
-          report(messageOf(error));
+          reportProblem(messageOf(error));
           return [hostname];
         }
       }),

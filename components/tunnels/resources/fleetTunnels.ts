@@ -1,4 +1,6 @@
-/** The tunnels of a run; also used when there are none. */
+/**
+ * Sets up a run's tunnels. Without `p2p:cloudflare`, it returns a stand-in that only cleans up those of earlier runs.
+ */
 
 import { ConfigError, type FleetConfig } from "../../fleet/resources/config";
 import { type RunStart } from "../../fleet/resources/feature";
@@ -15,7 +17,7 @@ import { secretOfFleet } from "../token";
 /** Registers the fleet's tunnels, and resolves once every tunnel's ID is known or has failed. */
 export async function openFleetTunnels(
   config: FleetConfig,
-  { plan, part, partial }: Pick<RunStart, "plan" | "part" | "partial">,
+  { plan, shardPlan, partial }: Pick<RunStart, "plan" | "shardPlan" | "partial">,
   previous: TunnelState | null,
 ): Promise<FleetTunnels> {
   const { cloudflare: settings, cloudflareSecret, mirror, state, scope } = config;
@@ -32,10 +34,10 @@ export async function openFleetTunnels(
   return openTunnels({
     // Path forwarders accept only nodes of the fleet, and use every URL path.
     settings: config.paths ? { ...settings, paths: "all" } : settings,
-    plan: part,
-    tunnels: state === "present" ? planTunnels(part, settings) : NO_TUNNELS,
+    plan: shardPlan,
+    tunnels: state === "present" ? planTunnels(shardPlan, settings) : NO_TUNNELS,
     isRemoval: state === "absent",
-    others: otherStacks(config, settings, plan, part),
+    others: otherStacks(config, settings, plan, shardPlan),
     previous,
     partial,
     secret,

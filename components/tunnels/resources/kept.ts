@@ -1,13 +1,16 @@
-/** Which tunnels of the last run stay although their host is not deployed, and which go while it may still run. */
+/**
+ * Decides which tunnels are kept although their host is not deployed, and which have to be deleted while still
+ * connected.
+ */
 
 import { isGone } from "../../../hosts/plan/action";
 import { ENTRY_KEY, nodeOfKey, type RememberedTunnel } from "../../fleet/state/tunnels";
-import { type Survey } from "../survey";
+import { type CloudflareSurvey } from "../survey";
 import { type TunnelsArgs } from "./types";
 
 /**
- * Returns the tunnels of skipped and refused hosts, which stay unchanged with their names; also the entry, if no other
- * host serves it.
+ * Returns the tunnels of skipped and refused hosts, which stay unchanged. The voters' shared tunnel (the entry) stays
+ * with them if no deployed host serves it.
  */
 export function idleTunnels(args: TunnelsArgs): [string, RememberedTunnel][] {
   const { previous, plan, tunnels, others, isRemoval = false } = args;
@@ -23,13 +26,11 @@ export function idleTunnels(args: TunnelsArgs): [string, RememberedTunnel][] {
   return [...idle, ...known.filter(([key]) => key === ENTRY_KEY && keepsEntry)];
 }
 
-/**
- * Returns those of the IDs whose tunnels have connections, from a host whose connector this run may not have stopped.
- */
+/** Returns the tunnels among `ids` that are still connected, and whose connector this run may not have stopped. */
 export function stillConnected(
   ids: readonly string[],
   { previous, plan }: TunnelsArgs,
-  survey: Survey | undefined,
+  survey: CloudflareSurvey | undefined,
   isRevoked: (node: string) => boolean,
 ): string[] {
   const isLeftAlone = (node: string): boolean => {
@@ -45,7 +46,7 @@ export function stillConnected(
     .filter((id) => ids.includes(id) && isConnected(id, survey));
 }
 
-export function isConnected(tunnel: string, survey: Survey | undefined): boolean {
+export function isConnected(tunnel: string, survey: CloudflareSurvey | undefined): boolean {
   const status = survey?.tunnels.find(({ id }) => id === tunnel)?.status;
   return status === "healthy" || status === "degraded";
 }

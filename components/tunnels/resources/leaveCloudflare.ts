@@ -1,13 +1,15 @@
-/** Prepares the remaining tunnels of a stack that no longer has any for their deletion by the engine. */
+/**
+ * Cleans up after `p2p:cloudflare` is turned off: it disconnects the old tunnels, so that the engine can delete them.
+ */
 
 import * as pulumi from "@pulumi/pulumi";
 import { type TunnelState } from "../../fleet/state/tunnels";
 import { KnownObjects, zonesOf } from "../stateEntries";
-import { existing, type Survey, surveyAccount } from "../survey";
+import { existing, type CloudflareSurvey, surveyAccount } from "../survey";
 import { forget, stateEntries } from "./engineState";
 import { cloudflareApi, deleteConnected, dropConnections } from "./connections";
 import { isConnected } from "./kept";
-import { messageOf, report } from "./ownership";
+import { messageOf, reportProblem } from "./ownership";
 import { type Scope } from "../../fleet/resources/scope";
 
 export async function leaveCloudflare(left: TunnelState, scope: Scope): Promise<void> {
@@ -16,12 +18,12 @@ export async function leaveCloudflare(left: TunnelState, scope: Scope): Promise<
   const { accountId, zoneId, tunnels, access } = left;
   const request = { accountId, zone: "", zoneId, rulesOf: [], withAccess: access !== null };
   const { known } = await stateEntries(scope);
-  let survey: Survey;
+  let survey: CloudflareSurvey;
   try {
     survey = await surveyAccount(api, { ...request, zonesInState: zonesOf(known) });
     await forget(scope, new KnownObjects(known, existing(survey)), []);
   } catch (error) {
-    report(messageOf(error));
+    reportProblem(messageOf(error));
     return;
   }
   if (pulumi.runtime.isDryRun()) return;

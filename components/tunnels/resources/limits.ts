@@ -3,14 +3,14 @@
 import * as pulumi from "@pulumi/pulumi";
 import { applicationsFor, limitWarnings } from "../limits";
 import { engineCommand } from "../../fleet/resources/stackRun";
-import { type Survey, type Wanted } from "../survey";
+import { type CloudflareSurvey, type WantedTunnel } from "../survey";
 import { type TunnelsArgs } from "./types";
 import { warn } from "../../fleet/plan/resources/previewLog";
 
 export function warnOfLimits(
   { settings, plan, previous, tunnels, others }: TunnelsArgs,
-  wanted: readonly Wanted[],
-  survey: Survey | undefined,
+  wanted: readonly WantedTunnel[],
+  survey: CloudflareSurvey | undefined,
 ): void {
   const { nodes, entry } = tunnels;
   const elsewhere = others?.tunnels.nodes.size ?? 0;

@@ -21,8 +21,8 @@ export function missingUrls(
         record === null ? [] : hostname,
       );
   const existing = new Set([...standing, ...published]);
-  // Other stacks run after the one with the voters, and need its list as it is. So their names are left out only while
-  // that stack cannot begin to use Cloudflare.
+  // In a sharded fleet, the other stacks create their tunnels after the voters' stack has written the node list. So
+  // their names count as missing only if the voters' stack cannot use Cloudflare and no name exists yet.
   const isStalled =
     outage !== undefined && existing.size === 0 && others?.accessToken === undefined;
   const elsewhere = isStalled ? (others?.tunnels.nodes.values() ?? []) : [];

@@ -12,7 +12,7 @@ export const changesAccount = ({ previous, settings }: TunnelsArgs): boolean =>
   previous !== null && previous.accountId !== settings.accountId;
 
 /**
- * Names what the run cannot delete at the former place.
+ * Checks that the move is possible, and tells the user what has to be deleted by hand in the old zone or account.
  * @throws ConfigError if hosts would lose their names without getting new ones
  */
 export function checkMove(args: TunnelsArgs, { outage, survey }: TunnelOwnership): void {

@@ -1,4 +1,7 @@
-/** Tunnels in a fleet over several stacks (`p2p:shard`): one stack makes what opens all names, and hosts change stacks. */
+/**
+ * Describes the tunnels of a sharded fleet's other stacks (`p2p:shard`). The stack with the voters manages Access for
+ * all of them, and a host keeps its tunnel when it moves to another stack.
+ */
 
 import { isGone } from "../../../hosts/plan/action";
 import { type FleetPlan } from "../../../hosts/plan/types";
@@ -14,40 +17,43 @@ export interface OtherStacks {
   has(node: string): boolean;
   /** Returns whether the node belongs to another stack, which takes its tunnel over only when it deploys the node. */
   isIdle(node: string): boolean;
-  /**
-   * Content of the hosts' file with the service token, from the stack that makes it; undefined: this one makes it, and
-   * guards all names.
-   */
+  /** Holds the service token file that the voters' stack shares. It is undefined in that stack itself. */
   readonly accessToken: string | null | undefined;
 }
 
-/** @returns undefined without `p2p:shard` */
+/**
+ * Returns what this stack needs to know about the others.
+ * @returns undefined without `p2p:shard`
+ */
 export function otherStacks(
   { shard, fromVoters }: Pick<FleetConfig, "shard" | "fromVoters">,
   settings: CloudflareSettings,
   plan: FleetPlan,
-  part: FleetPlan,
+  shardPlan: FleetPlan,
 ): OtherStacks | undefined {
   if (shard === null) return undefined;
   const { nodes, entry } = planTunnels(plan, settings);
   return {
     tunnels: {
-      nodes: new Map([...nodes].filter(([node]) => !part.hosts.has(node))),
+      nodes: new Map([...nodes].filter(([node]) => !shardPlan.hosts.has(node))),
       entry: shard.voters === null ? null : entry,
     },
     has(node) {
-      const action = part.hosts.has(node) ? undefined : plan.hosts.get(node)?.action;
+      const action = shardPlan.hosts.has(node) ? undefined : plan.hosts.get(node)?.action;
       return action === "deploy";
     },
     isIdle(node) {
       const host = plan.hosts.get(node);
-      return !part.hosts.has(node) && host?.action !== "deploy" && !isGone(host);
+      return !shardPlan.hosts.has(node) && host?.action !== "deploy" && !isGone(host);
     },
     accessToken: fromVoters?.accessToken,
   };
 }
 
-/** @param isRegistered whether this stack has the tunnel of a key */
+/**
+ * Returns the URLs of all stacks' tunnels.
+ * @param isRegistered whether this stack has the tunnel of a key
+ */
 export function urlsOf(
   { nodes, entry }: TunnelPlan,
   others: OtherStacks | undefined,

@@ -7,7 +7,7 @@ import { ENTRY_KEY, nodeKey, nodeOfKey } from "../../fleet/state/tunnels";
 import {
   KnownObjects,
   type Registration,
-  type Role,
+  type ResourceKey,
   type StateEntries,
   type StateEntry,
   zonesOf,
@@ -19,9 +19,9 @@ import {
   guardedNames,
   provesOwnership,
   recordComment,
-  type Survey,
+  type CloudflareSurvey,
   surveyAccount,
-  type Wanted,
+  type WantedTunnel,
 } from "../survey";
 import { describeObstacle } from "../http";
 import { whyTaken } from "../takenNames";
@@ -33,7 +33,7 @@ import { failRun } from "../../fleet/resources/stackRun";
 
 export class TunnelOwnership {
   /** undefined if the account could not be read. */
-  survey: Survey | undefined;
+  survey: CloudflareSurvey | undefined;
   /** Why Cloudflare cannot be used now; undefined if it can. */
   outage: string | undefined;
   objects: KnownObjects;
@@ -50,9 +50,13 @@ export class TunnelOwnership {
     return this.entries.forgotten;
   }
 
-  wanted(): Wanted[] {
+  wanted(): WantedTunnel[] {
     const { settings, tunnels } = this.args;
-    const goal = (key: string, hostname: string, adoption: Wanted["adoption"]): Wanted => {
+    const goal = (
+      key: string,
+      hostname: string,
+      adoption: WantedTunnel["adoption"],
+    ): WantedTunnel => {
       const { record } = this.args.previous?.tunnels[key] ?? {};
       return {
         key,
@@ -85,7 +89,7 @@ export class TunnelOwnership {
 
   /** Returns the secret with which the engine created the tunnel; undefined for an imported one. */
   secretInState(key: string): string | undefined {
-    const secret = this.objects.output(roleOf("tunnel", key), "tunnelSecret");
+    const secret = this.objects.output(resourceKey("tunnel", key), "tunnelSecret");
     return typeof secret === "string" ? secret : undefined;
   }
 
@@ -94,7 +98,7 @@ export class TunnelOwnership {
     key: string,
     adopted: string | null,
   ): Registration {
-    return this.objects.registration(roleOf(kind, key), adopted);
+    return this.objects.registration(resourceKey(kind, key), adopted);
   }
 
   /** Reads the account. */
@@ -167,7 +171,7 @@ export class TunnelOwnership {
   }
 
   /** Returns why the tunnel is not registered or, if it is in the state, registered unchanged. */
-  async whyNot(wanted: Wanted): Promise<string | undefined> {
+  async whyNot(wanted: WantedTunnel): Promise<string | undefined> {
     const { api, settings, secret } = this.args;
     const { survey, outage } = this;
     if (outage !== undefined) return outage;
@@ -207,14 +211,14 @@ function isHostAddress({ plan }: TunnelsArgs, hostname: string): boolean {
     .some((address) => address?.toLowerCase() === hostname);
 }
 
-function roleOf(kind: "tunnel" | "record", key: string): Role {
+function resourceKey(kind: "tunnel" | "record", key: string): ResourceKey {
   const node = nodeOfKey(key);
   const parent = `p2p:components:${node === undefined ? "EntryTunnel" : "NodeTunnel"}`;
   return { kind, parent, base: `${node ?? "entry"}-${kind}` };
 }
 
 /** Reports an error, which also keeps the engine from deleting what could not be checked; in a preview a warning. */
-export function report(problem: string): void {
+export function reportProblem(problem: string): void {
   const text = `p2p:cloudflare: ${problem}`;
   if (pulumi.runtime.isDryRun()) {
     void pulumi.log.warn(text);

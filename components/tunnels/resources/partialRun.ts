@@ -1,4 +1,4 @@
-/** What becomes of tunnels and Access in a run that leaves hosts or resources out. */
+/** Decides which changes to tunnels and Access have to wait when a run leaves hosts or resources out. */
 
 import { type AccessSettings } from "../../fleet/settings/features/tunnels";
 import { ENTRY_KEY, nodeOfKey, type RememberedTunnel } from "../../fleet/state/tunnels";

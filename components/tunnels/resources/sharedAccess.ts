@@ -1,4 +1,7 @@
-/** Access in a stack without the voters: the service token is the other stack's, and so is the guard of every name. */
+/**
+ * Handles Cloudflare Access in a shard without the voters. The voters' stack owns the service token and protects every
+ * DNS name, so this stack only uses the token and checks the protection.
+ */
 
 import * as pulumi from "@pulumi/pulumi";
 import { type Notice, notice } from "../../fleet/report/notice";

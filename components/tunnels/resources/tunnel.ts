@@ -9,28 +9,30 @@ import { importOnce, updatedBeforeImport } from "./imports";
 const TYPES = { node: "p2p:components:NodeTunnel", entry: "p2p:components:EntryTunnel" };
 
 export interface TunnelArgs {
-  /** A node's tunnel leads to that node alone. The voters share the entry's, and Cloudflare chooses one of them. */
+  /**
+   * A `node` tunnel leads to one node. The `entry` tunnel is shared by the voters, and Cloudflare picks one of them.
+   */
   readonly kind: keyof typeof TYPES;
   readonly accountId: string;
   readonly zoneId: string;
-  /** DNS name, and name of the tunnel. */
+  /** This DNS name is also the tunnel's name. */
   readonly hostname: string;
-  /** Base64 of 32 bytes or more; encrypted in the state. */
+  /** The secret has at least 32 bytes, in base64. The state stores it encrypted. */
   readonly secret: string;
   readonly rules: readonly IngressRule[];
-  /** Comment that identifies our records. */
+  /** This comment marks the DNS record as ours. */
   readonly comment: string;
   readonly registration: Registration;
-  /** True for a tunnel that is kept, unchanged, only until its connector is known to be stopped. */
+  /** If this is true, the tunnel stays as it is, for example until its connector is known to have stopped. */
   readonly isKept?: boolean;
   /** The children's names begin with this, so that a stack can have several fleets. @default "" */
   readonly prefix?: string;
 }
 
 /**
- * A tunnel with its remote configuration and its DNS name. `up` creates tunnel and record before it registers them
- * (components/tunnels/make.ts), so the engine imports them. Deleting the component deletes all three, the name first. A
- * tunnel with a running connector cannot be deleted, so its host is converged to `absent` before.
+ * Groups a tunnel, its ingress rules and its DNS record. `up` creates the tunnel and the record before it registers them
+ * (../make.ts), so the engine imports them. Deleting the component deletes all three, the name first. A
+ * tunnel with a running connector cannot be deleted, so its host is converged to `absent` first.
  *
  * The name is published by a separate method, because its access control has to exist first.
  *
@@ -61,7 +63,7 @@ export class Tunnel extends pulumi.ComponentResource {
       {
         parent: this,
         ...importOnce(accountId, registration),
-        // Its source never changes here, and its secret cannot be read back: the program updates it through the API.
+        // `configSrc` never changes. The secret cannot be read back, so the program updates it through the API.
         ignoreChanges: isKept
           ? ["*"]
           : ["configSrc", "tunnelSecret", ...updatedBeforeImport(registration, ["name"])],
@@ -71,9 +73,10 @@ export class Tunnel extends pulumi.ComponentResource {
   }
 
   /**
-   * Registers its rules and its DNS name.
-   * @param guard what has to exist before the name; null: Access does not guard the name, so the record stays as it is
-   * @param registration the record's; null: the name cannot be published now
+   * Registers the tunnel's ingress rules and its DNS record.
+   * @param guard is the Access application that has to exist first. It is undefined if there is none to wait for, and
+   * null if the name is not protected yet, in which case the record stays as it is.
+   * @param registration identifies the DNS record, and is null if the name cannot be published now
    */
   publish(guard: pulumi.Resource | undefined | null, registration: Registration | null): void {
     const { accountId, zoneId, hostname, rules, comment, isKept } = this.args;
@@ -95,7 +98,7 @@ export class Tunnel extends pulumi.ComponentResource {
         type: "CNAME",
         content: pulumi.interpolate`${this.tunnel.id}.cfargotunnel.com`,
         proxied: true,
-        // Automatic; Cloudflare accepts no other value for a proxied record.
+        // A TTL of 1 means automatic. Cloudflare accepts no other value for a proxied record.
         ttl: 1,
         comment,
       },

@@ -5,14 +5,14 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { type CloudflareApi } from "../api";
-import { hasOtherRules, type LeftTunnel, tunnelDrift } from "../drift";
+import { hasOtherRules, type PreviousTunnel, tunnelDrift } from "../drift";
 import { ingressRules } from "../ingress";
 import { type MadeTunnel, makeRecord, makeTunnel, wantedRecord } from "../make";
 import { type Registration } from "../stateEntries";
-import { recordComment, type Survey, type Wanted } from "../survey";
+import { recordComment, type CloudflareSurvey, type WantedTunnel } from "../survey";
 import { contentDigest, secretInToken, tunnelSecret } from "../token";
 import { changesAccount } from "./move";
-import { messageOf, report, type TunnelOwnership } from "./ownership";
+import { messageOf, reportProblem, type TunnelOwnership } from "./ownership";
 import { type TunnelsArgs } from "./types";
 
 export class TunnelMaker {
@@ -35,25 +35,25 @@ export class TunnelMaker {
     // The records of a former zone are not missing from this one.
     const moved = previous.zoneId === survey.zoneId ? {} : { record: null };
     return Object.keys(previous.tunnels).flatMap((key) => {
-      const left = this.asLeft(key);
-      return left ? tunnelDrift({ ...left, ...moved }, survey) : [];
+      const last = this.previousTunnel(key);
+      return last ? tunnelDrift({ ...last, ...moved }, survey) : [];
     });
   }
 
   /** Returns the tunnel as the last finished run left it. */
-  private asLeft(key: string): LeftTunnel | undefined {
+  private previousTunnel(key: string): PreviousTunnel | undefined {
     const { previous, settings, secret } = this.args;
-    const left = previous?.tunnels[key];
-    if (!left) return undefined;
-    const comment = recordComment(secret, left.hostname);
-    return { ...left, paths: left.paths ?? settings.paths, comment };
+    const last = previous?.tunnels[key];
+    if (!last) return undefined;
+    const comment = recordComment(secret, last.hostname);
+    return { ...last, paths: last.paths ?? settings.paths, comment };
   }
 
   /**
    * Creates or updates the tunnel with its rules; undefined in a preview.
    * @throws CloudflareError
    */
-  async tunnel(wanted: Wanted, port: number): Promise<MadeTunnel | undefined> {
+  async tunnel(wanted: WantedTunnel, port: number): Promise<MadeTunnel | undefined> {
     const { maker } = this;
     if (!maker) return undefined;
     const { accountId, paths } = this.args.settings;
@@ -65,16 +65,16 @@ export class TunnelMaker {
       secret: this.secretOf(key),
       hasSecret: this.hasSecret(key),
     });
-    const left = this.asLeft(key);
-    if (left && hasOtherRules(left, maker.survey))
+    const last = this.previousTunnel(key);
+    if (last && hasOtherRules(last, maker.survey))
       await maker.api.putRules(accountId, made.id, ingressRules(hostname, port, paths));
     return made;
   }
 
-  /** Leaves all these tunnels their secrets in a run on some hosts, because the others could not get new ones. */
+  /** Keeps the tunnels' current secrets in a partial run, because the hosts outside it could not get new ones. */
   async postponeRotation(tunnels: ReadonlyMap<string, { id: string | undefined }>): Promise<void> {
     const keep = (key: string, id: string | undefined): Promise<void> =>
-      this.keepSecret(key, id ?? null).catch((error: unknown) => report(messageOf(error)));
+      this.keepSecret(key, id ?? null).catch((error: unknown) => reportProblem(messageOf(error)));
     await Promise.all([...tunnels].map(([key, { id }]) => keep(key, id)));
   }
 
@@ -82,7 +82,7 @@ export class TunnelMaker {
     const { api, settings, partial, previous } = this.args;
     if (!partial.isPartial || this.keepsSecret(key) || this.hasSecret(key)) return;
     if (!api || id === null || id !== previous?.tunnels[key]?.id) return;
-    // The token of a preview may not read secrets.
+    // A preview may use an API token that is not allowed to read secrets.
     const found = await api.tunnelToken(settings.accountId, id).then(secretInToken, (error) => {
       if (!pulumi.runtime.isDryRun()) throw error;
     });
@@ -103,7 +103,7 @@ export class TunnelMaker {
    */
   async record(
     key: string,
-    tunnel: { id: string | undefined; hostname: string; wanted: Wanted | null },
+    tunnel: { id: string | undefined; hostname: string; wanted: WantedTunnel | null },
     isGuarded: boolean,
   ): Promise<Registration | null> {
     const { id, hostname, wanted } = tunnel;
@@ -114,7 +114,7 @@ export class TunnelMaker {
       try {
         return { ...registration, id: await makeRecord(maker.api, maker.survey, wanted, goal) };
       } catch (error) {
-        report(messageOf(error));
+        reportProblem(messageOf(error));
       }
     } else if (wanted && isGuarded && pulumi.runtime.isDryRun()) return registration;
     this.unpublished.add(hostname);
@@ -126,8 +126,8 @@ export class TunnelMaker {
   hasSecret(key: string): boolean {
     const { previous, secret } = this.args;
     const made = this.ownership.secretInState(key);
-    const left = previous?.tunnels[key]?.secret ?? (made && contentDigest(secret, made));
-    return left === this.secretDigest(key);
+    const last = previous?.tunnels[key]?.secret ?? (made && contentDigest(secret, made));
+    return last === this.secretDigest(key);
   }
 
   secretDigest(key: string): string {
@@ -141,7 +141,7 @@ export class TunnelMaker {
   }
 
   /** Returns what requests to the API need; undefined in a preview, and while Cloudflare cannot be used. */
-  private get maker(): { api: CloudflareApi; survey: Survey } | undefined {
+  private get maker(): { api: CloudflareApi; survey: CloudflareSurvey } | undefined {
     const { api } = this.args;
     const { survey } = this.ownership;
     return api && survey && !pulumi.runtime.isDryRun() ? { api, survey } : undefined;

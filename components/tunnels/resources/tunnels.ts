@@ -1,4 +1,7 @@
-/** The fleet's tunnels: registered before the hosts are changed, published after the hosts have been probed. */
+/**
+ * Manages the fleet's tunnels during one run. `open` registers them, `publish` adds Access and the DNS names once the
+ * hosts have been probed, and `close` cleans up after the rollout.
+ */
 
 import * as pulumi from "@pulumi/pulumi";
 import { noteOwnWork } from "../../fleet/resources/stackRun";
@@ -17,7 +20,7 @@ import {
   type TunnelState,
 } from "../../fleet/state/tunnels";
 import { type Registration } from "../stateEntries";
-import { recordComment, type Wanted } from "../survey";
+import { recordComment, type WantedTunnel } from "../survey";
 import { contentDigest, tunnelSecret, tunnelToken } from "../token";
 import { forget, stateEntries } from "./engineState";
 import { type TunnelAccessControl } from "./fleetAccess";
@@ -30,11 +33,11 @@ import { missingUrls } from "./missingNames";
 import { checkMove } from "./move";
 import { TunnelMaker } from "./tunnelMaker";
 import { urlsOf } from "./otherStacks";
-import { messageOf, report, TunnelOwnership } from "./ownership";
+import { messageOf, reportProblem, TunnelOwnership } from "./ownership";
 import { type FleetTunnels, type TunnelsArgs } from "./types";
 import { accessControl } from "./sharedAccess";
 import { announce, leaveOut, warn } from "../../fleet/plan/resources/previewLog";
-import { guardFirstRun } from "./firstRun";
+import { guardFirstTunnelRun } from "./firstRun";
 import { TOP_LEVEL } from "../../fleet/resources/scope";
 
 interface Registered {
@@ -44,10 +47,10 @@ interface Registered {
   readonly hostname: string;
   readonly port: number;
   /** null if the tunnel stays unchanged. */
-  readonly wanted: Wanted | null;
+  readonly wanted: WantedTunnel | null;
   /** Whether connectors with an older secret may be connected. */
-  mayHaveOld: boolean;
-  /** Whether another stack may have left it, with its connector running. */
+  mayHaveOldConnectors: boolean;
+  /** This is true if the tunnel may come from another stack, with its connector still running. */
   readonly mayBeTakenOver?: boolean;
   /** The DNS record's ID; set once it is published. */
   record: string | null;
@@ -85,9 +88,9 @@ class Tunnels implements FleetTunnels {
     const { ownership } = this;
     await ownership.inspect();
     checkMove(this.args, ownership);
-    guardFirstRun(this.args, ownership);
+    guardFirstTunnelRun(this.args, ownership);
     if (ownership.outage !== undefined) {
-      report(ownership.outage);
+      reportProblem(ownership.outage);
       leaveOut("tunnels, DNS names and Access", ownership.outage);
     }
     this.keepPostponed();
@@ -125,7 +128,7 @@ class Tunnels implements FleetTunnels {
     if (this.ownership.tunnelRegistration(key).isInState || !maySkipTunnel(this.args, key))
       return false;
     this.args.partial.postpone(
-      "new tunnels whose resources are no targets are created (docs/reference/runners.md#only-some-hosts)",
+      "new tunnels whose resources this run does not target are created (docs/reference/runners.md#only-some-hosts)",
     );
     return true;
   }
@@ -184,9 +187,9 @@ class Tunnels implements FleetTunnels {
           this.access.guards(hostname),
         );
         const digest = seen.get(nodeOfKey(key) ?? "")?.secrets[TUNNEL_TOKEN]?.digest;
-        // Its connector knows the secret: it stays connected.
+        // The host already has the current token, so its connector need not be disconnected.
         if (entry.mayBeTakenOver && digest && digest === this.tokenOf(key, entry)?.digest)
-          entry.mayHaveOld = false;
+          entry.mayHaveOldConnectors = false;
         entry.record = registration?.id ?? null;
         const guard = this.access.guards(hostname) ? guards.get(hostname) : null;
         entry.tunnel.publish(guard, registration);
@@ -232,7 +235,9 @@ class Tunnels implements FleetTunnels {
     await forget(this.args.scope, objects, forgotten, others ? objects.passedOn(isPassedOn) : []);
     if (pulumi.runtime.isDryRun() || !api) return;
     const rotated = [...this.registered]
-      .filter(([key, one]) => one.mayHaveOld && one.wanted && !this.maker.keepsSecret(key))
+      .filter(
+        ([key, one]) => one.mayHaveOldConnectors && one.wanted && !this.maker.keepsSecret(key),
+      )
       .map(([, one]) => one);
     const connected = stillConnected(closing, this.args, this.ownership.survey, isRevoked);
     await deleteConnected(api, settings.accountId, connected);
@@ -241,7 +246,7 @@ class Tunnels implements FleetTunnels {
     // All reachable hosts have the new secret by now, and their connectors reconnect with it.
     const ids = rotated.flatMap(({ id }) => id ?? []);
     const closed = await dropConnections(api, settings.accountId, ids);
-    for (const entry of rotated) entry.mayHaveOld = !closed.has(entry.id ?? "");
+    for (const entry of rotated) entry.mayHaveOldConnectors = !closed.has(entry.id ?? "");
   }
 
   async deleteClosed(): Promise<void> {
@@ -273,9 +278,9 @@ class Tunnels implements FleetTunnels {
     const { settings, previous } = this.args;
     if (zoneId === undefined) return previous;
     const tunnels = [...this.registered].flatMap(([key, entry]) => {
-      const { id, record, hostname, port, mayHaveOld } = entry;
+      const { id, record, hostname, port, mayHaveOldConnectors } = entry;
       if (id === undefined) return [];
-      const secret = mayHaveOld ? {} : { secret: this.maker.secretDigest(key) };
+      const secret = mayHaveOldConnectors ? {} : { secret: this.maker.secretDigest(key) };
       const paths = (!entry.wanted && previous?.tunnels[key]?.paths) || settings.paths;
       return [[key, { id, record, hostname, port, paths, ...secret }] as const];
     });
@@ -288,9 +293,10 @@ class Tunnels implements FleetTunnels {
   }
 
   /**
-   * @param isFirstNew its error counts for all others that still have to be created
+   * Creates or updates one tunnel and registers it, or records why that is not possible.
+   * @param isFirstNew is true for the first new tunnel. If that fails, the others are not tried.
    */
-  private async register(wanted: Wanted, isFirstNew = false): Promise<void> {
+  private async register(wanted: WantedTunnel, isFirstNew = false): Promise<void> {
     const { key, hostname, adoption } = wanted;
     const { nodes, entry } = this.args.tunnels;
     const node = nodeOfKey(key);
@@ -304,7 +310,7 @@ class Tunnels implements FleetTunnels {
     } catch (error) {
       why = messageOf(error);
       if (isFirstNew) this.ownership.outage = why;
-      report(why);
+      reportProblem(why);
     }
     if (why !== undefined && !registration.isInState) {
       // A node's reason is in the recap, but the entry has no row there.
@@ -313,7 +319,7 @@ class Tunnels implements FleetTunnels {
       this.refused.set(key, why);
       return;
     }
-    // Without it the engine would delete the last run's tunnel.
+    // An existing tunnel is registered despite the problem, because the engine would otherwise delete it.
     if (why !== undefined && this.ownership.outage === undefined)
       void pulumi.log.warn(`tunnel of ${hostname}: ${why}`);
     const id = made?.id ?? registration.id;
@@ -324,7 +330,7 @@ class Tunnels implements FleetTunnels {
       port,
       record: null,
       wanted: why === undefined ? wanted : null,
-      mayHaveOld: made?.mayHaveOld ?? !this.maker.hasSecret(key),
+      mayHaveOldConnectors: made?.mayHaveOldConnectors ?? !this.maker.hasSecret(key),
       mayBeTakenOver: this.args.others !== undefined && !registration.isInState,
     });
   }
@@ -339,7 +345,7 @@ class Tunnels implements FleetTunnels {
       port,
       record: null,
       wanted: null,
-      mayHaveOld: !this.maker.hasSecret(key),
+      mayHaveOldConnectors: !this.maker.hasSecret(key),
     });
     return tunnel;
   }

@@ -1,4 +1,4 @@
-/** What a run's tunnels are made from, and what the program uses of them. */
+/** Defines the arguments of a run's tunnels, and the interface through which the program uses them. */
 
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
 import { type Notice } from "../../fleet/report/notice";

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { parse } from "yaml";
 import { canAsk, confirm } from "../../../cli/confirm";
 import { deploy, type DeployOptions } from "../../../cli/deploy/run";
-import { runProgram } from "../../../cli/runProgram";
+import { launchProgram } from "../../../cli/runProgram";
 import { type RunRecap } from "../../../components/fleet/report/commits";
 import { recapVariable } from "../../../components/fleet/report/recapFile";
 import { repairStateIn } from "../../../components/repair/state";
@@ -15,7 +15,7 @@ import { TRAINING } from "../../../lab/simulation/host";
 import { SimulatedStack, withoutWaiting } from "../../simulation/stack";
 import { Repository } from "./repository";
 
-jest.mock("../../../cli/runProgram", () => ({ runProgram: jest.fn() }));
+jest.mock("../../../cli/runProgram", () => ({ launchProgram: jest.fn() }));
 jest.mock("../../../cli/confirm", () => ({ canAsk: jest.fn(), confirm: jest.fn() }));
 
 const HOSTS = ["h1", "h2", "h3", "h4", "h5"];
@@ -39,7 +39,7 @@ let runs: string[];
 /** What the last command has printed. */
 let printed: string[];
 /** Replaces the next `up`, which it gets as an argument. */
-let instead: ((up: typeof simulate) => ReturnType<typeof runProgram>) | undefined;
+let instead: ((up: typeof simulate) => ReturnType<typeof launchProgram>) | undefined;
 
 const text = () => readFileSync(FILE, "utf8");
 const commits = () => HOSTS.map((name) => stack.hosts.host(name).commit);
@@ -88,7 +88,7 @@ withoutWaiting();
 beforeAll(() => process.chdir(folder));
 beforeEach(async () => {
   jest.mocked(canAsk).mockReturnValue(false);
-  jest.mocked(runProgram).mockImplementation((verb, args) => {
+  jest.mocked(launchProgram).mockImplementation((verb, args) => {
     runs.push(verb);
     const replacement = verb === "up" ? instead : undefined;
     if (replacement) instead = undefined;
@@ -232,7 +232,7 @@ it("names a host that the inventory lacks, in the plan and in the verdict", asyn
 
 it("shows the steps of the team's own resources", async () => {
   const steps = [{ op: "delete", urn: "urn:pulumi:prod::p2p::aws:s3/bucket:Bucket::games" }];
-  jest.mocked(runProgram).mockImplementation((verb, args, options) => {
+  jest.mocked(launchProgram).mockImplementation((verb, args, options) => {
     options?.collect?.(Buffer.from(JSON.stringify({ steps })), "stdout");
     return simulate(verb, args);
   });

@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
 import { deploy } from "../../../cli/deploy/run";
-import { runProgram } from "../../../cli/runProgram";
+import { launchProgram } from "../../../cli/runProgram";
 import { commitOf } from "../../../components/host/restart";
 import { type ActivatePresent } from "../../../components/host/spec";
 import { recapOf, screensOf } from "../../components/fleet/plan/screens";
@@ -18,7 +18,7 @@ import { SimulatedStack, withoutWaiting } from "../../simulation/stack";
 import { type Effect, effectsSince, shows, snapshot } from "../../components/fleet/plan/effects";
 import { Repository } from "./repository";
 
-jest.mock("../../../cli/runProgram", () => ({ runProgram: jest.fn() }));
+jest.mock("../../../cli/runProgram", () => ({ launchProgram: jest.fn() }));
 
 const FIRST_SEED = Number(process.env["SEED"] ?? 1);
 const SEEDS = Number(process.env["CASES"] ?? (isSoak ? 40 : 2));
@@ -90,7 +90,7 @@ async function deployed(stack: SimulatedStack, commit: string) {
   const screens: Record<string, string> = {};
   const effects: Effect[] = [];
   writeFileSync(FILE, stringify({ config: { "p2p:source": stack.settings["source"] } }));
-  jest.mocked(runProgram).mockImplementation(async (verb, args) => {
+  jest.mocked(launchProgram).mockImplementation(async (verb, args) => {
     const file = verb === "up" ? FILE : args[args.indexOf("--config-file") + 1]!;
     const { config } = parse(readFileSync(file, "utf8")) as { config: Record<string, unknown> };
     stack.settings["source"] = config["p2p:source"];

@@ -54,7 +54,15 @@ async function run({ after, mode = "required", secret = OLD, hosts, voters, ...m
   const previous = { ...known, ...more.previous };
   const now = new Date((clock += 60) * 1000).toISOString();
   const partial = new PartialRun();
-  const start = { config, plan, part: plan, inventory: { fleet: null }, previous, now, partial };
+  const start = {
+    config,
+    plan,
+    shardPlan: plan,
+    inventory: { fleet: null },
+    previous,
+    now,
+    partial,
+  };
   const features = await Features.begin([identityFeature, pathsFeature], start as never);
   const deployed = [...plan.hosts.values()].filter((host) => host.action === "deploy");
   const facts = more.seen ?? everybody(reporting({ mode }));

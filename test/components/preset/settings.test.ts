@@ -4,7 +4,7 @@ import { parse } from "yaml";
 import { presetJson, renderPreset } from "../../../cli/planPreset";
 import { mistakeOf, refuseOrWarn } from "../../../cli/stack/mistakes";
 import { presetVariables, uselessRemovals } from "../../../components/fleet/settings/preset";
-import { readPartSettings } from "../../../components/fleet/shard/sharedSettings";
+import { readShardSettings } from "../../../components/fleet/shard/sharedSettings";
 import { conflictsIn } from "../../../components/jobs/secretEnv";
 import { RINGRIFT_COPIES } from "../../../components/ringrift/copies";
 import { RINGRIFT_ENV } from "../../../components/ringrift/daemon";
@@ -127,10 +127,10 @@ describe("p2p:ringrift", () => {
   it("reaches the other stacks of a divided fleet, which cannot override it", () => {
     const shared = sourceOf({ ringrift: true, shard: { stacks: { b: "vast-*" } } });
     const part = (own: object) =>
-      readPartSettings(sourceOf({ shard: { voters: "a" }, ...own }), shared, "a");
+      readShardSettings(sourceOf({ shard: { voters: "a" }, ...own }), shared, "a");
     expect(part({})).toMatchObject({ mistakes: [], settings: { copies: on().copies } });
     expect(part({ copies: { games: { interval: 5 } } }).mistakes).toEqual([
-      expect.stringContaining("p2p:copies: is that of the stack a"),
+      expect.stringContaining("p2p:copies: differs from its value in the stack a"),
     ]);
   });
 });

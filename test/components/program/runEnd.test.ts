@@ -1,4 +1,4 @@
-import { pluginsBeside } from "../../../components/program/runEnd";
+import { pluginsOfEngine } from "../../../components/program/runEnd";
 
 const running = [
   { pid: 1, parent: 0, command: "/sbin/init" },
@@ -15,19 +15,19 @@ const running = [
   { pid: 21, parent: 20, command: "pulumi-resource-cloudflare 127.0.0.1:5000" },
 ];
 
-describe("pluginsBeside", () => {
+describe("pluginsOfEngine", () => {
   it("finds only the plugins of the program's own engine", () => {
-    expect(pluginsBeside(12, running)).toEqual([13, 14]);
+    expect(pluginsOfEngine(12, running)).toEqual([13, 14]);
   });
 
   it("finds none when the engine has none", () => {
     const without = running.filter(({ pid }) => pid !== 13 && pid !== 14);
-    expect(pluginsBeside(12, without)).toEqual([]);
-    expect(pluginsBeside(99, running)).toEqual([]);
+    expect(pluginsOfEngine(12, without)).toEqual([]);
+    expect(pluginsOfEngine(99, running)).toEqual([]);
     const orphans = [
       { pid: 30, parent: 1, command: "node cmd/run" },
       { pid: 31, parent: 1, command: "pulumi-resource-cloudflare 127.0.0.1:6000" },
     ];
-    expect(pluginsBeside(30, orphans)).toEqual([]);
+    expect(pluginsOfEngine(30, orphans)).toEqual([]);
   });
 });

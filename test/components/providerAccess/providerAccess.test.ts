@@ -56,7 +56,7 @@ async function runOf(stack: Stack) {
   const run = await providerAccessFeature({
     config,
     plan,
-    part: plan,
+    shardPlan: plan,
     previous,
   } as never as RunStart);
   const others = [servicesPart(services, host), secretEnvPart(stack.secretEnv ?? {}, "u") ?? []];

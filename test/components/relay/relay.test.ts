@@ -32,7 +32,7 @@ async function parts(relay: unknown, secrets: Record<string, string>, text = HOS
   const run = await relayFeature({
     config,
     plan,
-    part: plan,
+    shardPlan: plan,
     inventory,
     text,
     previous,

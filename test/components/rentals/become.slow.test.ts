@@ -78,7 +78,7 @@ async function fleet(text: string, changes: Partial<FleetConfig> = {}) {
     inventory,
     text,
     plan,
-    part: plan,
+    shardPlan: plan,
     previous,
     connector: new SimulatedHosts(),
     partial: new PartialRun(),

@@ -208,7 +208,7 @@ describe("fleet doctor", () => {
     fs.renameSync(at("id-old-cert.pub"), at("id-cert.pub"));
     expect((await doctor(makeKey("id")))?.message).toContain("~/id-cert.pub is for another key");
     fs.truncateSync(at("id-cert.pub"), 200);
-    expect((await doctor("~/id"))?.message).toContain("is no certificate that can be read");
+    expect((await doctor("~/id"))?.message).toContain("is not a readable certificate");
   });
 });
 

@@ -121,16 +121,16 @@ describe("TailnetApi", () => {
   it("validates a policy, and reports why it would be rejected", async () => {
     const line = "POST /api/v2/tailnet/-/acl/validate";
     answers = { [line]: [200, "{}"] };
-    expect(await api().policyVerdict("{ /* x */ }")).toEqual({ warnings: [] });
+    expect(await api().validatePolicy("{ /* x */ }")).toEqual({ warnings: [] });
     expect(seen[0]?.body).toBe("{ /* x */ }");
     const data = [{ user: "tag:vast-nodes", errors: ['address "tag:p2p-voters:22": want: Drop'] }];
     answers = { [line]: [200, JSON.stringify({ message: "test(s) failed", data })] };
-    expect(await api().policyVerdict("{}")).toEqual({
+    expect(await api().validatePolicy("{}")).toEqual({
       fault: 'test(s) failed; tag:vast-nodes: address "tag:p2p-voters:22": want: Drop',
       warnings: [],
     });
     answers = { [line]: [200, '{"message":"line 3, column 4: invalid character"}'] };
-    expect(await api().policyVerdict("{")).toMatchObject({
+    expect(await api().validatePolicy("{")).toMatchObject({
       fault: "line 3, column 4: invalid character",
     });
   });
@@ -140,10 +140,10 @@ describe("TailnetApi", () => {
     const warned = { user: "group:ops", warnings: ["group is not syncing from SCIM"] };
     answers = { [line]: [200, JSON.stringify({ message: "warning(s) found", data: [warned] })] };
     const warnings = ["group:ops: group is not syncing from SCIM"];
-    expect(await api().policyVerdict("{}")).toEqual({ warnings });
+    expect(await api().validatePolicy("{}")).toEqual({ warnings });
     const both = [warned, { user: "tag:a", errors: ["want: Drop"] }];
     answers = { [line]: [200, JSON.stringify({ message: "test(s) failed", data: both })] };
-    expect(await api().policyVerdict("{}")).toEqual({
+    expect(await api().validatePolicy("{}")).toEqual({
       fault: "test(s) failed; tag:a: want: Drop",
       warnings,
     });
@@ -172,7 +172,7 @@ describe("TailnetApi", () => {
       const text = (lacking: string | undefined) =>
         lacking && `the Tailscale API's OAuth client does not have the scope ${lacking}`;
       expect(await toldBy(client().allowsKeys())).toBe(text(lacks[0]));
-      expect(await toldBy(client().policyVerdict("{}"))).toBe(text(lacks[1]));
+      expect(await toldBy(client().validatePolicy("{}"))).toBe(text(lacks[1]));
     },
   );
 
@@ -301,6 +301,8 @@ describe("apiAccess", () => {
     expect(() => apiAccess({ oauthClientId: "i" }, byEnvironment)).toThrow(both);
     expect(apiAccess({ oauthClientId: "" }, byEnvironment)?.credentials.kind).toBe("key");
     expect(() => apiAccess({ apiKey: "file:/nowhere/key" }, {})).toThrow("/nowhere/key");
-    expect(() => apiAccess({ apiKey: "k", baseUrl: "api" }, {})).toThrow("baseUrl is no URL: api");
+    expect(() => apiAccess({ apiKey: "k", baseUrl: "api" }, {})).toThrow(
+      "baseUrl is not a URL: api",
+    );
   });
 });

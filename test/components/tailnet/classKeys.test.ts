@@ -1,10 +1,10 @@
 import fc from "fast-check";
 import {
-  askedKeys,
+  keysToCheck,
   goneWarnings,
   keyName,
   keysOf,
-  limitWarnings,
+  pricingWarnings,
 } from "../../../components/tailnet/classKeys";
 
 const CLASS = { class: "vast-nodes", tags: ["tag:vast-nodes"], days: 90, ephemeral: false };
@@ -91,10 +91,10 @@ describe("keysOf", () => {
   });
 });
 
-describe("askedKeys and goneWarnings", () => {
+describe("keysToCheck and goneWarnings", () => {
   const past = known("2026-01-01", "2026-02-01T00:00:00Z", "k1");
   const here = known("2026-11-01", "2027-01-30T00:00:00Z", "k2");
-  const asked = askedKeys([past, here, known("2026-11-20")], at("2026-11-22"));
+  const asked = keysToCheck([past, here, known("2026-11-20")], at("2026-11-22"));
 
   it("checks keys that have not expired and have an ID", () => {
     expect(asked).toEqual([here]);
@@ -112,16 +112,16 @@ describe("askedKeys and goneWarnings", () => {
   });
 });
 
-describe("limitWarnings", () => {
+describe("pricingWarnings", () => {
   it("is empty for a small fleet of permanent hosts", () => {
-    expect(limitWarnings(40, [], 0)).toEqual([]);
+    expect(pricingWarnings(40, [], 0)).toEqual([]);
   });
 
   it("names the limit of tagged devices, and the metered minutes", () => {
-    expect(limitWarnings(45, [], 0)).toEqual([
+    expect(pricingWarnings(45, [], 0)).toEqual([
       "tailnet: 45 tagged devices; Tailscale's Personal plan allows 50",
     ]);
-    expect(limitWarnings(60, ["vast-nodes"], 45)).toEqual([
+    expect(pricingWarnings(60, ["vast-nodes"], 45)).toEqual([
       "tailnet: 60 tagged devices; Tailscale's Personal plan allows 50, so hosts beyond it cannot join there",
       "tailnet: keys of vast-nodes are ephemeral, and ephemeral minutes are metered (1000 a month on the Personal and Standard plans: 22 min for 45 hosts)",
     ]);

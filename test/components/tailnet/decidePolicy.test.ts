@@ -111,7 +111,7 @@ describe("decidePolicy", () => {
     expect(ask({ base: { ...base, text: "{}" } })).toMatchObject({
       kind: "write",
       notes: [
-        "base.hujson has neither grants nor acls, which lets everybody reach everything: with the fleet's grants in it only what it names is open",
+        "base.hujson has neither grants nor acls, which lets everybody reach everything: once the fleet's grants are added, everything that no rule allows is blocked",
       ],
     });
   });

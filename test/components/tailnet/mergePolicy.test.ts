@@ -5,7 +5,7 @@ import { canonical, formatDigest, PolicyTextError } from "../../../components/ta
 import { mergePolicy, otherOwners } from "../../../components/tailnet/mergePolicy";
 import { policyPart } from "../../../components/tailnet/policy";
 import { fleetOf, OPTIONS } from "./plan";
-import { fleetParts, foreignPart } from "../../../components/tailnet/otherFleets";
+import { fleetPolicies, teamPolicyText } from "../../../components/tailnet/otherFleets";
 
 const NO_SSH_TESTS = { sshTests: [], tests: [] };
 const SMALL = {
@@ -61,7 +61,7 @@ describe("mergePolicy", () => {
   "tag:vast-nodes": ["autogroup:admin"],
   "tag:p2p-outside": ["autogroup:admin"],
 }}`);
-    expect(foreignPart(old, [part], "x")).toBe('{"acls":[],"tagOwners":{"tag:web":[]}}');
+    expect(teamPolicyText(old, [part], "x")).toBe('{"acls":[],"tagOwners":{"tag:web":[]}}');
   });
 
   it("keeps Windows line endings", () => {
@@ -80,7 +80,7 @@ describe("mergePolicy", () => {
     const text = `{"grants": [\n    ${rules}\n]}`;
     const merged = mergePolicy(text, SMALL, "x");
     expect(merged).toContain(rules);
-    expect(fleetParts(text, "x").length > 0).toBe(false);
+    expect(fleetPolicies(text, "x").length > 0).toBe(false);
     expect(mergePolicy(merged, EMPTY, "x")).toContain(rules);
   });
 
@@ -163,15 +163,15 @@ describe("mergePolicy", () => {
   });
 });
 
-describe("fleetParts and foreignPart", () => {
+describe("fleetPolicies and teamPolicyText", () => {
   it("distinguish our entries from others", () => {
     const merged = mergePolicy(BASE, SMALL, "x");
-    expect([fleetParts(BASE, "x").length > 0, fleetParts(merged, "x").length > 0]).toEqual([
+    expect([fleetPolicies(BASE, "x").length > 0, fleetPolicies(merged, "x").length > 0]).toEqual([
       false,
       true,
     ]);
-    expect(foreignPart(merged, [SMALL], "x")).toBe(foreignPart(BASE, [SMALL], "x"));
-    expect(JSON.parse(foreignPart(merged, [SMALL], "x"))).toEqual({
+    expect(teamPolicyText(merged, [SMALL], "x")).toBe(teamPolicyText(BASE, [SMALL], "x"));
+    expect(JSON.parse(teamPolicyText(merged, [SMALL], "x"))).toEqual({
       groups: { "group:ops": ["ann@example.com"] },
       tagOwners: { "tag:web": ["group:ops"] },
       grants: [{ src: ["group:ops"], dst: ["*"], ip: ["*"] }],
@@ -277,7 +277,7 @@ describe("mergePolicy, whatever the policy", () => {
           const present = ((value[key] ?? []) as unknown[]).map(canonical);
           for (const entry of wanted[key]) expect(present).toContain(canonical(entry.value));
         }
-        expect(foreignPart(merged, [wanted], "x")).toBe(foreignPart(text, [wanted], "x"));
+        expect(teamPolicyText(merged, [wanted], "x")).toBe(teamPolicyText(text, [wanted], "x"));
         expect(comments(merged)).toBe(comments(text));
         expect(mergePolicy(merged, wanted, "x")).toBe(merged);
       }),

@@ -47,8 +47,8 @@ describe("otherTailnetWarnings", () => {
       z: joined("nZ", "z.more.ts.net"),
     };
     expect(warnings(hosts, OURS)).toEqual([
-      "tailnet: x, y are in else.ts.net, and the credentials are for another tailnet (fleet.ts.net): its policy and its keys are not for them; log out there (tailscale logout), and the next up joins them",
-      "tailnet: z is in more.ts.net, and the credentials are for another tailnet (fleet.ts.net): its policy and its keys are not for them; log out there (tailscale logout), and the next up joins them",
+      "tailnet: x, y are in else.ts.net, and the credentials are for another tailnet (fleet.ts.net): its policy and its keys do not apply to these hosts; log out there (tailscale logout), and the next up joins them",
+      "tailnet: z is in more.ts.net, and the credentials are for another tailnet (fleet.ts.net): its policy and its keys do not apply to these hosts; log out there (tailscale logout), and the next up joins them",
     ]);
     expect(warnings({ x: joined("nX", "x.else.ts.net") }, [])[0]).toContain(
       "another tailnet (which has no device)",

@@ -1,14 +1,14 @@
 import {
   clientWarnings,
-  madeAtApi,
+  describeApiResources,
   ownerWarnings,
   whyNoKey,
 } from "../../../components/tailnet/plannedKeys";
 import { NO_TAILNET_STATE } from "../../../components/fleet/state/tailnet";
-import { type Survey } from "../../../components/tailnet/survey";
+import { type TailnetSurvey } from "../../../components/tailnet/survey";
 
 const OWNED = '{"tagOwners": {"tag:vast-nodes": ["autogroup:admin"]}}';
-const SEEN: Survey = {
+const SEEN: TailnetSurvey = {
   policy: { value: OWNED },
   devices: { value: [] },
   keys: { value: true },
@@ -53,7 +53,7 @@ describe("whyNoKey", () => {
 describe("clientWarnings", () => {
   it("names tags that no OAuth client could assign", () => {
     const text =
-      "tailnet: no tag owns tag:vast-nodes, and an OAuth client gives only tags that its own tag owns (or is): add that one to p2p:tailnet.policy.owners";
+      "tailnet: no tag owns tag:vast-nodes, and an OAuth client can assign only its own tag and the tags which that tag owns: add the client's tag to p2p:tailnet.policy.owners";
     expect(clientWarnings([...TAGS, ...TAGS], OWNED)).toEqual([text]);
     const owned = '{"tagOwners": {"tag:vast-nodes": ["autogroup:admin", "tag:fleet"]}}';
     expect(clientWarnings(TAGS, owned)).toEqual([]);
@@ -61,17 +61,20 @@ describe("clientWarnings", () => {
   });
 });
 
-describe("madeAtApi", () => {
+describe("describeApiResources", () => {
   it("counts a stack's resources at the API", () => {
-    expect(madeAtApi(NO_TAILNET_STATE)).toEqual([]);
+    expect(describeApiResources(NO_TAILNET_STATE)).toEqual([]);
     const classKeys = [{ class: "vast-nodes", generation: "2026-11-22", id: null, expires: null }];
     const policy = { foreign: "f", base: null };
-    expect(madeAtApi({ ...NO_TAILNET_STATE, policy, joinKeys: ["a"], classKeys })).toEqual([
-      "the policy",
-      "2 auth keys",
-    ]);
     expect(
-      madeAtApi({ ...NO_TAILNET_STATE, dns: { generation: "", wish: null }, joinKeys: ["a"] }),
+      describeApiResources({ ...NO_TAILNET_STATE, policy, joinKeys: ["a"], classKeys }),
+    ).toEqual(["the policy", "2 auth keys"]);
+    expect(
+      describeApiResources({
+        ...NO_TAILNET_STATE,
+        dns: { generation: "", wish: null },
+        joinKeys: ["a"],
+      }),
     ).toEqual(["the DNS settings", "1 auth key"]);
   });
 });

@@ -1,9 +1,9 @@
 import { failingTests as run } from "../../../components/tailnet/evaluate";
-import { mergePolicy, type PolicyPart } from "../../../components/tailnet/mergePolicy";
+import { mergePolicy, type FleetPolicy } from "../../../components/tailnet/mergePolicy";
 import { policyPart } from "../../../components/tailnet/policy";
 import { fleetOf, OPTIONS } from "./plan";
 
-const failingTests = (text: string, part: Pick<PolicyPart, "tests">) =>
+const failingTests = (text: string, part: Pick<FleetPolicy, "tests">) =>
   run(
     text,
     part.tests.map(({ value }) => value),

@@ -1,9 +1,9 @@
-import { foreignApplication, type Survey } from "../../../components/tunnels/survey";
+import { foreignApplication, type CloudflareSurvey } from "../../../components/tunnels/survey";
 import * as fc from "fast-check";
 import {
   DOMAINS_PER_APPLICATION,
   groupNames,
-  standingTokens,
+  validTokens,
 } from "../../../components/tunnels/access";
 
 const names = fc.uniqueArray(fc.stringMatching(/^[a-z]{1,3}$/), { maxLength: 30 });
@@ -71,48 +71,48 @@ describe("groupNames", () => {
   });
 });
 
-describe("standingTokens", () => {
+describe("validTokens", () => {
   const hosts = (seen: Record<string, boolean>) => new Map(Object.entries(seen));
 
   it("returns one token at first", () => {
-    expect(standingTokens(1, [], hosts({ h1: false }), true)).toEqual({
+    expect(validTokens(1, [], hosts({ h1: false }), true)).toEqual({
       generations: [1],
       missing: [],
     });
-    expect(standingTokens(1, [1], hosts({ h1: false }), true)).toEqual({
+    expect(validTokens(1, [1], hosts({ h1: false }), true)).toEqual({
       generations: [1],
       missing: [],
     });
   });
 
   it("keeps the old one while a host lacks the new one, and names the host", () => {
-    expect(standingTokens(2, [1], hosts({ h2: false, h1: true, d1: false }), true)).toEqual({
+    expect(validTokens(2, [1], hosts({ h2: false, h1: true, d1: false }), true)).toEqual({
       generations: [1, 2],
       missing: ["d1", "h2"],
     });
   });
 
   it("drops the old one when every host has the new one", () => {
-    expect(standingTokens(2, [1, 2], hosts({ h1: true, h2: true }), true)).toEqual({
+    expect(validTokens(2, [1, 2], hosts({ h1: true, h2: true }), true)).toEqual({
       generations: [2],
       missing: [],
     });
   });
 
   it("drops it at once without an overlap", () => {
-    expect(standingTokens(2, [1], hosts({ h1: false }), false)).toEqual({
+    expect(validTokens(2, [1], hosts({ h1: false }), false)).toEqual({
       generations: [2],
       missing: [],
     });
   });
 
   it("can return to an earlier one in the same way", () => {
-    expect(standingTokens(1, [2], hosts({ h1: false }), true).generations).toEqual([1, 2]);
+    expect(validTokens(1, [2], hosts({ h1: false }), true).generations).toEqual([1, 2]);
   });
 });
 
 describe("foreignApplication", () => {
-  const survey = (name: string, uri: string): Survey => ({
+  const survey = (name: string, uri: string): CloudflareSurvey => ({
     zoneId: "z1",
     tunnels: [],
     records: [],

@@ -2,12 +2,12 @@ import { type FoundPolicy } from "../../../components/tunnels/api";
 import {
   accessDrift,
   areSameRules,
-  type LeftAccess,
+  type PreviousAccess,
   tunnelDrift,
 } from "../../../components/tunnels/drift";
 import { ingressRules } from "../../../components/tunnels/ingress";
 import { wantedRecord } from "../../../components/tunnels/make";
-import { type FoundAccess, type Survey } from "../../../components/tunnels/survey";
+import { type FoundAccess, type CloudflareSurvey } from "../../../components/tunnels/survey";
 
 const HOST = "g1.example.com";
 const LEFT = {
@@ -18,7 +18,7 @@ const LEFT = {
   paths: "p2p" as const,
   comment: "p2p-fleet 01234567",
 };
-const SURVEY: Survey = {
+const SURVEY: CloudflareSurvey = {
   zoneId: "z1",
   tunnels: [{ id: "t1", name: HOST }],
   records: [{ ...wantedRecord(HOST, "t1", LEFT.comment), id: "r1" }],
@@ -67,7 +67,7 @@ describe("areSameRules", () => {
 });
 
 describe("accessDrift", () => {
-  const left: LeftAccess = {
+  const left: PreviousAccess = {
     groups: { "1": ["g1.example.com", "g2.example.com"] },
     applications: new Map([["1", "a1"]]),
     policy: "p1",
@@ -94,7 +94,7 @@ describe("accessDrift", () => {
     [
       "misses a name",
       { apps: [{ ...app, destinations: destinations.slice(1) }] },
-      ["the Access application 1 was changed: it misses g1.example.com"],
+      ["the Access application 1 was changed: it no longer covers g1.example.com"],
       ["g1.example.com"],
     ],
     [

@@ -57,7 +57,7 @@ async function goalOf({ settings }: LeaderOptions, port: number): Promise<HostGo
     inventory,
     text,
     plan,
-    part: plan,
+    shardPlan: plan,
     previous: previousRun({}),
     connector: new SimulatedHosts(),
     partial: new PartialRun(),

@@ -19,7 +19,7 @@ export interface QueueRestart {
 }
 
 export function planQueueRestart(tasks: readonly Task[], start: RunStart): QueueRestart {
-  const { config, plan, part, previous, now } = start;
+  const { config, plan, shardPlan, previous, now } = start;
   const leader = tasks.find(({ name }) => name === plan.coordinator);
   if (!restartsForNewHosts(config, plan) || leader?.activate.spec.state !== "present")
     return { tasks, unknown: {}, asking: [] };
@@ -27,7 +27,7 @@ export function planQueueRestart(tasks: readonly Task[], start: RunStart): Queue
   const isFirst = Object.keys(previous.hosts).length === 0;
   const unknown = unknownHosts({
     names: [...plan.hosts.keys()].filter((name) => name !== leader.name),
-    added: [...part.hosts.keys()].filter(
+    added: [...shardPlan.hosts.keys()].filter(
       (name) => !isFirst && !Object.hasOwn(previous.hosts, name),
     ),
     remembered: previous.leader?.unknownHosts ?? {},

@@ -9,7 +9,7 @@ import { shownName, teamName } from "../../../host/serviceNames";
 import { type RenderedService } from "../../../host/spec";
 import { summarizeChange } from "../../report/changes";
 import { changeOf, withoutPaths } from "../../resources/outcomes";
-import { type Step } from "../../resources/p2pHost";
+import { type PlannedCommand } from "../../resources/p2pHost";
 import { restarts, type Task, type TaskResult } from "../../resources/task";
 import { isPlanned } from "../../rollout/resources/forecast";
 import { type Change, type Section } from "../types";
@@ -25,16 +25,17 @@ import { REMOVED } from "../entries";
 
 export type HostChanges = Partial<Record<Section, readonly Change[]>>;
 
-const isNeeded = (step: Step<unknown> | undefined): boolean => step?.decision.kind === "needed";
+const isNeeded = (step: PlannedCommand<unknown> | undefined): boolean =>
+  step?.decision.kind === "needed";
 
-const driftOf = (...steps: (Step<unknown> | undefined)[]): Drift[] =>
+const driftOf = (...steps: (PlannedCommand<unknown> | undefined)[]): Drift[] =>
   steps.flatMap((step) => (step?.decision.kind === "needed" ? step.decision.drift : []));
 
 /** Returns the task with only those commands that `up` would run. A host that waits may still get its files. */
 export function plannedPart(task: Task, result: TaskResult): Task {
   if (isReplaced(task.facts) && result.activateDecision.kind === "waiting")
     return holdTask(task, result.activateDecision);
-  const keptIf = <T extends Step<unknown>>(runs: boolean, step: T): T =>
+  const keptIf = <T extends PlannedCommand<unknown>>(runs: boolean, step: T): T =>
     runs || !isNeeded(step)
       ? step
       : { ...step, decision: hold(LIMITED, "it is not part of this run") };
@@ -157,7 +158,7 @@ function changedValues(task: Task, facts: Facts): Change[] {
     [SERVICE_RESTART, "source"].includes(drift.what) ||
     (drift.what === "release" && drift.is === facts.release.current) ||
     (facts.release.current === null && NOT_THERE.includes(drift.is) && !opensPort(drift));
-  const shown = (...steps: (Step<unknown> | undefined)[]): Drift[] =>
+  const shown = (...steps: (PlannedCommand<unknown> | undefined)[]): Drift[] =>
     driftOf(...steps)
       .filter((drift) => !isSaidElsewhere(drift))
       .map((drift) => ({ ...drift, what: withoutPaths(drift.what, task) }));

@@ -8,7 +8,7 @@ import {
   NEW_LEADER_WAITS,
   OLD_LEADER_WAITS,
 } from "../../leader/handover";
-import { progress } from "../../resources/progress";
+import { runProgress } from "../../resources/progress";
 import { isActivated } from "../../resources/task";
 import { hold } from "../../conditions/hold";
 import { type HostRun, pendingOf } from "./hostRun";
@@ -52,7 +52,7 @@ async function fetchData(
   if (!next.task.fetchData) return true;
   await Promise.all(old.map((host) => host.whyUnprepared()));
   const wait = { host: next.name, what: "the leader's data" };
-  const why = await progress.during(wait, next.task.fetchData(probe));
+  const why = await runProgress.during(wait, next.task.fetchData(probe));
   if (why === undefined) return true;
   for (const host of old) await host.postpone(hold(OLD_LEADER_WAITS, newLeaderNotReady(next.name)));
   await next.postpone(hold(NEW_LEADER_WAITS, dataNotCopied(why)));

@@ -9,7 +9,7 @@ import { LIMITED } from "../../conditions/probe";
 import { holdTask } from "../../conditions/resources";
 import { hold } from "../../conditions/hold";
 import { confirmReachable, mayCutOff } from "./disarm";
-import { progress } from "../../resources/progress";
+import { runProgress } from "../../resources/progress";
 import { type Task, type TaskResult } from "../../resources/task";
 import { isReplaced } from "../../takeover/succession";
 import { logError } from "../../resources/stackRun";
@@ -60,7 +60,7 @@ export class HostRun {
       task.secrets ? host.secrets(task.secrets, confirm) : NOT_RUN,
       task.join ? host.join(task.join, task.join.key) : NOT_RUN,
     ]).then(([prepare, secrets, join]) => ({ prepare, secrets, join }));
-    return progress.during({ host: task.name, what: "files and packages" }, before);
+    return runProgress.during({ host: task.name, what: "files and packages" }, before);
   }
 
   get name(): string {
@@ -95,7 +95,7 @@ export class HostRun {
   async postpone(decision: CommandDecision, options?: ActivateOptions): Promise<void> {
     if (this.result !== undefined) return;
     const { activateDecision } = await this.register(decision, options);
-    progress.finish(this.name);
+    runProgress.finish(this.name);
     if (
       decision !== this.task.activate.decision &&
       decision.kind === "waiting" &&

@@ -16,7 +16,7 @@ import { handOver } from "./handOver";
 import { HostRun, isActing, pendingOf } from "./hostRun";
 import { againstKills, inTurn, returnsAsLeader } from "./oldLeader";
 import { previewOptions, PreviewRun } from "./previewRun";
-import { progress } from "../../resources/progress";
+import { runProgress } from "../../resources/progress";
 import { canaryHosts, restartOf } from "./soak";
 import { type RolloutOptions } from "./rolloutOptions";
 import { isActivated, type Task, type TaskResult } from "../../resources/task";
@@ -35,7 +35,7 @@ export async function rollOut(
   tasks: readonly Task[],
   options: RolloutOptions,
 ): Promise<ReadonlyMap<string, TaskResult>> {
-  progress.begin(
+  runProgress.begin(
     "prepare",
     tasks.filter(hasWork).map(({ name }) => name),
   );

@@ -93,6 +93,6 @@ function rollbackNotes({ activate, prepare, facts }: Task): string[] {
   const advice =
     running && wanted && running !== wanted
       ? `pulumi config set --path p2p:source.commit ${running}`
-      : "revert the change of the settings or the inventory that it took back";
+      : "revert the change of the settings or the inventory that was rolled back";
   return [`up would undo the rollback that fleet rollback made here; to keep it: ${advice}`];
 }

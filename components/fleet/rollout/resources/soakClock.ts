@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { type ProbeAgain } from "../../../host/probe/types";
 import { isAlive } from "../../quorum";
-import { progress } from "../../resources/progress";
+import { runProgress } from "../../resources/progress";
 import { type Task } from "../../resources/task";
 
 const POLL_MS = 2000;
@@ -17,7 +17,7 @@ export async function withSoakClock<T>(
   probe: ProbeAgain,
   activation: Promise<T>,
 ): Promise<T> {
-  if (seconds < SHORTEST_SECONDS || !progress.isRead) return activation;
+  if (seconds < SHORTEST_SECONDS || !runProgress.isRead) return activation;
   const isOver = activation.then(
     () => true,
     () => true,
@@ -25,7 +25,7 @@ export async function withSoakClock<T>(
   while (!(await Promise.race([isOver, sleep(POLL_MS, false, { ref: false })]))) {
     const facts = (await probe([name], "daemon")).get(name);
     if (!isAlive(name, facts) || facts?.service?.pid === before?.service?.pid) continue;
-    progress.countDown(name, seconds);
+    runProgress.countDown(name, seconds);
     break;
   }
   return activation;

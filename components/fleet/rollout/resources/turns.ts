@@ -11,7 +11,7 @@ import { type CommandDecision } from "../../commandDecision";
 import { ROLLOUT_STOPPED, UNPREPARED, VOTE_NEEDED } from "../holds";
 import { hold } from "../../conditions/hold";
 import { type HostRun, LEFT_OUT } from "./hostRun";
-import { progress } from "../../resources/progress";
+import { runProgress } from "../../resources/progress";
 import { restartOf } from "./soak";
 import { withSoakClock } from "./soakClock";
 import { type RolloutOptions } from "./rolloutOptions";
@@ -96,7 +96,7 @@ export class Turns {
       this.stopRefusal(host, wave) ??
       (performance.now() - checked > QUORUM_CHECK_MS ? this.quorumRefusal(host, wave) : undefined);
     const options = { soakSeconds, drainSeconds, endJobs, operator, runStart };
-    const result = await progress.during(
+    const result = await runProgress.during(
       { host: host.name, wave: WAVES[wave], what: drainSeconds > 0 ? "training to end" : soak },
       withSoakClock(
         host.task,
@@ -109,7 +109,7 @@ export class Turns {
     if (isTrial && turned === "done") this.recordTrial(host, result);
     if (turned === "failed") await this.recordFailure(host, wave, result, isTrial);
     if (turned === "deferred" && !this.drainEnds.has(host.name)) this.beginDrain(host);
-    if (!this.isDraining(host)) progress.finish(host.name);
+    if (!this.isDraining(host)) runProgress.finish(host.name);
     return turned;
   }
 
@@ -171,7 +171,7 @@ export class Turns {
     if (!this.takesVote(host, wave)) return undefined;
     // Meanwhile another host may have failed.
     const wait = { host: host.name, wave: WAVES[wave], what: "a spare vote" };
-    const why = (await progress.during(wait, this.whyNoQuorum(host))) ?? this.stopped;
+    const why = (await runProgress.during(wait, this.whyNoQuorum(host))) ?? this.stopped;
     if (why !== undefined) this.drainEnds.delete(host.name);
     return why === undefined
       ? undefined
@@ -219,7 +219,7 @@ export class Turns {
     // known route, so no peer can count them.
     if (!this.takesVote(host, wave) || !host.task.isVoter) return "done";
     const wait = { host: host.name, wave: WAVES[wave], what: "its vote to count again" };
-    if (await progress.during(wait, this.voters.isCounted(host.name))) return "done";
+    if (await runProgress.during(wait, this.voters.isCounted(host.name))) return "done";
     const seconds = this.options.voterReturnMilliseconds / 1000;
     host.log("error", `the other voters do not count it again after ${seconds} s`);
     return "failed";

@@ -59,7 +59,7 @@ async function refuseOtherSecrets(
     return own && (await textOf(own)) !== secrets[name] ? [name] : [];
   });
   const mistakes = (await Promise.all(others)).flat().map((name) => {
-    return `p2p:${name}: is that of the stack ${stack}, and another one here: remove it`;
+    return `p2p:${name}: differs from its value in the stack ${stack}, which sets it for the whole fleet: remove it from this stack`;
   });
   if (mistakes.length > 0) throw new ConfigError(mistakes.join("\n"));
 }

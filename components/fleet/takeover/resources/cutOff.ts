@@ -38,14 +38,15 @@ export function withoutCutOff(tasks: readonly Task[], start: RunStart): Task[] {
 
 /** Returns the hosts to hold, or undefined if the run cuts nobody off. */
 function findCutOff(tasks: readonly Task[], start: RunStart): CutOff | undefined {
-  const { config, plan, part, previous } = start;
+  const { config, plan, shardPlan, previous } = start;
   const wasMoved = (previous.leader?.node ?? plan.coordinator) !== plan.coordinator;
   const isMove = wasMoved || tasks.some(({ handover, facts }) => handover && !facts?.oldDaemon);
   if (config.state !== "present" || plan.failover || isMove) return undefined;
   const facts = new Map(tasks.map((task) => [task.name, task.facts]));
   const [leader] = judgeLeadership({ planned: plan.coordinator, facts }).leaders;
   // The leader of another stack changes in that stack's run.
-  if (leader === undefined || (plan.hosts.has(leader) && !part.hosts.has(leader))) return undefined;
+  if (leader === undefined || (plan.hosts.has(leader) && !shardPlan.hosts.has(leader)))
+    return undefined;
   const live = keepRunningWork(tasks, config.rollout).filter(
     ({ name, facts: found, activate }) =>
       activate.spec.state === "present" && mayBeWorking(name, found),

@@ -80,7 +80,8 @@ export function lostVariableNotices({ tasks, results }: RunEnd): Notice[] {
 /** Names the promoted models that are newer on a worker than on the leader, until that worker receives copies. */
 export function newerModelNotices({ tasks }: RunEnd, leader: string): Notice[] {
   const ofLeader = tasks.get(leader)?.facts?.holdings?.models;
-  const fate = "Once copies run, the leader's take their place, and these move to data/displaced";
+  const fate =
+    "Once copies run, the leader's models replace them, and these move to data/displaced";
   return byHosts(tasks, ({ facts }) => {
     const models = Object.entries(facts?.holdings?.models ?? {});
     if (facts?.transfers.access !== "absent" || models.length === 0) return;

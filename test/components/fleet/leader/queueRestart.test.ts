@@ -44,7 +44,7 @@ function plan(tasks: Task[], { before = ["hub"], unknownHosts, config }: Stack =
   return planQueueRestart(tasks, {
     config: { onboarding: "automatic", inventoryCopy: "without-ssh", limit: [], ...config },
     plan: { coordinator: "hub", hosts },
-    part: { hosts },
+    shardPlan: { hosts },
     previous: {
       hosts: Object.fromEntries(before.map((one) => [one, {}])),
       leader: { unknownHosts },

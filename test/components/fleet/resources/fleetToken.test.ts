@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import {
-  mistakeOf,
+  whyTokenInvalid,
   tokenHolders,
   tokenNotes,
   tokenOf,
@@ -56,7 +56,7 @@ describe("the fleet's token", () => {
     ["x".repeat(4096), undefined],
     [`'$(id)"\\;{}%`, undefined],
   ])("%j: %s", (token, mistake) => {
-    expect(mistakeOf(token)).toBe(mistake);
+    expect(whyTokenInvalid(token)).toBe(mistake);
   });
 
   it("rejects an invalid token without printing it, and is null when not set", async () => {

@@ -1,6 +1,6 @@
 import {
   divisionOf,
-  partOf,
+  shardPlanOf,
   shardFaults,
   stacksOfHosts,
 } from "../../../../components/fleet/shard/parts";
@@ -84,16 +84,16 @@ describe("stacksOfHosts", () => {
   });
 });
 
-describe("partOf", () => {
+describe("shardPlanOf", () => {
   it("returns the whole plan without the setting", () => {
     const plan = fleet(HOSTS);
-    expect(partOf(plan, { ...settings({}), shard: null }, "prod")).toBe(plan);
+    expect(shardPlanOf(plan, { ...settings({}), shard: null }, "prod")).toBe(plan);
   });
 
   it("covers every host once, whichever stack asks", () => {
     const plan = fleet(HOSTS);
     const parts = Object.keys(THREE).map((stack) =>
-      partOf(plan, settings(THREE, stack === "prod" ? null : "prod"), stack),
+      shardPlanOf(plan, settings(THREE, stack === "prod" ? null : "prod"), stack),
     );
     const names = parts.flatMap(({ hosts }) => [...hosts.keys()]);
     expect(names.sort()).toEqual([...plan.hosts.keys()].sort());
@@ -104,13 +104,13 @@ describe("partOf", () => {
 
 describe("the report on a division", () => {
   it("counts every stack's hosts, also of a stack without any", () => {
-    const { part, ...told } = divisionOf(
+    const { shardPlan, ...told } = divisionOf(
       fleet(["gpu-1"]),
       settings({ a: ["gpu-*"], b: ["x"] }),
       "prod",
     );
     expect(told).toEqual({ stack: "prod", voters: "prod", stacks: { a: 1, b: 0, prod: 2 } });
-    expect([...part.hosts.keys()]).toEqual(["v1", "v2"]);
+    expect([...shardPlan.hosts.keys()]).toEqual(["v1", "v2"]);
   });
 
   it("names patterns that match no host, and a stack that is not in the table", () => {

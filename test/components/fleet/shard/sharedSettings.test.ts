@@ -1,4 +1,4 @@
-import { readPartSettings } from "../../../../components/fleet/shard/sharedSettings";
+import { readShardSettings } from "../../../../components/fleet/shard/sharedSettings";
 import {
   readSettings,
   type SettingsSource,
@@ -26,7 +26,7 @@ const VOTERS = {
   inventoryCopy: "whole",
 };
 const part = (own: Readonly<Record<string, unknown>>, voters: object = VOTERS) =>
-  readPartSettings(source({ shard: { voters: "prod" }, ...own }), source({ ...voters }), "prod");
+  readShardSettings(source({ shard: { voters: "prod" }, ...own }), source({ ...voters }), "prod");
 
 describe("p2p:shard", () => {
   const read = (shard: unknown) => readSettings(source({ shard }));
@@ -53,7 +53,7 @@ describe("p2p:shard", () => {
   });
 });
 
-describe("readPartSettings", () => {
+describe("readShardSettings", () => {
   it("reads shared settings from the voters' stack, and keeps those of its own runs", () => {
     const { settings, mistakes, missing } = part({ maxParallel: "20", inventory: "other.yaml" });
     expect([mistakes, missing]).toEqual([[], []]);
@@ -84,7 +84,7 @@ describe("readPartSettings", () => {
   it("rejects a different value of a shared setting, and accepts the same or the default", () => {
     expect(part({ inventoryCopy: "whole", tailnet: TAILNET, firewall: "on" }).mistakes).toEqual([]);
     expect(part({ inventoryCopy: "none" }).mistakes).toEqual([
-      "p2p:inventoryCopy: is that of the stack prod, and another one here: remove it",
+      "p2p:inventoryCopy: differs from its value in the stack prod, which sets it for the whole fleet: remove it from this stack",
     ]);
   });
 

@@ -403,7 +403,7 @@ describe("probeHost, keys", () => {
     });
     expect(await probe(sshTo("127.1.3.1", server.port, "ssh-ed25519 AAAA"))).toEqual({
       class: "untrusted",
-      reason: "ssh_host_key is no public key; to see it and record it: npx fleet trust gpu-1",
+      reason: "ssh_host_key is not a public key; to see it and record it: npx fleet trust gpu-1",
     });
     expect(server.accepted()).toBe(0);
   });
@@ -458,7 +458,7 @@ describe("probeHost, keys", () => {
         rounds: 1,
       }).private,
     ],
-    ["it is no private key that can be read", "noise", "planted-noise\n"],
+    ["it is not a readable private key", "noise", "planted-noise\n"],
     ["it is a public key", "public", operator.public],
   ])("reports an invalid key before it connects: %s", async (why, name, content) => {
     const server = await keep(startRaw("127.1.3.6", () => undefined));

@@ -3,7 +3,7 @@
 import { BlockList } from "node:net";
 import fc from "fast-check";
 import { findLosses } from "../../../../components/tailnet/access/losses";
-import { Policy } from "../../../../components/tailnet/access/policy";
+import { TailnetPolicy } from "../../../../components/tailnet/access/policy";
 import { TailnetLoopback } from "../../../lab/tailnet/loopback";
 
 /** The first user is an admin, which only the control server knows. */
@@ -176,7 +176,11 @@ it("misses no loss, invents none, and is in doubt only about roles", async () =>
 
     const changed = new Map(retagged.map((peer) => [peer.name, peer]));
     const losses = findLosses(
-      { before: new Policy(before, "before"), after: new Policy(after, "after"), changed },
+      {
+        before: new TailnetPolicy(before, "before"),
+        after: new TailnetPolicy(after, "after"),
+        changed,
+      },
       peers,
     );
     const [certain = [], doubtful = []] = [false, true].map((hasDoubt) =>

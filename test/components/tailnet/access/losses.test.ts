@@ -1,7 +1,7 @@
 /** The parts of a policy that the lab's control server lacks, and the wording of losses. */
 
 import { findLosses } from "../../../../components/tailnet/access/losses";
-import { Policy } from "../../../../components/tailnet/access/policy";
+import { TailnetPolicy } from "../../../../components/tailnet/access/policy";
 import { INTERNET, type Peer, subnetPeer } from "../../../../components/tailnet/access/selectors";
 import { lossLine } from "../../../../components/tailnet/access/text";
 
@@ -14,7 +14,7 @@ const PEERS: Peer[] = [
 
 function lines(before: object, after: object): string[] {
   const policyOf = (policy: object) =>
-    new Policy(JSON.stringify({ grants: [], ...policy }), "policy");
+    new TailnetPolicy(JSON.stringify({ grants: [], ...policy }), "policy");
   return findLosses(
     { before: policyOf(before), after: policyOf(after), changed: new Map() },
     PEERS,
@@ -104,8 +104,8 @@ it("takes three lines for the tagging of 500 devices", () => {
   const grants = [...grant().grants, { src: nodes, dst: nodes, ip: ["tcp:8779"] }];
   const changed = new Map(peers.slice(1).map((peer) => [peer.name, { ...peer, tags: ["tag:db"] }]));
   const change = {
-    before: new Policy("{}", "before"),
-    after: new Policy(JSON.stringify({ grants }), "after"),
+    before: new TailnetPolicy("{}", "before"),
+    after: new TailnetPolicy(JSON.stringify({ grants }), "after"),
     changed,
   };
   const all = "h100, h101, h102, h103, h104 and 495 more";

@@ -4,12 +4,12 @@ import { join } from "node:path";
 import { policyDecision } from "../../../../components/tailnet/resources/policy";
 import { type FleetPlan, type HostPlan } from "../../../../hosts/plan/types";
 import { type TailnetSettings } from "../../../../components/fleet/settings/features/tailnet";
-import { type Survey } from "../../../../components/tailnet/survey";
+import { type TailnetSurvey } from "../../../../components/tailnet/survey";
 import { NO_TAILNET_STATE } from "../../../../components/fleet/state/tailnet";
 import { fleetOf, OPTIONS } from "../plan";
 
 const LIVE = `{"grants": []}`;
-const SURVEY: Survey = {
+const SURVEY: TailnetSurvey = {
   policy: { value: LIVE },
   devices: { value: [] },
   keys: { value: true },

@@ -10,7 +10,7 @@ import { type TailnetSettings } from "../../../../components/fleet/settings/feat
 import { type WantedKey } from "../../../../components/tailnet/classKeys";
 import { NO_TAILNET_STATE, type TailnetState } from "../../../../components/fleet/state/tailnet";
 import { keyDescription, stamped } from "../../../../components/tailnet/plannedKeys";
-import { type Survey } from "../../../../components/tailnet/survey";
+import { type TailnetSurvey } from "../../../../components/tailnet/survey";
 
 const NOW = "2026-11-22T07:00:00.000Z";
 const MEMORY = { foreign: "f", base: null };
@@ -196,7 +196,7 @@ describe("wantedKeys", () => {
   const settings = { classes } as unknown as TailnetSettings;
   const known = { class: "vast-nodes", generation: "2026-11-20", id: "k1", expires: null };
   const previous: TailnetState = { ...NO_TAILNET_STATE, classKeys: [known] };
-  const named = (goneKeys: Survey["goneKeys"], canBeMade: boolean, memory = previous) =>
+  const named = (goneKeys: TailnetSurvey["goneKeys"], canBeMade: boolean, memory = previous) =>
     wantedKeys(
       { plan: {}, settings, previous: memory, now: NOW },
       { goneKeys },
