@@ -1,7 +1,8 @@
 /** Like a real run, a test loads the parts of Pulumi's SDK that the program does not use only when it asks for them. */
 const { LATE_MODULES, whenAsked } = require("../bin/runtime/lateModules.js");
 
-for (const name of LATE_MODULES) {
+// jest maps stack traces itself.
+for (const name of [...LATE_MODULES, "source-map-support/register"]) {
   try {
     jest.doMock(name, () => whenAsked(() => jest.requireActual(name)));
   } catch (error) {

@@ -51,8 +51,6 @@ const LATE_MODULES = [
   // These two serialize functions. Only the SDK versions for Node 20 have the second.
   "@pulumi/pulumi/typescript-shim.js",
   "@npmcli/arborist",
-  // This reads the SDK's source maps for every stack trace. Node maps this program's own files.
-  "source-map-support/register",
 ];
 
 /** @param from a file beside which the SDK is installed */
@@ -60,4 +58,4 @@ function loadSdkLate(from) {
   for (const name of LATE_MODULES) loadLate(from, name);
 }
 
-module.exports = { LATE_MODULES, loadSdkLate, whenAsked };
+module.exports = { LATE_MODULES, loadLate, loadSdkLate, whenAsked };

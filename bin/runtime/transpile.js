@@ -7,7 +7,7 @@ const fs = require("node:fs");
 const path = require("node:path");
 require("./directLoopback.js");
 const { cacheFolder } = require("./cacheFolder.js");
-const { loadSdkLate } = require("./lateModules.js");
+const { loadLate, loadSdkLate } = require("./lateModules.js");
 const { skipRecords } = require("./sdkRecords.js");
 const { hideLongOutputs } = require("./stackOptions.js");
 
@@ -58,6 +58,8 @@ require.extensions[".ts"] = (module, file) => {
   module._compile(compiled(file), file);
 };
 
+// This library would replace Node's stack traces, and cannot find the source maps of the code above.
+loadLate(__filename, "source-map-support/register");
 loadSdkLate(__filename);
 hideLongOutputs(__filename);
 skipRecords(__filename);
