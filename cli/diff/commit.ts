@@ -1,6 +1,7 @@
 /** Reads files of a commit without checking it out, so that no hook, filter or download runs. */
 
 import { spawnSync } from "node:child_process";
+import { realpathSync } from "node:fs";
 import { relative, resolve } from "node:path";
 import { decodeInventory } from "../../hosts/encoding";
 import { UsageError } from "../usageError";
@@ -17,6 +18,12 @@ export const git = (...args: string[]): string | undefined => gitBytes(args)?.to
 /** Returns the ID of a commit that this clone has, or undefined. */
 export const findCommit = (ref: string): string | undefined =>
   ref.startsWith("-") ? undefined : git("rev-parse", "--verify", "--quiet", `${ref}^{commit}`);
+
+/** Returns false for a file that git ignores, or that is outside the working tree, also behind a link. */
+export const isInRepository = (path: string): boolean =>
+  Boolean(
+    git("--literal-pathspecs", "ls-files", "-co", "--exclude-standard", "--", realpathSync(path)),
+  );
 
 export class Commit {
   readonly id: string;

@@ -1,7 +1,7 @@
 /** Declares the fleet from a commit and from the working tree, and prints the difference. */
 
 import { Console } from "node:console";
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname, join, relative } from "node:path";
 import { PassThrough } from "node:stream";
@@ -18,7 +18,7 @@ import { stackForPulumi } from "../stack/choice";
 import { readSealedFiles } from "../stack/files";
 import { printJson, safeLine, tableWidth } from "../terminal";
 import { UsageError } from "../usageError";
-import { Commit } from "./commit";
+import { Commit, isInRepository } from "./commit";
 import { placeholderFor, withoutPlaceholders } from "./secrets";
 import { settingEntries, type Side } from "./settings";
 import { sourcesOf, type StackSources } from "./sources";
@@ -72,12 +72,22 @@ async function compare(
     if (text === undefined) uncommitted.add(relative(".", path));
     return text ?? readInventory(path);
   };
+  // A pull request could otherwise print any JSON file of this machine, by naming it as its base policy.
+  const readPolicy = (path: string): string => {
+    if (!existsSync(path) || isInRepository(path)) return readInventory(path);
+    uncommitted.add(relative(".", path));
+    return "{}";
+  };
+  const readCommittedPolicy = (path: string): string =>
+    commit.read(path)[0] ?? (existsSync(path) && isInRepository(path) ? readCommitted(path) : "{}");
   const { file } = readSealedFiles(stack, readInventory, placeholderFor);
   const isNew = commit.read(file)[0] === undefined;
-  const before = isNew ? undefined : await sideOf(base, () => sourcesOf(stack, readCommitted));
+  const before = isNew
+    ? undefined
+    : await sideOf(base, () => sourcesOf(stack, readCommitted, readCommittedPolicy));
   const after = await sideOf(
     "the working tree",
-    () => sourcesOf(stack, readInventory),
+    () => sourcesOf(stack, readInventory, readPolicy),
     before?.declared,
   );
   const plan = comparePlans(before?.declared, after.declared);
@@ -95,6 +105,11 @@ async function compare(
       `${base} does not have ${[...uncommitted].join(", ")}, so changes there are not shown.`,
     program.length > 0 &&
       `the program or the version of its packages differs in ${hostList(program, 4)}. Both sides are read with the installed p2p-fleet, so only a preview shows what that changes.`,
+    before?.declared.settings.identity === "both" &&
+      !before.sources.settings.get("identity") &&
+      `p2p:identity is not set at ${base}, and is assumed to be both there.`,
+    after.declared.settings.limit.length > 0 &&
+      "hosts outside p2p:limit are shown too, although up leaves them out.",
     after.sources.hasEnvironment && "settings from ESC environments are not read.",
     after.declared.settings.shard !== null &&
       "the hosts of the fleet's other stacks are shown with their --stack.",

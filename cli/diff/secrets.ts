@@ -6,6 +6,7 @@ import { ADDRESS_SETTINGS } from "../../components/host/urlCredentials";
 /** A placeholder has 32 hexadecimal digits, which fits every random secret and Cloudflare's IDs. */
 const PREFIX = "5ec2e70f";
 const WITH_PLACEHOLDER = new RegExp(`[^\\s+,;"-]*${PREFIX}[0-9a-f]{24}[^\\s,;"]*`, "g");
+const ENCRYPTED_ZONE = new RegExp(`"zone": ?"${PREFIX}[0-9a-f]{24}`);
 const WHOLE = new RegExp(`^${PREFIX}[0-9a-f]{24}$`);
 
 export const placeholderFor = (ciphertext: string): string =>
@@ -20,12 +21,13 @@ const BROKER_SCHEMES: Readonly<Record<string, string>> = {
   rabbitmq: "amqps",
 };
 
-/** Gives a setting that is encrypted as a whole the form that the program expects of it. */
+/** Gives an encrypted value the form that the program expects of it. */
 export function inExpectedForm(
   name: string,
   text: string,
   all: ReadonlyMap<string, string>,
 ): string {
+  if (name === "cloudflare") return text.replace(ENCRYPTED_ZONE, "$&.invalid");
   if (!WHOLE.test(text)) return text;
   if (name === "secretEnv") return JSON.stringify({ ENCRYPTED: text });
   if (name === "proxyLogins") return `http://user:${text}@proxy.invalid:3128`;

@@ -28,8 +28,12 @@ export function parsed(text: string | undefined): unknown {
 const sorted = (text: string): string =>
   typeof parsed(text) === "object" ? canonicalJson(parsed(text)) : text;
 
-/** @param read returns the text of a file, by its path from the working folder */
-export function sourcesOf(stack: string, read: (path: string) => string): StackSources {
+/** Both functions return the text of a file, by its path from the working folder. */
+export function sourcesOf(
+  stack: string,
+  read: Sources["read"],
+  readPolicy: Sources["read"],
+): StackSources {
   const own = readSealedFiles(stack, read, placeholderFor);
   const shard = (name: string) => (name === "shard" ? own.values.get(name) : undefined);
   const votersStack = readSettings({ names: [], get: shard }).settings.shard?.voters ?? undefined;
@@ -44,6 +48,7 @@ export function sourcesOf(stack: string, read: (path: string) => string): StackS
   const names = hasEnvironment ? withAssumedSecrets(values) : [...values.keys()];
   const textOf = (name: string): string =>
     sorted(inExpectedForm(name, values.get(name) ?? placeholderFor(name), values));
+  const located = (path: string): string => (isAbsolute(path) ? path : join(own.folder, path));
   return {
     stack: basename(stack),
     settings: new Map(names.map((name) => [name, textOf(name)])),
@@ -51,6 +56,7 @@ export function sourcesOf(stack: string, read: (path: string) => string): StackS
     votersStack,
     others: own.others,
     hasEnvironment,
-    read: (path) => read(isAbsolute(path) ? path : join(own.folder, path)),
+    read: (path) => read(located(path)),
+    readPolicy: (path) => readPolicy(located(path)),
   };
 }

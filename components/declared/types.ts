@@ -12,6 +12,8 @@ export interface Sources {
   readonly settings: ReadonlyMap<string, string>;
   /** The names of the settings that have an encrypted value. */
   readonly encrypted: readonly string[];
+  /** Reads the base policy, whose entries the difference shows. @default read */
+  readonly readPolicy?: (path: string) => string;
   /** The stack with the voters, if that is another one. */
   readonly votersStack?: string;
   /** Returns the text of a file that a setting names. */

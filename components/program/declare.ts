@@ -69,7 +69,7 @@ export const declare: Declare = async (sources, last) => {
       ]),
     ),
     objects: {
-      ...(sources.votersStack ? {} : tailnetObjects(start, sources.read)),
+      ...(sources.votersStack ? {} : tailnetObjects(start, sources.readPolicy ?? sources.read)),
       ...tunnelObjects(start),
     },
     peers: outputs.peers,
@@ -97,7 +97,10 @@ function startOf(
     directory: ".",
   });
   const origin = { ...given.origin, inventoryText: read(given.inventory) };
-  const config = { ...given, origin, scope: { ...TOP_LEVEL, lastOutputs } };
+  // Only the state knows the mode of a fleet with both secrets and no setting. Most such fleets are migrating.
+  const isMigrating = given.fleetSecret && given.identitySecret && !("hosts" in lastOutputs);
+  const identity = given.identity ?? (isMigrating ? "both" : null);
+  const config = { ...given, identity, origin, scope: { ...TOP_LEVEL, lastOutputs } };
   const planned = planInventory(config);
   const shard = config.shard && { ...config.shard, voters: votersStack ?? null };
   return {

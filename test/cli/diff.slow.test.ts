@@ -1,7 +1,15 @@
 /** `fleet diff` and `fleet ci check` in a repository, without a state, a passphrase or the Pulumi CLI. */
 
 import { execFileSync, spawnSync } from "node:child_process";
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stringify } from "yaml";
@@ -212,4 +220,31 @@ it.each([
   };
   expect(fleet(["ci", "check", "--stack", "prod"], env, join(clone, "fleet")).status).toBe(0);
   expect(readFileSync(env.GITHUB_STEP_SUMMARY, "utf8")).toMatch(expected);
+});
+
+it.each([".git/credentials.json", "ignored.json", "link.json"])(
+  "does not print %s as a base policy",
+  (name) => {
+    for (const file of [".git/credentials.json", "ignored.json"])
+      write(`../${file}`, '{"accounts": ["planted"]}');
+    write("../.gitignore", "ignored.json\n");
+    symlinkSync("ignored.json", join(repository, "link.json"));
+    writeSettings({
+      "p2p:tailnet": { version: "1.102.2", sha256, policy: { base: `../${name}` } },
+    });
+    const text = diff("--details").join("\n");
+    expect(text).not.toContain("planted");
+    expect(text).toContain(`${name}, so changes there are not shown`);
+  },
+);
+
+it("shows the port that opens when a migrating fleet requires identities, also with an encrypted zone", () => {
+  const older = {
+    "p2p:fleetSecret": { secure: "v1:fleet" },
+    "p2p:cloudflare": { ...SETTINGS["p2p:cloudflare"], zone: { secure: "v1:zone" } },
+  };
+  writeSettings(older);
+  git("commit", "-am", "Keep the fleet's secret");
+  writeSettings({ ...older, "p2p:identity": "required" });
+  expect(diff().join("\n")).toMatch(/firewall.*\+tcp:8779[^]*assumed to be both/);
 });
