@@ -107,5 +107,7 @@ describe("nodes that miss the leader", () => {
     expect((await small.up()).recap.light).toBe("yellow");
     cut(small, { h2: 90, h3: 90, w1: 90, w2: 90 });
     expect((await small.up()).recap.light).toBe("red");
+    for (const name of ["w1", "w2"]) small.hosts.faults.set(name, "off");
+    expect((await small.up()).said).not.toContain("is cut off");
   });
 });

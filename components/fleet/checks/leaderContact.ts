@@ -5,6 +5,7 @@ import { describeAge } from "../../age";
 import { condition } from "../conditions/catalogue";
 import { hostList } from "../report/hostList";
 import { type Seen } from "./judge";
+import { quorumOf } from "../../../hosts/plan/voters";
 
 export const LEADER_CUT_OFF = condition({
   code: "leader-cut-off",
@@ -36,7 +37,11 @@ export interface LostContact {
 
 /** Returns undefined if no node is known to have lost the leader. A host without a record counts for neither side. */
 export function findLostContact(
-  { coordinator: leader, voters }: Pick<FleetPlan, "coordinator" | "voters">,
+  {
+    coordinator: leader,
+    voters,
+    hosts: planned,
+  }: Pick<FleetPlan, "coordinator" | "voters" | "hosts">,
   seen: Seen,
 ): LostContact | undefined {
   if (leader === null) return undefined;
@@ -51,13 +56,16 @@ export function findLostContact(
   const hosts = lost.map(({ host }) => host).sort();
   const witnesses = voters.effective.filter((voter) => voter !== leader);
   const votes = witnesses.filter((voter) => hosts.includes(voter)).length;
-  // Beside the leader, there may be too few voters for a majority. Then all nodes have to agree, and at least two.
+  // Beside the leader, there may be too few voters for a majority. Then all nodes that answer have to agree,
+  // and they have to be a majority of the fleet.
+  const nodes = [...planned.values()].filter(({ action }) => action === "deploy");
   const isUnanimous = votes === witnesses.length && lost.length === records.length;
   return {
     leader,
     hosts,
     seconds: Math.min(...lost.map(({ seconds }) => seconds)),
-    isLeaderCutOff: votes >= voters.quorum || (isUnanimous && lost.length > 1),
+    isLeaderCutOff:
+      votes >= voters.quorum || (isUnanimous && lost.length >= quorumOf(nodes.length)),
   };
 }
 

@@ -120,6 +120,8 @@ export async function exampleStack(
     const { acl } = resources["tailnet-policy"].inputs;
     await fetch(`${config["tailscale:baseUrl"]}/api/v2/tailnet/-/acl`, {
       method: "POST",
+      // On a busy machine, the server may close an idle connection just as it is used again.
+      headers: { connection: "close" },
       body: acl,
     });
     return { resources, outputs };
