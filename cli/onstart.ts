@@ -18,6 +18,8 @@ import { readStackConfig, settingsIn, type StackConfig } from "./stack/config";
 import { EXPORT_ADVICE, readFleetOutputs } from "./stack/fleetOutputs";
 import { NETWORK } from "./stack/mistakes";
 import { UsageError } from "./usageError";
+import { linesOfFleet } from "../components/identity/keys";
+import { type FleetId } from "../hosts/plan/fleetId";
 
 const IDENTITY_SECRET = "p2p:identitySecret";
 
@@ -50,7 +52,14 @@ export function startScript(options: OnstartOptions): string {
   const login = mirrorVariable(settings);
   const download = { mirror, isMirrorPrivate: Object.keys(login).length > 0 };
   const keys = isWhole
-    ? { ...briefVariables(provider, options.stack, keySecret(config, hasIdentities)), ...login }
+    ? {
+        ...briefVariables(
+          provider,
+          options.stack,
+          keySecret(config, hasIdentities, settings.fleetId),
+        ),
+        ...login,
+      }
     : {};
   return renderStartScript(
     provider,
@@ -132,10 +141,14 @@ function joinClient(stack: string | undefined): string {
 }
 
 /** Returns the secret that start keys are derived from. */
-function keySecret(config: StackConfig, hasIdentities: boolean): string | undefined {
-  return hasIdentities
-    ? joinSecretOf(config.get(IDENTITY_SECRET) ?? "")
-    : config.get("p2p:fleetSecret");
+function keySecret(
+  config: StackConfig,
+  hasIdentities: boolean,
+  fleetId: FleetId,
+): string | undefined {
+  if (!hasIdentities) return config.get("p2p:fleetSecret");
+  const [first = ""] = linesOfFleet(config.get(IDENTITY_SECRET) ?? "", fleetId);
+  return joinSecretOf(first);
 }
 
 function briefVariables(

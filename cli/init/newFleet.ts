@@ -1,7 +1,7 @@
 /** Decides whether a new stack is the project's first fleet, or one beside it. */
 
-import { existsSync, readdirSync } from "node:fs";
-import { basename } from "node:path";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { basename, join } from "node:path";
 import { sha256 } from "../../components/host/digest";
 import { FLEET_ID } from "../../hosts/plan/fleetId";
 import { DEFAULT_INVENTORY } from "../inventoryFile";
@@ -13,12 +13,26 @@ export interface NewFleet {
 }
 
 /** A further stack gets an ID and an inventory of its own, so that it cannot change the hosts of the first. */
-export function newFleet(folder: string, stack: string): NewFleet {
+export function newFleet(folder: string, stack: string, isTakeover = false): NewFleet {
   const name = basename(stack);
-  const entries = existsSync(folder) ? readdirSync(folder) : [];
-  const stacks = entries.flatMap((entry) => /^Pulumi\.(.+)\.yaml$/.exec(entry)?.[1] ?? []);
-  if (stacks.length === 0 || stacks.includes(name)) return { inventoryFile: DEFAULT_INVENTORY };
-  return { inventoryFile: DEFAULT_INVENTORY.replace(/yaml$/, `${name}.yaml`), fleetId: idOf(name) };
+  const first = { inventoryFile: DEFAULT_INVENTORY };
+  const further = {
+    inventoryFile: DEFAULT_INVENTORY.replace(/yaml$/, `${name}.yaml`),
+    fleetId: idOf(name),
+  };
+  const files = existsSync(folder) ? readdirSync(folder) : [];
+  const mentions = (file: string, text: string): boolean =>
+    readFileSync(join(folder, file), "utf8").includes(text);
+  const stackFile = `Pulumi.${name}.yaml`;
+  if (files.includes(stackFile))
+    return mentions(stackFile, further.inventoryFile) && mentions(stackFile, "p2p:fleetId")
+      ? further
+      : first;
+  // A takeover is for the hosts of an inventory that exists.
+  if (isTakeover && !files.includes(further.inventoryFile)) return first;
+  return files.some((file) => /^Pulumi\..+\.yaml$/.test(file) && mentions(file, "p2p:"))
+    ? further
+    : first;
 }
 
 /** A name that is no valid ID gets a digest, so that two stacks never have the same one. */

@@ -63,7 +63,7 @@ export async function runInit(given: string, options: InitOptions): Promise<void
       "this is p2p-fleet itself",
       "name a folder for your own: npx fleet init FOLDER",
     );
-  const fleet = newFleet(folder, stack);
+  const fleet = newFleet(folder, stack, options.takeover);
   const { inventoryFile } = fleet;
   checkOptions(folder, inventoryFile, options);
   const hosts = await firstHosts(folder, inventoryFile, options);
@@ -158,11 +158,7 @@ function checkOptions(folder: string, inventoryFile: string, options: InitOption
   const { stack, hosts, path, repository, takeover } = options;
   checkStackName(folder, stack);
   const isNewProject = !existsSync(join(folder, "Pulumi.yaml"));
-  if (
-    takeover &&
-    (isNewProject || inventoryFile !== DEFAULT_INVENTORY) &&
-    !existsSync(join(folder, inventoryFile))
-  )
+  if (takeover && isNewProject && !existsSync(join(folder, inventoryFile)))
     throw new UsageError(
       "--takeover needs the running fleet's inventory",
       `copy your ${inventoryFile} into the folder first`,

@@ -23,6 +23,7 @@ import { type OperateOptions } from "./options";
 import { type HostResult, tell } from "./results";
 import { withProbedLockedMacs } from "../../components/host/sudoPassword";
 import { refuseSelfManaged, tellLeftOut } from "../selfManaged";
+import { ownProbes } from "../../components/fleet/membership/owner";
 
 const STAGE_MILLISECONDS = 60_000;
 const BATCH_MILLISECONDS = 100;
@@ -101,7 +102,8 @@ export class HostSelection {
     const options = { parallel: probeParallel, longest: probeSeconds * 1000, onResult };
     const { probes, corrected } = await probeHosts(hosts, requestOf, options);
     for (const host of corrected) this.corrected.set(host.name, host);
-    return probes;
+    // Without a stack, the fleet's ID is unknown.
+    return this.stack === undefined ? probes : ownProbes(probes, this.plan.fleetId);
   }
 
   /** Probes one host. Calls at about the same time share one probe, and with it the limits on dials and gateways. */

@@ -1,6 +1,7 @@
 /** Ed25519 keys that are derived from `p2p:identitySecret`, so that every run has the same ones and none is stored. */
 
 import { createPrivateKey, hkdfSync, type KeyObject } from "node:crypto";
+import { type FleetId } from "../../hosts/plan/fleetId";
 
 /** An Ed25519 key in PKCS #8 (RFC 8410), before its 32 bytes. */
 const PKCS8_PREFIX = Buffer.from("302e020100300506032b657004220420", "hex");
@@ -14,6 +15,13 @@ const MIN_SECRET_LENGTH = 32;
 export function secretLines(text: string): string[] {
   const lines = text.split("\n").map((line) => line.trim());
   return [...new Set(lines.filter((line) => line !== ""))];
+}
+
+/** Returns the lines from which one fleet derives its keys. Fleets with different IDs share none, even if their setting is equal. */
+export function linesOfFleet(text: string, fleetId: FleetId): string[] {
+  return secretLines(text).map((line) =>
+    fleetId === undefined ? line : deriveBytes(line, "fleet", fleetId).toString("hex"),
+  );
 }
 
 /** Returns why the secret cannot be used, without quoting it. */

@@ -235,3 +235,18 @@ export async function provesOwnership(
   );
   return found !== undefined && own.includes(found);
 }
+
+/** Returns the DNS name under which another fleet has published this tunnel, if one has. */
+export function nameInOtherFleet(
+  tunnel: string | null,
+  { records }: CloudflareSurvey,
+  secret: string,
+): string | undefined {
+  if (tunnel === null) return undefined;
+  return records.find(
+    ({ name, content, comment }) =>
+      content?.startsWith(`${tunnel}.`) &&
+      comment?.startsWith("p2p-fleet ") &&
+      comment !== recordComment(secret, name),
+  )?.name;
+}

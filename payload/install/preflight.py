@@ -50,6 +50,14 @@ def check_format(folder: NodeFolder) -> None:
         )
 
 
+def installed_fleet_id() -> object:
+    try:
+        with open(STATE, encoding="utf-8") as stream:
+            return json.load(stream)["fleetId"]
+    except (OSError, ValueError, LookupError, TypeError):
+        return None
+
+
 def check_identity(folder: NodeFolder) -> None:
     try:
         with open(NODE_ID, encoding="utf-8") as stream:
@@ -60,6 +68,11 @@ def check_identity(folder: NodeFolder) -> None:
         raise InstallError(
             f"this machine is the node {installed}, but the folder is for {folder.node};"
             " to replace that node, run install.sh --uninstall first"
+        )
+    if installed_fleet_id() != folder.prepare.get("fleetId") and os.path.exists(INSTALLED):
+        raise InstallError(
+            f"this machine is the node {installed} of a fleet with another p2p:fleetId;"
+            " to take it from there, run install.sh --uninstall first"
         )
 
 

@@ -40,6 +40,19 @@ describe("fleet init", () => {
   const init = (...args: string[]) => fleet(["init", ...args], "", folder);
   const read = (path: string) => readFileSync(join(folder, path), "utf8");
 
+  it("gives a stack beside another fleet an ID and an inventory, unless it takes the first one over", () => {
+    writeFileSync(join(folder, "Pulumi.dev.yaml"), "config: { other:region: north }\n");
+    init("--yes");
+    init("--yes", "--stack", "staging");
+    expect(parse(read("Pulumi.staging.yaml")).config).toMatchObject({
+      "p2p:fleetId": "staging",
+      "p2p:inventory": "distributed_hosts.staging.yaml",
+    });
+    expect(init("--yes", "--stack", "staging").stdout).toContain("distributed_hosts.staging.yaml");
+    expect(init("--yes", "--stack", "live", "--takeover").code).toBe(0);
+    expect(read("Pulumi.prod.yaml") + read("Pulumi.live.yaml")).not.toContain("fleetId");
+  });
+
   it("writes a project that passes fleet check, with every setting at its default", () => {
     const { code, stdout, stderr } = init("team", "--json");
     expect({ code, stderr }).toEqual({ code: 0, stderr: "" });

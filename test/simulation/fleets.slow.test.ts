@@ -9,6 +9,7 @@ import { join } from "node:path";
 import { SimulatedHosts } from "../../lab/simulation/hosts";
 import { DEFAULT_POLICY } from "./ownTailnet";
 import { type SimulatedRun, SimulatedStack, withoutWaiting } from "./stack";
+import { type FleetOutputs } from "../../components/fleet/resources/outputs";
 
 withoutWaiting();
 
@@ -108,6 +109,32 @@ describe("a fleet with an ID", () => {
     await up(prod);
     rmSync(folder, { recursive: true });
     expect([policy.includes("printer"), linesOfStaging()]).toEqual([true, before]);
+  });
+
+  it("ignores a copy of the settings that hold for the whole tailnet", async () => {
+    const tailnet = {
+      ...TAILNET,
+      dns: {},
+      policy: { base: "unread.hujson", existing: "overwrite" },
+    };
+    const { recap, said, registered } = await up(
+      stackOf({ h1: "vultr" }, { fleetId: "staging", tailnet }),
+    );
+    expect(said).toMatch(/policy.base is ignored.*dns is ignored/);
+    expect([recap.light, registered.some(({ type }) => /Dns/.test(type))]).toEqual([
+      "green",
+      false,
+    ]);
+  });
+
+  it("has its own root of certificates, also with a copy of the secret", async () => {
+    const settings = { identitySecret: "i".repeat(40) };
+    const first = await stackOf({ h1: "vultr" }, { ...settings, fleetId: "one" }).up();
+    const second = await stackOf({ h1: "vultr" }, { ...settings, fleetId: "two" }).up();
+    const roots = [first, second].flatMap(
+      ({ outputs }) => (outputs as FleetOutputs).identity?.roots,
+    );
+    expect(new Set(roots).size).toBe(2);
   });
 
   it.each(["present", "absent"])("holds the other one's hosts with p2p:state %s", async (state) => {

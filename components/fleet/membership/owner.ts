@@ -7,7 +7,7 @@ import { ALLOW_CUT_OFF, CLAIM_HOSTS } from "../overrides";
 import { type LastHost, wasDeployed } from "./dropped";
 
 /** Drops the facts of another fleet's host, so that no decision takes its daemon, device or tunnel for this fleet's. */
-export function asOwnHost(probe: ProbeResult, fleetId: FleetId): ProbeResult {
+function asOwnHost(probe: ProbeResult, fleetId: FleetId): ProbeResult {
   if (!("facts" in probe) || !probe.facts?.elevated) return probe;
   const owner = probe.facts.fleetId ?? undefined;
   const isFree = owner === undefined && probe.facts.release.current === null;
@@ -15,6 +15,12 @@ export function asOwnHost(probe: ProbeResult, fleetId: FleetId): ProbeResult {
   const reason = `it belongs to ${describeFleet(owner)}; ${CLAIM_HOSTS}=true takes it from there`;
   return { ...probe, class: "degraded", facts: null, hasOtherOwner: true, reason };
 }
+
+export const ownProbes = (
+  probes: ReadonlyMap<string, ProbeResult>,
+  fleetId: FleetId,
+): Map<string, ProbeResult> =>
+  new Map([...probes].map(([name, probe]) => [name, asOwnHost(probe, fleetId)]));
 
 /** Returns true until a run has deployed a host, so that a first run which has failed or was held does not count. */
 export const isFirstRun = (hosts: Readonly<Record<string, LastHost>>): boolean =>

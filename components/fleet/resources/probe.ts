@@ -17,7 +17,7 @@ import { type TaskResult } from "./task";
 import { withPython } from "./withoutPython";
 import { correctedGoal, type HostGoal, type GoalOptions } from "./goals";
 import { CLAIM_HOSTS, isSet } from "../overrides";
-import { asOwnHost } from "../membership/owner";
+import { ownProbes } from "../membership/owner";
 
 async function probe(
   goals: readonly HostGoal[],
@@ -28,8 +28,7 @@ async function probe(
     goals.map((goal) => goal.target),
     { parallel: probeParallel, longest: probeSeconds * 1000, onResult },
   );
-  if (isSet(CLAIM_HOSTS)) return probes;
-  return new Map([...probes].map(([name, one]) => [name, asOwnHost(one, fleetId)]));
+  return isSet(CLAIM_HOSTS) ? probes : ownProbes(probes, fleetId);
 }
 
 /** Probes the hosts, and corrects the goal of each whose service manager or network differs from the inventory's. */

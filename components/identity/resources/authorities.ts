@@ -6,7 +6,7 @@ import { type RunStart } from "../../fleet/resources/feature";
 import { textOf } from "../../fleet/resources/secretText";
 import { wasDeployed } from "../../fleet/membership/dropped";
 import { type Authority, authorityOf } from "../certificates";
-import { secretLines, whyUnusableSecret } from "../keys";
+import { linesOfFleet, whyUnusableSecret } from "../keys";
 import { type ActiveMode } from "../../fleet/state/identity";
 import { decideMode } from "../mode";
 import { warn } from "../../fleet/plan/resources/previewLog";
@@ -48,7 +48,7 @@ async function open({ config, previous }: Start): Promise<Authorities | { readon
   const why = whyUnusableSecret(text, fleetSecret && (await textOf(fleetSecret)));
   if (why !== undefined)
     throw new ConfigError(`p2p:identitySecret: ${why}. Make one with openssl rand -hex 32`);
-  const [first = "", ...others] = secretLines(text);
+  const [first = "", ...others] = linesOfFleet(text, config.fleetId);
   const authorities = await Promise.all([authorityOf(first), ...others.map(authorityOf)]);
   return { mode: decision.mode, authorities };
 }

@@ -42,6 +42,7 @@ import { deployedHosts } from "../tags";
 import { reviewChanges } from "./review";
 import { TeamDevices } from "./teamDevices";
 import { guardFirstTailnetRun } from "./firstRun";
+import { withoutTailnetWideSettings } from "./secondFleet";
 
 /** Outputs besides those of the hosts. */
 export interface TailnetOutputs {
@@ -80,10 +81,11 @@ export class TailnetRun {
     const api = await tailnetApi(context.config);
     if (api === null) await checkMissingCredentials(context);
     // Without credentials nothing is registered, even if there were resources before.
-    const known = api === null ? { ...context, previous: NO_TAILNET_STATE } : context;
-    const asked = keysToCheck(known.previous.classKeys, new Date(context.now));
+    const given = api === null ? { ...context, previous: NO_TAILNET_STATE } : context;
+    const asked = keysToCheck(given.previous.classKeys, new Date(context.now));
     const ids = asked.map(({ id }) => id);
     const survey = await surveyTailnet(api, context.settings.dns !== null, ids);
+    const known = withoutTailnetWideSettings(given, survey);
     await guardFirstTailnetRun(start, known, survey);
     announceUnread(known, survey);
     const team = new TeamDevices(start, context.settings, survey);

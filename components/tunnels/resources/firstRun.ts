@@ -19,7 +19,8 @@ import { type TunnelsArgs } from "./types";
 export function guardFirstTunnelRun(args: TunnelsArgs, ownership: TunnelOwnership): void {
   const { previous, plan, settings, others } = args;
   const hasTunnels = Object.keys(previous?.tunnels ?? {}).length > 0;
-  if (hasTunnels || others !== undefined || isSet(ALLOW_CUT_OFF)) return;
+  const usesAccessOfVoters = others?.accessToken !== undefined;
+  if (hasTunnels || usesAccessOfVoters || isSet(ALLOW_CUT_OFF)) return;
   const expected = [
     entryHostname(settings),
     ...ownership.wanted().map(({ hostname }) => hostname),

@@ -13,6 +13,7 @@ import {
   zonesOf,
 } from "../stateEntries";
 import {
+  nameInOtherFleet,
   existing,
   foreignApplication,
   foreignRecord,
@@ -172,7 +173,7 @@ export class TunnelOwnership {
 
   /** Returns why the tunnel is not registered or, if it is in the state, registered unchanged. */
   async whyNot(wanted: WantedTunnel): Promise<string | undefined> {
-    const { api, settings, secret } = this.args;
+    const { api, plan, settings, secret } = this.args;
     const { survey, outage } = this;
     if (outage !== undefined) return outage;
     if (!survey || !api) return "it could not be checked";
@@ -192,6 +193,9 @@ export class TunnelOwnership {
       };
       const why = whyTaken(wanted, holders, survey);
       if (why !== undefined) return why;
+      const otherName = plan.fleetId && nameInOtherFleet(adoption.tunnel, survey, secret);
+      if (otherName)
+        return `the tunnel to adopt serves ${otherName} of another fleet, and is left alone: remove it from p2p:cloudflare.adopt or adoptEntry`;
       if (adoption.tunnel !== null)
         await checkAdoptableTunnel(api, accountId, survey, adoption.tunnel);
       if (adoption.record !== null) adoptableRecord(survey, adoption.record, hostname);

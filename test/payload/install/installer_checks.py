@@ -77,6 +77,13 @@ class Checks(unittest.TestCase):
         with mock.patch.multiple(preflight, NODE_ID=self.place / "id", INSTALLED=self.place):
             self.assertRaisesRegex(InstallError, "node h7", preflight.check_identity, self.folder)
 
+    def test_a_namesake_in_another_fleet_is_not_overwritten(self):
+        (self.place / "id").write_text(self.folder.node)
+        with mock.patch.multiple(preflight, NODE_ID=self.place / "id", INSTALLED=self.place):
+            preflight.check_identity(self.folder)
+            self.folder.prepare["fleetId"] = "staging"
+            self.assertRaisesRegex(InstallError, "fleetId", preflight.check_identity, self.folder)
+
     def test_a_newer_format_is_refused_unless_a_downgrade_is_allowed(self):
         own, state = self.folder.manifest["writtenBy"], self.place / "state.json"
         with mock.patch.object(preflight, "STATE", state):

@@ -792,6 +792,17 @@ describe("the first run of a stack with a running fleet's secret", () => {
     expect([...fake.made, ...fake.changes]).toEqual([]);
   });
 
+  it("does not adopt the other fleet's tunnel, if it has an ID and a copy of `adopt`", async () => {
+    fake.tunnels.push({ id: "t7", name, status: "healthy" });
+    const tunnels = await runThrough({
+      plan: { ...fleet(), fleetId: "staging" },
+      secret: secretOfFleet(SECRET, "staging"),
+      settings: { ...SETTINGS, adopt: { h1: { tunnel: "t7", record: null } } },
+    });
+    expect(tunnels.whyWaiting("h1")).toContain("serves prod-7.example.com of another fleet");
+    expect(fake.changes.join()).not.toContain("t7");
+  });
+
   it.each([
     ["the tunnel is a leftover", "down", {}],
     [
