@@ -115,7 +115,7 @@ export class Reader {
     this.report("yaml-syntax", startOf(node), message, `write ${quote(text)}, in quotes`);
   }
 
-  /** Returns how the daemon reads a scalar; undefined for texts in quotes or with a tag. */
+  /** Returns how the daemon reads a scalar; undefined for quoted or block text, a string tag, or an invalid tag. */
   private wordOf(node: Scalar, text: string): PlainWord | undefined {
     if (node.tag === undefined) return node.type === "PLAIN" ? readPlainWord(text) : undefined;
     if (node.tag === "!" || node.tag === `${TAG}str`) return undefined;

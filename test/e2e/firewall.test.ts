@@ -166,6 +166,17 @@ ip6tables -A INPUT -s 2001:db8::/32 -j DROP`,
       expect(await foreignRules(host)).toBe(foreign);
     });
 
+    it("opens one port of a relay to all, and closes it again", async () => {
+      const target = TARGETS[host][0];
+      const apply = async (spec: FirewallSpec) => {
+        await agent.run("prepare", wish(spec));
+        await disarm();
+        return openPorts(lab, null, target, SOURCES.outside[0], GUARDED);
+      };
+      expect(await apply({ ...SPEC, openPort: 8772 })).toEqual(["8772/tcp"]);
+      expect(await apply(SPEC)).toEqual([]);
+    });
+
     it("keeps the daemon from dialling its built-in peers", async () => {
       const dial = (port: number) =>
         on(
