@@ -10,10 +10,9 @@ import {
   isContent,
   openBracket,
 } from "./bracketErrors";
+import { invisibleCause, invisibleIn } from "./invisibleCharacters";
 import { type TextReport } from "./reader";
 
-/** Characters that look like a space or a colon, but have no meaning in YAML. */
-const ODD_SPACES = /[\u00a0\u2000-\u200b\u202f\u3000]/;
 const KEY = String.raw`\w[\w.-]*`;
 const MAX_SHOWN = 60;
 
@@ -43,7 +42,8 @@ export function explainErrors(text: string, errors: readonly YAMLParseError[]): 
     // One long line can have hundreds of thousands of errors.
     if (seen.has(at) || (reports.size > 0 && !OF_ONE_LINE.has(error.code))) continue;
     seen.add(at);
-    const certain = lineMistake(lines[at] ?? "");
+    const cause = reports.size === 0 ? invisibleCause(lines, at) : undefined;
+    const certain = cause ?? lineMistake(lines[at] ?? "");
     if (reports.size > 0 && !certain) continue;
     const advice = certain ?? contextMistake(lines, at, error) ?? UNKNOWN_SLIP;
     const report = toReport(advice, starts, at, error.pos[0]);
@@ -109,11 +109,8 @@ function wholeFileSlip(lines: readonly string[]): Advice | undefined {
 /** Finds mistakes that are visible in a single line. */
 function lineMistake(line: string): Advice | undefined {
   const plain = line.replace(/(["']).*?\1/g, "");
-  if (ODD_SPACES.test(plain))
-    return {
-      message: "there is a special space here (such as a no-break space), which YAML reads as text",
-      hint: "replace it with an ordinary space",
-    };
+  const invisible = invisibleIn(line);
+  if (invisible) return invisible;
   if (/^\s*(\/\/|\/\*|-- )|[\s}\],]\/\/ /.test(plain))
     return { message: "this is not a YAML comment", hint: "begin a comment with #" };
   if (/:\s+\{\{/.test(plain))

@@ -103,7 +103,7 @@ const SLIPS: readonly (readonly [number, string, number, string, string | null])
     5,
     "    ssh_port:\u00a022",
     5,
-    "there is a special space here (such as a no-break space), which YAML reads as text",
+    "there is a no-break space here (U+00A0), which YAML reads as text",
     "replace it with an ordinary space",
   ],
   [1, "```yaml", 1, "there is a Markdown code fence here", "delete the lines that begin with ```"],
@@ -207,5 +207,33 @@ describe("hosts as a list", () => {
       message: "`hosts` is a list where a mapping of names belongs",
       hint: "write each name as a key, without the dash: hub: in place of - name: hub",
     });
+  });
+});
+
+describe("an invisible character", () => {
+  const findingsOf = (lines: readonly string[]) =>
+    loadInventory(`${lines.join("\n")}\n`, "hosts.yaml").findings;
+  const commented = LINES.flatMap((line) => [line, "# a\u00a0comment"]);
+
+  it.each(LINES.map((_, index) => index).slice(0, -1))("is named after key %i", (index) => {
+    for (const [written, code] of [
+      [":\u00a0", "U+00A0"],
+      [":\u2060 ", "U+2060"],
+    ] as const) {
+      const lines = commented.map((line, at) =>
+        at === 2 * index ? line.replace(/: ?/, written) : line,
+      );
+      expect(findingsOf(lines)[0]).toMatchObject({
+        line: 2 * index + 1,
+        message: expect.stringContaining(code),
+      });
+    }
+  });
+
+  it("is not blamed for another mistake", () => {
+    const lines = [...LINES.slice(0, 5), "    note: rack\u00a04", "    p2p_enabled true"];
+    expect(findingsOf(lines)).toMatchObject([
+      { line: 7, message: "there is no colon after the key" },
+    ]);
   });
 });
