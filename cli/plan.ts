@@ -11,7 +11,7 @@ import {
   type HostPlan,
 } from "../hosts/plan/types";
 import { type Division } from "../components/fleet/shard/parts";
-import { describeRelayed } from "../components/relay/relayed";
+import { groupBy } from "../components/fleet/report/groupBy";
 import { notes } from "./helpText";
 import { INVENTORY_ARGUMENT, readInventory, printErrors } from "./inventoryFile";
 import { NETWORK } from "./stack/mistakes";
@@ -87,24 +87,54 @@ function renderDivision(division: Division | undefined): string {
  */
 const FOLDED = [1, 3, 4, 5];
 
-export function renderPlan(plan: FleetPlan, width: number): string {
-  const rows = [...plan.hosts.values()].map((host) => rowOf(host, plan));
-  const header = [
-    "HOST",
-    "PROVIDER",
-    "ACTION",
-    "SUPERVISOR",
-    "TRANSPORT",
-    "LISTENS",
-    "VOTER",
-    "REASON",
+const HEADER = [
+  "HOST",
+  "PROVIDER",
+  "ACTION",
+  "SUPERVISOR",
+  "TRANSPORT",
+  "LISTENS",
+  "VOTER",
+  "REASON",
+];
+
+/** Fewer equal hosts keep their own rows, because a group takes two lines. */
+const SMALLEST_GROUP = 4;
+
+/** Renders the table of hosts. Equal hosts share a row, which begins with their number and is followed by their names. */
+function renderHosts(plan: FleetPlan, width: number): string[] {
+  const all = [...plan.hosts.values()].map((host) => rowOf(host, plan));
+  const groups = groupBy(
+    all,
+    (row) => row.slice(1).join("\n"),
+    ([first], members) => ({ first, members }),
+  ).filter(({ members }) => members.length >= SMALLEST_GROUP);
+  const grouped = new Set(groups.flatMap(({ members }) => members));
+  const rows = [
+    HEADER.map((text) => colour.bold(text)),
+    ...all.filter((row) => !grouped.has(row)),
+    ...groups.map(({ first, members }) => [`${members.length}×`, ...first.slice(1)]),
   ];
+  const [singles = "", ...shared] = renderTable(foldColumns(rows, FOLDED, width), width).split(
+    /\n(?=\d+× )/,
+  );
+  return [
+    singles,
+    ...groups.flatMap(({ members }, index) => [
+      shared[index] ?? "",
+      renderList(
+        "  ",
+        members.map(([name = ""]) => name),
+        width,
+      ),
+    ]),
+  ];
+}
+
+export function renderPlan(plan: FleetPlan, width: number): string {
   const { voters } = plan;
   const lines = [
-    renderTable(
-      foldColumns([header.map((text) => colour.bold(text)), ...rows], FOLDED, width),
-      width,
-    ),
+    ...renderHosts(plan, width),
     "",
     ...renderNodes(plan, width),
     `voters       ${voters.effective.length} of ${voters.declared.length} declared can vote, quorum ${voters.quorum}, margin ${voters.margin}`,
@@ -119,14 +149,21 @@ export function renderPlan(plan: FleetPlan, width: number): string {
   return lines.join("\n") + "\n";
 }
 
-/** Lists the nodes that depend on a relay, with the relays that serve them. */
+/** Lists the nodes that depend on a relay, grouped by the relays that serve them. */
 function renderRelayed({ hosts }: FleetPlan, width: number): string[] {
   const relayed = [...hosts.values()].flatMap((host) => {
     if (host.action !== "deploy" || !(host.relay || host.mailboxes.length > 0)) return [];
     const relays = host.mailboxes.length > 0 ? host.mailboxes : host.relays;
     return [{ host: printable(host.name), relays }];
   });
-  return relayed.length === 0 ? [] : [renderList("  used by    ", describeRelayed(relayed), width)];
+  return groupBy(
+    relayed,
+    ({ relays }) => relays.join(),
+    ([{ relays }], members) => {
+      const served = `(${relays.join(", ") || "no relay"})`.split(" ");
+      return renderList("  used by    ", [...members.map(({ host }) => host), ...served], width);
+    },
+  );
 }
 
 /** Names the ports that `p2p:relay.open` opens. */
@@ -184,12 +221,16 @@ function rowOf(host: HostPlan, { voters }: FleetPlan): string[] {
     host.provider,
     PAINT[shownAction(host)](shownAction(host)),
     isDeployed ? host.supervisor : "-",
-    isDeployed ? (host.relay ? `${host.transport.kind}+relay` : host.transport.kind) : "-",
+    isDeployed ? transportOf(host) : "-",
     isDeployed ? paintExposure(host.exposure) : "-",
     voter,
     // Elsewhere "absent" means uninstalled. The JSON keeps the word, because scripts may compare it.
     host.reason.replace("status: absent,", "no status,"),
   ];
+}
+
+function transportOf({ relay, transport: { kind } }: DeployHostPlan): string {
+  return relay && kind !== "relay" ? `${kind}+relay` : kind;
 }
 
 function paintExposure(exposure: Exposure): string {

@@ -79,3 +79,13 @@ entry        c1 h1
     );
   });
 });
+
+it("fleet plan shows equal hosts in one row, and their relays once", async () => {
+  const entry = (name: string, index: number) =>
+    `  ${name}: { ssh_host: 203.0.113.${index + 1}, p2p_enabled: true, ringrift_path: /srv/ai-service, nat_blocked: ${name !== "hub"} }\n`;
+  const inventory = `p2p_voters: [hub]\nhosts:\n${["hub", "a", "b", "c", "d"].map(entry).join("")}`;
+  const { stdout } = await fleet(["plan", "-"], inventory);
+  expect(stdout).toMatch(/^hub +unknown +deploy/m);
+  expect(stdout).toMatch(/^4× +unknown +deploy +systemd +relay [^]*?\n {2}a b c d\n\n/m);
+  expect(stdout).toContain("\n  used by    a b c d (hub)\n");
+});
