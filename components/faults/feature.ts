@@ -55,10 +55,10 @@ export const faultsFeature: Feature = (start): Promise<FeatureRun> => {
     notices() {
       const unknown = deployedIn(plan).flatMap(({ name }) => (checkouts.has(name) ? [] : name));
       const state = { config, plan, leader, checkouts, withheldFor, unknown };
-      const reasons = [...faultNotices(checkouts), ...evaluationNotices(state)];
       return [
         ...oldPatchWarnings(checkouts).map((reason): Notice => notice(OLD_PATCH, reason)),
-        ...reasons.map((reason): Notice => ({ light: "green", reason })),
+        ...faultNotices(checkouts),
+        ...evaluationNotices(state),
       ];
     },
     // Also an empty list: an output that only the update has would violate a saved plan.

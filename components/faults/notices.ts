@@ -2,6 +2,7 @@
 
 import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
 import { hostList } from "../fleet/report/hostList";
+import { type Notice } from "../fleet/report/notice";
 import { hostsOf } from "../fleet/settings/features/serviceWarnings";
 import { type FleetSettings } from "../fleet/settings/fleetSettings";
 import { isLoop } from "../host/notes/loop";
@@ -22,6 +23,8 @@ import { daemonUrl, withWrongFile } from "./evaluations";
 
 const SETTING = "p2p:ringrift.evaluations";
 const names = (hosts: readonly string[]): string => hostList([...hosts].sort(), 3);
+const action = (reason: string): Notice => ({ light: "green", reason });
+const background = (reason: string): Notice => ({ light: "green", reason, isBackground: true });
 
 /** Names the code that has any of these faults, such as `commit 2aa9f89b0c1d on h1, h2`. */
 export function describeCode(all: readonly FaultyCode[], ids: readonly string[]): string {
@@ -33,20 +36,24 @@ export function describeCode(all: readonly FaultyCode[], ids: readonly string[])
 }
 
 /** Returns at most one line each for the advised edits, the withheld ones, and the diagnosis. */
-export function faultNotices(checkouts: Checkouts): string[] {
+export function faultNotices(checkouts: Checkouts): Notice[] {
   const groups = faultyCode(checkouts);
   // A worker's edit does harm if the leader's code has the scan, so all hosts are judged together.
   const { edits, withheld, diagnosed } = adviceFor(groups.flatMap(({ faults }) => faults));
-  const lines: string[] = [];
+  const lines: Notice[] = [];
   if (edits.length > 0)
     lines.push(
-      `${describeCode(groups, idsOf(edits))} needs an edit for ${idsOf(edits).join(", ")}; see ${FAULTS_PAGE}`,
+      action(
+        `${describeCode(groups, idsOf(edits))} needs an edit for ${idsOf(edits).join(", ")}; see ${FAULTS_PAGE}`,
+      ),
     );
   if (withheld.length > 0)
-    lines.push(`in ${describeCode(groups, idsOf(withheld))}, ${whyUnmended(withheld)}`);
+    lines.push(background(`in ${describeCode(groups, idsOf(withheld))}, ${whyUnmended(withheld)}`));
   if (diagnosed.length > 0)
     lines.push(
-      `${describeCode(groups, idsOf(diagnosed))} has ${countDiagnosed(diagnosed)}: ${hostList(idsOf(diagnosed), 3)}; ${MEND_TOGETHER}`,
+      background(
+        `${describeCode(groups, idsOf(diagnosed))} has ${countDiagnosed(diagnosed)}: ${hostList(idsOf(diagnosed), 3)}; ${MEND_TOGETHER}`,
+      ),
     );
   return lines;
 }
@@ -71,7 +78,7 @@ export interface EvaluationState {
   readonly unknown: readonly string[];
 }
 
-export function evaluationNotices(state: EvaluationState): string[] {
+export function evaluationNotices(state: EvaluationState): Notice[] {
   const { config, plan, leader, checkouts } = state;
   if (!leader) return [];
   const loops = Object.values(config.services).filter(
@@ -80,35 +87,50 @@ export function evaluationNotices(state: EvaluationState): string[] {
   const faulty = withWrongFile(checkouts);
   if (loops.some(({ env }) => ({ ...leader.environment, ...env })[LEADER_URL]) && faulty.length > 0)
     return [
-      `your ${LEADER_URL} sends the loop's evaluations to code that evaluates the wrong file (${WRONG_FILE} on ${names(faulty)}), so a model that nobody has played can be promoted; remove the variable (${FAULTS_PAGE})`,
+      action(
+        `your ${LEADER_URL} sends the loop's evaluations to code that evaluates the wrong file (${WRONG_FILE} on ${names(faulty)}), so a model that nobody has played can be promoted; remove the variable (${FAULTS_PAGE})`,
+      ),
     ];
   if (!config.ringrift?.evaluations) return [];
+  // The setting is on by default, also where the team runs its loop by itself.
+  if (!Object.values(config.services).some(({ command }) => isLoop(command))) return [];
   if (loops.length === 0)
-    return [`${SETTING} has no effect: no entry of p2p:services runs the loop on the leader`];
-  const reason = whyWithheld(state, leader, faulty);
-  if (reason !== undefined) return [`${SETTING} is withheld: ${reason}`];
+    return [
+      action(`${SETTING} has no effect: no entry of p2p:services runs the loop on the leader`),
+    ];
+  const withheld = withheldNotice(state, leader, faulty);
+  if (withheld) return [withheld];
   const isShared = QUEUE_FILE in leader.environment && loops.some(({ env }) => !env[QUEUE_FILE]);
   return [
     ...(isShared
       ? [
-          `your ${QUEUE_FILE} gives the loop and the daemon one file, so evaluations run again after the daemon's next start; give the loop another one in its env`,
+          action(
+            `your ${QUEUE_FILE} gives the loop and the daemon one file, so evaluations run again after the daemon's next start; give the loop another one in its env`,
+          ),
         ]
       : []),
     ...gapNotices(state, leader, faulty),
   ];
 }
 
-function whyWithheld(
+function withheldNotice(
   { config, withheldFor }: EvaluationState,
   leader: DeployHostPlan,
   faulty: readonly string[],
-): string | undefined {
+): Notice | undefined {
+  const withheld = `${SETTING} is withheld`;
   if (daemonUrl(leader, config.requireAuth) === undefined)
-    return "the loop sends no cluster token, so with p2p:requireAuth it needs p2p:paths";
+    return action(
+      `${withheld}: the loop sends no cluster token, so with p2p:requireAuth it needs p2p:paths`,
+    );
   if (withheldFor.length === 0 && !faulty.includes(leader.name)) return undefined;
   return faulty.length > 0
-    ? `${names(faulty)} would evaluate the wrong file (${WRONG_FILE} in ${FAULTS_PAGE})`
-    : `${names(withheldFor)} had the fault ${WRONG_FILE} when this run began; the next up turns it on`;
+    ? background(
+        `${withheld}: ${names(faulty)} would evaluate the wrong file (${WRONG_FILE} in ${FAULTS_PAGE})`,
+      )
+    : action(
+        `${withheld}: ${names(withheldFor)} had the fault ${WRONG_FILE} when this run began; the next up turns it on`,
+      );
 }
 
 /** Names the hosts that may evaluate the wrong file although the loop has the variables. */
@@ -116,19 +138,27 @@ function gapNotices(
   { unknown }: EvaluationState,
   leader: DeployHostPlan,
   faulty: readonly string[],
-): string[] {
+): Notice[] {
   if (unknown.includes(leader.name))
     return [
-      `${SETTING}: this run cannot see the code of ${leader.name}, which withholds the evaluations by itself while it has the fault ${WRONG_FILE}`,
+      background(
+        `${SETTING}: this run cannot see the code of ${leader.name}, which withholds the evaluations by itself while it has the fault ${WRONG_FILE}`,
+      ),
     ];
   return [
     ...(faulty.length > 0
       ? [
-          `${SETTING} is on, but this run has left ${names(faulty)} with the fault ${WRONG_FILE}; run up again, which updates that code or withholds the evaluations`,
+          action(
+            `${SETTING} is on, but this run has left ${names(faulty)} with the fault ${WRONG_FILE}; run up again, which updates that code or withholds the evaluations`,
+          ),
         ]
       : []),
     ...(unknown.length > 0
-      ? [`${SETTING} is on, and assumes that the leader's code also runs on ${names(unknown)}`]
+      ? [
+          background(
+            `${SETTING} is on, and assumes that the leader's code also runs on ${names(unknown)}`,
+          ),
+        ]
       : []),
   ];
 }

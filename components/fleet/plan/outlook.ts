@@ -7,6 +7,7 @@ import { hostList } from "../report/hostList";
 import { type OutcomeKind, allReasons } from "../report/outcome";
 import { type Recap } from "../report/report";
 import { type RetryWith } from "../report/advice";
+import { foldStanding } from "../report/standing";
 import { renderText } from "../report/text";
 import { planLines } from "./text";
 
@@ -76,6 +77,7 @@ export function outlookLines(recap: Recap, width: number): string[] {
 }
 
 /** Returns the remarks about the whole fleet. */
-export function noticeLines({ notices = [] }: Recap, width: number): string[] {
+export function noticeLines(recap: RunRecap, width: number): string[] {
+  const { notices = [] } = foldStanding(recap);
   return notices.flatMap((notice) => wrap(`Note: ${notice}`, width, "", "  "));
 }

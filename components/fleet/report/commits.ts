@@ -28,4 +28,6 @@ export interface RunRecap extends Recap {
   readonly plan?: ChangePlan;
   /** Where the time went. Only an update that had work on a host has it. */
   readonly times?: StepTimes;
+  /** The texts of the notes and notices that ask for no action, and that the last `up` had too. */
+  readonly standing?: readonly string[];
 }

@@ -25,6 +25,8 @@ interface Remark {
   readonly reason: string;
   /** Stands for a green notice's reason in recaps without `--details`. */
   readonly short?: string;
+  /** This green notice asks for no action, so a recap shows it only while it is new. */
+  readonly isBackground?: boolean;
   /** No run can mend it, so `fleet repair` reports it, also to the chat. */
   readonly isForOperator?: true;
   /** A pass of `fleet repair` reports it also when the run is not red. */

@@ -172,7 +172,7 @@ export function makeRecap(input: RecapInput): Recap {
   const shortForms = groupBy(
     (input.shortForms ?? []).filter(({ short }) => short !== undefined),
     ({ text }) => text,
-    ([first]) => first,
+    ([{ text, short }]) => ({ text, short }),
   );
   return {
     version: input.version,

@@ -10,6 +10,7 @@ import { hostList } from "./hostList";
 import { describeTimes } from "./progress";
 import { describeVoters, type Recap } from "./report";
 import { adviceOf, type RetryWith } from "./advice";
+import { foldStanding } from "./standing";
 import { type Reason } from "./outcome";
 
 export { wrap } from "../../columns";
@@ -32,7 +33,7 @@ export function renderText(
   retryWith?: RetryWith,
   details = false,
 ): string {
-  const recap = foldRecap(details ? whole : brief(whole), SHOWN_GROUPS);
+  const recap = foldRecap(details ? whole : brief(foldStanding(whole)), SHOWN_GROUPS);
   const reasons = recap.reasons.length > 0 ? ` (${recap.reasons.join("; ")})` : "";
   const advice = adviceOf(recap, retryWith);
   const indent = 2 + Math.max(0, ...recap.groups.map(({ kind }) => kind.length));

@@ -54,6 +54,7 @@ const NO_FIREWALL: Note = {
     "the loopback alone, that is over the tailnet in userspace mode, its tunnel or the path forwarder; the daemon's " +
     "health port (its own + 2) stays open, and tells whoever reaches the container its name, role and uptime",
   short: "no firewall of ours; only the health port is open",
+  isBackground: true,
 };
 
 /** Returns the recap's notes about a host: what is worth knowing, but is no drift. */
@@ -68,7 +69,7 @@ export function notesOf(specs: HostSpecs, facts: Facts | undefined): Note[] {
     ...(isTakenOver ? [] : competitors).map(
       ({ kind, id }) => `competes for the daemon: ${kind} ${id}`,
     ),
-    ...competitors.flatMap(dependentsNote),
+    ...competitors.flatMap(dependentsNote).map((text) => ({ text, isBackground: true })),
     ...ownLoopNotes(specs, facts),
     ...firewallNotes(specs, facts),
     ...(specs.prepare.state === "present" ? volumeWarnings(facts) : []),
@@ -116,6 +117,7 @@ function firewallNotes({ prepare, activate }: HostSpecs, facts: Facts): Note[] {
     return firewall.managers.map((name) => ({
       text: `${name} is active too: it must let in the same addresses as p2p:firewall, because our rules only block`,
       short: `${name} is active too, and must admit the fleet`,
+      isBackground: true,
     }));
   if (isLoopback(listenOf(activate))) return [NO_FIREWALL];
   const why = whyUnguarded(prepare, activate, facts);

@@ -14,7 +14,8 @@ import { isolatedNodes, withIsolated } from "../report/isolation";
 import { renderMarkdown } from "../report/markdown";
 import { debtsOf, type Outcome } from "../report/outcome";
 import { judge, type Judgement, worsen } from "../report/policy";
-import { makeRecap } from "../report/report";
+import { makeRecap, type Recap } from "../report/report";
+import { findStanding } from "../report/standing";
 import { THIS_VERSION, VERSION } from "../../version";
 import { versionNotes } from "../report/versions";
 import { votersAlive, whyNoQuorum } from "./liveVoters";
@@ -129,6 +130,10 @@ export async function report(
     [...notices, ...retryNotices(end), ...(await missingCommitNotices(start, end)), ...problems],
     alive,
   );
+  const remarks = [
+    ...[...tasks.values()].flatMap(standingNotes),
+    ...notices.map(({ reason: text, short, isBackground }) => ({ text, short, isBackground })),
+  ];
   const recap = makeRecap({
     version: VERSION,
     outcomes,
@@ -147,10 +152,7 @@ export async function report(
     notices: notices.flatMap(({ light, reason, command }) =>
       light === "green" && !command ? [reason] : [],
     ),
-    shortForms: [
-      ...[...tasks.values()].flatMap(standingNotes),
-      ...notices.map(({ reason: text, short }) => ({ text, short })),
-    ],
+    shortForms: remarks,
     next: notices.flatMap(({ reason: text, command }) => (command ? [{ text, command }] : []))[0],
   });
   const commits = hostCommits(end, outcomes, previous.hosts);
@@ -168,7 +170,9 @@ export async function report(
     report: renderMarkdown(recap),
   });
   const planned = pulumi.runtime.isDryRun() && { plan: await endPreview(start, end, outputs) };
-  const whole = { ...recap, ...planned, wanted, commits, ...(hasChanged && { times }) };
+  const last = config.scope.lastOutputs["recap"] as Recap | undefined;
+  const standing = findStanding(recap, remarks, last);
+  const whole = { ...recap, ...planned, wanted, commits, standing, ...(hasChanged && { times }) };
   writeRecap(whole, outputs, config.scope);
   return outputs;
 }

@@ -2,6 +2,8 @@
 export interface Note {
   readonly text: string;
   readonly short?: string;
+  /** It asks for no action, so a recap shows it only while it is new. */
+  readonly isBackground?: boolean;
 }
 
 /** Returns a note whose short form is its beginning. */
