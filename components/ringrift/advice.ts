@@ -33,7 +33,7 @@ export const idsOf = (faults: readonly Pick<Fault, "id">[]): string[] => faults.
 
 /** Says why the edits of these faults are not advised. */
 export function whyUnmended(faults: readonly Fault[]): string {
-  return `leave ${idsOf(faults).join(" and ")} unmended while the code has ${RATING_SCAN}: a long training would replace the leader's candidate, which that scan can promote unplayed`;
+  return `do not fix ${idsOf(faults).join(" or ")} before ${RATING_SCAN}: a long training would then replace the leader's candidate, and the scan of ratings could promote that model without an evaluation`;
 }
 
 /** Returns a text such as `3 known faults of evaluation and promotion`. */

@@ -168,7 +168,7 @@ function untaggedNotice(
   );
   // Until the last step of a takeover, daemons copy files over SSH, which tagged devices do not reach.
   if (taggable.length === 0 || config.inventoryCopy === "whole")
-    return { light: "green", reason: short };
+    return { light: "green", reason: short, isBackground: true };
   const patterns = shellWord([...(config.tailnet?.tagHosts ?? []), ...taggable].join(","));
   const option = `--stack ${shellWord(stack)}`;
   const reason = `${short}. To tag those that SSH reaches without the tailnet, which no run can undo: \`pulumi config set --path p2p:tailnet.tagHosts ${patterns} --plaintext ${option}\`, and then \`npx fleet up ${option}\``;

@@ -27,7 +27,9 @@ describe("the loop's evaluations", () => {
     const config = { ringrift: { loop: true, evaluations: true }, services, requireAuth };
     const plan = { hosts: new Map([[leader.name, leader]]) } as unknown as FleetPlan;
     const checkouts = new Map();
-    return evaluationNotices({ config, plan, leader, checkouts, withheldFor: [], unknown });
+    return evaluationNotices({ config, plan, leader, checkouts, withheldFor: [], unknown }).map(
+      ({ reason }) => reason,
+    );
   };
 
   it("go through the forwarder where the daemon requires the token", () => {
@@ -77,7 +79,7 @@ describe("fleet doctor", () => {
     expect(await checksOf({ codeFaults: [{ commit: null, faults, hosts: ["h1"] }] })).toMatchObject(
       [
         { status: "warning", fix: expect.stringMatching(/^take all of it back, which revives/) },
-        { fix: expect.stringMatching(/^leave long-jobs unmended while the code has rating-scan/) },
+        { fix: expect.stringMatching(/^do not fix long-jobs before rating-scan/) },
         {
           message:
             "at the last up, the code on h1 had 2 known faults of evaluation and promotion: wrong-file, rating-scan",

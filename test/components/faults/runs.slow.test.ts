@@ -170,8 +170,27 @@ it("advises the edit for long jobs only once no host has the scan of ratings", a
   };
   const withScan = await adviceWith(RATING_SCAN);
   expect(withScan).toContain("needs an edit for clean-up; see");
-  expect(withScan).toContain("leave long-jobs unmended while the code has rating-scan: a long");
+  expect(withScan).toContain("do not fix long-jobs before rating-scan: a long");
   expect(await adviceWith()).toContain("needs an edit for clean-up, long-jobs; see");
+});
+
+it("says nothing about evaluations while the team runs its loop by itself", async () => {
+  expect((await run(SOUND, { services: {} })).notices).toEqual([]);
+});
+
+it("shows a diagnosis once and an edit every time, and keeps both in the outputs", async () => {
+  stack.hosts.moreFacts = () => ({ codeFaults: ["clean-up", "long-jobs", RATING_SCAN] });
+  const first = await stack.up();
+  expect(first.said).toContain("a known fault");
+  const second = await stack.up();
+  expect(second.said).not.toMatch(/a known fault|do not fix/);
+  expect(second.said).toContain("needs an edit for clean-up");
+  expect(second.said).toContain(
+    "2 notes are unchanged since the last up: npx fleet outputs --format report",
+  );
+  expect(second.outputs.recap.notices).toEqual(first.outputs.recap.notices);
+  expect(second.outputs.report).toContain("a known fault");
+  expect((await stack.preview({ P2P_DETAILS: "1" })).said).toContain("a known fault");
 });
 
 it("is yellow while a host has the patch of 0.5.0", async () => {

@@ -52,7 +52,7 @@ function applyPatch(): string {
 }
 
 it("patches only the clean-up while the code has the scan of ratings, and says why", () => {
-  expect(applyPatch()).toContain("leave long-jobs and old-candidate unmended while the code has");
+  expect(applyPatch()).toContain("do not fix long-jobs or old-candidate before");
   expect(findFaults(service())).toEqual([
     "long-jobs",
     "old-candidate",
