@@ -51,6 +51,11 @@ export class SimulatedHosts implements Connector {
     return host;
   }
 
+  /** Returns every host that was probed. */
+  all(): SimulatedHost[] {
+    return [...this.machines.values()];
+  }
+
   addressOf(name: string): string {
     return `100.64.0.${[...this.machines.values()].indexOf(this.host(name)) + 1}`;
   }

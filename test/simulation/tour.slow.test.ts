@@ -36,7 +36,7 @@ afterAll(() => {
   for (const folder of mountPoints) rmdirSync(folder);
 });
 
-it("shows the inventory, what is declared for it, drift, a deploy and the peers", () => {
+it("shows the inventory, what is declared for it, drift, a deploy, the peers and a review", () => {
   expect(steps).toEqual(
     [
       /are simulated/,
@@ -47,12 +47,19 @@ it("shows the inventory, what is declared for it, drift, a deploy and the peers"
       /planned +1 hub-2/,
       /Deployed main \(\w+\) to all 5 hosts/,
       /127\.83\.139\.29:8770/,
+      /vast-2:\s+joins as a worker[^]*tunnel vast-2: created/,
     ].map((pattern) => expect.stringMatching(pattern) as unknown),
   );
 });
 
+it("shows a tag, a policy rule and an ingress rule", () => {
+  expect(steps[3]).toMatch(
+    /with tag:hetzner-nodes[^]*"ip": \["tcp:8779"\][^]*hub-1\.fleet\.example → http:/,
+  );
+});
+
 it("has no note and no warning", () => {
-  expect(steps.join("")).not.toMatch(/Notes?:|warning|yellow|unknown/);
+  expect(steps.join("")).not.toMatch(/Notes?:|warning|yellow|unknown|Left out/);
 });
 
 it("prints the lines that the README shows", () => {

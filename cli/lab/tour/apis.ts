@@ -7,17 +7,21 @@ import { text } from "node:stream/consumers";
 import { Account } from "../../../lab/cloudflare/account/account";
 import { apiServer } from "../../../lab/cloudflare/api/server";
 import { Connectors } from "../../../lab/cloudflare/edge/connectors";
+import { type SimulatedHosts } from "../../../lab/simulation/hosts";
 
 const API_TOKEN = "tour".padEnd(40, "0");
 const SHA256 = { x86_64: "0".repeat(64) };
 
-/** Starts both APIs, and returns the stack's settings that turn the tailnet and the tunnels on. */
-export async function startApis(): Promise<Record<string, unknown>> {
+/**
+ * Starts both APIs, and returns the stack's settings that turn the tailnet and the tunnels on.
+ * @param hosts without them, Tailscale's API has no list of devices
+ */
+export async function startApis(hosts?: SimulatedHosts): Promise<Record<string, unknown>> {
   const account = new Account();
   account.tokens.push({ id: account.id, value: API_TOKEN, permissions: "all" });
   const cloudflare = await listen(apiServer(account, new Connectors(account)).server);
   return {
-    "tailscale:baseUrl": await listen(tailscaleServer()),
+    "tailscale:baseUrl": await listen(tailscaleServer(hosts)),
     "tailscale:apiKey": API_TOKEN,
     "p2p:tailnet": { version: "1.102.2", sha256: SHA256 },
     "cloudflare:baseUrl": `${cloudflare}/client/v4`,
@@ -36,8 +40,25 @@ async function listen(server: Server): Promise<string> {
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
+/** Lists the hosts that have joined, under the IDs and names that their probes report. */
+function devicesOf(hosts: SimulatedHosts): object[] {
+  return hosts.all().flatMap(({ device }) => {
+    if (!device) return [];
+    const { hostname, tags } = device.spec;
+    const id = `n${hostname}`;
+    return {
+      id,
+      nodeId: id,
+      name: `${hostname}.lab.ts.net`,
+      hostname,
+      tags,
+      addresses: [device.address],
+    };
+  });
+}
+
 /** Stores the policy and the auth keys. The lab's complete API, in lab/tailnet, would have to be built with Go. */
-function tailscaleServer(): Server {
+function tailscaleServer(hosts: SimulatedHosts | undefined): Server {
   let policy = JSON.stringify({ acls: [{ action: "accept", src: ["*"], dst: ["*:*"] }] });
   const keys = new Map<string, object>();
 
@@ -53,6 +74,7 @@ function tailscaleServer(): Server {
   function answer(path: string, body: string): string | object | undefined {
     if (path === "acl") return (policy = body || policy);
     if (path === "acl/validate" || path === "dns/configuration") return {};
+    if (path === "devices" && hosts) return { devices: devicesOf(hosts) };
     if (path !== "keys") return keys.get(path);
     return body
       ? createKey(JSON.parse(body) as { expirySeconds: number })

@@ -1,21 +1,46 @@
 /** Describes what the program has declared, from the stack's state and from what the hosts were sent. */
 
 import { runPulumi } from "../../stack/pulumi";
+import { type IngressRule } from "../../../components/tunnels/ingress";
 import { type SimulatedHost } from "../../../lab/simulation/host";
 import { STACK } from "./project";
 
 interface Resource {
   readonly urn: string;
   readonly type: string;
-  readonly inputs?: { readonly name?: string };
+  readonly inputs?: {
+    readonly name?: string;
+    readonly tags?: readonly string[];
+    readonly acl?: string;
+    readonly config?: { readonly ingresses: readonly IngressRule[] };
+  };
 }
 
 const nameOf = ({ urn }: Resource): string => urn.split("::").at(-1) ?? "";
 
-/** Returns the resources by type. Providers and components are left out, because they create nothing. */
-export function resourceLines(): string[] {
+export function stackResources(): Resource[] {
   const state = runPulumi(["stack", "export"], STACK, "the stack has no state");
-  const { resources } = (JSON.parse(state) as { deployment: { resources: Resource[] } }).deployment;
+  return (JSON.parse(state) as { deployment: { resources: Resource[] } }).deployment.resources;
+}
+
+/** Returns a host's tags, the first rule that the fleet has added to the policy, and the host's ingress rules. */
+export function networkLines(resources: readonly Resource[], host: string): string[] {
+  const own = resources.filter((one) => nameOf(one).startsWith(`${host}-`));
+  const policy = resources.find(({ inputs }) => inputs?.acl)?.inputs?.acl ?? "";
+  const [, comment = "", rule = ""] = /(\/\/ p2p-fleet: .*)\s+(\{"src".*\})/.exec(policy) ?? [];
+  return [
+    `${host} joins the tailnet with ${own.flatMap(({ inputs }) => inputs?.tags ?? []).join(" and ")}. The policy has this rule:`,
+    `  ${comment}`,
+    `  ${rule.replaceAll("], ", "],\n   ")}`,
+    "Its tunnel has these ingress rules:",
+    ...own
+      .flatMap(({ inputs }) => inputs?.config?.ingresses ?? [])
+      .map(({ hostname = "any other name", service }) => `  ${hostname} → ${service}`),
+  ];
+}
+
+/** Returns the resources by type. Providers and components are left out, because they create nothing. */
+export function resourceLines(resources: readonly Resource[]): string[] {
   const types = [...new Set(resources.map(({ type }) => type))].sort();
   return ["tailscale", "cloudflare", "command"]
     .flatMap((provider) => types.filter((type) => type.startsWith(`${provider}:`)))

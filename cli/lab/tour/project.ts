@@ -51,22 +51,49 @@ export function enterNewProject(settings: Readonly<Record<string, unknown>>): st
   return socket;
 }
 
-/** Adds a commit to the tour's repository, and returns its ID. Returns undefined on a machine without git. */
-export function commit(subject: string): string | undefined {
+/** Commits these files of a folder, and returns the commit's ID. Returns undefined on a machine without git. */
+export function commit(
+  subject: string,
+  folder = REPOSITORY,
+  files: readonly string[] = [],
+): string | undefined {
   const git = (...args: string[]): string =>
     execFileSync("git", ["-c", "user.name=tour", "-c", "user.email=tour@example.com", ...args], {
-      cwd: REPOSITORY,
+      cwd: folder,
       encoding: "utf8",
     });
-  mkdirSync(REPOSITORY, { recursive: true });
+  mkdirSync(folder, { recursive: true });
   try {
     git("-c", "init.defaultBranch=main", "init", "--quiet");
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
     throw error;
   }
+  if (files.length > 0) git("add", "--force", ...files);
   git("commit", "--quiet", "--allow-empty", "--message", subject);
   return git("rev-parse", "HEAD").trim();
+}
+
+/** Commits the project, and then adds a container to its inventory. Returns false on a machine without git. */
+export function proposeHost(name: string): boolean {
+  const files = [
+    "Pulumi.yaml",
+    `Pulumi.${STACK}.yaml`,
+    "package.json",
+    "index.js",
+    DEFAULT_INVENTORY,
+  ];
+  if (commit("Describe the fleet", ".", files) === undefined) return false;
+  const inventory = parse(readFileSync(DEFAULT_INVENTORY, "utf8")) as {
+    hosts: Record<string, Entry>;
+  };
+  inventory.hosts[name] = {
+    ...inventory.hosts["vast-1"],
+    ssh_port: 31007,
+    ssh_host_key: hostKeyOf(name),
+  };
+  writeFileSync(DEFAULT_INVENTORY, stringify(inventory));
+  return true;
 }
 
 function writeProgram(): void {
@@ -92,6 +119,7 @@ function createStack(settings: Readonly<Record<string, unknown>>): void {
   const config = {
     ...settings,
     "p2p:source": source,
+    "p2p:relay": "open",
     // Simulated hosts have neither RingRift's code nor a provider's key, so the notes about these would only distract.
     "p2p:ringrift": { evaluations: false },
     "p2p:providerAccess": true,

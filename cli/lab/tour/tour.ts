@@ -8,11 +8,17 @@ import { launchProgram } from "../../runProgram";
 import { runPulumi } from "../../stack/pulumi";
 import { projectRoot } from "../../../components/projectRoot";
 import { canCreateNamespaces, machineFacts, whyNoLab } from "../../../lab/fleet/machineCheck";
+import { run } from "../../../lab/fleet/run";
 import { serveConnector } from "../../../lab/simulation/bridge";
 import { SimulatedHosts } from "../../../lab/simulation/hosts";
 import { startApis } from "./apis";
-import { resourceLines, serviceLines } from "./declared";
-import { commit, enterNewProject, exampleInventory, STACK } from "./project";
+import { networkLines, resourceLines, serviceLines, stackResources } from "./declared";
+import { commit, enterNewProject, exampleInventory, proposeHost, STACK } from "./project";
+
+const NEEDS_GIT = "This step is left out, because git is not installed.";
+
+const fleet = (...args: string[]): Promise<number> =>
+  foreground([process.execPath, join(projectRoot(), "bin", "fleet.js"), ...args]);
 
 /** Reads the command line, and runs the lab or the tour. */
 export function start(): void {
@@ -24,8 +30,7 @@ export function start(): void {
       console.log(
         "This machine can run the lab. For a short tour instead: npm start -- --simulated",
       );
-      const fleet = join(projectRoot(), "bin", "fleet.js");
-      process.exitCode = await foreground([process.execPath, fleet, "lab", "up"]);
+      process.exitCode = await fleet("lab", "up");
     })
     .parseAsync();
 }
@@ -35,20 +40,21 @@ async function tour(): Promise<void> {
   heading("1. The inventory lists three servers and two rented containers.");
   console.log(exampleInventory().replace(/ *#.*/g, "").replace(/\n+/g, "\n").trim());
   const hosts = serversAndContainers();
-  (await serveConnector(hosts, enterNewProject(await startApis()))).unref();
+  (await serveConnector(hosts, enterNewProject(await startApis(hosts)))).unref();
 
-  heading("2. The first run connects the hosts, and installs the daemons.", "fleet up");
-  await converge(hosts, "up");
+  heading("2. The first run connects the hosts, and installs the daemons.", "pulumi up");
+  await pulumiUp(hosts);
 
   heading("3. The stack now has these Pulumi resources.");
-  console.log(resourceLines().join("\n"));
+  const resources = stackResources();
+  console.log([...resourceLines(resources), ...networkLines(resources, "hub-1")].join("\n"));
 
   heading("4. Its commands have installed systemd units, and supervisord programs in containers.");
   console.log(["hub-1", "vast-1"].flatMap((name) => serviceLines(hosts.host(name))).join("\n"));
 
   heading("5. Somebody stops the daemon of hub-2, and a preview finds that.", "fleet preview");
   hosts.faults.set("hub-2", "stopped");
-  await converge(hosts, "preview");
+  await preview(hosts);
 
   heading("6. A deploy ships a new commit, and starts the stopped daemon too.", "fleet deploy");
   await deployNewCommit(hosts);
@@ -56,6 +62,13 @@ async function tour(): Promise<void> {
   heading("7. The daemons' peer list is an output of the stack.", "pulumi stack output peers");
   console.log(runPulumi(["stack", "output", "peers"], STACK, "the stack has no outputs").trim());
   console.log("On every host, these addresses lead to the voters over whichever network works.");
+
+  heading(
+    "8. A pull request adds a container. Its check shows this, and needs no secret.",
+    "fleet diff",
+  );
+  if (proposeHost("vast-2")) process.exitCode = await fleet("diff", "--stack", STACK);
+  else console.log(NEEDS_GIT);
   console.log('\nNothing is left running. Go on with "Your own fleet" in README.md.');
 }
 
@@ -69,7 +82,7 @@ function serversAndContainers(): SimulatedHosts {
 
 async function deployNewCommit(hosts: SimulatedHosts): Promise<void> {
   if (commit("Speed up selfplay") === undefined) {
-    console.log("This step is left out, because git is not installed.");
+    console.log(NEEDS_GIT);
     return;
   }
   hosts.beginRun();
@@ -81,12 +94,33 @@ function heading(title: string, command?: string): void {
   console.log(`\n${title}${command === undefined ? "" : `\n$ ${command}`}`);
 }
 
-/** Runs the program and prints its recap. If the run fails, it also prints Pulumi's output, and ends the tour. */
-async function converge(hosts: SimulatedHosts, verb: "up" | "preview"): Promise<void> {
+/** Runs plain Pulumi, and prints the recap from among its diagnostics. A failure prints all output, and ends the tour. */
+async function pulumiUp(hosts: SimulatedHosts): Promise<void> {
+  hosts.beginRun();
+  const pulumi = [process.execPath, join(projectRoot(), "lab", "bin", "pulumi")];
+  const { code, stdout, stderr } = await run([
+    ...pulumi,
+    "up",
+    "--stack",
+    STACK,
+    "--yes",
+    "--skip-preview",
+  ]);
+  const [recap, indent = ""] = /^( *)Fleet: .*\n\1Voters: .*(\n\1.+)+/m.exec(stdout) ?? [];
+  if (code !== 0 || recap === undefined) {
+    process.stderr.write(stdout + stderr);
+    process.exit(1);
+  }
+  console.log(`…\n${recap}`.replaceAll(`\n${indent}`, "\n"));
+}
+
+/** Runs a preview, and prints its recap. If it fails, this also prints Pulumi's output, and ends the tour. */
+async function preview(hosts: SimulatedHosts): Promise<void> {
   hosts.beginRun();
   const output: Buffer[] = [];
-  const options = ["--stack", STACK, ...(verb === "up" ? ["--yes", "--skip-preview"] : [])];
-  const { code } = await launchProgram(verb, options, { collect: (text) => output.push(text) });
+  const { code } = await launchProgram("preview", ["--stack", STACK], {
+    collect: (text) => output.push(text),
+  });
   if (code === 0) return;
   process.stderr.write(Buffer.concat(output));
   process.exit(code);
