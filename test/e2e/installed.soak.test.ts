@@ -48,7 +48,7 @@ describeUnless(whyNoLab(machineFacts()))("the tutorial", () => {
     reader.configure(["p2p:rollout"], { soakSeconds: 2 });
     reader.configure(["p2p:tailnet"], { loginServer: TAILNET_URL });
     reader.environment["TAILSCALE_BASE_URL"] = TAILNET_URL;
-    reader.environment["TAILSCALE_API_KEY"] = fleet.lab.tailnet()?.apiKey ?? "";
+    reader.secrets["tailscale:apiKey"] = fleet.lab.tailnet()?.apiKey ?? "";
     await reader.paste(...chapter(2));
     expect(await reader.paste("grep -c 'tailscale_ip: 100' distributed_hosts.yaml")).toBe("3\n");
   });

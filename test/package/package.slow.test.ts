@@ -14,6 +14,7 @@ import { join } from "node:path";
 import { credentials } from "@grpc/grpc-js";
 import { AnalyzerClient } from "@pulumi/pulumi/proto/analyzer_grpc_pb";
 import { type AnalyzerInfo } from "@pulumi/pulumi/proto/analyzer_pb";
+import { linksOf } from "../docs/pages";
 import { Empty } from "google-protobuf/google/protobuf/empty_pb";
 import { firstInventory } from "../../cli/init/inventory";
 import { dependencyFolder } from "../../lab/fleet/program";
@@ -61,6 +62,17 @@ describe("the installed package", () => {
     expect(files.filter((path) => /(^|\/)tests?\/|_test\.go$|\.test\./.test(path))).toEqual([]);
     expect(files.filter((path) => /(?<!\.d)\.ts$/.test(path))).toEqual([]);
     expect(files).toEqual(expect.arrayContaining(["bin/program.d.ts", "bin/settings.d.ts"]));
+  });
+
+  it("has every file that its pages link to", () => {
+    const links = files
+      .filter((path) => path.endsWith(".md"))
+      .flatMap((page) =>
+        linksOf(page).map((link) => ({ page, target: link.replace(/\/?(#.*)?$/, "") })),
+      );
+    const isPacked = (target: string) => files.some((path) => `${path}/`.startsWith(`${target}/`));
+    expect(links.length).toBeGreaterThan(100);
+    expect(links.filter(({ target }) => !isPacked(target))).toEqual([]);
   });
 
   it("has a compiled version of every program that it starts", () => {

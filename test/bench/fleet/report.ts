@@ -131,6 +131,9 @@ export function reportOf(
     others < 0.05
       ? ""
       : `\n\n**Other programs used ${Math.round(others * 100)} % of the cores, so all times are too long.** Compare the ratios instead.`;
+  const earlier = all.some(({ contender }) => contender !== contender.replace(EARLIER, ""))
+    ? " A row that is marked as earlier comes from another run, perhaps on another machine, and keeps the ratio that it had there."
+    : "";
   const head = `# Performance
 
 Run times of ${LABEL}, with the Pulumi CLI, beside other tools. \`npm run bench -- fleet\` measures them and writes this page.
@@ -145,7 +148,7 @@ Run times of ${LABEL}, with the Pulumi CLI, beside other tools. \`npm run bench 
 - For a new commit, every host fetches from a repository on its own disk. Both tools restart one worker first, then the five voters one at a time and the workers eight at a time. p2p-fleet restarts workers during the voters' turns, and pyinfra after them.
 - pyinfra's script only fetches, checks out, restarts and waits for an answer. It has no probe, no check of the quorum or of running training, and no rollback, and a failed canary does not stop it.
 - The row "p2p-fleet" is Pulumi with the settings of \`fleet up\`, without a preview. \`fleet up --yes\` makes a preview first. Neither has the canary's soak, which by default adds 60 s.
-- The ratio compares a median with the fastest one of the same scenario and run. A row that is marked as earlier comes from another run, perhaps on another machine, and keeps the ratio that it had there.
+- The ratio compares a median with the fastest one of the same scenario and run.${earlier}
 - "CPU per host" includes the login and the host's daemon. Memory is the sum of the controller's processes.${busy}`;
   return {
     page: [head, ...parts, profileOf(profile, results)].join("\n\n"),
