@@ -180,17 +180,19 @@ it("says nothing about evaluations while the team runs its loop by itself", asyn
 
 it("shows a diagnosis once and an edit every time, and keeps both in the outputs", async () => {
   stack.hosts.moreFacts = () => ({ codeFaults: ["clean-up", "long-jobs", RATING_SCAN] });
+  // `said` ends with the stored recap, which has every note.
+  const printed = ({ said }: { said: string }) => said.slice(0, said.lastIndexOf("Fleet: "));
   const first = await stack.up();
-  expect(first.said).toContain("a known fault");
+  expect(printed(first)).toContain("a known fault");
   const second = await stack.up();
-  expect(second.said).not.toMatch(/a known fault|do not fix/);
-  expect(second.said).toContain("needs an edit for clean-up");
-  expect(second.said).toContain(
+  expect(printed(second)).not.toMatch(/a known fault|do not fix/);
+  expect(printed(second)).toContain("needs an edit for clean-up");
+  expect(printed(second)).toContain(
     "2 notes are unchanged since the last up: npx fleet outputs --format report",
   );
   expect(second.outputs.recap.notices).toEqual(first.outputs.recap.notices);
   expect(second.outputs.report).toContain("a known fault");
-  expect((await stack.preview({ P2P_DETAILS: "1" })).said).toContain("a known fault");
+  expect(printed(await stack.preview({ P2P_DETAILS: "1" }))).toContain("a known fault");
 });
 
 it("is yellow while a host has the patch of 0.5.0", async () => {
