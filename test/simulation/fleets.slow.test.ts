@@ -189,6 +189,7 @@ describe("a preview with less access", () => {
     expect([recap.light, recap.debts]).toEqual(["yellow", []]);
     expect(new Set(recap.groups.map(({ kind }) => kind))).toEqual(new Set(["unchecked"]));
     expect(said).not.toMatch(/unreachable|no changes/);
+    expect((await prod.up()).recap.light).toBe("red");
   });
 
   it("says what it has left out without credentials", async () => {

@@ -71,13 +71,27 @@ export function endOfRun(
   members: Members = new Map(),
 ): FleetEnd {
   const tasks = new Map(list.map((task) => [task.name, task]));
-  const outcomes = outcomesOfRun(start, tasks, results, missing).map((outcome) =>
-    start.config.probe || !members.has(outcome.host)
-      ? withMember(outcome, members.get(outcome.host), start.plan)
-      : ({ ...outcome, kind: "unchecked", code: PROBE_OFF.code, detail: NOT_CHECKED } as const),
-  );
+  const outcomes = outcomesOfRun(start, tasks, results, missing)
+    .map((outcome) => withMember(outcome, members.get(outcome.host), start.plan))
+    .map((outcome) =>
+      start.config.probe ? outcome : unprobedOutcome(outcome, members.has(outcome.host)),
+    );
   const mayStillRun = mayHold(start.plan, start.config, outcomes);
   return { tasks, results, members, outcomes, mayStillRun };
+}
+
+/**
+ * With `p2p:probe: off`, a preview knows nothing of self-managed hosts either. An update counts its hosts as unreachable,
+ * so that a job which has deployed nothing does not pass.
+ */
+function unprobedOutcome(outcome: Outcome, isSelfManaged: boolean): Outcome {
+  if (!pulumi.runtime.isDryRun())
+    return outcome.kind === "unchecked"
+      ? { ...outcome, kind: "unreachable", detail: `unreachable: ${outcome.detail}` }
+      : outcome;
+  return isSelfManaged
+    ? { ...outcome, kind: "unchecked", code: PROBE_OFF.code, detail: NOT_CHECKED }
+    : outcome;
 }
 
 function outcomesOfRun(
