@@ -28,40 +28,43 @@ const RENEWAL_SHARE = 1 / 3;
 
 /**
  * Returns the keys to register: those that are still valid, and a new one for a class whose newest expires soon.
- * @param gone IDs of keys that are no longer valid: they are removed, and the newest of a class is replaced
+ * @param invalidIds IDs of keys that are no longer valid: they are removed, and the newest of a class is replaced
  */
 export function keysOf(
   classes: readonly KeyClass[],
-  known: readonly KnownKey[],
+  previousKeys: readonly KnownKey[],
   now: Date,
-  gone: readonly string[] = [],
+  invalidIds: readonly string[] = [],
 ): WantedKey[] {
-  return classes.flatMap((wanted) => {
-    const ofClass = known.filter((key) => key.class === wanted.class);
-    const today = newGenerationName(now, ofClass);
-    const own = ofClass
-      .filter((key) => !isGone(key, gone) && expiryOf(key, wanted.days) > now.getTime())
+  return classes.flatMap((keyClass) => {
+    const ofClass = previousKeys.filter((key) => key.class === keyClass.class);
+    const newGeneration = newGenerationName(now, ofClass);
+    const validKeys = ofClass
+      .filter((key) => !isGone(key, invalidIds) && expiryOf(key, keyClass.days) > now.getTime())
       .map(({ generation, expires }) => ({
         generation,
-        ends: expiryOf({ generation, expires }, wanted.days),
+        ends: expiryOf({ generation, expires }, keyClass.days),
       }))
       .sort((a, b) => a.generation.localeCompare(b.generation, "en", { numeric: true }));
-    const newest = own.at(-1);
+    const newest = validKeys.at(-1);
     const isFresh =
-      newest !== undefined && newest.ends - now.getTime() > wanted.days * DAY_MS * RENEWAL_SHARE;
+      newest !== undefined && newest.ends - now.getTime() > keyClass.days * DAY_MS * RENEWAL_SHARE;
     const generations = [
-      ...new Set([...own.map(({ generation }) => generation), ...(isFresh ? [] : [today])]),
+      ...new Set([
+        ...validKeys.map(({ generation }) => generation),
+        ...(isFresh ? [] : [newGeneration]),
+      ]),
     ];
     return generations.map((generation) => ({
-      ...wanted,
+      ...keyClass,
       generation,
       isNewest: generation === generations.at(-1),
     }));
   });
 }
 
-function isGone({ id }: KnownKey, gone: readonly string[]): boolean {
-  return typeof id === "string" && gone.includes(id);
+function isGone({ id }: KnownKey, invalidIds: readonly string[]): boolean {
+  return typeof id === "string" && invalidIds.includes(id);
 }
 
 /** Names a new generation by today's date, with a number if the class has that name already. */
@@ -95,9 +98,12 @@ export function expiriesOf(keys: readonly WantedKey[]): Record<string, string> {
 }
 
 /** Returns the keys that have a successor. Start scripts keep them until a person puts in the new one. */
-export function replacedKeys(keys: readonly WantedKey[], known: readonly KnownKey[]): Credential[] {
+export function replacedKeys(
+  keys: readonly WantedKey[],
+  previousKeys: readonly KnownKey[],
+): Credential[] {
   const replaced = keys.filter(({ isNewest }) => !isNewest).map(keyName);
-  return known
+  return previousKeys
     .filter((key) => replaced.includes(keyName(key)))
     .map((key) => ({
       name: `the tailnet's auth key ${keyName(key)}`,
@@ -110,8 +116,8 @@ export function replacedKeys(keys: readonly WantedKey[], known: readonly KnownKe
 export type CheckedKey = KnownKey & { readonly id: string };
 
 /** Returns the keys whose validity is checked with the API; expired ones are skipped. */
-export function keysToCheck(known: readonly KnownKey[], now: Date): CheckedKey[] {
-  return known.filter(
+export function keysToCheck(previousKeys: readonly KnownKey[], now: Date): CheckedKey[] {
+  return previousKeys.filter(
     (key): key is CheckedKey =>
       typeof key.id === "string" &&
       (key.expires === null || Date.parse(key.expires) > now.getTime()),
@@ -120,14 +126,14 @@ export function keysToCheck(known: readonly KnownKey[], now: Date): CheckedKey[]
 
 /** Returns warnings about keys for start scripts that were revoked or could not be checked. */
 export function goneWarnings(
-  gone: ApiResult<readonly string[]>,
-  asked: readonly CheckedKey[],
+  invalidIds: ApiResult<readonly string[]>,
+  checkedKeys: readonly CheckedKey[],
 ): string[] {
-  if ("why" in gone)
-    return asked.length === 0
+  if ("why" in invalidIds)
+    return checkedKeys.length === 0
       ? []
-      : [`${gone.why}; whether the keys for start scripts are still valid is unknown`];
-  const names = asked.filter((key) => isGone(key, gone.value)).map(keyName);
+      : [`${invalidIds.why}; whether the keys for start scripts are still valid is unknown`];
+  const names = checkedKeys.filter((key) => isGone(key, invalidIds.value)).map(keyName);
   if (names.length === 0) return [];
   return [
     `tailnet: ${names.join(", ")} was revoked or deleted, or is not visible with these credentials: new hosts cannot join with it, and start scripts need the newest (output startKeys)`,

@@ -18,7 +18,7 @@ export interface ApiAccess {
   readonly credentials: TailscaleCredentials;
 }
 
-/** The provider's settings, and the environment variables that replace them. */
+/** Maps each provider setting to the environment variables that are read if it is not set. */
 const VARIABLES = {
   apiKey: ["TAILSCALE_API_KEY"],
   oauthClientId: ["TAILSCALE_OAUTH_CLIENT_ID", "OAUTH_CLIENT_ID"],
@@ -46,8 +46,9 @@ export function apiAccess(
   directory = ".",
 ): ApiAccess | null {
   const value = (setting: TailscaleSetting): string | undefined => {
-    const named = setting === "identityToken" && configured.identityTokenEnvironmentVariableName;
-    const fromEnvironment = (named ? [named] : VARIABLES[setting])
+    const customVariable =
+      setting === "identityToken" && configured.identityTokenEnvironmentVariableName;
+    const fromEnvironment = (customVariable ? [customVariable] : VARIABLES[setting])
       .map((name) => environment[name])
       .find(Boolean);
     const text = configured[setting] || fromEnvironment;

@@ -58,33 +58,39 @@ export function decidePolicy(question: PolicyQuestion): PolicyDecision {
   const { live, part: fleetPolicy } = question;
   const others = otherFleets(live, LIVE, fleetPolicy.fleetId);
   const fleets = [fleetPolicy, ...others];
-  const start = startOf(question, fleets);
-  if ("why" in start) return { kind: "held", why: start.why };
-  const text = withFleets(start.text, start.name, fleets);
+  const target = chooseMergeTarget(question, fleets);
+  if ("why" in target) return { kind: "held", why: target.why };
+  const text = withFleets(target.text, target.name, fleets);
   const tests = fleetPolicy.tests.map(({ value }) => value);
-  const breaches = failingTests(text, tests, start.name);
+  const breaches = failingTests(text, tests, target.name);
   if (breaches.length > 0)
-    return { kind: "held", why: whyFailing(breaches, text, start.name, question) };
+    return { kind: "held", why: whyFailing(breaches, text, target.name, question) };
   const memory = {
-    foreign: digest(teamPolicyText(text, fleets, start.name)),
+    foreign: digest(teamPolicyText(text, fleets, target.name)),
     base: question.base && formatDigest(question.base.text),
   };
-  const same =
+  const isUpToDate =
     text === live ||
     (mergePolicy(live, fleetPolicy, LIVE) === live &&
       memory.foreign === digest(teamPolicyText(live, fleets, LIVE)) &&
       (question.last === null || question.last.base === memory.base));
-  const notes = [...start.notes, ...otherOwners(start.text, fleetPolicy, start.name)];
-  if (same) return { kind: "in-order", memory, notes };
-  notes.push(...closingNotes(start));
-  return { kind: "write", text, overwrite: start.overwrite, memory, notes };
+  const notes = [...target.notes, ...otherOwners(target.text, fleetPolicy, target.name)];
+  if (isUpToDate) return { kind: "in-order", memory, notes };
+  notes.push(...defaultDenyNotes(target));
+  return { kind: "write", text, overwrite: target.overwrite, memory, notes };
 }
 
 /**
- * Returns a note if the policy has no rules. It then allows everything (tailscale.com/kb/1018/acls), and our rules end
- * that.
+ * Returns a note if the policy has no rules. Such a policy allows everything (tailscale.com/kb/1018/acls), but
+ * once our rules are added, it denies whatever no rule allows.
  */
-function closingNotes({ text, name }: { readonly text: string; readonly name: string }): string[] {
+function defaultDenyNotes({
+  text,
+  name,
+}: {
+  readonly text: string;
+  readonly name: string;
+}): string[] {
   const { grants, acls } = readPolicy(text, name);
   if (grants !== undefined || acls !== undefined) return [];
   return [
@@ -99,23 +105,23 @@ function whyFailing(
   name: string,
   question: PolicyQuestion,
 ): string {
-  const own = name === question.base?.path ? question.base.text : question.live;
+  const teamText = name === question.base?.path ? question.base.text : question.live;
   const entriesOf = (text: string) =>
     readRules(text, name).map(({ place, node }) => ({
       place,
       entry: node && canonical(jsonValueOf(node)),
     }));
-  const [ofMerged, ofOwn] = [entriesOf(merged), entriesOf(own)];
+  const [mergedEntries, teamEntries] = [entriesOf(merged), entriesOf(teamText)];
   const found = breaches.map(({ what, rule }) => {
-    const entry = ofMerged.find(({ place }) => place === rule)?.entry;
-    return { what, place: entry && ofOwn.find((one) => one.entry === entry)?.place };
+    const entry = mergedEntries.find(({ place }) => place === rule)?.entry;
+    return { what, place: entry && teamEntries.find((one) => one.entry === entry)?.place };
   });
   const described = found
     .slice(0, 3)
     .map(({ what, place }) => (place ? `${what} by ${place}` : what));
   const more = found.length > 3 ? `, and ${found.length - 3} more` : "";
   const places = found.flatMap(({ place }) => place ?? []);
-  const advice = replacementAdvice(own, name, places, outsideOf(question)).join(", and ");
+  const advice = replacementAdvice(teamText, name, places, outsideOf(question)).join(", and ");
   return `${name} would fail the fleet's tests: ${described.join("; ")}${more}; narrow those rules, nothing was written${advice && `. To keep all access outside the fleet, ${advice}`}`;
 }
 
@@ -125,7 +131,7 @@ function outsideOf({ part: fleetPolicy, outside }: PolicyQuestion): Outside {
   );
 }
 
-type Start =
+type MergeTarget =
   | {
       readonly text: string;
       readonly name: string;
@@ -135,19 +141,22 @@ type Start =
   | { readonly why: string };
 
 /** Chooses the text into which the fleet's rules are merged, or says why there is none. */
-function startOf(question: PolicyQuestion, fleets: readonly FleetPolicy[]): Start {
+function chooseMergeTarget(question: PolicyQuestion, fleets: readonly FleetPolicy[]): MergeTarget {
   const { live, base, part: fleetPolicy, existing, last } = question;
   const fromLive = { text: live, name: LIVE, overwrite: true, notes: [] };
   const fromBase = base && { text: base.text, name: base.path, overwrite: true, notes: [] };
-  const adopted = () => ({ ...fromLive, text: withoutAllowAll(live, LIVE, outsideOf(question)) });
+  const adoptLivePolicy = () => ({
+    ...fromLive,
+    text: withoutAllowAll(live, LIVE, outsideOf(question)),
+  });
   if (isUntouched(live)) {
     // A person may have saved the same text, which only the API can tell when the policy is written.
     const overwrite = existing !== "refuse";
-    return { ...(fromBase ?? adopted()), overwrite };
+    return { ...(fromBase ?? adoptLivePolicy()), overwrite };
   }
   // Marks are comments, which may have been removed: a policy that contains all of our entries counts as ours too.
   if (fleetPolicies(live, LIVE).length === 0 && mergePolicy(live, fleetPolicy, LIVE) !== live) {
-    if (existing === "adopt" || (existing === "overwrite" && !fromBase)) return adopted();
+    if (existing === "adopt" || (existing === "overwrite" && !fromBase)) return adoptLivePolicy();
     if (existing === "overwrite" && fromBase) return fromBase;
     return {
       why: "the tailnet has a policy that somebody else wrote; nothing was written: set p2p:tailnet policy.existing to adopt (ours is merged into it) or overwrite (policy.base replaces it)",
@@ -155,8 +164,8 @@ function startOf(question: PolicyQuestion, fleets: readonly FleetPolicy[]): Star
   }
   if (!fromBase) return fromLive;
   const liveDigest = digest(teamPolicyText(live, fleets, LIVE));
-  const isAsBase = liveDigest === digest(teamPolicyText(base.text, fleets, base.path));
-  if (isAsBase || existing === "overwrite" || last?.foreign === liveDigest) return fromBase;
+  const liveMatchesBase = liveDigest === digest(teamPolicyText(base.text, fleets, base.path));
+  if (liveMatchesBase || existing === "overwrite" || last?.foreign === liveDigest) return fromBase;
   if (last?.base === formatDigest(base.text)) {
     const note = `the tailnet's policy was edited by hand, and the edit is kept: copy it into ${base.path}; until then changes of that file are not written`;
     return { ...fromLive, notes: [note] };

@@ -13,7 +13,7 @@ export interface Breach {
   readonly rule: string | null;
 }
 
-const meansTag = ({ selectors }: TailnetPolicy, among: readonly string[], tag: string): boolean =>
+const matchesTag = ({ selectors }: TailnetPolicy, among: readonly string[], tag: string): boolean =>
   isCertain(selectors.matchAny(among, tagPeer(tag)));
 
 /** Returns the rules by which anybody reaches this port of every device with the tag. */
@@ -27,7 +27,7 @@ export function rulesTo(
     (rule) =>
       rule.sources.length > 0 &&
       opensPort(rule, port, protocol) &&
-      meansTag(policy, rule.destinations, tag),
+      matchesTag(policy, rule.destinations, tag),
   );
 }
 
@@ -46,15 +46,15 @@ export function failingTests(
     const { src, proto } = test;
     if (typeof src !== "string" || !src.startsWith("tag:")) return [];
     const aboutTags = (key: string) => stringsIn(test[key]).filter((to) => to.startsWith("tag:"));
-    const check = (to: string, isWanted: boolean): Breach[] => {
+    const check = (to: string, shouldReach: boolean): Breach[] => {
       const [tag, port] = splitPorts(to);
       const rule = rulesTo(
         policy,
         tag,
         Number(port),
         typeof proto === "string" ? proto : "tcp",
-      ).find(({ sources }) => meansTag(policy, sources, src));
-      if ((rule !== undefined) === isWanted) return [];
+      ).find(({ sources }) => matchesTag(policy, sources, src));
+      if ((rule !== undefined) === shouldReach) return [];
       return [
         { what: `${src} ${rule ? "reaches" : "does not reach"} ${to}`, rule: rule?.place ?? null },
       ];
@@ -76,6 +76,7 @@ export function whoReaches(
   const policy = new TailnetPolicy(text, name);
   const [rule] = rulesTo(policy, tag, port);
   if (!rule) return null;
-  const isAnybody = meansTag(policy, rule.sources, "");
-  return { place: rule.place, who: isAnybody ? "every device" : rule.sources.join(", ") };
+  // No rule can name the empty tag, so only a selector for all tagged devices, such as `*`, matches it.
+  const hasWildcardSource = matchesTag(policy, rule.sources, "");
+  return { place: rule.place, who: hasWildcardSource ? "every device" : rule.sources.join(", ") };
 }

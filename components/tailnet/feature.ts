@@ -38,7 +38,7 @@ export const tailnetFeature: Feature = async (start, before = []) => {
   if (!config.tailnet) return withoutTailnet(start);
   const tailnet = await beginTailnet(start, config.tailnet);
   let leftDevices: KnownDevices = {};
-  let credentials: readonly Credential[] = [];
+  let keysToRenew: readonly Credential[] = [];
   const notices: Notice[] = [];
   return {
     async finish(end) {
@@ -68,10 +68,10 @@ export const tailnetFeature: Feature = async (start, before = []) => {
         partial.postpone("the tailnet's policy gets the new ports");
         tailnet.holdPolicy("until a complete run");
       }
-      credentials = tailnet.credentials(tasks);
+      keysToRenew = tailnet.keysToRenew(tasks);
       return tailnet.register(await tailnet.review(tasks, !isChangeHeld(before)));
     },
-    notices: () => [...tailnet.notices, ...notices, ...renewalNotices(credentials, start.now)],
+    notices: () => [...tailnet.notices, ...notices, ...renewalNotices(keysToRenew, start.now)],
     addresses: (end) => ({ devices: deviceAddresses(devicesOf(end, previous.devices)) }),
     async outputs(end, { hosts, p2pDiscovery }) {
       const devices = devicesOf(end, previous.devices);
@@ -100,13 +100,13 @@ export const tailnetFeature: Feature = async (start, before = []) => {
 function withoutTailnet(start: RunStart): FeatureRun {
   const { config, partial } = start;
   let notices: Notice[] = [];
-  const leaves = ({ facts, prepare }: Task): boolean =>
+  const leavesTailnet = ({ facts, prepare }: Task): boolean =>
     config.state === "present" && facts !== undefined && isLeaving(prepare.spec, facts);
   return {
     extend: (options) => ({ ...options, correctPlan: planCorrection(start) }),
     register: (tasks) =>
       Promise.resolve(
-        partial.splits(tasks, leaves)
+        partial.splits(tasks, leavesTailnet)
           ? partial.holdAll("p2p:tailnet is turned off", tasks)
           : guardLogouts(tasks, start.plan),
       ),
@@ -169,15 +169,16 @@ async function sshHostsOf(
   hosts: CommonOutputs["hosts"],
 ): Promise<string[]> {
   const { plan, shardPlan, previous } = start;
-  const known = previous.tailnet.sshHosts;
+  const previousSshHosts = previous.tailnet.sshHosts;
   const hasIdentity = (await openAuthorities(start)).mode !== "off";
   // While a run is held, dropped hosts stay in the outputs.
-  const dropped = known?.filter((name) => name in hosts && !plan.hosts.has(name)) ?? [];
+  const droppedHosts =
+    previousSshHosts?.filter((name) => name in hosts && !plan.hosts.has(name)) ?? [];
   return [
     ...(hasIdentity
-      ? hostsDialledOverTailnet(shardPlan, known, (name) => tasks.get(name)?.facts)
+      ? hostsDialledOverTailnet(shardPlan, previousSshHosts, (name) => tasks.get(name)?.facts)
       : []),
-    ...dropped,
+    ...droppedHosts,
   ];
 }
 

@@ -83,7 +83,7 @@ function deviceOf(host: HostPlan, sources: DeviceSources): HostDevice | undefine
   const facts = seen.get(name);
   const machine = facts ? machineOf(facts, last.machines[name]) : last.machines[name];
   // A probe does not ask a Mac's Tailscale.
-  const isAsked = facts !== undefined && facts.init !== "launchd";
+  const wasTailscaleProbed = facts !== undefined && facts.init !== "launchd";
   const report = facts?.tailnet?.backend ? facts.tailnet : last.devices[name];
   const remembered = last.teamDevices[name]?.addresses ?? [];
   const found = devices
@@ -97,7 +97,7 @@ function deviceOf(host: HostPlan, sources: DeviceSources): HostDevice | undefine
     peer: { ...found.peer, runsSsh: facts?.tailnet?.runsSsh ?? found.peer.runsSsh },
     machine,
     isTeamDevice:
-      (!isAsked || isForeign(machine)) &&
+      (!wasTailscaleProbed || isForeign(machine)) &&
       (wasTeamDevice || !hasFleetTag || isTaggedByHand(host, sources)),
   };
 }
@@ -124,24 +124,32 @@ function fromApi(
   sources: DeviceSources,
 ): Found {
   const { name } = host;
-  const at = (address: string | null | undefined) =>
+  const deviceAt = (address: string | null | undefined) =>
     devices.find(({ addresses }) => addresses.includes(address ?? ""));
-  const written = at(sources.written.get(name));
-  const remembered = at(sources.last.teamDevices[name]?.addresses[0]);
+  const inventoryDevice = deviceAt(sources.written.get(name));
+  const previousDevice = deviceAt(sources.last.teamDevices[name]?.addresses[0]);
   const names = [deviceName(name, sources.plan.fleetId), host.connection?.host ?? name];
-  const named = devices.find((device) => names.some((one) => isNameOf(one, device.name)));
-  const reported = at(report?.addresses[0]);
-  const claimed = reported && mayClaim(name, reported, sources) ? reported : undefined;
-  const confirmed =
-    written ??
-    claimed ??
-    remembered ??
-    (host.action === "deploy" && hasFolder(host) ? named : undefined);
+  const deviceByName = devices.find((device) => names.some((one) => isNameOf(one, device.name)));
+  const reportedDevice = deviceAt(report?.addresses[0]);
+  const verifiedDevice =
+    reportedDevice && mayClaim(name, reportedDevice, sources) ? reportedDevice : undefined;
+  const confirmedDevice =
+    inventoryDevice ??
+    verifiedDevice ??
+    previousDevice ??
+    (host.action === "deploy" && hasFolder(host) ? deviceByName : undefined);
   // A match by name alone is the last resort, and is only used for a host that could not be probed.
-  const device = claimed ?? confirmed ?? reported ?? (sources.seen.get(name) ? undefined : named);
+  const device =
+    verifiedDevice ??
+    confirmedDevice ??
+    reportedDevice ??
+    (sources.seen.get(name) ? undefined : deviceByName);
   if (!device) return undefined;
-  const id = claimed && claimed === (written ?? named) ? idOf(claimed) : undefined;
-  return { peer: { ...peerOf(device), name }, confirmed: confirmed?.addresses ?? [], id };
+  const id =
+    verifiedDevice && verifiedDevice === (inventoryDevice ?? deviceByName)
+      ? idOf(verifiedDevice)
+      : undefined;
+  return { peer: { ...peerOf(device), name }, confirmed: confirmedDevice?.addresses ?? [], id };
 }
 
 /** Returns whether the API confirms the host's report, and the device is not known to belong to another machine. */
@@ -152,10 +160,10 @@ function mayClaim(
 ): boolean {
   if (seen.get(host)?.tailnet?.nodeId !== idOf(device)) return false;
   if (device.addresses.includes(written.get(host) ?? "")) return true;
-  const taken = [...written.values(), ...operator];
+  const takenAddresses = [...written.values(), ...operator];
   return (
     (device.os || "linux") === "linux" &&
-    !device.addresses.some((address) => taken.includes(address))
+    !device.addresses.some((address) => takenAddresses.includes(address))
   );
 }
 
@@ -196,9 +204,9 @@ export function allPeers(
 ): Peer[] {
   const listed = "value" in devices ? devices.value : [];
   const ofHosts = [...hosts.values()].map(({ peer }) => peer);
-  const taken = new Set(ofHosts.flatMap(({ addresses }) => addresses));
+  const takenAddresses = new Set(ofHosts.flatMap(({ addresses }) => addresses));
   const others = listed
-    .filter(({ addresses }) => !addresses.some((address) => taken.has(address)))
+    .filter(({ addresses }) => !addresses.some((address) => takenAddresses.has(address)))
     .map((device) => {
       const [label = ""] = device.name.split(".");
       return { ...peerOf(device), name: hosts.has(label) ? device.name : label };

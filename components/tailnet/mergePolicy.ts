@@ -41,11 +41,11 @@ export interface FleetPolicy extends Readonly<Record<ListName, readonly OwnedEnt
  * @throws PolicyTextError when the text is invalid
  */
 export function mergePolicy(text: string, fleetPolicy: FleetPolicy, name: string): string {
-  const owned = Object.entries(fleetPolicy.tagOwners).reduce(
+  const textWithOwners = Object.entries(fleetPolicy.tagOwners).reduce(
     (result, [tag, owners]) => mergeTag(result, tag, owners, name),
     text,
   );
-  return LISTS.reduce((result, list) => mergeList(result, list, fleetPolicy, name), owned);
+  return LISTS.reduce((result, list) => mergeList(result, list, fleetPolicy, name), textWithOwners);
 }
 
 /** Adds a tag's owners, and keeps its other ones. Tags are never removed, because devices may have them. */
@@ -77,12 +77,12 @@ function mergeList(text: string, key: ListName, fleetPolicy: FleetPolicy, name: 
     const withSection = append(text, root, [`"${key}": []`]);
     return mergeList(withSection, key, fleetPolicy, name);
   }
-  const strayed = firstMisplaced(text, list, wanted, fleetId);
-  if (strayed !== undefined)
-    return mergeList(moveMark(text, list, strayed), key, fleetPolicy, name);
-  const surplus = firstSurplus(text, list, wanted, fleetId);
-  if (surplus !== undefined)
-    return mergeList(removeEntry(text, list, surplus, fleetId), key, fleetPolicy, name);
+  const misplacedIndex = firstMisplaced(text, list, wanted, fleetId);
+  if (misplacedIndex !== undefined)
+    return mergeList(moveMark(text, list, misplacedIndex), key, fleetPolicy, name);
+  const surplusIndex = firstSurplus(text, list, wanted, fleetId);
+  if (surplusIndex !== undefined)
+    return mergeList(removeEntry(text, list, surplusIndex, fleetId), key, fleetPolicy, name);
   // An entry with the same meaning is enough, whoever wrote it.
   const present = (list.children ?? []).map((entry) => canonical(jsonValueOf(entry)));
   const missing = wanted.filter(({ value }) => !present.includes(canonical(value)));
@@ -105,8 +105,8 @@ function firstMisplaced(
   const index = entries.findIndex((_, place) => {
     const mark = markOf(text, list, place, fleetId);
     if (mark === undefined || markOf(text, list, place + 1, fleetId) !== undefined) return false;
-    const meant = wanted.find(({ why }) => mark === why);
-    const value = meant && canonical(meant.value);
+    const markedEntry = wanted.find(({ why }) => mark === why);
+    const value = markedEntry && canonical(markedEntry.value);
     return value !== undefined && values[place] !== value && values[place + 1] === value;
   });
   return index === -1 ? undefined : index;

@@ -13,23 +13,26 @@ const RELAY = "relay:";
 
 const measuredPaths = ({ facts }: End, peer: string) => facts?.paths?.watched[peer]?.up;
 
-const isIndependent = (path: string): boolean => path === "direct" || path === "cloudflare";
+const avoidsTailnet = (path: string): boolean => path === "direct" || path === "cloudflare";
 
 export function reachesWithoutTailnet(from: End, to: End, { hosts }: FleetPlan): boolean {
-  // The connections to a relay among the nodes may use the tailnet themselves.
-  const carries = (relay: string): boolean =>
+  // A relay that is a host of the fleet may itself be reached over the tailnet, so it counts only if both ends have
+  // another path to it. An external broker always counts.
+  const relayWorksWithoutTailnet = (relay: string): boolean =>
     !hosts.has(relay) ||
-    [from, to].every((end) => end.name === relay || measuredPaths(end, relay)?.some(isIndependent));
-  const measured = measuredPaths(from, to.name);
-  if (measured)
-    return measured.some(
+    [from, to].every((end) => end.name === relay || measuredPaths(end, relay)?.some(avoidsTailnet));
+  const workingPaths = measuredPaths(from, to.name);
+  if (workingPaths)
+    return workingPaths.some(
       (path) =>
-        isIndependent(path) || (path.startsWith(RELAY) && carries(path.slice(RELAY.length))),
+        avoidsTailnet(path) ||
+        (path.startsWith(RELAY) && relayWorksWithoutTailnet(path.slice(RELAY.length))),
     );
-  // Forwarders do not measure their paths to workers.
+  // Forwarders do not measure their paths to workers, so use the destination's own report: it is reachable if it
+  // has a usable relay or a ready tunnel.
   const relays = Object.entries(to.facts?.paths?.relays ?? {});
   return (
-    relays.some(([relay, problem]) => problem === null && carries(relay)) ||
+    relays.some(([relay, problem]) => problem === null && relayWorksWithoutTailnet(relay)) ||
     to.facts?.services["cloudflared"]?.ready === true
   );
 }

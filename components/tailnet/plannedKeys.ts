@@ -29,13 +29,14 @@ export function whyNoKey(
   tags: readonly string[],
   survey: TailnetSurvey,
   decision: PolicyDecision | null,
-  managed: boolean,
+  managesPolicy: boolean,
 ): string | undefined {
   if ("why" in survey.keys) return survey.keys.why;
-  const ahead = expectedPolicy(survey, decision);
+  const policyAfterRun = expectedPolicy(survey, decision);
   // Keys may work even if the credentials cannot read the policy.
-  if (ahead === null) return managed && "why" in survey.policy ? survey.policy.why : undefined;
-  const owners = tagOwners(ahead);
+  if (policyAfterRun === null)
+    return managesPolicy && "why" in survey.policy ? survey.policy.why : undefined;
+  const owners = tagOwners(policyAfterRun);
   const missing = tags.filter((tag) => owners[tag] === undefined);
   if (missing.length === 0) return undefined;
   if (decision?.kind === "held") return decision.why;
@@ -57,8 +58,10 @@ export function clientWarnings(tags: readonly string[], policy: string | null): 
   if (policy === null) return [];
   const owners = tagOwners(policy);
   const unowned = [...new Set(tags)].sort().filter((tag) => {
-    const own = owners[tag];
-    return !Array.isArray(own) || !own.some((one) => String(one).startsWith("tag:"));
+    const ownersOfTag = owners[tag];
+    return (
+      !Array.isArray(ownersOfTag) || !ownersOfTag.some((one) => String(one).startsWith("tag:"))
+    );
   });
   if (unowned.length === 0) return [];
   return [

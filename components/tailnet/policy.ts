@@ -22,7 +22,10 @@ export interface AdmittedDevice {
   readonly addresses: readonly string[];
   /** True if it has or gets the fleet's tags, and so lacks its owner's access. */
   readonly isTagged: boolean;
-  /** True if the daemon's own port has to stay closed, because it would lead past the forwarder. */
+  /**
+   * True if the daemon's own port has to stay closed, because peers could otherwise bypass the forwarder and its
+   * authentication.
+   */
   readonly hidesDaemon: boolean;
 }
 
@@ -45,10 +48,10 @@ export interface PolicyOptions {
 
 /** Returns the policy entries that the planned fleet needs. */
 export function policyPart(plan: FleetPlan, options: PolicyOptions): FleetPolicy {
-  const deployed = fleetTags(plan);
-  const kept = (options.keptTags ?? []).filter((tag) => !deployed.includes(tag));
-  const tags = fleetTags(plan, [...options.moreTags, ...kept]);
-  const ports = portsOf(plan, options.morePorts, kept);
+  const deployedTags = fleetTags(plan);
+  const keptTags = (options.keptTags ?? []).filter((tag) => !deployedTags.includes(tag));
+  const tags = fleetTags(plan, [...options.moreTags, ...keptTags]);
+  const ports = portsOf(plan, options.morePorts, keptTags);
   const { admitted = [] } = options;
   const grants = [
     ...daemonGrants(plan, tags, ports, admitted),
@@ -73,11 +76,15 @@ export function policyPart(plan: FleetPlan, options: PolicyOptions): FleetPolicy
 /** For each TCP port, the tags of the hosts that use it. */
 type Ports = ReadonlyMap<number, readonly string[]>;
 
-function portsOf(plan: FleetPlan, more: readonly number[], kept: readonly string[]): Ports {
+function portsOf(
+  plan: FleetPlan,
+  morePorts: readonly number[],
+  keptTags: readonly string[],
+): Ports {
   const ports = new Map<number, Set<string>>();
   for (const host of deployedHosts(plan))
-    for (const port of [host.networkPort, ...more])
-      ports.set(port, new Set([...(ports.get(port) ?? []), ...host.authKey.tags, ...kept]));
+    for (const port of [host.networkPort, ...morePorts])
+      ports.set(port, new Set([...(ports.get(port) ?? []), ...host.authKey.tags, ...keptTags]));
   const sorted = [...ports].sort(([a], [b]) => a - b);
   return new Map(sorted.map(([port, tags]) => [port, [...tags].sort()]));
 }
@@ -91,7 +98,7 @@ function daemonGrants(
   ports: Ports,
   admitted: readonly AdmittedDevice[],
 ): OwnedEntry[] {
-  const listensOn = (port: number) =>
+  const devicesOnPort = (port: number) =>
     admitted.filter((device) => {
       const host = plan.hosts.get(device.host);
       return host?.action !== "deploy" || host.networkPort === port;
@@ -100,7 +107,7 @@ function daemonGrants(
     why: `every node reaches the daemons on ${port}`,
     value: {
       src: [...tags, ...addressesOf(admitted)],
-      dst: [...to, ...addressesOf(listensOn(port))],
+      dst: [...to, ...addressesOf(devicesOnPort(port))],
       ip: [`tcp:${port}`],
     },
   }));

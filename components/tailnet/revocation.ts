@@ -21,20 +21,20 @@ export function withRevocations(
   staying: readonly Peer[],
 ): string {
   const present = markedFleetPolicy(live, LIVE, wanted.fleetId);
-  const kept = new Set([
+  const keptSelectors = new Set([
     ...selectorsOf(wanted),
     ...staying.flatMap(({ tags, addresses }) => [...tags, ...addresses]),
   ]);
   const revoked = selectorsOf(present).filter(
-    (one) => !kept.has(one) && (one.startsWith("tag:") || isPolicyRange(one)),
+    (one) => !keptSelectors.has(one) && (one.startsWith("tag:") || isPolicyRange(one)),
   );
   if (revoked.length === 0) return live;
-  const without = (selectors: unknown) =>
+  const withoutRevoked = (selectors: unknown) =>
     stringsIn(selectors).filter((one) => !revoked.includes(one));
   const grants = present.grants
     .map(({ why, value }) => ({
       why,
-      value: { ...value, src: without(value["src"]), dst: without(value["dst"]) },
+      value: { ...value, src: withoutRevoked(value["src"]), dst: withoutRevoked(value["dst"]) },
     }))
     .filter(({ value }) => value.src.length > 0 && value.dst.length > 0);
   const tests = present.tests.filter(({ value }) => !revoked.includes(String(value["src"])));

@@ -11,18 +11,18 @@ import { INTERNET, type Peer, subnetPeer, tagPeer, stringsIn } from "./access/se
 import { inlineJson } from "./edit";
 import { readPolicy, jsonValueOf } from "./hujson";
 
-/** Describes the tailnet outside the fleet, as far as the policy's text does not. */
+/** Holds the facts that narrowing a rule needs, and that cannot be read from the policy's text. */
 export interface Outside {
   readonly fleetTags: readonly string[];
   /** The approved subnets, and the devices that other tailnets share with this one. */
   readonly peers: readonly Peer[];
-  /** People keep these TCP ports of tagged devices. */
+  /** Users can still reach these TCP ports on tagged devices after a rule is narrowed. */
   readonly sshPorts: readonly number[];
 }
 
 const MEMBERS = "autogroup:member";
 const SHARED_USERS = "autogroup:shared";
-/** With these, subnets that are approved later work too. */
+/** A narrowed rule lists these ranges, so that it also covers private subnets that are approved later. */
 const PRIVATE_RANGES = ["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16"];
 
 /** Returns the selectors of everybody outside the fleet's tags, each with a peer that it stands for. */
@@ -61,19 +61,21 @@ function outsiders(text: string, name: string, { fleetTags, peers }: Outside) {
  * @param place identifies the entry, as in `Rule.place`
  */
 export function narrowRule(text: string, name: string, place: string, outside: Outside): object[] {
-  const { rules: all, selectors } = new TailnetPolicy(text, name);
-  const rules = all.filter((rule) => rule.place === place);
+  const { rules: allRules, selectors } = new TailnetPolicy(text, name);
+  const rules = allRules.filter((rule) => rule.place === place);
   const [rule] = rules;
-  const means = (selector: string, peer: Peer): boolean =>
+  const certainlyMatches = (selector: string, peer: Peer): boolean =>
     isCertain(selectors.match(selector, peer));
-  const isWide = (selector: string): boolean => means(selector, tagPeer(""));
+  // No rule can name the empty tag, so a selector that matches this peer matches every tagged device.
+  const anyTaggedDevice = tagPeer("");
+  const isWide = (selector: string): boolean => certainlyMatches(selector, anyTaggedDevice);
   if (!rule?.node || !rules.some((one) => [...one.sources, ...one.destinations].some(isWide)))
     return [];
 
   const { sources, destinations } = outsiders(text, name, outside);
-  const narrow = (selector: string, among: ReadonlyMap<string, Peer>): string[] =>
+  const narrow = (selector: string, candidates: ReadonlyMap<string, Peer>): string[] =>
     isWide(selector)
-      ? [...among].flatMap(([one, peer]) => (means(selector, peer) ? [one] : []))
+      ? [...candidates].flatMap(([one, peer]) => (certainlyMatches(selector, peer) ? [one] : []))
       : [selector];
   const entry = jsonValueOf(rule.node) as object;
   const fields = fieldsOf(entry);
@@ -84,17 +86,17 @@ export function narrowRule(text: string, name: string, place: string, outside: O
     const [selector, ports] = splitPorts(target);
     return narrow(selector, destinations).map((one) => `${one}:${ports}`);
   });
-  const rest = Object.entries(entry).filter(
+  const otherFields = Object.entries(entry).filter(
     ([key]) => !/^(action|src|users|dst|ports)$/i.test(key),
   );
   const narrowed = {
     ...(isAcl && { action: "accept" }),
     src,
     dst: [...new Set(dst)],
-    ...Object.fromEntries(rest),
+    ...Object.fromEntries(otherFields),
   };
 
-  const people = src.filter(
+  const userSelectors = src.filter(
     (selector) => /^(auto)?group:|@/.test(selector) && selector !== SHARED_USERS,
   );
   const sshPorts = outside.sshPorts.filter((port) =>
@@ -102,7 +104,9 @@ export function narrowRule(text: string, name: string, place: string, outside: O
   );
   return [
     ...(src.length > 0 && dst.length > 0 ? [narrowed] : []),
-    ...(people.length > 0 && sshPorts.length > 0 ? [sshEntry(people, sshPorts, fields)] : []),
+    ...(userSelectors.length > 0 && sshPorts.length > 0
+      ? [sshEntry(userSelectors, sshPorts, fields)]
+      : []),
   ];
 }
 

@@ -2,7 +2,7 @@
 
 import { type ApiCredentials, DEFAULT_BASE_URL } from "./http";
 
-/** The provider's settings, and the environment variables that replace them. */
+/** Maps each provider setting to the environment variable that is read if it is not set. */
 export const CLOUDFLARE_SETTINGS = {
   apiToken: "CLOUDFLARE_API_TOKEN",
   apiKey: "CLOUDFLARE_API_KEY",

@@ -49,14 +49,14 @@ export function hasOtherRules(
 
 /** Compares rules, ignoring additions without a meaning, such as an empty `originRequest`. */
 export function areSameRules(found: readonly object[], wanted: readonly IngressRule[]): boolean {
-  return isDeepStrictEqual(meaningful(found), meaningful(wanted));
+  return isDeepStrictEqual(withoutEmptyFields(found), withoutEmptyFields(wanted));
 }
 
-function meaningful(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(meaningful);
+function withoutEmptyFields(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(withoutEmptyFields);
   if (typeof value !== "object" || value === null) return value;
   const entries = Object.entries(value)
-    .map(([key, item]) => [key, meaningful(item)] as const)
+    .map(([key, item]) => [key, withoutEmptyFields(item)] as const)
     .filter(([, item]) => item !== undefined && item !== null && item !== "" && !isEmpty(item));
   return Object.fromEntries(entries);
 }
@@ -127,10 +127,10 @@ const tokensOf = ({ include }: FoundPolicy): string[] =>
   });
 
 function allowsOthers(policy: FoundPolicy, tokens: readonly (string | undefined)[]): boolean {
-  const own = tokensOf(policy);
+  const allowedTokens = tokensOf(policy);
   return (
     policy.decision !== "non_identity" ||
-    own.length < (policy.include ?? []).length ||
-    (!tokens.includes(undefined) && own.some((token) => !tokens.includes(token)))
+    allowedTokens.length < (policy.include ?? []).length ||
+    (!tokens.includes(undefined) && allowedTokens.some((token) => !tokens.includes(token)))
   );
 }

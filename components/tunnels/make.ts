@@ -39,14 +39,16 @@ export async function makeTunnel(
   if (found === undefined) {
     const tunnel = { name: hostname, tunnel_secret: secret };
     const { id } = await api.createTunnel(accountId, tunnel, async () => {
-      const left = (await api.tunnels(accountId)).find(({ name }) => name === hostname);
-      return left && (await isSecretOf(api, accountId, left.id, secret)) ? left : undefined;
+      const createdTunnel = (await api.tunnels(accountId)).find(({ name }) => name === hostname);
+      return createdTunnel && (await isSecretOf(api, accountId, createdTunnel.id, secret))
+        ? createdTunnel
+        : undefined;
     });
     return { id, mayHaveOldConnectors: false };
   }
   const { id, name } = found;
-  const isCurrent = hasSecret || (await isSecretOf(api, accountId, id, secret));
-  if (name !== hostname || !isCurrent)
+  const hasWantedSecret = hasSecret || (await isSecretOf(api, accountId, id, secret));
+  if (name !== hostname || !hasWantedSecret)
     await api.editTunnel(accountId, id, { name: hostname, tunnel_secret: secret });
   return { id, mayHaveOldConnectors: !hasSecret };
 }
@@ -117,15 +119,15 @@ export async function makeRecord(
   wanted: WantedRecord,
 ): Promise<string> {
   const { zoneId } = survey;
-  const ours = (records: readonly FoundRecord[]) =>
+  const findOurRecord = (records: readonly FoundRecord[]) =>
     records.find(({ id }) => id === (adoption.record ?? known.record)) ??
     records.find(({ name, comment }) => name === wanted.name && comment === wanted.comment);
   const found =
     adoption.record === null
-      ? ours(survey.records)
+      ? findOurRecord(survey.records)
       : adoptableRecord(survey, adoption.record, wanted.name);
   if (found === undefined) {
-    const findCreated = async () => ours(await api.records(zoneId));
+    const findCreated = async () => findOurRecord(await api.records(zoneId));
     return (await api.createRecord(zoneId, wanted, findCreated)).id;
   }
   if (recordDifferences(found, wanted).length > 0) {

@@ -23,20 +23,20 @@ const PATH = "/health";
 export async function findOpenNames(hostnames: readonly string[]): Promise<OpenNames> {
   const limit = pLimit(PARALLEL);
   const answers = await Promise.all(
-    hostnames.map((name) => limit(async () => [name, await ask(name)] as const)),
+    hostnames.map((name) => limit(async () => [name, await checkName(name)] as const)),
   );
-  const those = (wanted: Answer): string[] =>
+  const namesWith = (wanted: Answer): string[] =>
     answers.flatMap(([name, isOpen]) => (isOpen === wanted ? [name] : [])).sort();
-  const challenged = those("challenge");
+  const challenged = namesWith("challenge");
   return {
-    open: those(true),
-    unknown: those(undefined),
+    open: namesWith(true),
+    unknown: namesWith(undefined),
     ...(challenged.length > 0 && { challenged }),
   };
 }
 
 /** Returns whether a name is open to everyone; undefined if that is unknown. */
-async function ask(hostname: string): Promise<Answer> {
+async function checkName(hostname: string): Promise<Answer> {
   try {
     const { status, headers } = await sendRequest(`https://${hostname}${PATH}`, {
       // The edge may challenge clients without a User-Agent.

@@ -45,6 +45,7 @@ export interface Secret {
   readonly digest: string;
 }
 
+/** A token is null if the host needs it but its value is not known yet, as in the preview of a new tunnel. */
 export interface TunnelPartOptions {
   readonly version: string;
   readonly sha256: { readonly x86_64?: string; readonly aarch64?: string };
@@ -54,7 +55,7 @@ export interface TunnelPartOptions {
   /** User that runs the connectors and owns the secret files. */
   readonly user: string;
   /**
-   * True in a container. Their providers often drop UDP, so that `auto` would take longer at each start.
+   * True in a container. Container providers often drop UDP, so that `auto` would take longer at each start.
    */
   readonly container: boolean;
   /** The token of the node's own tunnel; undefined if it has none. */

@@ -103,31 +103,31 @@ export class KnownObjects {
   /**
    * Returns how a resource is registered. It keeps its name as long as its object exists. The provider fails to delete
    * an object that is already deleted, so a new object gets a name with the next free number.
-   * @param wanted required ID of the object, such as that of an adopted one
+   * @param requiredId required ID of the object, such as that of an adopted one
    */
-  registration(role: ResourceKey, wanted: string | null = null): Registration {
-    const own = this.entriesOf(role);
-    for (const entry of own) {
+  registration(resourceKey: ResourceKey, requiredId: string | null = null): Registration {
+    const candidates = this.entriesOf(resourceKey);
+    for (const entry of candidates) {
       const object = this.objectOf(entry);
-      if (object === undefined || (wanted !== null && object?.id !== wanted)) continue;
+      if (object === undefined || (requiredId !== null && object?.id !== requiredId)) continue;
       return { name: entry.name, id: object?.id ?? null, isInState: true };
     }
-    const names = new Set(own.map(({ name }) => name));
-    let name = role.base;
-    for (let number = 2; names.has(name); number++) name = `${role.base}-${number}`;
-    return { name, id: wanted, isInState: false };
+    const names = new Set(candidates.map(({ name }) => name));
+    let name = resourceKey.base;
+    for (let number = 2; names.has(name); number++) name = `${resourceKey.base}-${number}`;
+    return { name, id: requiredId, isInState: false };
   }
 
   /** Returns the ID of the last run's object, even if it is deleted; undefined if the state has none. */
-  previousId(role: ResourceKey): string | undefined {
-    const entry = this.entriesOf(role).at(-1);
+  previousId(resourceKey: ResourceKey): string | undefined {
+    const entry = this.entriesOf(resourceKey).at(-1);
     return entry && (entry.id ?? this.objectOf(entry)?.id ?? entry.urn);
   }
 
   /** Returns an output of the object in the state. */
-  output(role: ResourceKey, key: string): unknown {
-    const { name } = this.registration(role);
-    return this.entriesOf(role).find((entry) => entry.name === name)?.outputs[key];
+  output(resourceKey: ResourceKey, key: string): unknown {
+    const { name } = this.registration(resourceKey);
+    return this.entriesOf(resourceKey).find((entry) => entry.name === name)?.outputs[key];
   }
 
   /** Returns whether the state has this object of the account. */

@@ -94,11 +94,11 @@ export async function surveyAccount(
       zonesInState.filter((one) => one !== id),
     ),
   ]);
-  const standing = new Set(tunnels.map((tunnel) => tunnel.id));
+  const existingIds = new Set(tunnels.map((tunnel) => tunnel.id));
   const rules = await readRules(
     api,
     accountId,
-    rulesOf.filter((one) => standing.has(one)),
+    rulesOf.filter((one) => existingIds.has(one)),
   );
   return { zoneId: id, zone: found, former, tunnels, records, rules, access, usage };
 }
@@ -182,13 +182,13 @@ export function foreignApplication(
 
 /** Returns the names at which these applications let in nothing but service tokens. */
 export function guardedNames({ apps, policies }: Omit<FoundAccess, "service_tokens">): Set<string> {
-  const strict = policies.filter(
+  const tokenOnlyPolicies = policies.filter(
     ({ decision, include }) =>
       decision === "non_identity" && (include ?? []).every((rule) => "service_token" in rule),
   );
   // Without any policy, Access refuses every request.
   const guarding = apps.filter((app) =>
-    (app.policies ?? []).every(({ id }) => strict.some((policy) => policy.id === id)),
+    (app.policies ?? []).every(({ id }) => tokenOnlyPolicies.some((policy) => policy.id === id)),
   );
   return new Set(
     guarding.flatMap(({ destinations }) =>
@@ -230,10 +230,10 @@ export async function provesOwnership(
     return error instanceof CloudflareError && [401, 403].includes(error.status);
   }
   const found = secretInToken(token);
-  const own = [generation, generation - 1, generation + 1].map((one) =>
+  const ourSecrets = [generation, generation - 1, generation + 1].map((one) =>
     tunnelSecret(secret, key, one),
   );
-  return found !== undefined && own.includes(found);
+  return found !== undefined && ourSecrets.includes(found);
 }
 
 /** Returns the DNS name under which another fleet has published this tunnel, if one has. */

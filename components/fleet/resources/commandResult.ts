@@ -62,22 +62,24 @@ export type EngineRecord =
 
 /**
  * Waits until the engine has recorded a command, left it out because of `--target`, or failed it.
- * @param asked the command's `stdin` in this run
+ * @param wantedStdin the command's `stdin` in this run
  */
 export async function recordOf(
   { stdin, stdout }: CommandOutputs,
-  asked: pulumi.Input<string>,
+  wantedStdin: pulumi.Input<string>,
 ): Promise<EngineRecord> {
   // `apply` would never settle after a failed step, and the engine would delete the resources not yet registered.
   const isKnown = await answerOf(internalsOf(stdout).isKnown, MAX_COMMAND_MS);
   const isPreview = pulumi.runtime.isDryRun();
   if (!isKnown && !isPreview) return { kind: "failed" };
-  const outputs = [stdout, stdin, pulumi.output(asked)].map((output) => valueOf(output));
-  const [printed, given, expected] = await Promise.all(outputs);
+  const outputs = [stdout, stdin, pulumi.output(wantedStdin)].map((output) => valueOf(output));
+  const [recordedStdout, recordedStdin, expectedStdin] = await Promise.all(outputs);
   // The output of an excluded new command is known to be empty, and the SDK fills in its inputs.
   const isLeftOut =
-    (printed === undefined && !isPreview) || given === undefined || given !== expected;
-  return isLeftOut ? { kind: "left out" } : { kind: "recorded", stdout: printed ?? "" };
+    (recordedStdout === undefined && !isPreview) ||
+    recordedStdin === undefined ||
+    recordedStdin !== expectedStdin;
+  return isLeftOut ? { kind: "left out" } : { kind: "recorded", stdout: recordedStdout ?? "" };
 }
 
 /** Returns the error of a failed command, or undefined. `blocked` and `deferred` do not count as failures. */

@@ -68,33 +68,40 @@ export function convergeFleet(
 
 async function converge(start: RunStart, all: readonly Feature[]): Promise<CommonOutputs> {
   const features = await Features.begin(all, start);
-  const found = await probeFleetForGoals(start, features);
-  const tasks = await makeTasks(start, features, found);
+  const probedFleet = await probeFleetForGoals(start, features);
+  const tasks = await makeTasks(start, features, probedFleet);
   prepareForLargeRollout(tasks.filter(hasWork).length);
-  const results = await rollOut(tasks, rolloutOptions(start, found.goals, tasks));
-  const end = endOfRun(start, tasks, results, found.missing, features.members);
+  const results = await rollOut(tasks, rolloutOptions(start, probedFleet.goals, tasks));
+  const end = endOfRun(start, tasks, results, probedFleet.missing, features.members);
   await features.finish(end);
-  return report(start, features, end, await checkContact(start, found, results));
+  return report(start, features, end, await checkContact(start, probedFleet, results));
 }
 
 /** Reports the inventory's findings, reads the last run's outputs, and finds the hosts that the run leaves out. */
 async function beginRun(
-  given: FleetConfig,
+  baseConfig: FleetConfig,
   planned: Planned,
   connector: Connector,
 ): Promise<RunStart> {
-  const previous = { ...previousRun(given.scope.lastOutputs), ...given.fromVoters?.numbers };
-  const { text, inventory, plan: asked } = withFailover(planned, given, previous.leader?.failover);
-  const plan = given.probe ? await withLockedMacs(asked, connector) : asked;
-  reportFindings(inventory, given, plan);
-  const shardPlan = shardPlanOf(plan, given, pulumi.getStack());
+  const previous = {
+    ...previousRun(baseConfig.scope.lastOutputs),
+    ...baseConfig.fromVoters?.numbers,
+  };
+  const {
+    text,
+    inventory,
+    plan: inventoryPlan,
+  } = withFailover(planned, baseConfig, previous.leader?.failover);
+  const plan = baseConfig.probe ? await withLockedMacs(inventoryPlan, connector) : inventoryPlan;
+  reportFindings(inventory, baseConfig, plan);
+  const shardPlan = shardPlanOf(plan, baseConfig, pulumi.getStack());
   const hosts = { planned: [...shardPlan.hosts.keys()], last: previous.hosts };
-  const { partial, limit } = await findPartialRun(given, hosts);
-  const firewall = given.firewall && {
-    ...given.firewall,
+  const { partial, limit } = await findPartialRun(baseConfig, hosts);
+  const firewall = baseConfig.firewall && {
+    ...baseConfig.firewall,
     kept: addressesOfLeftOutHosts(partial, previous),
   };
-  const config = { ...given, limit, firewall };
+  const config = { ...baseConfig, limit, firewall };
   const now = new Date().toISOString();
   return { text, config, connector, plan, shardPlan, inventory, previous, partial, now };
 }
@@ -104,12 +111,13 @@ function addressesOfLeftOutHosts(
   { leftOut }: PartialRun,
   { sshHosts = {}, identity }: PreviousRun,
 ) {
-  const logins = Object.values(sshHosts);
-  const isOwn = (address = ""): boolean => logins.indexOf(address) === logins.lastIndexOf(address);
+  const sshAddresses = Object.values(sshHosts);
+  const isUnshared = (address = ""): boolean =>
+    sshAddresses.indexOf(address) === sshAddresses.lastIndexOf(address);
   return new Map(
     leftOut.map((name) => {
       const direct = identity?.nodes[name]?.direct?.replace(/^\[(.*)\].*$|^([^:]*):\d+$/, "$1$2");
-      return [name, [direct ?? null, isOwn(sshHosts[name]) ? (sshHosts[name] ?? null) : null]];
+      return [name, [direct ?? null, isUnshared(sshHosts[name]) ? (sshHosts[name] ?? null) : null]];
     }),
   );
 }
@@ -152,9 +160,9 @@ async function probeFleetForGoals(start: RunStart, features: Features): Promise<
   const isRevised = features.revise(
     new Map([...probes].map(([name, one]) => [name, factsOf(one)])),
   );
-  const final = isRevised ? features.extend(await goalOptions(start, features)) : options;
-  const revised = isRevised ? rebuildGoals(goals, plan, probes, final) : goals;
-  const settled = settleToken(revised, probes, plan, final);
+  const finalOptions = isRevised ? features.extend(await goalOptions(start, features)) : options;
+  const revised = isRevised ? rebuildGoals(goals, plan, probes, finalOptions) : goals;
+  const settled = settleToken(revised, probes, plan, finalOptions);
   const seconds = ((Date.now() - began) / 1000).toFixed(1);
   void pulumi.log.info(`probed ${goals.length} hosts in ${seconds} s`);
   return { ...settled, probes };
@@ -164,10 +172,10 @@ async function probeFleetForGoals(start: RunStart, features: Features): Promise<
 async function makeTasks(
   start: RunStart,
   features: Features,
-  found: ProbedFleet,
+  probedFleet: ProbedFleet,
 ): Promise<readonly Task[]> {
   const { config, connector, plan, partial } = start;
-  const { probes } = found;
+  const { probes } = probedFleet;
   runProgress.begin("planning");
   const decide = ({ goals, atOnce }: Pick<ProbedFleet, "goals" | "atOnce">): readonly Task[] => {
     const decided = goals.map((goal) =>
@@ -177,11 +185,13 @@ async function makeTasks(
   };
   const remake = async (): Promise<readonly Task[]> => {
     const options = features.extend(await goalOptions(start, features));
-    const goals = rebuildGoals(found.goals, plan, probes, options);
-    return decide(config.probe ? settleToken(goals, probes, plan, options) : { ...found, goals });
+    const goals = rebuildGoals(probedFleet.goals, plan, probes, options);
+    return decide(
+      config.probe ? settleToken(goals, probes, plan, options) : { ...probedFleet, goals },
+    );
   };
   const registered = keepRunningWork(
-    await features.register(decide(found), remake),
+    await features.register(decide(probedFleet), remake),
     config.rollout,
   );
   const isPreview = pulumi.runtime.isDryRun();

@@ -67,13 +67,13 @@ export interface FeatureRun {
   members?(seen: ReadonlyMap<string, Facts | undefined>): Members;
   /**
    * Receives the probe's facts before they are compared with the goals.
-   * @returns true if `part` has other results now; `extend` and `part` are then called again
+   * @returns true if `part` would now return something different; `extend` and `part` are then called again
    */
   revise?(seen: ReadonlyMap<string, Facts | undefined>): boolean;
   /**
    * Publishes what has to wait until all hosts have been probed, such as DNS names.
    * @param seen has the facts by host, and undefined for a host that could not be probed
-   * @returns "revised" if `part` has other results now; the tasks are then made again
+   * @returns "revised" if `part` would now return something different; the tasks are then made again
    */
   publish?(
     seen: ReadonlyMap<string, Facts | undefined>,

@@ -70,16 +70,18 @@ export class HostCommands {
    * @param register makes the command's resource, which has to depend on that of the previous command
    */
   run(call: Call, register: () => CommandOutputs): Promise<CommandResult> {
-    const begun = steps().expect(call.name);
+    const stepStart = steps().expect(call.name);
     const recorded = recordOf(register(), call.stdin);
-    if (pulumi.runtime.isDryRun()) return previewOf(begun, recorded);
+    if (pulumi.runtime.isDryRun()) return previewOf(stepStart, recorded);
     this.previous = this.previous.then(async () => {
-      const step = await steps().whileQueued(Promise.race([begun, recorded.then(() => undefined)]));
+      const step = await steps().whileQueued(
+        Promise.race([stepStart, recorded.then(() => undefined)]),
+      );
       // If the engine begins the step after the time limit, nothing would close it, so it is refused.
-      if (!step) void begun.then((late) => late.refuse("the run has given up this command"));
+      if (!step) void stepStart.then((late) => late.refuse("the run has given up this command"));
       const { inTurn = (work) => work() } = call;
       const result = await (step
-        ? steps().whileOpen(() => inTurn(() => this.during(step, call, recorded)))
+        ? steps().whileOpen(() => inTurn(() => this.runInStep(step, call, recorded)))
         : inTurn(async () => this.withoutStep(call, await recorded)));
       this.isLost ||= result.kind === "lost";
       return result;
@@ -92,7 +94,7 @@ export class HostCommands {
     return this.finish(call, await this.send(call));
   }
 
-  private async during(
+  private async runInStep(
     step: OpenStep,
     call: Call,
     recorded: Promise<EngineRecord>,
@@ -159,10 +161,10 @@ export class HostCommands {
 
 /** A preview runs nothing, but its steps show what `--target` excludes. */
 async function previewOf(
-  begun: Promise<OpenStep>,
+  stepStart: Promise<OpenStep>,
   recorded: Promise<EngineRecord>,
 ): Promise<CommandResult> {
-  const step = await Promise.race([begun, recorded.then(() => undefined)]);
+  const step = await Promise.race([stepStart, recorded.then(() => undefined)]);
   step?.close();
   const isLeftOut = !step && steps().hooks && (await recorded).kind === "left out";
   return isLeftOut ? { kind: "left out" } : NOT_RUN;

@@ -9,28 +9,28 @@ import { type PreviousRun } from "./previousRun";
 
 /**
  * Returns the commit that each host runs after the run, and whether a planned change restarts its daemon.
- * @param last the hosts in the last run's outputs
+ * @param previousHosts the hosts in the last run's outputs
  */
 export function hostCommits(
   { tasks, results }: RunEnd,
   outcomes: readonly Outcome[],
-  last: PreviousRun["hosts"],
+  previousHosts: PreviousRun["hosts"],
 ): HostCommit[] {
   return outcomes.flatMap(({ host, kind }): HostCommit | [] => {
     const task = tasks.get(host);
     if (!task || task.skipped !== undefined || task.activate.spec.state === "absent") return [];
     const { facts } = task;
     if (!facts)
-      return { host, commit: null, daemon: null, stored: last[host]?.commit ?? undefined };
-    const wanted = commitOf(task.activate.spec.release);
-    const isNew = isActivated(results.get(host));
-    if (isNew && wanted !== null) return { host, commit: wanted, daemon: null };
-    const commit = isNew ? null : (facts.release.goodCommit ?? null);
-    const start = facts.service?.state === "running" ? "restart" : "start";
+      return { host, commit: null, daemon: null, stored: previousHosts[host]?.commit ?? undefined };
+    const wantedCommit = commitOf(task.activate.spec.release);
+    const wasActivated = isActivated(results.get(host));
+    if (wasActivated && wantedCommit !== null) return { host, commit: wantedCommit, daemon: null };
+    const commit = wasActivated ? null : (facts.release.goodCommit ?? null);
+    const daemonAction = facts.service?.state === "running" ? "restart" : "start";
     return {
       host,
       commit,
-      daemon: kind === "planned" && restarts(task) ? start : null,
+      daemon: kind === "planned" && restarts(task) ? daemonAction : null,
       ...(facts.source && facts.source.commit !== commit && { checkout: facts.source.commit }),
       ...(facts.release.unfinished && { isSwitching: true }),
     };

@@ -69,16 +69,16 @@ export function outputsForPlan<Given extends object>(outputs: Given): Given {
 
 /** Makes a secret's value unknown. An object keeps its keys, because programs read single entries. */
 function unknownSecret(secret: pulumi.Output<unknown>): pulumi.Output<unknown> {
-  const blank = (value: unknown) =>
+  const toUnknown = (value: unknown) =>
     typeof value === "object" && value !== null
       ? Object.fromEntries(Object.keys(value).map((key) => [key, UNKNOWN_TEXT]))
       : UNKNOWN_TEXT;
-  return pulumi.secret(valueOf(secret).then(blank));
+  return pulumi.secret(valueOf(secret).then(toUnknown));
 }
 
 /**
- * Returns a command's input. In a saved plan it is unknown if `up` will decide it from another probe, or has to create
- * its auth key.
+ * Returns a command's input. A saved plan marks the input as unknown in two cases: the decision is tentative
+ * until `up` probes the host again, or the input contains an auth key that `up` has yet to create.
  * @param stdin a text, or a secret
  */
 export function inputForPlan(
@@ -110,10 +110,10 @@ export function keptOutputs(last: Outputs, ofStack: Outputs, planned?: Planned):
   const { peers, seeds } = planned
     ? planOutputs(planned.plan, planned.inventory, { nodes: {}, entry: null })
     : {};
-  const known: Outputs = { peers, seeds, ...last };
+  const plainOutputs: Outputs = { peers, seeds, ...last };
   return Object.fromEntries(
     Object.entries(OUTPUTS).flatMap(([key, kind]) => {
-      const value = (kind === "secret" ? ofStack : known)[key];
+      const value = (kind === "secret" ? ofStack : plainOutputs)[key];
       return value === undefined ? [] : [[key, kind === "secret" ? pulumi.secret(value) : value]];
     }),
   );

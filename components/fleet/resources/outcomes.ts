@@ -55,7 +55,7 @@ export function outcomesOf(
       role,
       ...(task && result
         ? outcomeOfTask(task, result, notesFor(host.name))
-        : { ...idle(host), notes: [] }),
+        : { ...outcomeWithoutTask(host), notes: [] }),
     };
   });
 }
@@ -74,7 +74,7 @@ export function withMember(
 
 const UNINSTALL = "self-managed: run install.sh --uninstall of its folder there";
 
-function idle(host: HostPlan): { kind: OutcomeKind; detail: string } {
+function outcomeWithoutTask(host: HostPlan): { kind: OutcomeKind; detail: string } {
   if (host.action === "deploy" ? host.selfManaged : host.leaving && host.connection === null)
     return { kind: "skipped", detail: UNINSTALL };
   const kind = host.action === "refused" ? "refused" : "skipped";
@@ -91,16 +91,16 @@ export const standingNotes = ({ prepare, activate, facts }: Task): Note[] =>
 function outcomeOfTask(
   task: Task,
   result: TaskResult,
-  more: readonly string[],
+  extraNotes: readonly string[],
 ): Omit<Outcome, "host" | "provider" | "role"> {
   if (task.skipped !== undefined) return { kind: "skipped", detail: task.skipped, notes: [] };
   const results = [result.prepare, result.secrets, result.join, result.activate];
-  const all = results.flatMap((one) => (one.kind === "verdict" ? [one.verdict] : []));
-  const verdicts = all.filter(({ outcome }) => outcome !== "deferred");
+  const allVerdicts = results.flatMap((one) => (one.kind === "verdict" ? [one.verdict] : []));
+  const verdicts = allVerdicts.filter(({ outcome }) => outcome !== "deferred");
   const notes = [
     ...new Set([
       ...textsOf(standingNotes(task)),
-      ...more,
+      ...extraNotes,
       ...verdicts.flatMap((verdict) => currentNotes(verdict, result)),
     ]),
   ];
@@ -115,7 +115,7 @@ function outcomeOfTask(
   const blocked = verdicts.find(({ outcome }) => outcome === "blocked");
   if (blocked)
     return { kind: "blocked", code: PORT_TAKEN.code, detail: blocked.error ?? "blocked", notes };
-  if (verdicts.length < all.length)
+  if (verdicts.length < allVerdicts.length)
     return { kind: "deferred", code: TRAINS.code, detail: DEFERRED + TRAINING, notes };
   const decisions = [task.prepare, task.secrets, task.join].flatMap((step) =>
     step ? [step.decision] : [],
@@ -161,8 +161,10 @@ export function changeOf(task: Task, restarts: boolean): HostChange {
   const { prepare, secrets, join, activate, facts } = task;
   const wanted = activate.spec.state === "present" ? commitOf(activate.spec.release) : null;
   // Somebody may have pulled or committed since the last release.
-  const present = [facts?.release.goodCommit, facts?.source?.commit].flatMap((one) => one ?? []);
-  const isPresent = present.length > 0 && present.every((one) => one === wanted);
+  const hostCommits = [facts?.release.goodCommit, facts?.source?.commit].flatMap(
+    (one) => one ?? [],
+  );
+  const hasWantedCommit = hostCommits.length > 0 && hostCommits.every((one) => one === wanted);
   const packages = new Set(facts ? compareVenv(facts).map(({ what }) => what) : []);
   const drift = [prepare, join, activate].flatMap((step) =>
     step?.decision.kind === "needed" ? step.decision.drift : [],
@@ -173,7 +175,7 @@ export function changeOf(task: Task, restarts: boolean): HostChange {
     hasSecrets: secrets?.decision.kind === "needed",
     scope: scopeOf(task),
     formerName: task.formerName,
-    commit: isPresent ? null : wanted,
+    commit: hasWantedCommit ? null : wanted,
     hasPackages: packages.size > 0,
     daemon: restarts ? daemon : null,
   };

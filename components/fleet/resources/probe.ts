@@ -47,17 +47,17 @@ export async function probeAndCorrectGoals(
   const corrected = new Map(
     guesses.flatMap((goal) => {
       const facts = factsOf(probes.get(goal.name));
-      const other = correctedGoal(goal, start.plan.hosts.get(goal.name), facts, options);
-      return other ? [[goal.name, other]] : [];
+      const newGoal = correctedGoal(goal, start.plan.hosts.get(goal.name), facts, options);
+      return newGoal ? [[goal.name, newGoal]] : [];
     }),
   );
-  const unanswered = guesses.flatMap(({ name, target }) => {
-    const other = corrected.get(name);
-    return other && !isDeepStrictEqual(other.target.request, target.request) ? [other] : [];
+  const goalsToProbeAgain = guesses.flatMap(({ name, target }) => {
+    const newGoal = corrected.get(name);
+    return newGoal && !isDeepStrictEqual(newGoal.target.request, target.request) ? [newGoal] : [];
   });
   return {
     goals: guesses.map((goal) => corrected.get(goal.name) ?? goal),
-    probes: new Map([...probes, ...(await probeGoals(unanswered))]),
+    probes: new Map([...probes, ...(await probeGoals(goalsToProbeAgain))]),
   };
 }
 
@@ -70,13 +70,13 @@ export async function checkContact(
   if (!start.config.probe) return undefined;
   const reached = goals.filter(({ name }) => factsOf(probes.get(name)));
   if (!reached.some(({ name }) => isLost(results.get(name)))) return findNoContact(probes.values());
-  const again = reached.map((goal) => ({ ...goal, target: daemonOnly(goal.target) }));
+  const daemonOnlyGoals = reached.map((goal) => ({ ...goal, target: daemonOnly(goal.target) }));
   // One answer is enough, and a host that has kept its connection will most likely give it.
-  const witness = again.filter(({ name }) => !isLost(results.get(name))).slice(0, 1);
+  const witness = daemonOnlyGoals.filter(({ name }) => !isLost(results.get(name))).slice(0, 1);
   const first = await probe(witness, start);
   if ([...first.values()].some(factsOf)) return undefined;
   const others = await probe(
-    again.filter(({ name }) => !first.has(name)),
+    daemonOnlyGoals.filter(({ name }) => !first.has(name)),
     start,
   );
   return findNoContact([...first.values(), ...others.values()]);

@@ -100,9 +100,9 @@ export async function stageAll(
       if (task.installer) return task;
       const missing = [...missingContents(task)].filter(([, contents]) => contents.length > 0);
       const copiesTextsNow = isByPlugin || mayHaveFullDisk(task);
-      const ahead = copiesTextsNow ? missing.flatMap(([, contents]) => contents) : [];
-      const isDue = ahead.length > 0 || needsAgent(task);
-      const failure = isDue ? await stage(task, pack(ahead), connector) : undefined;
+      const textsToCopyNow = copiesTextsNow ? missing.flatMap(([, contents]) => contents) : [];
+      const needsCopy = textsToCopyNow.length > 0 || needsAgent(task);
+      const failure = needsCopy ? await stage(task, pack(textsToCopyNow), connector) : undefined;
       runProgress.finish(task.name);
       if (failure !== undefined) return postpone(task, failure);
       if (copiesTextsNow) return task;
@@ -130,18 +130,18 @@ export function guardHeldHosts(
     });
     if (failure !== undefined) return `${NO_DATA_GUARD}; it could not be installed: ${failure}`;
     // The copy succeeds even if the guard fails its test on the host, so only a second probe shows the result.
-    const again = target && (await connector.probe([withoutGpuCheck(target)])).get(name);
-    return factsOf(again)?.lacksDataGuard
+    const secondProbe = target && (await connector.probe([withoutGpuCheck(target)])).get(name);
+    return factsOf(secondProbe)?.lacksDataGuard
       ? `${NO_DATA_GUARD}; the new guard has failed its trial on the host`
       : "the data guard was installed, although the host is held";
   };
-  const isDue = (task: Task): boolean =>
+  const needsDataGuard = (task: Task): boolean =>
     task.facts?.lacksDataGuard === true &&
     task.prepare.decision.kind === "waiting" &&
     !hasNewerFormat(task);
   return Promise.all(
     tasks.map(async (task) =>
-      isDue(task) ? { ...task, warnings: [...task.warnings, await guard(task)] } : task,
+      needsDataGuard(task) ? { ...task, warnings: [...task.warnings, await guard(task)] } : task,
     ),
   );
 }

@@ -24,21 +24,23 @@ export async function withPython(
   probe: (goals: readonly HostGoal[]) => Promise<Probes>,
 ): Promise<Probes> {
   const aptMirror = mirrorWithLogin(config.aptMirror, config.logins);
-  const bare = goals.filter(
+  const goalsWithoutPython = goals.filter(
     ({ name, prepare }) =>
       factsOf(probes.get(name))?.python === null &&
       prepare.state === "present" &&
       matchesLimit(name, config.limit),
   );
-  if (bare.length === 0 || pulumi.runtime.isDryRun()) return probes;
-  void pulumi.log.info(`installing Python on ${bare.map(({ name }) => name).join(", ")}`);
+  if (goalsWithoutPython.length === 0 || pulumi.runtime.isDryRun()) return probes;
+  void pulumi.log.info(
+    `installing Python on ${goalsWithoutPython.map(({ name }) => name).join(", ")}`,
+  );
   const script = stageScript({}, aptMirror);
   const deadline = STAGE_DEADLINE_WITHOUT_PYTHON;
   const fleet = goals.map(({ target }) => target.connection.host);
   const began = Date.now();
   const failed = new Map<string, ProbeResult>();
   await Promise.all(
-    bare.map(async ({ name, target }) => {
+    goalsWithoutPython.map(async ({ name, target }) => {
       const proxied = withProxy(script, target.request.proxy, fleet);
       const reason = await connector.stage(target.connection, { ...proxied, deadline });
       const milliseconds = Date.now() - began;
@@ -46,6 +48,6 @@ export async function withPython(
         failed.set(name, { class: "degraded", facts: null, reason, milliseconds });
     }),
   );
-  const again = await probe(bare.filter(({ name }) => !failed.has(name)));
-  return new Map([...probes, ...failed, ...again]);
+  const newProbes = await probe(goalsWithoutPython.filter(({ name }) => !failed.has(name)));
+  return new Map([...probes, ...failed, ...newProbes]);
 }

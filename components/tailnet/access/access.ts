@@ -34,7 +34,10 @@ export function bothOf(first: Access, second: Access): Access {
  */
 export function lossBetween(before: Access, after: Access): string[] | undefined {
   const lost = before.filter(
-    (given) => !after.some((asked) => asked.every((question) => given.includes(question))),
+    (oldConditions) =>
+      !after.some((newConditions) =>
+        newConditions.every((question) => oldConditions.includes(question)),
+      ),
   );
   return lost.length === 0 ? undefined : [...new Set([...lost, ...after].flat())].sort();
 }

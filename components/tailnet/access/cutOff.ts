@@ -35,18 +35,18 @@ export function findCuts(change: TailnetChange, connections: readonly NeededConn
     if (isByName && target.dnsName !== to.dnsName)
       return [{ ...connection, cause: "name", questions: [] }];
     const before = change.before.toPort(from, to, port);
-    const ofPort = lossBetween(before, change.after.toPort(source, target, portAfter));
-    if (ofPort) return [{ ...connection, cause: "port", questions: ofPort }];
+    const portLoss = lossBetween(before, change.after.toPort(source, target, portAfter));
+    if (portLoss) return [{ ...connection, cause: "port", questions: portLoss }];
     if (login === undefined || !to.runsSsh || port !== SSH_PORT) return [];
-    const [ofLogin] = [false, true].flatMap((isUnchecked) => {
-      const asked = { login, isUnchecked };
+    const [loginLoss] = [false, true].flatMap((isUnchecked) => {
+      const sshLogin = { login, isUnchecked };
       const lost = lossBetween(
-        change.before.toLogin(from, to, asked),
-        change.after.toLogin(source, target, asked),
+        change.before.toLogin(from, to, sshLogin),
+        change.after.toLogin(source, target, sshLogin),
       );
       return lost ? [lost] : [];
     });
-    return ofLogin ? [{ ...connection, cause: "login", questions: ofLogin }] : [];
+    return loginLoss ? [{ ...connection, cause: "login", questions: loginLoss }] : [];
   });
 }
 
@@ -72,14 +72,14 @@ export function holdCuttingDevices(
   const held = new Map<string, Cut[]>();
   for (;;) {
     const cuts = findCuts(change, connections);
-    const count = held.size;
+    const heldCountBefore = held.size;
     for (const name of changed.keys()) {
-      const own = cuts.filter(
+      const deviceCuts = cuts.filter(
         ({ from, to, cause }) => to.name === name || (from.name === name && cause !== "name"),
       );
-      if (own.length > 0) held.set(name, own);
+      if (deviceCuts.length > 0) held.set(name, deviceCuts);
     }
-    if (held.size === count) return { change, held, remaining: cuts };
+    if (held.size === heldCountBefore) return { change, held, remaining: cuts };
     for (const name of held.keys()) changed.delete(name);
   }
 }

@@ -43,13 +43,13 @@ export function findLosses(change: TailnetChange, peers: readonly Peer[]): Loss[
     ),
   );
   // A device's access to itself helps to merge losses into larger groups, but is not reported.
-  const without = (names: readonly string[], [only, second]: readonly string[]) =>
+  const withoutSelfAccess = (names: readonly string[], [only, second]: readonly string[]) =>
     second === undefined ? names.filter((name) => name !== only) : names;
   return merge(merge(losses, "to"), "from")
     .map((loss) => ({
       ...loss,
-      from: without(loss.from, loss.to),
-      to: without(loss.to, loss.from),
+      from: withoutSelfAccess(loss.from, loss.to),
+      to: withoutSelfAccess(loss.to, loss.from),
     }))
     .filter(({ from }) => from.length > 0);
 }
@@ -103,20 +103,20 @@ function lossesOfPair(change: TailnetChange, from: Peer, to: Peer, services: Ser
       ask(change.before, from, to),
       ask(change.after, peerAfter(change, from), peerAfter(change, to)),
     );
-  const ofPorts = services.ports.map((range) => ({
+  const portLosses = services.ports.map((range) => ({
     ports: [range],
     logins: [],
     questions: compare((policy, source, target) =>
       policy.toPort(source, target, range.first, range.protocol),
     ),
   }));
-  const ofLogins = (to.runsSsh ? services.logins : []).map((login) => ({
+  const loginLosses = (to.runsSsh ? services.logins : []).map((login) => ({
     ports: [],
     logins: [login],
     questions: compare((policy, source, target) => policy.toLogin(source, target, login)),
   }));
   return groupBy(
-    [...ofPorts, ...ofLogins].filter(({ questions }) => questions !== undefined),
+    [...portLosses, ...loginLosses].filter(({ questions }) => questions !== undefined),
     ({ questions }) => JSON.stringify(questions),
     ([{ questions = [] }], lost) => ({
       ports: joinAdjacent(lost.flatMap(({ ports }) => ports)),

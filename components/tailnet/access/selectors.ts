@@ -27,7 +27,10 @@ export interface Peer {
   /** The owner's login. It does not count for a tagged device. @default it is not known */
   readonly user?: string;
   readonly tags: readonly string[];
-  /** The IPv4 address comes first. A subnet has its range, and a peer without any stands for any such device. */
+  /**
+   * The IPv4 address comes first. For a subnet, this holds its range. An empty list means that the peer may have
+   * any tailnet address, as in `tagPeer`.
+   */
   readonly addresses: readonly string[];
   readonly dnsName?: string;
   /** True if it runs Tailscale SSH. @default false */
@@ -54,11 +57,11 @@ export const tagPeer = (tag: string): Peer => ({ name: tag, tags: [tag], address
 export const stringsIn = (value: unknown): string[] =>
   (Array.isArray(value) ? value : []).filter((item): item is string => typeof item === "string");
 
-const isPerson = ({ kind, tags }: Peer): boolean => kind === undefined && tags.length === 0;
+const isUserDevice = ({ kind, tags }: Peer): boolean => kind === undefined && tags.length === 0;
 
 /** Returns whether two devices belong to one user, which `autogroup:self` asks. */
 export function haveOneOwner(from: Peer, to: Peer): Access {
-  if (![from, to].every((peer) => isPerson(peer) || peer.kind === "unknown")) return DENIED;
+  if (![from, to].every((peer) => isUserDevice(peer) || peer.kind === "unknown")) return DENIED;
   if (from.user && to.user) return allowedIf(from.user === to.user);
   return dependsOn("both devices have the same owner");
 }
@@ -76,21 +79,21 @@ export class Selectors {
 
   /**
    * Matches one selector.
-   * @param within names the IP sets that are being expanded, to stop cycles
+   * @param enclosingSets names the IP sets that are being expanded, to stop cycles
    */
-  match(selector: string, peer: Peer, within: readonly string[] = []): Access {
+  match(selector: string, peer: Peer, enclosingSets: readonly string[] = []): Access {
     if (selector === "*" || selector === "autogroup:danger-all") return ALLOWED;
     if (selector === "autogroup:internet") return allowedIf(peer.kind === "internet");
     // The caller handles `self`, which depends on both ends. The API does not list the devices of `shared` users.
     if (selector === "autogroup:self" || selector === "autogroup:shared") return DENIED;
-    if (selector.startsWith("ipset:")) return this.matchSet(selector, peer, within);
+    if (selector.startsWith("ipset:")) return this.matchSet(selector, peer, enclosingSets);
     const range = String(this.definition("hosts", selector.replace(/^host:/, "")) ?? selector);
     if (isPolicyRange(range)) return matchRange(range, peer);
     if (peer.kind === "unknown") return dependsOn(`${peer.name} is in ${selector}`);
     if (selector.startsWith("tag:")) return allowedIf(peer.tags.includes(selector));
     if (selector === "autogroup:tagged") return allowedIf(peer.tags.length > 0);
-    if (/^autogroup:members?$/.test(selector)) return allowedIf(isPerson(peer));
-    return isPerson(peer) ? this.matchOwner(selector, peer) : DENIED;
+    if (/^autogroup:members?$/.test(selector)) return allowedIf(isUserDevice(peer));
+    return isUserDevice(peer) ? this.matchOwner(selector, peer) : DENIED;
   }
 
   private matchOwner(selector: string, { user, name }: Peer): Access {
@@ -110,11 +113,11 @@ export class Selectors {
   }
 
   /** Applies the set's `add` and `remove` lines in their order. */
-  private matchSet(name: string, peer: Peer, within: readonly string[]): Access {
-    if (within.includes(name)) return DENIED;
+  private matchSet(name: string, peer: Peer, enclosingSets: readonly string[]): Access {
+    if (enclosingSets.includes(name)) return DENIED;
     return stringsIn(this.definition("ipsets", name)).reduce((access, line) => {
       const target = line.replace(/^(add|remove)\s+/, "");
-      const found = this.match(target, peer, [...within, name]);
+      const found = this.match(target, peer, [...enclosingSets, name]);
       if (!line.startsWith("remove ")) return anyOf([access, found]);
       if (isCertain(found)) return DENIED;
       return found.length === 0
@@ -138,11 +141,11 @@ function isLoginOf(user: string, pattern: string): boolean {
 function matchRange(range: string, { kind, addresses }: Peer): Access {
   if (kind === "internet") return allowedIf(contains(range, "0.0.0.0/0"));
   const [first] = addresses;
-  const whole = first === undefined ? TAILNET_RANGES : [first];
-  if (whole.some((address) => contains(range, address))) return ALLOWED;
-  const isPossible =
+  const peerRanges = first === undefined ? TAILNET_RANGES : [first];
+  if (peerRanges.some((address) => contains(range, address))) return ALLOWED;
+  const mayUseRange =
     first === undefined
       ? kind === "unknown"
       : addresses.some((address) => overlaps(range, address));
-  return isPossible ? dependsOn(`the connection uses ${range}`) : DENIED;
+  return mayUseRange ? dependsOn(`the connection uses ${range}`) : DENIED;
 }

@@ -25,7 +25,7 @@ export async function deleteAbandonedDevices(
   revocationOf: (name: string) => Revocation,
 ): Promise<KnownDevices> {
   const { plan, previous } = start;
-  const due: Record<"now" | "later", Record<string, KnownDevice>> = { now: {}, later: {} };
+  const deletions: Record<"now" | "later", Record<string, KnownDevice>> = { now: {}, later: {} };
   for (const [name, device] of Object.entries(knownDevices(start))) {
     const host = plan.hosts.get(name);
     const isTeamDevice =
@@ -39,10 +39,10 @@ export async function deleteAbandonedDevices(
       continue;
     }
     const why = whyKept(name, device, start, end);
-    if (why === undefined) due[when][name] = device;
+    if (why === undefined) deletions[when][name] = device;
     else warnOfKept(name, why);
   }
-  const staying = [...plan.hosts.values()]
+  const stayingAddresses = [...plan.hosts.values()]
     .filter((host) => !isGone(host))
     .flatMap((host) => [
       ...(host.action === "deploy" && host.addresses.tailscale ? [host.addresses.tailscale] : []),
@@ -50,7 +50,7 @@ export async function deleteAbandonedDevices(
       ...(previous.devices[host.name]?.addresses ?? []),
       ...(previous.tailnet.teamDevices?.[host.name]?.addresses ?? []),
     ]);
-  return { ...due.later, ...(await deleteDevices(due.now, staying, start)) };
+  return { ...deletions.later, ...(await deleteDevices(deletions.now, stayingAddresses, start)) };
 }
 
 const TEAMS_DEVICE =
@@ -81,18 +81,20 @@ function whyKept(
   const { machine, provider = "" } = previous.hosts[name] ?? {};
   // In a rented container, a tagged device of a tailscaled that is not ours may come from our start script.
   if (rentalId !== undefined || findProvider(provider)?.container) return undefined;
-  const isOwn =
+  const runsOwnTailscaled =
     isForeign(machine ?? undefined) || previous.tailnet.teamDevices?.[name] !== undefined;
-  return isOwn && !end.tasks.get(name)?.facts?.tailnet?.loggedIn ? TEAMS_DEVICE : undefined;
+  return runsOwnTailscaled && !end.tasks.get(name)?.facts?.tailnet?.loggedIn
+    ? TEAMS_DEVICE
+    : undefined;
 }
 
 /** Deletes the devices of these hosts, and returns those that the next run has to try again. */
 async function deleteDevices(
-  left: KnownDevices,
-  staying: string[],
+  leftDevices: KnownDevices,
+  stayingAddresses: string[],
   { config, previous }: RunStart,
 ): Promise<KnownDevices> {
-  const hosts = Object.keys(left).join(", ");
+  const hosts = Object.keys(leftDevices).join(", ");
   if (hosts === "") return {};
   const api = await tailnetApi(config);
   const warnOfFailure = (why: string): void =>
@@ -103,23 +105,24 @@ async function deleteDevices(
   }
   try {
     const devices = await api.devices();
-    const toDelete = Object.entries(left).flatMap(([host, known]) => {
-      const found = devicesOfLeftHost(host, known, devices, staying, config.fleetId);
-      const own = devices.find(({ addresses }) =>
-        addresses.some((one) => known.addresses.includes(one) && !staying.includes(one)),
+    const toDelete = Object.entries(leftDevices).flatMap(([host, known]) => {
+      const found = devicesOfLeftHost(host, known, devices, stayingAddresses, config.fleetId);
+      const deviceAtAddress = devices.find(({ addresses }) =>
+        addresses.some((one) => known.addresses.includes(one) && !stayingAddresses.includes(one)),
       );
-      if (own && !found.includes(own))
+      if (deviceAtAddress && !found.includes(deviceAtAddress))
         warnOfKept(
           host,
-          `the stack is not known to have deployed to ${own.name}; if that is the host's, delete it in the admin console`,
+          `the stack is not known to have deployed to ${deviceAtAddress.name}; if that is the host's, delete it in the admin console`,
         );
       return found.map((device) => ({ host, device }));
     });
     if (toDelete.length === 0) return {};
     const names = [...new Set(toDelete.map(({ host }) => host))];
-    const dialled = names.filter((name) => previous.tailnet.sshHosts?.includes(name));
+    const hostsLosingSsh = names.filter((name) => previous.tailnet.sshHosts?.includes(name));
     if (pulumi.runtime.isDryRun()) {
-      const ssh = dialled.length > 0 ? `, which ends SSH to ${dialled.join(", ")}` : "";
+      const ssh =
+        hostsLosingSsh.length > 0 ? `, which ends SSH to ${hostsLosingSsh.join(", ")}` : "";
       announce(`tailnet: up deletes the devices of ${names.join(", ")}${ssh}`, "irreversible");
       noteOwnWork();
       return {};
@@ -130,6 +133,6 @@ async function deleteDevices(
   } catch (error) {
     if (!(error instanceof TailnetApiError)) throw error;
     warnOfFailure(`${error.message}; the next run retries it`);
-    return left;
+    return leftDevices;
   }
 }

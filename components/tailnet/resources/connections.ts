@@ -39,40 +39,40 @@ export function sshConnections(
     tags: [],
     addresses: isIP(name) ? [name] : [],
   });
-  const dialled = (host: string): Peer | undefined =>
+  const findPeer = (host: string): Peer | undefined =>
     peers.find(({ addresses, dnsName }) => addresses.includes(host) || isNameOf(host, dnsName)) ??
     peers.find(({ kind, name }) => kind === "subnet" && contains(name, host));
-  const at = (address: string): Peer => dialled(address) ?? unknown(address);
+  const peerAt = (address: string): Peer => findPeer(address) ?? unknown(address);
   const hop = (
     from: Peer | undefined,
     to: Peer | undefined,
     { host, port, user }: Connection | Jump,
   ) => (from && to && from !== to ? [{ from, to, port, login: user, isByName: !isIP(host) }] : []);
   // An address in Tailscale's range may belong to another network of this machine, so a known device is preferred.
-  const own = operator.map(at);
-  const self = own.find(({ kind }) => kind === undefined) ?? own[0];
+  const controllerPeers = operator.map(peerAt);
+  const controller = controllerPeers.find(({ kind }) => kind === undefined) ?? controllerPeers[0];
 
   return tasks
     .filter(({ name }) => plan.hosts.get(name)?.action === "deploy")
     .flatMap(({ name, connection, facts }) => {
       const { host, jump } = connection;
       const session = facts?.sshSession;
-      const first = jump ? hop(self, dialled(jump.host), jump) : [];
-      const target = dialled(host);
+      const hopToJumpHost = jump ? hop(controller, findPeer(jump.host), jump) : [];
+      const target = findPeer(host);
       if (session?.tailnetPeer) {
         const device = target?.kind === "subnet" ? target : (hosts.get(name)?.peer ?? target);
         return [
-          ...first,
-          ...hop(at(session.tailnetPeer), device, { ...connection, port: session.port }),
+          ...hopToJumpHost,
+          ...hop(peerAt(session.tailnetPeer), device, { ...connection, port: session.port }),
         ];
       }
       // A subnet router hides the client from the host.
-      if (session && target?.kind !== "subnet") return first;
-      const source = jump ? (hosts.get(jump.name ?? "")?.peer ?? dialled(jump.host)) : self;
+      if (session && target?.kind !== "subnet") return hopToJumpHost;
+      const source = jump ? (hosts.get(jump.name ?? "")?.peer ?? findPeer(jump.host)) : controller;
       // The host has answered at a tailnet address, so the connection comes from some device, even if it is unknown.
       const hasAnswered = facts !== undefined && looksLikeTailnet(host, target?.dnsName);
       const assumed = hasAnswered ? unknown(jump ? "the jump host" : "this machine") : undefined;
-      return [...first, ...hop(source ?? assumed, target, connection)];
+      return [...hopToJumpHost, ...hop(source ?? assumed, target, connection)];
     });
 }
 
@@ -99,21 +99,21 @@ function nodesOf(tasks: readonly Task[], { plan, hosts, grantedPorts }: TailnetT
   return [...hosts].flatMap(([name, { peer }]): Node[] => {
     const host = deployed.find((one) => one.name === name);
     // A skipped host has no plan, and is taken to have the others' ports.
-    const model = host ?? deployed[0];
+    const planForPorts = host ?? deployed[0];
     const { facts, activate } = byName.get(name) ?? {};
-    if (!model || (facts && !facts.oldDaemon && facts.release.current === null)) return [];
-    const wanted = { isForwarded: model.forwarded, port: model.networkPort };
-    const plain = { isForwarded: false, port: model.port };
+    if (!planForPorts || (facts && !facts.oldDaemon && facts.release.current === null)) return [];
+    const wanted = { isForwarded: planForPorts.forwarded, port: planForPorts.networkPort };
+    const withoutForwarder = { isForwarded: false, port: planForPorts.port };
     if (!facts) {
-      const isPlain = tasks.some(
+      const lacksForwarder = tasks.some(
         (other) => other.facts && !isForwarded(other.facts) && counts(other.facts, name),
       );
-      const assumed = isPlain ? plain : wanted;
+      const assumed = lacksForwarder ? withoutForwarder : wanted;
       return [{ peer, host, facts, now: assumed, after: assumed }];
     }
     const ports = isForwarded(facts)
-      ? [wanted.port, ...grantedPorts].filter((port) => port !== plain.port)
-      : [plain.port, ...grantedPorts];
+      ? [wanted.port, ...grantedPorts].filter((port) => port !== withoutForwarder.port)
+      : [withoutForwarder.port, ...grantedPorts];
     const port =
       ports.find((one) => facts.listening.some((listener) => listener.port === one)) ?? ports[0];
     const now = { isForwarded: isForwarded(facts), port: port ?? wanted.port };
@@ -125,14 +125,16 @@ function nodesOf(tasks: readonly Task[], { plan, hosts, grantedPorts }: TailnetT
 /** Returns the pairs of nodes between which no other path than the tailnet is known to work. */
 export function lastPaths(tasks: readonly Task[], topology: TailnetTopology): NeededConnection[] {
   const nodes = nodesOf(tasks, topology);
-  const canMeet = (one: Node, other: Node): boolean =>
+  const canConnect = (one: Node, other: Node): boolean =>
     one !== other &&
     one.now.isForwarded === other.now.isForwarded &&
     one.after.isForwarded === other.after.isForwarded;
   return nodes.flatMap((to) => {
     const isByName = isNameOf(to.host?.addresses.direct ?? "", to.peer.dnsName);
     return nodes
-      .filter((from) => canMeet(from, to) && (isByName || !hasOtherPath(from, to, topology.plan)))
+      .filter(
+        (from) => canConnect(from, to) && (isByName || !hasOtherPath(from, to, topology.plan)),
+      )
       .map((from) => ({
         from: from.peer,
         to: to.peer,

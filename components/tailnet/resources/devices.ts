@@ -18,21 +18,24 @@ export async function deleteLeftDevices(
   config: FleetConfig,
 ): Promise<void> {
   // A leaving host could name another one's device as its own.
-  const inUse = [...tasks.values()].flatMap(({ join, facts }) =>
+  const deviceIdsInUse = [...tasks.values()].flatMap(({ join, facts }) =>
     join ? (facts?.tailnet?.nodeId ?? []) : [],
   );
-  const left = [...results].flatMap(([name, result]) => {
+  const loggedOutDevices = [...results].flatMap(([name, result]) => {
     const task = tasks.get(name);
     const device = task?.facts?.tailnet;
-    return task && device?.nodeId && !inUse.includes(device.nodeId) && hasLeft(task, result)
+    return task &&
+      device?.nodeId &&
+      !deviceIdsInUse.includes(device.nodeId) &&
+      hasLeft(task, result)
       ? [{ name, id: device.nodeId, called: device.name ?? device.nodeId }]
       : [];
   });
-  if (left.length === 0) return;
+  if (loggedOutDevices.length === 0) return;
   const api = await tailnetApi(config);
   const failures = await Promise.all(
-    left.map(async ({ name, id, called }) => ({
-      text: `${called} (${name})`,
+    loggedOutDevices.map(async ({ name, id, called: deviceName }) => ({
+      text: `${deviceName} (${name})`,
       why: await deleteDevice(api, id),
     })),
   );

@@ -35,35 +35,38 @@ export async function guardFirstTailnetRun(
   if (!isFirstRun(previous.hosts) || config.fromVoters || isSet(ALLOW_CUT_OFF)) return;
   if ("why" in survey.policy || "why" in survey.devices) return;
   const live = survey.policy.value;
-  const voters = survey.devices.value
+  const voterAddresses = survey.devices.value
     .filter(
       ({ tags, connectedToControl }) => connectedToControl && tags.includes(voterTag(plan.fleetId)),
     )
     .flatMap(({ addresses }) => addresses);
-  const isShared = fleetsIn(survey).length > 0;
-  if (!isShared && voters.length === 0) return;
+  const policyHasFleet = fleetsIn(survey).length > 0;
+  if (!policyHasFleet && voterAddresses.length === 0) return;
 
   const team = new TeamDevices(start, context.settings, survey, await askForDevices(start));
   const peers = allPeers(survey, team.hosts);
-  const strangers = peers.filter((peer) => !team.hosts.has(peer.name) && !isIdleHost(peer, start));
+  const peersOutsideInventory = peers.filter(
+    (peer) => !team.hosts.has(peer.name) && !isIdleHost(peer, start),
+  );
   const refuse = (harm: string, harmed: readonly Peer[]): void => {
     const names = harmed.map(({ name }) => name);
     if (names.length > 0) throw new pulumi.RunError(`tailnet: ${copiedSettingsText(harm, names)}`);
   };
   const decision = await policyDecision({ ...context, admitted: team.admitted() }, survey, null);
-  if (isShared && decision?.kind === "write") {
+  if (policyHasFleet && decision?.kind === "write") {
     const [before, after] = [new TailnetPolicy(live, LIVE), new TailnetPolicy(decision.text, LIVE)];
-    const losers = findLosses({ before, after, changed: new Map() }, peers).flatMap(
+    const namesLosingAccess = findLosses({ before, after, changed: new Map() }, peers).flatMap(
       ({ from }) => from,
     );
     refuse(
       "would take access from",
-      strangers.filter(({ name }) => losers.includes(name)),
+      peersOutsideInventory.filter(({ name }) => namesLosingAccess.includes(name)),
     );
   }
   // Two fleets with the same tags may need the same policy today, but would cut each other off in a later run.
-  const isVoter = ({ addresses }: Peer) => addresses.some((address) => voters.includes(address));
-  refuse("would share its tags with the running voters", strangers.filter(isVoter));
+  const isVoter = ({ addresses }: Peer) =>
+    addresses.some((address) => voterAddresses.includes(address));
+  refuse("would share its tags with the running voters", peersOutsideInventory.filter(isVoter));
 }
 
 /** Asks the hosts which devices they are, because two inventories may use the same names. */
@@ -74,11 +77,11 @@ async function askForDevices({
 }: RunStart): Promise<Map<string, Facts | undefined>> {
   const hosts = deployedHosts(shardPlan).filter(({ selfManaged }) => config.probe && !selfManaged);
   const targets = hosts.map(({ name, connection }) => {
-    const nothing = renderAbsent(name);
+    const absentSpec = renderAbsent(name);
     return {
       name,
       connection,
-      request: { ...factsRequest(nothing, nothing, null), tailnet: true },
+      request: { ...factsRequest(absentSpec, absentSpec, null), tailnet: true },
     };
   });
   const options = { parallel: config.probeParallel, longest: config.probeSeconds * 1000 };

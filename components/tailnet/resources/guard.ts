@@ -67,12 +67,12 @@ export function guardChange(
   start: RunStart,
 ): GuardedChange {
   // The takeover and the rollout will hold some hosts later in the run, so those holds are predicted here.
-  const expected = keepRunningWork(withoutCutOff(tasks, start), start.config.rollout);
-  const wanted = { before, after, changed: changedDevices(expected, topology.hosts) };
+  const predictedTasks = keepRunningWork(withoutCutOff(tasks, start), start.config.rollout);
+  const wanted = { before, after, changed: changedDevices(predictedTasks, topology.hosts) };
   if (isSet(ALLOW_CUT_OFF)) return { tasks, change: wanted };
-  const connections = [...sshConnections(tasks, topology), ...lastPaths(expected, topology)];
-  const { change, held, remaining } = holdCuttingDevices(wanted, connections);
-  if (remaining.length === 0 || after === before) {
+  const connections = [...sshConnections(tasks, topology), ...lastPaths(predictedTasks, topology)];
+  const { change, held, remaining: remainingCuts } = holdCuttingDevices(wanted, connections);
+  if (remainingCuts.length === 0 || after === before) {
     const guarded = tasks.map((task) => {
       const cuts = held.get(task.name);
       return cuts
@@ -82,21 +82,26 @@ export function guardChange(
     return { tasks: guarded, change };
   }
 
-  const moving = movingNodes(expected, topology);
-  const waits = remaining.every(
+  const moving = movingNodes(predictedTasks, topology);
+  const waits = remainingCuts.every(
     ({ to, login }) => login === undefined && moving.later.includes(to.name),
   );
   const why = waits
     ? `the tailnet's policy keeps its ports until ${listed(moving.later)} can change too. ${CUT_OFF_OVERRIDE}`
-    : `the tailnet's new policy is not written, because it ${cutsText(remaining)}`;
+    : `the tailnet's new policy is not written, because it ${cutsText(remainingCuts)}`;
   // Nodes must not move to a port that only the new policy opens.
   const unchanged = { before, after: before, changed: new Map() };
   const stranded = findCuts(unchanged, connections).length > 0 ? moving.now : [];
-  const closed = hold(
+  const closedPortHold = hold(
     WHOLE_HOST,
     "the tailnet's policy does not open its new port yet",
     waits ? "deferred" : "held",
   );
-  const rest = tasks.map((task) => (stranded.includes(task.name) ? holdTask(task, closed) : task));
-  return { ...guardChange(rest, unchanged, topology, start), policyHold: { why, waits } };
+  const tasksUnderOldPolicy = tasks.map((task) =>
+    stranded.includes(task.name) ? holdTask(task, closedPortHold) : task,
+  );
+  return {
+    ...guardChange(tasksUnderOldPolicy, unchanged, topology, start),
+    policyHold: { why, waits },
+  };
 }

@@ -1,5 +1,6 @@
 /**
- * Registers a run's auth keys: single-use keys for joining hosts, and a reusable key for each class of start scripts.
+ * Registers a run's auth keys: single-use keys for joining hosts, and a reusable key for each key class. A key
+ * class is an entry of `p2p:tailnet.classes`; machines that join by a start script use its key.
  */
 
 import * as pulumi from "@pulumi/pulumi";
@@ -13,9 +14,9 @@ import { tagOf } from "../../../hosts/plan/fleetId";
 import { type FleetPlan } from "../../../hosts/plan/types";
 
 export class TailnetKeys {
-  private readonly joins = new Map<string, TailnetKey>();
-  private readonly classes = new Map<string, TailnetKey>();
-  private wanted: readonly WantedKey[] = [];
+  private readonly joinKeys = new Map<string, TailnetKey>();
+  private readonly classKeys = new Map<string, TailnetKey>();
+  private wantedClassKeys: readonly WantedKey[] = [];
 
   constructor(
     private readonly tailnet: Tailnet,
@@ -24,70 +25,78 @@ export class TailnetKeys {
 
   /**
    * Registers all keys. It creates one new key first, so that an error that affects all of them is reported once.
-   * @param isPossible is false if no key can be created. Existing keys are still kept.
+   * @param canCreateKeys is false if no key can be created. Existing keys are still kept.
    * @returns false if no key could be created
    */
   async register(
-    joins: readonly JoinKey[],
-    wanted: readonly WantedKey[],
-    isPossible: boolean,
+    joinKeys: readonly JoinKey[],
+    wantedClassKeys: readonly WantedKey[],
+    canCreateKeys: boolean,
   ): Promise<boolean> {
-    this.wanted = wanted;
-    for (const key of wanted.filter((one) => isKnown(one, this.previous))) this.addClass(key);
-    for (const key of joins.filter(({ isNeeded }) => !isNeeded)) this.addJoin(key);
-    const needed = joins.filter(({ isNeeded }) => isNeeded);
-    const made = wanted.filter((key) => !isKnown(key, this.previous));
-    if (isPossible && (await this.isFirstMade(needed[0], made[0]))) {
-      for (const key of needed) this.addJoin(key);
-      for (const key of made) this.addClass(key);
+    this.wantedClassKeys = wantedClassKeys;
+    for (const key of wantedClassKeys.filter((one) => isKnown(one, this.previous)))
+      this.registerClassKey(key);
+    for (const key of joinKeys.filter(({ isNeeded }) => !isNeeded)) this.registerJoinKey(key);
+    const newJoinKeys = joinKeys.filter(({ isNeeded }) => isNeeded);
+    const newClassKeys = wantedClassKeys.filter((key) => !isKnown(key, this.previous));
+    if (canCreateKeys && (await this.tryCreateFirstKey(newJoinKeys[0], newClassKeys[0]))) {
+      for (const key of newJoinKeys) this.registerJoinKey(key);
+      for (const key of newClassKeys) this.registerClassKey(key);
       return true;
     }
     // A used key has to stay registered, or the engine would delete it.
-    for (const key of needed)
-      if (this.previous.joinKeys.includes(key.host)) this.addJoin({ ...key, isNeeded: false });
+    for (const key of newJoinKeys)
+      if (this.previous.joinKeys.includes(key.host))
+        this.registerJoinKey({ ...key, isNeeded: false });
     return false;
   }
 
-  private async isFirstMade(join?: JoinKey, ofClass?: WantedKey): Promise<boolean> {
-    const first = join ? this.addJoin(join) : ofClass && this.addClass(ofClass);
+  /** Registers the join key, or else the class key. In `up` it waits, and returns false if the creation fails. */
+  private async tryCreateFirstKey(join?: JoinKey, classKey?: WantedKey): Promise<boolean> {
+    const first = join ? this.registerJoinKey(join) : classKey && this.registerClassKey(classKey);
     if (!first || pulumi.runtime.isDryRun()) return true;
     return (await valueOf(first.key)) !== undefined;
   }
 
-  private addJoin(key: JoinKey): TailnetKey {
-    const made = this.joins.get(key.host) ?? this.tailnet.joinKey(key);
-    this.joins.set(key.host, made);
-    return made;
+  private registerJoinKey(key: JoinKey): TailnetKey {
+    const resource = this.joinKeys.get(key.host) ?? this.tailnet.joinKey(key);
+    this.joinKeys.set(key.host, resource);
+    return resource;
   }
 
-  private addClass(key: WantedKey): TailnetKey {
-    const made = this.classes.get(keyName(key)) ?? this.tailnet.classKey(key);
-    this.classes.set(keyName(key), made);
-    return made;
+  private registerClassKey(key: WantedKey): TailnetKey {
+    const resource = this.classKeys.get(keyName(key)) ?? this.tailnet.classKey(key);
+    this.classKeys.set(keyName(key), resource);
+    return resource;
   }
 
   /** Returns a host's key; undefined if it has none. */
   ofHost(host: string): pulumi.Output<string> | undefined {
-    return this.joins.get(host)?.key;
+    return this.joinKeys.get(host)?.key;
   }
 
   /** Returns the hosts whose key is in the state. */
   hosts(): string[] {
-    return [...this.joins.keys()].sort();
+    return [...this.joinKeys.keys()].sort();
   }
 
-  /** Returns the registered keys of classes, with their expiry. */
-  async made(): Promise<MadeKey[]> {
-    const found = this.wanted.map(async (key) => {
-      const resource = this.classes.get(keyName(key));
+  /** Returns the class keys that this run has registered, with their expiry. */
+  async registeredClassKeys(): Promise<MadeKey[]> {
+    const lookups = this.wantedClassKeys.map(async (key) => {
+      const resource = this.classKeys.get(keyName(key));
       if (!resource) return [];
-      const known = this.previous.classKeys.find((one) => keyName(one) === keyName(key));
+      const previousKey = this.previous.classKeys.find((one) => keyName(one) === keyName(key));
       const { expires, id } = await this.outputsOf(resource);
       return [
-        { key, resource, expires: expires ?? known?.expires ?? null, id: id ?? known?.id ?? null },
+        {
+          key,
+          resource,
+          expires: expires ?? previousKey?.expires ?? null,
+          id: id ?? previousKey?.id ?? null,
+        },
       ];
     });
-    return (await Promise.all(found)).flat();
+    return (await Promise.all(lookups)).flat();
   }
 
   private async outputsOf({ expiresAt, id }: TailnetKey) {
@@ -96,7 +105,7 @@ export class TailnetKeys {
   }
 }
 
-/** The key of a class after the run. */
+/** A registered class key. Its ID and expiry are null while they are unknown. */
 export interface MadeKey {
   readonly key: WantedKey;
   readonly resource: TailnetKey;
@@ -105,8 +114,8 @@ export interface MadeKey {
 }
 
 /**
- * Returns the keys of classes that the run registers.
- * @param canBeMade whether a key with these tags can be created
+ * Returns the class keys that the run registers.
+ * @param canCreateKey whether a key with these tags can be created
  */
 export function wantedKeys(
   {
@@ -119,38 +128,38 @@ export function wantedKeys(
     plan: Pick<FleetPlan, "fleetId">;
   },
   { goneKeys }: Pick<TailnetSurvey, "goneKeys">,
-  canBeMade: (tags: readonly string[]) => boolean,
+  canCreateKey: (tags: readonly string[]) => boolean,
 ): WantedKey[] {
-  const gone = "value" in goneKeys ? goneKeys.value : [];
-  return Object.entries(settings.classes).flatMap(([name, rest]) => {
+  const invalidIds = "value" in goneKeys ? goneKeys.value : [];
+  return Object.entries(settings.classes).flatMap(([name, classSettings]) => {
     const tags = [tagOf(name, plan.fleetId)];
-    const isPossible = canBeMade(tags);
+    const isCreatable = canCreateKey(tags);
     // A key that is no longer valid stays in the state until it can be replaced.
-    const without = isPossible ? gone : [];
+    const idsToReplace = isCreatable ? invalidIds : [];
     const keys = keysOf(
-      [{ class: name, tags, ...rest }],
+      [{ class: name, tags, ...classSettings }],
       previous.classKeys,
       new Date(now),
-      without,
+      idsToReplace,
     );
-    return keys.filter((key) => isPossible || isKnown(key, previous));
+    return keys.filter((key) => isCreatable || isKnown(key, previous));
   });
 }
 
-/** Returns whether the last finished run had this key of a class. */
+/** Returns whether the last finished run had this class key. */
 export function isKnown(key: WantedKey, { classKeys }: TailnetState): boolean {
-  return classKeys.some((known) => keyName(known) === keyName(key));
+  return classKeys.some((previousKey) => keyName(previousKey) === keyName(key));
 }
 
 /** Returns the tags of the keys that are created now. */
 export function tagsToGive(
-  joins: readonly JoinKey[],
-  classes: readonly WantedKey[],
+  joinKeys: readonly JoinKey[],
+  classKeys: readonly WantedKey[],
   previous: TailnetState,
 ): string[] {
-  const made = [
-    ...joins.filter(({ isNeeded }) => isNeeded),
-    ...classes.filter((key) => !isKnown(key, previous)),
+  const newKeys = [
+    ...joinKeys.filter(({ isNeeded }) => isNeeded),
+    ...classKeys.filter((key) => !isKnown(key, previous)),
   ];
-  return made.flatMap(({ tags }) => tags);
+  return newKeys.flatMap(({ tags }) => tags);
 }

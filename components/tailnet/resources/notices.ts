@@ -51,7 +51,7 @@ const DEVICE_UNLISTED = condition({
 });
 
 /** Returns a notice with the condition's remedy, or none if no host has that condition. */
-function about(entry: Condition, names: readonly string[], text: string): Notice[] {
+function noticeForHosts(entry: Condition, names: readonly string[], text: string): Notice[] {
   return names.length === 0
     ? []
     : [notice(entry, `${hostList(names, SHOWN_HOSTS)}: ${text}; ${entry.remedy}`)];
@@ -69,22 +69,22 @@ export function tailscaledNotices(
       ? [{ host, device: facts.tailnet, machine: machineOf(facts, previous.machines[host.name]) }]
       : [];
   });
-  const those = (has: (one: (typeof probed)[number]) => boolean): string[] =>
+  const hostsWhere = (has: (one: (typeof probed)[number]) => boolean): string[] =>
     probed.filter(has).map(({ host }) => host.name);
   return [
-    ...about(
+    ...noticeForHosts(
       NO_PROXY,
-      those(({ host, machine }) => lacksProxy(host, machine, config.tailnet !== null)),
+      hostsWhere(({ host, machine }) => lacksProxy(host, machine, config.tailnet !== null)),
       "its own tailscaled has no proxy, so its daemon reaches only the peers that have another address",
     ),
-    ...about(
+    ...noticeForHosts(
       TAILSCALED_DOWN,
-      those(({ device, machine }) => device?.backend === null && isForeign(machine)),
+      hostsWhere(({ device, machine }) => device?.backend === null && isForeign(machine)),
       "its own tailscaled does not answer",
     ),
-    ...about(
+    ...noticeForHosts(
       LOCKED_OUT,
-      those(({ device }) => isLockedOut(device)),
+      hostsWhere(({ device }) => isLockedOut(device)),
       "tailnet lock shuts its device out",
     ),
   ];
@@ -102,14 +102,14 @@ export function teamDeviceNotices(
 ): Notice[] {
   const { config, plan, shardPlan } = start;
   if (config.state === "absent") return [];
-  const kept = deployedHosts(plan).flatMap((host) => {
+  const unchangedTeamDevices = deployedHosts(plan).flatMap((host) => {
     const [device, task] = [team.hosts.get(host.name), tasks.get(host.name)];
     return shardPlan.hosts.has(host.name) && device?.isTeamDevice && !(task && isJoining(task))
       ? [{ host, task, peer: device.peer }]
       : [];
   });
   // Forwarders find a device by its name if it has the fleet's tags.
-  const unlisted = kept.filter(
+  const unlisted = unchangedTeamDevices.filter(
     ({ host, peer }) =>
       !peer.addresses.includes(host.addresses.tailscale ?? "") &&
       !(
@@ -117,18 +117,18 @@ export function teamDeviceNotices(
         peer.tags.includes(tagOf(host.authKey.class, plan.fleetId))
       ),
   );
-  const untagged = kept.filter(
+  const untagged = unchangedTeamDevices.filter(
     ({ host, task, peer }) =>
       peer.kind === undefined &&
       peer.tags.length === 0 &&
       !mayBePersonal(host, task, start) &&
-      !peer.addresses.some((address) => team.operator.includes(address)),
+      !peer.addresses.some((address) => team.controllerAddresses.includes(address)),
   );
   const former = team.formerDevices();
   const reason = `these hosts' former devices keep their access until you delete them in Tailscale's admin console: ${former.join(", ")}`;
   return [
     ...(former.length === 0 ? [] : [{ light: "green", reason } as const]),
-    ...about(
+    ...noticeForHosts(
       DEVICE_UNLISTED,
       unlisted.map(({ host, peer }) => `${host.name} (${peer.addresses[0]})`),
       "other nodes do not know this tailnet address",

@@ -109,8 +109,8 @@ function decide(context: PolicyContext, survey: TailnetSurvey): PolicyDecision |
   const { settings, previous } = context;
   const { manage, base: path, existing } = settings.policy;
   if (!manage || "why" in survey.policy) return null;
-  const orphaned = tagsOfRefused(context);
-  if (orphaned !== undefined) return { kind: "held", why: orphaned };
+  const holdReason = whyRefusedHostsBlockWrite(context);
+  if (holdReason !== undefined) return { kind: "held", why: holdReason };
   try {
     const base =
       path === null ? null : { text: readBase(resolve(context.directory ?? ".", path)), path };
@@ -134,7 +134,11 @@ function decide(context: PolicyContext, survey: TailnetSurvey): PolicyDecision |
  * Returns why the policy must not be written if only refused hosts have a tag: it would be removed, and their devices
  * would be cut off.
  */
-function tagsOfRefused({ plan, deviceTags, previous }: PolicyContext): string | undefined {
+function whyRefusedHostsBlockWrite({
+  plan,
+  deviceTags,
+  previous,
+}: PolicyContext): string | undefined {
   if (previous.policy === null) return undefined;
   const wanted = new Set(fleetTags(plan));
   const hosts = [...plan.hosts.values()].filter(
@@ -174,9 +178,11 @@ export function wantedFleetPolicy({
       deviceTags[name]?.includes(tag),
     ),
   );
-  const ofLeftOut = leftOut.flatMap((name) => deviceTags[name] ?? []);
+  const tagsOfOmittedHosts = leftOut.flatMap((name) => deviceTags[name] ?? []);
   keptTags.push(
-    ...ofLeftOut.filter((tag) => tag === voterTag(plan.fleetId) || /^tag:[\w-]+-nodes$/.test(tag)),
+    ...tagsOfOmittedHosts.filter(
+      (tag) => tag === voterTag(plan.fleetId) || /^tag:[\w-]+-nodes$/.test(tag),
+    ),
   );
   return policyPart(plan, {
     ...settings.policy,
@@ -197,6 +203,6 @@ export function policyArgs(
   const live = "value" in survey.policy ? survey.policy.value : "{}";
   if (decision?.kind === "in-order") return { kind: "keep", text: live };
   // Nothing to write, or the policy could not be read: the resource keeps its inputs.
-  const stays = settings.policy.manage && previous.policy !== null;
-  return stays ? { kind: "keep", text: live } : null;
+  const keepsResource = settings.policy.manage && previous.policy !== null;
+  return keepsResource ? { kind: "keep", text: live } : null;
 }

@@ -51,31 +51,32 @@ export interface Reviewed {
 /** Returns the tasks and the policy that may go ahead. */
 export async function reviewChanges(
   tasks: readonly Task[],
-  wanted: PolicyDecision | null,
+  wantedDecision: PolicyDecision | null,
   review: Review,
 ): Promise<Reviewed> {
   const { start, survey, team } = review;
-  const isInOrder = wanted === null || wanted.kind === "in-order";
+  const isInOrder = wantedDecision === null || wantedDecision.kind === "in-order";
   if (isInOrder && !tasks.some(({ join }) => join?.decision.kind === "needed"))
-    return { tasks, decision: wanted, notices: [] };
+    return { tasks, decision: wantedDecision, notices: [] };
   const { live, before, grantedPorts } = presentPolicy(review);
   const policyOf = (decision: PolicyDecision | null): TailnetPolicy =>
     decision?.kind === "write" ? new TailnetPolicy(decision.text, LIVE) : before;
   const topology: TailnetTopology = {
     plan: start.plan,
     hosts: team.hosts,
-    operator: team.operator,
+    operator: team.controllerAddresses,
     peers: allPeers(survey, team.hosts),
     grantedPorts,
   };
-  const guarded = guardChange(tasks, { before, after: policyOf(wanted) }, topology, start);
+  const guarded = guardChange(tasks, { before, after: policyOf(wantedDecision) }, topology, start);
   const { policyHold } = guarded;
-  const why = policyHold?.why ?? (wanted?.kind === "held" ? wanted.why : undefined);
-  const staying = [
+  const why = policyHold?.why ?? (wantedDecision?.kind === "held" ? wantedDecision.why : undefined);
+  const stayingPeers = [
     ...[...team.hosts.values()].map(({ peer }) => peer),
     ...sshConnections(tasks, topology).map(({ from }) => from),
   ];
-  const decision = why === undefined ? wanted : await heldPolicy(why, live, staying, review);
+  const decision =
+    why === undefined ? wantedDecision : await heldPolicy(why, live, stayingPeers, review);
 
   announceDevices(guarded, team.hosts, start.plan.fleetId);
   const losses = findLosses({ ...guarded.change, after: policyOf(decision) }, topology.peers);
@@ -127,11 +128,13 @@ function grantedPortsOf(live: string, fleetId: FleetId): number[] {
 async function heldPolicy(
   why: string,
   live: string | null,
-  staying: readonly Peer[],
+  stayingPeers: readonly Peer[],
   { context, api, mayRevoke }: Review,
 ): Promise<PolicyDecision> {
   const text =
-    live !== null && mayRevoke ? withRevocations(live, wantedFleetPolicy(context), staying) : live;
+    live !== null && mayRevoke
+      ? withRevocations(live, wantedFleetPolicy(context), stayingPeers)
+      : live;
   if (text === null || text === live) return { kind: "held", why };
   // With the last run's digests, the next run still sees the held edit of the base policy.
   const memory = context.previous.policy ?? { foreign: "", base: null };
@@ -145,18 +148,18 @@ function announceDevices(
   fleetId: FleetId,
 ): void {
   // A run can restore the voter tag, but never a device's owner or its other tags, so losing those is irreversible.
-  const tagged = tasks.filter(isJoining).flatMap(({ name, join: { spec }, facts }) => {
+  const retaggedHosts = tasks.filter(isJoining).flatMap(({ name, join: { spec }, facts }) => {
     const tags = facts?.tailnet?.tags ?? [];
     const losesRights =
       tags.length === 0 ||
       tags.some((tag) => tag !== voterTag(fleetId) && !spec.tags.includes(tag));
     return spec.ownLogin === "replace" && losesRights ? name : [];
   });
-  if (tagged.length > 0)
+  if (retaggedHosts.length > 0)
     announce(
       "tailnet: your own device gets the fleet's tags, in place of its owner or its present tags",
       "irreversible",
-      tagged,
+      retaggedHosts,
     );
   const renamed = [...change.changed].flatMap(([name, { dnsName }]) => {
     const before = hosts.get(name)?.peer.dnsName;

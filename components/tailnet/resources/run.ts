@@ -70,7 +70,7 @@ export class TailnetRun {
     private readonly survey: TailnetSurvey,
     private decision: PolicyDecision | null,
     /** Keys for start scripts that were checked with the API. */
-    private readonly asked: readonly CheckedKey[],
+    private readonly checkedKeys: readonly CheckedKey[],
   ) {}
 
   /**
@@ -81,22 +81,25 @@ export class TailnetRun {
     const api = await tailnetApi(context.config);
     if (api === null) await checkMissingCredentials(context);
     // Without credentials nothing is registered, even if there were resources before.
-    const given = api === null ? { ...context, previous: NO_TAILNET_STATE } : context;
-    const asked = keysToCheck(given.previous.classKeys, new Date(context.now));
-    const ids = asked.map(({ id }) => id);
+    const usableContext = api === null ? { ...context, previous: NO_TAILNET_STATE } : context;
+    const checkedKeys = keysToCheck(usableContext.previous.classKeys, new Date(context.now));
+    const ids = checkedKeys.map(({ id }) => id);
     const survey = await surveyTailnet(api, context.settings.dns !== null, ids);
-    const known = withoutTailnetWideSettings(given, survey);
-    await guardFirstTailnetRun(start, known, survey);
-    announceUnread(known, survey);
+    const fleetContext = withoutTailnetWideSettings(usableContext, survey);
+    await guardFirstTailnetRun(start, fleetContext, survey);
+    announceUnread(fleetContext, survey);
     const team = new TeamDevices(start, context.settings, survey);
-    const withTeam = { ...known, admitted: team.admitted() };
-    const decision = await policyDecision(withTeam, survey, api);
-    return new TailnetRun(start, team, withTeam, api, survey, decision, asked);
+    const contextWithTeam = { ...fleetContext, admitted: team.admitted() };
+    const decision = await policyDecision(contextWithTeam, survey, api);
+    return new TailnetRun(start, team, contextWithTeam, api, survey, decision, checkedKeys);
   }
 
-  /** Finds the team's devices again, with the probe's facts. Returns true if `join` has other results now. */
-  revise(seen: ReadonlyMap<string, Facts | undefined>): boolean {
-    this.team = new TeamDevices(this.start, this.context.settings, this.survey, seen);
+  /**
+   * Finds the team's devices again, with the probe's facts. Returns true if the goals have to be rebuilt, because a
+   * host's join now has to keep or replace the login of its own tailscaled.
+   */
+  revise(factsByHost: ReadonlyMap<string, Facts | undefined>): boolean {
+    this.team = new TeamDevices(this.start, this.context.settings, this.survey, factsByHost);
     return deployedHosts(this.start.shardPlan).some((host) => this.team.ownLogin(host).ownLogin);
   }
 
@@ -114,7 +117,7 @@ export class TailnetRun {
   }
 
   /** Returns the keys that a person has to renew. */
-  credentials(tasks: readonly Task[]): Credential[] {
+  keysToRenew(tasks: readonly Task[]): Credential[] {
     const { devices, ownExpiry } = this.survey;
     const facts = new Map(tasks.map((task) => [task.name, task.facts]));
     const remedy = "set a new one as tailscale:apiKey, or use an OAuth client";
@@ -126,9 +129,9 @@ export class TailnetRun {
   }
 
   private classKeys(): WantedKey[] {
-    const canBeMade = (tags: readonly string[]): boolean =>
+    const canCreateKey = (tags: readonly string[]): boolean =>
       this.api !== null && this.whyNoKey(tags) === undefined;
-    return wantedKeys(this.context, this.survey, canBeMade);
+    return wantedKeys(this.context, this.survey, canCreateKey);
   }
 
   /** Returns the tools and services that the host needs for the tailnet. */
@@ -152,8 +155,8 @@ export class TailnetRun {
   /** Holds the changes that would cut somebody off, and returns the tasks that may go ahead. */
   async review(tasks: readonly Task[], mayRevoke: boolean): Promise<readonly Task[]> {
     const { start, context, api, survey, team } = this;
-    const possible = tasks.map((task) => this.postponeIfNoKey(task));
-    const reviewed = await reviewChanges(possible, this.decision, {
+    const allTasks = tasks.map((task) => this.postponeIfNoKey(task));
+    const reviewed = await reviewChanges(allTasks, this.decision, {
       start,
       context,
       api,
@@ -173,7 +176,7 @@ export class TailnetRun {
   async register(tasks: readonly Task[]): Promise<Task[]> {
     const { context, survey, decision } = this;
     const { settings, config } = context;
-    const waiting = tasks.map((task) => this.postponeIfNoKey(task));
+    const allTasks = tasks.map((task) => this.postponeIfNoKey(task));
     const sdk = await import("@pulumi/tailscale");
     this.dns = this.dnsPlan();
     const { prefix, parent } = config.scope;
@@ -191,25 +194,25 @@ export class TailnetRun {
     // This is logged in advance, because the engine ends the program as soon as the resource fails.
     if (decision?.kind === "write" && !decision.overwrite)
       void pulumi.log.info(FIRST_POLICY, tailnet);
-    const joins = config.tailnetAuthKey ? [] : waiting.flatMap((task) => this.joinKey(task));
-    const classes = this.classKeys();
-    this.warn(tasks, tagsToGive(joins, classes, context.previous));
+    const joinKeys = config.tailnetAuthKey ? [] : allTasks.flatMap((task) => this.joinKey(task));
+    const classKeys = this.classKeys();
+    this.warn(tasks, tagsToGive(joinKeys, classKeys, context.previous));
     const keys = new TailnetKeys(tailnet, context.previous);
     this.keys = keys;
-    const isPossible = await this.isPolicyInPlace();
-    const areMade = await keys.register(joins, classes, isPossible);
-    if (isPossible && !areMade)
+    const isPolicyReady = await this.isPolicyInPlace();
+    const wereKeysCreated = await keys.register(joinKeys, classKeys, isPolicyReady);
+    if (isPolicyReady && !wereKeysCreated)
       logError(
         "an auth key could not be created: hosts that have to join wait for the next run; joined hosts are not affected",
         tailnet,
       );
-    // Retagging a device was only checked against the new policy. If that was not written, it has to wait even with a
-    // ready-made key.
-    const isUnsafe = (task: JoiningTask): boolean =>
-      !isPossible && task.join.spec.ownLogin === "replace";
+    // Retagging a device was only checked against the new policy. If that policy was not written, the join has to
+    // wait, even if `p2p:tailnetAuthKey` supplies its key.
+    const retagsWithoutPolicy = (task: JoiningTask): boolean =>
+      !isPolicyReady && task.join.spec.ownLogin === "replace";
     return this.withKeys(
-      waiting.map((task) =>
-        isJoining(task) && isUnsafe(task)
+      allTasks.map((task) =>
+        isJoining(task) && retagsWithoutPolicy(task)
           ? waitingFor(task, "the policy could not be written")
           : task,
       ),
@@ -244,8 +247,10 @@ export class TailnetRun {
   private joinKey(task: Task): JoinKey[] {
     if (!task.join) return [];
     const isNeeded = isJoining(task);
-    const isThere = this.context.previous.joinKeys.includes(task.name);
-    return isNeeded || isThere ? [{ host: task.name, tags: task.join.spec.tags, isNeeded }] : [];
+    const hasKeyInState = this.context.previous.joinKeys.includes(task.name);
+    return isNeeded || hasKeyInState
+      ? [{ host: task.name, tags: task.join.spec.tags, isNeeded }]
+      : [];
   }
 
   /** Returns false if the policy had to be written and this failed. */
@@ -276,25 +281,28 @@ export class TailnetRun {
   }
 
   private warn(tasks: readonly Task[], tags: readonly string[]): void {
-    const { context, api, survey, decision, asked, dns } = this;
-    const isKept = dns !== null && api !== null && survey.dns !== null && "value" in survey.dns;
-    const note = isKept ? keptDnsNote(dns) : undefined;
+    const { context, api, survey, decision, checkedKeys, dns } = this;
+    const hasReadLiveDns =
+      dns !== null && api !== null && survey.dns !== null && "value" in survey.dns;
+    const note = hasReadLiveDns ? keptDnsNote(dns) : undefined;
     if (note !== undefined) void pulumi.log.info(note, this.tailnet);
-    const snapshot = { context, api, survey, decision, asked, dns };
+    const snapshot = { context, api, survey, decision, checkedKeys, dns };
     for (const text of tailnetWarnings(snapshot, tasks, tags)) warn(text, { row: this.tailnet });
   }
 
   async outputs(): Promise<TailnetOutputs> {
     const { previous } = this.context;
     const isPreview = pulumi.runtime.isDryRun();
-    const made = (await this.keys?.made()) ?? [];
-    const newest = made.filter(({ key, expires }) => key.isNewest && (isPreview || expires));
+    const registeredKeys = (await this.keys?.registeredClassKeys()) ?? [];
+    const newest = registeredKeys.filter(
+      ({ key, expires }) => key.isNewest && (isPreview || expires),
+    );
     const keys = newest.map(({ key, resource }) => [key.class, resource.key] as const);
     const state = this.decision && "memory" in this.decision ? this.decision.memory : null;
     return {
       tailnet: {
         joinKeys: this.keys?.hosts() ?? [],
-        classKeys: made.map(({ key, expires, id }) => ({
+        classKeys: registeredKeys.map(({ key, expires, id }) => ({
           class: key.class,
           generation: key.generation,
           id,

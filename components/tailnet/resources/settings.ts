@@ -30,18 +30,19 @@ export class CredentialsGoneError extends pulumi.RunError {}
 
 /**
  * Reports that the stack has resources at Tailscale, but no credentials to manage them.
- * @throws CredentialsGoneError unless a ready-made key shows that the missing credentials are intended
+ * @throws CredentialsGoneError unless `p2p:tailnetAuthKey` is set, which shows that the missing credentials are
+ * intended
  */
 export async function checkMissingCredentials({ previous, config }: TailnetContext): Promise<void> {
-  const made = describeApiResources(previous);
-  if (made.length === 0) return;
-  const own = Object.entries(resourcesOf(await stackState(), config.scope.prefix));
-  const [urn = "URN"] = own.find(([, { type }]) => type === TAILNET_TYPE) ?? [];
-  const release = `take them out of the state: pulumi state delete --target-dependents '${urn}'`;
-  const text = `tailnet: this stack has ${made.join(", ")} at the Tailscale API, and there are no credentials for it any more`;
-  if (config.tailnetAuthKey) void pulumi.log.warn(`${text}; ${release}`);
+  const apiResources = describeApiResources(previous);
+  if (apiResources.length === 0) return;
+  const fleetResources = Object.entries(resourcesOf(await stackState(), config.scope.prefix));
+  const [urn = "URN"] = fleetResources.find(([, { type }]) => type === TAILNET_TYPE) ?? [];
+  const removalAdvice = `take them out of the state: pulumi state delete --target-dependents '${urn}'`;
+  const text = `tailnet: this stack has ${apiResources.join(", ")} at the Tailscale API, and there are no credentials for it any more`;
+  if (config.tailnetAuthKey) void pulumi.log.warn(`${text}; ${removalAdvice}`);
   else
     throw new CredentialsGoneError(
-      `${text}; nothing was changed. Set tailscale:apiKey, or tailscale:oauthClientId and tailscale:oauthClientSecret. To go on without: set p2p:tailnetAuthKey, and ${release}`,
+      `${text}; nothing was changed. Set tailscale:apiKey, or tailscale:oauthClientId and tailscale:oauthClientSecret. To go on without: set p2p:tailnetAuthKey, and ${removalAdvice}`,
     );
 }

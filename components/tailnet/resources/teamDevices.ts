@@ -28,35 +28,35 @@ export class TeamDevices {
   /** The devices of all nodes, the fleet's own too. */
   readonly hosts: HostDevices;
   /** The tailnet addresses of the machine that makes the run. */
-  readonly operator: readonly string[];
+  readonly controllerAddresses: readonly string[];
   private readonly tags: readonly string[];
 
-  /** `seen` has each host's facts, and is empty before the probe. */
+  /** `factsByHost` has each host's facts, and is empty before the probe. */
   constructor(
     private readonly start: RunStart,
     private readonly settings: TailnetSettings,
     private readonly survey: TailnetSurvey,
-    private readonly seen: ReadonlyMap<string, Facts | undefined> = new Map(),
+    private readonly factsByHost: ReadonlyMap<string, Facts | undefined> = new Map(),
   ) {
     const { plan, inventory, previous } = start;
     this.tags = fleetTags(
       plan,
       Object.keys(settings.classes).map((name) => tagOf(name, plan.fleetId)),
     );
-    this.operator = operatorAddresses(start, seen);
-    const othersTags = fleetsIn(survey).flatMap(({ fleetId, tagOwners }) =>
+    this.controllerAddresses = findControllerAddresses(start, factsByHost);
+    const otherFleetsTags = fleetsIn(survey).flatMap(({ fleetId, tagOwners }) =>
       fleetId === plan.fleetId ? [] : Object.keys(tagOwners),
     );
     // A device with another fleet's tags counts only if this run claims its host, and the probe has found it there.
-    const probed = [...seen.values()].map((facts) => facts?.tailnet?.nodeId);
+    const probedDeviceIds = [...factsByHost.values()].map((facts) => facts?.tailnet?.nodeId);
     const mayBeOurs = (device: Device): boolean =>
-      !device.tags.some((tag) => othersTags.includes(tag)) ||
-      (isSet(CLAIM_HOSTS) && probed.includes(idOf(device)));
+      !device.tags.some((tag) => otherFleetsTags.includes(tag)) ||
+      (isSet(CLAIM_HOSTS) && probedDeviceIds.includes(idOf(device)));
     this.hosts = findHostDevices({
       plan,
-      seen,
+      seen: factsByHost,
       fleetTags: this.tags,
-      operator: this.operator,
+      operator: this.controllerAddresses,
       tagsOnTakeover: this.tagsOnTakeover,
       written: new Map(
         [...(inventory.fleet?.hosts ?? [])].map(([name, host]) => [name, host.tailnetAddress]),
@@ -66,7 +66,10 @@ export class TeamDevices {
     });
   }
 
-  /** True if a version before 0.8.0 has set up this stack's tailnet. There, `p2p:takeover` also tags. */
+  /**
+   * True if a version before 0.8.0 has set up this stack's tailnet. In such a stack, `p2p:takeover` also gives the
+   * team's devices the fleet's tags, unless `tagHosts` is set.
+   */
   private get tagsOnTakeover(): boolean {
     const { config, previous } = this.start;
     return Boolean(config.scope.lastOutputs["tailnet"]) && !previous.tailnet.tagsOnRequest;
@@ -80,21 +83,27 @@ export class TeamDevices {
 
   /** Decides whether a host that runs its own tailscaled keeps its login and its device's name. */
   ownLogin({ name, addresses }: DeployHostPlan): Pick<JoinSpec, "ownLogin" | "keepsName"> {
-    const facts = this.seen.get(name);
+    const facts = this.factsByHost.get(name);
     if (!facts?.tailnet || !isForeign(machineOf(facts, this.start.previous.machines[name])))
       return {};
-    const { backend, addresses: own, hadLogin, loggedIn } = facts.tailnet;
-    const isLoggedIn = own.length > 0;
+    const {
+      backend,
+      addresses: deviceAddresses,
+      hadLogin,
+      loggedIn: wasLoggedInByUs,
+    } = facts.tailnet;
+    const isLoggedIn = deviceAddresses.length > 0;
     const tags = (isLoggedIn ? facts.tailnet : this.start.previous.devices[name])?.tags ?? [];
+    const hasTeamLogin = (isLoggedIn || hadLogin) && !wasLoggedInByUs;
+    const hasFleetTag = tags.some((tag) => this.tags.includes(tag));
     // This is the fallback for a device that the API does not show: one in another tailnet, or an expired one without
     // `tailscale_ip`.
-    const hasOwner =
-      (isLoggedIn || hadLogin) && !loggedIn && !tags.some((tag) => this.tags.includes(tag));
-    const isTeamDevice = this.hosts.get(name)?.isTeamDevice ?? hasOwner;
+    const looksLikeTeamDevice = hasTeamLogin && !hasFleetTag;
+    const isTeamDevice = this.hosts.get(name)?.isTeamDevice ?? looksLikeTeamDevice;
     if (this.mayTag(name) && (isTeamDevice || isLoggedIn)) {
       // Without its address in the inventory, forwarders find a device by the host's name.
       const keepsName =
-        this.settings.tagHosts !== undefined && own.includes(addresses.tailscale ?? "");
+        this.settings.tagHosts !== undefined && deviceAddresses.includes(addresses.tailscale ?? "");
       return { ownLogin: "replace", keepsName };
     }
     return isTeamDevice || backend === null ? { ownLogin: "keep", keepsName: true } : {};
@@ -104,19 +113,19 @@ export class TeamDevices {
   admitted(): AdmittedDevice[] {
     const { config, plan } = this.start;
     const isUninstalled = config.state === "absent";
-    const staying = [...this.hosts].flatMap(
-      ([host, { peer, confirmed, isTeamDevice, machine }]) => {
+    const stayingDevices = [...this.hosts].flatMap(
+      ([host, { peer, confirmed: confirmedAddresses, isTeamDevice, machine }]) => {
         // After an uninstall the team's old daemons need access again, even on devices that an earlier version has
         // tagged.
-        if (confirmed.length === 0 || !(isTeamDevice || (isUninstalled && isForeign(machine))))
-          return [];
-        const planned = plan.hosts.get(host);
+        const needsAdmission = isTeamDevice || (isUninstalled && isForeign(machine));
+        if (confirmedAddresses.length === 0 || !needsAdmission) return [];
+        const hostPlan = plan.hosts.get(host);
         const isUserspace =
           machine?.ownTailscaled?.userspace ??
-          (planned?.action === "deploy" && planned.networking === "userspace");
+          (hostPlan?.action === "deploy" && hostPlan.networking === "userspace");
         return {
           host,
-          addresses: confirmed,
+          addresses: confirmedAddresses,
           isTagged: this.mayTag(host) || peer.tags.some((tag) => this.tags.includes(tag)),
           hidesDaemon: isUserspace && !isUninstalled,
         };
@@ -128,10 +137,13 @@ export class TeamDevices {
       isTagged: false,
       hidesDaemon: true,
     }));
-    return [...staying, ...leftOut];
+    return [...stayingDevices, ...leftOut];
   }
 
-  /** Returns the hosts that have left, but are outside this run, and so lose nothing yet. */
+  /**
+   * Returns the devices of hosts that have left the fleet, but that this partial run omits. They keep their access
+   * until a run includes them.
+   */
   private leftOut(): [string, TeamDevice][] {
     const { previous, partial } = this.start;
     return Object.entries(previous.tailnet.teamDevices ?? {}).filter(
@@ -141,10 +153,12 @@ export class TeamDevices {
 
   /** Returns the hosts that have another device now, with the name of the former one, which is still in the tailnet. */
   formerDevices(): string[] {
-    const others = allPeers(this.survey, this.hosts).filter(({ name }) => !this.hosts.has(name));
+    const peersOutsideFleet = allPeers(this.survey, this.hosts).filter(
+      ({ name }) => !this.hosts.has(name),
+    );
     return Object.entries(this.start.previous.tailnet.teamDevices ?? {}).flatMap(
       ([host, { addresses }]) => {
-        const former = others.find((peer) => peer.addresses[0] === addresses[0]);
+        const former = peersOutsideFleet.find((peer) => peer.addresses[0] === addresses[0]);
         return former && this.hosts.has(host) ? `${host} (${former.name})` : [];
       },
     );
@@ -153,18 +167,30 @@ export class TeamDevices {
   /** Returns what the next run has to know. */
   state({ results }: RunEnd): Pick<TailnetState, "teamDevices" | "tagsOnRequest"> {
     const { plan, previous } = this.start;
-    const staying = [...this.hosts]
-      .filter(([, { isTeamDevice, confirmed }]) => isTeamDevice && confirmed.length > 0)
-      .map(([name, { confirmed, id }]): [string, TeamDevice] => {
-        const last = previous.tailnet.teamDevices?.[name];
+    const stayingDevices = [...this.hosts]
+      .filter(
+        ([, { isTeamDevice, confirmed: confirmedAddresses }]) =>
+          isTeamDevice && confirmedAddresses.length > 0,
+      )
+      .map(([name, { confirmed: confirmedAddresses, id }]): [string, TeamDevice] => {
+        const previousDevice = previous.tailnet.teamDevices?.[name];
         const isDeployed =
-          Boolean(this.seen.get(name)?.release.good) || isActivated(results.get(name));
-        const kept = last?.addresses[0] === confirmed[0] ? last?.rentalId : undefined;
-        const rentalId =
-          (isDeployed && isRentedContainer(plan.hosts.get(name)) ? id : undefined) ?? kept;
-        return [name, { addresses: confirmed, ...(rentalId && { rentalId }) }];
+          Boolean(this.factsByHost.get(name)?.release.good) || isActivated(results.get(name));
+        // `rentalId` stores a rented container's Tailscale device ID, so that the device can be deleted when its host
+        // leaves.
+        const previousDeviceId =
+          previousDevice?.addresses[0] === confirmedAddresses[0]
+            ? previousDevice?.rentalId
+            : undefined;
+        const rentedDeviceId =
+          (isDeployed && isRentedContainer(plan.hosts.get(name)) ? id : undefined) ??
+          previousDeviceId;
+        return [
+          name,
+          { addresses: confirmedAddresses, ...(rentedDeviceId && { rentalId: rentedDeviceId }) },
+        ];
       });
-    const devices = [...staying, ...this.leftOut()];
+    const devices = [...stayingDevices, ...this.leftOut()];
     return {
       ...(devices.length > 0 && { teamDevices: Object.fromEntries(devices) }),
       ...(!this.tagsOnTakeover && { tagsOnRequest: true }),
@@ -180,14 +206,14 @@ function isRentedContainer(host: HostPlan | undefined): boolean {
 }
 
 /** Returns this machine's own tailnet addresses, and those from which hosts see it log in. */
-function operatorAddresses(
+function findControllerAddresses(
   { plan }: RunStart,
-  seen: ReadonlyMap<string, Facts | undefined>,
+  factsByHost: ReadonlyMap<string, Facts | undefined>,
 ): string[] {
   const local = Object.values(networkInterfaces()).flatMap((entries = []) =>
     entries.map(({ address }) => address),
   );
-  const reported = [...seen].flatMap(([name, facts]) =>
+  const reported = [...factsByHost].flatMap(([name, facts]) =>
     plan.hosts.get(name)?.connection?.jump ? [] : (facts?.sshSession?.tailnetPeer ?? []),
   );
   return [...new Set([...reported, ...local.filter(isTailnetIPv4)])];

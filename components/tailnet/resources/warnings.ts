@@ -28,7 +28,7 @@ export interface TailnetSnapshot {
   readonly api: TailnetApi | null;
   readonly survey: TailnetSurvey;
   readonly decision: PolicyDecision | null;
-  readonly asked: readonly CheckedKey[];
+  readonly checkedKeys: readonly CheckedKey[];
   readonly dns: DnsPlan | null;
 }
 
@@ -44,33 +44,41 @@ export function tailnetWarnings(
   const { context, api, survey, decision } = snapshot;
   const { settings, plan, config } = context;
   const hosts = deployedHosts(plan);
-  const ephemeral = Object.keys(settings.classes).filter(
+  const ephemeralClasses = Object.keys(settings.classes).filter(
     (name) => settings.classes[name]?.ephemeral,
   );
-  const metered = hosts.filter((host) => ephemeral.includes(host.authKey.class)).length;
-  const isOurs = settings.policy.manage && decision?.kind !== "held" && api !== null;
-  const waits = tasks.some(isJoining) && !config.tailnetAuthKey;
+  const ephemeralHostCount = hosts.filter((host) =>
+    ephemeralClasses.includes(host.authKey.class),
+  ).length;
+  const managesPolicy = settings.policy.manage && decision?.kind !== "held" && api !== null;
+  const needsNewKeys = tasks.some(isJoining) && !config.tailnetAuthKey;
   const facts = new Map(tasks.map((task) => [task.name, task.facts]));
-  const userspace = hosts.filter(
+  const userspaceHosts = hosts.filter(
     (host) => networkingOf(host, facts.get(host.name)) === "userspace",
   );
-  const ahead = expectedPolicy(survey, decision);
+  const policyAfterRun = expectedPolicy(survey, decision);
   return new Set([
-    ...pricingWarnings(hosts.length, ephemeral, metered),
+    ...pricingWarnings(hosts.length, ephemeralClasses, ephemeralHostCount),
     ...(decision?.kind === "held" ? [decision.why] : (decision?.notes ?? [])),
-    ...("why" in survey.policy && (settings.policy.manage || waits) && api
+    ...("why" in survey.policy && (settings.policy.manage || needsNewKeys) && api
       ? [`${survey.policy.why}; the tailnet is left unchanged`]
       : []),
-    ...(api?.isClient ? clientWarnings(tags, ahead) : []),
+    ...(api?.isClient ? clientWarnings(tags, policyAfterRun) : []),
     ...dnsWarnings(snapshot),
-    ...(api === null ? [] : goneWarnings(survey.goneKeys, snapshot.asked)),
+    ...(api === null ? [] : goneWarnings(survey.goneKeys, snapshot.checkedKeys)),
     ...("value" in survey.devices ? otherTailnetWarnings(facts, survey.devices.value) : []),
-    ...catchInvalidPolicy(() => ownerWarnings(joinedTags(hosts, facts), ahead)),
+    ...catchInvalidPolicy(() => ownerWarnings(joinedTags(hosts, facts), policyAfterRun)),
     ...sharedDeviceWarnings(facts),
-    ...catchInvalidPolicy(() => (isOurs ? [] : exposures(userspace, expectedPolicy(survey, null)))),
-    ...catchInvalidPolicy(() => (ahead === null ? [] : bypassingRules(userspace, ahead))),
     ...catchInvalidPolicy(() =>
-      ahead === null || !isOurs ? [] : wideRuleAdvice(userspace, ahead, outsideOf(context, survey)),
+      managesPolicy ? [] : exposures(userspaceHosts, expectedPolicy(survey, null)),
+    ),
+    ...catchInvalidPolicy(() =>
+      policyAfterRun === null ? [] : bypassingRules(userspaceHosts, policyAfterRun),
+    ),
+    ...catchInvalidPolicy(() =>
+      policyAfterRun === null || !managesPolicy
+        ? []
+        : wideRuleAdvice(userspaceHosts, policyAfterRun, outsideOf(context, survey)),
     ),
   ]);
 }

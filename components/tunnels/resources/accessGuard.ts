@@ -90,12 +90,12 @@ export class AccessGuard {
   ): Guards {
     const { settings, previous } = this.args;
     const { generation, overlap } = settings;
-    const has = (facts: Facts | undefined): boolean =>
+    const hasCurrentToken = (facts: Facts | undefined): boolean =>
       digest !== undefined && facts?.secrets[ACCESS_TOKEN]?.digest === digest;
     const { generations, missing } = validTokens(
       generation,
       previous?.tokens ?? [],
-      new Map([...seen].map(([host, facts]) => [host, has(facts)])),
+      new Map([...seen].map(([host, facts]) => [host, hasCurrentToken(facts)])),
       overlap,
     );
     if (missing.length > 0) {
@@ -166,15 +166,16 @@ export class AccessGuard {
   async sweep(api: CloudflareApi): Promise<void> {
     const { accountId } = this.args;
     const { tokens, policy } = await this.access.ids();
-    const own = {
+    const registeredIds = {
       service_tokens: new Map([...tokens].map(([one, id]) => [this.access.nameOf(one), id])),
       policies: new Map(policy === undefined ? [] : [[this.access.nameOf(), policy]]),
     };
     for (const kind of ["service_tokens", "policies"] as const) {
       try {
         for (const { id, name } of await api.access(accountId, kind)) {
-          const known = own[kind].get(name);
-          if (known !== undefined && known !== id) await api.deleteAccess(accountId, kind, id);
+          const registeredId = registeredIds[kind].get(name);
+          if (registeredId !== undefined && registeredId !== id)
+            await api.deleteAccess(accountId, kind, id);
         }
       } catch (error) {
         const why = error instanceof Error ? error.message : String(error);

@@ -14,12 +14,13 @@ export const declaredTunnels: Feature = async ({ config, plan }) => {
   if (!settings || !cloudflareSecret) return {};
   const { nodes, entry } = planTunnels(plan, settings);
   const secret = secretOfFleet(await textOf(cloudflareSecret), plan.fleetId);
-  // Only Cloudflare knows the real tokens. These change whenever those would.
-  const standIn = (content: string): Secret => ({
+  // The real tokens need data from Cloudflare, so the diff uses placeholders. A placeholder's digest changes with
+  // the settings that would change the real token.
+  const placeholder = (content: string): Secret => ({
     content,
     digest: contentDigest(secret, settings.accountId + content),
   });
-  const tokenOf = (key: string) => standIn(tunnelSecret(secret, key, settings.tokenGeneration));
+  const tokenOf = (key: string) => placeholder(tunnelSecret(secret, key, settings.tokenGeneration));
   return {
     part: ({ name, connection, container }) =>
       plan.hosts.has(name)
@@ -31,7 +32,9 @@ export const declaredTunnels: Feature = async ({ config, plan }) => {
             user: connection.user,
             token: nodes.has(name) ? tokenOf(nodeKey(name)) : undefined,
             entryToken: entry?.nodes.includes(name) ? tokenOf(ENTRY_KEY) : undefined,
-            accessToken: settings.access ? standIn(String(settings.access.generation)) : undefined,
+            accessToken: settings.access
+              ? placeholder(String(settings.access.generation))
+              : undefined,
           })
         : undefined,
   };

@@ -35,20 +35,21 @@ export async function forget(
   forgotten: readonly StateEntry[],
   passedOn: readonly StateEntry[] = [],
 ): Promise<void> {
-  // A refresh has dropped these entries before the program starts, so the engine would take a registration for a new object.
-  const isDropped = isRefreshing();
+  // A refresh has dropped the entries of deleted objects before the program starts, so the engine would take a
+  // registration for a new object.
+  const wasRefreshed = isRefreshing();
   const deleted = objects.gone();
-  const gone = isDropped
+  const entriesToForget = wasRefreshed
     ? passedOn.filter((one) => !deleted.includes(one))
     : [...new Set([...deleted, ...passedOn])];
   const taken = new Set(forgotten.map(({ name }) => name));
-  for (const entry of gone) {
+  for (const entry of entriesToForget) {
     // The name may be taken already, if the host has moved to another stack before.
     let name = forgottenName(entry);
     while (taken.has(name)) name += " again";
     await register(scope, entry.type, name, [entry.urn]);
   }
-  if (gone.length === 0 && !isDropped)
+  if (entriesToForget.length === 0 && !wasRefreshed)
     for (const { type, name } of forgotten) await register(scope, type, name);
 }
 

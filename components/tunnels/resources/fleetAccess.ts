@@ -129,13 +129,13 @@ export class FleetAccess implements TunnelAccessControl {
     const inZone = names.filter((name) => isInZone(name, this.args.settings.zone));
     const all = [...inZone, ...this.namesElsewhere(names)];
     // One name with another owner's application would make Cloudflare refuse the whole application.
-    const own = all.filter((name) => this.ownership.foreignGuard(name) === undefined);
+    const namesToGuard = all.filter((name) => this.ownership.foreignGuard(name) === undefined);
     const others = this.args.others?.tunnels.nodes.size ? [ELSEWHERE] : [];
-    const given = new Map([...nodes, ...others].map((node) => [node, seen.get(node)]));
-    const apply = () => guard.applyPolicy(own, this.secret()?.digest, given);
+    const factsByTokenHolder = new Map([...nodes, ...others].map((node) => [node, seen.get(node)]));
+    const apply = () => guard.applyPolicy(namesToGuard, this.secret()?.digest, factsByTokenHolder);
     if (pulumi.runtime.isDryRun() && maySkipAccess(this.args)) this.reportUnguarded(names);
     if (pulumi.runtime.isDryRun() || !api || !survey) return apply();
-    own.push(...(await this.takeDown(api, survey, all)));
+    namesToGuard.push(...(await this.takeDown(api, survey, all)));
     try {
       await guard.deleteLeftovers(api);
     } catch (error) {
@@ -148,7 +148,7 @@ export class FleetAccess implements TunnelAccessControl {
       this.guarded = new Set(
         [...guarded].filter((name) => isRestored || !guard.drift.open.includes(name)),
       );
-      this.reportUnguarded(names.filter((name) => own.includes(name)));
+      this.reportUnguarded(names.filter((name) => namesToGuard.includes(name)));
     } catch (error) {
       reportProblem(messageOf(error));
     }
@@ -199,8 +199,8 @@ export class FleetAccess implements TunnelAccessControl {
     { zoneId, records, former }: CloudflareSurvey,
     staying: readonly string[],
   ): Promise<string[]> {
-    const left = Object.values(this.args.previous?.tunnels ?? {});
-    const leaving = left.filter(({ hostname }) => !staying.includes(hostname));
+    const previousTunnels = Object.values(this.args.previous?.tunnels ?? {});
+    const leaving = previousTunnels.filter(({ hostname }) => !staying.includes(hostname));
     const served = await Promise.all(
       leaving.map(async ({ hostname, record }) => {
         const moved = former.records.find(({ id }) => id === record);

@@ -20,10 +20,10 @@ export function idleTunnels(args: TunnelsArgs): [string, RememberedTunnel][] {
     if (isRemoval) return false;
     return host ? host.action === "skip" && !isGone(host) : others?.isIdle(node) === true;
   };
-  const known = Object.entries(previous?.tunnels ?? {});
-  const idle = known.filter(([key]) => key !== ENTRY_KEY && isIdle(nodeOfKey(key) ?? ""));
+  const previousTunnels = Object.entries(previous?.tunnels ?? {});
+  const idle = previousTunnels.filter(([key]) => key !== ENTRY_KEY && isIdle(nodeOfKey(key) ?? ""));
   const keepsEntry = idle.length > 0 && tunnels.entry === null;
-  return [...idle, ...known.filter(([key]) => key === ENTRY_KEY && keepsEntry)];
+  return [...idle, ...previousTunnels.filter(([key]) => key === ENTRY_KEY && keepsEntry)];
 }
 
 /** Returns the tunnels among `ids` that are still connected, and whose connector this run may not have stopped. */
@@ -33,15 +33,17 @@ export function stillConnected(
   survey: CloudflareSurvey | undefined,
   isRevoked: (node: string) => boolean,
 ): string[] {
-  const isLeftAlone = (node: string): boolean => {
+  const mayStillRunConnector = (node: string): boolean => {
     const host = plan.hosts.get(node);
     return host === undefined || (host.action === "skip" && !host.leaving) || isRevoked(node);
   };
-  const known = Object.entries(previous?.tunnels ?? {});
-  const alone = known.filter(([key]) => key !== ENTRY_KEY && isLeftAlone(nodeOfKey(key) ?? ""));
-  // The entry's connectors run on voters, which may be among them.
-  const entry = known.filter(([key]) => key === ENTRY_KEY && alone.length > 0);
-  return [...alone, ...entry]
+  const previousTunnels = Object.entries(previous?.tunnels ?? {});
+  const unstoppedTunnels = previousTunnels.filter(
+    ([key]) => key !== ENTRY_KEY && mayStillRunConnector(nodeOfKey(key) ?? ""),
+  );
+  // The entry's connectors run on voters, and this run may not have stopped those either.
+  const entry = previousTunnels.filter(([key]) => key === ENTRY_KEY && unstoppedTunnels.length > 0);
+  return [...unstoppedTunnels, ...entry]
     .map(([, { id }]) => id)
     .filter((id) => ids.includes(id) && isConnected(id, survey));
 }

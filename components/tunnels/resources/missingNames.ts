@@ -13,14 +13,14 @@ export function missingUrls(
   { survey, outage }: TunnelOwnership,
   published: readonly string[],
 ): string[] {
-  const standing = survey
+  const namesWithRecord = survey
     ? survey.records.flatMap(({ name, content, proxied }) =>
         proxied !== false && content?.endsWith(TUNNEL_DOMAIN) ? name.toLowerCase() : [],
       )
     : Object.values(previous?.tunnels ?? {}).flatMap(({ hostname, record }) =>
         record === null ? [] : hostname,
       );
-  const existing = new Set([...standing, ...published]);
+  const existing = new Set([...namesWithRecord, ...published]);
   // In a sharded fleet, the other stacks create their tunnels after the voters' stack has written the node list. So
   // their names count as missing only if the voters' stack cannot use Cloudflare and no name exists yet.
   const isStalled =

@@ -83,12 +83,14 @@ export class TunnelMaker {
     if (!partial.isPartial || this.keepsSecret(key) || this.hasSecret(key)) return;
     if (!api || id === null || id !== previous?.tunnels[key]?.id) return;
     // A preview may use an API token that is not allowed to read secrets.
-    const found = await api.tunnelToken(settings.accountId, id).then(secretInToken, (error) => {
-      if (!pulumi.runtime.isDryRun()) throw error;
-    });
-    if (found !== this.secretOf(key))
+    const liveSecret = await api
+      .tunnelToken(settings.accountId, id)
+      .then(secretInToken, (error) => {
+        if (!pulumi.runtime.isDryRun()) throw error;
+      });
+    if (liveSecret !== this.secretOf(key))
       partial.postpone("the tunnels get new secrets, so their former tokens are not revoked yet");
-    if (found) this.keptSecrets.set(key, found);
+    if (liveSecret) this.keptSecrets.set(key, liveSecret);
   }
 
   keepsSecret(key: string): boolean {
@@ -118,15 +120,18 @@ export class TunnelMaker {
       }
     } else if (wanted && isGuarded && pulumi.runtime.isDryRun()) return registration;
     this.unpublished.add(hostname);
-    const known = this.args.previous?.tunnels[key]?.record ?? null;
-    return registration.isInState ? { ...registration, id: registration.id ?? known } : null;
+    const previousRecordId = this.args.previous?.tunnels[key]?.record ?? null;
+    return registration.isInState
+      ? { ...registration, id: registration.id ?? previousRecordId }
+      : null;
   }
 
   /** Returns whether the tunnel had the current secret after the last run, and no connector with another one. */
   hasSecret(key: string): boolean {
     const { previous, secret } = this.args;
-    const made = this.ownership.secretInState(key);
-    const last = previous?.tunnels[key]?.secret ?? (made && contentDigest(secret, made));
+    const storedSecret = this.ownership.secretInState(key);
+    const last =
+      previous?.tunnels[key]?.secret ?? (storedSecret && contentDigest(secret, storedSecret));
     return last === this.secretDigest(key);
   }
 

@@ -139,8 +139,8 @@ class Tunnels implements FleetTunnels {
     if (!plan.hosts.has(host.name)) return undefined;
     const key = nodeKey(host.name);
     const isRefused = this.refused.has(key);
-    const own = isRefused ? undefined : this.registered.get(key);
-    const servesEntry = (own || isRefused) && tunnels.entry?.nodes.includes(host.name);
+    const nodeTunnel = isRefused ? undefined : this.registered.get(key);
+    const servesEntry = (nodeTunnel || isRefused) && tunnels.entry?.nodes.includes(host.name);
     const entry = servesEntry ? this.registered.get(ENTRY_KEY) : undefined;
     const isPreview = pulumi.runtime.isDryRun();
     const access = this.access.secret();
@@ -151,7 +151,7 @@ class Tunnels implements FleetTunnels {
       protocol: settings.protocol,
       user: host.connection.user,
       container: host.container,
-      token: own && this.tokenOf(key, own),
+      token: nodeTunnel && this.tokenOf(key, nodeTunnel),
       // In `up`, a value that is still unknown was lost; it must not be written as an empty one.
       entryToken:
         entry && (entry.id !== undefined || isPreview) ? this.tokenOf(ENTRY_KEY, entry) : undefined,
@@ -207,23 +207,26 @@ class Tunnels implements FleetTunnels {
     isRevoked: (node: string) => boolean = () => false,
   ): Promise<void> {
     const { previous, api, settings, others } = this.args;
-    const isPassedOn = (node: string): boolean =>
+    const movedToOtherStack = (node: string): boolean =>
       others?.has(node) === true && !this.registered.has(nodeKey(node));
-    const rest = Object.entries(previous?.tunnels ?? {}).filter(
+    const obsoleteTunnels = Object.entries(previous?.tunnels ?? {}).filter(
       ([key]) =>
         !this.registered.has(key) &&
-        !isPassedOn(nodeOfKey(key) ?? "") &&
+        !movedToOtherStack(nodeOfKey(key) ?? "") &&
         this.ownership.tunnelRegistration(key).isInState,
     );
-    const running = new Set(
-      rest.map(([key]) => nodeOfKey(key)).filter((node) => node !== undefined && mayRun(node)),
+    const nodesStillRunning = new Set(
+      obsoleteTunnels
+        .map(([key]) => nodeOfKey(key))
+        .filter((node) => node !== undefined && mayRun(node)),
     );
-    const closing: string[] = [];
-    for (const [key, last] of rest) {
+    const idsToDelete: string[] = [];
+    for (const [key, last] of obsoleteTunnels) {
       const { id, hostname, port } = last;
-      const isKept = key === ENTRY_KEY ? running.size > 0 : running.has(nodeOfKey(key));
+      const isKept =
+        key === ENTRY_KEY ? nodesStillRunning.size > 0 : nodesStillRunning.has(nodeOfKey(key));
       if (!isKept) {
-        closing.push(id);
+        idsToDelete.push(id);
         if (key !== ENTRY_KEY && isRevoked(nodeOfKey(key) ?? "")) this.revoked.push(last);
         continue;
       }
@@ -232,21 +235,26 @@ class Tunnels implements FleetTunnels {
       void pulumi.log.warn("its connector may still be running: the tunnel is kept", tunnel);
     }
     const { objects, forgotten } = this.ownership;
-    await forget(this.args.scope, objects, forgotten, others ? objects.passedOn(isPassedOn) : []);
+    await forget(
+      this.args.scope,
+      objects,
+      forgotten,
+      others ? objects.passedOn(movedToOtherStack) : [],
+    );
     if (pulumi.runtime.isDryRun() || !api) return;
     const rotated = [...this.registered]
       .filter(
         ([key, one]) => one.mayHaveOldConnectors && one.wanted && !this.maker.keepsSecret(key),
       )
       .map(([, one]) => one);
-    const connected = stillConnected(closing, this.args, this.ownership.survey, isRevoked);
+    const connected = stillConnected(idsToDelete, this.args, this.ownership.survey, isRevoked);
     await deleteConnected(api, settings.accountId, connected);
-    const stopped = closing.filter((id) => !connected.includes(id));
+    const stopped = idsToDelete.filter((id) => !connected.includes(id));
     await dropConnections(api, settings.accountId, stopped);
     // All reachable hosts have the new secret by now, and their connectors reconnect with it.
     const ids = rotated.flatMap(({ id }) => id ?? []);
-    const closed = await dropConnections(api, settings.accountId, ids);
-    for (const entry of rotated) entry.mayHaveOldConnectors = !closed.has(entry.id ?? "");
+    const disconnectedIds = await dropConnections(api, settings.accountId, ids);
+    for (const entry of rotated) entry.mayHaveOldConnectors = !disconnectedIds.has(entry.id ?? "");
   }
 
   async deleteClosed(): Promise<void> {

@@ -50,7 +50,7 @@ async function register(wanted: Wanted, preview = false) {
   });
   const keys = new TailnetKeys(tailnet, { ...NO_TAILNET_STATE, ...previous });
   const areMade = await keys.register(joinKeys, classKeys, isPossible);
-  const made = (await keys.made()).map(({ key, expires }) => [key.class, expires]);
+  const made = (await keys.registeredClassKeys()).map(({ key, expires }) => [key.class, expires]);
   await pulumi.runtime.disconnect();
   const hosts = keys.hosts();
   return {
