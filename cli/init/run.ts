@@ -31,7 +31,6 @@ import { describeHosts, type InitResult, renderResult } from "./report";
 import { describePreset, presetFor } from "./ringrift";
 import { findSource } from "./source";
 import { writeTakeoverSettings } from "./takeover";
-import { DEFAULT_INVENTORY } from "../inventoryFile";
 
 export interface InitOptions extends HostChoice {
   readonly from?: string;

@@ -131,25 +131,25 @@ function fromApi(
   const names = [deviceName(name, sources.plan.fleetId), host.connection?.host ?? name];
   const deviceByName = devices.find((device) => names.some((one) => isNameOf(one, device.name)));
   const reportedDevice = deviceAt(report?.addresses[0]);
-  const verifiedDevice =
+  const verifiedReportedDevice =
     reportedDevice && mayClaim(name, reportedDevice, sources) ? reportedDevice : undefined;
-  const confirmedDevice =
+  const deviceForPolicy =
     inventoryDevice ??
-    verifiedDevice ??
+    verifiedReportedDevice ??
     previousDevice ??
     (host.action === "deploy" && hasFolder(host) ? deviceByName : undefined);
-  // A match by name alone is the last resort, and is only used for a host that could not be probed.
+  // A match by name alone is used only for a host with an installer, or for one that could not be probed.
   const device =
-    verifiedDevice ??
-    confirmedDevice ??
+    verifiedReportedDevice ??
+    deviceForPolicy ??
     reportedDevice ??
     (sources.seen.get(name) ? undefined : deviceByName);
   if (!device) return undefined;
   const id =
-    verifiedDevice && verifiedDevice === (inventoryDevice ?? deviceByName)
-      ? idOf(verifiedDevice)
+    verifiedReportedDevice && verifiedReportedDevice === (inventoryDevice ?? deviceByName)
+      ? idOf(verifiedReportedDevice)
       : undefined;
-  return { peer: { ...peerOf(device), name }, confirmed: confirmedDevice?.addresses ?? [], id };
+  return { peer: { ...peerOf(device), name }, confirmed: deviceForPolicy?.addresses ?? [], id };
 }
 
 /** Returns whether the API confirms the host's report, and the device is not known to belong to another machine. */

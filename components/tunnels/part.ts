@@ -25,7 +25,7 @@ const METRICS = { cloudflared: 28771, entry: 28772 } as const;
 
 /** README.md has the measurements behind these flags and times. */
 const TIMING = [
-  // This is how often the pause between attempts doubles. cloudflared never gives up, whatever the number.
+  // This is how many times the pause between attempts doubles. cloudflared never gives up, whatever the number.
   "--retries",
   "1",
   // Where UDP is dropped, it tries QUIC at this many further addresses before it falls back to HTTP/2.

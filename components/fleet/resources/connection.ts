@@ -16,7 +16,7 @@ function hop({ host, port, user, hostKey }: Connection | Jump) {
   return { host, port, user, ...(hostKey === null ? {} : { hostKey }) };
 }
 
-/** Returns the connection that previews and policies see. It has no credentials, because the plugin does not dial. */
+/** Returns the connection that previews and policies see. The plugin does not run such a command, so it needs no credentials. */
 export function connectionInputs(connection: Connection): ConnectionArgs {
   return { ...hop(connection), ...(connection.jump ? { proxy: hop(connection.jump) } : {}) };
 }

@@ -206,8 +206,7 @@ function address(name: string, plan: FleetPlan): string[] {
   const host = plan.hosts.get(name);
   if (host?.action !== "deploy") return [];
   if (host.forwarded) return [hostPort(host.loopback, host.port)];
-  const { tailscale } = host.addresses;
-  const newcomer = { addresses: { ...host.addresses, tailscale }, port: host.port };
+  const newcomer = { addresses: host.addresses, port: host.port };
   const text = peerAddress(newcomer, host, plan.methods);
   return [text ?? hostPort(host.loopback, host.port)];
 }

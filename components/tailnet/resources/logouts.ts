@@ -15,19 +15,26 @@ import { WHOLE_HOST } from "./guard";
  * others' new node list would lack the devices' names.
  */
 export function guardLogouts(tasks: readonly Task[], plan: FleetPlan): readonly Task[] {
-  const staying = tasks.filter(({ prepare }) => prepare.spec.state === "present");
-  const leaving = staying.filter(({ prepare, facts }) => facts && isLeaving(prepare.spec, facts));
-  if (leaving.length === 0 || isSet(ALLOW_CUT_OFF)) return tasks;
-  const cut = cutSsh(staying, leaving) ?? cutPaths(staying, leaving, plan);
+  const stayingInFleet = tasks.filter(({ prepare }) => prepare.spec.state === "present");
+  const leavingTailnet = stayingInFleet.filter(
+    ({ prepare, facts }) => facts && isLeaving(prepare.spec, facts),
+  );
+  if (leavingTailnet.length === 0 || isSet(ALLOW_CUT_OFF)) return tasks;
+  const cut =
+    describeLostSsh(stayingInFleet, leavingTailnet) ??
+    describeLostPaths(stayingInFleet, leavingTailnet, plan);
   if (cut === undefined) return tasks;
   const held = hold(WHOLE_HOST, `leaving the tailnet would cut ${cut}. ${CUT_OFF_OVERRIDE}`);
-  return tasks.map((task) => (staying.includes(task) ? holdTask(task, held) : task));
+  return tasks.map((task) => (stayingInFleet.includes(task) ? holdTask(task, held) : task));
 }
 
 /** Describes the SSH sessions that come from a leaving device, such as a jump host's. */
-function cutSsh(staying: readonly Task[], leaving: readonly Task[]): string | undefined {
-  const addresses = leaving.flatMap(({ facts }) => facts?.tailnet?.addresses ?? []);
-  const names = staying.flatMap(({ name, facts }) =>
+function describeLostSsh(
+  stayingInFleet: readonly Task[],
+  leavingTailnet: readonly Task[],
+): string | undefined {
+  const addresses = leavingTailnet.flatMap(({ facts }) => facts?.tailnet?.addresses ?? []);
+  const names = stayingInFleet.flatMap(({ name, facts }) =>
     addresses.includes(facts?.sshSession?.tailnetPeer ?? "") ? name : [],
   );
   return names.length === 0
@@ -35,10 +42,10 @@ function cutSsh(staying: readonly Task[], leaving: readonly Task[]): string | un
     : `the run's SSH to ${listed(names)}. First set another ssh_host there`;
 }
 
-/** Describes the last paths to the leader and the voters that begin or end at a leaving device. */
-function cutPaths(
-  staying: readonly Task[],
-  leaving: readonly Task[],
+/** Describes which hosts would lose their only path to the leader or a voter when either end logs out. */
+function describeLostPaths(
+  stayingInFleet: readonly Task[],
+  leavingTailnet: readonly Task[],
   plan: FleetPlan,
 ): string | undefined {
   const needsTailnet = (task: Task, name: string): boolean => {
@@ -47,15 +54,15 @@ function cutPaths(
     const { paths } = task.facts;
     const { tailscale, direct, cloudflare } = host.addresses;
     if (!paths) return tailscale !== null && (direct ?? cloudflare) === null;
-    const peer = { name, facts: staying.find((other) => other.name === name)?.facts };
+    const peer = { name, facts: stayingInFleet.find((other) => other.name === name)?.facts };
     return Boolean(paths.watched[name]?.up.length) && !reachesWithoutTailnet(task, peer, plan);
   };
   const peers = [plan.coordinator ?? [], plan.voters.declared].flat();
-  const cuts = staying.flatMap((task) =>
+  const cuts = stayingInFleet.flatMap((task) =>
     peers
       .filter(
         (peer) =>
-          leaving.some(({ name }) => name === task.name || name === peer) &&
+          leavingTailnet.some(({ name }) => name === task.name || name === peer) &&
           needsTailnet(task, peer),
       )
       .map((to) => ({ from: task.name, to })),

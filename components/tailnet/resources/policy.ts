@@ -22,7 +22,7 @@ import { providerTag, tagOf, voterTag } from "../../../hosts/plan/fleetId";
 import { type PreviousRun } from "../../fleet/resources/previousRun";
 
 export interface PolicyContext {
-  /** Where the path of the base policy starts. @default the working folder */
+  /** The base policy's path is relative to this folder. @default the working folder */
   readonly directory?: string;
   readonly settings: TailnetSettings;
   readonly plan: FleetPlan;
@@ -57,7 +57,7 @@ export async function policyDecision(
   return decision && validated(decision, api);
 }
 
-/** Holds a policy that the API would refuse, because a resource that fails ends the run for every host. */
+/** Holds back a policy that the API would refuse, because a resource that fails ends the run for every host. */
 export async function validated(
   decision: PolicyDecision,
   api: TailnetApi | null,

@@ -43,14 +43,14 @@ export interface TunnelAccessControl {
 /** Stands for the hosts of other stacks, which this one does not see. */
 const ELSEWHERE = "hosts of other stacks (docs/reference/scale.md)";
 
-export const openText = (names: readonly string[]): string =>
+export const unprotectedMessage = (names: readonly string[]): string =>
   `open to everybody who knows the name: ${names.join(", ")}`;
 
 export class FleetAccess implements TunnelAccessControl {
   /** The names that Cloudflare's API has shown to be guarded in this run; undefined before it was asked. */
   private guarded: ReadonlySet<string> | undefined;
   private guard: AccessGuard | undefined;
-  /** The leaving names that this run has taken out of service. */
+  /** This run has turned off the proxy of these obsolete DNS names. */
   private readonly takenDown = new Set<string>();
 
   constructor(
@@ -101,7 +101,8 @@ export class FleetAccess implements TunnelAccessControl {
     for (const line of this.guard.drift.lines) announce(`p2p:cloudflare: ${line}`);
     if (this.guard.drift.lines.length > 0) noteOwnWork();
     const { exposed } = this;
-    if (exposed.length > 0 && memory !== null) logError(`p2p:cloudflare: ${openText(exposed)}`);
+    if (exposed.length > 0 && memory !== null)
+      logError(`p2p:cloudflare: ${unprotectedMessage(exposed)}`);
     await this.guard.createToken(this.args.api);
   }
 
@@ -125,10 +126,10 @@ export class FleetAccess implements TunnelAccessControl {
         await this.takeDown(api, survey, names);
       return new Map();
     }
-    // The tunnel of a host that is not deployed may still have its name of a former zone.
+    // The tunnel of a host that is not deployed may still have a DNS name in a previous zone.
     const inZone = names.filter((name) => isInZone(name, this.args.settings.zone));
     const all = [...inZone, ...this.namesElsewhere(names)];
-    // One name with another owner's application would make Cloudflare refuse the whole application.
+    // Cloudflare would reject our application if somebody else's already covered one of its names.
     const namesToGuard = all.filter((name) => this.ownership.foreignGuard(name) === undefined);
     const others = this.args.others?.tunnels.nodes.size ? [ELSEWHERE] : [];
     const factsByTokenHolder = new Map([...nodes, ...others].map((node) => [node, seen.get(node)]));
@@ -219,7 +220,7 @@ export class FleetAccess implements TunnelAccessControl {
     return served.flat();
   }
 
-  /** Returns the names that others than the fleet reach now. */
+  /** Returns the DNS names that outsiders could reach at the time of the survey. */
   private get exposed(): string[] {
     const records = this.ownership.survey?.records ?? [];
     const isServed = (hostname: string): boolean =>
@@ -265,7 +266,7 @@ export class FleetAccess implements TunnelAccessControl {
       );
     // The team has had these names open on purpose, and is turning Access on.
     const isExpected = !this.args.previous?.access && (pulumi.runtime.isDryRun() || !this.isOn);
-    return notice(TUNNEL_OPEN, openText(exposed), isExpected ? "yellow" : "red");
+    return notice(TUNNEL_OPEN, unprotectedMessage(exposed), isExpected ? "yellow" : "red");
   }
 
   /** Returns the state for the next run. */

@@ -10,7 +10,7 @@ import { guardedNames } from "../survey";
 import { contentDigest } from "../token";
 import { TUNNEL_OPEN } from "../conditions";
 import { type Guards } from "./access";
-import { FleetAccess, openText, type TunnelAccessControl } from "./fleetAccess";
+import { FleetAccess, unprotectedMessage, type TunnelAccessControl } from "./fleetAccess";
 import { type TunnelOwnership } from "./ownership";
 import { type TunnelsArgs } from "./types";
 
@@ -64,7 +64,7 @@ class SharedAccess implements TunnelAccessControl {
 
   exposure(): Notice | null {
     const open = this.ownership.unguardedNames();
-    return open.length === 0 ? null : notice(TUNNEL_OPEN, openText(open));
+    return open.length === 0 ? null : notice(TUNNEL_OPEN, unprotectedMessage(open));
   }
 
   memory(): null {
