@@ -5,8 +5,12 @@ import { dirname, join } from "node:path";
 import { describeUnless, NEEDS_ROOT } from "../../skip";
 
 const NOBODY = 65_534;
+/** A version manager may have installed Node in root's home folder. */
+const isNodePrivate = () =>
+  spawnSync(process.execPath, ["-v"], { cwd: "/", uid: NOBODY, gid: NOBODY }).status !== 0;
+const obstacle = NEEDS_ROOT || (isNodePrivate() && "needs a Node that other users can run");
 
-describeUnless(NEEDS_ROOT)("the cache of a user without a home", () => {
+describeUnless(obstacle)("the cache of a user without a home", () => {
   let folder = "";
   beforeEach(() => {
     folder = mkdtempSync(join(tmpdir(), "fleet-cache-"));

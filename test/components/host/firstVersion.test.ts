@@ -1,4 +1,4 @@
-/** Since the first version, connectors are started in the same way, and daemons differ by three switches only. */
+/** Since the first version, tailscaled is started in the same way, and daemons differ by three switches only. */
 
 import { tailnetPart } from "../../../components/tailnet/part";
 import { tunnelPart } from "../../../components/tunnels/part";
@@ -25,6 +25,11 @@ const SWITCHES = {
   RINGRIFT_CLUSTER_HEALING_ENABLED: "false",
   RINGRIFT_RAFT_ENABLED: "false",
   RINGRIFT_REMOTE_P2P_RECOVERY_ENABLED: "false",
+};
+/** 0.8.0 has given the connectors other ports and time limits. Any change of these digests restarts all of them. */
+const CONNECTORS = {
+  v1: { cloudflared: "8ce5997e558ba80c", entry: "2ed23cd6facf91fd" },
+  "vast-1": { cloudflared: "6ddcea3d6461e9b6", entry: "3c61de2e231e6caf" },
 };
 const SECRET = { content: "", digest: "d1" };
 
@@ -53,7 +58,8 @@ it.each(["v1", "vast-1"] as const)("%s is started as by the first version", (nam
   const expected = { ...before.release, launch: { ...before.release.launch, environment } };
   expect({ ...release.launch.environment }).toEqual(environment);
   expect(startDigest(release)).toBe(startDigest(expected as unknown as Release));
-  expect(Object.fromEntries(services.map((one) => [one.name, one.digest]))).toEqual(
-    before.services,
-  );
+  expect(Object.fromEntries(services.map((one) => [one.name, one.digest]))).toEqual({
+    ...before.services,
+    ...CONNECTORS[name],
+  });
 });

@@ -50,7 +50,7 @@ async function preview(edit: Edit) {
   const start = {
     inventory,
     plan: inventory.plan,
-    config: { ...off, state: "present", limit: [], ...edit.config },
+    config: { ...off, state: "present", limit: [], scope: { lastOutputs: {} }, ...edit.config },
     previous: { hosts: HEALTHY, voters: OLD, ...edit.previous },
     partial: new PartialRun(),
   } as unknown as RunStart;

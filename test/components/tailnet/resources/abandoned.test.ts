@@ -27,7 +27,11 @@ function run(
   when: "now" | "later" = "now",
 ) {
   const w1 = { provider: "hetzner", tailnet: { addresses: KNOWN.addresses }, ...host };
-  const start = { plan: planOf({ w1: entry }), previous: { hosts: { w1 }, devices: {}, tailnet } };
+  const start = {
+    config: {},
+    plan: planOf({ w1: entry }),
+    previous: { hosts: { w1 }, devices: {}, tailnet },
+  };
   return deleteAbandonedDevices(start as never, { tasks: new Map() } as never, () => when);
 }
 
