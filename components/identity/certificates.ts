@@ -1,7 +1,7 @@
 /** Deterministic certificates: every run makes the same bytes, so they need no state and cause no diff. */
 
 import { createHash } from "node:crypto";
-import { deriveKey } from "./keys";
+import { deriveBytes, deriveKey } from "./keys";
 import { type CertificateRequest, type Issuer } from "./request";
 
 export interface Issued extends Issuer {
@@ -52,7 +52,20 @@ export interface NodeRequest {
 export function nodeCertificate({ secret, root }: Authority, node: NodeRequest): Promise<Issued> {
   // Node IDs need not be DNS labels.
   const dnsName = `n${node.number}.node.p2p.internal`;
-  const withoutComment = (node.hostKey ?? "").trim().split(/\s+/).slice(0, 2).join(" ");
-  const key = deriveKey(secret, "node", node.name, withoutComment, node.generation);
+  const key = deriveKey(secret, ...keyLabel(node));
   return issue({ name: dnsName, key, issuer: root, usage: { kind: "peer", dnsName } });
+}
+
+/** Returns texts that change whenever the node's certificate would. They are far quicker to make, and enough for a comparison. */
+export function certificatePlaceholder(
+  { secret, root }: Authority,
+  node: NodeRequest,
+): Promise<Issued> {
+  const digest = deriveBytes(secret, ...keyLabel(node), node.number).toString("hex");
+  return Promise.resolve({ ...root, certificate: digest, keyPem: digest, fingerprint: digest });
+}
+
+function keyLabel({ name, hostKey, generation }: NodeRequest): (string | number)[] {
+  const withoutComment = (hostKey ?? "").trim().split(/\s+/).slice(0, 2).join(" ");
+  return ["node", name, withoutComment, generation];
 }

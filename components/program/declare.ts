@@ -112,6 +112,7 @@ function startOf(
     previous: previousRun(lastOutputs),
     partial: new PartialRun(),
     now: NOW,
+    onlyDeclares: true,
   };
 }
 

@@ -32,6 +32,8 @@ export interface RunStart {
   readonly partial: PartialRun;
   /** The time at which the run began, in ISO 8601. */
   readonly now: string;
+  /** This is true for `fleet diff`, whose results never reach a host. @default false */
+  readonly onlyDeclares?: boolean;
 }
 
 /** The self-managed nodes of this stack by name. They have no task and no facts. */

@@ -11,7 +11,7 @@ import { canonicalJson, sha256 } from "../../host/digest";
 import { assignLeader } from "../../fleet/state/leader";
 import { wasDeployed } from "../../fleet/membership/dropped";
 import { type NodeList } from "../../fleet/nodes/list";
-import { type Issued, nodeCertificate } from "../certificates";
+import { certificatePlaceholder, type Issued, nodeCertificate } from "../certificates";
 import { cutOffNodes, describeCutOff, hasOldForwarders, splitWarning } from "../cutOff";
 import { type Seen, withIdentities } from "../members";
 import { type ActiveMode, type IdentityState } from "../../fleet/state/identity";
@@ -50,10 +50,11 @@ export class FleetIdentity implements FeatureRun {
     isHeld: () => boolean,
   ): Promise<FleetIdentity> {
     const deployed = [...start.plan.hosts.values()].filter((host) => host.action === "deploy");
+    const certify = start.onlyDeclares ? certificatePlaceholder : nodeCertificate;
     const certificates = new Map<string, Issued[]>();
     for (const { name, number, connection, keyGeneration = 1 } of deployed) {
       const node = { name, number, hostKey: connection.hostKey, generation: keyGeneration };
-      const issued = trust.authorities.map((authority) => nodeCertificate(authority, node));
+      const issued = trust.authorities.map((authority) => certify(authority, node));
       certificates.set(name, await Promise.all(issued));
     }
     return new FleetIdentity(start, trust, certificates, isHeld);
