@@ -116,7 +116,7 @@ function renderHosts(plan: FleetPlan, width: number): string[] {
     ...groups.map(({ first, members }) => [`${members.length}×`, ...first.slice(1)]),
   ];
   const [singles = "", ...shared] = renderTable(foldColumns(rows, FOLDED, width), width).split(
-    /\n(?=\d+× )/,
+    /\n(?=\d+\u00d7 )/,
   );
   return [
     singles,

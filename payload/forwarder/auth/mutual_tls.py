@@ -178,8 +178,8 @@ class Acceptor:
         fleet = self._fleet
         # Until it has proven anything, it may be evicted like an idle connection.
         fleet.inbound.busy(wire, False)
-        if len(self._unfinished) >= MAX_HANDSHAKES:
-            oldest = first_to_go(list(self._unfinished))
+        is_full = len(self._unfinished) >= MAX_HANDSHAKES
+        if is_full and (oldest := first_to_go(list(self._unfinished))):
             del self._unfinished[oldest]
             oldest.abort("too many unfinished handshakes")
         self._unfinished[wire] = None
