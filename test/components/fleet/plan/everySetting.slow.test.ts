@@ -103,7 +103,9 @@ beforeEach(async () => {
 it("has values for every setting", () => {
   const all = [...Object.keys(SETTINGS.shape), ...SECRETS];
   // Pulumi's mocks keep no state, which a new `cloudflareSecret` needs. `tokenGeneration` does the same to a host.
-  expect([...Object.keys(CHANGES), ...OF_THE_RUN, "cloudflareSecret"].sort()).toEqual(all.sort());
+  // A running fleet refuses another ID, as test/simulation/fleets.slow.test.ts shows.
+  const others = [...OF_THE_RUN, "cloudflareSecret", "fleetId"];
+  expect([...Object.keys(CHANGES), ...others].sort()).toEqual(all.sort());
 });
 
 it.each(Object.entries(CHANGES))(
