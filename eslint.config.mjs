@@ -129,7 +129,8 @@ export default tseslint.config(
           message: "Use describeUnless or itUnless of test/skip.ts, which report the reason.",
         },
         {
-          selector: "CallExpression[arguments.1.type='ArrowFunctionExpression']:matches([arguments.0.value=/^[B-HJ-Z] /], [arguments.0.quasis.0.value.raw=/^[B-HJ-Z] /])",
+          selector:
+            "CallExpression[arguments.1.type='ArrowFunctionExpression']:matches([arguments.0.value=/^[B-HJ-Z] /], [arguments.0.quasis.0.value.raw=/^[B-HJ-Z] /])",
           message: "Begin a test's title with a word, not with a code letter.",
         },
       ],

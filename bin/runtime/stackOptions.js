@@ -12,10 +12,30 @@ const STACK_TYPE = "pulumi:pulumi:Stack";
  * their names only. `pulumi stack output` and StackReferences still return the values.
  */
 const LONG_OUTPUTS = [
-  "debt", "hosts", "leftNumbers", "nodeConf", "p2pDiscovery", "recap", "report",
-  "tailnet", "tunnels", "identity", "sshHosts", "exposed", "withoutProviders", "codeFaults",
-  "peers", "seeds", "voters", "plannedVoters", "leader", "repair", "writtenBy", "guests",
-  "copies", "privateAddresses",
+  "debt",
+  "hosts",
+  "leftNumbers",
+  "nodeConf",
+  "p2pDiscovery",
+  "recap",
+  "report",
+  "tailnet",
+  "tunnels",
+  "identity",
+  "sshHosts",
+  "exposed",
+  "withoutProviders",
+  "codeFaults",
+  "peers",
+  "seeds",
+  "voters",
+  "plannedVoters",
+  "leader",
+  "repair",
+  "writtenBy",
+  "guests",
+  "copies",
+  "privateAddresses",
 ];
 
 /** Matches the engine's options with which a policy, a program or a saved plan reads a preview's outputs. */
