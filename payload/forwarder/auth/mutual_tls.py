@@ -28,8 +28,8 @@ MTLS = b"/.p2p/mtls"
 ADMITTED = write_head(b"HTTP/1.1 204 No Content", [])
 # A peer that is not ready for mutual TLS gets signed requests for this long.
 FALLBACK_SECONDS = 30.0
-# This limits unfinished handshakes. Each holds memory for somebody unknown, so the oldest one of the
-# busiest caller gives way.
+# This limits unfinished handshakes. Each holds memory for somebody unknown, so the oldest one of
+# the busiest caller gives way.
 MAX_HANDSHAKES = 128
 
 
