@@ -3,12 +3,11 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { type Mistake, MISTAKES, OF_SYSTEMD_AND_LAUNCHD } from "../components/host/mistakes";
 import { eventually } from "../eventually";
-import { describeUnless } from "../skip";
 import { LabFleet } from "./labFleet";
 import { smallLab } from "./smallLab";
+import { onLab } from "../onLab";
 
 jest.setTimeout(900_000);
 
@@ -16,7 +15,7 @@ const HOSTS = ["h1", "h2", "c1", "c2"];
 const JOBS_OF_MAC = "launchctl list | awk '/p2p-(node|forwarder)/ { print $1 }'";
 const PROGRAMS = "^[^ ]*python (scripts/p2p_orchestrator|-IB [^ ]*/forwarder).py";
 
-describeUnless(whyNoLab(machineFacts()))("a run with another version", () => {
+onLab("a run with another version", () => {
   let fleet: LabFleet;
   let folder: string;
 

@@ -5,11 +5,10 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { availableParallelism, tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
-import { describeUnless } from "../skip";
 import { inside } from "./firewallLab";
 import { LabFleet } from "./labFleet";
 import { smallLab } from "./smallLab";
+import { onLab } from "../onLab";
 
 // Not covered: fifty machines with busy CPUs of their own. Here one host answers for all of them, with a separate login,
 // agent and daemon process for each.
@@ -24,7 +23,7 @@ sh -c "$SSH_ORIGINAL_COMMAND" | sed "s/\\"h1\\"/\\"g\${3##*.}\\"/g"
 
 jest.setTimeout(1_800_000);
 
-describeUnless(whyNoLab(machineFacts()))("a busy machine", () => {
+onLab("a busy machine", () => {
   let fleet: LabFleet;
   const folder = mkdtempSync(join(tmpdir(), "busy-"));
   const load: ChildProcess[] = [];

@@ -2,14 +2,13 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { until } from "../../lab/fleet/until";
-import { describeUnless } from "../skip";
 import { AFTER_SECONDS, FailoverLab } from "./failoverLab";
+import { onLab } from "../onLab";
 
 const MINUTES = 60_000;
 
-describeUnless(whyNoLab(machineFacts()))("failover", () => {
+onLab("failover", () => {
   const folder = mkdtempSync(join(tmpdir(), "failover-"));
   let lab: FailoverLab;
 

@@ -7,11 +7,10 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { type LeaderState } from "../../components/fleet/state/leader";
 import { until } from "../../lab/fleet/until";
 import { randomNumbers } from "../conformance/random";
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { Dice } from "../prediction";
-import { describeUnless } from "../skip";
 import { AFTER_SECONDS, FailoverLab, VOTERS } from "./failoverLab";
 import { killRun, processesOf } from "./runProcesses";
+import { onLab } from "../onLab";
 
 // A seed fixes the faults and their delays, but not what a pass is doing at that moment.
 const FIRST = Number(process.env["SEED"] ?? 1);
@@ -20,7 +19,7 @@ const ROUNDS = 4;
 const MINUTES = 60_000;
 const RUN_PARTS = ["engine", "language", "program"] as const;
 
-describeUnless(whyNoLab(machineFacts()))("failover under faults", () => {
+onLab("failover under faults", () => {
   jest.setTimeout(30 * MINUTES);
   const seeds = Array.from({ length: SEEDS }, (_, n) => FIRST + n);
   let folder: string;

@@ -1,16 +1,15 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { until } from "../../lab/fleet/until";
-import { describeUnless } from "../skip";
 import { FailoverLab, VOTERS } from "./failoverLab";
+import { onLab } from "../onLab";
 
 const MINUTES = 60_000;
 jest.setTimeout(30 * MINUTES);
 
 // The tests share one lab, in this order.
-describeUnless(whyNoLab(machineFacts()))("failover with a fence", () => {
+onLab("failover with a fence", () => {
   const folder = mkdtempSync(join(tmpdir(), "fence-"));
   let lab: FailoverLab;
 

@@ -3,17 +3,16 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
-import { describeUnless } from "../skip";
 import { type LabFleet } from "./labFleet";
 import { monitoringLab } from "./monitoringLab";
 import { breakHosts, expectVerdicts, faultsFor, KINDS, type Round } from "./verdicts";
+import { onLab } from "../onLab";
 
 const MONITOR = "h1";
 
 jest.setTimeout(1_800_000);
 
-describeUnless(whyNoLab(machineFacts()))("preview, status and the metrics", () => {
+onLab("preview, status and the metrics", () => {
   let folder: string;
   let fleet: LabFleet;
   const hosts = Object.keys(KINDS);

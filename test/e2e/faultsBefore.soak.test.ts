@@ -1,7 +1,6 @@
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
-import { describeUnless } from "../skip";
 import { faultCase, FAULTS, seed, trialTests } from "./faultTrials";
+import { onLab } from "../onLab";
 
-describeUnless(whyNoLab(machineFacts()))(`faults before a run, seed ${seed}`, () => {
+onLab(`faults before a run, seed ${seed}`, () => {
   trialTests(FAULTS.map((fault) => faultCase(fault, true)));
 });

@@ -1,10 +1,9 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
-import { describeUnless } from "../skip";
 import { LabFleet } from "./labFleet";
 import { smallLab } from "./smallLab";
+import { onLab } from "../onLab";
 
 // Effects on the daemon and its peers of a forwarder that is killed, has a full disk or gets invalid settings, on a
 // systemd machine and on a container whose port 8779 its provider maps.
@@ -22,7 +21,7 @@ interface Summary {
   readonly cutOff: readonly string[];
 }
 
-describeUnless(whyNoLab(machineFacts()))("a forwarder", () => {
+onLab("a forwarder", () => {
   let fleet: LabFleet;
   let before: Record<string, number | null>;
   let addresses: Record<string, string>;

@@ -4,24 +4,23 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type Check } from "../../cli/doctor/check";
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { fillMonitoringCache } from "../../lab/fleet/monitoringCache";
 import { MIRROR } from "../../lab/fleet/network";
 import { silent } from "../../lab/fleet/progress";
 import { TAILNET_URL } from "../../lab/fleet/tailnet";
 import { until } from "../../lab/fleet/until";
 import { installPackage } from "../package/installed";
-import { describeUnless } from "../skip";
 import { type LabFleet } from "./labFleet";
 import { giveTemplates } from "./monitoringLab";
 import { linesOf, type Reader } from "./reader";
 import { Receiver } from "./receiver";
 import { chapter, HUBS, RENTED, Tutorial } from "./tutorial";
+import { onLab } from "../onLab";
 
 const MINUTES = 60_000;
 jest.setTimeout(30 * MINUTES);
 
-describeUnless(whyNoLab(machineFacts()))("the tutorial", () => {
+onLab("the tutorial", () => {
   const installation = mkdtempSync(join(tmpdir(), "installed-"));
   const hosts = [...HUBS, RENTED];
   const tutorial = new Tutorial(hosts, true);

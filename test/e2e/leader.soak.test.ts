@@ -4,12 +4,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type LeaderStatus } from "../../cli/status/fleetStatus";
 import { RINGRIFT_COPIES } from "../../components/ringrift/copies";
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { until } from "../../lab/fleet/until";
 import { eventually } from "../eventually";
-import { describeUnless } from "../skip";
 import { LabFleet } from "./labFleet";
 import { smallLab } from "./smallLab";
+import { onLab } from "../onLab";
 
 // Three voters with path forwarders, on systemd (h1, h2) and on our own supervisord (c2). The stand-in behaves as if
 // the Raft library were installed.
@@ -30,7 +29,7 @@ const CANDIDATES = {
 
 const oneLine = (text: string) => text.replace(/[\s│]+/g, " ");
 
-describeUnless(whyNoLab(machineFacts()))("the leader", () => {
+onLab("the leader", () => {
   const folder = mkdtempSync(join(tmpdir(), "leader-"));
   let fleet: LabFleet;
 

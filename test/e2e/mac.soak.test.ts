@@ -5,7 +5,6 @@ import { appendFileSync, cpSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { projectRoot } from "../../components/projectRoot";
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { LAB_ADDRESS } from "../../lab/fleet/network";
 import { silent } from "../../lab/fleet/progress";
 import { trainOnce } from "../../lab/fleet/training";
@@ -13,11 +12,11 @@ import { until } from "../../lab/fleet/until";
 import { rootFromOutside } from "../../lab/hosts/boot";
 import { startOldFleet } from "../../lab/inUse/start";
 import { Repository } from "../cli/deploy/repository";
-import { describeUnless } from "../skip";
 import { LabFleet } from "./labFleet";
 import { copyNodeFolder } from "./nodeFolder";
 import { preferLab } from "./preferLab";
 import { smallLab } from "./smallLab";
+import { onLab } from "../onLab";
 
 const [MAC, WORKER, RENTAL] = ["h1", "h2", "c2"];
 const HOSTS = [MAC, WORKER, RENTAL];
@@ -25,7 +24,7 @@ const OLD_JOB = "/Users/team/Library/LaunchAgents/com.ringrift.p2p-orchestrator.
 const MODULE = "scripts/p2p/__init__.py";
 const REPOSITORY = `git://${LAB_ADDRESS}/ringrift`;
 
-describeUnless(whyNoLab(machineFacts()))("a Mac that leads", () => {
+onLab("a Mac that leads", () => {
   let folder: string;
   let fleet: LabFleet;
   let repository: Repository;

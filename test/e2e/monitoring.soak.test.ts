@@ -1,10 +1,8 @@
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { projectRoot } from "../../components/projectRoot";
 import { until } from "../../lab/fleet/until";
-import { describeUnless } from "../skip";
 import { type LabFleet } from "./labFleet";
 import {
   asOver,
@@ -32,6 +30,7 @@ import {
 } from "./monitoringFaults";
 import { HOSTS as ALL_HOSTS, monitoringLab, MONITORS, withReceiver } from "./monitoringLab";
 import { type Message, type Receiver } from "./receiver";
+import { onLab } from "../onLab";
 
 // Many faults are injected at once, each on its own host, to share the waiting time. Delays of minutes are shortened on
 // the monitors (HURRY): promtool's tests (test/lab/monitoring) cover the rules' real delays.
@@ -41,7 +40,7 @@ jest.setTimeout(1_800_000);
 /** These tests need no bare container. */
 const HOSTS = ALL_HOSTS.filter((host) => host !== "c2");
 
-describeUnless(whyNoLab(machineFacts()))("monitoring of a fleet with faults", () => {
+onLab("monitoring of a fleet with faults", () => {
   let fleet: LabFleet;
   let receiver: Receiver;
   const folder = mkdtempSync(join(tmpdir(), "monitoring-lab-"));

@@ -2,10 +2,8 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { until } from "../../lab/fleet/until";
 import { randomNumbers } from "../conformance/random";
-import { describeUnless } from "../skip";
 import { Cuts } from "./cuts";
 import { lastRecap, recapWith } from "./failedChecks";
 import { type LabFleet } from "./labFleet";
@@ -19,6 +17,7 @@ import {
 } from "./monitoringLab";
 import { type Receiver } from "./receiver";
 import { breakHosts, expectVerdicts, faultsFor, KINDS, type Round } from "./verdicts";
+import { onLab } from "../onLab";
 
 // The real Prometheus and Alertmanager on two hosts of a lab; a fake receiver stands in for Slack, Discord and the dead
 // man's switch, so their handling of messages is not covered.
@@ -33,7 +32,7 @@ const seed = Number(process.env["FAULT_SEED"] ?? Date.now() % 1_000_000);
 
 const SERVICES = ["exporter", "prometheus", "alertmanager"];
 
-describeUnless(whyNoLab(machineFacts()))("monitoring", () => {
+onLab("monitoring", () => {
   let fleet: LabFleet;
   let receiver: Receiver;
   const folder = mkdtempSync(join(tmpdir(), "monitoring-lab-"));

@@ -1,16 +1,15 @@
 import { setTimeout } from "node:timers/promises";
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { until } from "../../lab/fleet/until";
-import { describeUnless } from "../skip";
 import { Cuts, EDGE, tailnet } from "./cuts";
 import { type LabFleet } from "./labFleet";
 import { MeshLab } from "./meshLab";
 import { expectRound, HOSTS, natLab } from "./natLab";
+import { onLab } from "../onLab";
 
 const RELAY = ["tcp dport 8779", "tcp sport 8779"];
 const VOTERS = ["h1", "h2"];
 
-describeUnless(whyNoLab(machineFacts()))("a fleet behind NAT, on all three networks", () => {
+onLab("a fleet behind NAT, on all three networks", () => {
   const gaps: Record<string, number> = {};
   let fleet: LabFleet;
   let mesh: MeshLab;

@@ -1,11 +1,10 @@
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { until } from "../../lab/fleet/until";
-import { describeUnless } from "../skip";
 import { Cuts } from "./cuts";
 import { type LabFleet } from "./labFleet";
 import { expectRound, natLab } from "./natLab";
+import { onLab } from "../onLab";
 
-describeUnless(whyNoLab(machineFacts()))("a fleet behind NAT, with only an open relay", () => {
+onLab("a fleet behind NAT, with only an open relay", () => {
   let fleet: LabFleet;
 
   const sh = async (host: string, script: string) =>

@@ -5,14 +5,13 @@ import { join } from "node:path";
 import { stringify } from "yaml";
 import { notesOf } from "../../components/fleet/report/warnings";
 import { Lab } from "../../lab/fleet/lab";
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { comparePrepare } from "../../components/host/compare";
 import { renderAbsent } from "../../components/host/render";
 import { type FirewallSpec } from "../../components/host/spec";
-import { describeUnless } from "../skip";
 import { textsOf } from "../../components/host/notes/note";
 import { AgentOnLab } from "./agentOnLab";
 import { inside, listen, openPorts, wishFor } from "./firewallLab";
+import { onLab } from "../onLab";
 
 // Debian's ufw and firewalld, with a user's own rules, in addition to our firewall. Other versions are not covered.
 
@@ -70,7 +69,7 @@ firewall-cmd -q --reload`,
   },
 ];
 
-describeUnless(whyNoLab(machineFacts()))("beside ours", () => {
+onLab("beside ours", () => {
   const folder = mkdtempSync(join(tmpdir(), "other-firewalls-"));
   let lab: Lab;
 

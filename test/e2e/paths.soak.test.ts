@@ -3,9 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { hashNumber, loopbackAddress } from "../../hosts/plan/number";
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { until } from "../../lab/fleet/until";
-import { describeUnless } from "../skip";
 import { EDGE, tailnet } from "./cuts";
 import { lastRecap } from "./failedChecks";
 import { LabFleet } from "./labFleet";
@@ -15,6 +13,7 @@ import { Observer, restarts, summary, withoutQuorum } from "./observer";
 import { PathTrials } from "./pathTrials";
 import { preferLab } from "./preferLab";
 import { smallLab } from "./smallLab";
+import { onLab } from "../onLab";
 
 // The paths have their default settings, because test/bench/README.md states the times that this file prints.
 
@@ -26,7 +25,7 @@ const HOSTS = [...VOTERS, "h6", "c1", "c2", "c3"];
 const OUTSIDER = "x1";
 const FLEET_SECRET = "planted-fleet-secret-of-the-lab";
 
-describeUnless(whyNoLab(machineFacts()))("paths between nine hosts", () => {
+onLab("paths between nine hosts", () => {
   let fleet: LabFleet;
   let mesh: MeshLab;
   let trials: PathTrials;

@@ -1,10 +1,9 @@
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { until } from "../../lab/fleet/until";
-import { describeUnless } from "../skip";
 import { startWithUserData } from "./cloudInit";
 import { FIRST, GuestLab, MOST_SECONDS } from "./guestLab";
 import { type LabFleet } from "./labFleet";
 import { preferLab } from "./preferLab";
+import { onLab } from "../onLab";
 
 jest.setTimeout(1_800_000);
 
@@ -18,7 +17,7 @@ const MACHINES = {
 } as const;
 const VIRTUAL = Object.entries(MACHINES);
 
-describeUnless(whyNoLab(machineFacts()))("machines that start by themselves", () => {
+onLab("machines that start by themselves", () => {
   const lab = new GuestLab({ containers: MANY, machines: MACHINES });
   let fleet: LabFleet;
 

@@ -1,11 +1,10 @@
 import { type YAMLMap } from "yaml";
 import { hashNumber, loopbackAddress } from "../../hosts/plan/number";
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { until } from "../../lab/fleet/until";
-import { describeUnless } from "../skip";
 import { Cuts, tailnet } from "./cuts";
 import { FIRST, GuestLab, MOST_SECONDS } from "./guestLab";
 import { type LabFleet } from "./labFleet";
+import { onLab } from "../onLab";
 
 // Machines without any login: they have the start script, its variables as the provider sets them, and a checkout.
 // The fleet starts with p2p:identity both, for a script from before identities, and then runs at required.
@@ -14,7 +13,7 @@ jest.setTimeout(1_800_000);
 const SECOND = "n1";
 const MANY = ["m1", "m2"];
 
-describeUnless(whyNoLab(machineFacts()))("machines that start by themselves", () => {
+onLab("machines that start by themselves", () => {
   const lab = new GuestLab({ containers: [SECOND, ...MANY] });
   let fleet: LabFleet;
   let oldScript: string;

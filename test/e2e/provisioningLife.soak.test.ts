@@ -2,13 +2,12 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { run } from "../../lab/fleet/run";
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { until } from "../../lab/fleet/until";
-import { describeUnless } from "../skip";
 import { LabFleet } from "./labFleet";
 import { smallLab } from "./smallLab";
 import { TailnetLab } from "./tailnetLab";
 import { type CloudflareState } from "./tunnelLab";
+import { onLab } from "../onLab";
 
 // Life cycle of a fleet of rented machines. Each step checks which daemons restarted, and which objects the tailnet and
 // Cloudflare still have.
@@ -17,7 +16,7 @@ jest.setTimeout(1_800_000);
 const ZONE = "fleet.example";
 const HOSTS = ["h1", "h2", "h3", "h4", "h5"];
 
-describeUnless(whyNoLab(machineFacts()))("machines that come and go", () => {
+onLab("machines that come and go", () => {
   const folder = mkdtempSync(join(tmpdir(), "life-"));
   let fleet: LabFleet;
   let tailnet: TailnetLab;

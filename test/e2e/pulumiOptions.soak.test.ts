@@ -3,17 +3,16 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
-import { describeUnless } from "../skip";
 import { smallLab } from "./smallLab";
 import { both, TailnetLab } from "./tailnetLab";
 import { LabFleet } from "./labFleet";
+import { onLab } from "../onLab";
 
 const TAILSCALE = "/opt/ringrift-p2p/bin/tailscale";
 
 jest.setTimeout(900_000);
 
-describeUnless(whyNoLab(machineFacts()))("Pulumi's options", () => {
+onLab("Pulumi's options", () => {
   const folder = mkdtempSync(join(tmpdir(), "options-"));
   const plan = join(folder, "plan.json");
   let fleet: LabFleet;

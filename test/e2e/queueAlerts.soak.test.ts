@@ -3,15 +3,14 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { type FleetStatus } from "../../cli/status/fleetStatus";
 import { fillMonitoringCache } from "../../lab/fleet/monitoringCache";
 import { silent } from "../../lab/fleet/progress";
 import { until } from "../../lab/fleet/until";
-import { describeUnless } from "../skip";
 import { type LabFleet } from "./labFleet";
 import { giveTemplates, monitoringLab, withReceiver } from "./monitoringLab";
 import { type Receiver } from "./receiver";
+import { onLab } from "../onLab";
 
 /** The monitor is a worker, so it reads the queue through its forwarder. */
 const [LEADER, MONITOR, FAILING] = ["h1", "h6", "c2"];
@@ -19,7 +18,7 @@ const SERVICE = "cd ~/ringrift/ai-service";
 
 jest.setTimeout(1_800_000);
 
-describeUnless(whyNoLab(machineFacts()))("status and alerts about the queue", () => {
+onLab("status and alerts about the queue", () => {
   let folder: string;
   let fleet: LabFleet;
   let receiver: Receiver;

@@ -1,12 +1,11 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { projectRoot } from "../../components/projectRoot";
-import { describeUnless } from "../skip";
 import { LabFleet } from "./labFleet";
 import { smallLab } from "./smallLab";
 import { changeEveryHost } from "./trial";
+import { onLab } from "../onLab";
 
 // CI has the decisions in test/simulation/rollout.test.ts, and what a real host answers in contract.test.ts.
 
@@ -18,7 +17,7 @@ const DEAD = ["c1", "c2", "d1"];
 const TOKEN = "planted-cluster-token-77ab10";
 
 // The tests build on each other, because runs take most of the time here.
-describeUnless(whyNoLab(machineFacts()))("what a run refuses", () => {
+onLab("what a run refuses", () => {
   const folder = mkdtempSync(join(tmpdir(), "quorum-"));
   let fleet: LabFleet;
   /** Inventory entries of hosts that are added later. */

@@ -1,11 +1,10 @@
 import { Lab } from "../../lab/fleet/lab";
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
-import { describeUnless } from "../skip";
 import { LAST, rehearse, ROUND } from "./rehearse";
+import { onLab } from "../onLab";
 
 const ID = "rehsoak";
 
-describeUnless(whyNoLab(machineFacts()))("the rehearsal", () => {
+onLab("the rehearsal", () => {
   afterAll(() => Lab.find(ID)?.down());
 
   it("goes round twice with a long training, and once more after the loss of the leader", async () => {

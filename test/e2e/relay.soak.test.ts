@@ -1,14 +1,13 @@
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { LAB_ADDRESS } from "../../lab/fleet/network";
 import { type Kind, ownServer } from "../components/relay/brokerServers";
 import { cleanUp } from "../components/paths/forwarders";
-import { describeUnless } from "../skip";
 import { recapWith } from "./failedChecks";
 import { type LabFleet } from "./labFleet";
 import { type MeshLab } from "./meshLab";
 import { installServers, serversOf } from "./ownServers";
 import { RelayedFleet, RELAYS, VOTERS } from "./relayedFleet";
 import { type RelayLab } from "./relayLab";
+import { onLab } from "../onLab";
 
 jest.setTimeout(1_800_000);
 
@@ -22,7 +21,7 @@ const MOST_MEMORY = 160;
 const LOAD = ["--parallel", "--parallel-immediate", "--parallel-max", "100", "-m", "15"];
 const KINDS: readonly Kind[] = ["nats", "redis", "rabbitmq"];
 
-describeUnless(whyNoLab(machineFacts()))("a relay with faults", () => {
+onLab("a relay with faults", () => {
   const relayed = new RelayedFleet();
   const { measured } = relayed;
   let fleet: LabFleet;

@@ -1,17 +1,16 @@
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
-import { describeUnless } from "../skip";
 import { lastRecap } from "./failedChecks";
 import { type LabFleet } from "./labFleet";
 import { type MeshLab } from "./meshLab";
 import { MEGABYTES, RelayedFleet, RELAYS } from "./relayedFleet";
 import { type RelayLab } from "./relayLab";
+import { onLab } from "../onLab";
 
 // Two minimal containers with outgoing connections only, without tailnet and tunnels: their daemons see each other over
 // a relay. A provider's real NAT and the real daemon are not covered.
 
 jest.setTimeout(1_800_000);
 
-describeUnless(whyNoLab(machineFacts()))("a relay", () => {
+onLab("a relay", () => {
   const relayed = new RelayedFleet();
   const { measured } = relayed;
   let fleet: LabFleet;

@@ -2,11 +2,10 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
-import { describeUnless } from "../skip";
 import { type Killed, Observer, withoutQuorum } from "./observer";
 import { planKills, shipAndKill } from "./releasesKills";
 import { type Commit, type HostRelease, HOSTS, ReleasesLab, VOTERS, WORKERS } from "./releasesLab";
+import { onLab } from "../onLab";
 
 // Not covered: a power cut that loses unwritten disk blocks, since a killed lab host keeps its page cache.
 
@@ -20,7 +19,7 @@ const BAD: { commit: Commit; reason: RegExp; starts: number }[] = [
 ];
 
 // The tests share one lab, and each leaves all hosts on a good release.
-describeUnless(whyNoLab(machineFacts()))(`bad releases, seed ${seed}`, () => {
+onLab(`bad releases, seed ${seed}`, () => {
   const folder = mkdtempSync(join(tmpdir(), "releases-"));
   let lab: ReleasesLab;
   let good: Commit = "first";

@@ -5,13 +5,12 @@ import { hostname, tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { type PassReport } from "../../cli/repair/report";
 import { NODE_CONF } from "../../components/host/names";
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { until } from "../../lab/fleet/until";
-import { describeUnless } from "../skip";
 import { LabFleet } from "./labFleet";
 import { Receiver } from "./receiver";
 import { processesOf } from "./runProcesses";
 import { smallLab } from "./smallLab";
+import { onLab } from "../onLab";
 
 // Not covered: Pulumi Cloud's lock, and the real Slack and Discord.
 
@@ -21,7 +20,7 @@ const [VOTER, WORKER] = ["h1", "h2"];
 const STOP = "systemctl stop ringrift-p2p-node";
 
 // The tests share one lab, in this order.
-describeUnless(whyNoLab(machineFacts()))("fleet repair", () => {
+onLab("fleet repair", () => {
   const folder = mkdtempSync(join(tmpdir(), "repair-"));
   let fleet: LabFleet;
   let chat: Receiver;

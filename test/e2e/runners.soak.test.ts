@@ -1,13 +1,12 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { silent } from "../../lab/fleet/progress";
 import { ensurePulumi } from "../../lab/fleet/pulumiCli";
 import { rootFromOutside } from "../../lab/hosts/boot";
 import { eventually } from "../eventually";
-import { describeUnless } from "../skip";
 import { type LabFleet } from "./labFleet";
 import { CANARY, ended, HOSTS, RunnersLab, VOTER } from "./runnersLab";
+import { onLab } from "../onLab";
 
 const RUNNERS = ["program", "plugin"] as const;
 
@@ -18,7 +17,7 @@ for status in $(grep -l '^Name:.sshd' /proc/[0-9]*/status); do
 done; rm /srv/slow`;
 
 // The tests share one lab, in this order.
-describeUnless(whyNoLab(machineFacts()))("commands as steps", () => {
+onLab("commands as steps", () => {
   const lab = new RunnersLab();
   let fleet: LabFleet;
 

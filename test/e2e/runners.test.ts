@@ -1,13 +1,12 @@
 import { phaseText } from "../../components/host/remoteText";
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
-import { describeUnless } from "../skip";
 import { type LabFleet } from "./labFleet";
 import { CANARY, ended, HOSTS, RunnersLab, START_SECONDS, VOTER } from "./runnersLab";
+import { onLab } from "../onLab";
 
 // Not covered: the official command plugin and language host, for which the lab has stand-ins.
 
 // The tests share one lab, in this order.
-describeUnless(whyNoLab(machineFacts()))("commands as steps", () => {
+onLab("commands as steps", () => {
   const lab = new RunnersLab();
   let fleet: LabFleet;
 

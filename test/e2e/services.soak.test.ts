@@ -1,17 +1,16 @@
 /** `p2p:services` through changes, restarts and moves of the leader. */
 
 import { randomBytes } from "node:crypto";
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { until } from "../../lab/fleet/until";
-import { describeUnless } from "../skip";
 import { type LabFleet } from "./labFleet";
 import { helper, LOOP, ServicesLab } from "./servicesLab";
+import { onLab } from "../onLab";
 
 const VOTERS = ["h1", "h2", "c2"];
 const HOSTS = [...VOTERS, "c1"];
 const OLD_UNIT = "/etc/systemd/system/master-loop.service";
 
-describeUnless(whyNoLab(machineFacts()))("the team's services", () => {
+onLab("the team's services", () => {
   const lab = new ServicesLab(HOSTS, VOTERS);
   let fleet: LabFleet;
 

@@ -1,13 +1,12 @@
 /** `p2p:services` under systemd (h1), the image's supervisord (c1) and our own (c2). */
 
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
-import { describeUnless } from "../skip";
 import { type LabFleet } from "./labFleet";
 import { helper, LOOP, oneLine, SECRET, ServicesLab } from "./servicesLab";
+import { onLab } from "../onLab";
 
 const HOSTS = ["h1", "c1", "c2"];
 
-describeUnless(whyNoLab(machineFacts()))("the team's services", () => {
+onLab("the team's services", () => {
   const lab = new ServicesLab(HOSTS, ["h1"]);
   let fleet: LabFleet;
 

@@ -1,12 +1,11 @@
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { until } from "../../lab/fleet/until";
-import { describeUnless } from "../skip";
 import { LabFleet } from "./labFleet";
 import { smallLab } from "./smallLab";
 import { changeEveryHost } from "./trial";
+import { onLab } from "../onLab";
 
 // A frozen sshd is noticed only after 75 s without a keepalive.
 jest.setTimeout(900_000);
@@ -54,7 +53,7 @@ esac`;
 const NAMES = STAGES.map(([stage]) => `stalls-${stage}`);
 const addressOf = (index: number): string => `10.77.0.${101 + index}`;
 
-describeUnless(whyNoLab(machineFacts()))("a stalling sshd", () => {
+onLab("a stalling sshd", () => {
   const folder = mkdtempSync(join(tmpdir(), "stalls-"));
   let fleet: LabFleet;
 

@@ -4,11 +4,10 @@ import { randomBytes } from "node:crypto";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { until } from "../../lab/fleet/until";
-import { describeUnless } from "../skip";
 import { LabFleet } from "./labFleet";
 import { smallLab } from "./smallLab";
+import { onLab } from "../onLab";
 
 jest.setTimeout(1_800_000);
 
@@ -24,7 +23,7 @@ time.sleep(1e6)`;
 
 const oneLine = (text: string) => text.replace(/[\s│]+/g, " ");
 
-describeUnless(whyNoLab(machineFacts()))("the standby", () => {
+onLab("the standby", () => {
   const folder = mkdtempSync(join(tmpdir(), "standby-"));
   let fleet: LabFleet;
 

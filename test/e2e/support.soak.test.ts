@@ -1,7 +1,6 @@
 import { createHash, randomBytes } from "node:crypto";
 import { join } from "node:path";
 import { Lab } from "../../lab/fleet/lab";
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { until } from "../../lab/fleet/until";
 import { comparePrepare, factsRequest } from "../../components/host/compare";
 import { EMPTY_PART } from "../../components/host/hostPart";
@@ -17,9 +16,9 @@ import {
   type SupportService,
 } from "../../components/host/spec";
 import { planOf } from "../components/host/plans";
-import { describeUnless } from "../skip";
 import { AgentOnLab } from "./agentOnLab";
 import { CONTROL, installSystemd, managerPromises } from "./managerPromises";
+import { onLab } from "../onLab";
 
 // One conformance test for the daemon and the services beside it, on the three kinds of Linux hosts. The services are
 // two web servers; the behaviour of the real ones with a tailnet or a tunnel is not covered.
@@ -63,7 +62,7 @@ function partOf(port: number, version: string): HostPart {
   };
 }
 
-describeUnless(whyNoLab(machineFacts()))("support services", () => {
+onLab("support services", () => {
   let lab: Lab;
 
   beforeAll(async () => {

@@ -1,17 +1,16 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { runChecked } from "../../lab/fleet/run";
 import { until } from "../../lab/fleet/until";
 import { rootFromOutside } from "../../lab/hosts/boot";
-import { describeUnless } from "../skip";
 import { LabFleet } from "./labFleet";
 import { both, tailnetFiles, TailnetLab } from "./tailnetLab";
+import { onLab } from "../onLab";
 
 const HOSTS = ["h1", "h2", "c1", "c2"];
 
-describeUnless(whyNoLab(machineFacts()))("a tailnet with faults", () => {
+onLab("a tailnet with faults", () => {
   let fleet: LabFleet;
   let tailnet: TailnetLab;
   const folder = mkdtempSync(join(tmpdir(), "tailnet-"));

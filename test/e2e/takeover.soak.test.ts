@@ -1,8 +1,4 @@
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
-import { describeUnless } from "../skip";
 import { takeoverTests } from "./takeoverWalk";
+import { onLab } from "../onLab";
 
-describeUnless(whyNoLab(machineFacts()))(
-  "a fleet that is in use, and that a Linux machine leads",
-  () => takeoverTests("linux"),
-);
+onLab("a fleet that is in use, and that a Linux machine leads", () => takeoverTests("linux"));

@@ -1,7 +1,4 @@
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
-import { describeUnless } from "../skip";
 import { takeoverTests } from "./takeoverWalk";
+import { onLab } from "../onLab";
 
-describeUnless(whyNoLab(machineFacts()))("a fleet that is in use, and that a Mac leads", () =>
-  takeoverTests("mac"),
-);
+onLab("a fleet that is in use, and that a Mac leads", () => takeoverTests("mac"));

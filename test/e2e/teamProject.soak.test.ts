@@ -4,13 +4,13 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { commandsOfShell } from "../docs/documentedCommands";
-import { itUnless, describeUnless } from "../skip";
+import { itUnless } from "../skip";
 import { faultOf, fleetCommands } from "./documentedFleet";
 import { LabFleet } from "./labFleet";
 import { smallLab } from "./smallLab";
 import { hasReleased, TeamProject } from "./teamProject";
+import { onLab } from "../onLab";
 
 const INVENTORY = "distributed_hosts.yaml";
 const SETTINGS = "Pulumi.prod.yaml";
@@ -54,7 +54,7 @@ module.exports = async () => {
 };
 `;
 
-describeUnless(whyNoLab(machineFacts()))("a team's project", () => {
+onLab("a team's project", () => {
   const folder = mkdtempSync(join(tmpdir(), "team-"));
   const files = mkdtempSync(join(tmpdir(), "team-lab-"));
   let lab: LabFleet;

@@ -1,13 +1,9 @@
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
-import { describeUnless } from "../skip";
 import { teamTailnetTests } from "./teamTailnetWalk";
+import { onLab } from "../onLab";
 
 jest.setTimeout(900_000);
 
 for (const leader of ["managed", "self-managed"] as const)
-  describeUnless(whyNoLab(machineFacts()))(
-    `a fleet on its team's own tailnet, with a ${leader} leader`,
-    () => {
-      teamTailnetTests({ leader });
-    },
-  );
+  onLab(`a fleet on its team's own tailnet, with a ${leader} leader`, () => {
+    teamTailnetTests({ leader });
+  });

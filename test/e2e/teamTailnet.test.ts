@@ -1,9 +1,8 @@
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
-import { describeUnless } from "../skip";
 import { teamTailnetTests } from "./teamTailnetWalk";
+import { onLab } from "../onLab";
 
 jest.setTimeout(900_000);
 
-describeUnless(whyNoLab(machineFacts()))("a fleet on its team's own tailnet", () => {
+onLab("a fleet on its team's own tailnet", () => {
   teamTailnetTests({ leader: "managed", isShort: true });
 });

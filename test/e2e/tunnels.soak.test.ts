@@ -1,10 +1,9 @@
 import { randomBytes } from "node:crypto";
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
-import { describeUnless } from "../skip";
 import { bootTunnelLab, isSettled, startTunnels, url, ZONE } from "./tunnelFleet";
 import { type TunnelLab } from "./tunnelLab";
+import { onLab } from "../onLab";
 
-describeUnless(whyNoLab(machineFacts()))("tunnels on a lab", () => {
+onLab("tunnels on a lab", () => {
   let lab: TunnelLab;
   const fleet = () => lab.fleet;
 

@@ -1,16 +1,15 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { waitForLogin } from "../../lab/hosts/boot";
-import { describeUnless } from "../skip";
 import { LabFleet } from "./labFleet";
 import { smallLab } from "./smallLab";
+import { onLab } from "../onLab";
 
 const CONTAINERS = ["c1", "c2"];
 const FOLDER = "/workspace/.ringrift-p2p";
 
-describeUnless(whyNoLab(machineFacts()))("containers that share a volume", () => {
+onLab("containers that share a volume", () => {
   const folder = mkdtempSync(join(tmpdir(), "volume-"));
   let fleet: LabFleet;
 

@@ -3,14 +3,13 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { type FleetStatus } from "../../cli/status/fleetStatus";
 import { until } from "../../lab/fleet/until";
 import { GPU_LOAD_FILE } from "../../lab/hosts/gpu";
-import { describeUnless } from "../skip";
 import { type LabFleet } from "./labFleet";
 import { monitoringLab, withReceiver } from "./monitoringLab";
 import { type Receiver } from "./receiver";
+import { onLab } from "../onLab";
 
 const [LEADER, WORKER] = ["h1", "h6"];
 const GAME = "~/ringrift/ai-service/data/selfplay/games.jsonl";
@@ -19,7 +18,7 @@ const FILL_TO_80_PERCENT =
 
 jest.setTimeout(1_800_000);
 
-describeUnless(whyNoLab(machineFacts()))("the alerts about work", () => {
+onLab("the alerts about work", () => {
   let folder: string;
   let fleet: LabFleet;
   let receiver: Receiver;

@@ -12,14 +12,13 @@ import { join } from "node:path";
 import { parseDocument } from "yaml";
 import { projectRoot } from "../../components/projectRoot";
 import { labEngine } from "../../lab/fleet/labEngine";
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { runChecked } from "../../lab/fleet/run";
 import { type JobResult, type Repository, runWorkflow, type Trigger } from "../cli/actionsRunner";
 import { GitHubServer } from "../cli/githubServer";
-import { describeUnless } from "../skip";
 import { LabFleet } from "./labFleet";
 import { smallLab } from "./smallLab";
 import { nextOutput } from "../nextOutput";
+import { onLab } from "../onLab";
 
 const INVENTORY = "distributed_hosts.yaml";
 
@@ -29,7 +28,7 @@ const server = net.createServer((client) => client.pipe(net.connect(process.argv
 server.listen(0, "127.0.0.1", () => console.log(server.address().port));
 process.stdin.on("end", () => process.exit()).resume();`;
 
-describeUnless(whyNoLab(machineFacts()))("the workflow on a lab", () => {
+onLab("the workflow on a lab", () => {
   const github = new GitHubServer();
   const cleanUp: (() => unknown)[] = [];
   let lab: LabFleet;

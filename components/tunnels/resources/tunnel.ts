@@ -5,6 +5,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { type IngressRule } from "../ingress";
 import { type Registration } from "../stateEntries";
 import { importOnce, updatedBeforeImport } from "./imports";
+import { TUNNEL_DOMAIN } from "../make";
 
 const TYPES = { node: "p2p:components:NodeTunnel", entry: "p2p:components:EntryTunnel" };
 
@@ -96,7 +97,7 @@ export class Tunnel extends pulumi.ComponentResource {
         zoneId,
         name: hostname,
         type: "CNAME",
-        content: pulumi.interpolate`${this.tunnel.id}.cfargotunnel.com`,
+        content: pulumi.interpolate`${this.tunnel.id}${TUNNEL_DOMAIN}`,
         proxied: true,
         // A TTL of 1 means automatic. Cloudflare accepts no other value for a proxied record.
         ttl: 1,

@@ -2,10 +2,9 @@ import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Lab } from "../../../lab/fleet/lab";
-import { machineFacts, whyNoLab } from "../../../lab/fleet/machineCheck";
 import { until } from "../../../lab/fleet/until";
-import { describeUnless } from "../../skip";
 import { pinned, tracesOf, unpin } from "./traces";
+import { onLab } from "../../onLab";
 
 // Not covered: systems with only control groups v2, and systemd as the machine's own PID 1 (lab/README.md describes how
 // they were tested), because this depends on the test machine.
@@ -32,7 +31,7 @@ startretries=1000
 `;
 const UNIT_FILE = "/etc/systemd/system/ringrift-p2p-node.service";
 
-describeUnless(whyNoLab(machineFacts()))("a lab of one host of each kind", () => {
+onLab("a lab of one host of each kind", () => {
   let lab: Lab;
   let namespaces: string[];
 
