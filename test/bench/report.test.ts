@@ -1,6 +1,6 @@
 import { reportOf } from "./fleet/report";
 
-const COSTS = { processor: 1, hosts: 5, memory: 2 ** 20, others: 0, failed: false };
+const COSTS = { processor: 1, hosts: 5, memory: 2 ** 20, others: 0, failed: false, roundTrips: [] };
 
 const result = (contender: string, times: number[], more = {}, hosts = 50) => ({
   hosts,
@@ -22,6 +22,23 @@ describe("the page of the fleet benchmark", () => {
     const both = [result("plain ssh", [2]), result("Ansible", [100], { failed: true })];
     expect(rowsOf(reportOf(again(first), both).page).slice(1)).toEqual([
       "|  | Ansible, which failed | 100.0 s | one run | 50.0 | 1.0 s | 0.10 s | 1 MB |",
+    ]);
+  });
+
+  it("keeps runs with latency in a table of their own, with the measured round trip", () => {
+    const far = (contender: string, seconds: number, roundTrips: number[]) => ({
+      ...result(contender, [seconds], { roundTrips }),
+      latency: 80,
+    });
+    const near = (page: string) => reportOf(page, [result("plain ssh", [2])]).page;
+    const results = [far("plain ssh", 3, [80.4, 97, 81.2]), far("pyinfra", 9, [80])];
+    const page = near(reportOf(near(""), results).page);
+    expect(page.split("\n").filter((line) => /^## \d| s \|/.test(line))).toEqual([
+      "## 50 hosts",
+      "| nothing to change | plain ssh | 2.0 s | one run | 1.0 | 1.0 s | 0.10 s | 1 MB |",
+      "## 50 hosts, 80 ms away",
+      "| nothing to change | plain ssh | 3.0 s | one run | 1.0 | 1.0 s | 0.10 s | 1 MB | 81 / 97 ms |",
+      "|  | pyinfra | 9.0 s | one run | 3.0 | 1.0 s | 0.10 s | 1 MB | 80 / 80 ms |",
     ]);
   });
 

@@ -27,6 +27,13 @@ function git(bench: BenchLab, ...args: string[]): string {
   return execFileSync("git", [...identity, ...args], options).trim();
 }
 
+/** Returns the variables with which the controller's git finds the repository, which is on the hosts' own disks. */
+export const repositoryOnController = (bench: BenchLab): Record<string, string> => ({
+  GIT_CONFIG_COUNT: "1",
+  GIT_CONFIG_KEY_0: `url.file://${workTree(bench)}.insteadOf`,
+  GIT_CONFIG_VALUE_0: REPOSITORY,
+});
+
 export const latestCommit = (bench: BenchLab): string => git(bench, "rev-parse", "HEAD");
 
 const commitCount = (bench: BenchLab): number => Number(git(bench, "rev-list", "--count", "--all"));

@@ -9,7 +9,7 @@ import { chooseLabEngine } from "../../../lab/fleet/labEngine";
 import { linkProgram, programCommands } from "../../../lab/fleet/program";
 import { projectRoot } from "../../../components/projectRoot";
 import { run } from "../../../lab/fleet/run";
-import { CHECKOUT, latestCommit, REPOSITORY } from "./commits";
+import { CHECKOUT, latestCommit, REPOSITORY, repositoryOnController } from "./commits";
 import { type BenchLab } from "./hosts";
 import { type Command } from "./measure";
 import { OURS } from "./result";
@@ -177,6 +177,16 @@ export function ours(
 export function fleetUp({ lab }: BenchLab, cli: string): Contender {
   const apply = () => fleetCommand(lab, cli, "up", "--yes");
   return { name: `${OURS} (fleet up --yes)`, apply, roll: apply, ship: apply };
+}
+
+/** `fleet deploy`, which also reads the repository, and makes its preview in a run of its own. */
+export function fleetDeploy(bench: BenchLab, cli: string): Contender {
+  const ship = () =>
+    fleetCommand(bench.lab, cli, "deploy", latestCommit(bench), "--yes").map((command) => ({
+      ...command,
+      env: { ...command.env, ...repositoryOnController(bench) },
+    }));
+  return { name: `${OURS} (fleet deploy --yes)`, ship };
 }
 
 function fleetCommand(lab: BenchLab["lab"], cli: string, ...words: string[]): Command[] {

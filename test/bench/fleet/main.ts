@@ -3,12 +3,13 @@
  * experienced user would. All apply the same configuration, and take turns on the same lab hosts.
  *
  *   npm run bench -- fleet [HOSTS ...] [--rounds N] [--without Ansible,...] [--only "first run,..."] [--containers]
- *                          [--against CHECKOUT]
+ *                          [--against CHECKOUT] [--latencies 0,80]
  *
  * `fleet status` against plain ssh alone: npm run bench -- fleet 50 --only status --without pyinfra,Ansible
  *
  * `--against` adds the program of another checkout of this project, with its node_modules, under its commit ID. The
  * hosts get that version before each of its runs, and this one afterwards, so that no timed run includes an upgrade.
+ * Each scenario runs once for each of `--latencies`, the milliseconds that are added to the controller's round trips.
  * `--only` takes beginnings of scenario names. `--without pyinfra:nothing` leaves a tool out of one scenario.
  * Default: 10, 50 and 100 hosts with systemd, then 50 and 200 containers; 3 rounds. What takes more than 180 s is done once.
  * Containers have no service manager, so more of them fit on a machine; only plain ssh and this project look at those.
@@ -29,12 +30,14 @@ import { useRealisticDaemon, useRepository } from "./commits";
 import {
   ansible,
   type Contender,
+  fleetDeploy,
   fleetUp,
   installTools,
   ours,
   plainSsh,
   pyinfra,
 } from "./contenders";
+import { withLatency } from "./distance";
 import { type BenchLab, startLab, swapVoter } from "./hosts";
 import { measure, type Measured, settled } from "./measure";
 import { reportOf } from "./report";
@@ -106,13 +109,14 @@ interface Options {
   readonly only: readonly string[];
   readonly containers: boolean;
   readonly against: string | undefined;
+  readonly latencies: readonly number[];
 }
 
-/** What our own runs are compared with: `fleet up --yes`, plain `pulumi up`, and another version. */
+/** What our own runs are compared with: `fleet up --yes`, `fleet deploy`, plain `pulumi up`, and another version. */
 function variants(bench: BenchLab, cli: string, against: string | undefined): Contender[] {
   const { apply, roll, ship } = ours(bench, cli, { isPlain: true });
   const plain = { name: `${OURS} (plain pulumi up)`, apply, roll, ship };
-  const own = [fleetUp(bench, cli), plain];
+  const own = [fleetUp(bench, cli), fleetDeploy(bench, cli), plain];
   if (against === undefined) return own;
   const commit = execFileSync("git", ["-C", against, "rev-parse", "--short", "HEAD"]).toString();
   const other = ours(bench, cli, { checkout: resolve(against) });
@@ -133,7 +137,7 @@ function isLeftOut(without: readonly string[], tool: string, scenario: Scenario)
 /** Writes the results of each scenario as soon as it has them. */
 async function compare(
   count: number,
-  { times, without, only, containers, against }: Options,
+  { times, without, only, containers, against, latencies }: Options,
 ): Promise<void> {
   const isAsked = ({ name }: Scenario): boolean =>
     only.length === 0 || only.some((beginning) => name.startsWith(beginning));
@@ -154,7 +158,11 @@ async function compare(
     const report = async (scenarios: readonly Scenario[], contenders: readonly Contender[]) => {
       for (const scenario of scenarios.filter(isWanted)) {
         const included = contenders.filter(({ name }) => !isLeftOut(without, name, scenario));
-        await writeReport(await rounds(bench, included, scenario, times));
+        for (const latency of latencies) {
+          const run = () => rounds(bench, included, scenario, times);
+          const results = await withLatency(bench.lab, latency, run);
+          await writeReport(results.map((result) => ({ ...result, latency })));
+        }
       }
     };
     if (containers) return await report(CONTAINERS, [plainSsh(bench), own]);
@@ -196,6 +204,7 @@ async function main(): Promise<void> {
       only: { type: "string", default: "" },
       containers: { type: "boolean", default: false },
       against: { type: "string" },
+      latencies: { type: "string", default: "0,80" },
     },
   });
   const listed = (text: string): string[] => text.split(",").filter((name) => name !== "");
@@ -205,7 +214,10 @@ async function main(): Promise<void> {
     only: listed(values.only),
     containers: values.containers,
     against: values.against,
+    latencies: listed(values.latencies).map(Number),
   };
+  if (options.latencies.length === 0 || !options.latencies.every((one) => one >= 0))
+    throw new Error("--latencies takes milliseconds, such as 0,80");
   const counts = positionals.map(Number).filter((count) => count > 0);
   for (const count of counts) await compare(count, options);
   if (counts.length > 0) return;

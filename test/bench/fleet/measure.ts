@@ -9,6 +9,7 @@ import { groupName, parseHierarchies } from "../../../lab/fleet/cgroups";
 import { type Lab } from "../../../lab/fleet/lab";
 import { projectRoot } from "../../../components/projectRoot";
 import { until } from "../../../lab/fleet/until";
+import { sampleRoundTrips } from "./distance";
 
 export interface Command {
   readonly argv: readonly string[];
@@ -26,6 +27,8 @@ export interface Measured {
   readonly memory: number;
   /** Share of this machine's cores that programs took which have nothing to do with it. */
   readonly others: number;
+  /** The round trips to the hosts during the run, in milliseconds. */
+  readonly roundTrips: readonly number[];
   /** It ended with an error: with dead hosts some tools leave the others alone. */
   readonly failed: boolean;
   /** Only this project reports it. */
@@ -117,9 +120,12 @@ export async function measure(
 ): Promise<Measured> {
   const before = { hosts: hostSeconds(lab), machine: machineSeconds() };
   const total = { seconds: 0, processor: 0, memory: 0, failed: false };
+  const roundTrips: number[] = [];
   let probe: Probe | undefined;
   for (const command of commands) {
+    const endSampling = sampleRoundTrips(lab);
     const [line, said] = await measureOne(command);
+    roundTrips.push(...(await endSampling()));
     const { code, seconds, processor, memory } = line;
     probe = line.probe;
     if (code !== 0) onError(`${command.argv.join(" ")} ended with ${code}\n${said.slice(-4000)}`);
@@ -130,5 +136,6 @@ export async function measure(
   }
   const hosts = hostSeconds(lab) - before.hosts;
   const others = machineSeconds() - before.machine - hosts - total.processor;
-  return { ...total, probe, hosts, others: Math.max(0, others / total.seconds / cpus().length) };
+  const share = Math.max(0, others / total.seconds / cpus().length);
+  return { ...total, probe, roundTrips, hosts, others: share };
 }

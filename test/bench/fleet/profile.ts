@@ -13,7 +13,7 @@ Medians of the runs with nothing to change. "Start" is starting Pulumi and the p
 | --- | ---: | ---: | ---: |`;
 
 /** Empty for another tool or scenario. */
-function linesOf({ hosts, scenario, runs }: Result): string[] {
+function linesOf({ hosts, latency = 0, scenario, runs }: Result): string[] {
   const parts = runs.flatMap(({ seconds, probe }) =>
     probe
       ? [{ start: probe.began, probe: probe.ended - probe.began, rest: seconds - probe.ended }]
@@ -24,7 +24,9 @@ function linesOf({ hosts, scenario, runs }: Result): string[] {
   const cells = (["start", "probe", "rest"] as const).map(
     (key) => `${median(parts.map((part) => part[key])).toFixed(1)} s`,
   );
-  return [`| ${hosts} ${kind} | ${cells.join(" | ")} |`];
+  return [
+    `| ${hosts} ${kind}${latency > 0 ? `, ${latency} ms away` : ""} | ${cells.join(" | ")} |`,
+  ];
 }
 
 /** @param before the section so far, whose other rows stay */

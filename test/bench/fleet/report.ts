@@ -8,13 +8,15 @@ import { PROFILE, profileOf } from "./profile";
 import { OURS, type Result } from "./result";
 
 /** A line of a table, as it is written there. */
-interface Row extends Omit<Result, "runs"> {
+interface Row extends Required<Omit<Result, "runs">> {
   readonly seconds: string;
   readonly spread: string;
   readonly ratio: string;
   readonly processor: string;
   readonly onHosts: string;
   readonly memory: string;
+  /** Is empty without latency. */
+  readonly roundTrip: string;
 }
 
 const EARLIER = " (earlier run)";
@@ -27,13 +29,20 @@ const LABEL = `p2p-fleet ${VERSION} on ${availableParallelism()} cores`;
 
 const secondsOf = ({ runs }: Result): number => median(runs.map((run) => run.seconds));
 
+/** Returns the median and the longest of the round trips during the runs. */
+function roundTripOf(runs: readonly Measured[]): string {
+  const all = runs.flatMap(({ roundTrips }) => roundTrips);
+  return `${Math.round(median(all))} / ${Math.round(Math.max(...all))} ms`;
+}
+
 /** @param floor seconds of the quickest in the same run */
-function rowOf({ hosts, scenario, contender, runs }: Result, floor: number): Row {
-  const of = (key: Exclude<keyof Measured, "failed" | "probe">) =>
+function rowOf({ hosts, latency = 0, scenario, contender, runs }: Result, floor: number): Row {
+  const of = (key: Exclude<keyof Measured, "failed" | "probe" | "roundTrips">) =>
     median(runs.map((run) => run[key]));
   const seconds = runs.map((run) => run.seconds);
   return {
     hosts,
+    latency,
     scenario,
     contender: contender + (runs.some(({ failed }) => failed) ? FAILED : ""),
     seconds: `${of("seconds").toFixed(1)} s`,
@@ -45,30 +54,39 @@ function rowOf({ hosts, scenario, contender, runs }: Result, floor: number): Row
     processor: `${of("processor").toFixed(1)} s`,
     onHosts: `${(of("hosts") / hosts).toFixed(2)} s`,
     memory: `${Math.round(of("memory") / 2 ** 20)} MB`,
+    roundTrip: latency > 0 ? roundTripOf(runs) : "",
   };
 }
 
 function rowsOf(page: string): Row[] {
-  let [scenario, hosts] = ["", 0];
+  let [scenario, hosts, latency] = ["", 0, 0];
   return page.split("\n").flatMap((line) => {
-    hosts = Number(/^## (\d+) hosts$/.exec(line)?.[1] ?? hosts);
+    const heading = /^## (\d+) hosts(?:, ([\d.]+) ms away)?$/.exec(line);
+    if (heading) [hosts, latency] = [Number(heading[1]), Number(heading[2] ?? 0)];
     const cells = line.split("|").map((cell) => cell.trim());
     const [, title = "", contender = "", seconds = "", spread = "", ratio = "", ...costs] = cells;
-    const [processor = "", onHosts = "", memory = ""] = costs;
+    const [processor = "", onHosts = "", memory = "", roundTrip = ""] = costs;
     if (!seconds.endsWith(" s")) return [];
     scenario = title || scenario;
-    return [{ scenario, hosts, contender, seconds, spread, ratio, processor, onHosts, memory }];
+    const figures = { seconds, spread, ratio, processor, onHosts, memory, roundTrip };
+    return [{ scenario, hosts, latency, contender, ...figures }];
   });
 }
 
+const headingOf = ({ hosts, latency }: Row): string =>
+  `## ${hosts} hosts${latency > 0 ? `, ${latency} ms away` : ""}`;
+
 /** Each scenario is named in its first row only. */
 function table(rows: readonly Row[]): string {
+  const hasLatency = rows.some(({ latency }) => latency > 0);
+  const ending = (cell: string): string => (hasLatency ? ` ${cell} |` : "");
   const lines = rows.map((row, index) => {
     const { scenario, contender, seconds, spread, ratio, processor, onHosts, memory } = row;
     const title = scenario === rows[index - 1]?.scenario ? "" : scenario;
-    return `| ${[title, contender, seconds, spread, ratio, processor, onHosts, memory].join(" | ")} |`;
+    return `| ${[title, contender, seconds, spread, ratio, processor, onHosts, memory].join(" | ")} |${ending(row.roundTrip)}`;
   });
-  return [HEADER, "| --- | --- | ---: | ---: | ---: | ---: | ---: | ---: |", ...lines].join("\n");
+  const rule = "| --- | --- | ---: | ---: | ---: | ---: | ---: | ---: |";
+  return [HEADER + ending("round trip"), rule + ending("---:"), ...lines].join("\n");
 }
 
 function unique<T>(values: readonly T[]): T[] {
@@ -91,7 +109,7 @@ function picture(rows: readonly Row[]): string {
 
 /** Replaces rows with new measurements. Other rows of the same scenario and size are marked as earlier. */
 function merge(known: readonly Row[], measured: readonly Row[]): Row[] {
-  const groupOf = ({ scenario, hosts }: Row): string => [scenario, hosts].join();
+  const groupOf = (row: Row): string => [row.scenario, headingOf(row)].join();
   const nameOf = ({ contender }: Row): string => contender.replace(EARLIER, "");
   const keyOf = (row: Row): string => [groupOf(row), nameOf(row).replace(FAILED, "")].join();
   const groups = new Set(measured.map(groupOf));
@@ -104,7 +122,8 @@ function merge(known: readonly Row[], measured: readonly Row[]): Row[] {
   const scenarios = unique([...rows.values()].map(({ scenario }) => scenario));
   const rank = ({ scenario }: Row): number => scenarios.indexOf(scenario);
   return [...rows.values()].sort(
-    (a, b) => a.hosts - b.hosts || rank(a) - rank(b) || place(a) - place(b),
+    (a, b) =>
+      a.hosts - b.hosts || a.latency - b.latency || rank(a) - rank(b) || place(a) - place(b),
   );
 }
 
@@ -122,9 +141,9 @@ export function reportOf(
     rowsOf(tables),
     results.map((result) => rowOf(result, floor)),
   );
-  const parts = unique(all.map(({ hosts }) => hosts)).flatMap((hosts) => [
-    `## ${hosts} hosts`,
-    table(all.filter((row) => row.hosts === hosts)),
+  const parts = unique(all.map(headingOf)).flatMap((heading) => [
+    heading,
+    table(all.filter((row) => headingOf(row) === heading)),
   ]);
   const others = median(results.flatMap(({ runs }) => runs.map((run) => run.others)));
   const busy =
@@ -147,15 +166,16 @@ Run times of ${LABEL}, with the Pulumi CLI, beside other tools. \`npm run bench 
 - The realistic daemon imports 400 more sources, waits 3 s before it listens, and is killed 20 s after SIGTERM (the default of \`p2p:stopSeconds\`). Its sources have 0.5 MB, and the real ones 11 MB. Both tools restart the same unit.
 - For a new commit, every host fetches from a repository on its own disk. Both tools restart one worker first, then the five voters one at a time and the workers eight at a time. p2p-fleet restarts workers during the voters' turns, and pyinfra after them.
 - pyinfra's script only fetches, checks out, restarts and waits for an answer. It has no probe, no check of the quorum or of running training, and no rollback, and a failed canary does not stop it.
-- The row "p2p-fleet" is Pulumi with the settings of \`fleet up\`, without a preview. \`fleet up --yes\` makes a preview first. Neither has the canary's soak, which by default adds 60 s.
+- The row "p2p-fleet" is Pulumi with the settings of \`fleet up\`, without a preview. \`fleet up --yes\` and \`fleet deploy\` make a preview first. None has the canary's soak, which by default adds 60 s.
+- Where hosts are some milliseconds away, a relay delays every frame between the controller and a host, for all tools alike. It runs on the same cores, with real-time priority, and loses nothing. Hosts reach each other at once. "Round trip" has the median and the longest of five measurements a second during the runs.
 - The ratio compares a median with the fastest one of the same scenario and run.${earlier}
 - "CPU per host" includes the login and the host's daemon. Memory is the sum of the controller's processes.${busy}`;
   return {
     page: [head, ...parts, profileOf(profile, results)].join("\n\n"),
     picture: picture(
       all.filter(
-        ({ scenario, contender }) =>
-          scenario === "nothing to change" && !contender.endsWith(EARLIER),
+        ({ scenario, latency, contender }) =>
+          scenario === "nothing to change" && latency === 0 && !contender.endsWith(EARLIER),
       ),
     ),
   };
