@@ -1,6 +1,6 @@
 /** Chooses how the Pulumi CLI saves the state and collects garbage, by the size of the fleet. */
 
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, readFileSync, realpathSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { MANY_HOSTS, SAVE_ONCE, SAVE_ONCE_HOSTS } from "../components/fleet/report/stateSaves";
 import { PROGRAM } from "./init/project";
@@ -28,7 +28,7 @@ export function engineSettings(
     const root = dirname(file);
     const hosts = countHosts(root, stack);
     const { main } = parseYaml(file, readFileSync(file, "utf8"));
-    const savesOnce = verb === "up" && hosts >= SAVE_ONCE_HOSTS && isOurs(root, main);
+    const savesOnce = verb === "up" && hosts >= SAVE_ONCE_HOSTS && isOurs(file, main);
     return { ...(hosts >= MANY_HOSTS && SMALLER_HEAP), ...(savesOnce && { [SAVE_ONCE]: "true" }) };
   } catch {
     // The run itself says what is wrong with these files.
@@ -47,8 +47,10 @@ function countHosts(root: string, stack: string | undefined): number {
   return isRecord(hosts) ? Object.keys(hosts).length : 0;
 }
 
-function isOurs(root: string, main: unknown): boolean {
-  if (root === projectRoot()) return true;
-  const program = typeof main === "string" ? join(root, main) : "";
+/** Returns whether the project file starts this package's program and nothing else. */
+function isOurs(file: string, main: unknown): boolean {
+  // A lab's project consists of links to this package's own files.
+  if (dirname(realpathSync(file)) === projectRoot()) return true;
+  const program = typeof main === "string" ? join(dirname(file), main) : "";
   return existsSync(program) && readFileSync(program, "utf8").trim() === PROGRAM;
 }

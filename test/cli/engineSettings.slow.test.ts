@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { PROGRAM } from "../../cli/init/project";
@@ -10,6 +10,11 @@ afterAll(() => rmSync(folder, { recursive: true }));
 
 /** What a run of `fleet` prints, which calls a fake Pulumi. */
 async function said(hosts: number, program: string, env = {}, args = ["up", "-s", "prod"]) {
+  writeProject(folder, hosts, program);
+  return saidIn(folder, env, args);
+}
+
+function writeProject(folder: string, hosts: number, program: string): void {
   const names = Array.from({ length: hosts }, (_, index) => `  h${index}: {}\n`);
   const files = {
     "Pulumi.yaml": "name: p2p\nmain: index.js\nruntime: nodejs\n",
@@ -18,6 +23,9 @@ async function said(hosts: number, program: string, env = {}, args = ["up", "-s"
     "index.js": program,
   };
   for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
+}
+
+async function saidIn(folder: string, env = {}, args = ["up", "-s", "prod"]) {
   const pulumi = join(folder, "pulumi");
   const script = '#!/bin/sh\necho "saves once: $PULUMI_SKIP_CHECKPOINTS\nGOGC: $GOGC"\n';
   writeFileSync(pulumi, script, { mode: 0o755 });
@@ -38,6 +46,15 @@ describe("fleet up", () => {
     expect(await setting(20, `${PROGRAM}\n`)).toBe("true");
     expect(await setting(19, `${PROGRAM}\n`)).toBe("");
     expect(await setting(100, `${PROGRAM}\nnew aws.s3.Bucket("ours");\n`)).toBe("");
+  });
+
+  it("takes a project for ours whose Pulumi.yaml is a link to this package's, as a lab's is", async () => {
+    const linked = join(folder, "linked");
+    mkdirSync(linked);
+    writeProject(linked, 20, "");
+    rmSync(join(linked, "Pulumi.yaml"));
+    symlinkSync(join(root, "Pulumi.yaml"), join(linked, "Pulumi.yaml"));
+    expect(await saidIn(linked)).toContain("saves once: true\n");
   });
 
   it("leaves the choice to the user, and previews alone", async () => {
