@@ -11,8 +11,10 @@ export interface RunningProcess {
   readonly words?: readonly string[];
 }
 
+const hasProc = (): boolean => existsSync("/proc/self/stat");
+
 export function runningProcesses(): RunningProcess[] {
-  if (!existsSync("/proc/self/stat")) {
+  if (!hasProc()) {
     const { stdout } = spawnSync("ps", ["-A", "-o", "pid=,ppid=,args="], { encoding: "utf8" });
     return (stdout ?? "").split("\n").flatMap((line) => {
       const [, pid, parent, command = ""] = /^\s*(\d+)\s+(\d+)\s+(.*)$/.exec(line) ?? [];
@@ -21,15 +23,26 @@ export function runningProcesses(): RunningProcess[] {
   }
   return readdirSync("/proc")
     .filter((name) => /^\d+$/.test(name))
-    .flatMap((name) => {
-      try {
-        // The program's name, in parentheses, may contain any character.
-        const parent = /^.*\) \S+ (\d+)/s.exec(readFileSync(`/proc/${name}/stat`, "utf8"))?.[1];
-        const line = readFileSync(`/proc/${name}/cmdline`, "utf8");
-        const [command, words] = [line.replaceAll("\0", " "), line.replace(/\0$/, "").split("\0")];
-        return [{ pid: Number(name), parent: Number(parent), command, words }];
-      } catch {
-        return [];
-      }
-    });
+    .flatMap((name) => readProcess(Number(name)) ?? []);
+}
+
+/** Returns a list that has at least this process and its ancestors. On Linux, it reads no other process. */
+export function ownLineage(): RunningProcess[] {
+  if (!hasProc()) return runningProcesses();
+  const lineage: RunningProcess[] = [];
+  for (let one = readProcess(process.pid); one; one = readProcess(one.parent)) lineage.push(one);
+  return lineage;
+}
+
+/** Returns undefined if the process has ended, or cannot be seen from here. */
+function readProcess(pid: number): RunningProcess | undefined {
+  try {
+    // The program's name, in parentheses, may contain any character.
+    const parent = /^.*\) \S+ (\d+)/s.exec(readFileSync(`/proc/${pid}/stat`, "utf8"))?.[1];
+    const line = readFileSync(`/proc/${pid}/cmdline`, "utf8");
+    const [command, words] = [line.replaceAll("\0", " "), line.replace(/\0$/, "").split("\0")];
+    return { pid, parent: Number(parent), command, words };
+  } catch {
+    return undefined;
+  }
 }

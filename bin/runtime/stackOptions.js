@@ -3,6 +3,7 @@
  * added to its request.
  */
 const { execFileSync } = require("node:child_process");
+const { existsSync, readFileSync } = require("node:fs");
 const { sdkModule } = require("./sdkModule.js");
 
 const STACK_TYPE = "pulumi:pulumi:Stack";
@@ -41,6 +42,17 @@ const LONG_OUTPUTS = [
 /** Matches the engine's options with which a policy, a program or a saved plan reads a preview's outputs. */
 const READS_OUTPUTS = /\s(--(policy|json|output|event-log|expect|save-plan|plan|strict)|-[a-z]*j)/;
 
+/** The engine has started the language host, which has started this process. Linux's `ps` would read all processes. */
+function engineCommandLine() {
+  if (existsSync("/proc/self/stat")) {
+    const [, engine] = /^PPid:\s*(\d+)/m.exec(readFileSync(`/proc/${process.ppid}/status`, "utf8"));
+    return readFileSync(`/proc/${engine}/cmdline`, "utf8").replaceAll("\0", " ");
+  }
+  const ps = (field, pid) =>
+    execFileSync("ps", ["-ww", "-o", `${field}=`, "-p", pid], { encoding: "utf8", stdio: "pipe" });
+  return ps("args", ps("ppid", String(process.ppid)).trim());
+}
+
 /**
  * Returns whether this is a preview whose outputs only a person reads. The CLI marks every hidden output with `~`, changed
  * or not, but leaves out those that are unknown.
@@ -52,11 +64,8 @@ function isPreviewForPerson() {
     return false;
   if (Object.keys(env).some((name) => /^(PULUMI_OPTION_|FLEET_ENGINE_ARGUMENTS)/.test(name)))
     return false;
-  const ps = (field, pid) =>
-    execFileSync("ps", ["-ww", "-o", `${field}=`, "-p", pid], { encoding: "utf8", stdio: "pipe" });
   try {
-    // The engine has started the language host, which has started this process.
-    const engine = ps("args", ps("ppid", String(process.ppid)).trim());
+    const engine = engineCommandLine();
     return /^(\S*\/)?pulumi /.test(engine) && !READS_OUTPUTS.test(engine);
   } catch {
     return false;

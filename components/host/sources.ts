@@ -4,12 +4,15 @@ import { dirname, join } from "node:path";
 const LANDMARK = "payload/agent/main.py";
 
 /** Finds the package's folder. This also works from a bundle, which is in another folder of the package. */
-function packageDir(): string {
+function findPackageDir(): string {
   for (let dir = __dirname; dir !== dirname(dir); dir = dirname(dir)) {
     if (existsSync(join(dir, LANDMARK))) return dir;
   }
   throw new Error(`${LANDMARK} was not found above ${__dirname}`);
 }
+
+let found: string | undefined;
+const packageDir = (): string => (found ??= findPackageDir());
 
 /**
  * Reads a file of the package, such as `components/host/templates/unit.service`. Hosts get the same bytes from a

@@ -20,12 +20,14 @@ export type Outage = "tailscale" | "cloudflare" | `relay:${string}`;
 /** Returns whether the address from which one host dials another is known, so that a firewall rule can name it. */
 function hasKnownSource(from: DeployHostPlan, to: DeployHostPlan, plan: FleetPlan): boolean {
   if (from.container || from.relay || !sourcesIn(plan).get(from.name)?.length) return false;
+  if (from.addresses.direct !== null) return true;
+  // Otherwise the two have to share a private network.
   const { host: sshAddress } = from.connection;
-  const sharesNetwork =
+  return (
     sshAddress !== from.addresses.tailscale &&
     isPrivate(sshAddress) &&
-    isPrivate(to.addresses.direct ?? "");
-  return from.addresses.direct !== null || sharesNetwork;
+    isPrivate(to.addresses.direct ?? "")
+  );
 }
 
 /**

@@ -4,7 +4,7 @@ import { createHash } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
-import { runningProcesses } from "../../processes";
+import { ownLineage, runningProcesses } from "../../processes";
 import {
   ARGUMENTS_VARIABLE,
   NO_ENGINE_FOUND,
@@ -103,7 +103,7 @@ export function engineCommand(): EngineCommand {
 function engineLines(): (readonly string[])[] {
   if (isInline()) return enginesBelow(process.pid, pulumi.getStack(), runningProcesses());
   const given = process.env[ARGUMENTS_VARIABLE];
-  return given ? [JSON.parse(given) as string[]] : engineAbove(process.pid, runningProcesses());
+  return given ? [JSON.parse(given) as string[]] : engineAbove(process.pid, ownLineage());
 }
 
 function findEngineCommand(): EngineCommand {

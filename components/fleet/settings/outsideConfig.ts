@@ -63,8 +63,9 @@ function findKeys(
  * @param folder of Pulumi.yaml
  */
 export function outsideConfigOf(folder: string, stack: string): Finding[] {
-  const { name = "" } = projectIn(folder);
-  return [join(folder, "Pulumi.yaml"), stackFileOf(folder, stack)].flatMap((path) => {
+  const project = projectIn(folder);
+  const { name = "" } = project;
+  return [join(folder, "Pulumi.yaml"), stackFileOf(folder, stack, project)].flatMap((path) => {
     const [text, file] = [read(path), relative(".", path)];
     return [
       ...settingsOutsideConfig(text, file),
@@ -74,8 +75,8 @@ export function outsideConfigOf(folder: string, stack: string): Finding[] {
 }
 
 /** Returns the path of a stack's own file, which may not exist. */
-export function stackFileOf(folder: string, stack: string): string {
-  return resolve(folder, projectIn(folder).stackConfigDir ?? ".", `Pulumi.${stack}.yaml`);
+export function stackFileOf(folder: string, stack: string, project = projectIn(folder)): string {
+  return resolve(folder, project.stackConfigDir ?? ".", `Pulumi.${stack}.yaml`);
 }
 
 function projectIn(folder: string): { readonly name?: string; readonly stackConfigDir?: string } {
