@@ -38,6 +38,19 @@ it("rejects a second run while one is active", async () => {
   expect((await first).code).toBe(0);
 });
 
+it("previews a host's start, unless the engine leaves its commands out", async () => {
+  await stack.mustUp();
+  stack.simulated.faults.set("g1", "stopped");
+  const preview = async (...args: string[]) => (await stack.pulumi("preview", ...args)).stdout;
+  const LEFT_OUT = /limited +1 g1\n\s+skipped: left out by --target or --exclude/;
+  const plain = await preview();
+  expect(plain).toMatch(/g1-activate +update/);
+  expect(plain).not.toMatch(LEFT_OUT);
+  // With dependents, the patterns alone do not tell which commands are left out.
+  const others = ["--target", "**::h1-*", "--target-dependents"];
+  expect(await preview(...others)).toMatch(LEFT_OUT);
+});
+
 it("starts a daemon by a saved plan, and refuses that plan a second time", async () => {
   const plan = join(stack.folder, "plan.json");
   stack.simulated.faults.set("g1", "stopped");

@@ -70,6 +70,10 @@ export class HostCommands {
    * @param register makes the command's resource, which has to depend on that of the previous command
    */
   run(call: Call, register: () => CommandOutputs): Promise<CommandResult> {
+    if (pulumi.runtime.isDryRun() && !steps().mayLeaveOut) {
+      register();
+      return Promise.resolve(NOT_RUN);
+    }
     const stepStart = steps().expect(call.name);
     const recorded = recordOf(register(), call.stdin);
     if (pulumi.runtime.isDryRun()) return previewOf(stepStart, recorded);

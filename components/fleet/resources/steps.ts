@@ -6,6 +6,7 @@
  */
 
 import * as pulumi from "@pulumi/pulumi";
+import { PLAIN_UPDATE } from "../engineCommand";
 import { interruptedText, type RunningCommand, slowedText } from "../report/stepNotes";
 import { runProgress } from "./progress";
 import { isInline } from "./sdk";
@@ -36,10 +37,17 @@ export class Steps {
   private occupied = 0;
   private readonly selection = engineCommand().selection;
   private hasWarned = false;
+  /**
+   * Is false if the engine's command line is known, and has neither `--target` nor `--exclude`. A preview then has
+   * nothing to learn from the steps, so it does not wait for them.
+   */
+  readonly mayLeaveOut = this.selection !== undefined || engineCommand() === PLAIN_UPDATE;
 
   constructor() {
     if (pulumi.runtime.getEngine() === undefined) return;
-    const hook = new pulumi.ResourceHook(HOOK, ({ name }) => this.begin(name), { onDryRun: true });
+    const hook = new pulumi.ResourceHook(HOOK, ({ name }) => this.begin(name), {
+      onDryRun: this.mayLeaveOut,
+    });
     this.hooks = { beforeCreate: [hook], beforeUpdate: [hook] };
   }
 
