@@ -19,12 +19,13 @@ def compiled():
     """Path -> code, or the text of another file, as `stage` stored them on this host; empty where its Python is another one by now."""
     try:
         # The packed text of a staged agent, with the code beside it.
-        with open(os.path.dirname(sys.argv[2]) + "/code", "rb") as stream:
+        with open(os.path.dirname(sys.argv[2]) + "/code", "rb", 0) as stream:
             check, data = stream.read(8), stream.read()
     except (IndexError, OSError):
         return {}
     # Code of another version, or half a file, would end the interpreter.
-    return marshal.loads(data) if b"%08x" % zlib.crc32((sys.version + p).encode() + data) == check else {}  # noqa: F821
+    checksum = zlib.crc32(data, zlib.crc32(p.encode(), zlib.crc32(sys.version.encode())))  # noqa: F821
+    return marshal.loads(data) if b"%08x" % checksum == check else {}
 
 
 class Sources:

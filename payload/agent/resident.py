@@ -63,6 +63,7 @@ def send(data: bytes) -> None:
 
 def load_phases() -> None:
     """Imports what the phases need before the fork, so that no child has to."""
+    import glob  # noqa: F401
     import shutil  # noqa: F401
     import subprocess  # noqa: F401
 

@@ -8,11 +8,12 @@ EMPTY = {"originals": {}, "dirs": [], "packages": [], "secrets": {}, "placed": {
 
 
 def load():
+    empty = {key: None if value is None else value.copy() for key, value in EMPTY.items()}
     try:
-        with open(FILE) as stream:
-            return dict(json.loads(json.dumps(EMPTY)), **json.load(stream))
+        with open(FILE, "rb", 0) as stream:
+            return dict(empty, **json.load(stream))
     except (OSError, ValueError):
-        return json.loads(json.dumps(EMPTY))
+        return empty
 
 
 def save(state):

@@ -113,12 +113,14 @@ for name in sys.argv[1:]:
   });
 
   it("leave the phases that change a host, and their libraries, out of a probe", () => {
-    const script = "import sys, agent.main; print(*sys.modules)";
+    // A probe also loads the second module when the stack has a new commit.
+    const script = "import sys, agent.main, agent.source.obstacles; print(*sys.modules)";
     const loaded = python(["-SBc", script], PAYLOAD).stdout.trim().split(" ");
     expect(loaded).toContain("agent.facts.facts");
     const slow = [
       "agent.phases.prepare",
       "agent.release.switching",
+      "glob",
       "shutil",
       "subprocess",
       "typing",

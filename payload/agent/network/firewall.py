@@ -230,10 +230,12 @@ def usable(mirror):
 
 
 def apply(run, spec, manager, start_script, mirror):
-    kind, left = usable(mirror)
+    # Where our table is there, one call shows both that nft works and the rules.
+    table = live("nft") if which("nft") else ""
+    kind, left = ("nft", None) if table else usable(mirror)
     if kind is None:
         raise Failed("neither nftables nor iptables works here")
-    before, now, digest = record(), live(kind), files.digest_of(spec)
+    before, now, digest = record(), table or live(kind), files.digest_of(spec)
     same = before and before["backend"] == kind and before["digest"] == digest and before["live"] == now
     result = None
     if not same or not files_in_place(spec, kind) or not starts_at_boot(manager, start_script):

@@ -18,7 +18,8 @@ def stamp(path: str, *fields: str) -> list:
 
 def folders_above(paths: list) -> list:
     found = set()
-    for path in paths:
+    # One file of each folder is enough, and `dirname` is slow.
+    for path in {path.rpartition("/")[:2]: path for path in paths}.values():
         while os.path.dirname(path) not in found:
             path = os.path.dirname(path)
             found.add(path)

@@ -306,7 +306,7 @@ def begin(switch: dict[str, Any], service: Any) -> None:
 
 
 def perform(run: Run, switch: dict[str, Any], spec: dict[str, Any], service: Any) -> None:
-    switch = versions.with_fallback(switch, (service.fact() or {}).get("state") == "running")
+    switch = versions.with_fallback(switch, service)
     target = switch["target"]
     has_way_back = switch["fallback"] != target
     is_new = has_way_back or switch["head"] or release.current() != target["digest"]

@@ -80,7 +80,7 @@ def must_have_previous() -> dict[str, Any]:
     return record
 
 
-def with_fallback(switch: dict[str, Any], is_running: bool) -> dict[str, Any]:
+def with_fallback(switch: dict[str, Any], service: Any) -> dict[str, Any]:
     """
     Gives the fallback the target's leadership, so that a failed release moves no leader.
     `before` is the release as it has run here.
@@ -94,6 +94,7 @@ def with_fallback(switch: dict[str, Any], is_running: bool) -> dict[str, Any]:
     switch = dict(switch, before=before, leadershipOnly=carried == target)
     # The run starts no new leader after the old one has failed, so that one has to go on.
     hands_over = leadership.leads(release.load(before)) and not leadership.leads(content)
+    is_running = (service.fact() or {}).get("state") == "running"
     if is_running and (hands_over or switch["leadershipOnly"]):
         return switch
     release.store(carried["digest"], content)

@@ -13,9 +13,9 @@ import shutil
 from agent.journal import Failed, say
 from agent.source import differences, git
 from agent.source.differences import ABSENT, LINK, PROGRAM, SUBMODULE, Change
+from agent.source.git import HEAD_LOCK, INDEX_LOCK
 from agent.system import files, modes, shell
 
-INDEX_LOCK, HEAD_LOCK = "index.lock", "HEAD.lock"
 # Above this number of files, the file system is flushed as a whole.
 MAX_FLUSHED_FILES = 200
 

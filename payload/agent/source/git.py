@@ -3,9 +3,7 @@
 from __future__ import annotations
 
 import contextlib
-import glob
 import os
-import subprocess
 import sys
 import time
 
@@ -23,6 +21,7 @@ REFS = "refs/p2p-fleet/"
 # This is in the names of files and branches that keep the team's work.
 SAVED = "p2p-saved-"
 SECONDS = 300
+INDEX_LOCK, HEAD_LOCK = "index.lock", "HEAD.lock"
 REF_LOCKS = ("packed-refs.lock", REFS + "*.lock", "refs/remotes/p2p-fleet/**/*.lock")
 
 
@@ -33,6 +32,9 @@ class Repository:
 
     def run(self, *words: str, stdin: bytes = b"", index: str | None = None) -> tuple[int, str]:
         """Runs git, and returns its exit code with stdout, or with stderr if it failed."""
+        # Most probes run no such command, and this module takes long to load.
+        import subprocess
+
         entry = git_command.account(self.owner)
         env = dict(git_command.environment(entry), GIT_LITERAL_PATHSPECS="1")
         env.update(logins.for_git())
@@ -65,6 +67,8 @@ class Repository:
 
     def write(self, locks: tuple[str, ...], *words: str, stdin: bytes = b"") -> tuple[int, str]:
         """Runs a command that may take these locks, given as patterns in git's folder."""
+        import glob
+
         remove_our_locks()
         patterns = [f"{glob.escape(top)}/{lock}" for top in self.git_folders() for lock in locks]
         record = {"path": self.path, "patterns": patterns, "others": matching(patterns)}
@@ -207,6 +211,8 @@ def act_as(uid: int, gid: int) -> None:
 
 
 def matching(patterns: list[str]) -> list[str]:
+    import glob
+
     return [path for pattern in patterns for path in glob.glob(pattern, recursive=True)]
 
 

@@ -7,7 +7,7 @@ from __future__ import annotations
 import os
 
 from agent.paths import CACHE, NEXT_SOURCE
-from agent.source import checkout, differences, git
+from agent.source import differences, git
 from agent.system import as_user, files
 
 INDEX = NEXT_SOURCE + "/index"
@@ -42,6 +42,9 @@ def export(repository: git.Repository, old: str, new: str, is_whole: bool) -> No
     Writes the files that differ, so that filters such as LFS download now and not in the switch.
     `is_whole`: links to all other files too, also untracked ones, which pip may need.
     """
+    # A probe loads this module too, and needs none of what moves a checkout.
+    from agent.source import checkout
+
     discard()
     target = NEXT_SOURCE + repository.path
     files.make_dirs(CACHE)

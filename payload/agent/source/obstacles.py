@@ -10,7 +10,7 @@ import time
 from agent import state
 from agent.journal import Failed, Held
 from agent.release import versions
-from agent.source import access, checkout, differences, git, local_commits, next_source
+from agent.source import access, differences, git, local_commits, next_source
 
 LOCK_SECONDS = 2
 
@@ -67,7 +67,7 @@ def of_room(repository: git.Repository, old: str | None, new: str) -> list[str]:
 def lock_obstacles(repository: git.Repository, waits: bool) -> list[str]:
     """Returns an obstacle for each lock of another git. With `waits`, that git gets a moment."""
     own = repository.git_folders()[0]
-    locks = [f"{own}/{name}" for name in (checkout.INDEX_LOCK, checkout.HEAD_LOCK)]
+    locks = [f"{own}/{name}" for name in (git.INDEX_LOCK, git.HEAD_LOCK)]
     if waits and any(map(os.path.exists, locks)):
         time.sleep(LOCK_SECONDS)
     found = filter(os.path.exists, locks)

@@ -22,7 +22,7 @@ def digest_of(value):
 def read(path):
     """Content, or None when there is no such file."""
     try:
-        with open(path, "rb") as stream:
+        with open(path, "rb", 0) as stream:
             return stream.read()
     except (FileNotFoundError, NotADirectoryError):
         return None
