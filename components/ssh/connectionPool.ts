@@ -73,15 +73,26 @@ export class Login {
   }
 }
 
-/** Takes an idle login that still answers. Each runs one command at a time, because sshd may have `MaxSessions 1`. */
-export async function takeIdle(key: string): Promise<Login | undefined> {
+interface TakenLogin {
+  readonly login: Login;
+  /** Resolves after one round trip. If that is false, the login is closed, and so are the idle ones like it. */
+  readonly answers: Promise<boolean>;
+}
+
+/**
+ * Takes an idle login, and begins to check that it still answers. Each runs one command at a time, because sshd may
+ * have `MaxSessions 1`.
+ */
+export function takeIdle(key: string): TakenLogin | undefined {
   const others = () => [...idle.keys()].filter((login) => login.key === key);
   const login = others().at(-1);
   if (!login) return undefined;
   login.take();
-  if (await login.answers()) return login;
-  for (const stale of [login, ...others()]) stale.close();
-  return undefined;
+  const answers = login.answers().then((hasAnswered) => {
+    if (!hasAnswered) for (const stale of [login, ...others()]) stale.close();
+    return hasAnswered;
+  });
+  return { login, answers };
 }
 
 /** Returns whether the sshd answers over a connection that is already open. */

@@ -16,6 +16,11 @@ export interface LoginOptions {
   readonly isNew?: boolean;
   /** Milliseconds for which a limit on new connections may be waited out. @default as long as that takes */
   readonly retryTimeout?: number;
+  /**
+   * The work changes nothing, so it may run twice. It then begins while an earlier login is still being checked, which
+   * saves a round trip. @default false
+   */
+  readonly isReadOnly?: boolean;
 }
 
 /**
@@ -29,15 +34,15 @@ export async function withLogin<T>(
   dialContext: DialContext,
   budget: Budget,
   use: (client: Client) => Promise<T>,
-  { isNew = false, retryTimeout }: LoginOptions = {},
+  { isNew = false, retryTimeout, isReadOnly = false }: LoginOptions = {},
 ): Promise<T> {
   const pinned = pinnedKey(connection);
-  const kept = isNew ? undefined : await takeIdle(loginKey(connection));
+  const kept = isNew ? undefined : takeIdle(loginKey(connection));
   try {
-    if (kept) return await using(kept, use);
+    if (kept && (isReadOnly || (await kept.answers))) return await using(kept.login, use);
   } catch (error) {
     // Some gateways allow one command for each connection.
-    if (!(error instanceof NotStarted)) throw error;
+    if (!(error instanceof NotStarted) && (await kept?.answers)) throw error;
     budget.forgetSilence();
   }
   return using(await newLogin(connection, pinned, dialContext, budget, retryTimeout), use);

@@ -131,7 +131,10 @@ async function throughJump(
   await dialContext.credentials.get(jump.keyPath);
   const hop = { ...jump, jump: null };
   const key = loginKey(hop);
-  const logIn = async () => (await takeIdle(key)) ?? newLogin(hop, pinned, dialContext, budget);
+  const logIn = async (): Promise<Login> => {
+    const kept = takeIdle(key);
+    return kept && (await kept.answers) ? kept.login : newLogin(hop, pinned, dialContext, budget);
+  };
   const lease = await leaseJump(key, logIn).catch((error: unknown) => {
     throw error instanceof DialFailure ? error.at(nameOf(jump)) : error;
   });

@@ -56,9 +56,9 @@ async function probeOn(
   keepsAgent: boolean,
 ): Promise<ProbeResult> {
   try {
-    return await withLogin(target.connection, dialContext, budget, (client) =>
-      dialContext.scripts(() => collectFacts(client, target, budget, keepsAgent), budget),
-    );
+    const collect = (client: Client): Promise<ProbeResult> =>
+      dialContext.scripts(() => collectFacts(client, target, budget, keepsAgent), budget);
+    return await withLogin(target.connection, dialContext, budget, collect, { isReadOnly: true });
   } catch (error) {
     const milliseconds = budget.spent;
     if (error instanceof Untrusted)

@@ -77,10 +77,12 @@ describe("withConnectionPool", () => {
     });
   });
 
-  it.each([
+  const BREAKS = [
     ["was closed", (socket?: Socket) => socket?.destroy()],
     ["has gone silent", (socket?: Socket) => socket?.unpipe()],
-  ])(
+  ] as const;
+
+  it.each(BREAKS)(
     "replaces a connection that %s, and runs the command once",
     async (_what, breakIt) => {
       const { server, front, sockets, connection } = await host("127.4.5.3");
@@ -93,6 +95,49 @@ describe("withConnectionPool", () => {
     },
     30_000,
   );
+
+  it.each(BREAKS)(
+    "replaces a connection that %s before a probe",
+    async (_what, breakIt) => {
+      const { front, sockets, connection } = await host("127.4.5.6");
+      await withConnectionPool(async () => {
+        await run(connection);
+        breakIt(sockets[0]);
+        const found = await probeFleet([{ name: "h1", connection, request: REQUEST }]);
+        expect(found.get("h1")?.class).toBe("ready");
+      });
+      expect(front.accepted()).toBe(2);
+    },
+    30_000,
+  );
+
+  it("begins a probe before the kept connection has answered, but no other command", async () => {
+    const { sockets, connection } = await host("127.4.5.7");
+    /** Counts the SSH packets that the controller sends while the host gets none of them. */
+    const packetsAhead = async (work: () => Promise<unknown>): Promise<number> => {
+      const socket = sockets[0] as Socket;
+      socket.pause();
+      const done = work();
+      await until(() => socket.readableLength > 0);
+      await sleep(200);
+      const sent = socket.read() as Buffer;
+      socket.unshift(sent);
+      socket.resume();
+      await done;
+      // With AES-GCM, a packet has its length in plain text, and ends with a tag of 16 bytes.
+      let count = 0;
+      for (let at = 0; at < sent.length; at += 4 + sent.readUInt32BE(at) + 16) count += 1;
+      return count;
+    };
+    await withConnectionPool(async () => {
+      await run(connection);
+      const probe = () => probeFleet([{ name: "h1", connection, request: REQUEST }]);
+      await sleep(200);
+      expect(await packetsAhead(probe)).toBe(2);
+      await sleep(200);
+      expect(await packetsAhead(() => run(connection))).toBe(1);
+    });
+  });
 
   it("dials again if the server allows one command for each connection", async () => {
     const { server, front, connection } = await host("127.4.5.4", {
