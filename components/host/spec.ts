@@ -416,6 +416,8 @@ export interface FactsRequest {
   readonly daemonOnly?: boolean;
   /** Ask tailscaled. @default false */
   readonly tailnet?: boolean;
+  /** The host's tailnet address in the inventory. It shows which of several tailscaled carries the fleet's traffic. */
+  readonly tailnetAddress?: string;
   readonly transfers?: TransfersSpec;
   readonly firewall: FirewallSpec | null;
   readonly tools: readonly string[];

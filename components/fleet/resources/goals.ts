@@ -154,6 +154,7 @@ export function presentGoal(
   const request = {
     ...factsRequest(prepare, activate, secrets ?? null),
     tailnet: joinOf !== undefined || host.addresses.tailscale !== null,
+    ...(planned.addresses.tailscale !== null && { tailnetAddress: planned.addresses.tailscale }),
     ...(host.gpus ? { gpus: host.gpus } : {}),
     proxy: proxy?.(host),
   };

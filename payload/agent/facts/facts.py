@@ -221,7 +221,7 @@ def collect(request, modules, packed):
     if request.get("tailnet") or state.load()["tailnet"]:
         from agent.network import own_tailscaled, ssh_session
         guarded(facts, "tailnet", lambda: tailnet.fact(request["node"]))
-        guarded(facts, "ownTailscaled", own_tailscaled.fact)
+        guarded(facts, "ownTailscaled", lambda: own_tailscaled.fact(facts["tailnet"], request.get("tailnetAddress")))
         guarded(facts, "sshSession", ssh_session.fact)
     guarded(facts, "managers", competitors.survey)
     facts.update(facts.pop("managers", {}))

@@ -18,6 +18,10 @@ if TYPE_CHECKING:
         # The host and port of its SOCKS5 proxy, or None if it has none.
         socks: str | None
 
+    class Device(TypedDict):
+        tun: bool | None
+        addresses: list[str]
+
 
 # A proxy that listens on one of these answers at localhost.
 LOCAL_HOSTS = ("", "0.0.0.0", "[::]", "127.0.0.1", "[::1]")
@@ -43,8 +47,12 @@ def mode_of(argv: list[str]) -> Mode:
     return {"userspace": is_userspace, "socks": f"{host}:{proxy[2]}"}
 
 
-def fact() -> Mode | None:
-    """Returns None while no tailscaled runs besides ours. Of several, one with a proxy counts."""
+def fact(device: Device | None = None, address: str | None = None) -> Mode | None:
+    """
+    Returns None while no tailscaled runs besides ours. Of several, the one with a TUN device counts
+    if `device`, which the default socket has reported, has it and the inventory's `address`.
+    Otherwise one with a proxy counts.
+    """
     modes = [
         mode_of(argv)
         for pid, argv in inspection.processes()
@@ -54,4 +62,6 @@ def fact() -> Mode | None:
         and argv[1:2] != ["be-child"]
         and not is_in_container(pid)
     ]
+    if device and device["tun"] and address in device["addresses"]:
+        modes = [mode for mode in modes if not mode["userspace"]]
     return max(modes, key=lambda mode: mode["socks"] is not None) if modes else None

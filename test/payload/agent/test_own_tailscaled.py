@@ -13,14 +13,14 @@ USERSPACE = "tailscaled --tun=userspace-networking"
 
 
 class Arguments(unittest.TestCase):
-    def fact(self, *commands):
+    def fact(self, *commands, device=None, address=None):
         processes = [(1, command.split()) for command in commands]
         with mock.patch.multiple(
             own_tailscaled,
             inspection=mock.Mock(processes=lambda: processes),
             is_in_container=lambda _: False,
         ):
-            return own_tailscaled.fact()
+            return own_tailscaled.fact(device, address)
 
     def test_reads_the_proxy_in_every_spelling(self):
         for flags, socks in {
@@ -35,6 +35,14 @@ class Arguments(unittest.TestCase):
         }.items():
             self.assertEqual(self.fact(f"{USERSPACE} {flags}"), {"userspace": True, "socks": socks})
         self.assertEqual(self.fact("/usr/sbin/tailscaled"), {"userspace": False, "socks": None})
+
+    def test_takes_the_one_of_two_that_has_the_hosts_address(self):
+        both = ("/usr/sbin/tailscaled", f"{USERSPACE} --socks5-server=:1055")
+        device = {"tun": True, "addresses": ["100.64.0.7"]}
+        self.assertEqual(
+            [self.fact(*both, device=device, address=one) for one in ("100.64.0.7", "100.64.0.8")],
+            [{"userspace": False, "socks": None}, {"userspace": True, "socks": "localhost:1055"}],
+        )
 
     def test_ignores_ours_and_other_programs(self):
         self.assertIsNone(self.fact(tailnet.OURS, "tailscaled be-child ssh", f"sh -c {USERSPACE}"))
