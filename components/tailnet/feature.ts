@@ -29,6 +29,7 @@ import { guardLogouts } from "./resources/logouts";
 import { tailscaledNotices, teamDeviceNotices } from "./resources/notices";
 import { deleteAbandonedDevices } from "./resources/abandoned";
 import { deleteLeftDevices } from "./resources/devices";
+import { POLICY_RESOURCE } from "./resources/tailnet";
 import { TailnetRun } from "./resources/run";
 import { deviceTagsOf } from "./resources/policy";
 import { deviceAddresses, deviceOutput, withDevices } from "./resources/deviceOutputs";
@@ -63,13 +64,18 @@ export const tailnetFeature: Feature = async (start, before = []) => {
     revise: (seen) => tailnet.revise(seen),
     publish: () => tailnet.updatePolicy(),
     async register(tasks) {
+      const maySkipPolicy = partial.maySkip(...POLICY_RESOURCE);
       if (isChangeHeld(before)) tailnet.holdPolicy("while the hosts' changes are held");
       else if (tasks.some((task) => partial.leavesOut(task.name) && movesPort(task))) {
         partial.postpone("the tailnet's policy gets the new ports");
         tailnet.holdPolicy("until a complete run");
+      } else if (maySkipPolicy && tailnet.writesPolicy) {
+        partial.postpone("the tailnet gets its new policy");
+        tailnet.holdPolicy("because --target or --exclude may leave its resource out");
       }
       keysToRenew = tailnet.keysToRenew(tasks);
-      return tailnet.register(await tailnet.review(tasks, !isChangeHeld(before)));
+      const mayRevoke = !isChangeHeld(before) && !maySkipPolicy;
+      return tailnet.register(await tailnet.review(tasks, mayRevoke));
     },
     notices: () => [...tailnet.notices, ...notices, ...renewalNotices(keysToRenew, start.now)],
     addresses: (end) => ({ devices: deviceAddresses(devicesOf(end, previous.devices)) }),

@@ -5,10 +5,18 @@
 import { isPolicyRange } from "./access/ranges";
 import { type Peer, stringsIn } from "./access/selectors";
 import { LIVE } from "./decidePolicy";
-import { markedFleetPolicy, mergePolicy, type FleetPolicy } from "./mergePolicy";
+import { markedFleetPolicy, mergePolicy, type FleetPolicy, type OwnedEntry } from "./mergePolicy";
+import { SSH_PORT } from "./policy";
+
+/** The sources of this grant are those of `policy.ssh.from`. They are no hosts, also if they are tags or addresses. */
+const isForLogins = ({ ip }: OwnedEntry["value"]): boolean =>
+  stringsIn(ip).join() === `tcp:${SSH_PORT}`;
 
 const selectorsOf = ({ grants }: FleetPolicy): string[] =>
-  grants.flatMap(({ value }) => [...stringsIn(value["src"]), ...stringsIn(value["dst"])]);
+  grants.flatMap(({ value }) => [
+    ...(isForLogins(value) ? [] : stringsIn(value["src"])),
+    ...stringsIn(value["dst"]),
+  ]);
 
 /**
  * Returns the live policy without those addresses and tags of our grants that are no longer wanted.
@@ -32,10 +40,10 @@ export function withRevocations(
   const withoutRevoked = (selectors: unknown) =>
     stringsIn(selectors).filter((one) => !revoked.includes(one));
   const grants = present.grants
-    .map(({ why, value }) => ({
-      why,
-      value: { ...value, src: withoutRevoked(value["src"]), dst: withoutRevoked(value["dst"]) },
-    }))
+    .map(({ why, value }) => {
+      const src = isForLogins(value) ? stringsIn(value["src"]) : withoutRevoked(value["src"]);
+      return { why, value: { ...value, src, dst: withoutRevoked(value["dst"]) } };
+    })
     .filter(({ value }) => value.src.length > 0 && value.dst.length > 0);
   const tests = present.tests.filter(({ value }) => !revoked.includes(String(value["src"])));
   return mergePolicy(live, { ...present, grants, tests }, LIVE);

@@ -1,6 +1,7 @@
 /** Runs on a tailnet that has the team's hosts and laptop already. */
 
 import { type Facts, type TailnetFact } from "../../components/host/facts";
+import { engineEnvironment } from "../../components/fleet/engineCommand";
 import { type RunRecap } from "../../components/fleet/report/commits";
 import { recapOf } from "../components/fleet/plan/screens";
 import { withOldDaemons } from "./oldDaemons";
@@ -173,6 +174,23 @@ describe("tagging", () => {
     ]);
   });
 
+  it("waits for a new policy that --target leaves out, unless the policy is a target too", async () => {
+    const tagOwners = Object.fromEntries(TAGS.map((tag) => [tag, []]));
+    const onlyTags = JSON.stringify({
+      tagOwners,
+      grants: [OWN_DEVICES, { src: TAGS, dst: TAGS, ip: ["8770-8779"] }],
+    });
+    await deployed(null);
+    tailnet.policy = onlyTags;
+    tailnet.manage({ policy: { existing: "adopt" }, tagHosts: "h2" });
+    const run = await tailnet.up(engineEnvironment(["up", "-t**::h2-*"]));
+    expect([tailnet.tagged(), tailnet.policy]).toEqual([[], onlyTags]);
+    expect(run.said).toContain("the tailnet gets its new policy");
+    const acl = "**$tailscale:index/acl:Acl::tailnet-policy";
+    await tailnet.up(engineEnvironment(["up", "-t**::h2-*", "--target", acl]));
+    expect([tailnet.tagged(), tailnet.policy.includes(H1)]).toEqual([["h2"], true]);
+  });
+
   it("does not happen to a device whose key has expired", async () => {
     await deployed();
     tailnet.reports["h2"] = reporting({ backend: "NeedsLogin", addresses: [], nodeId: null });
@@ -313,6 +331,14 @@ describe("a new policy", () => {
     expect(tailnet.policy).toContain("other@example.com");
   });
 
+  it.each(["tag:ci", "100.100.0.77"])("keeps the SSH of %s while it is held", async (runner) => {
+    tagLeader();
+    await deployed({ policy: { ssh: { from: [OWNER, runner] } } });
+    const { policy } = tailnet;
+    expect(codes(await deployed(sshFrom("other@example.com")))).toEqual(["tailnet-cut-off"]);
+    expect(tailnet.policy).toBe(policy);
+  });
+
   it("is held for a role that it cannot look up, but not once the run's SSH rests on that role", async () => {
     tagLeader();
     const { said } = await deployed(sshFrom("autogroup:admin"));
@@ -430,6 +456,48 @@ describe("leaving", () => {
       dst: [H1, H2, H3, C4],
       ip: ["tcp:8770"],
     });
+  });
+
+  it.each<[string, () => unknown, Record<string, string>]>([
+    ["is outside the limit", () => undefined, { P2P_LIMIT: "h2" }],
+    ["does not answer", () => stack.hosts.faults.set("c4", "off"), {}],
+    ["trains", () => stack.hosts.faults.set("c4", "training"), {}],
+  ])(
+    "opens no daemon's port on a container that %s during an uninstall",
+    async (_, change, limit) => {
+      stack.voters = ["h1"];
+      await deployed({ tagHosts: "h2,c4" });
+      stack.settings["state"] = "absent";
+      change();
+      await tailnet.up(limit);
+      const daemonsPort = () => tailnet.grants().find(({ ip }) => ip.includes("tcp:8770"))?.dst;
+      expect(daemonsPort()).toEqual([H1, H2, H3]);
+      stack.hosts.faults.clear();
+      await tailnet.up();
+      expect(daemonsPort()).toEqual([H1, H2, H3, C4]);
+      stack.hosts.faults.set("c4", "off");
+      await tailnet.up();
+      expect(daemonsPort()).toEqual([H1, H2, H3, C4]);
+    },
+  );
+
+  it("deletes the fleet's device of a host that was skipped as the last of its provider", async () => {
+    stack.voters = ["h1"];
+    stack.edit("h3", { provider: "vultr" });
+    Object.assign(tailnet.device("h3"), { hostname: "h3", tags: ["tag:vultr-nodes"] });
+    tailnet.reports["h3"] = (facts) => ({
+      ...reporting({ ours: true, joined: true, loggedIn: true })(facts),
+      ownTailscaled: null,
+    });
+    await deployed();
+    fromEarlierVersion();
+    stack.hosts.faults.set("h3", "off");
+    stack.edit("h3", { status: "offline" });
+    await tailnet.up();
+    expect(tailnet.policy).not.toContain(H3);
+    stack.edit("h3", { status: "terminated" });
+    await tailnet.up();
+    expect(tailnet.devices.has("h3")).toBe(false);
   });
 
   it("does not turn the tailnet off for a new host that has no other path to the leader", async () => {

@@ -4,7 +4,6 @@ import { isUtf8 } from "node:buffer";
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { type FleetConfig } from "../../fleet/resources/config";
-import { isGone } from "../../../hosts/plan/action";
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { type TailnetSettings } from "../../fleet/settings/features/tailnet";
 import { type TailnetApi } from "../api";
@@ -15,10 +14,10 @@ import { type TailnetState } from "../../fleet/state/tailnet";
 import { allPeers } from "../hostDevices";
 import { type AdmittedDevice, policyPart, SSH_PORT } from "../policy";
 import { apiResultOf, type TailnetSurvey } from "../survey";
-import { deployedHosts, fleetTags } from "../tags";
+import { deployedHosts, fleetTags, recordedTags } from "../tags";
 import { type Outside } from "../wideRules";
 import { type TailnetArgs } from "./tailnet";
-import { providerTag, tagOf, voterTag } from "../../../hosts/plan/fleetId";
+import { tagOf, voterTag } from "../../../hosts/plan/fleetId";
 import { type PreviousRun } from "../../fleet/resources/previousRun";
 
 export interface PolicyContext {
@@ -169,15 +168,7 @@ export function wantedFleetPolicy({
   leftOut = [],
   admitted,
 }: PolicyContext): FleetPolicy {
-  const skipped = [...plan.hosts.values()].filter(
-    (host) => host.action === "skip" && !isGone(host),
-  );
-  // A host reports its device's tags itself, so only those that the fleet would give it count.
-  const keptTags = skipped.flatMap(({ name, provider }) =>
-    [providerTag(provider, plan.fleetId), voterTag(plan.fleetId)].filter((tag) =>
-      deviceTags[name]?.includes(tag),
-    ),
-  );
+  const keptTags = recordedTags(plan, ["skip"], deviceTags);
   const tagsOfOmittedHosts = leftOut.flatMap((name) => deviceTags[name] ?? []);
   keptTags.push(
     ...tagsOfOmittedHosts.filter(

@@ -38,7 +38,7 @@ export interface Review {
   readonly api: TailnetApi | null;
   readonly survey: TailnetSurvey;
   readonly team: TeamDevices;
-  /** This is false if the whole inventory change is held, in which case no access may be revoked. */
+  /** This is false if no access may be revoked: the whole inventory change is held, or the engine may skip the policy. */
   readonly mayRevoke: boolean;
 }
 

@@ -145,9 +145,13 @@ export class TailnetRun {
     return { ...joinSpec(host, settings.loginServer, plan.fleetId), ...this.team.ownLogin(host) };
   }
 
-  /** Leaves the policy unchanged in this run, because the new one may lack tags or ports that are still needed. */
+  get writesPolicy(): boolean {
+    return this.decision?.kind === "write";
+  }
+
+  /** Leaves the policy unchanged in this run, so that the hosts' changes are judged by the present one. */
   holdPolicy(howLong: string): void {
-    if (this.decision?.kind !== "write") return;
+    if (!this.writesPolicy) return;
     const why = `the tailnet's policy is left unchanged ${howLong}`;
     this.decision = { kind: "held", why };
   }

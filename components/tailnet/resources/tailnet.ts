@@ -24,6 +24,12 @@ export interface JoinKey {
 
 export const TAILNET_TYPE = "p2p:components:Tailnet";
 
+/** The type and the name of the policy's resource, as `PartialRun.maySkip` takes them. */
+export const POLICY_RESOURCE = [
+  `${TAILNET_TYPE}$tailscale:index/acl:Acl`,
+  "tailnet-policy",
+] as const;
+
 export interface TailnetArgs {
   /** The children's names begin with this, so that a stack can have several fleets. @default "" */
   readonly prefix?: string;

@@ -8,17 +8,20 @@ import { isTailnetIPv4 } from "../../../hosts/fields";
 import { type DeployHostPlan, type HostPlan } from "../../../hosts/plan/types";
 import { findProvider } from "../../../hosts/providers";
 import { matchesLimit } from "../../fleet/limit";
+import { wasDeployed } from "../../fleet/membership/dropped";
 import { type RunEnd, type RunStart } from "../../fleet/resources/feature";
 import { isActivated } from "../../fleet/resources/task";
 import { type TailnetSettings } from "../../fleet/settings/features/tailnet";
 import { type TailnetState, type TeamDevice } from "../../fleet/state/tailnet";
 import { type Facts } from "../../host/facts";
+import { trainingOf } from "../../host/facts/jobs";
 import { type JoinSpec } from "../../host/join";
 import { isForeign, machineOf } from "../../host/machine";
 import { idOf, allPeers, findHostDevices, type HostDevices } from "../hostDevices";
 import { type AdmittedDevice } from "../policy";
 import { type TailnetSurvey } from "../survey";
-import { fleetTags } from "../tags";
+import { fleetTags, recordedTags } from "../tags";
+import { deviceTagsOf } from "./policy";
 import { tagOf } from "../../../hosts/plan/fleetId";
 import { fleetsIn } from "../otherFleets";
 import { type Device } from "../api";
@@ -39,10 +42,10 @@ export class TeamDevices {
     private readonly factsByHost: ReadonlyMap<string, Facts | undefined> = new Map(),
   ) {
     const { plan, inventory, previous } = start;
-    this.tags = fleetTags(
-      plan,
-      Object.keys(settings.classes).map((name) => tagOf(name, plan.fleetId)),
-    );
+    this.tags = fleetTags(plan, [
+      ...Object.keys(settings.classes).map((name) => tagOf(name, plan.fleetId)),
+      ...recordedTags(plan, ["skip", "refused"], deviceTagsOf(previous)),
+    ]);
     this.controllerAddresses = findControllerAddresses(start, factsByHost);
     const otherFleetsTags = fleetsIn(survey).flatMap(({ fleetId, tagOwners }) =>
       fleetId === plan.fleetId ? [] : Object.keys(tagOwners),
@@ -127,7 +130,7 @@ export class TeamDevices {
           host,
           addresses: confirmedAddresses,
           isTagged: this.mayTag(host) || peer.tags.some((tag) => this.tags.includes(tag)),
-          hidesDaemon: isUserspace && !isUninstalled,
+          hidesDaemon: isUserspace && (!isUninstalled || this.mayKeepDaemon(host)),
         };
       },
     );
@@ -138,6 +141,16 @@ export class TeamDevices {
       hidesDaemon: true,
     }));
     return [...stayingDevices, ...leftOut];
+  }
+
+  /** Returns whether our daemon may still run on a host after a run that uninstalls the fleet. */
+  private mayKeepDaemon(host: string): boolean {
+    const { config, partial, previous } = this.start;
+    const facts = this.factsByHost.get(host);
+    const mayBeDeferred = !config.rollout.endJobs && trainingOf(facts).length > 0;
+    return (
+      wasDeployed(previous.hosts[host]) && (!facts || partial.leavesOut(host) || mayBeDeferred)
+    );
   }
 
   /**
