@@ -481,6 +481,16 @@ describe("leaving", () => {
     },
   );
 
+  it("opens the old daemon's port on a self-managed container in an uninstall", async () => {
+    stack.voters = ["h1"];
+    await deployed({ tagHosts: "h2,c4" });
+    stack.edit("c4", { p2p_managed: false });
+    await tailnet.up();
+    stack.settings["state"] = "absent";
+    await tailnet.up();
+    expect(tailnet.grants().find(({ ip }) => ip.includes("tcp:8770"))?.dst).toContain(C4);
+  });
+
   it("deletes the fleet's device of a host that was skipped as the last of its provider", async () => {
     stack.voters = ["h1"];
     stack.edit("h3", { provider: "vultr" });

@@ -143,14 +143,18 @@ export class TeamDevices {
     return [...stayingDevices, ...leftOut];
   }
 
-  /** Returns whether our daemon may still run on a host after a run that uninstalls the fleet. */
+  /**
+   * Returns whether a run that uninstalls the fleet leaves our daemon on a host. A self-managed node does not count,
+   * because no run learns of its uninstall, and its port would stay closed for good.
+   */
   private mayKeepDaemon(host: string): boolean {
-    const { config, partial, previous } = this.start;
+    const { config, partial, plan, previous } = this.start;
+    const planned = plan.hosts.get(host);
+    if (planned?.action === "deploy" && planned.selfManaged) return false;
     const facts = this.factsByHost.get(host);
-    const mayBeDeferred = !config.rollout.endJobs && trainingOf(facts).length > 0;
-    return (
-      wasDeployed(previous.hosts[host]) && (!facts || partial.leavesOut(host) || mayBeDeferred)
-    );
+    const { endJobs, drainSeconds } = config.rollout;
+    const isDeferred = !endJobs && drainSeconds === 0 && trainingOf(facts).length > 0;
+    return wasDeployed(previous.hosts[host]) && (!facts || partial.leavesOut(host) || isDeferred);
   }
 
   /**
