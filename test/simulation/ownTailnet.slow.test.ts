@@ -359,6 +359,18 @@ describe("a new policy", () => {
     expect(said).toContain("First let an ssh rule of your policy accept the run's login");
   });
 
+  it("moves no node to a port that it would open, while --target leaves it out", async () => {
+    tailnet.manage({ tagHosts: "h2,h3,c4" });
+    await tailnet.up();
+    const { policy } = tailnet;
+    Object.assign(stack.settings, FORWARDERS);
+    const run = await tailnet.up(engineEnvironment(["up", "-t**::h*", "-t**::c*"]));
+    expect([tailnet.policy, stack.hosts.started]).toEqual([policy, []]);
+    expect(run.said).toContain("the tailnet's policy does not open its new port yet");
+    expect((await tailnet.up()).recap.light).toBe("green");
+    expect([tailnet.policy.includes("tcp:8779"), stack.hosts.started.length]).toEqual([true, 4]);
+  });
+
   it("keeps the daemons' port while a training defers the forwarders", async () => {
     tailnet.manage({ tagHosts: "h2,h3,c4" });
     await tailnet.up();

@@ -56,13 +56,18 @@ function changedDevices(tasks: readonly Task[], hosts: HostDevices): Map<string,
   );
 }
 
-/**
- * Returns the tasks and the change that are safe to apply. If the run writes no policy, `after` is the same object as
- * `before`.
- */
+interface Policies {
+  readonly before: TailnetPolicy;
+  /** This is the same object as `before` if the run writes no policy. */
+  readonly after: TailnetPolicy;
+  /** Is true if the run has a new policy, but has held it for another reason already. @default false */
+  readonly isHeld?: boolean;
+}
+
+/** Returns the tasks and the change that are safe to apply. */
 export function guardChange(
   tasks: readonly Task[],
-  { before, after }: { readonly before: TailnetPolicy; readonly after: TailnetPolicy },
+  { before, after, isHeld = false }: Policies,
   topology: TailnetTopology,
   start: RunStart,
 ): GuardedChange {
@@ -72,7 +77,7 @@ export function guardChange(
   if (isSet(ALLOW_CUT_OFF)) return { tasks, change: wanted };
   const connections = [...sshConnections(tasks, topology), ...lastPaths(predictedTasks, topology)];
   const { change, held, remaining: remainingCuts } = holdCuttingDevices(wanted, connections);
-  if (remainingCuts.length === 0 || after === before) {
+  if (remainingCuts.length === 0 || (after === before && !isHeld)) {
     const guarded = tasks.map((task) => {
       const cuts = held.get(task.name);
       return cuts
@@ -102,6 +107,6 @@ export function guardChange(
   );
   return {
     ...guardChange(tasksUnderOldPolicy, unchanged, topology, start),
-    policyHold: { why, waits },
+    ...(!isHeld && { policyHold: { why, waits } }),
   };
 }

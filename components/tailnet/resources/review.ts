@@ -68,7 +68,9 @@ export async function reviewChanges(
     peers: allPeers(survey, team.hosts),
     grantedPorts,
   };
-  const guarded = guardChange(tasks, { before, after: policyOf(wantedDecision) }, topology, start);
+  const isHeld = wantedDecision?.kind === "held";
+  const policies = { before, after: policyOf(wantedDecision), isHeld };
+  const guarded = guardChange(tasks, policies, topology, start);
   const { policyHold } = guarded;
   const why = policyHold?.why ?? (wantedDecision?.kind === "held" ? wantedDecision.why : undefined);
   const stayingPeers = [
