@@ -11,10 +11,10 @@ import { matchesLimit } from "../../fleet/limit";
 import { wasDeployed } from "../../fleet/membership/dropped";
 import { type RunEnd, type RunStart } from "../../fleet/resources/feature";
 import { isActivated } from "../../fleet/resources/task";
+import { isDeferredAtOnce } from "../../fleet/rollout/resources/runningWork";
 import { type TailnetSettings } from "../../fleet/settings/features/tailnet";
 import { type TailnetState, type TeamDevice } from "../../fleet/state/tailnet";
 import { type Facts } from "../../host/facts";
-import { trainingOf } from "../../host/facts/jobs";
 import { type JoinSpec } from "../../host/join";
 import { isForeign, machineOf } from "../../host/machine";
 import { idOf, allPeers, findHostDevices, type HostDevices } from "../hostDevices";
@@ -152,8 +152,7 @@ export class TeamDevices {
     const planned = plan.hosts.get(host);
     if (planned?.action === "deploy" && planned.selfManaged) return false;
     const facts = this.factsByHost.get(host);
-    const { endJobs, drainSeconds } = config.rollout;
-    const isDeferred = !endJobs && drainSeconds === 0 && trainingOf(facts).length > 0;
+    const isDeferred = isDeferredAtOnce(facts, config.rollout);
     return wasDeployed(previous.hosts[host]) && (!facts || partial.leavesOut(host) || isDeferred);
   }
 

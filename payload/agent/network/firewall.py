@@ -115,9 +115,14 @@ def live(kind):
     return "".join(texts)
 
 
+def our_table() -> str:
+    """Returns our table of nftables, or an empty text. A table also shows that nft works here, which saves a call."""
+    return live("nft") if which("nft") else ""
+
+
 def backend_and_rules():
     """Both, in one call where our table is there."""
-    rules = live("nft") if which("nft") else ""
+    rules = our_table()
     kind = "nft" if rules else backend()
     return kind, live(kind) if kind == "iptables" else rules
 
@@ -230,8 +235,7 @@ def usable(mirror):
 
 
 def apply(run, spec, manager, start_script, mirror):
-    # Where our table is there, one call shows both that nft works and the rules.
-    table = live("nft") if which("nft") else ""
+    table = our_table()
     kind, left = ("nft", None) if table else usable(mirror)
     if kind is None:
         raise Failed("neither nftables nor iptables works here")

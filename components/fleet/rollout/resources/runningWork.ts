@@ -52,10 +52,15 @@ export function keepRunningWork(tasks: readonly Task[], settings: RolloutSetting
   });
 }
 
+/** Returns whether a host's training defers its restart or its uninstall, without a wait. */
+export function isDeferredAtOnce(facts: Task["facts"], settings: RolloutSettings): boolean {
+  return !settings.endJobs && settings.drainSeconds === 0 && trainingOf(facts).length > 0;
+}
+
 /** Adds its training to the holds of a host that waits already, if that would defer the host next. */
-function alsoTraining(task: Task, { endJobs, drainSeconds }: RolloutSettings): Task {
+function alsoTraining(task: Task, settings: RolloutSettings): Task {
   const wouldRestart = isHeldBack(task.activate.decision) && !task.keepsRunning;
-  const wouldWait = !endJobs && drainSeconds === 0 && trainingOf(task.facts).length > 0;
+  const wouldWait = isDeferredAtOnce(task.facts, settings);
   return wouldRestart && wouldWait ? holdTask(task, hold(TRAINS, TRAINING)) : task;
 }
 
