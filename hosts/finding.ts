@@ -53,12 +53,14 @@ export function formatPath(path: Path): string {
 }
 
 /**
- * Quotes a value for a message as JSON, cut at 60 characters. Control characters are escaped to protect the terminal.
+ * Quotes a value for a message as JSON, cut at 60 characters. Control characters are escaped to protect the terminal,
+ * and special spaces because they look like ordinary ones.
  */
 export function quote(value: unknown): string {
   const text = typeof value === "string" ? value : (JSON.stringify(value) ?? String(value));
   const cut = text.length > 60 ? `${text.slice(0, 59)}…` : text;
-  return escapeControls(typeof value === "string" ? JSON.stringify(cut) : cut);
+  const shown = escapeControls(typeof value === "string" ? JSON.stringify(cut) : cut);
+  return shown.replace(/(?! )\p{Zs}/gu, escaped);
 }
 
 /** Shortens a reason inside another message, because the reasons of a refused host can be long. */
@@ -68,10 +70,11 @@ export function cite(reason: string): string {
 
 /** Shows control characters, and characters that are invisible or change the text direction, as `\u001b`. */
 export function escapeControls(text: string): string {
-  return text.replace(
-    /[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]/gu,
-    (character) => `\\u${(character.codePointAt(0) ?? 0).toString(16).padStart(4, "0")}`,
-  );
+  return text.replace(/[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]/gu, escaped);
+}
+
+function escaped(character: string): string {
+  return `\\u${(character.codePointAt(0) ?? 0).toString(16).padStart(4, "0")}`;
 }
 
 /** Orders findings by their place in the file, then by code and message. */

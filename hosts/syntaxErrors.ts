@@ -42,7 +42,7 @@ export function explainErrors(text: string, errors: readonly YAMLParseError[]): 
     // One long line can have hundreds of thousands of errors.
     if (seen.has(at) || (reports.size > 0 && !OF_ONE_LINE.has(error.code))) continue;
     seen.add(at);
-    const cause = reports.size === 0 ? invisibleCause(lines, at) : undefined;
+    const cause = reports.size === 0 ? invisibleCause(lines, at) : invisibleIn(lines[at] ?? "");
     const certain = cause ?? lineMistake(lines[at] ?? "");
     if (reports.size > 0 && !certain) continue;
     const advice = certain ?? contextMistake(lines, at, error) ?? UNKNOWN_SLIP;
@@ -109,8 +109,6 @@ function wholeFileSlip(lines: readonly string[]): Advice | undefined {
 /** Finds mistakes that are visible in a single line. */
 function lineMistake(line: string): Advice | undefined {
   const plain = line.replace(/(["']).*?\1/g, "");
-  const invisible = invisibleIn(line);
-  if (invisible) return invisible;
   if (/^\s*(\/\/|\/\*|-- )|[\s}\],]\/\/ /.test(plain))
     return { message: "this is not a YAML comment", hint: "begin a comment with #" };
   if (/:\s+\{\{/.test(plain))

@@ -70,10 +70,12 @@ export function readUnvalidated(root: unknown, hasIdentities = false): Read {
     const near = Object.keys(root).find((key) => key.toLowerCase() === "hosts" || key === "host");
     if (Array.isArray(hosts) && hosts.length > 0) return hostsAsList(hosts);
     const what = !("hosts" in root) ? "there is no `hosts`" : "`hosts` lists no host";
+    // YAML reads a no-break space as text, so hosts that are indented with it are keys of the top level.
+    const pasted = Object.keys(root).find((key) => /^(?! )\p{Zs}/u.test(key));
     const hint =
       near !== undefined && near !== "hosts"
         ? `Did you mean "hosts" instead of ${quote(near)}?`
-        : undefined;
+        : pasted && `the key ${quote(pasted)} is indented with special spaces; use ordinary ones`;
     return fail("no-hosts", "hosts" in root ? ["hosts"] : [], what, hint);
   }
   const reports: Report[] = unknownKeyReports(root, [], FLEET_KEYS, findNearIn(FLEET_KEYS));

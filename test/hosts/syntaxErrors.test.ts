@@ -236,4 +236,19 @@ describe("an invisible character", () => {
       { line: 7, message: "there is no colon after the key" },
     ]);
   });
+
+  it.each(["\u00ad", "\u200d", "\u00a0"])("is not blamed for a mistake on its own line", (one) => {
+    expect(findingsOf([...LINES.slice(0, 5), `    note: data${one}centre 2: top`])).toMatchObject([
+      { line: 6, message: "the value has a colon and a space in it" },
+    ]);
+  });
+
+  it.each([1, 2])("is shown where it indents %i whole entries", (count) => {
+    const entries = ["h1", "h2"].slice(0, count).flatMap((name) => [`_${name}:`, "__role: worker"]);
+    const [first] = findingsOf([
+      "hosts:",
+      ...entries.map((line) => line.replaceAll("_", "\u00a0")),
+    ]);
+    expect(`${first?.message} ${first?.hint}`).toMatch(/the key "(\\u00a0)+\w+"/);
+  });
 });
