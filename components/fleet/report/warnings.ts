@@ -117,7 +117,6 @@ function firewallNotes({ prepare, activate }: HostSpecs, facts: Facts): Note[] {
     return firewall.managers.map((name) => ({
       text: `${name} is active too: it must let in the same addresses as p2p:firewall, because our rules only block`,
       short: `${name} is active too, and must admit the fleet`,
-      isBackground: true,
     }));
   if (isLoopback(listenOf(activate))) return [NO_FIREWALL];
   const why = whyUnguarded(prepare, activate, facts);

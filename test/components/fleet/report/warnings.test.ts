@@ -72,6 +72,12 @@ describe("notes about a host's firewall", () => {
     ]);
   });
 
+  it("keep asking for another firewall's rules, which every new host needs too", () => {
+    const [note] = notesOf(specs("127.0.0.1", FIREWALL), told({ managers: ["ufw"] }));
+    expect(note).toMatchObject({ short: "ufw is active too, and must admit the fleet" });
+    expect(note).not.toHaveProperty("isBackground");
+  });
+
   it("explain what it means that a container cannot have a firewall", () => {
     expect(textsOf(notesOf(specs("127.0.0.1", FIREWALL), told({ able: false })))).toEqual([
       expect.stringMatching(
