@@ -128,7 +128,7 @@ async function showPlan(
 }
 
 function planText(
-  { target, hasRepair, limit }: Deployment,
+  { target, hasRepair, limit, stackFlag }: Deployment,
   recap: RunRecap,
   replaced: readonly Replaced[],
 ): string {
@@ -137,7 +137,7 @@ function planText(
     ...(recap.plan ? planLines(recap.plan, width, wantsDetails()) : []),
     ...historyLines(target, replaced, width),
     ...outlookLines(recap, width),
-    ...noticeLines(recap, width),
+    ...noticeLines(recap, width, `npx fleet outputs${stackFlag}`),
     ...(hasRepair && limit
       ? ["With a limit, a new pin suspends fleet repair and failover until a run on all hosts."]
       : []),

@@ -10,13 +10,9 @@ const SHORT_NOTICE = "models will not reach the leader: see docs/operate/transfe
 export const transfersFeature: Feature = ({ config }): Promise<FeatureRun> => {
   if (!carriesTransfers(config)) {
     const notice = config.state === "present" ? transfersNotice(config) : undefined;
-    // The recap of a takeover says when it is time for the forwarders.
-    const isBackground = config.takeover && config.inventoryCopy === "whole";
     return Promise.resolve({
       notices: () =>
-        notice === undefined
-          ? []
-          : [{ light: "green", reason: notice, short: SHORT_NOTICE, isBackground }],
+        notice === undefined ? [] : [{ light: "green", reason: notice, short: SHORT_NOTICE }],
     });
   }
   const program = sshProgram();

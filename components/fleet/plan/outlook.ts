@@ -76,8 +76,11 @@ export function outlookLines(recap: Recap, width: number): string[] {
   ];
 }
 
-/** Returns the remarks about the whole fleet. */
-export function noticeLines(recap: RunRecap, width: number): string[] {
-  const { notices = [] } = foldStanding(recap);
+/**
+ * Returns the remarks about the whole fleet.
+ * @param outputs the command that prints this stack's outputs
+ */
+export function noticeLines(recap: RunRecap, width: number, outputs?: string): string[] {
+  const { notices = [] } = foldStanding(recap, outputs);
   return notices.flatMap((notice) => wrap(`Note: ${notice}`, width, "", "  "));
 }

@@ -26,17 +26,24 @@ export function findStanding(
   ].filter((text) => background.has(text));
 }
 
-/** Replaces the standing notes with one notice that says where to read them. */
-export function foldStanding(recap: RunRecap): RunRecap {
+/**
+ * Replaces the standing notes with one notice that says where to read them.
+ * @param outputs the command that prints this stack's outputs; null in a lab, which has none
+ */
+export function foldStanding(
+  recap: RunRecap,
+  outputs: string | null = "npx fleet outputs",
+): RunRecap {
   const { standing = [], notes, notices = [] } = recap;
   if (standing.length === 0) return recap;
   const count = standing.length === 1 ? "1 note is" : `${standing.length} notes are`;
+  const where = outputs === null ? "run with P2P_DETAILS=1" : `${outputs} --format report`;
   return {
     ...recap,
     notes: notes.filter(({ note }) => !standing.includes(note)),
     notices: [
       ...notices.filter((text) => !standing.includes(text)),
-      `${count} unchanged since the last up: npx fleet outputs --format report`,
+      `${count} unchanged since the last up: ${where}`,
     ],
   };
 }

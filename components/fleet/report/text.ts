@@ -33,7 +33,8 @@ export function renderText(
   retryWith?: RetryWith,
   details = false,
 ): string {
-  const recap = foldRecap(details ? whole : brief(foldStanding(whole)), SHOWN_GROUPS);
+  const shown = details ? whole : brief(foldStanding(whole, retryWith?.outputs));
+  const recap = foldRecap(shown, SHOWN_GROUPS);
   const reasons = recap.reasons.length > 0 ? ` (${recap.reasons.join("; ")})` : "";
   const advice = adviceOf(recap, retryWith);
   const indent = 2 + Math.max(0, ...recap.groups.map(({ kind }) => kind.length));

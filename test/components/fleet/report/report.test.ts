@@ -119,6 +119,16 @@ P2P_LIMIT=c pulumi up
 });
 
 describe("the recap on a terminal", () => {
+  it.each([
+    ["npx fleet outputs --stack staging", "npx fleet outputs --stack staging --format report"],
+    [null, "run with P2P_DETAILS=1"],
+  ])("says where to read this stack's standing notes: %s", (outputs, where) => {
+    const recap = { ...makeRecap(input), notices: ["a diagnosis"], standing: ["a diagnosis"] };
+    const text = renderText(recap, 120, { up: "npx fleet up", outputs });
+    expect(text).toContain(`1 note is unchanged since the last up: ${where}\n`);
+    expect(text).not.toContain("a diagnosis");
+  });
+
   it("has the same content as text", () => {
     expect(renderText(makeRecap(input), 80)).toBe(`Fleet: red (1 of 1 voters unreachable)
 Voters: 1 of 2 can vote, but the quorum needs 2
