@@ -1,0 +1,111 @@
+/** The commands of docs/start/recipe.md, with the installed package and the real CLI. */
+
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { fillMonitoringCache } from "../../lab/fleet/monitoringCache";
+import { MIRROR } from "../../lab/fleet/network";
+import { silent } from "../../lab/fleet/progress";
+import { TAILNET_URL } from "../../lab/fleet/tailnet";
+import { until } from "../../lab/fleet/until";
+import { onLab } from "../onLab";
+import { installPackage } from "../package/installed";
+import { type Summary } from "./meshLab";
+import { giveTemplates } from "./monitoringLab";
+import { linesOf } from "./reader";
+import { Receiver } from "./receiver";
+import { TailnetLab } from "./tailnetLab";
+import { HUBS, Tutorial } from "./tutorial";
+
+const MINUTES = 60_000;
+jest.setTimeout(30 * MINUTES);
+
+onLab("the recipe", () => {
+  const installation = mkdtempSync(join(tmpdir(), "installed-"));
+  const tutorial = new Tutorial(HUBS, true);
+  const lines = linesOf("docs/start/recipe.md", "# ");
+  let receiver: Receiver;
+  let printed: string;
+
+  beforeAll(async () => {
+    installPackage(installation);
+    await tutorial.start(installation);
+    const { fleet, reader } = tutorial;
+    const cache = await fillMonitoringCache(silent);
+    await giveTemplates(fleet, join(cache, "share"), HUBS);
+    symlinkSync(join(cache, "prometheus"), join(fleet.lab.directory.mirror(), "prometheus"));
+    receiver = await Receiver.start(fleet.lab);
+
+    const { apiUrl = "", apiToken = "", accountId = "", zone = "" } = fleet.lab.cloudflare() ?? {};
+    mkdirSync(join(reader.home, "bucket"));
+    Object.assign(reader.replacements, {
+      "s3://BUCKET": "file://$HOME/bucket",
+      ACCOUNT_ID: accountId,
+      "zone example.com": `zone ${zone}`,
+    });
+    Object.assign(reader.secrets, {
+      "cloudflare:apiToken": apiToken,
+      "tailscale:apiKey": fleet.lab.tailnet()?.apiKey,
+      "p2p:slackWebhook": receiver.url("/slack"),
+      "p2p:watchdogUrl": receiver.url("/watchdog"),
+    });
+    reader.environment["TAILSCALE_BASE_URL"] = TAILNET_URL;
+
+    const afterInit = lines.findIndex((line) => line.includes("fleet init")) + 1;
+    await reader.paste(...lines.slice(0, afterInit));
+    reader.configure(["p2p:mirror"], MIRROR);
+    reader.configure(["p2p:packageIndex"], new URL("/simple/", MIRROR).href);
+    reader.configure(["p2p:tailnet"], { loginServer: TAILNET_URL });
+    reader.configure(["cloudflare:baseUrl"], apiUrl);
+    printed = await reader.paste(...lines.slice(afterInit));
+  });
+  afterAll(async () => {
+    (receiver as Receiver | undefined)?.stop();
+    await tutorial.down();
+    rmSync(installation, { recursive: true });
+  });
+
+  it("gives a green fleet with one up, and leaves nothing for a second", async () => {
+    const { fleet, reader } = tutorial;
+    expect(lines.filter((line) => /\b(up|deploy)\b/.test(line))).toEqual(["npx fleet up"]);
+    expect(printed.match(/^Fleet: \w+/gm)?.at(-1)).toBe("Fleet: green");
+    expect(await fleet.leadership(HUBS)).toEqual({ leaders: ["hub-1"], granted: true });
+    await reader.paste("npx fleet preview --expect-no-changes");
+  });
+
+  it("connects the hosts over the tailnet, and through their tunnels", async () => {
+    const { fleet } = tutorial;
+    const devices = await new TailnetLab(fleet).devices();
+    for (const host of HUBS) expect(devices[host]?.tags).toContain("tag:p2p-voters");
+
+    const wanted = ["tailscale", "cloudflare"];
+    let paths: string[][] = [];
+    const allWork = async () => {
+      const answer = await fleet.on("hub-1", "curl -sf 127.0.0.1:8778/summary");
+      const { watched } = JSON.parse(answer) as Summary;
+      paths = ["hub-2", "hub-3"].map((peer) => {
+        const { active = "", up = [] } = watched[peer] ?? {};
+        return wanted.filter((path) => path === active || up.includes(path));
+      });
+      return paths.every((working) => working.length === wanted.length);
+    };
+    await until(allWork, 5 * MINUTES, 2_000);
+    expect(paths).toEqual([wanted, wanted]);
+  });
+
+  it("calls the dead man's switch, and sends an alert when a host's daemon stops", async () => {
+    expect(await until(() => receiver.told("/watchdog").length > 0, 10 * MINUTES)).toBe(true);
+    await tutorial.fleet.on("hub-3", "systemctl stop ringrift-p2p-node");
+    const message = await receiver.heard("/slack", /DaemonNotRunning/, 15 * 60);
+    expect(`${message?.title} ${message?.text}`).toContain("hub-3");
+  });
+
+  it("keeps every credential in the stack's file, encrypted", () => {
+    const { reader } = tutorial;
+    const settings = readFileSync(join(reader.project, "Pulumi.prod.yaml"), "utf8");
+    for (const [name, value] of Object.entries(reader.secrets)) {
+      expect(settings).toMatch(new RegExp(`${name}:\\s+secure: `));
+      expect(settings + printed).not.toContain(value);
+    }
+  });
+});
