@@ -168,6 +168,6 @@ function tellConsequences(stack: PinStack, after: string): void {
   const settings = settingsAfter(stack, after);
   tell(`${stack.file}: written`);
   const added = programsInUse(settings).filter((name) => !isInUse(stack.settings, name));
-  if (added.length > 0) tell(`the stack now uses ${added.join(", ")}; the next up installs it`);
+  if (added.length > 0) tell(`the stack now uses ${added.join(", ")}, which the next up installs`);
   for (const mistake of mistakesIn(settings)) tell(`still to do: ${mistake}`);
 }
