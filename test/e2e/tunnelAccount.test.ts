@@ -44,6 +44,11 @@ describeUnless(whyNoCloudflared())("tunnels in an account that is in use", () =>
     expect((await stack.names()).tunnels).toEqual(["g1-tunnel", "g2", "h1", "h2", "p2p"].map(name));
   });
 
+  it("know the service token's new expiry in the run that extends it", async () => {
+    stack.settings["accessDuration"] = "8760h";
+    expect(words(await stack.mustUp())).not.toContain("accessGeneration");
+  });
+
   it("are deleted with a host whose connector still runs", async () => {
     await connect(name("g1-tunnel"));
     delete stack.hosts["g1"];

@@ -9,7 +9,7 @@ import { ACCESS_TOKEN } from "../part";
 import { type AccessSettings } from "../../fleet/settings/features/tunnels";
 import { groupNames, validTokens } from "../access";
 import { type Groups, type TunnelState } from "../../fleet/state/tunnels";
-import { type AccessKind, type CloudflareApi } from "../api";
+import { type AccessKind, type CloudflareApi, type FoundServiceToken } from "../api";
 import { accessDrift, type AccessDrift } from "../drift";
 import { type Kind, type KnownObjects } from "../stateEntries";
 import { type FoundAccess } from "../survey";
@@ -56,13 +56,12 @@ export class AccessGuard {
     const token = (this.token = await this.access.serviceToken(settings.generation));
     if (!token || !api || !found) return;
     // The provider may not know the expiry, because the API guarantees it only in its list of tokens.
-    const expiryIn = (tokens: FoundAccess["service_tokens"]) =>
-      tokens.find(({ client_id }) => client_id === token.clientId)?.expires_at;
-    const expiresAt =
-      expiryIn(found.service_tokens) ||
-      token.expiresAt ||
-      expiryIn(await api.access(accountId, "service_tokens").catch(() => []));
-    this.token = { ...token, expiresAt: expiresAt ?? "" };
+    const isOurs = ({ client_id }: FoundServiceToken): boolean => client_id === token.clientId;
+    let listed = found.service_tokens.find(isOurs);
+    // The list was read before this run created the token, or changed its duration.
+    if (listed?.duration !== settings.duration)
+      listed = (await api.access(accountId, "service_tokens").catch(() => [])).find(isOurs);
+    this.token = { ...token, expiresAt: listed?.expires_at || token.expiresAt };
   }
 
   /** Returns when the wanted token expires (ISO 8601); undefined if that is not known yet. */
