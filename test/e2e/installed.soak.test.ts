@@ -1,19 +1,13 @@
 /** The tutorial after its first chapter, and docs/start/production.md, with the installed package. */
 
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type Check } from "../../cli/doctor/check";
-import { fillMonitoringCache } from "../../lab/fleet/monitoringCache";
-import { MIRROR } from "../../lab/fleet/network";
-import { silent } from "../../lab/fleet/progress";
-import { TAILNET_URL } from "../../lab/fleet/tailnet";
 import { until } from "../../lab/fleet/until";
 import { installPackage } from "../package/installed";
 import { type LabFleet } from "./labFleet";
-import { giveTemplates } from "./monitoringLab";
 import { linesOf, type Reader } from "./reader";
-import { Receiver } from "./receiver";
 import { chapter, HUBS, RENTED, Tutorial } from "./tutorial";
 import { onLab } from "../onLab";
 
@@ -42,12 +36,8 @@ onLab("the tutorial", () => {
   });
 
   it("adds the tailnet", async () => {
-    reader.configure(["p2p:mirror"], MIRROR);
-    reader.configure(["p2p:packageIndex"], new URL("/simple/", MIRROR).href);
+    tutorial.useTailnet();
     reader.configure(["p2p:rollout"], { soakSeconds: 2 });
-    reader.configure(["p2p:tailnet"], { loginServer: TAILNET_URL });
-    reader.environment["TAILSCALE_BASE_URL"] = TAILNET_URL;
-    reader.secrets["tailscale:apiKey"] = fleet.lab.tailnet()?.apiKey ?? "";
     await reader.paste(...chapter(2));
     expect(await reader.paste("grep -c 'tailscale_ip: 100' distributed_hosts.yaml")).toBe("3\n");
   });
@@ -74,13 +64,8 @@ onLab("the tutorial", () => {
   });
 
   it("adds monitors, which report to the dead man's switch", async () => {
-    const cache = await fillMonitoringCache(silent);
-    await giveTemplates(fleet, join(cache, "share"), HUBS);
-    symlinkSync(join(cache, "prometheus"), join(fleet.lab.directory.mirror(), "prometheus"));
-    const receiver = await Receiver.start(fleet.lab);
+    const receiver = await tutorial.useMonitors();
     try {
-      reader.secrets["p2p:slackWebhook"] = receiver.url("/slack");
-      reader.secrets["p2p:watchdogUrl"] = receiver.url("/watchdog");
       await reader.paste(...chapter(4));
       expect(await until(() => receiver.told("/watchdog").length > 0, 10 * MINUTES)).toBe(true);
     } finally {
@@ -121,20 +106,7 @@ onLab("the tutorial", () => {
         "failover",
       ]);
 
-      const {
-        apiUrl = "",
-        apiToken = "",
-        accountId = "",
-        zone = "",
-      } = fleet.lab.cloudflare() ?? {};
-      mkdirSync(join(reader.home, "bucket"));
-      Object.assign(reader.replacements, {
-        "s3://BUCKET": "file://$HOME/bucket",
-        ACCOUNT_ID: accountId,
-        "zone example.com": `zone ${zone}`,
-      });
-      reader.secrets["cloudflare:apiToken"] = apiToken;
-      reader.configure(["cloudflare:baseUrl"], apiUrl);
+      tutorial.useCloudflare();
       await reader.paste(...step(1));
       await expectNoChanges();
       await reader.paste(...step(2));

@@ -27,6 +27,7 @@ export class Reader {
   readonly replacements: Record<string, string> = {
     // For `--local`, Pulumi ignores HOME and would use the real user's stacks.
     "login --local": "login file://$HOME",
+    "s3://BUCKET": "file://$HOME/bucket",
   };
   /** Variables that the reader has exported. */
   readonly environment: Record<string, string> = {};
@@ -43,7 +44,7 @@ export class Reader {
     installation: string,
   ) {
     this.project = join(home, "my-fleet");
-    for (const name of ["my-fleet", ".ssh", "bin"])
+    for (const name of ["my-fleet", ".ssh", "bin", "bucket"])
       mkdirSync(join(home, name), { recursive: true });
     cpSync(lab.directory.operatorKey(), join(home, ".ssh", "id_ed25519"));
     symlinkSync(join(installation, "node_modules"), join(this.project, "node_modules"));

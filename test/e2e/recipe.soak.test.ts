@@ -1,19 +1,14 @@
 /** The commands of docs/start/recipe.md, with the installed package and the real CLI. */
 
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { fillMonitoringCache } from "../../lab/fleet/monitoringCache";
-import { MIRROR } from "../../lab/fleet/network";
-import { silent } from "../../lab/fleet/progress";
-import { TAILNET_URL } from "../../lab/fleet/tailnet";
 import { until } from "../../lab/fleet/until";
 import { onLab } from "../onLab";
 import { installPackage } from "../package/installed";
 import { type Summary } from "./meshLab";
-import { giveTemplates } from "./monitoringLab";
 import { linesOf } from "./reader";
-import { Receiver } from "./receiver";
+import { type Receiver } from "./receiver";
 import { TailnetLab } from "./tailnetLab";
 import { HUBS, Tutorial } from "./tutorial";
 
@@ -30,33 +25,13 @@ onLab("the recipe", () => {
   beforeAll(async () => {
     installPackage(installation);
     await tutorial.start(installation);
-    const { fleet, reader } = tutorial;
-    const cache = await fillMonitoringCache(silent);
-    await giveTemplates(fleet, join(cache, "share"), HUBS);
-    symlinkSync(join(cache, "prometheus"), join(fleet.lab.directory.mirror(), "prometheus"));
-    receiver = await Receiver.start(fleet.lab);
-
-    const { apiUrl = "", apiToken = "", accountId = "", zone = "" } = fleet.lab.cloudflare() ?? {};
-    mkdirSync(join(reader.home, "bucket"));
-    Object.assign(reader.replacements, {
-      "s3://BUCKET": "file://$HOME/bucket",
-      ACCOUNT_ID: accountId,
-      "zone example.com": `zone ${zone}`,
-    });
-    Object.assign(reader.secrets, {
-      "cloudflare:apiToken": apiToken,
-      "tailscale:apiKey": fleet.lab.tailnet()?.apiKey,
-      "p2p:slackWebhook": receiver.url("/slack"),
-      "p2p:watchdogUrl": receiver.url("/watchdog"),
-    });
-    reader.environment["TAILSCALE_BASE_URL"] = TAILNET_URL;
+    const { reader } = tutorial;
+    receiver = await tutorial.useMonitors();
 
     const afterInit = lines.findIndex((line) => line.includes("fleet init")) + 1;
     await reader.paste(...lines.slice(0, afterInit));
-    reader.configure(["p2p:mirror"], MIRROR);
-    reader.configure(["p2p:packageIndex"], new URL("/simple/", MIRROR).href);
-    reader.configure(["p2p:tailnet"], { loginServer: TAILNET_URL });
-    reader.configure(["cloudflare:baseUrl"], apiUrl);
+    tutorial.useTailnet();
+    tutorial.useCloudflare();
     printed = await reader.paste(...lines.slice(afterInit));
   });
   afterAll(async () => {

@@ -6,9 +6,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stringify } from "yaml";
 import { projectRoot } from "../../components/projectRoot";
+import { fillMonitoringCache } from "../../lab/fleet/monitoringCache";
 import { MIRROR } from "../../lab/fleet/network";
+import { silent } from "../../lab/fleet/progress";
+import { TAILNET_URL } from "../../lab/fleet/tailnet";
 import { LabFleet } from "./labFleet";
+import { giveTemplates } from "./monitoringLab";
 import { linesOf, Reader } from "./reader";
+import { Receiver } from "./receiver";
 
 export const HUBS = ["hub-1", "hub-2", "hub-3"];
 export const RENTED = "vast-4711003";
@@ -75,6 +80,38 @@ export class Tutorial {
     );
     reader.replacements["https://HOST/RingRift.git"] = `${MIRROR.replace(/\/$/, "")}/RingRift.git`;
     for (const name of hosts) await fleet.on(name, "rm -rf ~/ringrift");
+  }
+
+  /** Points the reader's project at the lab's mirror and tailnet. */
+  useTailnet(): void {
+    const { fleet, reader } = this;
+    reader.configure(["p2p:mirror"], MIRROR);
+    reader.configure(["p2p:packageIndex"], new URL("/simple/", MIRROR).href);
+    reader.configure(["p2p:tailnet"], { loginServer: TAILNET_URL });
+    reader.environment["TAILSCALE_BASE_URL"] = TAILNET_URL;
+    reader.secrets["tailscale:apiKey"] = fleet.lab.tailnet()?.apiKey ?? "";
+  }
+
+  /** Points the reader's project at the lab's Cloudflare account. */
+  useCloudflare(): void {
+    const { fleet, reader } = this;
+    const { apiUrl = "", apiToken = "", accountId = "", zone = "" } = fleet.lab.cloudflare() ?? {};
+    reader.replacements["ACCOUNT_ID"] = accountId;
+    reader.replacements["zone example.com"] = `zone ${zone}`;
+    reader.secrets["cloudflare:apiToken"] = apiToken;
+    reader.configure(["cloudflare:baseUrl"], apiUrl);
+  }
+
+  /** Serves the monitors' programs, and gives the reader the URLs of a receiver, which the caller has to stop. */
+  async useMonitors(): Promise<Receiver> {
+    const { fleet, reader } = this;
+    const cache = await fillMonitoringCache(silent);
+    await giveTemplates(fleet, join(cache, "share"), HUBS);
+    symlinkSync(join(cache, "prometheus"), join(fleet.lab.directory.mirror(), "prometheus"));
+    const receiver = await Receiver.start(fleet.lab);
+    reader.secrets["p2p:slackWebhook"] = receiver.url("/slack");
+    reader.secrets["p2p:watchdogUrl"] = receiver.url("/watchdog");
+    return receiver;
   }
 
   async down(): Promise<void> {
