@@ -72,7 +72,7 @@ export async function reviewChanges(
   const policies = { before, after: policyOf(wantedDecision), isHeld };
   const guarded = guardChange(tasks, policies, topology, start);
   const { policyHold } = guarded;
-  const why = policyHold?.why ?? (wantedDecision?.kind === "held" ? wantedDecision.why : undefined);
+  const why = policyHold?.why ?? (isHeld ? wantedDecision.why : undefined);
   const stayingPeers = [
     ...[...team.hosts.values()].map(({ peer }) => peer),
     ...sshConnections(tasks, topology).map(({ from }) => from),
