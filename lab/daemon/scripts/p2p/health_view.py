@@ -4,11 +4,9 @@ import os
 import time
 from typing import Any
 
-import psutil
-
 from scripts.p2p import knobs
 from scripts.p2p.members import Members
-from scripts.p2p.resources import is_healthy
+from scripts.p2p.resources import cpu_percent, is_healthy
 from scripts.p2p.settings import Settings
 
 
@@ -18,7 +16,7 @@ def health(members: Members) -> dict[str, Any]:
     `healthy` follows disk and memory. A knob stands for the real daemon's limit of load.
     """
     is_leader = members.is_leader()
-    cpu = psutil.cpu_percent(interval=None)
+    cpu = cpu_percent()
     members.resources.refresh()
     return {
         "healthy": knobs.is_on("HEALTHY") and is_healthy(members.own),

@@ -16,6 +16,7 @@ KNOBS: dict[str, tuple[str, str]] = {
     "EXIT_137_AFTER_SECONDS": ("", "leave with exit code 137 after this uptime"),
     "HEALTHY": ("true", "false: /health says healthy:false, still with HTTP 200"),
     "MEMORY_GB": ("64", "installed memory that it reports"),
+    "CPU_PERCENT": ("0", "load that it reports; from 30, a node without a GPU asks for no work"),
     "TRUE_QUORUM": ("0", "1: voter_quorum_ok is a true majority, not the real formula"),
     "GOSSIP": ("on", "off: send no POST /gossip (the route stays)"),
     "TAILNET_SECONDS": ("45", "age at which a LAN advertise address is replaced"),

@@ -30,6 +30,16 @@ def is_healthy(node: NodeInfo) -> bool:
     return bool(node.disk_percent < disk and node.memory_percent < memory)
 
 
+def cpu_percent() -> float:
+    """Returns the load of a knob, because lab hosts share the machine's cores."""
+    return float(knobs.text("CPU_PERCENT"))
+
+
+def is_busy(node: NodeInfo) -> bool:
+    """Returns whether this node is under too much load to ask for work."""
+    return bool(node.gpu_percent >= 90 if node.has_gpu else cpu_percent() >= 30)
+
+
 def gets_selfplay(node: NodeInfo) -> bool:
     """Returns whether this process, as the leader, would schedule selfplay there."""
     is_small = 0 < node.memory_gb < environment.number("RINGRIFT_P2P_MIN_MEMORY_GB", 64)

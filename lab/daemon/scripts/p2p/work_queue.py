@@ -18,6 +18,8 @@ from scripts.p2p.transfers import fetch_model
 from scripts.p2p.work_items import WORK_TYPES, WorkItem, WorkItems
 
 LOG = logging.getLogger("p2p")
+# The real daemon opened its fallback queue this long after it began to listen.
+FALLBACK_SECONDS = 33
 NEED_GPU = ("selfplay", "training", "gpu_cmaes")
 PENDING_SHOWN = 10
 
@@ -68,6 +70,14 @@ class WorkQueue:
         body = {"error": "not the leader", "code": "NOT_LEADER", "details": details, **details}
         return web.json_response(body, status=403)
 
+    def _claim_at_follower(self) -> web.Response:
+        """Refuses a claim, or serves it from a fallback queue if no other node leads."""
+        has_leader = self._members.leader_id() not in (None, self._members.own.node_id)
+        if has_leader or self._members.uptime() < FALLBACK_SECONDS:
+            return self._not_leader()
+        work = asdict(WorkItem("selfplay", {}))
+        return web.json_response({"status": "claimed", "source": "autonomous_queue", "work": work})
+
     def _is_known(self, node_id: str) -> bool:
         if self._known is None:
             # Read once, at the first claim. Later changes of the file need a restart.
@@ -88,7 +98,7 @@ class WorkQueue:
         if not node_id:
             raise ValueError("node_id required")
         if not self._members.is_leader():
-            return self._not_leader()
+            return self._claim_at_follower()
         if not self._is_known(node_id):
             LOG.warning("[work_claim] Rejected claim from unknown node: %s", node_id)
             reason = f"node {node_id} not in cluster config"

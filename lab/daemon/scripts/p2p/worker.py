@@ -11,10 +11,13 @@ from scripts.p2p.address import Address
 from scripts.p2p.client import Client
 from scripts.p2p.jobs import JobError, Jobs
 from scripts.p2p.members import Members
+from scripts.p2p.resources import is_busy
 from scripts.p2p.settings import Settings
 
 LOG = logging.getLogger("p2p")
 CAPABILITIES = ("selfplay", "training", "tournament", "gauntlet")
+# The real daemon makes its first claim after 30 s.
+WARM_UP_INTERVALS = 3
 
 
 def allowed_work_types(settings: Settings) -> list[str]:
@@ -56,6 +59,9 @@ async def run_worker(settings: Settings, members: Members, client: Client, jobs:
         leader = _leader_address(members)
         kinds = ",".join(allowed_work_types(settings))
         if leader is None or not kinds:
+            continue
+        is_starting = members.uptime() < WARM_UP_INTERVALS * knobs.seconds("CLAIM_SECONDS")
+        if is_starting or is_busy(members.own):
             continue
         claim = f"/work/claim?node_id={settings.node_id}&capabilities={kinds}"
         work = ((await client.get(leader, claim)).body or {}).get("work")
