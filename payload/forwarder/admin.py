@@ -135,6 +135,7 @@ def summary(fleet):
         "daemon": fleet.daemon,
         "absence": fleet.absence.report(),
         "results": fleet.results.report(),
+        "activity": fleet.activity.report(),
         "drained": fleet.drain.is_on(),
         "connections": {
             name: {"open": len(connections.accepted), "evicted": connections.evicted, "refused": connections.refused}

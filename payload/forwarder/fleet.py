@@ -15,6 +15,7 @@ from forwarder.http.connection_limit import ConnectionLimit, room
 from forwarder.http.dial import Dialler, Failed, from_address
 from forwarder.http.http1 import read_response, write_head
 from forwarder.http.wire import Gone, Wire
+from forwarder.jobs.activity import Activity
 from forwarder.jobs.drain import Drain
 from forwarder.jobs.results import Results
 from forwarder.leader.absence import Absence
@@ -51,6 +52,7 @@ class Fleet:
         self.daemon_token = DaemonToken()
         self.dialler = Dialler()
         self.drain = Drain(os.path.join(os.path.dirname(nodes or ""), "drain"))
+        self.activity = Activity()
         self.events = Events(state and os.path.join(state, "events.jsonl"), self.say)
         self.clock = Clock(state and os.path.join(state, "clock"))
         self.watch = Watch(self.events)

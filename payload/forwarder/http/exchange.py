@@ -6,6 +6,7 @@ from forwarder.http.wire import Gone
 
 # A body up to this size can be sent again on another path.
 KEPT = 64 << 10
+ANSWER_START = 256
 SAFE = (b"GET", b"HEAD", b"OPTIONS")
 # What nodes tell about themselves: hearing it twice is hearing it once.
 TELLING = (b"/heartbeat", b"/gossip", b"/gossip/anti-entropy")
@@ -30,6 +31,9 @@ class Exchange:
         # Key of the path on which it is, and of the one that it was taken from.
         self.path = self.left = None
         self.answered = False
+        # The status of the answer that was passed on, and the beginning of its body if somebody has asked for that.
+        self.status: "int | None" = None
+        self.answer_start: "bytearray | None" = None
         # What was wrong with the request's body, if anything was.
         self.broken = None
 
@@ -123,13 +127,13 @@ class Exchange:
         return keeps
 
     async def _send_back(self, response, body, extra):
-        self.answered = True
+        self.answered, self.status = True, response.status
         self.upstream.patience = self.stall
         outgoing = reframe(self.request, response, body)
         self.client.send(write_head(outgoing.first, [*outgoing.lines, *extra]))
         if body.done:
             return
-        sending = self.upstream.pump(body, self.client, recode=outgoing.recode)
+        sending = self.upstream.pump(body, self.client, tee=None if self.answer_start is None else self._keep_start, recode=outgoing.recode)
         if not body.done:
             self.client.reset_on_close(True)
         await sending
@@ -139,6 +143,9 @@ class Exchange:
     def refuse(self, status, message, lines=()):
         """An answer of our own, after which the connection ends."""
         error(self.client, status, message, lines, is_bare=self.request.method == b"HEAD")
+
+    def _keep_start(self, part: bytes) -> None:
+        self.answer_start += part[:ANSWER_START - len(self.answer_start)]
 
     def _keep(self, part):
         if self.kept is None:

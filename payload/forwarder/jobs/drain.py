@@ -47,27 +47,26 @@ class Drain:
 
     def refuses_start(self, request: Request) -> bool:
         """Tells whether a request from another node would start a job during a drain."""
-        return request.method == b"POST" and _route(request) in JOB_STARTS and self.is_on()
+        return request.method == b"POST" and route_of(request) in JOB_STARTS and self.is_on()
 
     def refuses_claim(self, request: Request, peers: Container[str]) -> bool:
         """
         Tells whether a request to another node would claim a job during a drain. A relay still
         passes on the claims of its peers.
         """
-        route = _route(request)
+        route = route_of(request)
         if not route.startswith(b"/work/claim") and route != b"/work/peer_claim":
             return False
-        query = parse_qs(request.target.partition(b"?")[2].decode("ascii"))
-        return query.get("node_id", [""])[0] not in peers and self.is_on()
+        return not is_for_peer(request, peers) and self.is_on()
 
     def filters_answer(self, request: Request) -> bool:
         """Tells whether job starts have to be removed from the answer to an outgoing request."""
-        return _route(request) == b"/relay/heartbeat" and self.is_on()
+        return route_of(request) == b"/relay/heartbeat" and self.is_on()
 
 
 def answer_no_work(exchange: Exchange, is_drained: bool = True) -> None:
     """Answers a claim like an empty queue, so the daemon logs nothing and blames no peer."""
-    is_peer_claim = _route(exchange.request) == b"/work/peer_claim"
+    is_peer_claim = route_of(exchange.request) == b"/work/peer_claim"
     status = "no_work" if is_peer_claim else "no_work_available"
     body = json.dumps({"status": status, "work": None, "drained": is_drained, "by": "forwarder"})
     send_whole(exchange, b"HTTP/1.1 200 OK", [JSON], body.encode())
@@ -139,7 +138,13 @@ def send_whole(exchange: Exchange, first: bytes, lines: list[bytes], body: bytes
     exchange.client.send(head if exchange.request.method == b"HEAD" else head + body)
 
 
-def _route(request: Request) -> bytes:
+def is_for_peer(claim: Request, peers: Container[str]) -> bool:
+    """Tells whether this node only passes a claim on, as a relay does."""
+    query = parse_qs(claim.target.partition(b"?")[2].decode("ascii"))
+    return query.get("node_id", [""])[0] in peers
+
+
+def route_of(request: Request) -> bytes:
     target: bytes = request.target
     return target.partition(b"?")[0]
 

@@ -155,7 +155,12 @@ class Inbound(RequestServer):
                 # Not 200 with `success: false`: some of the daemon's callers read only the status, and would think that the job runs.
                 exchange.refuse(503, "%s is drained" % settings.node, [answer_line(who.key, fleet.name, who.nonce, 503, None, now)])
                 return False
-            return await self._pass(exchange, who, self._pool(source))
+            fleet.activity.receiving(exchange)
+            keeps = await self._pass(exchange, who, self._pool(source))
+            # A leader in good order refuses the claims of a node that is not in the inventory.
+            if who.sender in settings.peers:
+                fleet.activity.answered(exchange)
+            return keeps
         finally:
             exchange.part("given up")
             self.under_way[who.sender] -= 1

@@ -1,0 +1,133 @@
+"""
+Counts the requests which show that this node's daemon works: the claims and heartbeats that it
+sends, and its answers to claims and job starts. A rollout judges a release by them.
+"""
+
+from __future__ import annotations
+
+import time
+from collections import deque
+from typing import Container, TypedDict
+
+from forwarder.http.exchange import Exchange
+from forwarder.jobs.drain import JOB_STARTS, is_for_peer, route_of
+
+# The daemon's other claims come from separate loops, which would hide that this one has died.
+CLAIMS = (b"/work/claim", b"/work/claim_batch")
+HEARTBEATS = (b"/heartbeat", b"/relay/heartbeat")
+# Requests within this time count as one round, such as a heartbeat to each peer.
+ROUND_SECONDS = 2
+KEPT_ROUNDS = 16
+NO_CAPACITY = 429
+# With these, a daemon in good order declines a job start.
+BUSY = (409, NO_CAPACITY, 503)
+# A daemon that does not lead hands out selfplay from a fallback queue of its own, also with a 200.
+FALLBACK = b'"autonomous_queue"'
+
+
+class AnswersReport(TypedDict):
+    served: int
+    failedInARow: int
+    lastStatus: int | None
+    lastAgeSeconds: float | None
+    servedAgeSeconds: float | None
+    failingSeconds: float | None
+
+
+def _age(moment: float | None) -> float | None:
+    return None if moment is None else round(time.monotonic() - moment, 1)
+
+
+class Answers:
+    """Counts the daemon's answers to one kind of request."""
+
+    def __init__(self) -> None:
+        self._served = self._failed_in_a_row = 0
+        self._last_status: int | None = None
+        self._last_at: float | None = None
+        self._served_at: float | None = None
+        self._failing_since: float | None = None
+
+    def add(self, status: int | None, is_fallback: bool = False) -> None:
+        """Records an answer. `status` is None if the daemon gave none."""
+        self._last_status, self._last_at = status, time.monotonic()
+        if status is not None and status // 100 == 2 and not is_fallback:
+            self._served, self._served_at = self._served + 1, self._last_at
+        elif status != NO_CAPACITY:
+            self._failed_in_a_row += 1
+            self._failing_since = self._failing_since or self._last_at
+            return
+        self._failed_in_a_row, self._failing_since = 0, None
+
+    def report(self) -> AnswersReport:
+        return {
+            "served": self._served,
+            "failedInARow": self._failed_in_a_row,
+            "lastStatus": self._last_status,
+            "lastAgeSeconds": _age(self._last_at),
+            "servedAgeSeconds": _age(self._served_at),
+            "failingSeconds": _age(self._failing_since),
+        }
+
+
+class Activity:
+    """Keeps the counts in memory, so they begin anew when the forwarder restarts."""
+
+    def __init__(self) -> None:
+        self._claims_sent: deque[float] = deque(maxlen=KEPT_ROUNDS)
+        self._heartbeats_sent: deque[float] = deque(maxlen=KEPT_ROUNDS)
+        self._claim_answers, self._start_answers = Answers(), Answers()
+        self._last_claim: Exchange | None = None
+
+    def sending(self, exchange: Exchange, peers: Container[str]) -> None:
+        """Counts an outgoing request, whether or not it will arrive."""
+        route = route_of(exchange.request)
+        if route in HEARTBEATS:
+            _add_round(self._heartbeats_sent)
+        elif route in CLAIMS and not is_for_peer(exchange.request, peers):
+            _add_round(self._claims_sent)
+            self._last_claim, exchange.answer_start = exchange, bytearray()
+
+    def receiving(self, exchange: Exchange) -> None:
+        """Prepares a peer's request for `answered`."""
+        if route_of(exchange.request) in CLAIMS:
+            exchange.answer_start = bytearray()
+
+    def answered(self, exchange: Exchange) -> None:
+        """Counts how the daemon has answered a peer. No answer of a forwarder counts as served."""
+        route = route_of(exchange.request)
+        if route in CLAIMS:
+            self._claim_answers.add(exchange.status, _is_fallback(exchange))
+        elif route in JOB_STARTS and exchange.status not in (None, *BUSY):
+            self._start_answers.add(exchange.status)
+
+    def report(self) -> dict[str, object]:
+        """Returns the counts. The lists have the ages of the last rounds, the oldest first."""
+        return {
+            "claimsSent": [_age(one) for one in self._claims_sent],
+            "heartbeatsSent": [_age(one) for one in self._heartbeats_sent],
+            "lastClaim": self._last_claim and _fate_of(self._last_claim),
+            "claims": self._claim_answers.report(),
+            "jobStarts": self._start_answers.report(),
+        }
+
+
+def _is_fallback(claim: Exchange) -> bool:
+    # The job itself may name any source.
+    return FALLBACK in (claim.answer_start or b"").partition(b'"work"')[0]
+
+
+def _fate_of(claim: Exchange) -> str:
+    """Tells above all whether a claim has got a job, during which a good daemon falls silent."""
+    if claim.status is None:
+        return "unanswered"
+    if claim.status not in (200, NO_CAPACITY) or _is_fallback(claim):
+        return "refused"
+    is_empty = claim.status == NO_CAPACITY or b'"no_work' in (claim.answer_start or b"")
+    return "no-job" if is_empty else "job"
+
+
+def _add_round(rounds: deque[float]) -> None:
+    now = time.monotonic()
+    if not rounds or now - rounds[-1] >= ROUND_SECONDS:
+        rounds.append(now)
