@@ -7,6 +7,7 @@ import io
 import json
 import os
 import subprocess
+import time
 from typing import Any, Iterable
 
 import launchd
@@ -19,8 +20,9 @@ import shell_texts
 from node_folder import InstallError, NodeFolder, refuse
 
 from agent import journal, main, state, written_by
-from agent.facts import installation
+from agent.facts import installation, stale_keys
 from agent.paths import AGENT_LOG, BASE
+from agent.release import health
 
 # The path forwarder tells its peers the digest in this file.
 INSTALLED_FOLDER = BASE + "/paths/folder"
@@ -130,6 +132,11 @@ def install(folder: NodeFolder, end_jobs: bool, only_checks: bool) -> None:
     options = {"endJobs": end_jobs, "operator": os.environ.get("SUDO_USER", "root")}
     if unknown := new_hosts.unknown_to_leader(folder):
         print_notes([f"the leader has to restart, to give work to {', '.join(unknown)}"])
+        options["restart"] = True
+    where = folder.activate["health"]
+    uptime = health.health_fact(where["address"], where["port"])["uptimeSeconds"]
+    if stale := stale_keys.since(time.time() - (uptime or 0)):
+        print_notes([f"the daemon has to restart, to read {', '.join(stale)}"])
         options["restart"] = True
     report(run_agent(folder, "activate", {**folder.activate, **options}))
     new_hosts.forget()

@@ -4,7 +4,7 @@ probe, so modules of the standard library that only changes need are imported wh
 """
 import os, sys, time
 from agent import state, written_by
-from agent.facts import checks, code_faults, cpu_quota, forwarder_status, gpu, hangs, installation, installed, listed_nodes, storage, unmanaged, work, workload
+from agent.facts import checks, code_faults, cpu_quota, forwarder_status, gpu, hangs, installation, installed, listed_nodes, stale_keys, storage, unmanaged, work, workload
 from agent.journal import now
 from agent.macos import IS_MAC
 from agent.network import firewall, ports, proxy_services, tailnet, transfers
@@ -195,6 +195,10 @@ def collect(request, modules, packed):
     started = (facts["service"] or {}).get("startedAt")
     if started and (facts["health"] or {}).get("role") == "leader":
         guarded(facts, "refusedWork", lambda: work.refused(request["aiServicePath"], started))
+    guarded(facts, "staleKeys", lambda: stale_keys.fact(started, request.get("readAtStart")))
+    if started and request.get("newErrors"):
+        from agent.logs import new_errors
+        guarded(facts, "newErrors", lambda: new_errors.fact(service.manager, started))
     guarded(facts, "unmanaged", lambda: unmanaged.find((facts["status"] or {}).get("alive", [])))
     guarded(facts, "listedNodes", lambda: listed_nodes.fact(request, (facts["status"] or {}).get("alive", [])))
     guarded(facts, "tools", tools.facts)

@@ -9,8 +9,22 @@ FOLDER = BASE + "/paths"
 TROUBLES = (("encryptionProblem", "the direct path is closed"), ("tailnetProblem", "tailscaled does not say where nodes are"), ("tokenProblem", "the cluster token is not added to requests"), ("eventsProblem", "events cannot be written"))
 
 
+def is_installed() -> bool:
+    return os.path.exists(FOLDER + "/forwarder.py")
+
+
+def summary() -> dict:
+    """Returns the forwarder's whole report, or nothing if it does not answer."""
+    for port in admin_ports():
+        try:
+            return dict(_ask(port))
+        except (OSError, ValueError, TypeError):
+            continue
+    return {}
+
+
 def fact():
-    if not os.path.exists(FOLDER + "/forwarder.py"):
+    if not is_installed():
         return None
     why = "no settings that can be read"
     for port in admin_ports():
@@ -25,7 +39,7 @@ def fact():
                 "watched": watched, "cutOff": told["cutOff"], "waiting": waiting, "mistake": told["mistake"], "troubles": troubles,
                 "error": None, "lendsToken": told.get("lendsToken") is True, "relays": told.get("relays") or {},
                 **({"results": told["results"]} if (told.get("results") or {}).get("newest") else {}),
-                **{key: told[key] for key in ("absence", "filesByTunnel") if told.get(key)},
+                **{key: told[key] for key in ("absence", "activity", "filesByTunnel") if told.get(key)},
                 **_identity(told.get("identity")),
             }
         except (OSError, ValueError, KeyError, TypeError, AttributeError) as error:

@@ -68,6 +68,7 @@ def within_time_limit(spec: dict) -> dict:
     """Shortens the wait for training to what the command's time limit leaves of it."""
     stop = program_text.stop_seconds((release.load(release.current()) or {}).get("service", ""))
     left = COMMAND_SECONDS - 40 - stop - spec["health"]["deadlineSeconds"] - spec.get("soakSeconds", 0)
+    left -= sum(spec.get("checks", {}).get(key, 0) for key in ("extraSeconds", "commandSeconds"))
     return dict(spec, drainSeconds=max(0, min(spec.get("drainSeconds", 0), left)))
 
 

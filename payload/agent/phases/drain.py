@@ -12,8 +12,8 @@ import fcntl
 import json
 import os
 
+from agent.facts import forwarder_status
 from agent.journal import Failed, Run, now
-from agent.network import http_get
 from agent.paths import BASE
 from agent.system import files
 
@@ -62,14 +62,12 @@ def fact() -> dict[str, str | None] | None:
 
 
 def _forwarder_state() -> str:
-    if not os.path.exists(BASE + "/paths/forwarder.py"):
+    if not forwarder_status.is_installed():
         return "absent"
-    try:
-        port = int(json.loads(files.text_of(BASE + "/paths/settings.json"))["adminPort"])
-        summary = json.loads(http_get.get("127.0.0.1", port, "/summary", 3)[1].decode())
-        return "enforcing" if summary.get("drained") is True else "outdated"
-    except (OSError, ValueError, KeyError, TypeError, AttributeError):
+    summary = forwarder_status.summary()
+    if not summary:
         return "silent"
+    return "enforcing" if summary.get("drained") is True else "outdated"
 
 
 def perform(run: Run, request: dict[str, object]) -> None:

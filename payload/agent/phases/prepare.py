@@ -2,6 +2,7 @@
 import os
 from agent import state, written_by
 from agent.dry_start import programs
+from agent.facts import stale_keys
 from agent.journal import Failed, Run
 from agent.network import firewall, proxy, proxy_services, tailnet, transfers
 from agent.paths import BASE
@@ -136,7 +137,10 @@ def put_files(run, spec):
 
 def put_file(file: dict, node: str) -> "tuple | None":
     programs.check(file, node)
-    return contents.put(file)
+    result = contents.put(file)
+    if "readAtStart" in file:
+        stale_keys.record(file["readAtStart"])
+    return result
 
 
 def missing_service(path):

@@ -43,6 +43,8 @@ def add(switch: dict[str, Any], outcome: str, error: str | None = None) -> None:
         return
     entry.update(at=now(), operator=switch["operator"], run=switch["run"])
     entry.update(version=written_by.OWN["version"], error=error and error[:160])
+    if "began" in switch:
+        entry.update(began=switch["began"])
     if switch.get("leadershipOnly"):
         entry.update(leadershipOnly=True)
         # Moves of the leader must not push out the release that a rollback looks for.

@@ -2,8 +2,9 @@
 Switches the host from one version (versions.py) to another, and back if that fails. A switch is:
 `target`, `fallback` (equal to the target where there is no way back), `head` (the commit that the
 checkout leaves, if it moves), `restarts`, `services` (the team's that have to run afterwards),
-and for the records `id`, `action`, `operator`, `run`. Where the leadership changes, it also has
-`before` and `leadershipOnly`. A switch that `takesOver` replaces an `oldDaemon`.
+and for the records `id`, `action`, `operator`, `run`, and when the new daemon `began`. Where the
+leadership changes, it also has `before` and `leadershipOnly`. A switch that `takesOver` replaces an
+`oldDaemon`.
 """
 
 from __future__ import annotations
@@ -11,7 +12,7 @@ from __future__ import annotations
 import time
 
 from agent import state
-from agent.journal import Failed, Held, Run
+from agent.journal import Failed, Held, Run, now
 from agent.python import runtime_switch
 from agent.release import (
     health,
@@ -19,7 +20,6 @@ from agent.release import (
     leadership,
     release,
     running_jobs,
-    soak,
     switch_journal,
     versions,
 )
@@ -31,6 +31,8 @@ from agent.takeover import ownership, way_back
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any
+
+    from agent.canary.trial import Trial
 
 
 def repository_of(content: dict[str, Any]) -> git.Repository:
@@ -170,13 +172,31 @@ def try_daemon(run: Run, switch: dict[str, Any], spec: dict[str, Any], service: 
         return True
     if not run.step("service restart", restart, service):
         return False
+    switch["began"] = now()
     if not run.step("service health", wait_for_health, service, spec):
         return False
     running_jobs.restarted()
     return True
 
 
-def try_target(run: Run, switch: dict[str, Any], spec: dict[str, Any], service: Any) -> bool:
+def observe_old(switch: dict[str, Any], spec: Any, service: Any) -> Trial | None:
+    """Records how the daemon behaves before `up` replaces it. Returns the canary's trial."""
+    if switch["action"] != "up" or not switch["restarts"] or not state.load()["good"]:
+        return None
+    from agent.logs import new_errors
+
+    new_errors.remember(service.manager, (service.fact() or {}).get("startedAt"))
+    if not is_code_new(switch) or not (spec.get("soakSeconds") or spec.get("checks")):
+        return None
+    from agent.canary.trial import Trial
+
+    before = release.load(switch.get("before", switch["fallback"]["digest"]))
+    return Trial(before, release.load(switch["target"]["digest"]), spec, service)
+
+
+def try_target(
+    run: Run, switch: dict[str, Any], spec: dict[str, Any], service: Any, trial: Trial | None
+) -> bool:
     """
     Starts the target's daemon and services, and returns whether the switch may stay. A service that
     fails is always an error, but only one of `services` undoes the switch.
@@ -189,13 +209,12 @@ def try_target(run: Run, switch: dict[str, Any], spec: dict[str, Any], service: 
     began = time.time()
     healthy = team_control.start_all(run, digest)
     healthy -= team_control.wait_for_all(run, digest, healthy, began)
-    seconds = spec.get("soakSeconds", 0)
-    is_trial = seconds and switch["restarts"] and state.load()["good"] and is_code_new(switch)
-    if is_trial and needed <= healthy:
-        if not run.step("soak", soak.watch, service, spec, seconds):
+    if trial and needed <= healthy:
+        if not trial.passes(run):
             return False
         healthy -= team_control.wait_for_all(run, digest, healthy, began)
-        run.more["soaked"] = seconds
+        if spec.get("soakSeconds"):
+            run.more["soaked"] = spec["soakSeconds"]
     return needed <= healthy
 
 
@@ -314,10 +333,12 @@ def perform(run: Run, switch: dict[str, Any], spec: dict[str, Any], service: Any
     # host.
     is_undoable = has_way_back and switch["action"] == "up"
     switch = dict(switch, services=team_services.running() if is_undoable else [])
+    trial = observe_old(switch, spec, service)
     needs_journal = has_way_back or switch["head"] or "takesOver" in switch
     if needs_journal and not run.step("journal", begin, switch, service):
         return
-    if try_target(run, switch, spec, service) and run.step("confirm", versions.confirm, switch):
+    has_passed = try_target(run, switch, spec, service, trial)
+    if has_passed and run.step("confirm", versions.confirm, switch):
         switch_journal.close()
         if run.error is not None:
             run.more["switched"] = True

@@ -3,21 +3,27 @@
 from __future__ import annotations
 
 import time
+from typing import Any, Callable
 
+from agent.canary.request import Request
 from agent.journal import Failed
 from agent.release import health
 from agent.services import services
 from agent.system import inspection
 
-TYPE_CHECKING = False
-if TYPE_CHECKING:
-    from typing import Any
+SAMPLE_SECONDS = 2
 
 
-def watch(service: Any, spec: dict[str, Any], seconds: float) -> None:
-    """Raises Failed unless the same process runs for `seconds` and then answers, however slowly."""
+def watch(
+    service: Any, spec: Request, seconds: float, sample: Callable[[], float] = lambda: 0
+) -> None:
+    """
+    Raises Failed unless the same process runs for `seconds` and then answers, however slowly.
+    `sample` is called throughout, and returns by how many seconds the watch may be extended.
+    """
     where = spec["health"]
     pid, began = (service.fact() or {}).get("pid"), time.monotonic()
+    next_sample = extra = 0.0
     while True:
         elapsed = time.monotonic() - began
         if not pid or inspection.stat_of(pid)[0] is None:
@@ -26,10 +32,12 @@ def watch(service: Any, spec: dict[str, Any], seconds: float) -> None:
             error = services.why_ended(service)
             detail = f"; last error: {error}" if error else ""
             raise Failed(f"the daemon ended after {elapsed:.0f} of {seconds} s{detail}")
-        if elapsed >= seconds:
+        if elapsed >= min(next_sample, seconds + extra):
+            next_sample, extra = elapsed + SAMPLE_SECONDS, sample()
+        if elapsed >= seconds + extra:
             fault = health.fault(service, spec["node"], where["address"], where["port"])
             if fault is None and (service.fact() or {}).get("pid") == pid:
                 return
-            if elapsed > seconds + where["deadlineSeconds"]:
+            if elapsed > seconds + extra + where["deadlineSeconds"]:
                 raise Failed(f"not healthy after {elapsed:.0f} s: {fault or 'another process'}")
         time.sleep(0.5)

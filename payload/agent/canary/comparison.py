@@ -1,0 +1,176 @@
+"""
+Compares the claims and heartbeats of a new daemon with those of the one before. Pure.
+components/fleet/rollout/README.md has the rules. All times are seconds of one steady clock.
+"""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+CLAIM_SECONDS = 10.0
+HEARTBEAT_SECONDS = 15.0
+# The daemon waits this many intervals before its first claim.
+WARM_UP_INTERVALS = 3
+# A request has stopped once it is missing for this many intervals in a row without an explanation.
+MISSED_INTERVALS = 3
+LATE_SECONDS = 5
+# Heartbeats within this time of the first one belong to the burst at the daemon's start.
+BURST_SECONDS = 12
+# The daemon backs off for a while from peers that it could not reach.
+BACKOFF_SECONDS = 60
+TOO_SHORT = "the soak was too short"
+
+
+class Sample(NamedTuple):
+    """Holds what the daemon has done since its start, and what may keep it from doing more."""
+
+    at: float
+    uptime: float = 0
+    claims: tuple[float, ...] = ()
+    heartbeats: tuple[float, ...] = ()
+    # The fate of the last claim: `job`, `no-job`, `refused` or `unanswered`.
+    last_claim: str | None = None
+    why_unobserved: str | None = None
+    why_busy: str | None = None
+    why_no_claims: str | None = None
+    is_isolated: bool = False
+    # It waits for an address that does not answer, which holds up a round of heartbeats.
+    is_dialling: bool = False
+
+
+class Baseline(NamedTuple):
+    """Has the intervals at which a daemon sent each request, or None if it was not seen to."""
+
+    claims: float | None = None
+    heartbeats: float | None = None
+
+
+def _gaps(times: tuple[float, ...]) -> list[float]:
+    return sorted(later - earlier for earlier, later in zip(times, times[1:]))
+
+
+def baseline_of(sample: Sample) -> Baseline:
+    """Returns what a daemon still does. What has stopped already is not asked of the next one."""
+    claims = heartbeats = None
+    if len(sample.claims) > 1 and sample.last_claim != "refused":
+        # The longer gaps include jobs.
+        interval = max(CLAIM_SECONDS, _gaps(sample.claims)[0])
+        is_recent = sample.at - sample.claims[-1] < MISSED_INTERVALS * interval
+        claims = interval if is_recent or sample.why_busy or sample.last_claim == "job" else None
+    if sample.heartbeats and sample.heartbeats[-1] - sample.heartbeats[0] >= BURST_SECONDS:
+        gaps = _gaps(sample.heartbeats)
+        interval = max(HEARTBEAT_SECONDS, gaps[len(gaps) // 2])
+        is_recent = sample.at - sample.heartbeats[-1] < MISSED_INTERVALS * max(interval, gaps[-1])
+        heartbeats = interval if is_recent else None
+    return Baseline(claims, heartbeats)
+
+
+class Silence:
+    """Measures for how long one kind of request has been missing without an explanation."""
+
+    def __init__(self, interval: float, began: float, excuse: str | None) -> None:
+        self.interval = interval
+        self.last_request: float | None = None
+        self.explanation = excuse
+        self.seconds = self.longest = 0.0
+        self._since, self._excuse = began, excuse
+
+    def not_before(self, moment: float) -> None:
+        self._since = max(self._since, moment)
+
+    def update(self, now: float, requests: tuple[float, ...], explanation: str | None) -> None:
+        # The time of one request differs a little from sample to sample.
+        if requests and (self.last_request is None or requests[-1] > self.last_request + 1):
+            self.last_request = self._since = requests[-1]
+            self.longest = 0.0
+        if self._excuse or explanation:
+            self.explanation = self._excuse or explanation
+            self.not_before(now)
+        self.seconds = max(0.0, now - self._since)
+        self.longest = max(self.longest, self.seconds)
+
+    def has_stopped(self) -> bool:
+        return self.longest >= MISSED_INTERVALS * self.interval
+
+    def is_overdue(self) -> bool:
+        allowed = 0 if self.last_request is None else self.interval + LATE_SECONDS
+        return self.has_stopped() or self.seconds > allowed
+
+
+class Comparison:
+    """Judges a new daemon by samples. `excuse` says why any difference may be intended."""
+
+    def __init__(self, baseline: Baseline, began: float, excuse: str | None = None) -> None:
+        def silence(known: float | None, usual: float) -> Silence:
+            unknown = "none were counted before the switch"
+            return Silence(known or usual, began, excuse if known else unknown)
+
+        self._claims = silence(baseline.claims, CLAIM_SECONDS)
+        self._heartbeats = silence(baseline.heartbeats, HEARTBEAT_SECONDS)
+        self._heartbeat_interval = self._heartbeats.interval
+        self._began = began
+        self._first_heartbeat: float | None = None
+        self._was_served = False
+
+    def add(self, sample: Sample) -> None:
+        self._add_heartbeats(sample)
+        self._add_claims(sample)
+
+    def _add_heartbeats(self, sample: Sample) -> None:
+        silence, why = self._heartbeats, sample.why_unobserved
+        if sample.heartbeats and self._first_heartbeat is None:
+            self._first_heartbeat = sample.heartbeats[0]
+        # The burst comes at once, however long the later rounds take.
+        has_begun = self._first_heartbeat is not None
+        silence.interval = self._heartbeat_interval if has_begun else HEARTBEAT_SECONDS
+        if sample.is_isolated:
+            why = "no voter could be reached"
+        elif has_begun and sample.is_dialling:
+            why = "the daemon may have waited for an address that does not answer"
+        silence.update(sample.at, sample.heartbeats, why)
+        if sample.is_isolated:
+            silence.not_before(sample.at + BACKOFF_SECONDS)
+
+    def _add_claims(self, sample: Sample) -> None:
+        silence = self._claims
+        why = sample.why_unobserved or sample.why_no_claims or sample.why_busy
+        if sample.claims:
+            self._was_served |= sample.last_claim in ("job", "no-job")
+            if sample.last_claim == "job":
+                why = "it had a job"
+            elif sample.last_claim != "no-job":
+                why = why or "the leader did not serve them"
+        elif silence.last_request is None:
+            # The daemon starts its loops with its first heartbeat, which is late on a busy machine.
+            start = self._began if self._first_heartbeat is None else self._first_heartbeat
+            silence.not_before(start + WARM_UP_INTERVALS * silence.interval)
+        silence.update(sample.at, sample.claims, why)
+
+    def is_undecided(self) -> bool:
+        """Tells whether a request is overdue, so that watching for longer would show more."""
+        return self._claims.is_overdue() or self._heartbeats.is_overdue()
+
+    def failure(self) -> str | None:
+        """Says what the daemon has stopped doing, or returns None without clear evidence."""
+        stopped = [
+            f"{text.format(silence.longest)} (before: every {interval:.0f} s)"
+            for text, silence, interval in (
+                ("sent no heartbeat for {:.0f} s", self._heartbeats, self._heartbeat_interval),
+                ("asked for no work in {:.0f} idle seconds", self._claims, self._claims.interval),
+            )
+            if silence.has_stopped()
+        ]
+        return f"the daemon answers, but {' and '.join(stopped)}" if stopped else None
+
+    def not_shown(self) -> dict[str, str]:
+        """Maps each kind of request that was not seen to go on to the reason."""
+        first, last = self._first_heartbeat, self._heartbeats.last_request
+        recurs = first is not None and last is not None and last - first >= BURST_SECONDS
+        return {
+            name: silence.explanation or TOO_SHORT
+            for name, silence, was_seen in (
+                ("claims", self._claims, self._was_served),
+                ("heartbeats", self._heartbeats, recurs),
+            )
+            if not was_seen or silence.is_overdue()
+        }

@@ -1,0 +1,93 @@
+"""Takes the samples for comparison.py from the daemon, its forwarder and the kernel."""
+
+from __future__ import annotations
+
+import time
+
+from agent.canary.comparison import Sample
+from agent.facts import forwarder_status
+from agent.macos import IS_MAC
+from agent.network import builtin_peers, ports
+from agent.release import health, running_jobs
+from agent.system import files
+
+# From this use of its GPU, or of its CPU if it has no GPU, the daemon asks for no work.
+BUSY_PERCENT = {"gpu": 90, "cpu": 30}
+TIMEOUT_SECONDS = 4
+SYN_SENT = "02"
+
+
+def is_dialling(port: int) -> bool:
+    """Tells whether a connection to a daemon may be waiting to open, past the forwarder."""
+    if IS_MAC:
+        return True
+    tables = (files.text_of(f"/proc/net/{name}") for name in ("tcp", "tcp6"))
+    rows = (line.split() for table in tables for line in table.splitlines()[1:])
+    waiting = {ports.address_of(row[2])[1] for row in rows if row[3] == SYN_SENT}
+    return not waiting.isdisjoint((port, builtin_peers.PORT))
+
+
+def why_busy(said: dict[str, object], has_gpu: bool) -> str | None:
+    """Applies the daemon's own rules to its `/health`. Selfplay runs beside further claims."""
+    if health.number(said.get("training_jobs")):
+        return "it was training"
+    unit = "gpu" if has_gpu else "cpu"
+    if (health.number(said.get(f"{unit}_percent")) or 0) >= BUSY_PERCENT[unit]:
+        return f"its {unit.upper()} was busy"
+    if any(job["accounted"] and job["kind"] != "selfplay" for job in running_jobs.fact()):
+        return "it had a job"
+    return None
+
+
+def why_no_claims(said: dict[str, object], is_drained: bool, reachable: set[str]) -> str | None:
+    leader = health.text(said.get("leader_id"))
+    if is_drained:
+        return "it is drained"
+    if not leader:
+        return "it knew no leader"
+    if leader == said.get("node_id"):
+        return "it leads"
+    return None if leader in reachable else "the leader could not be reached"
+
+
+class Observer:
+    """Observes one process of the daemon."""
+
+    def __init__(self, address: str, port: int) -> None:
+        self._address, self._port = address, port
+        self._has_gpu: bool | None = None
+        self._forwarder: int | None = None
+
+    def _ask(self, path: str) -> dict[str, object]:
+        return health.get(self._address, self._port, path, TIMEOUT_SECONDS)[1] or {}
+
+    def sample(self) -> Sample:
+        if self._has_gpu is None and isinstance(own := self._ask("/status").get("self"), dict):
+            self._has_gpu = own.get("has_gpu") is True
+        said = self._ask("/health")
+        uptime, answered = health.number(said.get("uptime_seconds")), time.monotonic()
+        if uptime is None or self._has_gpu is None:
+            return Sample(answered, why_unobserved="the daemon answered too slowly")
+        summary, now = forwarder_status.summary(), time.monotonic()
+        if "activity" not in summary:
+            return Sample(now, uptime, why_unobserved="its forwarder gave no counts")
+        activity, started = summary["activity"], answered - uptime
+        self._forwarder = self._forwarder or summary["pid"]
+        watched = summary["watched"].items()
+        reachable = {name for name, peer in watched if peer["active"] and peer["daemon"] == "up"}
+
+        def times(key: str) -> tuple[float, ...]:
+            return tuple(now - age for age in activity[key] if now - age >= started)
+
+        return Sample(
+            at=now,
+            uptime=uptime,
+            claims=times("claimsSent"),
+            heartbeats=times("heartbeatsSent"),
+            last_claim=activity["lastClaim"],
+            why_unobserved=None if summary["pid"] == self._forwarder else "its forwarder restarted",
+            why_busy=why_busy(said, self._has_gpu),
+            why_no_claims=why_no_claims(said, summary["drained"], reachable),
+            is_isolated=not reachable,
+            is_dialling=is_dialling(self._port),
+        )

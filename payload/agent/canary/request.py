@@ -1,0 +1,24 @@
+"""Describes the parts of `activate`'s input that a trial reads (components/host/spec.ts)."""
+
+from __future__ import annotations
+
+from typing import TypedDict
+
+
+class Health(TypedDict):
+    address: str
+    port: int
+    deadlineSeconds: int
+
+
+class Checks(TypedDict, total=False):
+    extraSeconds: int
+    command: list[str]
+    commandSeconds: int
+
+
+class Request(TypedDict, total=False):
+    node: str
+    health: Health
+    soakSeconds: int
+    checks: Checks

@@ -1,0 +1,111 @@
+"""Tries new code on the canary: the soak with its comparison, and then the team's command."""
+
+from __future__ import annotations
+
+import os
+import time
+from typing import Any
+
+from agent import state
+from agent.canary import command, soak
+from agent.canary.comparison import Baseline, Comparison, baseline_of
+from agent.canary.observer import Observer
+from agent.canary.request import Request
+from agent.facts import forwarder_status, stale_keys
+from agent.journal import Failed, Run
+from agent.logs import new_errors
+from agent.release.content import Release
+
+# A daemon that is younger than this may not have shown yet what it does.
+YOUNG_SECONDS = 120
+# A trial, its rollback and the next attempt fit into this time.
+REMEMBERED_SECONDS = 1200
+NO_FORWARDER = "only a forwarder counts them (p2p:paths)"
+
+
+def take_baseline(observer: Observer) -> Baseline:
+    """
+    Returns what the running daemon does. One that a rollback has just started is judged by the
+    last trial's baseline, or a bad release would pass at its second attempt.
+    """
+    sample, memory = observer.sample(), state.load()
+    baseline, last = baseline_of(sample), memory.get("baseline") or {}
+    is_retry = last.get("of") == memory.get("confirmed", "") and sample.uptime < YOUNG_SECONDS
+    if is_retry and 0 <= time.time() - last["at"] < REMEMBERED_SECONDS:
+        baseline = Baseline(*(new or old for new, old in zip(baseline, last["intervals"])))
+    record = {"of": memory.get("confirmed", ""), "at": time.time(), "intervals": baseline}
+    state.update(baseline=record)
+    return baseline
+
+
+def settings_of(content: Release) -> object:
+    launch = content["launch"]
+    return (
+        launch["argv"],
+        dict(launch["environment"], RINGRIFT_BUILD_VERSION=""),
+        content["secrets"],
+    )
+
+
+def other_change(before: Release, after: Release, started: float) -> str | None:
+    """Says what changes besides the code, and may be meant to stop claims or heartbeats."""
+    if settings_of(before) != settings_of(after):
+        return "its settings changed too"
+    if any(key.startswith("hosts.") for key in stale_keys.since(started)):
+        return "an edit of the inventory took effect too"
+    env_file = before["launch"]["workingDirectory"] + "/.env.local"
+    is_edited = os.path.exists(env_file) and not stale_keys.was_read(
+        os.path.getmtime(env_file), started
+    )
+    return "an edit of .env.local took effect too" if is_edited else None
+
+
+class Trial:
+    """Create it while the old daemon still runs. Without `checks` in the spec, it only soaks."""
+
+    def __init__(self, before: Release, after: Release, spec: Request, service: Any) -> None:
+        self._spec, self._service = spec, service
+        self._seconds, self._checks = spec.get("soakSeconds", 0), spec.get("checks")
+        self._release = after
+        self._baseline, self._excuse = Baseline(), None
+        started = (service.fact() or {}).get("startedAt")
+        if self._checks and self._seconds and started:
+            self._baseline = take_baseline(self._observer())
+            self._excuse = other_change(before, after, started)
+
+    def _observer(self) -> Observer:
+        return Observer(self._spec["health"]["address"], self._spec["health"]["port"])
+
+    def passes(self, run: Run) -> bool:
+        """Watches the new daemon, which has just become healthy, and adds to the verdict."""
+        if not self._checks:
+            return bool(run.step("soak", soak.watch, self._service, self._spec, self._seconds))
+        daemon = self._service.fact() or {}
+        has_passed = not self._seconds or self._soak(run, self._checks["extraSeconds"])
+        if has_passed and self._checks.get("command"):
+            given = self._checks["command"], self._checks["commandSeconds"]
+            pid = daemon.get("pid") or 0
+            has_passed = run.step("canary command", command.run, *given, self._release, pid)
+        if errors := new_errors.of_trial(self._service.manager, daemon.get("startedAt")):
+            run.more["newErrors"] = errors
+        return has_passed
+
+    def _soak(self, run: Run, extra_seconds: int) -> bool:
+        soaking = soak.watch, self._service, self._spec, self._seconds
+        if not forwarder_status.is_installed():
+            run.more["notShown"] = {"claims": NO_FORWARDER, "heartbeats": NO_FORWARDER}
+            return bool(run.step("soak", *soaking))
+        observer = self._observer()
+        comparison = Comparison(self._baseline, time.monotonic(), self._excuse)
+
+        def sample() -> float:
+            comparison.add(observer.sample())
+            return extra_seconds if comparison.is_undecided() else 0
+
+        def judge() -> None:
+            if failure := comparison.failure():
+                raise Failed(failure)
+            if not_shown := comparison.not_shown():
+                run.more["notShown"] = not_shown
+
+        return bool(run.step("soak", *soaking, sample) and run.step("comparison", judge))

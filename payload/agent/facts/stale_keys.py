@@ -1,0 +1,63 @@
+"""
+Finds the keys of the inventory for which the running daemon has an old value. The controller says
+which values the daemon reads only once (components/ringrift/startKeys.ts).
+"""
+
+from __future__ import annotations
+
+import json
+import time
+
+from agent.paths import STATE
+from agent.system import files
+
+# It has the `values` of the daemon's copy, and for each of its `edits` the time and the old values.
+FILE = STATE + "/inventory-edits.json"
+MAX_EDITS = 100
+MAX_KEYS = 32
+# The kernel gives a process's start to within a second, and the daemon reads its files after that.
+START_SECONDS = 1.5
+
+
+def was_read(written: float, started: float) -> bool:
+    return written <= started + START_SECONDS
+
+
+def load() -> tuple[dict[str, str], list[tuple[float, dict[str, str]]]]:
+    try:
+        record = json.loads(files.text_of(FILE))
+        return dict(record["values"]), [(float(at), dict(old)) for at, old in record["edits"]]
+    except (OSError, ValueError, KeyError, TypeError):
+        return {}, []
+
+
+def differences(old: dict[str, str], new: dict[str, str]) -> dict[str, str]:
+    """Returns the old values that have changed. A host that comes or goes changes no value."""
+    return {key: value for key, value in old.items() if new.get(key, value) != value}
+
+
+def record(values: dict[str, str]) -> None:
+    """Records the values of the copy that has just been written."""
+    before, edits = load()
+    if values == before:
+        return
+    if old := differences(before, values):
+        edits.append((time.time(), old))
+    files.write(FILE, json.dumps({"values": values, "edits": edits[-MAX_EDITS:]}).encode(), 0o600)
+
+
+def since(started: float, wanted: dict[str, str] | None = None) -> list[str]:
+    """Returns the keys in which a daemon of that start differs from `wanted`, or from its copy."""
+    values, edits = load()
+    running = dict(values)
+    for at, old in reversed(edits):
+        if not was_read(at, started):
+            running.update(old)
+    return sorted(differences(running, wanted or values))[:MAX_KEYS]
+
+
+def fact(started: float | None, wanted: dict[str, str] | None) -> dict[str, list[str]] | None:
+    """Returns None if no daemon runs, or if an older version has written the copy."""
+    if not started or not load()[0]:
+        return None
+    return {"now": since(started), "afterPrepare": since(started, wanted)}

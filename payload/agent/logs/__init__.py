@@ -1,0 +1,1 @@
+"""Finds the errors that a release has brought into the daemon's log."""

@@ -1,0 +1,130 @@
+"""
+Remembers which release has brought each error in the daemon's log. A release is named by the time
+of its entry in the host's history. Only signatures are stored, never lines.
+"""
+
+from __future__ import annotations
+
+import json
+from typing import TypedDict
+
+from agent.journal import say
+from agent.logs import output, python_errors, redaction
+from agent.paths import STATE
+from agent.release import history, release, switch_journal
+from agent.system import causes, files
+
+FILE = STATE + "/log-errors.json"
+MAX_KNOWN = 500
+# The quotes have to fit into a verdict.
+MAX_QUOTES = 3
+QUOTE_LENGTH = 220
+CONTEXT_LENGTH = 100
+# RingRift's daemon logs this at every start but a host's first, so no second release has caused it.
+FROM_SECOND_START = "'P2POrchestrator' object has no attribute 'health_metrics_manager'"
+
+
+class Sighting(TypedDict):
+    # This is None for an error that is older than the record, or than the history.
+    broughtBy: str | None
+    seenIn: str | None
+
+
+class Record(TypedDict):
+    # The errors of this release are not new, because nothing is known of the one before.
+    first: str | None
+    errors: dict[str, Sighting]
+
+
+def load() -> Record | None:
+    try:
+        stored = json.loads(files.text_of(FILE))
+        errors = {
+            key: Sighting(broughtBy=one["broughtBy"], seenIn=one["seenIn"])
+            for key, one in stored["errors"].items()
+        }
+        return {"first": stored["first"], "errors": errors}
+    except (OSError, ValueError, KeyError, TypeError, AttributeError):
+        return None
+
+
+def releases() -> list[str]:
+    """Returns the releases that have run here, the newest first."""
+    entries = (one for one in history.fact() if not one.get("leadershipOnly"))
+    return [one["at"] for one in entries if one.get("outcome") == "ok"]
+
+
+def updated(record: Record | None, signatures: list[str], known: list[str]) -> Record:
+    """Adds the errors of the release in use, which is the first of `known`. Pure."""
+    current = known[0] if known else None
+    if record is None:
+        record = {"first": current, "errors": {}}
+        signatures = [python_errors.signature_of(FROM_SECOND_START), *signatures]
+    errors: dict[str, Sighting] = {}
+    for signature in [*signatures, *record["errors"]]:
+        new = Sighting(broughtBy=None if current == record["first"] else current, seenIn=current)
+        last = record["errors"].get(signature, new)
+        origin = last["broughtBy"] if last["broughtBy"] in known else None
+        seen = current if signature in signatures else last["seenIn"]
+        # A recent error that is gone counts as fixed, so it is new if it returns. An old one may
+        # only be rare.
+        if (origin is None or seen == current) and len(errors) < MAX_KNOWN:
+            errors[signature] = {"broughtBy": origin, "seenIn": seen}
+    return {"first": record["first"], "errors": errors}
+
+
+def read(manager: str, started: float | None) -> dict[str, python_errors.Error] | None:
+    """Returns the errors of the running daemon, or None if its output cannot be read."""
+    try:
+        parts = output.read(manager, started) if started else []
+    except OSError:
+        return None
+    return python_errors.find(parts) if parts else None
+
+
+def remember(manager: str, started: float | None) -> None:
+    """Records the errors of the daemon that is about to be replaced. It fails no switch."""
+    errors = read(manager, started)
+    if errors is None:
+        return
+    record = updated(load(), list(errors)[:MAX_KNOWN], releases())
+    try:
+        files.write(FILE, json.dumps(record).encode(), 0o600)
+    except OSError as error:
+        say("the log's errors could not be recorded:", error)
+
+
+def quote(error: python_errors.Error) -> dict[str, object]:
+    # Secrets are removed first, because half of one would not be recognized.
+    secrets = redaction.secrets_of(release.load(release.current()))
+    line = " ".join(causes.lines_of(redaction.redact(error.line, secrets)))
+    start = max(0, line.find(error.words) - CONTEXT_LENGTH) if len(line) > QUOTE_LENGTH else 0
+    end = start + QUOTE_LENGTH
+    text = "... " * (start > 0) + line[start:end] + " ..." * (end < len(line))
+    return {"text": text, "count": error.times}
+
+
+def of_trial(manager: str, started: float | None) -> list[dict[str, object]]:
+    """Quotes the most frequent errors that the release on trial has brought."""
+    record = load()
+    if record is None:
+        return []
+    found = read(manager, started) or {}
+    errors = [error for key, error in found.items() if key not in record["errors"]]
+    return [quote(one) for one in sorted(errors, key=lambda one: -one.times)[:MAX_QUOTES]]
+
+
+def fact(manager: str, started: float | None) -> list[dict[str, object]]:
+    """Quotes the errors that recent releases have brought, those of the newest first."""
+    record = load()
+    if record is None or switch_journal.load() is not None:
+        return []
+    found = read(manager, started) or {}
+    sightings = updated(record, list(found)[:MAX_KNOWN], releases())["errors"]
+    new = [
+        (origin, found[key])
+        for key, one in sightings.items()
+        if key in found and (origin := one["broughtBy"])
+    ]
+    new.sort(key=lambda one: (one[0], one[1].times), reverse=True)
+    return [dict(quote(error), since=origin) for origin, error in new[:MAX_QUOTES]]

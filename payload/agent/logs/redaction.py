@@ -1,0 +1,56 @@
+"""Removes secrets from the output of the team's programs before it leaves the host."""
+
+from __future__ import annotations
+
+import contextlib
+import re
+
+from agent import journal, state
+from agent.facts import workload
+from agent.release import daemon_env
+from agent.release.content import Release
+from agent.system import files
+
+MASK = "[secret]"
+# A shorter value would match ordinary words.
+SHORTEST = 4
+SECRET_NAMES = (*daemon_env.SECRET_WORDS, "WEBHOOK", "DSN")
+# These find secrets that we do not know. The first group of each stays.
+PATTERNS = (
+    r"(?i)(\b(?:bearer|basic) )[\w.~+/=-]{8,}",
+    r"""(?i)((?:key|token|secret|pass(?:word|wd|phrase)?|credentials?|auth)["']?(?:=|: ?| = ))"""
+    # After "cannot get token: ", these words begin an error, and are no value.
+    r"""(?!(?<=: )(?:name|cannot|no|module|'\w+' object) )(?:"[^"]*"|'[^']*'|[^\s,;&]+)""",
+    r"(://[^\s?]{1,300}\?)\S+",
+    r"()(?<![A-Za-z\d])(?=[A-Za-z]*\d[A-Za-z]*\d)[A-Za-z\d]{20,}",
+    r"()\bA[KS]IA[A-Z\d]{16}",
+)
+
+
+def secrets_of(release: Release) -> list[str]:
+    """Returns the secret values that a release's programs may know."""
+    launch = release["launch"]
+    variables = workload.with_env_file(launch["environment"], launch["workingDirectory"])
+    values = [
+        value
+        for name, value in variables.items()
+        if any(word in name.upper() for word in SECRET_NAMES)
+        and value.lower() not in workload.FLAGS
+    ]
+    values += [files.text_of(path) for path in state.load()["secrets"]]
+    # The daemon could not have started with a file that is missing or damaged.
+    with contextlib.suppress(OSError, ValueError):
+        values += daemon_env.secrets_of(dict(release)).values()
+    return values
+
+
+def redact(text: str, secrets: list[str]) -> str:
+    lines = {line.strip() for value in secrets for line in value.splitlines()}
+    # An exception prints a value with its special characters escaped.
+    forms = lines | {repr(line)[1:-1] for line in lines}
+    for form in sorted(forms, key=len, reverse=True):
+        text = text.replace(form, MASK) if len(form) >= SHORTEST else text
+    text = journal.without_logins(text)
+    for pattern in PATTERNS:
+        text = re.sub(pattern, r"\1" + MASK, text)
+    return text

@@ -1,0 +1,106 @@
+"""The canary's comparison, on timelines like those of the real daemon."""
+
+import unittest
+
+import private  # noqa: F401
+
+# isort: split
+from agent.canary.comparison import Baseline, Comparison, Sample, baseline_of
+
+USUAL = Baseline(10, 15)
+CLAIMS = tuple(range(34, 700, 10))
+HEARTBEATS = (1, *range(4, 700, 15))
+
+
+def soak(claims=CLAIMS, heartbeats=HEARTBEATS, seconds=60, extra=45, **given):
+    """Samples every second. A value of a sample may be a function of the time."""
+    comparison = Comparison(given.pop("baseline", USUAL), 0, given.pop("excuse", None))
+    for now in range(seconds + extra + 1):
+        values = {key: one(now) if callable(one) else one for key, one in given.items()}
+        sent = [tuple(at for at in times if at <= now)[-16:] for times in (claims, heartbeats)]
+        comparison.add(Sample(now, now, *sent, **{"last_claim": "no-job", **values}))
+        if now >= seconds and not comparison.is_undecided():
+            break
+    return comparison.failure() or comparison.not_shown(), now
+
+
+class GoodRelease(unittest.TestCase):
+    def test_passes_without_a_longer_soak(self):
+        self.assertEqual(soak(), ({}, 60))
+        self.assertEqual(soak(seconds=600, extra=0), ({}, 600))
+
+    def test_may_be_slow_on_a_loaded_machine(self):
+        self.assertEqual(soak(range(68, 200, 14), range(25, 200, 19)), ({}, 68))
+
+    def test_may_learn_of_the_leader_late(self):
+        found = soak([64], why_no_claims=lambda now: "no leader" if now < 58 else None)
+        self.assertEqual(found, ({}, 64))
+
+    def test_is_silent_during_a_job_that_no_process_shows(self):
+        self.assertEqual(soak([34], seconds=300, last_claim="job"), ({}, 300))
+
+    def test_is_inconclusive_with_an_explanation(self):
+        for key in ("why_busy", "why_no_claims", "why_unobserved", "excuse"):
+            self.assertEqual(soak([], **{key: "a reason"}), ({"claims": "a reason"}, 60))
+
+    def test_short_pauses_between_jobs_do_not_add_up(self):
+        found, _ = soak([], seconds=300, why_busy=lambda now: None if now % 25 else "busy")
+        self.assertEqual(found, {"claims": "busy"})
+
+    def test_refused_claims_show_nothing(self):
+        found, _ = soak([34], last_claim="refused")
+        self.assertEqual(found, {"claims": "the leader did not serve them"})
+
+    def test_a_dead_address_holds_up_heartbeats(self):
+        found, seconds = soak(heartbeats=[1, 4], is_dialling=True)
+        self.assertEqual((list(found), seconds), (["heartbeats"], 60))
+
+    def test_backs_off_after_a_failed_path(self):
+        found, _ = soak(heartbeats=[1], is_isolated=lambda now: now < 10)
+        self.assertEqual(found, {"heartbeats": "no voter could be reached"})
+
+    def test_is_held_to_its_own_intervals(self):
+        found, seconds = soak([], [1], baseline=Baseline(100, 90))
+        self.assertEqual((list(found), seconds), (["claims", "heartbeats"], 60))
+
+
+class StalledRelease(unittest.TestCase):
+    def test_fails_without_claims(self):
+        self.assertRegex(soak([])[0], "^the daemon answers, but asked for no work in 74 idle")
+
+    def test_fails_if_its_claims_end(self):
+        self.assertIn("asked for no work in 71 idle", soak([34])[0])
+
+    def test_fails_without_heartbeats_although_it_knows_no_leader(self):
+        found, _ = soak([], [], why_no_claims="no leader", is_dialling=True)
+        self.assertRegex(found, r"but sent no heartbeat for 105 s \(before: every 15 s\)$")
+
+    def test_is_not_saved_by_the_first_burst(self):
+        self.assertIn("sent no heartbeat", soak(heartbeats=[1, 4, 9, 14])[0])
+
+    def test_is_not_saved_by_a_slow_answer_at_the_end(self):
+        found, _ = soak([], why_unobserved=lambda now: "slow" if now > 100 else None)
+        self.assertIn("asked for no work", found)
+
+    def test_passes_if_the_release_before_did_nothing_either(self):
+        found, seconds = soak([], [], baseline=Baseline())
+        self.assertEqual((found["claims"], seconds), ("none were counted before the switch", 60))
+
+    def test_is_not_judged_by_less_than_three_intervals(self):
+        self.assertEqual(soak([], seconds=55, extra=0)[0], {"claims": "the soak was too short"})
+
+
+class Baselines(unittest.TestCase):
+    def of(self, now, claims=(34, 44, 90), heartbeats=(4, 19, 34, 79, 94), **more):
+        return tuple(baseline_of(Sample(now, now, claims, heartbeats, **more)))
+
+    def test_ignore_jobs_and_single_pauses(self):
+        self.assertEqual(self.of(95), (10, 15))
+
+    def test_lack_what_has_stopped(self):
+        self.assertEqual(self.of(400), (None, None))
+        self.assertEqual(self.of(20, (), (1, 4)), (None, None))
+        self.assertEqual(self.of(95, last_claim="refused"), (None, 15))
+
+    def test_outlast_a_job(self):
+        self.assertEqual(self.of(400, why_busy="busy")[0], 10)
