@@ -82,9 +82,9 @@ config:
     type: object
     default: {}
     description: >-
-      {soakSeconds, drainSeconds, endJobs}: how long the canary has to stay healthy, and what happens to
-      running training (docs/operate/releases.md). Keys: soakSeconds (60), drainSeconds (0), checkSeconds
-      (90), endJobs (false).
+      How a new release is checked, and what happens to running training (docs/operate/releases.md). Keys:
+      soakSeconds (60), canaryCommand (none), canaryCommandSeconds (120), skipChecks (false), drainSeconds
+      (0), checkSeconds (90), endJobs (false).
   voterReturnSeconds:
     type: integer
     default: 120

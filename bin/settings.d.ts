@@ -51,10 +51,16 @@ export interface Settings {
   readonly healthSeconds?: Input<number>;
   /** Time between SIGTERM and SIGKILL when the daemon is stopped. A change restarts the daemons. */
   readonly stopSeconds?: Input<number>;
-  /** `{soakSeconds, drainSeconds, endJobs}`: how long the canary has to stay healthy, and what happens to running training ([docs/operate/releases.md](docs/operate/releases.md)). */
+  /** How a new release is checked, and what happens to running training ([docs/operate/releases.md](docs/operate/releases.md)). */
   readonly rollout?: Input<{
-    /** Time for which the canary has to stay healthy before any other host gets new code, packages or an interpreter. */
+    /** Time for which the canary has to stay healthy before any other host gets new code, packages or an interpreter. Only the default is extended while a claim or a heartbeat is overdue. */
     readonly soakSeconds?: Input<number>;
+    /** Has to succeed on the canary after the soak. It runs like a service's command. */
+    readonly canaryCommand?: Input<string | readonly string[]>;
+    /** Time limit of that command. */
+    readonly canaryCommandSeconds?: Input<number>;
+    /** Do not check that the work goes on with a release. `P2P_SKIP_CHECKS` sets it for one run. */
+    readonly skipChecks?: Input<boolean>;
     /** Time for which a restart waits for training. After that, the host is deferred. */
     readonly drainSeconds?: Input<number>;
     /** Time for which `up` waits until the paths, relays and monitors that it has set up carry a request. */

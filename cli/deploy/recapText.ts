@@ -5,10 +5,11 @@ import { hostList } from "../../components/fleet/report/hostList";
 import { describeTimes } from "../../components/fleet/report/progress";
 import { type Deployment, type Ending, hostsOn } from "./deployment";
 import { problemsOf, short, titleOf } from "./lines";
-import { clip } from "../../components/columns";
+import { clip, wrap } from "../../components/columns";
 import { lightOf } from "../../components/fleet/plan/outlook";
 import { counted } from "../../components/fleet/plan/text";
 import { type Recap } from "../../components/fleet/report/report";
+import { CLAIMS_REFUSED } from "../../components/fleet/work/conditions";
 
 const MOST_ROWS = 10;
 
@@ -24,7 +25,10 @@ export function renderEnding(deployment: Deployment, ending: Ending, width: numb
   const advice = adviceOf(deployment, ending);
   const rows = [...head, ...advice].reduce((sum, line) => sum + Math.ceil(line.length / width), 0);
   const problems = fit(recap ? problemsOf(recap) : [], Math.max(2, MOST_ROWS - rows), width);
-  return `${[...head, ...problems, ...advice].join("\n")}\n`;
+  const notes = (recap?.releaseNotices ?? []).flatMap((text) =>
+    wrap(`Note: ${text}`, width, "", "  "),
+  );
+  return `${[...head, ...problems, ...notes, ...advice].join("\n")}\n`;
 }
 
 function headline({ target }: Deployment, ending: Ending): string {
@@ -89,7 +93,9 @@ function adviceOf(deployment: Deployment, ending: Ending): string[] {
       ...suspended("then"),
     ];
   }
-  const { commits = [] } = ending.result;
+  const { commits = [], conditions = [], light, next } = ending.result;
+  if (next && light === "red" && conditions.some(({ code }) => code === CLAIMS_REFUSED.code))
+    return [`${next.text} ${next.command}`];
   const isBehind = commits.some((host) => host.commit !== target.commit);
   return [
     ...when(isBehind, `To update the other hosts: ${up}`),

@@ -21,8 +21,8 @@ const OPTIONAL = `  # To set one of these, remove its comment sign. The values a
   # How many hosts may be unreachable, and how many may fail, before a run is red.
   # p2p:policy: { maxUnreachable: 34%, maxFailed: 0 }
 
-  # How long new code is tried on one worker, and how long a restart waits for training.
-  # p2p:rollout: { soakSeconds: 60, drainSeconds: 0 }
+  # Your own check of new code on the canary, and how long a restart waits for training.
+  # p2p:rollout: { canaryCommand: python scripts/smoke_test.py, drainSeconds: 0 }
 
   # The hosts that runs may change, such as "vast-*,hub-1". Empty means all.
   # p2p:limit: ""

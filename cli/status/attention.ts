@@ -21,6 +21,7 @@ import { followsFromLostContact, NetworkConcerns } from "./networkConcerns";
 import { REMEDIES } from "./problems";
 import { byNumber } from "./providers";
 import { describeRollout } from "./rollout";
+import { describeStale, errorLines } from "./sinceStart";
 import { tunnelRemarks } from "./tunnelRemarks";
 
 const SHOWN_HOSTS = 3;
@@ -50,6 +51,7 @@ export function concernsOf(status: FleetStatus, adviser: Adviser): Concern[] {
     ...ofHosts(hosts.filter(({ state }) => state !== "HEALTHY")),
     ...ofHosts(hosts.filter(isHindered)),
     ...workConcerns(problems, adviser),
+    ...staleConcerns(hosts, adviser),
     ...alike(mute).map(({ text, names: [first = ""] }) =>
       concern(text, "read the forwarder's log", command("logs", first)),
     ),
@@ -75,6 +77,7 @@ export function remarksOf(status: FleetStatus): string[] {
   return [
     ...(isUsual ? [] : [`leader: ${describeLeadership(leader)}`]),
     ...about(exposed, "the daemon listens on all addresses, and no firewall of ours guards it"),
+    ...newErrorRemarks(hosts),
     ...alike(details).map(({ text }) => text),
     ...about(leader?.withoutJobs ?? [], NO_JOBS),
     ...linkNotes(round),
@@ -86,6 +89,21 @@ export function remarksOf(status: FleetStatus): string[] {
       "joined by itself, and is not in the inventory; --full shows the entry to add",
     ),
   ];
+}
+
+/** Names the daemons that have not read an edit of the inventory, with the command that restarts them. */
+export function staleConcerns(hosts: readonly HostStatus[], { forHosts }: Adviser): Concern[] {
+  const names = hosts.flatMap(({ host, staleKeys }) => (staleKeys ? host : []));
+  if (names.length === 0) return [];
+  const keys = [...new Set(hosts.flatMap(({ staleKeys = [] }) => staleKeys))].sort();
+  const text = `${hostList(names, SHOWN_HOSTS)}: ${describeStale(keys)}`;
+  return [{ text, next: forHosts(names, "stale-keys") }];
+}
+
+/** Quotes the errors that recent releases have brought, each once for all of its hosts. */
+export function newErrorRemarks(hosts: readonly HostStatus[]): string[] {
+  const found = hosts.flatMap((one) => errorLines(one).map((text) => ({ host: one.host, text })));
+  return alike(found).map(({ text }) => text);
 }
 
 const concern = (text: string, advice: string, command: string): Concern => ({

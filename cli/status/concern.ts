@@ -12,6 +12,6 @@ export interface Concern {
 /** Knows the commands for the user's inventory and stack. */
 export interface Adviser {
   /** Returns the next step for hosts that are alike: for this problem, or else for their state. */
-  readonly forHosts: (hosts: readonly string[], problem?: Problem) => NextStep;
+  readonly forHosts: (hosts: readonly string[], problem?: Problem | "stale-keys") => NextStep;
   readonly command: (name: string, ...words: string[]) => string;
 }

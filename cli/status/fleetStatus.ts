@@ -57,10 +57,11 @@ import {
   judgeRound,
   standbyRound,
 } from "./round";
+import { sinceStart, type SinceStart } from "./sinceStart";
 import { selfManagedVoters } from "../../hosts/plan/selfManaged";
 import { sightingOf, statusOf } from "../../components/selfManaged/sighting";
 
-export interface HostStatus extends NodeStatus, HostRound, HostRelease {
+export interface HostStatus extends NodeStatus, HostRound, HostRelease, SinceStart {
   readonly host: string;
   readonly provider: string;
   /** The code of the condition behind its state; left out if it is healthy. */
@@ -161,6 +162,7 @@ export async function probeFleetStatus(
   const withWork = (host: DeployHostPlan) => ({
     ...requestOf(host),
     gpus: host.gpus,
+    newErrors: true,
     work: {
       gpus: host.gpus,
       switches: host.jobSwitches,
@@ -296,7 +298,7 @@ function probedStatus(
     ...(drain ? { drain } : {}),
     ...(gpu ? { gpu } : {}),
     ...(work ? { work } : {}),
-    ...(facts ? { ...hostRelease(facts), ...hostRound(facts) } : {}),
+    ...(facts ? { ...hostRelease(facts), ...hostRound(facts), ...sinceStart(facts) } : {}),
     ...(!facts && isWitnessed(name, seen) ? { inMesh: true as const } : {}),
   };
 }

@@ -20,6 +20,7 @@ import { workAlerts, type WorkAlerts } from "../../components/fleet/settings/fea
 import { judgeServices, type ServiceStatus } from "../../components/services/status";
 import { type CopiesFact, type StandbyCopy } from "../../components/host/facts/transfers";
 import { roundLinks } from "../../components/fleet/work/links";
+import { activityProblems } from "../../components/fleet/work/activity";
 import { queueOf, workProblems } from "../../components/fleet/work/problems";
 import { type QueueFact } from "../../components/host/facts/queue";
 import { type Link, type Problem } from "../../components/fleet/work/types";
@@ -91,6 +92,7 @@ export function judgeRound(
   const loss = describeLoss(facts, name);
   const problems: Problem[] = [
     ...(loss === undefined ? [] : [{ kind: "data-lost", host: null, text: loss } as const]),
+    ...activityProblems(facts, leadership?.planned ?? name),
     ...workProblems(view, alerts),
     ...hosts.flatMap(problemsOf),
   ];

@@ -61,7 +61,9 @@ async function showFleet(
     atomicWrite(options.html, renderPage(status, new Date(), refresh, adviser));
   const isShort = process.stdout.isTTY && !options.full;
   print({ ...status, providers: byProvider(status.hosts) }, options, () =>
-    isShort ? renderScreen(status, adviser, tableWidth()) : renderStatus(status, tableWidth()),
+    isShort
+      ? renderScreen(status, adviser, tableWidth())
+      : renderStatus(status, tableWidth(), adviser),
   );
   tellMistakes();
   process.exitCode = exitCodeOf(status, options.strict);

@@ -18,6 +18,8 @@ import { tunnelRemarks } from "./tunnelRemarks";
 import { singleLine } from "../../components/untrusted";
 import { foldColumns, renderTable } from "../table";
 import { colour } from "../terminal";
+import { newErrorRemarks, staleConcerns } from "./attention";
+import { type Adviser } from "./concern";
 import { type FleetStatus, type HostStatus, type LeaderStatus } from "./fleetStatus";
 import { describeRepair } from "./lastPass";
 import { problemLines } from "./problems";
@@ -33,7 +35,7 @@ const SHOWN_HOSTS = 6;
 /** On a narrow terminal, the columns for provider and listen address are folded into the last. */
 const FOLDED = [1, 3];
 
-export function renderStatus(status: FleetStatus, width: number): string {
+export function renderStatus(status: FleetStatus, width: number, adviser?: Adviser): string {
   const { hosts, voters, leader, tunnels, unmanaged = [] } = status;
   const paint = (state: string): string =>
     state === "HEALTHY" ? colour.green(state) : colour.red(state);
@@ -80,6 +82,11 @@ export function renderStatus(status: FleetStatus, width: number): string {
     ),
     ...labelled("commit", [describeCommits(hosts)].filter(Boolean).map(singleLine), width),
     ...labelled("rollout", status.rollout ? [describeRollout(status.rollout)] : [], width),
+    ...labelled("errors", newErrorRemarks(hosts), width),
+    ...(adviser ? staleConcerns(hosts, adviser) : []).flatMap(({ text, next }) => [
+      ...labelled("edits", [`${text}; ${next.advice}:`], width),
+      `         ${next.command}`,
+    ]),
     ...labelled("repair", status.repair ? [describeRepair(status.repair)] : [], width),
     ...(withPaths ? [`paths    ${thinPaths(hosts)}`] : []),
     ...(status.failedChecks ?? []).map(

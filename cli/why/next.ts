@@ -22,7 +22,7 @@ export interface Invocation extends InventoryOptions {
   readonly owner?: string | undefined;
   /** In such a fleet, the one with the voters and the leader. */
   readonly votersStack?: string | undefined;
-  /** The hosts that `up` is to change. @default the explained one */
+  /** The hosts that `up` or `restart` is to change. @default the explained one */
   readonly limit?: string;
 }
 
@@ -78,9 +78,14 @@ export function fleetLine(invocation: Invocation, command: string, ...words: str
 export function nextStep(
   explanation: Explanation,
   invocation: Invocation,
-  about?: Problem,
+  about?: Problem | "stale-keys",
 ): NextStep {
   const commands = new Commands(explanation.host, invocation);
+  const applyEdit = step(
+    "to apply the edit, which ends running selfplay",
+    commands.fleet("restart", invocation.limit ?? explanation.host),
+  );
+  if (about === "stale-keys") return applyEdit;
   if (about) return forProblem(about, explanation, commands);
   if (explanation.status === null) return forUndeployed(explanation, commands);
   const { state, selfManaged } = explanation.status;
@@ -92,6 +97,9 @@ export function nextStep(
   if (obstacle) return forObstacle(obstacle, explanation, commands);
   const [problem] = explanation.problems;
   if (problem) return forProblem(problem, explanation, commands);
+  if (explanation.status.staleKeys) return applyEdit;
+  if (explanation.status.newErrors)
+    return step("to see whether the new errors matter", commands.onHost("logs"));
   if (selfManaged)
     return step("nothing is known to be wrong; to see the whole fleet", commands.fleet("status"));
   const { work } = explanation.status;

@@ -12,6 +12,7 @@ import { describePaths } from "../../components/paths/health";
 import { describeNodeJobs } from "../../components/fleet/work/queueText";
 import { describeActivity, describePercent, describeWork } from "../../components/fleet/work/text";
 import { describeLag, describeService as describeTeamService } from "../status/round";
+import { describeStale, errorLines } from "../status/sinceStart";
 import { renderTable } from "../table";
 import { colour, safeLine } from "../terminal";
 import { type Explanation, mayHaveStopped } from "./explain";
@@ -38,6 +39,8 @@ export function renderWhy(explanation: Explanation, next: NextStep, width: numbe
       ...explanation.failedChecks.map((check) => describeCheck(check)),
     ]),
     ["release", describeRelease(explanation)],
+    ...listed("log", errorLines(status ?? {})),
+    ["inventory", status?.staleKeys && describeStale(status.staleKeys)],
     ["leader", leader && `${describeLeadership(leader)}${describeFollowing(explanation)}`],
     ...listed("", leader ? stragglers(leader).map(describeStragglers) : []),
     ["mesh", describeMesh(explanation)],

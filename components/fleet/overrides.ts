@@ -24,6 +24,7 @@ export const OVERRIDES: Readonly<Record<string, string>> = {
   [DOWNGRADE_VARIABLE]: "change a stack or hosts that a newer p2p-fleet has written",
   P2P_ALLOW_QUORUM_LOSS: "restart voters even if that breaks the quorum",
   P2P_END_JOBS: "restart hosts that train, which ends their training",
+  P2P_SKIP_CHECKS: "ship a release without checking that the work goes on",
   [INSTALLED_VARIABLE]: "confirm that these self-managed nodes have installed their folder",
 };
 

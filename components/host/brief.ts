@@ -42,9 +42,16 @@ export function briefOf(spec: PrepareSpec | SecretsSpec | ActivateSpec): Brief {
  * Shortens the spec of `activate`. The run's options are not staged, so that they can be decided in the host's turn.
  */
 function briefActivate(spec: ActivatePresent): Brief {
-  const { soakSeconds, drainSeconds, endJobs, operator, runStart, ...lasting } = spec;
+  const { soakSeconds, checks, drainSeconds, endJobs, operator, runStart, ...lasting } = spec;
   const details = detailsOf(lasting);
-  const options = Object.entries({ soakSeconds, drainSeconds, endJobs, operator, runStart });
+  const options = Object.entries({
+    soakSeconds,
+    checks,
+    drainSeconds,
+    endJobs,
+    operator,
+    runStart,
+  });
   const given = Object.fromEntries(options.filter(([, value]) => value !== undefined));
   return { spec: { ...shortActivate(lasting), ...given, details: details.digest }, details };
 }

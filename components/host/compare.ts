@@ -74,6 +74,7 @@ export function factsRequest(
       digest: file.digest,
       staged: "staged" in file,
     })),
+    readAtStart: prepare.files.find((file) => file.readAtStart)?.readAtStart,
     service: sha256(activate.release.service),
     secrets: secrets?.files.map((file) => file.path) ?? [],
     manager: activate.release.manager,

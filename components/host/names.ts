@@ -57,3 +57,7 @@ export function toolPath(name: string): string {
 export function supportName(name: string): string {
   return `ringrift-p2p-${name}`;
 }
+
+/** Makes a command of the team that begins with `python` run on the daemon's interpreter. */
+export const withDaemonPython = (command: readonly string[]): string[] =>
+  command.map((word, at) => (at === 0 && /^python3?$/.test(word) ? VENV_PYTHON : word));

@@ -37,6 +37,7 @@ import {
 export interface RenderOptions {
   /** Text of the daemon's copy of the inventory; null: no copy. It has to be staged: see `stageScript`. */
   readonly inventory: string | null;
+  readonly readAtStart?: ManagedFile["readAtStart"];
   /** The host's supervisor, if a probe has found it. @default null: the plan's guess */
   readonly init?: Facts["init"] | null;
   /**
@@ -80,7 +81,6 @@ export function renderPrepare(plan: DeployHostPlan, options: RenderOptions): Pre
   const own: Readonly<Record<string, string>> =
     manager === "own" ? { "supervisor.supervisord": "supervisor" } : {};
   const part = joinParts(options.parts ?? []);
-  const inventory = options.inventory;
   const source = options.source ?? null;
   return {
     state: "present",
@@ -101,7 +101,7 @@ export function renderPrepare(plan: DeployHostPlan, options: RenderOptions): Pre
     },
     aptMirror: options.aptMirror ?? null,
     files: [
-      ...inventoryFiles(plan, inventory),
+      ...inventoryFiles(plan, options),
       ...voterFiles(plan),
       ...shadowFiles(plan),
       ...part.files,
@@ -125,10 +125,13 @@ function withPorts(firewall: FirewallSpec, { ports = [], reserved = [] }: HostPa
   return { ...firewall, ports: all, ...(reserved.length === 0 ? {} : { reserved }) };
 }
 
-function inventoryFiles(plan: DeployHostPlan, text: string | null): ManagedFile[] {
+function inventoryFiles(
+  plan: DeployHostPlan,
+  { inventory: text, readAtStart }: RenderOptions,
+): ManagedFile[] {
   if (text === null) return [];
   const path = `${plan.aiServicePath}/config/distributed_hosts.yaml`;
-  return [managedFile(path, { staged: true }, plan.connection.user, text)];
+  return [{ ...managedFile(path, { staged: true }, plan.connection.user, text), readAtStart }];
 }
 
 function voterFiles(plan: DeployHostPlan): ManagedFile[] {

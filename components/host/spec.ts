@@ -21,6 +21,8 @@ export type ManagedFile = FileContent & {
    * True to keep a file at this path that is not ours or was edited. Only staged contents can have this. @default false
    */
   readonly yields?: true;
+  /** The daemon's copy of the inventory has here the values that the daemon reads only once, by their keys. */
+  readonly readAtStart?: Readonly<Record<string, string>>;
 };
 
 /** Where Python packages come from. */
@@ -333,6 +335,13 @@ export interface ActivatePresent {
   readonly restart?: boolean;
   /** Seconds for which new code, packages or a new interpreter have to stay healthy. @default 0 */
   readonly soakSeconds?: number;
+  /** Check that the work goes on with new code. @default it only has to stay healthy */
+  readonly checks?: {
+    /** Seconds by which the soak may be extended while a claim or a heartbeat is overdue. */
+    readonly extraSeconds: number;
+    readonly command?: readonly string[];
+    readonly commandSeconds?: number;
+  };
   /** Seconds for which a restart waits for training, before the host is deferred. @default 0 */
   readonly drainSeconds?: number;
   /** Restart although training runs. @default false */
@@ -408,6 +417,10 @@ export interface FactsRequest {
     /** Self-managed leaders whose queue this host reads. */
     readonly queueOf?: readonly string[];
   };
+  /** Read the daemon's log for errors that recent releases have brought. @default false */
+  readonly newErrors?: boolean;
+  /** The values that the daemon's copy of the inventory is to have. @default those that it has */
+  readonly readAtStart?: ManagedFile["readAtStart"];
   /** @default the host's own system-wide one, if it has one */
   readonly proxy?: ProxyRequest;
   /** Ping the paths, and report only `checks` and `paths`. With `run`, earlier requests do not count. */

@@ -1,6 +1,10 @@
 import * as z from "zod";
-import { count, list, parseOutput, text, type Parsed } from "../untrusted";
+import { count, list, parseOutput, record, text, type Parsed } from "../untrusted";
 import { factsSchema, type Facts, tailnetFact } from "./facts";
+import { newErrorsFact } from "./facts/newErrors";
+
+/** These steps of a canary check whether the work goes on. */
+export const CHECK_STEPS: readonly string[] = ["comparison", "canary command"];
 
 const wholeStep = z.object({
   name: text(120),
@@ -65,6 +69,9 @@ export const verdictSchema = z
     release: text(64).optional(),
     /** Seconds for which new code was watched and stayed healthy; absent where it was not watched. */
     soaked: z.number().optional(),
+    /** Maps `claims` and `heartbeats` to the reason for which the soak has not shown that they go on. */
+    notShown: record(text(120), 2).optional(),
+    newErrors: newErrorsFact,
     /** The daemon is healthy on the wanted release, although the command has failed, as for a service. */
     switched: z.boolean().optional(),
     /** The ports that a DNAT rule forwards past our firewall, once `activate` has started the services. */

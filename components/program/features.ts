@@ -20,12 +20,14 @@ import { providerAccessFeature } from "../providerAccess/feature";
 import { presetFeature } from "../preset/feature";
 import { proxyFeature } from "../proxy/feature";
 import { relayFeature } from "../relay/feature";
+import { releaseChecksFeature } from "../releaseChecks/feature";
 import { renewalsFeature } from "../renewals/feature";
 import { rentalsFeature } from "../rentals/feature";
 import { repairEndFeature, repairFeature } from "../repair/feature";
 import { selfManagedFeature } from "../selfManaged/feature";
 import { servicesFeature } from "../services/feature";
 import { shardFeature } from "../shard/feature";
+import { staleKeysFeature } from "../staleKeys/feature";
 import { tailnetFeature } from "../tailnet/feature";
 import { transfersFeature } from "../transfers/feature";
 import { tunnelsFeature } from "../tunnels/feature";
@@ -43,6 +45,9 @@ export const FEATURES: readonly Feature[] = [
   pathsFeature,
   watchdogFeature,
   leaderFeature,
+  // A recap has one next step, and the way back from a bad release is more urgent than a takeover's.
+  releaseChecksFeature,
+  staleKeysFeature,
   takeoverFeature,
   relayFeature,
   transfersFeature,

@@ -2,7 +2,7 @@
 
 import { type DeployHostPlan } from "../../hosts/plan/types";
 import { EMPTY_PART } from "../host/hostPart";
-import { VENV_PYTHON } from "../host/names";
+import { withDaemonPython } from "../host/names";
 import { type HostPart, type TeamService } from "../host/spec";
 import { FORWARDER_STATE } from "../fleet/leader/part";
 import { NODES } from "../host/forwarderNames";
@@ -32,9 +32,7 @@ function onHost(
   isFenced: boolean,
 ): TeamService {
   const { command, env, hosts, memory, startSeconds } = service;
-  const argv = command.map((word, at) =>
-    at === 0 && /^python3?$/.test(word) ? VENV_PYTHON : word,
-  );
+  const argv = withDaemonPython(command);
   const leader = host.forwarded ? [host.name, NODES, FORWARDER_STATE] : [];
   // Nothing reads `fence`. It restarts the runner, which may be from a version that knows no fence.
   const ofLeader = { leader, ...(isFenced && { fence: true }) };

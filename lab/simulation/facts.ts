@@ -3,6 +3,7 @@
 import { X509Certificate } from "node:crypto";
 import { sha256, shortDigest } from "../../components/host/digest";
 import { type Facts, factsSchema, NOTHING_FOUND } from "../../components/host/facts";
+import { type Answers } from "../../components/host/facts/activity";
 import { FORWARDER_SERVICE, NODES, SETTINGS } from "../../components/host/forwarderNames";
 import { requiredToken } from "../../components/host/render";
 import { commitOf } from "../../components/host/restart";
@@ -39,7 +40,8 @@ function allFacts(host: SimulatedHost, request: FactsRequest, around: Surroundin
     node: request.node,
     error: null,
     ...releaseFacts(host, around),
-    ...(prepared && preparedFacts(host)),
+    ...(prepared && preparedFacts(host, around)),
+    staleKeys: staleKeysOf(host, request),
     installedAgent: agent,
     traces: agent === null ? [] : ["/opt/ringrift-p2p"],
     files: filesOf(host, request),
@@ -52,6 +54,44 @@ function allFacts(host: SimulatedHost, request: FactsRequest, around: Surroundin
     // A probe of a leaving host does not look at its daemon.
     ...(request.manager === null && { service: null, port: [], health: null, status: null }),
   });
+}
+
+function staleKeysOf(host: SimulatedHost, request: FactsRequest): Facts["staleKeys"] {
+  const { startedWith = {}, readAtStart } = host;
+  if (!host.answers || !readAtStart) return null;
+  const differing = (values = readAtStart) =>
+    Object.keys(values).filter((key) => key in startedWith && startedWith[key] !== values[key]);
+  return { now: differing().sort(), afterPrepare: differing(request.readAtStart).sort() };
+}
+
+const leads = (one: SimulatedHost) => one.setting("RINGRIFT_IS_COORDINATOR") === "true";
+
+export const NO_ANSWERS: Answers = {
+  served: 0,
+  failedInARow: 0,
+  lastStatus: null,
+  lastAgeSeconds: null,
+  servedAgeSeconds: null,
+  failingSeconds: null,
+};
+const SERVED = {
+  ...NO_ANSWERS,
+  served: 2,
+  lastStatus: 200,
+  lastAgeSeconds: 1,
+  servedAgeSeconds: 1,
+};
+
+/** Every follower that does not train asks the leader for work, and finds the queue empty. */
+function activityOf(host: SimulatedHost, { running }: Surroundings): object {
+  const asks = (one: SimulatedHost) =>
+    one.answers && !leads(one) && one.fault !== "training" && running.some(leads);
+  return {
+    claimsSent: asks(host) ? [11, 1] : [],
+    lastClaim: asks(host) ? "no-job" : null,
+    claims: leads(host) && running.some(asks) ? SERVED : NO_ANSWERS,
+    jobStarts: NO_ANSWERS,
+  };
 }
 
 /** Only the files that were asked for, with their text where they differ. */
@@ -84,7 +124,7 @@ const running = (service: Pick<RenderedService, "digest" | "service">) => ({
   lastError: null,
 });
 
-function preparedFacts(host: SimulatedHost): object {
+function preparedFacts(host: SimulatedHost, around: Surroundings): object {
   const { tools = [], services = [], firewall, transfers } = host.prepared ?? {};
   const has = (name: string) => services.some((service) => service.name === name);
   return {
@@ -110,7 +150,9 @@ function preparedFacts(host: SimulatedHost): object {
       managers: [],
     },
     ...(transfers && { transfers: { access: "current", rsync: true, inbox: true, guard: null } }),
-    ...(has(FORWARDER_SERVICE) && { paths: forwarderFacts(host) }),
+    ...(has(FORWARDER_SERVICE) && {
+      paths: { ...forwarderFacts(host), activity: activityOf(host, around) },
+    }),
     ...(has("tailscaled") && { tailnet: tailnetFacts(host) }),
   };
 }
@@ -195,7 +237,6 @@ function daemonFacts(host: SimulatedHost, sound: Facts, { running, isNew }: Surr
     const owners = host.fault === "port" ? [{ pid: 8, ours: false, name: "nc" }] : [];
     return { port: owners, service: { ...service, state: "stopped", detail: "inactive (dead)" } };
   }
-  const leads = (one: SimulatedHost) => one.setting("RINGRIFT_IS_COORDINATOR") === "true";
   const leader = leads(host) ? host : running.find(leads);
   const view = { role: leader === host ? "leader" : "follower", leaderId: leader?.name ?? null };
   const alive = running.filter((one) => one !== host).map(({ name }) => name);

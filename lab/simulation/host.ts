@@ -9,6 +9,7 @@ import { commitOf, SERVICE_RESTART, startDigest } from "../../components/host/re
 import {
   type ActivatePresent,
   type ActivateSpec,
+  type ManagedFile,
   type PreparePresent,
   type PrepareSpec,
   type SecretFile,
@@ -70,6 +71,8 @@ export class SimulatedHost {
   active: ActivatePresent | undefined;
   /** The commit of its checkout. */
   commit: string | null = null;
+  /** The values of the inventory that its daemon read when it was started. */
+  startedWith: ManagedFile["readAtStart"];
   /** The releases that have not started here. */
   readonly failed: { digest: string; commit: string | null }[] = [];
   /** What the dead-man timer puts back, while it runs. */
@@ -94,6 +97,11 @@ export class SimulatedHost {
   get answers(): boolean {
     const isDown = ["off", "stopped", "silent", "port"].includes(this.fault ?? "");
     return this.active !== undefined && !isDown;
+  }
+
+  /** Returns the values that a daemon would read from its copy of the inventory now. */
+  get readAtStart(): ManagedFile["readAtStart"] {
+    return this.prepared?.files.find((file) => file.readAtStart)?.readAtStart;
   }
 
   /** Returns a variable of the daemon that runs, or would run. */
@@ -199,7 +207,10 @@ export class SimulatedHost {
       ([path, digest]) => !this.secrets.some((one) => one.path === path && one.digest === digest),
     );
     if (lacking) return failed(`${lacking[0]} is missing`);
-    if (restarts) this.world.started.push(this.name);
+    if (restarts) {
+      this.world.started.push(this.name);
+      this.startedWith = this.readAtStart;
+    }
     if (restarts && fault === "bad release" && spec.digest !== active?.digest)
       return this.rollBack(spec);
     const commit = commitOf(spec.release);
@@ -223,7 +234,7 @@ export class SimulatedHost {
     const before = commitOf(this.active.release);
     const other = before !== null && before !== commit && { commit: before };
     const rollback = { to: this.active.digest, ok: true, ...other };
-    return { ...failure, outcome: "rolled-back", rollback };
+    return { ...failure, steps: [SERVICE_RESTART], outcome: "rolled-back", rollback };
   }
 
   private remove(): Answer {

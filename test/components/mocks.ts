@@ -90,7 +90,16 @@ const run: PhaseRunner = (_connection, phase, stdin) => {
 /** Options for a rollout on these hosts. */
 export const ON_MOCKS = {
   connector: { runPhase: run, disarm: () => Promise.resolve(undefined) },
-  settings: { soakSeconds: 60, drainSeconds: 0, checkSeconds: 90, endJobs: false },
+  settings: {
+    soakSeconds: 60,
+    drainSeconds: 0,
+    checkSeconds: 90,
+    endJobs: false,
+    extraSoakSeconds: 45,
+    canaryCommand: null,
+    canaryCommandSeconds: 120,
+    skipChecks: false,
+  },
 };
 
 /** Names of the commands that have run on a host since `startMocks`, in order. */

@@ -175,6 +175,15 @@ for (const [title, start, obstacle] of [
       expect(said).toContain("Changed values: h2: THREADS: (not set) → 2 Expected after up:");
     });
 
+    it("keep the old value of an edited key while their daemon runs", async () => {
+      world.stack.edit("h2", { selfplay_enabled: false });
+      expect(await up()).toEqual(["prepare ok"]);
+      expect((await factsOfWorker()).staleKeys?.now).toEqual(["hosts.h2.selfplay_enabled"]);
+      world.stack.edit("h2", { selfplay_enabled: undefined });
+      await up();
+      expect((await factsOfWorker()).staleKeys).toEqual({ now: [], afterPrepare: [] });
+    });
+
     it("refuse a command whose details were not staged", async () => {
       const request = JSON.stringify({ state: "present", node: "h2", details: "0".repeat(16) });
       expect(

@@ -1,17 +1,16 @@
 /** The first week of a fleet whose leader is a Mac in use. Nobody types a command on the Mac. */
 
-import { type ChildProcess, spawn } from "node:child_process";
 import { appendFileSync, cpSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { projectRoot } from "../../components/projectRoot";
-import { LAB_ADDRESS } from "../../lab/fleet/network";
 import { silent } from "../../lab/fleet/progress";
 import { trainOnce } from "../../lab/fleet/training";
 import { until } from "../../lab/fleet/until";
 import { rootFromOutside } from "../../lab/hosts/boot";
 import { startOldFleet } from "../../lab/inUse/start";
 import { Repository } from "../cli/deploy/repository";
+import { REPOSITORY, serveRepository } from "./gitServer";
 import { LabFleet } from "./labFleet";
 import { copyNodeFolder } from "./nodeFolder";
 import { preferLab } from "./preferLab";
@@ -22,13 +21,12 @@ const [MAC, WORKER, RENTAL] = ["h1", "h2", "c2"];
 const HOSTS = [MAC, WORKER, RENTAL];
 const OLD_JOB = "/Users/team/Library/LaunchAgents/com.ringrift.p2p-orchestrator.plist";
 const MODULE = "scripts/p2p/__init__.py";
-const REPOSITORY = `git://${LAB_ADDRESS}/ringrift`;
 
 onLab("a Mac that leads", () => {
   let folder: string;
   let fleet: LabFleet;
   let repository: Repository;
-  let server: ChildProcess | undefined;
+  let endServer: (() => void) | undefined;
   let rental: unknown;
   let untouched: string;
 
@@ -70,15 +68,7 @@ onLab("a Mac that leads", () => {
     const files = smallLab(folder, { hosts: HOSTS, voters: [MAC], mac: MAC });
     fleet = await LabFleet.up({ ...files, inUse: true });
     preferLab(fleet.lab.id);
-    const serve = [
-      "git",
-      "daemon",
-      "--export-all",
-      `--listen=${LAB_ADDRESS}`,
-      `--base-path=${folder}`,
-    ];
-    const [program = "", ...args] = fleet.lab.argv(serve);
-    server = spawn(program, args, { stdio: "ignore", detached: true });
+    endServer = serveRepository(fleet.lab, folder);
     for (const host of HOSTS) {
       const { user, checkout } = fleet.lab.machine(host);
       cpSync(repository.folder, join(rootFromOutside(fleet.lab, host), `${checkout}/..`), {
@@ -101,7 +91,7 @@ onLab("a Mac that leads", () => {
     untouched = await traces();
   });
   afterAll(async () => {
-    if (server?.pid) process.kill(-server.pid);
+    endServer?.();
     await (fleet as LabFleet | undefined)?.lab.down();
     rmSync(folder, { recursive: true });
   });

@@ -10,6 +10,9 @@ on:
       commit:
         description: "The commit whose preview you have read (empty: the head of main)"
         type: string
+      skip-checks:
+        description: Ship the release without checking that the work goes on
+        type: boolean
   schedule:
     - cron: "17 5 * * *"
     # For the job "repair":
@@ -121,6 +124,7 @@ jobs:
           GITHUB_TOKEN: ${{ github.token }}
       - run: npx fleet up --stack STACK_NAME --yes --policy-pack node_modules/p2p-fleet/policy
         env:
+          P2P_SKIP_CHECKS: ${{ inputs.skip-checks && 'true' || '' }}
           PULUMI_ACCESS_TOKEN: ${{ secrets.PULUMI_ACCESS_TOKEN }}
           PULUMI_BACKEND_URL: ${{ vars.PULUMI_BACKEND_URL }}
           PULUMI_CONFIG_PASSPHRASE: ${{ secrets.PULUMI_CONFIG_PASSPHRASE }}

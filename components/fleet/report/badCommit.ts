@@ -1,7 +1,7 @@
 /** Recognizes a commit that another try would not help. Pure. */
 
 import { type Facts } from "../../host/facts";
-import { type Verdict } from "../../host/verdict";
+import { CHECK_STEPS, type Verdict } from "../../host/verdict";
 
 export interface BadCommit {
   readonly commit: string;
@@ -35,7 +35,10 @@ export function findBadCommit(trials: readonly Trial[]): BadCommit | undefined {
 
 function hasFailed({ wanted, release, verdict }: Trial): boolean {
   if (verdict?.outcome !== "rolled-back" || wanted === release?.goodCommit) return false;
-  return verdict.steps.some(({ name, status }) => status === "failed" && RUNS_CODE.test(name));
+  return verdict.steps.some(
+    ({ name, status }) =>
+      status === "failed" && (RUNS_CODE.test(name) || CHECK_STEPS.includes(name)),
+  );
 }
 
 /**

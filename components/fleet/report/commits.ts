@@ -24,6 +24,8 @@ export interface RunRecap extends Recap {
   readonly wanted?: string | null;
   /** Every host that the run may log in to, and that is meant to run a daemon. */
   readonly commits?: readonly HostCommit[];
+  /** The notices with which `fleet deploy` ends. */
+  readonly releaseNotices?: readonly string[];
   /** Says what `up` would do. Only a preview has it. */
   readonly plan?: ChangePlan;
   /** Where the time went. Only an update that had work on a host has it. */

@@ -27,6 +27,8 @@ interface Remark {
   readonly short?: string;
   /** This green notice asks for no action, so a recap shows it only while it is new. */
   readonly isBackground?: boolean;
+  /** `fleet deploy` ends with this green notice too. */
+  readonly isAboutRelease?: true;
   /** No run can mend it, so `fleet repair` reports it, also to the chat. */
   readonly isForOperator?: true;
   /** A pass of `fleet repair` reports it also when the run is not red. */

@@ -62,7 +62,7 @@ export interface Recap {
   readonly notices?: readonly string[];
   /** The notes and notices that have a short form; left out if none has. */
   readonly shortForms?: readonly Note[];
-  /** The next step of a takeover; left out if none is under way. */
+  /** The next step of a takeover, or the way back from a release with which the leader serves no claim. */
   readonly next?: NextStep;
   /** The reasons that no run can mend; left out if there are none. */
   readonly forOperator?: readonly string[];

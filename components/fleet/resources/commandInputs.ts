@@ -11,7 +11,7 @@ import { engineCommand } from "./stackRun";
 /** These options belong to one run. The program sends them beside the spec, so they are neither in the state nor in a diff. */
 export type ActivateOptions = Pick<
   ActivatePresent,
-  "soakSeconds" | "drainSeconds" | "endJobs" | "operator" | "runStart"
+  "soakSeconds" | "checks" | "drainSeconds" | "endJobs" | "operator" | "runStart"
 >;
 
 /** Returns a command's input as JSON: the desired state first, then why the command runs or waits. */

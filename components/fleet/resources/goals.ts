@@ -42,6 +42,8 @@ export interface GoalOptions {
   readonly config: FleetConfig;
   /** The text of the daemon's copy of the inventory, or null if it gets no copy. */
   readonly inventory: string | null;
+  /** Returns the values of that copy which a node's daemon reads only once. @default they are not tracked */
+  readonly readAtStart?: (node: string) => ManagedFile["readAtStart"];
   readonly token: { readonly text: string; readonly digest: string } | null;
   /** Returns the digest of the token that a host's daemon requires, or null if it requires none. @default none */
   readonly requiredToken?: (node: string) => string | null;
@@ -106,6 +108,7 @@ export function presentGoal(
   {
     config,
     inventory,
+    readAtStart,
     token,
     requiredToken: requiredOf,
     parts: partsOf,
@@ -129,6 +132,7 @@ export function presentGoal(
   const render = {
     init: machine?.init ?? null,
     inventory,
+    readAtStart: readAtStart?.(host.name),
     parts,
     firewall: firewall?.(host) ?? null,
     peerAddress: (node: string) => host.peerAddresses[host.peers.indexOf(node)] ?? null,

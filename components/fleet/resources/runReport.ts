@@ -187,7 +187,8 @@ export async function report(
   const last = config.scope.lastOutputs["recap"] as Recap | undefined;
   const standing = findStanding(recap, remarks, last);
   const whole = { ...recap, ...planned, wanted, commits, standing, ...(hasChanged && { times }) };
-  writeRecap(whole, outputs, config.scope);
+  const releaseNotices = notices.flatMap((one) => (one.isAboutRelease ? one.reason : []));
+  writeRecap({ ...whole, releaseNotices }, outputs, config.scope);
   return outputs;
 }
 

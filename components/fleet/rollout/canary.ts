@@ -13,6 +13,8 @@ export interface CanaryHost {
   readonly isProbed: boolean;
   readonly isAlive: boolean;
   readonly isTraining: boolean;
+  /** True if the leader answers its claims, so that the soak has something to compare. @default false */
+  readonly hasBaseline?: boolean;
   /** True if a move of the leader or a change of voters fixes the host's place in the run. */
   readonly isOrdered: boolean;
   /** Says why the host cannot be restarted in this run. It is undefined if it can. */
@@ -55,11 +57,13 @@ export function chooseCanary(hosts: readonly CanaryHost[], hasOtherWorkers = fal
 
 /**
  * Prefers hosts without training, then those where the release has failed already: another failure there costs nothing.
+ * Next come those that can show whether the work goes on.
  */
 function byPreference(a: CanaryHost, b: CanaryHost): number {
   return (
     Number(a.isTraining) - Number(b.isTraining) ||
     Number(b.hasFailed) - Number(a.hasFailed) ||
+    Number(b.hasBaseline ?? false) - Number(a.hasBaseline ?? false) ||
     Number(b.isAlive) - Number(a.isAlive) ||
     (a.name < b.name ? -1 : 1)
   );

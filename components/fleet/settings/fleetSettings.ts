@@ -12,7 +12,7 @@ import { expandPreset, isPresetSetting, type PresetValue } from "./preset";
 import { presetLacks } from "./presetLacks";
 import { type Fail, readSetting, unknownSettings } from "./readSetting";
 import { brokerOf } from "./features/relay";
-import { checkSoak, withEndJobs } from "./rollout";
+import { resolveRollout, type RolloutSettings } from "./rollout";
 import { SETTINGS } from "./schema";
 import { SECRETS, type SecretName } from "./secrets";
 import { carriesTransfers, stepsToTransfers } from "./transfersMode";
@@ -29,6 +29,7 @@ export interface SettingsSource {
 type Values = Readonly<z.output<typeof SETTINGS>>;
 
 export interface FleetSettings extends Omit<Values, "paths"> {
+  readonly rollout: RolloutSettings;
   /** This is null if nodes reach each other at their own addresses. */
   readonly paths: PathsSettings | null;
   /** These logins were taken out of the addresses in the other settings, and are secret. @default none */
@@ -89,8 +90,7 @@ export function readSettings(source: SettingsSource): ReadSettings {
   const hasIdentities = has("identitySecret") && values.identity !== "off";
   const hasSecret = has("fleetSecret") || hasIdentities;
   const paths = activePaths(values.paths, { hasSecret, hasNetwork }, fail);
-  const rollout = withEndJobs(values.rollout, fail);
-  checkSoak(rollout, values.healthSeconds, fail);
+  const rollout = resolveRollout(values.rollout, given("rollout"), values.healthSeconds, fail);
   mistakes.push(...unknownSettings(source.names, [...Object.keys(SETTINGS.shape), ...SECRETS]));
   return {
     settings: {
@@ -104,7 +104,7 @@ export function readSettings(source: SettingsSource): ReadSettings {
       ...(lacks === undefined ? {} : { presetLacks: lacks }),
     },
     mistakes,
-    missing: missingSecrets({ ...values, paths }, has),
+    missing: missingSecrets({ ...values, paths, rollout }, has),
   };
 }
 

@@ -103,7 +103,7 @@ export const SETTINGS = z.object({
   }),
   rollout: rollout.meta({
     description:
-      "`{soakSeconds, drainSeconds, endJobs}`: how long the canary has to stay healthy, and what happens to running training ([docs/operate/releases.md](docs/operate/releases.md)).",
+      "How a new release is checked, and what happens to running training ([docs/operate/releases.md](docs/operate/releases.md)).",
     unset: "`60`, `0`, `false`",
   }),
   voterReturnSeconds: count(120, 3600).meta({

@@ -33,6 +33,20 @@ export const PROMOTED_MODELS_STALE = condition({
   remedy: "the training loop promotes them: check that it runs, and evaluates the candidates",
 });
 
+export const CLAIMS_REFUSED = condition({
+  code: "claims-refused",
+  light: "red",
+  text: "The leader refuses every claim for work. A run is only yellow if that was so before.",
+  remedy: "go back with fleet rollback, or deploy a fix",
+});
+
+export const JOB_STARTS_FAIL = condition({
+  code: "job-starts-fail",
+  light: "green",
+  text: "Every job that the leader starts on this node fails to start.",
+  remedy: "fix the release with which that began, or go back with fleet rollback",
+});
+
 export const JOBS_FAIL = condition({
   code: "jobs-fail",
   light: "green",

@@ -72,6 +72,8 @@ export interface Problem {
     | "queue-unreadable"
     | "training-files-stale"
     | "promoted-models-stale"
+    | "claims-refused"
+    | "job-starts-fail"
     | "jobs-fail"
     | "job-abandoned"
     | "gpu-unseen"

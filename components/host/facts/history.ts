@@ -3,6 +3,8 @@ import { list, text } from "../../untrusted";
 
 const entry = z.object({
   at: text(40),
+  /** When its daemon was started, which is before a soak. It is left out before 0.9.0. */
+  began: text(40).optional(),
   digest: text(64),
   /** This is null if `p2p:source` was not set. */
   commit: text(64).nullable(),
@@ -26,4 +28,17 @@ export type HistoryEntry = z.infer<typeof entry>;
 
 export function actionOf({ action, leadershipOnly }: HistoryEntry): string {
   return leadershipOnly ? `${action} (leadership only)` : action;
+}
+
+/** Returns the releases that have run on a host, the newest first. */
+export function releasesIn(history: readonly HistoryEntry[] = []): HistoryEntry[] {
+  return history.filter(({ outcome, leadershipOnly }) => outcome === "ok" && !leadershipOnly);
+}
+
+/** Names the release of this time by its commit, unless it has only brought other settings or packages. */
+export function nameRelease(history: readonly HistoryEntry[] | undefined, time: string): string {
+  const [entry, before] = releasesIn(history).filter(({ at }) => at <= time);
+  return entry?.commit && entry.commit !== before?.commit
+    ? `commit ${entry.commit.slice(0, 7)}`
+    : `the release of ${time}`;
 }

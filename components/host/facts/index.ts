@@ -18,6 +18,7 @@ import {
   succession,
 } from "./daemon";
 import { historyFact } from "./history";
+import { newErrorsFact } from "./newErrors";
 import { upkeepFact } from "./upkeep";
 import { hangFact } from "./hang";
 import { drainFact } from "./drain";
@@ -222,6 +223,9 @@ export const factsSchema = z.object({
   doubled: z.object({ files: count }).nullable().default(null),
   transfers: transfersFact,
   history: historyFact,
+  newErrors: newErrorsFact,
+  /** The inventory's keys for which the daemon has an old value. It is null without a record of what it has read. */
+  staleKeys: z.object({ now: list(text(200), 32), afterPrepare: list(text(200), 32) }).nullish(),
   hang: hangFact,
   upkeep: upkeepFact,
   drain: drainFact,

@@ -3,6 +3,7 @@
 import * as z from "zod";
 import { identityFact } from "./identity";
 import { count, lines, list, record, text } from "../../untrusted";
+import { activityFact } from "./activity";
 
 export const firewall = z.object({
   /** The agent may change the firewall here. */
@@ -93,6 +94,7 @@ export const pathsFact = z.object({
     }),
     64,
   ),
+  activity: activityFact,
   /** Nodes without a working path. */
   cutOff: list(text(128), 1024),
   /** The nodes from which this one copies files through a tunnel; absent if there are none. */

@@ -10,6 +10,10 @@ import { isAlive, mayBeWorking } from "../../quorum";
 import { type Restart } from "../waves";
 import { type RolloutOptions } from "./rolloutOptions";
 import { type Task } from "../../resources/task";
+import { asksForWork } from "../../work/activity";
+import { type RolloutSettings } from "../../settings/rollout";
+import { type ActivatePresent } from "../../../host/spec";
+import { withDaemonPython } from "../../../host/names";
 
 export function restartOf(task: Task, { declared = [], leader }: RolloutOptions): Restart {
   const { name, facts } = task;
@@ -45,10 +49,21 @@ export function canaryHosts(tasks: readonly Task[], options: RolloutOptions): Ca
       isProbed: facts !== undefined,
       isAlive: restart.isAlive,
       isTraining: trainingOf(facts).length > 0,
+      hasBaseline: asksForWork(facts) && facts?.paths?.activity?.lastClaim !== "refused",
       isOrdered,
       obstacle: obstacleOf(task, options.limit ?? []),
     };
   });
+}
+
+/** Returns what the canary checks besides its health. */
+export function checksOf(settings: RolloutSettings): ActivatePresent["checks"] {
+  const { canaryCommand, canaryCommandSeconds: commandSeconds } = settings;
+  if (settings.skipChecks) return undefined;
+  return {
+    extraSeconds: settings.extraSoakSeconds,
+    ...(canaryCommand && { command: withDaemonPython(canaryCommand), commandSeconds }),
+  };
 }
 
 function obstacleOf({ name, activate }: Task, limit: readonly string[]): CanaryHost["obstacle"] {

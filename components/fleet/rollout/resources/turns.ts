@@ -12,7 +12,7 @@ import { ROLLOUT_STOPPED, UNPREPARED, VOTE_NEEDED } from "../holds";
 import { hold } from "../../conditions/hold";
 import { type HostRun, LEFT_OUT } from "./hostRun";
 import { runProgress } from "../../resources/progress";
-import { restartOf } from "./soak";
+import { checksOf, restartOf } from "./soak";
 import { withSoakClock } from "./soakClock";
 import { type RolloutOptions } from "./rolloutOptions";
 import { isActivated, type Task } from "../../resources/task";
@@ -95,7 +95,8 @@ export class Turns {
     const lateRefusal = async (): Promise<CommandDecision | undefined> =>
       this.stopRefusal(host, wave) ??
       (performance.now() - checked > QUORUM_CHECK_MS ? this.quorumRefusal(host, wave) : undefined);
-    const options = { soakSeconds, drainSeconds, endJobs, operator, runStart };
+    const checks = isTrial ? checksOf(settings) : undefined;
+    const options = { soakSeconds, checks, drainSeconds, endJobs, operator, runStart };
     const result = await runProgress.during(
       { host: host.name, wave: WAVES[wave], what: drainSeconds > 0 ? "training to end" : soak },
       withSoakClock(

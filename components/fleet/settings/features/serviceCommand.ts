@@ -1,8 +1,12 @@
-/** Splits a service's command. No shell runs it, so what only a shell understands is refused. Pure. */
+/** Reads a command of the team. No shell runs it, so what only a shell understands is refused. Pure. */
+
+import * as z from "zod";
+import { expectedValue } from "../../../../hosts/variables";
 
 const TOKEN = /'([^']*)'|"((?:[^"\\]|\\.)*)"|\\(.)|([^\s'"\\]+)|(\s+)|(.)/gs;
 const SHELL_SYNTAX = /[|&;<>()$`*?]|^[~#]/;
 
+const COMMAND = "a command as text, or as a list of its words";
 const WITHOUT_SHELL = 'a command without shell syntax (for a shell, write [sh, -c, "…"])';
 
 /** Returns the words, split and unquoted as by sh, or else what was expected. */
@@ -24,3 +28,19 @@ export function splitCommand(text: string): { words: string[] } | { expected: st
   }
   return word === undefined ? { words } : { expected: "a command that does not end with \\" };
 }
+
+export const command = z.unknown().transform((given, context): readonly string[] => {
+  const fail = (expected: string): never => {
+    context.addIssue(expected);
+    return z.NEVER;
+  };
+  const split = typeof given === "string" ? splitCommand(given) : { words: given };
+  if ("expected" in split) return fail(split.expected);
+  const { words } = split;
+  if (!Array.isArray(words) || words.some((word) => expectedValue(word) !== undefined))
+    return fail(COMMAND);
+  const [program = "", ...rest] = words.map(String);
+  if (program === "") return fail(COMMAND);
+  if (/^\w+=/.test(program)) return fail("a program first (variables belong in env)");
+  return [program, ...rest];
+});

@@ -1,37 +1,19 @@
 /** `p2p:services` has the team's own programs beside the daemon. */
 
 import * as z from "zod";
-import { expectedValue } from "../../../../hosts/variables";
 import { splitPatterns, matchesLimit } from "../../limit";
 import { count, mapping, optional, orAbsent } from "../kinds";
 import { env } from "./jobs";
 import { memory } from "./limits";
-import { splitCommand } from "./serviceCommand";
+import { command } from "./serviceCommand";
 import { isServiceName, NAME_RULE } from "../../../host/serviceNames";
 import { type DeployHostPlan } from "../../../../hosts/plan/types";
 
 /** The probe reports twice as many, which leaves room for those that are being removed. */
 const MAX_SERVICES = 16;
 
-const COMMAND = "a command as text, or as a list of its words";
 const HOSTS = "leader, all, or host patterns";
 const PORT = "a port from 1 to 65535, other than 22";
-
-const command = z.unknown().transform((given, context): readonly string[] => {
-  const fail = (expected: string): never => {
-    context.addIssue(expected);
-    return z.NEVER;
-  };
-  const split = typeof given === "string" ? splitCommand(given) : { words: given };
-  if ("expected" in split) return fail(split.expected);
-  const { words } = split;
-  if (!Array.isArray(words) || words.some((word) => expectedValue(word) !== undefined))
-    return fail(COMMAND);
-  const [program = "", ...rest] = words.map(String);
-  if (program === "") return fail(COMMAND);
-  if (/^\w+=/.test(program)) return fail("a program first (variables belong in env)");
-  return [program, ...rest];
-});
 
 /** `all` is the pattern `*`. */
 const hosts = z.unknown().transform((given, context): "leader" | readonly string[] => {

@@ -16,8 +16,27 @@ describe("p2p:rollout", () => {
       drainSeconds: 0,
       checkSeconds: 90,
       endJobs: false,
+      extraSoakSeconds: 45,
+      canaryCommand: null,
+      canaryCommandSeconds: 120,
+      skipChecks: false,
       mistakes: [],
     });
+  });
+
+  it("extends only a soak that the team has not set, and only within the command's time", () => {
+    expect(read({ rollout: { soakSeconds: 60 } })).toMatchObject({ extraSoakSeconds: 0 });
+    expect(read({ rollout: { drainSeconds: 5 } })).toMatchObject({ extraSoakSeconds: 45 });
+    expect(read({ healthSeconds: 700 })).toMatchObject({ extraSoakSeconds: 20, mistakes: [] });
+  });
+
+  it("refuses a canary command that needs a shell, or more time than a host allows", () => {
+    expect(read({ rollout: { canaryCommand: "a && b" } }).mistakes).toEqual([
+      expect.stringContaining("canaryCommand: expected a command without shell syntax"),
+    ]);
+    expect(read({ rollout: { soakSeconds: 600, canaryCommand: "true" } }).mistakes).toEqual([
+      "p2p:rollout.canaryCommandSeconds: expected at most 60 with p2p:healthSeconds 120 and a soak of 600 s, got 120",
+    ]);
   });
 
   it("takes endJobs from the environment, and keeps the rest", () => {

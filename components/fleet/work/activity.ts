@@ -1,0 +1,77 @@
+/** Judges a daemon's claims, and its answers to those of others, by its forwarder's counts. Pure. */
+
+import { describeAge } from "../../age";
+import { type Facts } from "../../host/facts";
+import { type Answers, describeAnswer } from "../../host/facts/activity";
+import { nameRelease, releasesIn } from "../../host/facts/history";
+import { judgeWork } from "./judge";
+import { FAILURES_IN_A_ROW } from "./problems";
+import { type Problem } from "./types";
+
+/** A new leader takes its role within a minute, and its workers follow up to 40 s later. */
+export const LEADER_SECONDS = 150;
+/** An idle worker claims every 10 s, and waits up to 30 s for the answer. */
+const RECENT_SECONDS = 45;
+
+export const isRecent = (age: number | null | undefined): boolean =>
+  (age ?? Infinity) <= RECENT_SECONDS;
+
+/** Returns whether a request of this age concerns the running daemon. Its start is known to within a second. */
+export function isSinceStart(age: number | null | undefined, facts: Facts | undefined): boolean {
+  const started = facts?.service?.startedAt ?? Infinity;
+  return Date.parse(facts?.at ?? "") / 1000 - (age ?? Infinity) > started + 1;
+}
+
+/** Returns whether the daemon is asking for work, and so can show whether it still does with new code. */
+export function asksForWork(facts: Facts | undefined): boolean {
+  const ages = facts?.paths?.activity?.claimsSent.filter((age) => isSinceStart(age, facts)) ?? [];
+  return !facts?.drain && ages.length > 1 && isRecent(ages.at(-1));
+}
+
+export const keepsFailing = ({ failedInARow, lastAgeSeconds }: Answers): boolean =>
+  failedInARow >= FAILURES_IN_A_ROW && isRecent(lastAgeSeconds);
+
+/** Says that a leader refuses all claims, although it has had the time to take its role. */
+export function describeRefusals(facts: Facts | undefined): string | undefined {
+  const claims = facts?.paths?.activity?.claims;
+  // Hosts that its queue does not know are another condition, with another remedy.
+  if (!claims || !keepsFailing(claims) || facts.refusedWork.length > 0) return undefined;
+  const seconds = Math.min(claims.failingSeconds ?? 0, facts.health?.uptimeSeconds ?? 0);
+  return seconds < LEADER_SECONDS
+    ? undefined
+    : `the leader ${facts.node} refuses every claim for work (${describeAnswer(claims)})`;
+}
+
+/** Says that job starts only fail, unless one has succeeded with the release under which they began to. */
+function describeFailingStarts(facts: Facts): string | undefined {
+  const starts = facts.paths?.activity?.jobStarts;
+  if (!starts || starts.failedInARow < FAILURES_IN_A_ROW) return undefined;
+  const work = judgeWork(facts, undefined);
+  const isOfThisDaemon = isSinceStart(starts.lastAgeSeconds, facts);
+  if (!isOfThisDaemon || work?.excused !== null || work.causes.length > 0) return undefined;
+  const releaseAt = (age: number | null) =>
+    releasesIn(facts.history).find(
+      ({ at, began = at }) =>
+        age !== null && Date.parse(began) <= Date.parse(facts.at) - age * 1000,
+    );
+  const first = releaseAt(starts.failingSeconds);
+  if (first && first === releaseAt(starts.servedAgeSeconds)) return undefined;
+  const since = first
+    ? `beginning with ${nameRelease(facts.history, first.at)}`
+    : `for ${describeAge(Math.floor(starts.failingSeconds ?? 0))}`;
+  return `the last ${starts.failedInARow} job starts have all failed (${describeAnswer(starts)}), ${since}`;
+}
+
+export function activityProblems(
+  facts: ReadonlyMap<string, Facts | undefined>,
+  leader: string | null | undefined,
+): Problem[] {
+  const refusals = describeRefusals(facts.get(leader ?? ""));
+  return [
+    ...(refusals ? [{ kind: "claims-refused", host: null, text: refusals } as const] : []),
+    ...[...facts].flatMap(([host, found]): Problem[] => {
+      const text = found && describeFailingStarts(found);
+      return text ? [{ kind: "job-starts-fail", host, text }] : [];
+    }),
+  ];
+}

@@ -1,0 +1,92 @@
+/** Reports what the canary has shown of a release, and checks the leader, whose code no worker can try. */
+
+import { setTimeout as sleep } from "node:timers/promises";
+import * as pulumi from "@pulumi/pulumi";
+import { factsOf } from "../fleet/commandDecision";
+import { type Notice, notice } from "../fleet/report/notice";
+import { type Feature, type RunEnd, type RunStart } from "../fleet/resources/feature";
+import { runProgress } from "../fleet/resources/progress";
+import { isActivated, restarts, type Task } from "../fleet/resources/task";
+import { asksForWork, describeRefusals, LEADER_SECONDS } from "../fleet/work/activity";
+import { CLAIMS_REFUSED } from "../fleet/work/conditions";
+import { type Facts } from "../host/facts";
+import { daemonOnly, type ProbeTarget, withoutGpuCheck } from "../host/probe/types";
+import { bringsNewCode } from "../host/restart";
+import { watchLeader } from "./leaderWatch";
+import {
+  canaryNotices,
+  errorNotices,
+  leaderNotices,
+  newestErrors,
+  remark,
+  wayBackFor,
+} from "./notices";
+
+const SKIPPED = "the checks of the release are skipped: nothing shows that the work goes on";
+
+export const releaseChecksFeature: Feature = (start) => {
+  let notices: Notice[] = [];
+  return Promise.resolve({
+    finish: async (end) => void (notices = await check(start, end)),
+    notices: () => notices,
+  });
+};
+
+const getsNewCode = (task: Task): boolean =>
+  restarts(task) && task.facts !== undefined && bringsNewCode(task.activate.spec, task.facts);
+
+async function check(start: RunStart, end: RunEnd): Promise<Notice[]> {
+  const changing = [...end.tasks.values()].filter(getsNewCode);
+  if (start.config.rollout.skipChecks) return changing.length > 0 ? [remark(SKIPPED)] : [];
+  const switched = changing.filter(({ name }) => isActivated(end.results.get(name)));
+  const leader = switched.find(({ name }) => name === start.plan.coordinator);
+  const verdicts = changing.flatMap(({ name }) => {
+    const result = end.results.get(name)?.activate;
+    return result?.kind === "verdict" ? [[name, result.verdict] as const] : [];
+  });
+  const errors = new Map(verdicts.map(([name, { newErrors = [] }]) => [name, newErrors]));
+  const watched = leader && (await checkLeader(leader, start, end));
+  if (leader && watched?.after) errors.set(leader.name, newestErrors(watched.after));
+  return [
+    ...errorNotices(errors),
+    ...verdicts.flatMap(([name, verdict]) => canaryNotices(name, verdict)),
+    ...(watched?.notices ??
+      unwatchedLeader(start.plan.coordinator ?? "", end, switched.length > 0)),
+  ];
+}
+
+/** Judges a leader that gets no new code, so that repeating a red run does not end green. */
+function unwatchedLeader(name: string, end: RunEnd, hasShipped: boolean): Notice[] {
+  if (end.members?.has(name) && hasShipped)
+    return [remark(`the leader ${name} is self-managed, so no run checks the release there`)];
+  const task = end.tasks.get(name);
+  const refusals = task && !restarts(task) && describeRefusals(task.facts);
+  return refusals ? [notice(CLAIMS_REFUSED, refusals, "yellow")] : [];
+}
+
+/** Watches the leader, and returns its notices, and its facts with the errors of its log. */
+async function checkLeader(
+  { name, facts: before, target }: Task,
+  { config, connector }: RunStart,
+  { tasks }: RunEnd,
+): Promise<{ notices: Notice[]; after?: Facts }> {
+  if (!before || !target) return { notices: [] };
+  const options = { longest: config.probeSeconds * 1000 };
+  const probe = async (one: ProbeTarget) =>
+    factsOf((await connector.probe([one], options)).get(name));
+  const isAsking = (task: Task): boolean =>
+    task.name !== name && task.activate.spec.state === "present" && asksForWork(task.facts);
+  runProgress.begin("leader");
+  const until = Date.now() + LEADER_SECONDS * 1000;
+  runProgress.waitFor([{ what: "it to serve a claim", hosts: [name], end: until }]);
+  const result = await watchLeader(before, [...tasks.values()].some(isAsking), {
+    probe: () => probe(daemonOnly(target)),
+    sleep: (seconds) => sleep(seconds * 1000),
+    now: () => performance.now() / 1000,
+  });
+  runProgress.begin("checks");
+  const request = { ...target.request, newErrors: true };
+  const after = await probe(withoutGpuCheck({ ...target, request }));
+  const wayBack = wayBackFor(before, after, pulumi.getStack());
+  return { notices: leaderNotices(name, result, wayBack), after };
+}

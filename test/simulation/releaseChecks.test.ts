@@ -1,0 +1,162 @@
+/** The controller's part in the checks of a release: the choice of the canary, and the watch on the leader. */
+
+import { activityProblems } from "../../components/fleet/work/activity";
+import { type Facts } from "../../components/host/facts";
+import { type Answers } from "../../components/host/facts/activity";
+import { watchLeader } from "../../components/releaseChecks/leaderWatch";
+import { NO_ANSWERS } from "../../lab/simulation/facts";
+import { SimulatedStack, sourceAt, withoutWaiting } from "./stack";
+
+withoutWaiting();
+
+const REFUSING = {
+  ...NO_ANSWERS,
+  failedInARow: 15,
+  lastStatus: 403,
+  lastAgeSeconds: 2,
+  failingSeconds: 200,
+};
+
+describe("a deploy", () => {
+  let stack: SimulatedStack;
+
+  /** Changes what a host's forwarder has counted, while the condition holds. */
+  function count(host: string, counts: object, when = () => true): void {
+    stack.hosts.moreFacts = (name, { paths }) =>
+      name === host && paths?.activity && when()
+        ? { paths: { ...paths, activity: { ...paths.activity, ...counts } } }
+        : {};
+  }
+  const hasBadCommit = () => stack.hosts.host("h1").commit === sourceAt(2).commit;
+
+  beforeEach(async () => {
+    stack = new SimulatedStack(["h1", "h2", "h3", "h4", "h5"]);
+    const paths = { paths: { enabled: true }, fleetSecret: "the fleet's secret of a test" };
+    stack.settings = { source: sourceAt(1), ...paths };
+    await stack.up();
+    stack.settings["source"] = sourceAt(2);
+  });
+
+  it("prefers a canary that asks for work", async () => {
+    count("h4", { claimsSent: [] });
+    const { recap, said } = await stack.up();
+    expect([stack.hosts.started[0], recap.light]).toEqual(["h5", "green"]);
+    expect(said).not.toContain("inconclusive");
+  });
+
+  it("is red if the leader only refuses, stays yellow, and lets the fix go out", async () => {
+    count("h1", { claims: REFUSING }, hasBadCommit);
+    const { recap } = await stack.up();
+    expect([recap.light, recap.conditions?.[0]?.code]).toEqual(["red", "claims-refused"]);
+    // A simulated host keeps no previous release.
+    expect(recap.next?.command).toContain(`fleet deploy ${sourceAt(1).commit} --skip-checks`);
+    expect((await stack.up()).recap.light).toBe("yellow");
+    stack.settings["source"] = sourceAt(3);
+    expect((await stack.up()).recap.light).toBe("green");
+  });
+
+  it("is not red for a leader that refused before", async () => {
+    count("h1", { claims: REFUSING });
+    const { recap } = await stack.up();
+    expect([recap.light, recap.next, stack.hosts.started.length]).toEqual(["yellow", undefined, 5]);
+  });
+
+  it("sends the team's command to the canary alone", async () => {
+    stack.settings["rollout"] = { canaryCommand: "python -c 'a b'" };
+    await stack.up();
+    const commands = stack.hosts.all().flatMap(({ active }) => active?.checks?.command ?? []);
+    expect(commands).toEqual(["/opt/ringrift-p2p/venv/bin/python", "-c", "a b"]);
+  });
+
+  it("skips all checks on request, but not the soak", async () => {
+    count("h1", { claims: REFUSING }, hasBadCommit);
+    const { recap, said } = await stack.up({ P2P_SKIP_CHECKS: "true" });
+    const { checks, soakSeconds } = stack.hosts.host("h4").active ?? {};
+    expect([recap.light, checks, soakSeconds]).toEqual(["green", undefined, 60]);
+    expect(said).toContain("the checks of the release are skipped");
+  });
+});
+
+const timeAt = (seconds: number) => new Date(seconds * 1000).toISOString();
+/** Returns the facts of a daemon that started at second 1000. */
+const factsAt = (seconds: number, activity: object, more: object = {}) =>
+  ({
+    node: "h1",
+    at: timeAt(seconds),
+    service: { state: "running", startedAt: 1000 },
+    health: { nodeId: "h1", role: "leader" },
+    paths: { activity },
+    ...more,
+  }) as Facts;
+
+describe("the watch on the leader", () => {
+  const SERVING = { ...NO_ANSWERS, served: 9, lastAgeSeconds: 1, servedAgeSeconds: 1 };
+  const FULL = { ...NO_ANSWERS, lastStatus: 429, lastAgeSeconds: 1 };
+  const follows = { health: { nodeId: "h1", role: "follower" } };
+
+  async function watch(
+    answers: (now: number) => Answers | undefined,
+    { asking = true, before = SERVING as Answers, more = {} } = {},
+  ) {
+    let now = 0;
+    const { kind } = await watchLeader(factsAt(900, { claims: before }), asking, {
+      probe: () => {
+        const claims = answers(now);
+        return Promise.resolve(claims && factsAt(1005 + now, { claims }, more));
+      },
+      sleep: (seconds) => Promise.resolve(void (now += seconds)),
+      now: () => now,
+    });
+    return `${kind} after ${now} s`;
+  }
+
+  it("lets it take its role first", async () => {
+    expect(await watch((now) => (now < 100 ? REFUSING : SERVING))).toBe("serves after 100 s");
+  });
+
+  it("does not count a claim that the old daemon has served", async () => {
+    const answers = (now: number) => ({ ...REFUSING, served: 9, servedAgeSeconds: now + 6 });
+    expect(await watch(answers)).toBe("refuses after 150 s");
+  });
+
+  it("waits only while somebody asks for work", async () => {
+    expect(await watch(() => NO_ANSWERS, { asking: false })).toBe("inconclusive after 0 s");
+    expect(await watch(() => REFUSING, { asking: false })).toBe("refuses after 150 s");
+  });
+
+  it("takes neither a lack of capacity, old refusals nor a lost host for evidence", async () => {
+    expect(await watch(() => FULL, { before: FULL })).toBe("inconclusive after 0 s");
+    for (const answers of [FULL, { ...REFUSING, lastAgeSeconds: 90 }, undefined])
+      expect(await watch(() => answers)).toBe("inconclusive after 150 s");
+  });
+
+  it("fails one that nobody asks because it never leads", async () => {
+    expect(await watch(() => NO_ANSWERS, { more: follows })).toBe("refuses after 150 s");
+  });
+});
+
+describe("job starts that fail", () => {
+  const history = [1000, 600, 100].map((second) => ({
+    began: timeAt(second),
+    at: timeAt(second + 60),
+    commit: `c${second}`,
+    outcome: "ok",
+  }));
+  const work = { expected: { selfplay: true }, limits: {} };
+  const problems = (starts: Partial<Answers>) => {
+    const jobStarts = { ...REFUSING, lastStatus: 400, ...starts };
+    const facts = factsAt(1100, { jobStarts }, { history, work });
+    return activityProblems(new Map([["h1", facts]]), undefined).map(({ text }) => text);
+  };
+
+  it("are put down to the release in whose soak they began", () => {
+    expect(problems({ failingSeconds: 490, servedAgeSeconds: 550 })).toEqual([
+      "the last 15 job starts have all failed (HTTP 400), beginning with commit c600",
+    ]);
+  });
+
+  it("are not named if that release has started jobs, or the running one has failed none", () => {
+    expect(problems({ failingSeconds: 50, servedAgeSeconds: 60 })).toEqual([]);
+    expect(problems({ failingSeconds: 490, lastAgeSeconds: 110 })).toEqual([]);
+  });
+});
