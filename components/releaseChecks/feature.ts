@@ -6,7 +6,8 @@ import { factsOf } from "../fleet/commandDecision";
 import { type Notice, notice } from "../fleet/report/notice";
 import { type Feature, type RunEnd, type RunStart } from "../fleet/resources/feature";
 import { runProgress } from "../fleet/resources/progress";
-import { isActivated, restarts, type Task } from "../fleet/resources/task";
+import { isActivated, restarts, type Task, type TaskResult } from "../fleet/resources/task";
+import { DEFAULT_SOAK } from "../fleet/settings/rollout";
 import { asksForWork, describeRefusals, LEADER_SECONDS } from "../fleet/work/activity";
 import { CLAIMS_REFUSED } from "../fleet/work/conditions";
 import { type Facts } from "../host/facts";
@@ -64,18 +65,25 @@ function unwatchedLeader(name: string, end: RunEnd, hasShipped: boolean): Notice
   return refusals ? [notice(CLAIMS_REFUSED, refusals, "yellow")] : [];
 }
 
+/** Returns whether a host asked for work before the run, and has not been silent for a whole soak since. */
+function mayStillAsk({ activate, facts }: Task, result: TaskResult | undefined): boolean {
+  const verdict = result?.activate.kind === "verdict" ? result.activate.verdict : undefined;
+  const wasSilent = (verdict?.soaked ?? 0) >= DEFAULT_SOAK && verdict?.notShown?.["claims"];
+  return activate.spec.state === "present" && asksForWork(facts) && !wasSilent;
+}
+
 /** Watches the leader, and returns its notices, and its facts with the errors of its log. */
 async function checkLeader(
   { name, facts: before, target }: Task,
   { config, connector }: RunStart,
-  { tasks }: RunEnd,
+  { tasks, results }: RunEnd,
 ): Promise<{ notices: Notice[]; after?: Facts }> {
   if (!before || !target) return { notices: [] };
   const options = { longest: config.probeSeconds * 1000 };
   const probe = async (one: ProbeTarget) =>
     factsOf((await connector.probe([one], options)).get(name));
   const isAsking = (task: Task): boolean =>
-    task.name !== name && task.activate.spec.state === "present" && asksForWork(task.facts);
+    task.name !== name && mayStillAsk(task, results.get(task.name));
   runProgress.begin("leader");
   const until = Date.now() + LEADER_SECONDS * 1000;
   runProgress.waitFor([{ what: "it to serve a claim", hosts: [name], end: until }]);

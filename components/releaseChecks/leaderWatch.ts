@@ -1,10 +1,13 @@
 /** Watches a leader with new code until it serves a worker's claim. It never claims itself, which would take a job. */
 
 import { isRecent, isSinceStart, keepsFailing, LEADER_SECONDS } from "../fleet/work/activity";
+import { FAILURES_IN_A_ROW } from "../fleet/work/problems";
 import { type Facts } from "../host/facts";
 import { type Answers, describeAnswer } from "../host/facts/activity";
 
 const POLL_SECONDS = 2;
+/** Within this time after a leader has taken its role, idle workers follow it and claim. */
+const FOLLOW_SECONDS = 60;
 const NO_CAPACITY = 429;
 const UNPROBED = "it could not be probed";
 const AT_CAPACITY = "it found no worker with the capacity for a job (HTTP 429)";
@@ -38,6 +41,7 @@ export async function watchLeader(
 ): Promise<LeaderResult> {
   const end = now() + LEADER_SECONDS;
   let isAsked = wereWorkersAsking;
+  let leadsSince = Infinity;
   for (;;) {
     const facts = await probe();
     const claims = claimsOf(facts);
@@ -49,7 +53,9 @@ export async function watchLeader(
     const isFull = claims?.lastStatus === NO_CAPACITY && isSinceStart(claims.lastAgeSeconds, facts);
     if (isFull && isAtCapacity(before)) return inconclusive(AT_CAPACITY);
     const left = end - now();
-    if (left <= 0) return judgeUnserved(before, facts);
+    leadsSince = facts?.health?.role === "leader" ? Math.min(leadsSince, now()) : Infinity;
+    const isUnasked = now() - leadsSince >= FOLLOW_SECONDS && !isRecent(claims?.lastAgeSeconds);
+    if (left <= 0 || isUnasked) return judgeUnserved(before, facts);
     await sleep(Math.min(POLL_SECONDS, left));
   }
 }
@@ -59,12 +65,13 @@ function isAtCapacity(facts: Facts): boolean {
   return claims?.lastStatus === NO_CAPACITY && !isRecent(claims.servedAgeSeconds);
 }
 
-/** Judges a leader that has served no claim in all of its time. */
+/** Judges a leader that has served no claim by the end of its watch. */
 function judgeUnserved(before: Facts, after: Facts | undefined): LeaderResult {
   const [earlier, claims] = [claimsOf(before), claimsOf(after)];
   if (!after || !claims) return inconclusive(UNPROBED);
   if (keepsFailing(claims)) {
-    const wasBroken = earlier && earlier.failedInARow > 0 && claims.served <= earlier.served;
+    const wasBroken =
+      earlier && earlier.failedInARow >= FAILURES_IN_A_ROW && claims.served <= earlier.served;
     const why = `has refused every claim for work for ${LEADER_SECONDS} s (${describeAnswer(claims)})`;
     return { kind: wasBroken ? "still-refuses" : "refuses", why };
   }

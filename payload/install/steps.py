@@ -7,7 +7,6 @@ import io
 import json
 import os
 import subprocess
-import time
 from typing import Any, Iterable
 
 import launchd
@@ -22,7 +21,7 @@ from node_folder import InstallError, NodeFolder, refuse
 from agent import journal, main, state, written_by
 from agent.facts import installation, stale_keys
 from agent.paths import AGENT_LOG, BASE
-from agent.release import health
+from agent.services import services
 
 # The path forwarder tells its peers the digest in this file.
 INSTALLED_FOLDER = BASE + "/paths/folder"
@@ -114,6 +113,14 @@ def prepare(folder: NodeFolder, programs: dict[str, str]) -> dict[str, Any]:
     return dict(journal.brief(run.verdict(), journal.MOST_OF_VERDICT))
 
 
+def unread_edits(folder: NodeFolder) -> list[str]:
+    """Returns the keys of the inventory for which the running daemon has an old value."""
+    with contextlib.redirect_stdout(io.StringIO()):
+        service = services.of(folder.prepare["manager"], folder.prepare["startScript"]).fact()
+    started = (service or {}).get("startedAt")
+    return stale_keys.since(started) if started else []
+
+
 def install(folder: NodeFolder, end_jobs: bool, only_checks: bool) -> None:
     if folder.is_mac:
         # The notes start Python as the daemon's user, who has to exist.
@@ -133,9 +140,7 @@ def install(folder: NodeFolder, end_jobs: bool, only_checks: bool) -> None:
     if unknown := new_hosts.unknown_to_leader(folder):
         print_notes([f"the leader has to restart, to give work to {', '.join(unknown)}"])
         options["restart"] = True
-    where = folder.activate["health"]
-    uptime = health.health_fact(where["address"], where["port"])["uptimeSeconds"]
-    if stale := stale_keys.since(time.time() - (uptime or 0)):
+    if stale := unread_edits(folder):
         print_notes([f"the daemon has to restart, to read {', '.join(stale)}"])
         options["restart"] = True
     report(run_agent(folder, "activate", {**folder.activate, **options}))

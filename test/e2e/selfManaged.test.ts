@@ -116,6 +116,15 @@ onLab("a self-managed leader", () => {
     expect(await fleet.startedAt("h4")).toBe(before);
   });
 
+  it("is restarted by its installer for an edit that its daemon reads only once", async () => {
+    const before = await fleet.startedAt("h4");
+    fleet.edit(["hosts", "c1", "selfplay_enabled"], false);
+    await fleet.mustUp();
+    await copyFolder();
+    expect(await install()).toMatch(/to read hosts.c1.selfplay_enabled[^]*exit 0$/);
+    expect(await fleet.startedAt("h4")).toBeGreaterThan(before ?? Infinity);
+  });
+
   it("is missed when it is uninstalled, which keeps its data", async () => {
     expect(await install("--uninstall")).toMatch(/exit 0$/);
     const left = `ls -d /opt/ringrift-p2p /etc/ringrift /etc/systemd/system/ringrift* ${MODEL} 2> /dev/null`;

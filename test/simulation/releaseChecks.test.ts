@@ -119,14 +119,22 @@ describe("the watch on the leader", () => {
     expect(await watch(answers)).toBe("refuses after 150 s");
   });
 
+  it("does not take one earlier failure for a fleet that was broken", async () => {
+    const before = { ...REFUSING, failedInARow: 1 };
+    expect(await watch(() => REFUSING, { before })).toBe("refuses after 150 s");
+  });
+
   it("waits only while somebody asks for work", async () => {
+    expect(await watch(() => ({ ...REFUSING, lastAgeSeconds: 90 }))).toBe(
+      "inconclusive after 60 s",
+    );
     expect(await watch(() => NO_ANSWERS, { asking: false })).toBe("inconclusive after 0 s");
     expect(await watch(() => REFUSING, { asking: false })).toBe("refuses after 150 s");
   });
 
-  it("takes neither a lack of capacity, old refusals nor a lost host for evidence", async () => {
+  it("takes neither a lack of capacity nor a lost host for evidence", async () => {
     expect(await watch(() => FULL, { before: FULL })).toBe("inconclusive after 0 s");
-    for (const answers of [FULL, { ...REFUSING, lastAgeSeconds: 90 }, undefined])
+    for (const answers of [FULL, undefined])
       expect(await watch(() => answers)).toBe("inconclusive after 150 s");
   });
 

@@ -13,7 +13,7 @@ export interface CanaryHost {
   readonly isProbed: boolean;
   readonly isAlive: boolean;
   readonly isTraining: boolean;
-  /** True if the leader answers its claims, so that the soak has something to compare. @default false */
+  /** True if the leader answers its claims and its entry is unchanged, so that the soak can compare. @default false */
   readonly hasBaseline?: boolean;
   /** True if a move of the leader or a change of voters fixes the host's place in the run. */
   readonly isOrdered: boolean;

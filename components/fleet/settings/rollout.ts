@@ -5,7 +5,7 @@ import { command } from "./features/serviceCommand";
 import { count, flag, mapping, optional, orAbsent } from "./kinds";
 import { type Fail, readSetting } from "./readSetting";
 
-const DEFAULT_SOAK = 60;
+export const DEFAULT_SOAK = 60;
 /** The default soak goes on for at most this much longer while a claim or a heartbeat is overdue. */
 const EXTRA_SOAK = 45;
 const MAX_SOAK = 600;

@@ -45,6 +45,13 @@ class Baseline(NamedTuple):
     heartbeats: float | None = None
 
 
+class Excuses(NamedTuple):
+    """Says for each request why it may be meant to stop."""
+
+    claims: str | None = None
+    heartbeats: str | None = None
+
+
 def _gaps(times: tuple[float, ...]) -> list[float]:
     return sorted(later - earlier for earlier, later in zip(times, times[1:]))
 
@@ -53,8 +60,10 @@ def baseline_of(sample: Sample) -> Baseline:
     """Returns what a daemon still does. What has stopped already is not asked of the next one."""
     claims = heartbeats = None
     if len(sample.claims) > 1 and sample.last_claim != "refused":
-        # The longer gaps include jobs.
-        interval = max(CLAIM_SECONDS, _gaps(sample.claims)[0])
+        # A long gap is a job, unless an idle daemon repeats it.
+        shortest = _gaps(sample.claims)[:2]
+        is_regular = sample.last_claim != "job" and shortest[-1] - shortest[0] < LATE_SECONDS
+        interval = max(CLAIM_SECONDS, shortest[0]) if is_regular else CLAIM_SECONDS
         is_recent = sample.at - sample.claims[-1] < MISSED_INTERVALS * interval
         claims = interval if is_recent or sample.why_busy or sample.last_claim == "job" else None
     if sample.heartbeats and sample.heartbeats[-1] - sample.heartbeats[0] >= BURST_SECONDS:
@@ -74,6 +83,8 @@ class Silence:
         self.explanation = excuse
         self.seconds = self.longest = 0.0
         self._since, self._excuse = began, excuse
+        self._unexplained_at: float | None = None
+        self.is_awaited = False
 
     def not_before(self, moment: float) -> None:
         self._since = max(self._since, moment)
@@ -86,6 +97,15 @@ class Silence:
         if self._excuse or explanation:
             self.explanation = self._excuse or explanation
             self.not_before(now)
+        else:
+            self._unexplained_at = now
+        # One slow answer, or the rest of the warm-up, must not end the wait for the first request.
+        self.is_awaited = (
+            self.last_request is None
+            and self._unexplained_at is not None
+            and now - self._unexplained_at < CLAIM_SECONDS
+            and self._since - now < WARM_UP_INTERVALS * CLAIM_SECONDS
+        )
         self.seconds = max(0.0, now - self._since)
         self.longest = max(self.longest, self.seconds)
 
@@ -98,15 +118,15 @@ class Silence:
 
 
 class Comparison:
-    """Judges a new daemon by samples. `excuse` says why any difference may be intended."""
+    """Judges a new daemon by samples."""
 
-    def __init__(self, baseline: Baseline, began: float, excuse: str | None = None) -> None:
-        def silence(known: float | None, usual: float) -> Silence:
+    def __init__(self, baseline: Baseline, began: float, excuses: Excuses) -> None:
+        def silence(known: float | None, usual: float, excuse: str | None) -> Silence:
             unknown = "none were counted before the switch"
             return Silence(known or usual, began, excuse if known else unknown)
 
-        self._claims = silence(baseline.claims, CLAIM_SECONDS)
-        self._heartbeats = silence(baseline.heartbeats, HEARTBEAT_SECONDS)
+        self._claims = silence(baseline.claims, CLAIM_SECONDS, excuses.claims)
+        self._heartbeats = silence(baseline.heartbeats, HEARTBEAT_SECONDS, excuses.heartbeats)
         self._heartbeat_interval = self._heartbeats.interval
         self._began = began
         self._first_heartbeat: float | None = None
@@ -147,8 +167,8 @@ class Comparison:
         silence.update(sample.at, sample.claims, why)
 
     def is_undecided(self) -> bool:
-        """Tells whether a request is overdue, so that watching for longer would show more."""
-        return self._claims.is_overdue() or self._heartbeats.is_overdue()
+        """Tells whether a request is due, so that watching for longer would show more."""
+        return any(one.is_overdue() or one.is_awaited for one in (self._claims, self._heartbeats))
 
     def failure(self) -> str | None:
         """Says what the daemon has stopped doing, or returns None without clear evidence."""

@@ -8,7 +8,7 @@ from typing import Any
 
 from agent import state
 from agent.canary import command, soak
-from agent.canary.comparison import Baseline, Comparison, baseline_of
+from agent.canary.comparison import Baseline, Comparison, Excuses, baseline_of
 from agent.canary.observer import Observer
 from agent.canary.request import Request
 from agent.facts import forwarder_status, stale_keys
@@ -20,6 +20,7 @@ from agent.release.content import Release
 YOUNG_SECONDS = 120
 # A trial, its rollback and the next attempt fit into this time.
 REMEMBERED_SECONDS = 1200
+OTHER_SETTINGS = "its settings changed too"
 NO_FORWARDER = "only a forwarder counts them (p2p:paths)"
 
 
@@ -47,17 +48,15 @@ def settings_of(content: Release) -> object:
     )
 
 
-def other_change(before: Release, after: Release, started: float) -> str | None:
+def other_changes(before: Release, after: Release, started: float) -> Excuses:
     """Says what changes besides the code, and may be meant to stop claims or heartbeats."""
-    if settings_of(before) != settings_of(after):
-        return "its settings changed too"
-    if any(key.startswith("hosts.") for key in stale_keys.since(started)):
-        return "an edit of the inventory took effect too"
     env_file = before["launch"]["workingDirectory"] + "/.env.local"
-    is_edited = os.path.exists(env_file) and not stale_keys.was_read(
-        os.path.getmtime(env_file), started
-    )
-    return "an edit of .env.local took effect too" if is_edited else None
+    edited = os.path.getmtime(env_file) if os.path.exists(env_file) else 0
+    if settings_of(before) != settings_of(after) or not stale_keys.was_read(edited, started):
+        return Excuses(OTHER_SETTINGS, OTHER_SETTINGS)
+    if any(key.endswith(("_enabled", ".role")) for key in stale_keys.since(started)):
+        return Excuses(claims="an edit of its entry took effect too")
+    return Excuses()
 
 
 class Trial:
@@ -67,11 +66,11 @@ class Trial:
         self._spec, self._service = spec, service
         self._seconds, self._checks = spec.get("soakSeconds", 0), spec.get("checks")
         self._release = after
-        self._baseline, self._excuse = Baseline(), None
+        self._baseline, self._excuses = Baseline(), Excuses()
         started = (service.fact() or {}).get("startedAt")
         if self._checks and self._seconds and started:
             self._baseline = take_baseline(self._observer())
-            self._excuse = other_change(before, after, started)
+            self._excuses = other_changes(before, after, started)
 
     def _observer(self) -> Observer:
         return Observer(self._spec["health"]["address"], self._spec["health"]["port"])
@@ -96,7 +95,7 @@ class Trial:
             run.more["notShown"] = {"claims": NO_FORWARDER, "heartbeats": NO_FORWARDER}
             return bool(run.step("soak", *soaking))
         observer = self._observer()
-        comparison = Comparison(self._baseline, time.monotonic(), self._excuse)
+        comparison = Comparison(self._baseline, time.monotonic(), self._excuses)
 
         def sample() -> float:
             comparison.add(observer.sample())

@@ -21,6 +21,8 @@ PATTERNS = (
     r"""(?i)((?:key|token|secret|pass(?:word|wd|phrase)?|credentials?|auth)["']?(?:=|: ?| = ))"""
     # After "cannot get token: ", these words begin an error, and are no value.
     r"""(?!(?<=: )(?:name|cannot|no|module|'\w+' object) )(?:"[^"]*"|'[^']*'|[^\s,;&]+)""",
+    r"""(?i)(--[\w-]{0,40}(?:key|token|secret|password)(?:["'], ["']| ))[^\s"']+""",
+    r"(hooks\.slack\.com/|/webhooks?/)\S+",
     r"(://[^\s?]{1,300}\?)\S+",
     r"()(?<![A-Za-z\d])(?=[A-Za-z]*\d[A-Za-z]*\d)[A-Za-z\d]{20,}",
     r"()\bA[KS]IA[A-Z\d]{16}",

@@ -78,15 +78,21 @@ class Activity:
         self._heartbeats_sent: deque[float] = deque(maxlen=KEPT_ROUNDS)
         self._claim_answers, self._start_answers = Answers(), Answers()
         self._last_claim: Exchange | None = None
+        # After an empty answer, the daemon also asks the other coordinators.
+        self._second_claim: Exchange | None = None
 
-    def sending(self, exchange: Exchange, peers: Container[str]) -> None:
+    def sending(self, exchange: Exchange, peers: Container[str], is_to_leader: bool) -> None:
         """Counts an outgoing request, whether or not it will arrive."""
         route = route_of(exchange.request)
         if route in HEARTBEATS:
             _add_round(self._heartbeats_sent)
         elif route in CLAIMS and not is_for_peer(exchange.request, peers):
             _add_round(self._claims_sent)
-            self._last_claim, exchange.answer_start = exchange, bytearray()
+            exchange.answer_start = bytearray()
+            if is_to_leader:
+                self._last_claim, self._second_claim = exchange, None
+            else:
+                self._second_claim = exchange
 
     def receiving(self, exchange: Exchange) -> None:
         """Prepares a peer's request for `answered`."""
@@ -101,12 +107,21 @@ class Activity:
         elif route in JOB_STARTS and exchange.status not in (None, *BUSY):
             self._start_answers.add(exchange.status)
 
+    def _last_fate(self) -> str | None:
+        """Returns the leader's answer, unless another node keeps the daemon waiting or working."""
+        second = self._second_claim
+        if second and second.status is None and not second.client.lost:
+            return "unanswered"
+        if second and (_is_fallback(second) or _fate_of(second) == "job"):
+            return "job"
+        return _fate_of(self._last_claim) if self._last_claim else None
+
     def report(self) -> dict[str, object]:
         """Returns the counts. The lists have the ages of the last rounds, the oldest first."""
         return {
             "claimsSent": [_age(one) for one in self._claims_sent],
             "heartbeatsSent": [_age(one) for one in self._heartbeats_sent],
-            "lastClaim": self._last_claim and _fate_of(self._last_claim),
+            "lastClaim": self._last_fate(),
             "claims": self._claim_answers.report(),
             "jobStarts": self._start_answers.report(),
         }

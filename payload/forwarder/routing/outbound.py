@@ -53,7 +53,7 @@ class Outbound(RequestServer):
         if not request.has_room():
             # Sent on, it would be refused behind the path, and the path be blamed.
             raise OverflowError("the head is too large to be sent on")
-        self.fleet.activity.sending(exchange, settings.peers)
+        self.fleet.activity.sending(exchange, settings.peers, not settings.leader or settings.leader.node == peer.node.name)
         if self.results and self.results.is_report(exchange):
             await self.results.pass_on(exchange, peer.node.name)
             return False

@@ -5,7 +5,7 @@ import unittest
 import private  # noqa: F401
 
 # isort: split
-from agent.canary.comparison import Baseline, Comparison, Sample, baseline_of
+from agent.canary.comparison import Baseline, Comparison, Excuses, Sample, baseline_of
 
 USUAL = Baseline(10, 15)
 CLAIMS = tuple(range(34, 700, 10))
@@ -14,7 +14,7 @@ HEARTBEATS = (1, *range(4, 700, 15))
 
 def soak(claims=CLAIMS, heartbeats=HEARTBEATS, seconds=60, extra=45, **given):
     """Samples every second. A value of a sample may be a function of the time."""
-    comparison = Comparison(given.pop("baseline", USUAL), 0, given.pop("excuse", None))
+    comparison = Comparison(given.pop("baseline", USUAL), 0, Excuses(given.pop("excuse", None)))
     for now in range(seconds + extra + 1):
         values = {key: one(now) if callable(one) else one for key, one in given.items()}
         sent = [tuple(at for at in times if at <= now)[-16:] for times in (claims, heartbeats)]
@@ -81,6 +81,14 @@ class StalledRelease(unittest.TestCase):
     def test_is_not_saved_by_a_slow_answer_at_the_end(self):
         found, _ = soak([], why_unobserved=lambda now: "slow" if now > 100 else None)
         self.assertIn("asked for no work", found)
+        found, _ = soak([], why_unobserved=lambda now: "slow" if now == 60 else None)
+        self.assertIn("asked for no work", found)
+
+    def test_is_not_saved_by_a_slow_start(self):
+        self.assertIn("asked for no work", soak([], range(31, 200, 15))[0])
+
+    def test_an_excuse_for_claims_is_none_for_heartbeats(self):
+        self.assertIn("sent no heartbeat", soak([], [], excuse="an edit")[0])
 
     def test_passes_if_the_release_before_did_nothing_either(self):
         found, seconds = soak([], [], baseline=Baseline())
@@ -101,6 +109,10 @@ class Baselines(unittest.TestCase):
         self.assertEqual(self.of(400), (None, None))
         self.assertEqual(self.of(20, (), (1, 4)), (None, None))
         self.assertEqual(self.of(95, last_claim="refused"), (None, 15))
+
+    def test_tell_long_jobs_from_a_long_interval(self):
+        self.assertEqual(self.of(705, (100, 400, 700), last_claim="job")[0], 10)
+        self.assertEqual(self.of(705, (100, 400, 700), last_claim="no-job")[0], 300)
 
     def test_outlast_a_job(self):
         self.assertEqual(self.of(400, why_busy="busy")[0], 10)

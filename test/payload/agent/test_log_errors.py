@@ -150,6 +150,8 @@ class Secrets(InFolder):
             "https://h/a?sig=abc": "abc",
             "Authorization: Bearer abcdefghij": "abc",
             "{'api_key': 'two words'}": "words",
+            "Command '['x', '--password', 'hunter']' failed": "hunter",
+            "https://hooks.slack.com/services/T/B/abc": "abc",
             "ghp_a1B2c3D4e5F6g7H8i9J0k1": "a1B2",
         }.items():
             self.assertNotIn(secret, redaction.redact(text, redaction.secrets_of(self.release)))

@@ -49,7 +49,10 @@ export function canaryHosts(tasks: readonly Task[], options: RolloutOptions): Ca
       isProbed: facts !== undefined,
       isAlive: restart.isAlive,
       isTraining: trainingOf(facts).length > 0,
-      hasBaseline: asksForWork(facts) && facts?.paths?.activity?.lastClaim !== "refused",
+      hasBaseline:
+        asksForWork(facts) &&
+        facts?.paths?.activity?.lastClaim !== "refused" &&
+        !facts?.staleKeys?.afterPrepare.some((key) => key.startsWith(`hosts.${name}.`)),
       isOrdered,
       obstacle: obstacleOf(task, options.limit ?? []),
     };

@@ -1,0 +1,29 @@
+"""After an empty answer, the daemon also asks other coordinators. Run by units.test.ts."""
+
+import sys
+import unittest
+from pathlib import Path
+from types import SimpleNamespace
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "payload"))
+
+from forwarder.jobs.activity import Activity
+
+
+def fate_after(status, body=b"", is_over=True):
+    activity, request = Activity(), SimpleNamespace(target=b"/work/claim?node_id=a")
+    for is_to_leader, answer in ((True, (200, b'"no_work_available"')), (False, (status, body))):
+        claim = SimpleNamespace(request=request, client=SimpleNamespace(lost=is_over))
+        activity.sending(claim, (), is_to_leader)
+        claim.status, claim.answer_start = answer
+    return activity.report()["lastClaim"]
+
+
+class SecondClaim(unittest.TestCase):
+    def test_does_not_hide_that_the_leader_served(self):
+        self.assertEqual([fate_after(403), fate_after(None)], ["no-job", "no-job"])
+
+    def test_explains_a_silence_while_it_waits_or_has_a_job(self):
+        self.assertEqual(fate_after(None, is_over=False), "unanswered")
+        self.assertEqual(fate_after(200, b'{"source": "autonomous_queue", "work": {}}'), "job")
