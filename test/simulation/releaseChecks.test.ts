@@ -150,7 +150,7 @@ describe("job starts that fail", () => {
     commit: `c${second}`,
     outcome: "ok",
   }));
-  const work = { expected: { selfplay: true }, limits: {} };
+  const work = { expected: { selfplay: true }, diskPercent: 80, limits: { diskPercent: 70 } };
   const problems = (starts: Partial<Answers>) => {
     const jobStarts = { ...REFUSING, lastStatus: 400, ...starts };
     const facts = factsAt(1100, { jobStarts }, { history, work });
@@ -161,6 +161,10 @@ describe("job starts that fail", () => {
     expect(problems({ failingSeconds: 490, servedAgeSeconds: 550 })).toEqual([
       "the last 15 job starts have all failed (HTTP 400), beginning with commit c600",
     ]);
+  });
+
+  it("are not named if a full disk explains them", () => {
+    expect(problems({ failingSeconds: 490, lastStatus: 500 })).toEqual([]);
   });
 
   it("are not named if that release has started jobs, or the running one has failed none", () => {

@@ -47,8 +47,10 @@ function describeFailingStarts(facts: Facts): string | undefined {
   const starts = facts.paths?.activity?.jobStarts;
   if (!starts || starts.failedInARow < FAILURES_IN_A_ROW) return undefined;
   const work = judgeWork(facts, undefined);
-  const isOfThisDaemon = isSinceStart(starts.lastAgeSeconds, facts);
-  if (!isOfThisDaemon || work?.excused !== null || work.causes.length > 0) return undefined;
+  // The daemon declines a job with 500, and answers an exception with 400.
+  const mayDecline =
+    starts.lastStatus === 500 && (work?.excused !== null || work.causes.length > 0);
+  if (mayDecline || !isSinceStart(starts.lastAgeSeconds, facts)) return undefined;
   const releaseAt = (age: number | null) =>
     releasesIn(facts.history).find(
       ({ at, began = at }) =>
