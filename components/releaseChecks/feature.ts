@@ -96,5 +96,8 @@ async function checkLeader(
   const request = { ...target.request, newErrors: true };
   const after = await probe(withoutGpuCheck({ ...target, request }));
   const wayBack = wayBackFor(before, after, pulumi.getStack());
-  return { notices: leaderNotices(name, result, wayBack), after };
+  const notices = leaderNotices(name, result, wayBack);
+  if (config.paths) return { notices, after };
+  // The short ending of `fleet deploy` has the canary's notice about missing forwarders already.
+  return { notices: notices.map((one) => ({ ...one, isAboutRelease: undefined })), after };
 }
