@@ -30,9 +30,10 @@ def main(data: Path, model: Path, seconds: float) -> None:
         "data_sha256": hashlib.sha256(data.read_bytes()).hexdigest(),
     }
     model.parent.mkdir(parents=True, exist_ok=True)
+    now = time.time()
     # Only an export of the loop has samples, and so epochs that improve the model.
     for age in range(EPOCHS if zipfile.is_zipfile(data) else 0):
-        stamp = time.strftime("%Y%m%d_%H%M%S", time.localtime(time.time() - age))
+        stamp = time.strftime("%Y%m%d_%H%M%S", time.localtime(now - age))
         model.with_name(f"{model.stem}_{stamp}.pth").write_bytes(os.urandom(WEIGHT_BYTES))
     partial = model.with_suffix(".partial")
     partial.write_bytes(json.dumps(header).encode() + b"\n" + os.urandom(WEIGHT_BYTES))
