@@ -136,8 +136,8 @@ onLab("a commit with a fault that ends no process", () => {
 
   it("ends red if the leader refuses every claim, and the printed command leads back", async () => {
     const said = await deploy("Refusing", REFUSES);
-    expect(said).toMatch(/^1: .*Fleet: red .*has refused every claim.*fallback queue/);
-    expect(await run("status --strict")).toMatch(/^1: .*the leader h1 refuses every claim/);
+    expect(said).toMatch(/^1: .*Fleet: red .*has refused every claim/);
+    expect(await run("status --strict")).toMatch(/^1: .*h1 refuses every claim.*fallback queue/);
     // A rollback runs no check.
     fleet.configure("p2p:rollout", { canaryCommand: "false" });
     const [, wayBack] = /To go back: npx fleet (.*?) --stack lab/.exec(said) ?? [];
