@@ -86,12 +86,15 @@ function build(entry, external, folder) {
   // A temporary name, because another process may start at the same moment and would read an incomplete file.
   const temporary = (file) => `${file}.${process.pid}`;
   const started = Date.now();
-  const { metafile } = require("esbuild").buildSync({
+  const esbuild = require("esbuild");
+  const { metafile } = esbuild.buildSync({
     ...buildOptions(entry, external),
     ...locationOptions(folder),
     outfile: temporary(outfile),
     metafile: true,
   });
+  // Otherwise esbuild's process would keep its memory until the command ends.
+  void esbuild.stop();
   const sources = Object.keys(metafile.inputs).filter((file) => !/(^|\/)node_modules\//.test(file));
   const stamps = [...sources, ...BUILD_FILES].map((file) => {
     const stat = statOf(file);
