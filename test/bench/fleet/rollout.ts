@@ -8,10 +8,12 @@
  * the same hosts, with the voters one at a time and in the same groups. No run has the canary's soak.
  */
 
+import { execFileSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { parseDocument } from "yaml";
+import { projectRoot } from "../../../components/projectRoot";
 import { silent } from "../../../lab/fleet/progress";
 import { ensurePulumi } from "../../../lab/fleet/pulumiCli";
 import { allRunLatest, publishCommit, useRealisticDaemon, useRepository } from "./commits";
@@ -52,6 +54,9 @@ async function upgrade(bench: BenchLab, cli: string): Promise<void> {
 
 async function compare(checkout: string): Promise<void> {
   const [tools, cli] = [await installTools(), await ensurePulumi(silent)];
+  // A checkout bundles its CLI at the first start after an edit, which an installed package never does.
+  for (const root of [checkout, projectRoot()])
+    execFileSync(process.execPath, [join(root, "bin", "fleet.js"), "--version"]);
   const folder = mkdtempSync(join(tmpdir(), "bench-rollout-"));
   const bench = await startLab(folder, SHAPE.hosts, "systemd", SHAPE.voters);
   try {
