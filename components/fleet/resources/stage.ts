@@ -84,13 +84,8 @@ export async function stageAll(
   connector: Connector,
   isByPlugin: boolean,
 ): Promise<Task[]> {
-  const packed = new Map<string, string>();
-  const packOnce = ({ digest, text }: Content): [string, string] => {
-    const known = packed.get(digest) ?? packContent(text);
-    packed.set(digest, known);
-    return [digest, known];
-  };
-  const pack = (contents: readonly Content[]) => Object.fromEntries(contents.map(packOnce));
+  const pack = (contents: readonly Content[]) =>
+    Object.fromEntries(contents.map(({ digest, text }) => [digest, packContent(text)]));
   runProgress.begin(
     "agent",
     tasks.filter(needsAgent).map(({ name }) => name),
