@@ -4,7 +4,7 @@
  */
 
 import * as pulumi from "@pulumi/pulumi";
-import { warn } from "../../fleet/plan/resources/previewLog";
+import { announce, warn } from "../../fleet/plan/resources/previewLog";
 import { type RunEnd } from "../../fleet/resources/feature";
 import { type Task } from "../../fleet/resources/task";
 import { needsKey } from "../../host/join";
@@ -14,15 +14,25 @@ import { type HostDevices } from "../hostDevices";
 import { formatDigest } from "../hujson";
 import { fleetsIn } from "../otherFleets";
 import { sharesAny } from "../ownership/owner";
-import { stamped } from "../plannedKeys";
+import { expectedPolicy, stamped } from "../plannedKeys";
 import { selectorsOf } from "../revocation";
 import { apiResultOf, type TailnetSurvey } from "../survey";
-import { type PolicyContext, wantedFleetPolicy } from "./policy";
+import {
+  type PolicyContext,
+  policyDecision,
+  type TailnetContext,
+  wantedFleetPolicy,
+} from "./policy";
 
 /** Lists the tags that the new policy no longer admits, and the hosts that depend on them until their next login. */
-export interface OldTags {
+interface OldTags {
   readonly tags: readonly string[];
   readonly hosts: readonly string[];
+}
+
+export interface InterimPolicy extends OldTags {
+  readonly context: TailnetContext;
+  readonly decision: PolicyDecision | null;
 }
 
 export interface Retagging extends OldTags {
@@ -33,7 +43,7 @@ export interface Retagging extends OldTags {
 }
 
 /** Returns the old tags of these tasks' hosts, or undefined if they have none. */
-export function findOldTags(
+function findOldTags(
   tasks: readonly Task[],
   devices: HostDevices,
   context: PolicyContext,
@@ -53,6 +63,31 @@ export function findOldTags(
     tags: [...new Set(peers.flatMap(({ tags }) => tags))].filter((tag) => dropped.includes(tag)),
     hosts: peers.map(({ name }) => name),
   };
+}
+
+/** Decides about a policy that also admits the old tags of these hosts. Returns undefined if none would be dropped. */
+export async function decideWithOldTags(
+  tasks: readonly Task[],
+  devices: HostDevices,
+  wanted: TailnetContext,
+  survey: TailnetSurvey,
+  api: TailnetApi | null,
+): Promise<InterimPolicy | undefined> {
+  const old = findOldTags(tasks, devices, wanted, survey);
+  if (!old) return undefined;
+  const context = { ...wanted, tagsInUse: [...(wanted.tagsInUse ?? []), ...old.tags] };
+  return { ...old, context, decision: await policyDecision(context, survey, api) };
+}
+
+/** Announces that the old tags will lose their rules, and returns what `finishRetagging` needs to remove them. */
+export function beginRetagging(
+  { tags, hosts, decision }: InterimPolicy,
+  final: Retagging["final"],
+  survey: TailnetSurvey,
+): Retagging {
+  const text = `tailnet: the rules for ${tags.join(", ")} are removed after the new login`;
+  announce(text, "outside", hosts);
+  return { tags, hosts, final, interim: expectedPolicy(survey, decision) ?? "" };
 }
 
 /**

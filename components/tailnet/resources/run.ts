@@ -32,7 +32,7 @@ import { policyArgs, policyDecision, type TailnetContext } from "./policy";
 import { announceUnread, tailnetWarnings } from "./warnings";
 import { checkMissingCredentials, tailnetApi } from "./settings";
 import { logError } from "../../fleet/resources/stackRun";
-import { announce, warn } from "../../fleet/plan/resources/previewLog";
+import { warn } from "../../fleet/plan/resources/previewLog";
 import { renewalNotices } from "../../renewals/notice";
 import { KeyRevocation } from "./keyRevocation";
 import { nodeKeyNotices } from "./nodeKeys";
@@ -41,7 +41,13 @@ import { type Notice } from "../../fleet/report/notice";
 import { type RunEnd, type RunStart } from "../../fleet/resources/feature";
 import { type Facts } from "../../host/facts";
 import { deployedHosts } from "../tags";
-import { findOldTags, finishRetagging, type Retagging } from "./retagging";
+import {
+  beginRetagging,
+  decideWithOldTags,
+  finishRetagging,
+  type InterimPolicy,
+  type Retagging,
+} from "./retagging";
 import { reviewChanges } from "./review";
 import { TeamDevices } from "./teamDevices";
 import { guardEntries, withOwnSettings } from "./otherStacks";
@@ -191,22 +197,15 @@ export class TailnetRun {
     this.decision = reviewed.decision;
     this.notices = reviewed.notices;
     if (interim && final?.kind === "write" && reviewed.decision === final) {
-      const { tags, hosts, decision } = interim;
-      this.decision = decision;
-      this.retagging = { tags, hosts, final, interim: expectedPolicy(survey, decision) ?? "" };
-      const text = `tailnet: the rules for ${tags.join(", ")} are removed after the new login`;
-      announce(text, "outside", hosts);
+      this.decision = interim.decision;
+      this.retagging = beginRetagging(interim, final, survey);
     }
     return reviewed.tasks;
   }
 
-  /** Decides about a policy that also admits the old tags of these hosts. Returns undefined if none would be dropped. */
-  private async withOldTagsOf(tasks: readonly Task[]) {
-    const old = this.writesPolicy && findOldTags(tasks, this.team.hosts, this.context, this.survey);
-    if (!old) return undefined;
-    const tagsInUse = [...(this.context.tagsInUse ?? []), ...old.tags];
-    const context = { ...this.context, tagsInUse };
-    return { ...old, context, decision: await policyDecision(context, this.survey, this.api) };
+  private async withOldTagsOf(tasks: readonly Task[]): Promise<InterimPolicy | undefined> {
+    if (!this.writesPolicy) return undefined;
+    return decideWithOldTags(tasks, this.team.hosts, this.context, this.survey, this.api);
   }
 
   /** Removes the rules of the tags that this run has replaced on their last devices. */
