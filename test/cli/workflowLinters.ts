@@ -7,6 +7,7 @@ import { cacheDirectory } from "../../lab/fleet/cache";
 import { ensureGo } from "../../lab/fleet/goToolchain";
 import { silent } from "../../lab/fleet/progress";
 import { runChecked } from "../../lab/fleet/run";
+import { compilerFlags } from "../lab/goFlags";
 
 const ACTIONLINT = "1.7.12";
 const ZIZMOR = "1.33.1";
@@ -18,12 +19,7 @@ const LINTERS = {
     install: async (GOBIN: string): Promise<void> => {
       const module = `github.com/rhysd/actionlint/cmd/actionlint@v${ACTIONLINT}`;
       const env = { ...process.env, GOBIN, GOFLAGS: "-trimpath", CGO_ENABLED: "0" };
-      // The standard library gets the flags of lab/scripts/lab-go-build.sh, so that it is compiled only once.
-      const quick = [
-        "-gcflags=all=-dwarf=false -N -l",
-        "-gcflags=std=-dwarf=false",
-        "-ldflags=-s -w",
-      ];
+      const quick = [...compilerFlags(), "-ldflags=-s -w"];
       await runChecked("actionlint", [await ensureGo(silent), "install", ...quick, module], {
         env,
       });

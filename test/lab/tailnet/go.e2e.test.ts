@@ -1,10 +1,10 @@
-import { execFileSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { NEEDED, presentGo } from "../../../lab/fleet/goToolchain";
 import { projectRoot } from "../../../components/projectRoot";
 import { run, type RunResult } from "../../../lab/fleet/run";
+import { compilerFlags } from "../goFlags";
 import { describeUnless } from "../../skip";
 
 const go = presentGo();
@@ -23,13 +23,6 @@ it("fetches Go from its makers for a machine that has none", async () => {
   expect([code, code === 0 ? "" : stderr]).toEqual([0, ""]);
   expect(stdout).toContain(`go version go${NEEDED} linux/`);
 });
-
-/** Returns the compiler flags of the lab's builds. With any others, Go would compile every dependency again. */
-function compilerFlags(): string[] {
-  const script = readFileSync(join(projectRoot(), "lab", "scripts", "lab-go-build.sh"), "utf8");
-  const print = `${script.match(/^.*\bquick\+?=.*$/gm)?.join("\n")}\nprintf '%s\\n' "\${quick[@]}"`;
-  return execFileSync("bash", ["-ec", print], { encoding: "utf8" }).trimEnd().split("\n");
-}
 
 describeUnless(go === null && "there is no Go 1.26.5 or newer")(title, () => {
   // With the same options as lab/scripts/lab-tailnet.sh, to reuse its build cache.
