@@ -84,10 +84,9 @@ export async function previewInCi(
   options: PreviewOptions,
 ): Promise<number> {
   const forge = forgeOf(process.env);
-  const { result, state } = await withShownInputs(async () => ({
-    result: await preview(args, options.stack),
-    state: previewedState(),
-  }));
+  const run = async () => ({ result: await preview(args, options.stack), state: previewedState() });
+  // Only a merged commit has a later job, which compares the state.
+  const { result, state } = await (forge?.pushed === undefined ? run() : withShownInputs(run));
   const since =
     forge?.pushed === undefined ? undefined : await comparedWithReview(forge, forge.pushed, result);
   const text = renderPreview("preview", result, since);
