@@ -126,6 +126,8 @@ class Fleet {
     await this.play();
     const [name, node] = [this.leader, this.node()];
     await Promise.all([this.daemon, this.copiers.get(name)!].map((child) => end(child)));
+    // A running forwarder rewrites the markers when its state is gone, and could put the old one on the new disk.
+    await node.forwarder.kill("SIGTERM");
     // What this host has kept as an earlier standby has no second copy, and goes with its disk.
     this.confirmed = this.confirmed.filter((text) => !this.has(name, text, "data/standby/deleted"));
     this.forgetState(name);
@@ -134,6 +136,7 @@ class Fleet {
       fs.mkdirSync(node.path(folder), { recursive: true });
     }
     add(node, 1);
+    await node.forwarder.start();
     await this.startDaemon();
     this.copiers.set(name, node.start());
     await this.reportsLoss();
@@ -254,7 +257,10 @@ class Fleet {
 
   private async reportsLoss(): Promise<void> {
     const record = this.node(this.standby).path("data/standby/copy.json");
-    await eventually(() => expect(json(record)).toMatchObject({ isEmptied: true }) ?? true);
+    await eventually(() => {
+      if (json(record)["isEmptied"] === true) return true;
+      throw new Error(`the standby reports no loss: ${JSON.stringify(json(record))}`);
+    });
   }
 
   private forgetState(name: Name): void {
