@@ -4,14 +4,18 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { projectRoot } from "../../components/projectRoot";
+import { type RunResult } from "../../lab/fleet/run";
 import { cheapEngine } from "../e2e/cheapRuns";
 import { digestOf, projectsOf, recordOf, versions } from "./releases";
+import { SharedRuns } from "./sharedRuns";
 import { expectAsReleased } from "./today";
 import { Workspace } from "./workspace";
 
 // The scripts of a project open copies of one stack, so they can share its key.
 const keys = mkdtempSync(join(tmpdir(), "compat-keys-"));
 afterAll(() => rmSync(keys, { recursive: true }));
+
+const runs = new SharedRuns<RunResult>();
 
 describe.each(versions().flatMap(projectsOf))("$id", (project) => {
   it("is as it was seen to pass on its release (npm run compat:record)", () => {
@@ -23,7 +27,8 @@ describe.each(versions().flatMap(projectsOf))("$id", (project) => {
     const workspace = new Workspace(project, projectRoot());
     try {
       await workspace.restore();
-      expectAsReleased(project, script, await workspace.run(script, cheapEngine(keys)));
+      const run = () => workspace.run(script, cheapEngine(keys));
+      expectAsReleased(project, script, await runs.resultOf(script.run, workspace.folder, run));
     } finally {
       workspace.remove();
     }

@@ -40,7 +40,7 @@ export interface OnLab {
 
 export class Workspace {
   private readonly home = realpathSync(mkdtempSync(join(tmpdir(), "compat-")));
-  private readonly folder = join(this.home, "project");
+  readonly folder = join(this.home, "project");
 
   /** @param source a checkout of the package, with its dependencies */
   constructor(
