@@ -35,6 +35,7 @@ import { UsageError } from "./usageError";
 import { whyCommand } from "./why/command";
 import { withOverrideOptions } from "./overrideOptions";
 import { diffCommand } from "./diff/command";
+import { clearCommandCaches } from "./stack/commandCache";
 
 const WRONG_USAGE = 2;
 
@@ -107,6 +108,7 @@ function prepare(command: Command): void {
 
 /** Runs a command line, which begins with Node and the script, and sets the exit code. */
 export async function main(argv: readonly string[]): Promise<void> {
+  clearCommandCaches();
   try {
     await fleetCommand().parseAsync(argv);
   } catch (error) {

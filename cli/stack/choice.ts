@@ -13,6 +13,7 @@ import {
   readSettingsBlock,
 } from "../../components/pulumiFiles/projectFile";
 import { selectedStacks } from "./selection";
+import { commandCache } from "./commandCache";
 
 type Choice = { readonly root: string } & (
   | { readonly kind: "selected" | "only"; readonly stack: string; readonly hasFile: boolean }
@@ -73,7 +74,7 @@ export interface StackAndFile {
 }
 
 /** Remembers the choice for each given inventory, so that `status --watch` keeps its stack, and names it once. */
-const chosen = new Map<string | undefined, StackAndFile>();
+const chosen = commandCache(new Map<string | undefined, StackAndFile>());
 
 /**
  * Chooses the stack for a command that reads the inventory and the settings itself, and names it on standard error.

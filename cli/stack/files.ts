@@ -20,6 +20,7 @@ import {
   StackFileError,
 } from "../../components/pulumiFiles/projectFile";
 import { UsageError } from "../usageError";
+import { commandCache } from "./commandCache";
 
 export interface StackFiles {
   /** Relative path of the stack's own file. */
@@ -199,7 +200,9 @@ function inStackFile<T>(stack: string, read: () => T): T {
  * An opened environment is reused for this long: a command reads the settings several times, `--watch` in every round.
  */
 const REMEMBERED_MS = 60_000;
-const answers = new Map<string, { until: number; answer: OpenEnvironment | UsageError }>();
+const answers = commandCache(
+  new Map<string, { until: number; answer: OpenEnvironment | UsageError }>(),
+);
 
 function remembered(stack: string, content: object, open: () => OpenEnvironment) {
   const key = JSON.stringify([stack, content]);

@@ -4,6 +4,7 @@ import { isPresetSetting } from "../../components/fleet/settings/preset";
 import { SETTINGS } from "../../components/fleet/settings/schema";
 import { findNearIn } from "../../hosts/suggestions";
 import { UsageError } from "../usageError";
+import { commandCache } from "./commandCache";
 
 export type Setting = keyof typeof SETTINGS.shape;
 
@@ -30,7 +31,7 @@ export function mistakeOf(text: string, key = text): Mistake {
 }
 
 /** Each warning is printed once, because `status --watch` reads the settings again and again. */
-const warned = new Set<string>();
+const warned = commandCache(new Set<string>());
 
 /** Lets every command go on with the files' settings if the stack's ESC environment cannot be opened. */
 export const ESC_OPTIONAL = "FLEET_ESC_OPTIONAL";

@@ -5,7 +5,7 @@ import { type Forge } from "../../cli/ci/forge";
 import { gitHubOf } from "../../cli/ci/github";
 import { judgeDeployment, nextStep } from "../../cli/ci/guard";
 import { GitHubServer, type Review } from "./githubServer";
-import { fleet } from "./run";
+import { fleet } from "./inProcess";
 
 const HEAD = "a1b2c3d4".repeat(5);
 const APPROVAL: Review = {
@@ -87,8 +87,8 @@ describe("fleet ci guard", () => {
     expect(await judge(forge(MANUAL))).toContain("the answer has an unknown form");
   });
 
-  it("is wrong usage outside of CI", () => {
-    expect(fleet(["ci", "guard"]).code).toBe(2);
+  it("is wrong usage outside of CI", async () => {
+    expect((await fleet(["ci", "guard"])).code).toBe(2);
   });
 });
 

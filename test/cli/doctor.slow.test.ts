@@ -18,7 +18,8 @@ import { makeKeys, pinOf } from "../components/ssh/sshServer";
 import { commandsToRun } from "../docs/commandsToRun";
 import { cheapEngine } from "../e2e/cheapRuns";
 import { API_TOKEN, Loopback } from "../lab/cloudflare/loopback";
-import { fleetAsync, root } from "./run";
+import { fleet } from "./inProcess";
+import { root } from "./run";
 
 const folder = mkdtempSync(join(tmpdir(), "doctor-"));
 const ENV = {
@@ -39,7 +40,7 @@ let lab: Loopback;
 let sound: string;
 
 async function doctor(env: NodeJS.ProcessEnv = {}, cwd = folder) {
-  const { code, stdout, stderr } = await fleetAsync(["doctor", "--json"], cwd, { ...ENV, ...env });
+  const { code, stdout, stderr } = await fleet(["doctor", "--json"], "", cwd, { ...ENV, ...env });
   expect(stdout + stderr).not.toMatch(new RegExp(`planted|${API_TOKEN}`));
   const { checks } = JSON.parse(stdout) as { checks: Check[] };
   const faults = checks.filter(({ fix }) => fix !== null);
@@ -81,7 +82,7 @@ it("passes a sound project as documented, and changes nothing", async () => {
   expect(of("cloudflare")?.status).toBe("ok");
   expect(of("pins")?.message).toBe("cloudflared 2026.8.2 for x86_64");
   for (const [, ...words] of commandsToRun("fleet", "doctor"))
-    expect({ words, code: (await fleetAsync(words, folder, ENV)).code }).toEqual({
+    expect({ words, code: (await fleet(words, "", folder, ENV)).code }).toEqual({
       words,
       code: words.includes("--production") ? 1 : 0,
     });
@@ -89,7 +90,7 @@ it("passes a sound project as documented, and changes nothing", async () => {
 });
 
 it("lists with --production what a sound project still lacks", async () => {
-  const { stdout } = await fleetAsync(["doctor", "--production", "--offline"], folder, ENV);
+  const { stdout } = await fleet(["doctor", "--production", "--offline"], "", folder, ENV);
   expect(stdout).toMatch(/^warning +state [^]*^failed +standby .*\n +-> .*p2p:standby.host/m);
 });
 

@@ -6,7 +6,8 @@ import { loadInventory } from "../../hosts/inventory";
 import { run } from "../../lab/fleet/run";
 import { makeKeys, pinOf, startServer } from "../components/ssh/sshServer";
 import { commandsToRun } from "../docs/commandsToRun";
-import { fleet, root } from "./run";
+import { fleet } from "./inProcess";
+import { root } from "./run";
 
 const FLEET = `# The fleet
 p2p_voters: [hub]
@@ -81,8 +82,8 @@ describe("fleet enable", () => {
   });
   afterEach(() => rmSync(folder, { recursive: true }));
 
-  it("writes nothing in a dry run, or for a pattern without a host", () => {
-    const dry = enable("vast-*,gpu-1", "--dry-run", "--json");
+  it("writes nothing in a dry run, or for a pattern without a host", async () => {
+    const dry = await enable("vast-*,gpu-1", "--dry-run", "--json");
     expect(dry.code).toBe(0);
     expect(JSON.parse(dry.stdout)).toMatchObject({
       enabled: ["gpu-1", "vast-1"],
@@ -90,27 +91,31 @@ describe("fleet enable", () => {
       written: false,
       trust: null,
     });
-    const typo = enable("gpu-1", "gpu1");
+    const typo = await enable("gpu-1", "gpu1");
     expect(typo.code).toBe(2);
     expect(typo.stderr).toMatch(/"gpu1" matches no host.*\n.*gpu-1/);
     expect(read()).toBe(FLEET);
   });
 
-  it("fails for a stopped host that is named", () => {
-    const { code, stderr } = enable("vast-2", "--no-trust");
+  it("fails for a stopped host that is named", async () => {
+    const { code, stderr } = await enable("vast-2", "--no-trust");
     expect([code, stderr]).toEqual([1, "fleet: vast-2 stays as it is: status: stopped\n"]);
   });
 
-  it("makes a fleet that passes check from what import wrote, without a Git forge", () => {
+  it("makes a fleet that passes check from what import wrote, without a Git forge", async () => {
     writeFileSync(
       join(folder, "hosts.ini"),
       "[gpu]\na ansible_host=10.0.0.1\nb ansible_host=10.0.0.2\nforge.example ansible_user=git\n",
     );
-    expect(fleet(["import", "hosts.ini", "-o", file(), "--force"], "", folder).code).toBe(0);
-    const { code, stdout } = enable("*", "--no-trust");
+    expect((await fleet(["import", "hosts.ini", "-o", file(), "--force"], "", folder)).code).toBe(
+      0,
+    );
+    const { code, stdout } = await enable("*", "--no-trust");
     expect(stdout).toContain("Next: npx fleet trust a b\n");
     expect(code).toBe(0);
-    expect(fleet(["check"], "", folder).stdout).toContain("2 deploy, 1 skip, 0 refused; 0 errors");
+    expect((await fleet(["check"], "", folder)).stdout).toContain(
+      "2 deploy, 1 skip, 0 refused; 0 errors",
+    );
   });
 
   it("pins the key only with --yes, and then has nothing left to do", async () => {
@@ -136,8 +141,8 @@ describe("fleet enable", () => {
     }
   });
 
-  it("accepts the documented commands", () => {
+  it("accepts the documented commands", async () => {
     for (const [, , ...words] of commandsToRun("fleet", "enable", { HOSTS: "gpu-1" }))
-      expect(enable(...words, "--no-trust")).toMatchObject({ code: 0 });
+      expect(await enable(...words, "--no-trust")).toMatchObject({ code: 0 });
   });
 });

@@ -1,6 +1,6 @@
 /**
  * Runs the `fleet` command in the test's own process, which saves half a second for each call. Tests of signals, of
- * terminals, and of the programs that a command starts need the real process of run.ts.
+ * terminals, and of programs that inherit the streams or call a server of the test need the real process of run.ts.
  */
 
 import { randomUUID } from "node:crypto";
@@ -9,12 +9,16 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { PassThrough } from "node:stream";
 import { text } from "node:stream/consumers";
+import { runInThisContext } from "node:vm";
 import pLimit from "p-limit";
 import { main } from "../../cli/main";
 import { type fleet as fleetProcess, root } from "./run";
 
 /** A command takes over the process's streams and folder, so calls wait for each other. */
 const oneAtATime = pLimit(1);
+
+/** jest gives a test a copy of the variables, but `os.homedir` and child processes use these. */
+const realVariables = runInThisContext("process.env") as NodeJS.ProcessEnv;
 
 export const fleet: typeof runHere = (...given) => oneAtATime(() => runHere(...given));
 
@@ -25,16 +29,17 @@ async function runHere(
   env: NodeJS.ProcessEnv = {},
 ): Promise<ReturnType<typeof fleetProcess>> {
   const [stdout, stderr] = [new PassThrough(), new PassThrough()];
+  const folder = process.cwd();
+  process.chdir(cwd);
+  const restoreVariables = replaceVariables({ PATH: process.env["PATH"], NO_COLOR: "1", ...env });
   const own = Object.getOwnPropertyDescriptors({
-    env: { PATH: process.env["PATH"], NO_COLOR: "1", ...env },
+    env: realVariables,
     stdin: new PassThrough().end(),
     stdout,
     stderr,
     exitCode: 0,
   });
   const original = Object.getOwnPropertyDescriptors(process);
-  const folder = process.cwd();
-  process.chdir(cwd);
   const restoreInput = replaceInput(input);
   Object.defineProperties(process, own);
   try {
@@ -44,8 +49,18 @@ async function runHere(
   } finally {
     for (const key of Object.keys(own)) Object.defineProperty(process, key, original[key] ?? {});
     restoreInput();
+    restoreVariables();
     process.chdir(folder);
   }
+}
+
+/** Returns the function that ends the replacement. */
+function replaceVariables(variables: NodeJS.ProcessEnv): () => void {
+  const before = { ...realVariables };
+  for (const name of Object.keys(before)) delete realVariables[name];
+  for (const [name, value] of Object.entries(variables))
+    if (value !== undefined) realVariables[name] = value;
+  return () => void replaceVariables(before);
 }
 
 /** Commands read their input from descriptor 0. Returns the function that ends the replacement. */

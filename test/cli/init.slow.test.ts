@@ -18,7 +18,7 @@ import { nextCommands } from "../../cli/init/next";
 import { findSource } from "../../cli/init/source";
 import { loadInventory } from "../../hosts/inventory";
 import { dependencies } from "../../package.json";
-import { fleet } from "./run";
+import { fleet } from "./inProcess";
 
 const FILES = [
   "package.json",
@@ -40,21 +40,23 @@ describe("fleet init", () => {
   const init = (...args: string[]) => fleet(["init", ...args], "", folder);
   const read = (path: string) => readFileSync(join(folder, path), "utf8");
 
-  it("gives a stack beside another fleet an ID and an inventory, unless it takes the first one over", () => {
+  it("gives a stack beside another fleet an ID and an inventory, unless it takes the first one over", async () => {
     writeFileSync(join(folder, "Pulumi.dev.yaml"), "config: { other:region: north }\n");
-    init("--yes");
-    init("--yes", "--stack", "staging");
+    await init("--yes");
+    await init("--yes", "--stack", "staging");
     expect(parse(read("Pulumi.staging.yaml")).config).toMatchObject({
       "p2p:fleetId": "staging",
       "p2p:inventory": "distributed_hosts.staging.yaml",
     });
-    expect(init("--yes", "--stack", "staging").stdout).toContain("distributed_hosts.staging.yaml");
-    expect(init("--yes", "--stack", "live", "--takeover").code).toBe(0);
+    expect((await init("--yes", "--stack", "staging")).stdout).toContain(
+      "distributed_hosts.staging.yaml",
+    );
+    expect((await init("--yes", "--stack", "live", "--takeover")).code).toBe(0);
     expect(read("Pulumi.prod.yaml") + read("Pulumi.live.yaml")).not.toContain("fleetId");
   });
 
-  it("writes a project that passes fleet check, with every setting at its default", () => {
-    const { code, stdout, stderr } = init("team", "--json");
+  it("writes a project that passes fleet check, with every setting at its default", async () => {
+    const { code, stdout, stderr } = await init("team", "--json");
     expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
     expect(JSON.parse(stdout)).toEqual({
       folder: join(folder, "team"),
@@ -72,14 +74,16 @@ describe("fleet init", () => {
     expect(/^.*p2p:.*/m.exec(settings)?.[0]).toBe("  p2p:ringrift: true");
     for (const text of [settings, uncommented]) {
       writeFileSync(join(folder, "team", "Pulumi.prod.yaml"), text);
-      const check = fleet(["check", "--stack", "prod"], "", join(folder, "team"));
+      const check = await fleet(["check", "--stack", "prod"], "", join(folder, "team"));
       expect(check).toMatchObject({ code: 0, stderr: "" });
       expect(check.stdout).toContain("1 host: 1 deploy");
     }
   });
 
-  it("turns on RingRift's defaults with one setting, and says so", () => {
-    expect(init().stdout).toContain("p2p:ringrift has turned on the training loop on the leader");
+  it("turns on RingRift's defaults with one setting, and says so", async () => {
+    expect((await init()).stdout).toContain(
+      "p2p:ringrift has turned on the training loop on the leader",
+    );
     const { config } = parse(read("Pulumi.prod.yaml"), { version: "1.1" }) as { config: object };
     expect(config).toEqual({
       "p2p:inventory": "distributed_hosts.yaml",
@@ -87,38 +91,40 @@ describe("fleet init", () => {
       "p2p:onboarding": "automatic",
       "p2p:voterRestarts": "groups",
     });
-    const plan = fleet(["plan", "--json"], "", folder);
+    const plan = await fleet(["plan", "--json"], "", folder);
     expect(JSON.parse(plan.stdout)).toMatchObject({ ringrift: { loop: true, evaluations: true } });
-    expect(init().stdout).not.toContain("p2p:ringrift");
+    expect((await init()).stdout).not.toContain("p2p:ringrift");
   });
 
-  it("starts no loop beside a fleet whose inventory is there already", () => {
+  it("starts no loop beside a fleet whose inventory is there already", async () => {
     writeFileSync(join(folder, "distributed_hosts.yaml"), "hosts: {}\n");
-    expect(init().stdout).toContain("The training loop is off (loop: false)");
+    expect((await init()).stdout).toContain("The training loop is off (loop: false)");
     expect(parse(read("Pulumi.prod.yaml"))).toMatchObject({
       config: { "p2p:ringrift": { loop: false } },
     });
   });
 
-  it("points a kept inventory to --takeover, which sets its stage and keeps the rest of the file", () => {
-    expect(init("--takeover")).toMatchObject({
+  it("points a kept inventory to --takeover, which sets its stage and keeps the rest of the file", async () => {
+    expect(await init("--takeover")).toMatchObject({
       code: 2,
       stderr: expect.stringContaining("inventory") as unknown,
     });
     writeFileSync(join(folder, "distributed_hosts.yaml"), "hosts: {}\n");
-    expect(init().stdout).toMatch(/fleet init --takeover --stack prod\n {2}npx fleet secrets/);
+    expect((await init()).stdout).toMatch(
+      /fleet init --takeover --stack prod\n {2}npx fleet secrets/,
+    );
     const before = read("Pulumi.prod.yaml");
-    expect(init("--takeover").stdout).toMatch(/npx fleet preview\n$/);
+    expect((await init("--takeover")).stdout).toMatch(/npx fleet preview\n$/);
     expect(read("Pulumi.prod.yaml")).toBe(
       `${before}  p2p:takeover: true\n  p2p:inventoryCopy: whole\n  p2p:paths:\n    enabled: false\n`,
     );
   });
 
-  it("never changes an existing file, and names it", () => {
+  it("never changes an existing file, and names it", async () => {
     mkdirSync(join(folder, ".github"));
     const kept = { "package.json": '{"type":"module"}', "Pulumi.yaml": "", ".gitignore": "mine" };
     for (const [path, text] of Object.entries(kept)) writeFileSync(join(folder, path), text);
-    const { code, stdout } = init();
+    const { code, stdout } = await init();
     expect(code).toBe(0);
     for (const [path, text] of Object.entries(kept)) {
       expect(read(path)).toBe(text);
@@ -126,40 +132,40 @@ describe("fleet init", () => {
     }
     // In a project with `"type": "module"`, a CommonJS program needs the extension .cjs.
     expect(read("index.cjs")).toBe('module.exports = require("p2p-fleet");\n');
-    expect(init().stdout).toContain("\nNext:\n");
-    const second = init("--json");
+    expect((await init()).stdout).toContain("\nNext:\n");
+    const second = await init("--json");
     expect(JSON.parse(second.stdout)).toMatchObject({ written: [] });
   });
 
   it.each([
     ["index.js", "index.js was there already"],
     ["Pulumi.yaml", "Pulumi.yaml was there already"],
-  ])("warns if the folder's own %s would not start the fleet", (path, warning) => {
+  ])("warns if the folder's own %s would not start the fleet", async (path, warning) => {
     writeFileSync(join(folder, path), "");
-    expect(init().stdout).toContain(`warning: ${warning}`);
+    expect((await init()).stdout).toContain(`warning: ${warning}`);
   });
 
-  it("names the project as --stack does, and p2p beside the file of an older stack", () => {
+  it("names the project as --stack does, and p2p beside the file of an older stack", async () => {
     mkdirSync(join(folder, "old"));
     writeFileSync(join(folder, "old", "Pulumi.prod.yaml"), "config: {}\n");
-    init("old");
-    init("named", "--stack", "acme/training/prod");
+    await init("old");
+    await init("named", "--stack", "acme/training/prod");
     const projects = ["old", "named"].map((one): unknown => parse(read(`${one}/Pulumi.yaml`)));
     expect(projects).toMatchObject([{ name: "p2p" }, { name: "training" }]);
-    expect(init("named", "--stack", "acme/other/prod")).toMatchObject({
+    expect(await init("named", "--stack", "acme/other/prod")).toMatchObject({
       code: 2,
       stderr: expect.stringContaining("the project is training, not other"),
     });
   });
 
-  it("imports the hosts from another tool's file", () => {
+  it("imports the hosts from another tool's file", async () => {
     writeFileSync(join(folder, "hosts.ini"), "[gpu]\na ansible_host=192.0.2.7\nb\n");
-    const made = init("--from", "hosts.ini", "--stack", "test");
+    const made = await init("--from", "hosts.ini", "--stack", "test");
     expect(made).toMatchObject({ code: 0, stderr: "" });
     expect(made.stdout).toContain("a is to run the daemon, the others are switched off");
     expect(existsSync(join(folder, "Pulumi.test.yaml"))).toBe(true);
     expect(read(".github/workflows/fleet.yml")).toContain("--stack test");
-    const { code, stdout } = fleet(["check"], "", folder);
+    const { code, stdout } = await fleet(["check"], "", folder);
     expect(stdout).toContain("2 hosts: 1 deploy, 1 skip");
     expect(code).toBe(0);
   });
@@ -173,15 +179,15 @@ describe("fleet init", () => {
     [["--repository", "https://me:planted@example.com/r.git"], "has a login"],
     [["--stack", "a b"], '--stack: expected letters, digits, . _ -, got "a b"'],
     [["--stack", "a/p2p/b/c"], "ORGANIZATION/PROJECT/NAME"],
-  ])("writes nothing for wrong usage: %j", (args, message) => {
+  ])("writes nothing for wrong usage: %j", async (args, message) => {
     writeFileSync(join(folder, "empty.ini"), "[gpu]\n");
-    const { code, stderr } = init(...args);
+    const { code, stderr } = await init(...args);
     expect(code).toBe(2);
     expect(stderr).toContain(message);
     expect(readdirSync(folder)).toEqual(["empty.ini"]);
   });
 
-  it("finds the commit of a repository's head, branch and tag", () => {
+  it("finds the commit of a repository's head, branch and tag", async () => {
     const git = (...words: string[]) =>
       execFileSync("git", ["-c", "user.name=t", "-c", "user.email=t@example.com", ...words], {
         cwd: folder,
@@ -198,25 +204,25 @@ describe("fleet init", () => {
       first,
     ]);
     expect(() => findSource(folder, "v2")).toThrow('has no branch or tag "v2"');
-    expect(init("team", "--repository", "nowhere", "--commit", first).code).toBe(0);
+    expect((await init("team", "--repository", "nowhere", "--commit", first)).code).toBe(0);
     expect(parse(read("team/Pulumi.prod.yaml"))).toMatchObject({
       config: { "p2p:source": { repository: "nowhere", commit: first } },
     });
   });
 
-  it("has the package manager add the Pulumi SDK where only this package is installed", () => {
+  it("has the package manager add the Pulumi SDK where only this package is installed", async () => {
     mkdirSync(join(folder, "node_modules", "p2p-fleet"), { recursive: true });
     writeFileSync(join(folder, "package.json"), '{"dependencies":{"p2p-fleet":"file:p.tgz"}}');
     writeFileSync(join(folder, "pnpm-lock.yaml"), "");
-    const next = (status: number, ...args: string[]) => {
+    const next = async (status: number, ...args: string[]) => {
       writeFileSync(join(folder, "pnpm"), `#!/bin/sh\necho "$@" >> calls; exit ${status}`, {
         mode: 0o755,
       });
-      const { stdout } = fleet(["init", "--json", ...args], "", folder, { PATH: folder });
+      const { stdout } = await fleet(["init", "--json", ...args], "", folder, { PATH: folder });
       return (JSON.parse(stdout) as { next: string[] }).next[0];
     };
     const add = `add --save-exact @pulumi/pulumi@${dependencies["@pulumi/pulumi"].slice(1)}`;
-    expect([next(0, "--no-install"), next(1), next(0)]).toEqual([
+    expect([await next(0, "--no-install"), await next(1), await next(0)]).toEqual([
       `pnpm ${add}`,
       `pnpm ${add}`,
       SECRETS,
@@ -224,11 +230,11 @@ describe("fleet init", () => {
     expect(read("calls")).toBe(`${add}\n${add}\n`);
   });
 
-  it("has check report a setting outside config:", () => {
-    init();
+  it("has check report a setting outside config:", async () => {
+    await init();
     const text = `${read("Pulumi.prod.yaml")}p2p:limit: node-1\n`;
     writeFileSync(join(folder, "Pulumi.prod.yaml"), text);
-    const { code, stdout } = fleet(["check", "--json"], "", folder);
+    const { code, stdout } = await fleet(["check", "--json"], "", folder);
     expect(code).toBe(0);
     expect((JSON.parse(stdout) as { findings: object[] }).findings[0]).toMatchObject({
       severity: "warning",
@@ -237,14 +243,14 @@ describe("fleet init", () => {
       path: "p2p:limit",
       line: text.split("\n").length - 1,
     });
-    expect(fleet(["plan"], "", folder).stderr).toContain("p2p:limit: is outside config:");
+    expect((await fleet(["plan"], "", folder)).stderr).toContain("p2p:limit: is outside config:");
   });
 
-  it("never overwrites an inventory or this package", () => {
+  it("never overwrites an inventory or this package", async () => {
     writeFileSync(join(folder, "distributed_hosts.yaml"), "hosts: {}\n");
     writeFileSync(join(folder, "hosts.ini"), "[gpu]\na\n");
-    expect(init("--from", "hosts.ini").stderr).toContain("exists, and is not changed");
-    expect(fleet(["init"]).stderr).toContain("this is p2p-fleet itself");
+    expect((await init("--from", "hosts.ini")).stderr).toContain("exists, and is not changed");
+    expect((await fleet(["init"])).stderr).toContain("this is p2p-fleet itself");
   });
 });
 

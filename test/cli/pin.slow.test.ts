@@ -9,7 +9,7 @@ import { readSettings } from "../../components/fleet/settings/fleetSettings";
 import { sha256 } from "../../components/host/digest";
 import { packageServer } from "../../lab/fleet/packageServer";
 import { commandsToRun } from "../docs/commandsToRun";
-import { fleetAsync } from "./run";
+import { fleet } from "./inProcess";
 
 const folder = mkdtempSync(join(tmpdir(), "pin-"));
 const mirror = join(folder, "mirror");
@@ -33,7 +33,7 @@ function stack(settings: Record<string, unknown> = {}): string {
   return text;
 }
 
-const pin = (...words: string[]) => fleetAsync(["pin", ...words], folder);
+const pin = (...words: string[]) => fleet(["pin", ...words], "", folder);
 const written = () => readFileSync(stackFile, "utf8");
 const setting = (name: string): unknown => parse(written()).config[`p2p:${name}`];
 
@@ -149,5 +149,5 @@ it("is named by the message about a missing pin, and by no other", () => {
 it("runs as documented", async () => {
   stack();
   for (const [, ...words] of commandsToRun("fleet", "pin"))
-    expect({ words, code: (await fleetAsync(words, folder)).code }).toEqual({ words, code: 0 });
+    expect({ words, code: (await fleet(words, "", folder)).code }).toEqual({ words, code: 0 });
 }, 600_000);

@@ -9,7 +9,8 @@ import { pulumiEnv } from "../../lab/fleet/program";
 import { silent } from "../../lab/fleet/progress";
 import { ensurePulumi } from "../../lab/fleet/pulumiCli";
 import { commandsToRun } from "../docs/commandsToRun";
-import { fleet, root } from "./run";
+import { fleet } from "./inProcess";
+import { root } from "./run";
 
 describe("the secrets that a stack needs", () => {
   const pin = { version: "2.12.1", sha256: { x86_64: "a".repeat(64) } };
@@ -58,23 +59,28 @@ describe("a new project on the real CLI", () => {
     for (const name of ["state", "node_modules"]) mkdirSync(join(folder, name));
     symlinkSync(root, join(folder, "node_modules/p2p-fleet"));
     symlinkSync(join(root, "node_modules/@pulumi"), join(folder, "node_modules/@pulumi"));
-    expect(fleet(["init", "--yes"], "", folder).code).toBe(0);
+    expect((await fleet(["init", "--yes"], "", folder)).code).toBe(0);
   }, 900_000);
   afterAll(() => rmSync(folder, { recursive: true }));
 
-  it("gets no stack without --create-stack, in a dry run, or without a passphrase", () => {
+  it("gets no stack without --create-stack, in a dry run, or without a passphrase", async () => {
     const before = read();
-    expect(secrets()).toMatchObject({ code: 2, stderr: expect.stringContaining("--create-stack") });
-    expect(secrets("--create-stack", "--dry-run").stdout).toContain("missing p2p:identitySecret");
+    expect(await secrets()).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining("--create-stack"),
+    });
+    expect((await secrets("--create-stack", "--dry-run")).stdout).toContain(
+      "missing p2p:identitySecret",
+    );
     const locked = { ...env, PULUMI_CONFIG_PASSPHRASE: undefined };
-    expect(fleet(["secrets", "--create-stack"], "", folder, locked).stderr).toContain(
+    expect((await fleet(["secrets", "--create-stack"], "", folder, locked)).stderr).toContain(
       "PULUMI_CONFIG_PASSPHRASE",
     );
     expect([read(), pulumi("stack", "ls", "--json").stdout.trim()]).toEqual([before, "[]"]);
   });
 
-  it("gets its stack and a random secret, which is shown nowhere and never replaced", () => {
-    const { code, stdout, stderr } = secrets("--create-stack", "--json");
+  it("gets its stack and a random secret, which is shown nowhere and never replaced", async () => {
+    const { code, stdout, stderr } = await secrets("--create-stack", "--json");
     expect(code).toBe(0);
     expect(JSON.parse(stdout)).toMatchObject({
       stackCreated: true,
@@ -86,22 +92,22 @@ describe("a new project on the real CLI", () => {
     const before = read();
     expect(stdout + stderr + before).not.toContain(secret);
     for (const [, ...words] of commandsToRun("fleet", "secrets"))
-      expect(fleet(words, "", folder, env)).toMatchObject({ code: 0 });
+      expect(await fleet(words, "", folder, env)).toMatchObject({ code: 0 });
     expect(read()).toBe(before);
   });
 
-  it("does not share its stack with a second project on the same backend", () => {
+  it("does not share its stack with a second project on the same backend", async () => {
     const second = join(folder, "second");
-    expect(fleet(["init", second, "--yes"]).code).toBe(0);
-    const { stdout } = fleet(["secrets", "--create-stack", "--json"], "", second, env);
+    expect((await fleet(["init", second, "--yes"])).code).toBe(0);
+    const { stdout } = await fleet(["secrets", "--create-stack", "--json"], "", second, env);
     expect(JSON.parse(stdout)).toMatchObject({ stackCreated: true, created: ["identitySecret"] });
     expect(JSON.parse(pulumi("stack", "ls", "--all", "--json").stdout)).toHaveLength(2);
   });
 
-  it("is warned of a setting that was set without its prefix", () => {
+  it("is warned of a setting that was set without its prefix", async () => {
     const before = read();
     pulumi("config", "set", "takeover", "true");
-    const { stdout, stderr } = fleet(["check"], "", folder, env);
+    const { stdout, stderr } = await fleet(["check"], "", folder, env);
     writeFileSync(file, before);
     expect(stdout + stderr).toContain("takeover: lacks the prefix p2p:, so it has no effect");
   });
@@ -111,11 +117,11 @@ describe("a new project on the real CLI", () => {
     expect(pulumi("config", "get", "p2p:limit").stdout).toBe("node-1\n");
   });
 
-  it("warns in a run of a setting outside config:, and keeps that line", () => {
+  it("warns in a run of a setting outside config:, and keeps that line", async () => {
     const text = `${read()}p2p:takeover: true\n`;
     writeFileSync(file, text);
     const { stdout, stderr } = pulumi("preview");
     expect(stdout + stderr).toMatch(/Pulumi.prod.yaml:\d+:1 p2p:takeover: is outside config:/);
-    expect([secrets().code, read()]).toEqual([2, text]);
+    expect([(await secrets()).code, read()]).toEqual([2, text]);
   });
 });

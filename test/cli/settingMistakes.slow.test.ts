@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { fleet, fleetAsync } from "./run";
+import { fleet } from "./inProcess";
 
 // The only host has no pinned key, so no command connects to it.
 const INVENTORY = `p2p_voters: [hub]
@@ -39,11 +39,11 @@ describe("a mistake in a setting that the command does not need", () => {
     "restart hub --yes --json",
     "drain hub --yes --json",
     "sync hetzner --from list.json --json",
-  ])("is a warning for fleet %s", (command) => {
+  ])("is a warning for fleet %s", async (command) => {
     configure("  team:owner: us\n");
-    const sound = here(command);
+    const sound = await here(command);
     configure(UNNEEDED);
-    const { code, stdout, stderr } = here(command);
+    const { code, stdout, stderr } = await here(command);
     const keysOf = (text: string) => Object.keys(JSON.parse(text || "{}") as object);
     expect([code, keysOf(stdout)]).toEqual([sound.code, keysOf(sound.stdout)]);
     for (const key of [
@@ -62,7 +62,7 @@ describe("a mistake in a setting that the command does not need", () => {
     const script = `echo '${JSON.stringify(config)}'`;
     writeFileSync(join(folder, "pulumi"), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
     const words = ["outputs", "--format", "onstart", "--provider", "vast"];
-    const { stderr } = await fleetAsync(words, folder, { FLEET_PULUMI: join(folder, "pulumi") });
+    const { stderr } = await fleet(words, "", folder, { FLEET_PULUMI: join(folder, "pulumi") });
     expect(stderr).toMatch(/^warning: p2p:services.*\n.*\nfleet: the stack has no p2p:tailnet/m);
   });
 });
@@ -75,9 +75,9 @@ describe("a mistake in a setting that it needs", () => {
     ["restart hub --yes", "p2p:maxParallel: many"],
     ["rollback --yes", "p2p:limt: hub"],
     ["drain hub --yes", "p2p:shard: {voters: gone}"],
-  ])("stops fleet %s: %s", (command, line) => {
+  ])("stops fleet %s: %s", async (command, line) => {
     configure(`  team:owner: us\n  ${line}\n`);
-    const { code, stdout, stderr } = here(command);
+    const { code, stdout, stderr } = await here(command);
     expect([code, stdout]).toEqual([2, ""]);
     expect(stderr).toContain(`fleet: Pulumi.prod.yaml: ${line.split(": ")[0]}`);
   });

@@ -5,7 +5,8 @@ import { createHash } from "node:crypto";
 import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { fleet, root } from "./run";
+import { fleet } from "./inProcess";
+import { fleet as fleetProcess, root } from "./run";
 
 /** Its voters have an address only if the stack has a tailnet. */
 const INVENTORY = `p2p_discovery: {methods: [tailscale, cloudflare]}
@@ -34,11 +35,13 @@ function write(path: string, text: string, mode?: number): void {
 
 function run(args: string[], env: NodeJS.ProcessEnv = {}, cwd = project) {
   const own = { PULUMI_HOME: join(top, "home"), FLEET_PULUMI: join(top, "pulumi") };
-  return fleet(args, "", cwd, { ...own, ...env });
+  // These two hand their streams to Pulumi.
+  const start = /^(up|preview)$/.test(args[0] ?? "") ? fleetProcess : fleet;
+  return start(args, "", cwd, { ...own, ...env });
 }
 
-function check(args: string[] = [], env: NodeJS.ProcessEnv = {}, cwd = project) {
-  const { code, stderr } = run(["check", ...args], env, cwd);
+async function check(args: string[] = [], env: NodeJS.ProcessEnv = {}, cwd = project) {
+  const { code, stderr } = await run(["check", ...args], env, cwd);
   return [code, stderr];
 }
 
@@ -73,60 +76,63 @@ it.each([
   "trust h1",
   "sync tailscale",
   "sync vast",
-])("fleet %s names its stack, or --stack, before it reads the inventory", (words) => {
+])("fleet %s names its stack, or --stack, before it reads the inventory", async (words) => {
   // Without an inventory, nothing can be dialled.
   rmSync(join(project, "distributed_hosts.yaml"));
-  const firstLine = () => `${run(words.split(" ")).stderr.split("\n")[0]}\n`;
-  expect(firstLine()).toBe(ONLY);
+  const firstLine = async () => `${(await run(words.split(" "))).stderr.split("\n")[0]}\n`;
+  expect(await firstLine()).toBe(ONLY);
   write("Pulumi.dev.yaml", "config: {}\n");
-  expect(firstLine()).toBe(SEVERAL);
+  expect(await firstLine()).toBe(SEVERAL);
 });
 
 describe("with one stack", () => {
-  it.each([["check"], ["plan", "--json"]])("fleet %s agrees with --stack", (...args) => {
-    const named = run([...args, "--stack", "prod"]);
+  it.each([["check"], ["plan", "--json"]])("fleet %s agrees with --stack", async (...args) => {
+    const named = await run([...args, "--stack", "prod"]);
     expect(named).toMatchObject({ code: 0, stderr: "" });
-    expect(run(args)).toEqual({ ...named, stderr: ONLY });
+    expect(await run(args)).toEqual({ ...named, stderr: ONLY });
   });
 
-  it("takes it for an inventory in the project, or the stack's own elsewhere", () => {
+  it("takes it for an inventory in the project, or the stack's own elsewhere", async () => {
     write("new.yaml", INVENTORY);
     write("../shared.yaml", INVENTORY);
-    expect(check(["new.yaml"])).toEqual([0, ONLY]);
-    expect(check(["../shared.yaml"])).toEqual([1, ""]);
+    expect(await check(["new.yaml"])).toEqual([0, ONLY]);
+    expect(await check(["../shared.yaml"])).toEqual([1, ""]);
     write("Pulumi.prod.yaml", `${PROD}  p2p:inventory: ../shared.yaml\n`);
-    expect(check(["../shared.yaml"])).toEqual([0, ONLY]);
+    expect(await check(["../shared.yaml"])).toEqual([0, ONLY]);
   });
 
-  it("takes none outside the project, or in a project of something else", () => {
-    expect(check(["project/distributed_hosts.yaml"], {}, top)).toEqual([1, ""]);
+  it("takes none outside the project, or in a project of something else", async () => {
+    expect(await check(["project/distributed_hosts.yaml"], {}, top)).toEqual([1, ""]);
     write("Pulumi.yaml", "name: website\nruntime: nodejs\n");
-    expect(check()).toEqual([0, ONLY]);
+    expect(await check()).toEqual([0, ONLY]);
     write("Pulumi.prod.yaml", "config:\n  aws:region: x\n");
-    expect(check()).toEqual([1, ""]);
+    expect(await check()).toEqual([1, ""]);
   });
 
-  it("prefers a subfolder's own inventory to the stack's", () => {
-    const file = () =>
-      (JSON.parse(run(["check", "--json"], {}, join(project, "sub")).stdout) as { file: string })
-        .file;
+  it("prefers a subfolder's own inventory to the stack's", async () => {
+    const file = async () =>
+      (
+        JSON.parse((await run(["check", "--json"], {}, join(project, "sub"))).stdout) as {
+          file: string;
+        }
+      ).file;
     write("sub/readme", "");
-    expect(file()).toBe("../distributed_hosts.yaml");
+    expect(await file()).toBe("../distributed_hosts.yaml");
     write("sub/distributed_hosts.yaml", INVENTORY);
-    expect(file()).toBe("distributed_hosts.yaml");
+    expect(await file()).toBe("distributed_hosts.yaml");
   });
 
   it.each([
     [["up", "--yes"], "up --suppress-outputs --stack prod --yes"],
     [["outputs"], "stack output --json --stack prod"],
     [["orphans"], "config --json --show-secrets --stack prod"],
-  ])("passes it to Pulumi for %j", (args, words) => {
-    expect(run(args).stderr).toMatch(new RegExp(`^stack: prod .*\n.*pulumi ${words}\n$`));
+  ])("passes it to Pulumi for %j", async (args, words) => {
+    expect((await run(args)).stderr).toMatch(new RegExp(`^stack: prod .*\n.*pulumi ${words}\n$`));
   });
 
-  it("respects Pulumi's own options", () => {
-    expect(run(["up", "-sdev"]).stderr).toBe("pulumi up --suppress-outputs -sdev\n");
-    expect(run(["preview", "-C", "project"], {}, top).stderr).toBe(
+  it("respects Pulumi's own options", async () => {
+    expect((await run(["up", "-sdev"])).stderr).toBe("pulumi up --suppress-outputs -sdev\n");
+    expect((await run(["preview", "-C", "project"], {}, top)).stderr).toBe(
       `${ONLY}pulumi preview --suppress-outputs --stack prod --cwd project\n`,
     );
   });
@@ -135,14 +141,14 @@ describe("with one stack", () => {
 describe("with several stacks", () => {
   beforeEach(() => write("Pulumi.dev.yaml", "config: {}\n"));
 
-  it("names --stack if none is selected, and goes on without one", () => {
-    expect(check()).toEqual([1, SEVERAL]);
-    expect(run(["up"]).stderr).toBe(
+  it("names --stack if none is selected, and goes on without one", async () => {
+    expect(await check()).toEqual([1, SEVERAL]);
+    expect((await run(["up"])).stderr).toBe(
       "stack: none of dev, prod is selected. Choose one with --stack\npulumi up --suppress-outputs\n",
     );
   });
 
-  it("takes the one that the engine has selected", () => {
+  it("takes the one that the engine has selected", async () => {
     const env = {
       PULUMI_HOME: join(top, "home"),
       PULUMI_BACKEND_URL: `file://${top}`,
@@ -153,28 +159,30 @@ describe("with several stacks", () => {
       env: { ...env, PATH: process.env["PATH"], PULUMI_ENGINE: "embedded" },
     });
     expect(made.status).toBe(0);
-    expect(check([], env)).toEqual([1, "stack: dev (selected)\n"]);
-    expect(check([], { ...env, PULUMI_STACK: "prod" })).toEqual([0, SELECTED]);
-    expect(run(["up"], env).stderr).toBe("stack: dev (selected)\npulumi up --suppress-outputs\n");
+    expect(await check([], env)).toEqual([1, "stack: dev (selected)\n"]);
+    expect(await check([], { ...env, PULUMI_STACK: "prod" })).toEqual([0, SELECTED]);
+    expect((await run(["up"], env)).stderr).toBe(
+      "stack: dev (selected)\npulumi up --suppress-outputs\n",
+    );
   });
 
-  it("takes the selection of the backend in use, and does not guess", () => {
+  it("takes the selection of the backend in use, and does not guess", async () => {
     select({ stacks: { "file:///a": "organization/p2p/dev", "s3://b": "organization/p2p/prod" } });
-    expect(check([], { PULUMI_BACKEND_URL: "s3://b" })).toEqual([0, SELECTED]);
-    expect(check([], { PULUMI_BACKEND_URL: "s3://c" })).toEqual([1, SEVERAL]);
-    expect(check()).toEqual([1, SEVERAL]);
+    expect(await check([], { PULUMI_BACKEND_URL: "s3://b" })).toEqual([0, SELECTED]);
+    expect(await check([], { PULUMI_BACKEND_URL: "s3://c" })).toEqual([1, SEVERAL]);
+    expect(await check()).toEqual([1, SEVERAL]);
   });
 
-  it("reads an older CLI's selection, also of a path with a symbolic link", () => {
+  it("reads an older CLI's selection, also of a path with a symbolic link", async () => {
     const link = join(top, "link");
     symlinkSync(project, link);
     select({ stack: "prod" }, link);
-    expect(check([], { PWD: link }, link)).toEqual([0, SELECTED]);
+    expect(await check([], { PWD: link }, link)).toEqual([0, SELECTED]);
   });
 
-  it("uses the defaults for a selected stack without a file, as Pulumi does", () => {
+  it("uses the defaults for a selected stack without a file, as Pulumi does", async () => {
     select({ stack: "new" });
-    expect(check()).toEqual([
+    expect(await check()).toEqual([
       1,
       "stack: new (selected) has no settings file; using the default settings\n",
     ]);

@@ -8,7 +8,7 @@ import { withSince } from "../../cli/status/since";
 import { renderStatus } from "../../cli/status/text";
 import { pathsOf } from "../../components/paths/health";
 import { type Facts } from "../../components/host/facts";
-import { fleet } from "./run";
+import { fleet } from "./inProcess";
 
 type Paths = NonNullable<Facts["paths"]>;
 type Peers = Readonly<Record<string, readonly string[]>>;
@@ -204,7 +204,7 @@ describe("fleet status by provider", () => {
     expect(page).toMatch(/name="viewport"[^]*prefers-color-scheme: dark[^]*max-width: 40rem/);
   });
 
-  it("writes the page as well as the text, and stores when a state began", () => {
+  it("writes the page as well as the text, and stores when a state began", async () => {
     const folder = mkdtempSync(join(tmpdir(), "fleet-status-"));
     const page = join(folder, "fleet.html");
     // Hosts without a pinned key are not contacted.
@@ -213,15 +213,15 @@ hosts:
   a: {ssh_host: 192.0.2.1, ringrift_path: /srv/r, status: ready, p2p_enabled: true, role: coordinator}
 `;
     writeFileSync(join(folder, "hosts.yaml"), inventory);
-    const look = () => {
+    const look = async () => {
       const args = ["status", "--json", "--html", page, "hosts.yaml"];
-      const { code, stdout } = fleet(args, "", folder, { XDG_CACHE_HOME: folder });
+      const { code, stdout } = await fleet(args, "", folder, { XDG_CACHE_HOME: folder });
       const { hosts: found } = JSON.parse(stdout) as { hosts: HostStatus[] };
       return { code, states: found.map(({ state }) => state), since: found[0]?.since };
     };
-    const first = look();
+    const first = await look();
     expect(first).toEqual({ code: 3, states: ["UNTRUSTED"], since: expect.any(String) });
-    expect(look()).toEqual(first);
+    expect(await look()).toEqual(first);
     expect([existsSync(page), readFileSync(page, "utf8")]).toEqual([
       true,
       expect.stringContaining("0 of 1 nodes healthy"),
@@ -231,12 +231,12 @@ hosts:
 });
 
 describe("fleet status with an error in a host's entry", () => {
-  it("reports that the host is missing", () => {
+  it("reports that the host is missing", async () => {
     const inventory = `p2p_voters: [a]
 hosts:
   a: {ssh_host: 192.0.2.1, ssh_port: 22x, ringrift_path: /srv/ai-service, p2p_enabled: true, role: coordinator}
 `;
-    const { code, stdout, stderr } = fleet(["status", "--json", "-"], inventory, tmpdir());
+    const { code, stdout, stderr } = await fleet(["status", "--json", "-"], inventory, tmpdir());
     expect({ code, hosts: (JSON.parse(stdout) as { hosts: object[] }).hosts, stderr }).toEqual({
       code: 3,
       hosts: [],

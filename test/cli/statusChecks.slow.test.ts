@@ -1,7 +1,5 @@
 import { join } from "node:path";
-import { run } from "../../lab/fleet/run";
 import { MockFleet } from "./mockFleet";
-import { root } from "./run";
 import { readFileSync } from "node:fs";
 
 const hosts = new MockFleet();
@@ -9,11 +7,7 @@ beforeAll(() => hosts.start());
 beforeEach(() => hosts.reset());
 afterAll(() => hosts.close());
 
-const fleet = (...words: string[]) =>
-  run([process.execPath, join(root, "bin", "fleet.js"), ...words], {
-    cwd: hosts.folder,
-    env: { PATH: process.env["PATH"], XDG_CACHE_HOME: hosts.folder, NO_COLOR: "1" },
-  });
+const fleet = (...words: string[]) => hosts.run(words);
 const page = () => readFileSync(join(hosts.folder, "page.html"), "utf8");
 
 it("status, its page and why name a relay that does not work, as the recap does", async () => {

@@ -3,9 +3,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { type Facts } from "../../components/host/facts";
-import { run } from "../../lab/fleet/run";
 import { healthy, MockFleet } from "./mockFleet";
-import { root } from "./run";
 
 const hosts = new MockFleet();
 beforeAll(() => hosts.start());
@@ -59,9 +57,6 @@ const withoutTexts = (key: string, value: unknown): unknown =>
 it.each(Object.keys(ROUNDS))("has every field and state word of 0.1.0: %s", async (round) => {
   hosts.reset();
   ROUNDS[round]?.();
-  const { stdout } = await run(
-    [process.execPath, join(root, "bin", "fleet.js"), "status", "--json"],
-    { cwd: hosts.folder, env: { PATH: process.env["PATH"], XDG_CACHE_HOME: hosts.folder } },
-  );
+  const { stdout } = await hosts.run(["status", "--json"]);
   expect(JSON.parse(stdout, withoutTexts)).toMatchObject(RELEASED[round] as object);
 });

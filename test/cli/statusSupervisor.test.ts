@@ -1,8 +1,5 @@
-import { join } from "node:path";
 import { type FleetStatus } from "../../cli/status/fleetStatus";
-import { run } from "../../lab/fleet/run";
 import { MockFleet, NAMES } from "./mockFleet";
-import { root } from "./run";
 
 const hosts = new MockFleet();
 beforeAll(() => hosts.start());
@@ -13,10 +10,7 @@ it("fleet status finds the daemon under another supervisor than the plan's, as u
   // A bare container, in which `up` has installed a supervisord of its own; and one that came with supervisord.
   hosts.change("w1", { init: "none", container: true });
   hosts.change("v2", { init: "supervisord", container: true });
-  const { code, stdout } = await run(
-    [process.execPath, join(root, "bin", "fleet.js"), "status", "--json"],
-    { cwd: hosts.folder, env: { PATH: process.env["PATH"], XDG_CACHE_HOME: hosts.folder } },
-  );
+  const { code, stdout } = await hosts.run(["status", "--json"]);
   const status = JSON.parse(stdout) as FleetStatus;
   expect(status.hosts.map(({ host, state }) => [host, state])).toEqual(
     NAMES.map((name) => [name, "HEALTHY"]),

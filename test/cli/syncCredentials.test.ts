@@ -3,7 +3,7 @@ import { createServer } from "node:http";
 import { type AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { fleetAsync } from "./run";
+import { fleet } from "./inProcess";
 
 it("fleet sync tailscale takes the stack's API key if the environment has none", async () => {
   const folder = mkdtempSync(join(tmpdir(), "sync-key-"));
@@ -25,8 +25,8 @@ it("fleet sync tailscale takes the stack's API key if the environment has none",
     TAILSCALE_BASE_URL: `http://127.0.0.1:${(api.address() as AddressInfo).port}`,
   };
   try {
-    await fleetAsync(["sync", "tailscale"], folder, env);
-    await fleetAsync(["sync", "tailscale"], folder, { ...env, TAILSCALE_API_KEY: "own" });
+    await fleet(["sync", "tailscale"], "", folder, env);
+    await fleet(["sync", "tailscale"], "", folder, { ...env, TAILSCALE_API_KEY: "own" });
     expect(sent).toEqual(["of-the-stack", "own"].map((key) => `Basic ${btoa(`${key}:`)}`));
   } finally {
     api.close().closeAllConnections();

@@ -5,7 +5,7 @@ import { parse } from "yaml";
 import { renderStackFile } from "../../cli/init/stackFile";
 import { enableNew } from "../../cli/sync/enableNew";
 import { makeKeys, pinOf, startServer } from "../components/ssh/sshServer";
-import { fleetAsync } from "./run";
+import { fleet } from "./inProcess";
 import { syncAndWrite } from "./syncRun";
 
 const FLEET = `p2p_voters: [hub]
@@ -41,7 +41,7 @@ describe("fleet sync --write --enable", () => {
   ];
   const read = () => readFileSync(join(folder, "distributed_hosts.yaml"), "utf8");
   const sync = (...more: string[]) =>
-    fleetAsync(["sync", "vast", "--from", "list.json", "--write", "--enable", ...more], folder);
+    fleet(["sync", "vast", "--from", "list.json", "--write", "--enable", ...more], "", folder);
   // Only the controller may have a loopback address.
   const configure = (more: string) =>
     writeFileSync(join(folder, "Pulumi.prod.yaml"), `config:\n  p2p:controller: vast-1\n${more}`);

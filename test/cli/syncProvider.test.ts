@@ -9,7 +9,7 @@ import { addHosts } from "../../cli/newHosts";
 import { loadInventory } from "../../hosts/inventory";
 import { deviceName } from "../../hosts/plan/deviceName";
 import { planTunnels } from "../../components/tunnels/plan";
-import { fleet } from "./run";
+import { fleet } from "./inProcess";
 
 const OPTIONS: DecisionOptions = { today: "2026-12-01", unlisted: undefined, enable: false };
 
@@ -238,31 +238,31 @@ describe("fleet sync vast", () => {
   afterAll(() => rmSync(folder, { recursive: true }));
   const SECRET = "planted-value";
 
-  it("shows a diff that git applies, writes the same changes, and then finds none", () => {
+  it("shows a diff that git applies, writes the same changes, and then finds none", async () => {
     const path = join(folder, "f.yaml");
     writeFileSync(path, FILE);
     const machines = [running(4711001, 40009), running(4711003, 40003)];
     const list = JSON.stringify(machines.map((one) => ({ ...one, extra_env: { SECRET } })));
     const run = (...args: string[]) =>
       fleet(["sync", "vast", "--file", "f.yaml", "--from", "-", ...args], list, folder);
-    const shown = run("--dry-run");
+    const shown = await run("--dry-run");
     expect([shown.code, readFileSync(path, "utf8")]).toEqual([1, FILE]);
     expect(shown.stderr).toMatch(/^vast-a: its SSH address has moved$/m);
-    const written = run("--write", "--json");
+    const written = await run("--write", "--json");
     expect(written.code).toBe(0);
     expect(JSON.parse(written.stdout)).toMatchObject({ written: true, refused: [] });
     const after = readFileSync(path, "utf8");
     writeFileSync(path, FILE);
     execFileSync("git", ["apply", "-"], { cwd: folder, input: shown.stdout });
     expect(readFileSync(path, "utf8")).toBe(after);
-    expect(run()).toMatchObject({ code: 0, stdout: "" });
+    expect(await run()).toMatchObject({ code: 0, stdout: "" });
     expect(JSON.stringify([shown, written])).not.toContain(SECRET);
   });
 
-  it("rejects an empty list, and leaves the file unchanged", () => {
+  it("rejects an empty list, and leaves the file unchanged", async () => {
     writeFileSync(join(folder, "f.yaml"), FILE);
     const args = ["sync", "vast", "--file", "f.yaml", "--from", "-", "--write"];
-    expect(fleet(args, "", folder)).toMatchObject({ code: 2, stdout: "" });
+    expect(await fleet(args, "", folder)).toMatchObject({ code: 2, stdout: "" });
     expect(readFileSync(join(folder, "f.yaml"), "utf8")).toBe(FILE);
   });
 });

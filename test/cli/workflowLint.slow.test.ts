@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { projectRoot } from "../../components/projectRoot";
 import { run } from "../../lab/fleet/run";
-import { fleet } from "./run";
+import { fleet } from "./inProcess";
 import { findLinter, type LinterName } from "./workflowLinters";
 import { describeUnless } from "../skip";
 
@@ -39,9 +39,9 @@ for (const { name, args, complaint } of LINTERS) {
       const { code, stdout, stderr } = await run([linter ?? "", ...args(file)], { cwd });
       return { code, said: code === 0 ? "" : stdout + stderr };
     };
-    beforeAll(() => {
+    beforeAll(async () => {
       folder = mkdtempSync(join(tmpdir(), "workflow-"));
-      expect(fleet(["init", folder, "--yes"])).toMatchObject({ code: 0 });
+      expect(await fleet(["init", folder, "--yes"])).toMatchObject({ code: 0 });
     });
     afterAll(() => rmSync(folder, { recursive: true }));
 

@@ -4,7 +4,8 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { scripts } from "../../package.json";
-import { fleet, root } from "../cli/run";
+import { fleet } from "../cli/inProcess";
+import { root } from "../cli/run";
 import { commandsToRun } from "./commandsToRun";
 import {
   commandsOfMarkdown,
@@ -154,35 +155,38 @@ describe("the documented commands that contact nobody", () => {
   });
   afterAll(() => rmSync(folder, { recursive: true }));
 
-  const faults = (commands: readonly string[][], input = "", good = [0]) =>
-    commands.flatMap(([, ...words]) => {
-      const { code, stderr } = fleet(words, input, folder);
-      return good.includes(code ?? -1) ? [] : [`${words.join(" ")}: ${code}\n${stderr}`];
-    });
+  async function faults(commands: readonly string[][], input = "", good = [0]) {
+    const found: string[] = [];
+    for (const [, ...words] of commands) {
+      const { code, stderr } = await fleet(words, input, folder);
+      if (!good.includes(code ?? -1)) found.push(`${words.join(" ")}: ${code}\n${stderr}`);
+    }
+    return found;
+  }
 
   // In this order, because the first command creates the project.
-  it.each(["init", "check", "plan", "import", "ci check"])("fleet %s", (part) => {
+  it.each(["init", "check", "plan", "import", "ci check"])("fleet %s", async (part) => {
     const names = { FILE: "hosts.ini", FOLDER: "another" };
     // test/e2e/installed.test.ts runs the command that needs a repository.
     const commands = commandsToRun("fleet", part, names).filter(
       (words) => !words.includes("--repository") && !words.includes(LAB_SSH_CONFIG),
     );
-    expect(faults(commands)).toEqual([]);
+    expect(await faults(commands)).toEqual([]);
   });
 
-  it("fleet init, from a lab's ssh_config", () => {
+  it("fleet init, from a lab's ssh_config", async () => {
     const project = join(folder, "lab");
     mkdirSync(project);
     const sections = [1, 2, 5].map((n) => `Host h${n}\n  HostName 10.77.0.1${n}\n`);
     writeFileSync(join(project, "ssh_config"), sections.join(""));
     const commands = commandsToRun("fleet", "init", { [LAB_SSH_CONFIG]: "ssh_config" });
     const [, ...words] = commands.find((one) => one.includes("ssh_config")) ?? [];
-    expect(fleet(words, "", project)).toMatchObject({ code: 0 });
-    expect(fleet(["check"], "", project).stdout).toContain("3 deploy");
+    expect(await fleet(words, "", project)).toMatchObject({ code: 0 });
+    expect((await fleet(["check"], "", project)).stdout).toContain("3 deploy");
   });
 
   // Without a name, the command asks the hosts.
-  it("fleet leader, with the name of a host", () => {
+  it("fleet leader, with the name of a host", async () => {
     const project = join(folder, "leaders");
     const [, inventory = ""] =
       /^```yaml\n([\s\S]*?)^```$/m.exec(readFileSync(join(root, "README.md"), "utf8")) ?? [];
@@ -192,13 +196,14 @@ describe("the documented commands that contact nobody", () => {
       ([, , name]) => name?.startsWith("hub-"),
     );
     expect(moves.length).toBeGreaterThan(1);
-    for (const [, ...words] of moves) expect(fleet(words, "", project)).toMatchObject({ code: 0 });
+    for (const [, ...words] of moves)
+      expect(await fleet(words, "", project)).toMatchObject({ code: 0 });
     expect(readFileSync(join(project, "distributed_hosts.yaml"), "utf8")).toContain(
       "preferred_leader: hub-3",
     );
   });
 
-  it("fleet sync, with a list instead of the API's answer", () => {
+  it("fleet sync, with a list instead of the API's answer", async () => {
     const lists: Readonly<Record<string, unknown>> = {
       vast: [{ id: 7, actual_status: "running", ssh_host: "ssh4.example.com", ssh_port: 31003 }],
       runpod: { pods: [] },
@@ -210,12 +215,11 @@ describe("the documented commands that contact nobody", () => {
     };
     const commands = commandsToRun("fleet", "sync");
     expect(commands.length).toBeGreaterThan(10);
-    const found = commands.flatMap((words) => {
+    for (const words of commands) {
       const [, , who = ""] = words;
       const from = words.includes("--from") ? [] : ["--from", who === "tailscale" ? "o.json" : "-"];
       // Exit code 1: the inventory is out of date.
-      return faults([[...words, ...from]], JSON.stringify(lists[who]), [0, 1]);
-    });
-    expect(found).toEqual([]);
+      expect(await faults([[...words, ...from]], JSON.stringify(lists[who]), [0, 1])).toEqual([]);
+    }
   });
 });

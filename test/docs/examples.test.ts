@@ -4,7 +4,7 @@ import { DEFAULT_INVENTORY } from "../../cli/inventoryFile";
 import { readConfig } from "../../components/fleet/resources/config";
 import { planInventory } from "../../components/fleet/resources/inventory";
 import { stackSource } from "../../components/fleet/resources/source";
-import { fleet } from "../cli/run";
+import { fleet } from "../cli/inProcess";
 import { read, ROOT } from "./pages";
 
 const EXAMPLE = `examples/${DEFAULT_INVENTORY}`;
@@ -30,18 +30,18 @@ function undescribed(
 
 it.each(["check", "plan"] as const)(
   "fleet %s accepts the example, and prints only described keys",
-  (name) => {
+  async (name) => {
     const { $defs } = JSON.parse(read("docs/reference/output.schema.json")) as {
       $defs: Record<typeof name, Schema>;
     };
-    const { code, stdout } = fleet([name, EXAMPLE, "--json"], "", ROOT);
+    const { code, stdout } = await fleet([name, EXAMPLE, "--json"], "", ROOT);
     expect(code).toBe(0);
     expect(undescribed({ ...JSON.parse(stdout), planted: 1 }, $defs[name])).toEqual(["planted"]);
   },
 );
 
-it("fleet plan does not call a host without a status absent", () => {
-  const { stdout } = fleet(["plan", EXAMPLE], "", ROOT);
+it("fleet plan does not call a host without a status absent", async () => {
+  const { stdout } = await fleet(["plan", EXAMPLE], "", ROOT);
   expect(stdout).toMatch(/^hub-1 .* no status/m);
 });
 

@@ -3,19 +3,19 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { fleet } from "../cli/run";
+import { fleet } from "../cli/inProcess";
 import { PARTS, pathsOf, read } from "./pages";
 
 describe("the README", () => {
   const readme = read("README.md");
 
-  it("has an inventory that passes fleet check", () => {
+  it("has an inventory that passes fleet check", async () => {
     const [, inventory = ""] = /^```yaml\n([\s\S]*?)^```$/m.exec(readme) ?? [];
 
     const folder = mkdtempSync(join(tmpdir(), "readme-"));
     try {
       writeFileSync(join(folder, "distributed_hosts.yaml"), inventory);
-      const { code, stdout } = fleet(["check"], "", folder);
+      const { code, stdout } = await fleet(["check"], "", folder);
       expect(code).toBe(0);
       expect(stdout).toContain("3 deploy");
     } finally {

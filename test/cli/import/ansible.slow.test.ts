@@ -11,7 +11,7 @@ import { type Imported, type ImportedHost } from "../../../cli/import/importedHo
 import { importFile } from "../../../cli/import/run";
 import { ensureVirtualEnv } from "../../lint/tools";
 import { describeUnless, itUnless } from "../../skip";
-import { fleet } from "../run";
+import { fleet } from "../inProcess";
 import { type Files, loginIn, useFolders } from "./files";
 
 const folderWith = useFolders();
@@ -285,14 +285,16 @@ it.each<[Files, string]>([
   expect(() => importFile(join(folderWith(files), "hosts"))).toThrow(message);
 });
 
-it("fleet import takes a folder", () => {
+it("fleet import takes a folder", async () => {
   const folder = folderWith({
     "a/hosts": "[gpu]\ngpu1\n",
     "a/group_vars/all.yml": "ansible_user: ubuntu\n",
     "a/host_vars/gpu1.yml": "ansible_host: 203.0.113.5\n",
   });
   for (const source of ["a", "a/hosts"])
-    expect(JSON.parse(fleet(["import", source, "--json"], "", folder).stdout)).toMatchObject({
+    expect(
+      JSON.parse((await fleet(["import", source, "--json"], "", folder)).stdout),
+    ).toMatchObject({
       hosts: [{ name: "gpu1", ssh_host: "203.0.113.5", ssh_user: "ubuntu" }],
       ignored: [],
     });

@@ -7,7 +7,8 @@ import { join } from "node:path";
 import fc from "fast-check";
 import { importFile } from "../../../cli/import/run";
 import { importSshConfig } from "../../../cli/import/sshConfig";
-import { fleet, root } from "../run";
+import { fleet } from "../inProcess";
+import { root } from "../run";
 import { type Files, loginIn, useFolders } from "./files";
 
 const folderWith = useFolders();
@@ -172,9 +173,11 @@ Match localnetwork 192.0.2.0/24
   ]);
 });
 
-it("finds a relative Include in ~/.ssh, also in a file that has nothing else", () => {
+it("finds a relative Include in ~/.ssh, also in a file that has nothing else", async () => {
   const home = folderWith({ config: "Include hosts/*\n", ".ssh/hosts/a": "Host a\n  User ops\n" });
-  const { stdout } = fleet(["import", join(home, "config"), "--json"], "", root, { HOME: home });
+  const { stdout } = await fleet(["import", join(home, "config"), "--json"], "", root, {
+    HOME: home,
+  });
   expect(JSON.parse(stdout)).toMatchObject({ hosts: [{ name: "a", ssh_user: "ops" }] });
 });
 
