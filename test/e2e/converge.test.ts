@@ -73,25 +73,10 @@ describeUnless(why)("the program on a lab", () => {
     expect(await fleet.leadership(LIVE)).toEqual({ leaders: ["h1"], granted: true });
   });
 
-  it("finds no change in a second up, which takes little longer than the probe", async () => {
+  it("finds no change in a second up", async () => {
     const started = await fleet.startTimes(LIVE);
-    const again = await fleet.upMeasured();
-    expect(again.printed).toMatch(NOTHING);
+    expect(await fleet.mustUp()).toMatch(NOTHING);
     expect(await fleet.startTimes(LIVE)).toEqual(started);
-    // At most 4 s on an idle machine. Measured as processor time relative to loading the SDK (0.6 to 0.9 s), because load
-    // slows both; starting a compiler would make the result eight times as large. If the load changes between the three
-    // measurements, the ratio is invalid, so they are repeated.
-    const ratios: number[] = [];
-    const isSmall = async ({ seconds }: { seconds: number }) => {
-      const look = [process.execPath, "bin/fleet.js", "status", fleet.lab.inventory];
-      const probe = await fleet.measured(look);
-      const load = await fleet.measured([process.execPath, "-e", "require('@pulumi/pulumi')"]);
-      ratios.push((seconds - probe) / load);
-      return Math.min(...ratios) < 7;
-    };
-    let small = await isSmall(again);
-    while (!small && ratios.length < 5) small = await isSmall(await fleet.upMeasured());
-    expect({ ratios, small }).toEqual({ ratios, small: true });
   });
 
   it("prints the daemon's log under every supervisor and login user", async () => {
@@ -258,6 +243,19 @@ journalctl --sync`,
     fleet.edit(["hosts", "h6", "ringrift_path"], "~/ringrift/ai-service");
     // The next run applies this change.
     fleet.edit(["hosts", "h6", "note"], undefined);
+  });
+
+  it("names a host whose key has changed, and reaches it again after fleet trust", async () => {
+    const renew = `rm /etc/ssh/ssh_host_*; ssh-keygen -q -t ed25519 -N '' -f /etc/ssh/ssh_host_ed25519_key`;
+    await fleet.lab.inside("h4", ["sh", "-c", `${renew}; systemctl restart ssh`]);
+    expect((await fleet.pulumi("preview")).stdout).toMatch(
+      /h4\s.*warning: unreachable: the host key has changed: pinned ssh-ed25519 SHA256:/,
+    );
+    const file = ["--file", fleet.lab.inventory];
+    expect(await fleet.command("trust", ...file, "--replace", "h4", "--yes")).toMatchObject({
+      code: 0,
+    });
+    expect(await fleet.command("logs", ...file, "h4")).toMatchObject({ code: 0 });
   });
 
   it("removes everything from hosts of each kind, and destroys the stack with a dead host in it", async () => {

@@ -182,10 +182,11 @@ export class LabFleet {
   }
 
   /** Runs `up` and returns the processor time in seconds of all processes that it started on this machine. */
-  async upMeasured(): Promise<{ printed: string; seconds: number }> {
+  async upMeasured(): Promise<number> {
     const args = ["up", "--yes", "--skip-preview", "--suppress-outputs"];
-    const { stdout, stderr } = await this.pulumiWith({ around: MEASURED }, ...args);
-    return { printed: stdout + stderr, seconds: processorSeconds(stderr) };
+    const { code, stdout, stderr } = await this.pulumiWith({ around: MEASURED }, ...args);
+    if (code !== 0) throw new Error(`up ended with ${code}\n${stdout}\n${stderr}`);
+    return processorSeconds(stderr);
   }
 
   /** The same for a command that runs on this machine in the lab's network. */

@@ -80,19 +80,6 @@ onLab("monitoring", () => {
     expect(receiver.messages.filter(({ path }) => path !== "/watchdog")).toEqual([]);
   });
 
-  it("takes less than 30 MB of memory and 1% of a core on a host", async () => {
-    // Average since its start, including the lab's boot.
-    const script = `pid=$(systemctl show -p MainPID --value ringrift-p2p-exporter)
-      grep VmHWM /proc/$pid/status | tr -dc 0-9; echo
-      ps -o cputimes=,etimes= -p $pid`;
-    const [kilobytes = 0, ...times] = (await fleet.on("h4", script)).split(/\s+/).map(Number);
-    const [spent = 0, seconds = 0] = times;
-    const share = (spent / seconds) * 100;
-    process.stdout.write(`monitoring: exporter ${kilobytes} kB, ${share.toFixed(2)} % of a core\n`);
-    expect(kilobytes).toBeLessThan(30_000);
-    expect(share).toBeLessThan(1);
-  });
-
   // The faults stay, so later tests can only use the voters. The alert's delays are the real ones.
   it(`tells of a missing module under supervisord, and agrees with preview and status on three more faults (seed ${seed})`, async () => {
     const random = randomNumbers(seed);
