@@ -22,6 +22,13 @@ function foldersWith(top: string, pattern: RegExp): string[] {
   ];
 }
 
+/** The three simulated months run the same code, and month.slow.test.ts has them all. So one is enough here. */
+function testsIn(folder: string): string[] {
+  return readdirSync(join(projectRoot(), folder))
+    .filter((name) => /^test_\w+\.py$/.test(name))
+    .map((name) => name.replace("test_month_slow.py", "test_month_slow.Month.test_at_80_percent"));
+}
+
 function run(python: string | null, folder: string, args: readonly string[]) {
   const PATH = [dirname(python ?? ""), process.env["PATH"]].join(delimiter);
   return spawnSync(python ?? "", ["-B", ...args], {
@@ -50,7 +57,7 @@ describe.each([
   it.each(foldersWith("test/payload", /^\w+\/test_\w+\.py$/))(
     "passes the tests in %s",
     (folder) => {
-      const { status, stderr } = run(python, folder, ["-m", "unittest", "discover", "-s", "."]);
+      const { status, stderr } = run(python, folder, ["-m", "unittest", ...testsIn(folder)]);
       expect(stderr).toMatch(/\nOK( \(skipped=\d+\))?\n$/);
       expect(status).toBe(0);
     },
