@@ -1,10 +1,5 @@
 /** A test file belongs to the first tier whose pattern matches its path. CONTRIBUTING.md describes the tiers. */
-const TIERS = {
-  soak: "\\.soak\\.test\\.ts$",
-  e2e: "(/test/e2e/.*|\\.e2e)\\.test\\.ts$",
-  slow: "\\.slow\\.test\\.ts$",
-  unit: "\\.test\\.ts$",
-};
+const TIERS = require("./test/tiers.json");
 
 /** test/package/ownSdk.e2e.test.ts names a project here, whose `@pulumi` packages then replace this checkout's. */
 const sdkProject = process.env.FLEET_TEST_SDK_PROJECT;

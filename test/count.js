@@ -8,6 +8,7 @@ const fs = require("node:fs");
 const path = require("node:path");
 const { stripVTControlCharacters } = require("node:util");
 const { cpuTimes } = require("./cpuTime.js");
+const core = require("./schedule/core.json");
 
 /** Of a flaky test's message: the next run may not fail, so this is all that is left of it. */
 const REASON_LINES = 8;
@@ -61,6 +62,26 @@ function merged(first, second) {
 
 const isSkipped = (test) => ["pending", "todo"].includes(test.status);
 
+/** Root can run every scenario of the core, so there a skipped test of the core is a failure. */
+function requireCore(suite) {
+  const scenario = core[path.relative(path.dirname(__dirname), suite.name)];
+  if (scenario === undefined || process.getuid() !== 0) return suite;
+  const asFailure = ({ fullName }) => ({
+    status: "failed",
+    fullName: `the core's scenario for ${scenario} was skipped: ${fullName}`,
+  });
+  const tests = suite.assertionResults.map((test) => (isSkipped(test) ? asFailure(test) : test));
+  return { ...suite, assertionResults: tests };
+}
+
+/** Names the files that CI's budget has kept from starting. */
+function reportNotRun(files) {
+  for (const file of files) console.log(`not run: ${file}`);
+  console.log(
+    `${files.length} of the long files did not fit into the budget, and are not counted; npm run test:all runs them.`,
+  );
+}
+
 /** Returns why a test was skipped. The reason stands in parentheses at the end of its title, or of its group's. */
 function whySkipped({ ancestorTitles = [], fullName }, file) {
   const pattern = /\((?:skipped(?: here)?: (.+)|(needs .+))\)$/;
@@ -99,7 +120,7 @@ function tally(results) {
     const first = byFile.get(suite.name);
     byFile.set(suite.name, first ? merged(first, suite) : suite);
   }
-  const suites = [...byFile.values()];
+  const suites = [...byFile.values()].map(requireCore);
   const tests = suites.flatMap((suite) => suite.assertionResults);
   const failed = suites.flatMap(failures);
   const flaky = tests.filter((test) => test.status === "flaky");
@@ -148,6 +169,8 @@ if (args[0] === "--failed-files") {
   for (const line of slowest(results)) console.log(line);
 } else {
   const { passed, failed, flaky, skipped, byReason, lines } = tally(results);
+  const notRun = results.flatMap((result) => result.notRun ?? []);
+  if (notRun.length > 0) reportNotRun(notRun);
   if (skipped > 0) reportSkipped(byReason, path.join(path.dirname(args[0]), "skipped.txt"));
   for (const line of lines) console.log(line);
   if (flaky > 0) console.log(`${flaky} flaky (passed only on the second try; not counted below)`);

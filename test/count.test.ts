@@ -116,6 +116,24 @@ describe("the summary of a full run", () => {
     });
   });
 
+  it.each([
+    [0, 1, "1 passed, 1 failed, 1 skipped"],
+    [1000, 0, "1 passed, 0 failed, 2 skipped"],
+  ])("fails for a skipped scenario of the core only as root: user %d", (uid, code, last) => {
+    const [user, results] = [join(folder, "user.js"), join(folder, "core.json")];
+    const testResults = [
+      suite(join(__dirname, "e2e/tunnels.test.ts"), { "lab (needs root)": "pending" }),
+      suite("/a", { one: "passed", "two (needs root)": "pending" }),
+    ];
+    writeFileSync(user, `process.getuid = () => ${uid};`);
+    writeFileSync(results, JSON.stringify({ testResults }));
+    const ran = spawnSync(process.execPath, ["-r", user, count, results], { encoding: "utf8" });
+    expect([ran.status, ran.stdout.trim().split("\n").at(-1)]).toEqual([code, last]);
+    expect(ran.stdout.includes("scenario for tunnels was skipped: lab (needs root)")).toBe(
+      uid === 0,
+    );
+  });
+
   it("lists the slowest files first", () => {
     const timed = (name: string, endTime: number) => ({
       ...suite(name, {}),

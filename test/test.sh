@@ -6,8 +6,10 @@ cd "$(dirname "$0")/.." || exit 1
 . lab/scripts/common.sh
 
 usage="usage: test/test.sh [unit] [slow] [e2e]   runs these tiers; the default is unit
+       test/test.sh budgeted              runs the long files as .ci/run does, until FLEET_TEST_DEADLINE
+       test/test.sh all [PART...]         runs the three tiers and the checks, or some of their parts
        test/test.sh soak [PART...]        runs the soak, or some of its parts
-       test/test.sh soak --list           prints each file of the soak with its part and its minutes"
+       test/test.sh all|soak --list       prints each long file with its part and its minutes"
 refuse() { echo "$1"$'\n'"$usage" >&2 && exit 2; }
 
 # attempt NAME OPTION...: runs jest, and keeps its results under that name.
@@ -38,10 +40,12 @@ build() {
 
 case " $* " in *" -h "* | *" --help "*) echo "$usage" && exit 0 ;; esac
 ensure_node_modules >&2 || exit 1
-steps=${*:-unit} known="unit slow e2e" kind=tier
-if [ "${1:-}" = soak ]; then
+steps=${*:-unit} known="unit slow e2e budgeted" kind=tier suite=
+if [[ ${1:-} = soak || ${1:-} = all ]]; then
+  suite=$1
   shift
-  plan=$(node test/timings.js parts | sort -sn) || exit 1
+  plan=$(node --require ./bin/runtime/transpile.js test/schedule/parts.ts "$suite" | sort -sn) || exit 1
+  [ "$suite" = soak ] || plan="1 - npm test, lint, types and the generated pages"$'\n'$plan
   [ "$*" != --list ] || { echo "$plan" && exit 0; }
   known=$(cut -d " " -f 1 <<<"$plan" | uniq | xargs) kind=part
   steps=${*:-$known}
@@ -70,13 +74,20 @@ mkdir -p .cache/results
 status=0 results=()
 
 [ "$steps" = unit ] || ensure_debian_packages
-[[ $kind = tier && $steps != *e2e* ]] || build
+case $suite:$steps in all:1) ;; all:* | soak:* | *e2e* | *budgeted*) build ;; esac
 for step in $steps; do
-  case $step in
-    unit) run unit --selectProjects=unit --maxWorkers=100% --testTimeout=120000 ;;
-    slow | e2e) run "$step" --selectProjects="$step" --maxWorkers=4 ;;
-    *) run "soak-$step" --maxWorkers=3 --testTimeout=3600000 --runTestsByPath $(awk -v n="$step" '$1 == n { print $3 }' <<<"$plan") ;;
+  [ -z "$suite" ] || files=$(awk -v n="$step" '$1 == n { print $3 }' <<<"$plan")
+  case $suite:$step in
+    :unit | all:1) run unit --selectProjects=unit --maxWorkers=100% --testTimeout=120000 ;;
+    :slow | :e2e) run "$step" --selectProjects="$step" --maxWorkers=4 ;;
+    :budgeted) run long --selectProjects slow e2e --maxWorkers=4 --runner="$PWD/test/schedule/runner.ts" ;;
+    all:*) run "all-$step" --maxWorkers=4 --runTestsByPath $files ;;
+    soak:*) run "soak-$step" --maxWorkers=3 --testTimeout=3600000 --runTestsByPath $files ;;
   esac
+  if [ "$suite:$step" = all:1 ]; then
+    bash test/checks.sh || status=1
+    results+=(.cache/results/check-*.json)
+  fi
 done
 [ "$steps" = unit ] || node test/count.js --slowest "${results[@]}"
 node test/count.js "${results[@]}" .cache/results/python-*.json || status=1
