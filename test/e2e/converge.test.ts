@@ -249,7 +249,7 @@ journalctl --sync`,
     const renew = `rm /etc/ssh/ssh_host_*; ssh-keygen -q -t ed25519 -N '' -f /etc/ssh/ssh_host_ed25519_key`;
     await fleet.lab.inside("h4", ["sh", "-c", `${renew}; systemctl restart ssh`]);
     expect((await fleet.pulumi("preview")).stdout).toMatch(
-      /h4\s.*warning: unreachable: the host key has changed: pinned ssh-ed25519 SHA256:/,
+      /unreachable +1 h4\s+the host key has changed: pinned ssh-ed25519\s+SHA256:/,
     );
     const file = ["--file", fleet.lab.inventory];
     expect(await fleet.command("trust", ...file, "--replace", "h4", "--yes")).toMatchObject({
