@@ -3,7 +3,7 @@
 import { type Group, type Turn } from "./order";
 
 /** A group gets this long from its first file, however late that is. */
-const GUARANTEED: Readonly<Record<Group, number>> = { core: Infinity, edited: 300, rest: 600 };
+const GUARANTEED: Readonly<Record<Group, number>> = { core: Infinity, edited: 120, rest: 600 };
 /** The end of the budget stays free for files that take longer than expected, and for a second try. */
 const RESERVE = 300;
 

@@ -11,7 +11,8 @@ const LONG = `! ${SOAK} '(' -name '*.slow.test.ts' -o -name '*.e2e.test.ts' -o -
 
 it.each([
   ["soak", 60, 3, SOAK],
-  ["all", 30, 4, LONG],
+  // Half of the 30 minutes is left for a slow machine.
+  ["all", 15, 4, LONG],
 ])(
   "puts each file of test:%s into one part, of under %d minutes for %d workers",
   (suite, minutes, workers, pattern) => {

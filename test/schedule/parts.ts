@@ -13,8 +13,8 @@ interface Suite {
   readonly minutes: number;
 }
 
-/** Part 1 is `npm test` and the checks. A part may take 30 minutes; the difference is left for a slower machine. */
-const ALL: Suite = { tiers: ["slow", "e2e"], firstPart: 2, workers: 4, minutes: 20 };
+/** Part 1 is `npm test` and the checks. A part has to end in 30 minutes, also on a machine that is half as fast. */
+const ALL: Suite = { tiers: ["slow", "e2e"], firstPart: 2, workers: 4, minutes: 12 };
 const SOAK: Suite = { tiers: ["soak"], firstPart: 1, workers: 3, minutes: 50 };
 
 const tierOf = (file: string): string =>
