@@ -3,6 +3,7 @@
 import { randomBytes } from "node:crypto";
 import { type Command } from "./commands";
 import { type Machine } from "./machine";
+import { type Weighted } from "./search";
 import { type Fleet, SHARD, type World } from "./world";
 
 export type Event = { readonly label: string } & (
@@ -11,8 +12,7 @@ export type Event = { readonly label: string } & (
   | { readonly kind: "edit" | "mishap"; readonly happen: () => unknown }
 );
 
-/** Events of one kind, and how often that kind is drawn. */
-export type Choices = readonly [weight: number, events: readonly Event[]];
+type Choices = Weighted<Event>;
 
 const edit = (label: string, happen: () => unknown): Event => ({ label, kind: "edit", happen });
 const mishap = (label: string, happen: () => unknown): Event => ({ label, kind: "mishap", happen });

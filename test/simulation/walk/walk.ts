@@ -1,11 +1,11 @@
-/** Draws a sequence of events from a seed, has the oracle judge each step, and shortens a sequence that fails. */
+/** Walks through events that change who has access, and has the oracle judge each step. */
 
-import { createHash } from "node:crypto";
 import { type Command, type Result, runCommand } from "./commands";
 import { DiffCheck } from "./diffCheck";
-import { changes, type Choices, commands, type Event, setUp } from "./events";
+import { changes, commands, type Event, setUp } from "./events";
 import { Oracle } from "./oracle";
 import { applyRemedies } from "./remedies";
+import { type Failure, Search } from "./search";
 import { type Service, World } from "./world";
 
 const STEPS = 10;
@@ -20,14 +20,6 @@ const SERVICES: readonly (readonly Service[])[] = [
   ["tunnels"],
   ["tailnet"],
 ];
-
-export interface Failure {
-  /** Each begins with its kind, and a colon. */
-  readonly faults: readonly string[];
-  readonly labels: readonly string[];
-  readonly command: string;
-  readonly lines: readonly string[];
-}
 
 class Walk {
   readonly labels: string[] = [];
@@ -95,22 +87,6 @@ async function walk(
   services: readonly Service[],
   choose: (world: World) => Iterable<Event>,
 ): Promise<Failure | undefined> {
-  // Only the date is simulated.
-  jest.useFakeTimers({
-    doNotFake: [
-      "hrtime",
-      "nextTick",
-      "performance",
-      "queueMicrotask",
-      "setImmediate",
-      "clearImmediate",
-      "setInterval",
-      "clearInterval",
-      "setTimeout",
-      "clearTimeout",
-    ],
-    advanceTimers: true,
-  });
   const world = new World(services);
   try {
     await world.start();
@@ -122,87 +98,24 @@ async function walk(
     return walked.failure;
   } finally {
     world.close();
-    jest.useRealTimers();
   }
 }
 
-class ImpossibleEvent extends Error {}
-
-/** Takes the events with these labels. @throws ImpossibleEvent if one cannot happen at its turn */
-function replay(services: readonly Service[], labels: readonly string[]) {
-  return walk(services, function* (world) {
-    for (const label of labels) {
-      const all = [...changes(world), ...commands(world)].flatMap(([, events]) => events);
-      const event = all.find((one) => one.label === label);
-      if (!event) throw new ImpossibleEvent(`"${label}" cannot happen here`);
-      yield event;
-    }
+const searchWith = (services: readonly Service[]) =>
+  new Search({
+    name: services.join("+"),
+    steps: STEPS,
+    changes,
+    commands,
+    walk: (choose) => walk(services, choose),
   });
-}
 
-function* draw(seed: number, world: World): Generator<Event> {
-  let count = 0;
-  const pick = <Item>(items: readonly Item[]) =>
-    items[
-      createHash("sha256").update(`${seed} ${count++}`).digest().readUInt32BE() % items.length
-    ] as Item;
-  const weighted = ([weight, events]: Choices) =>
-    Array<readonly Event[]>(events[0] ? weight : 0).fill(events);
-  for (let step = 0, wasChange = false; step < STEPS; step++) {
-    // Changes and commands mostly take turns.
-    wasChange = step === 0 || pick([wasChange, !wasChange, !wasChange, !wasChange]);
-    yield pick(pick((wasChange ? changes : commands)(world).flatMap(weighted)));
-  }
-}
-
-/** Leaves out every event without which a fault of the same kind remains. */
-async function shorten(services: readonly Service[], failure: Failure): Promise<Failure> {
-  const kindOf = (one?: Failure) => one?.faults[0]?.split(":")[0];
-  let shortest = failure;
-  for (let index = failure.labels.length - 2; index >= 0; index--) {
-    const labels = shortest.labels.filter((_, at) => at !== index);
-    const next = await replay(services, labels).catch((error: unknown) => {
-      if (error instanceof ImpossibleEvent) return undefined;
-      throw error;
-    });
-    if (next && kindOf(next) === kindOf(failure)) shortest = next;
-  }
-  return shortest;
-}
-
-function describe(
-  services: readonly Service[],
-  { faults, labels, command, lines }: Failure,
-): string {
-  const sequence = `WALK="${services.join("+")}: ${labels.join("; ")}"`;
-  return [
-    ...new Set(faults),
-    sequence,
-    `The last command, ${command}, has printed:`,
-    ...lines,
-  ].join("\n");
-}
-
-/**
- * Repeats a sequence such as `tailnet: retire c3; up prod`.
- * @throws Error with the oracle's findings
- */
-export async function expectSoundSequence(sequence: string): Promise<void> {
+/** Repeats a sequence such as `tailnet: retire c3; up prod`. */
+export function expectSoundSequence(sequence: string): Promise<void> {
   const [head = "", ...labels] = sequence.split(/[:;] ?/).filter(Boolean);
-  const services = head.split("+") as Service[];
-  const failure = await replay(services, labels);
-  if (failure) throw new Error(describe(services, failure));
+  return searchWith(head.split("+") as Service[]).expectSoundSequence(labels);
 }
 
-/**
- * Walks from a seed.
- * @throws Error with the oracle's findings, and a short sequence that leads to them
- */
-export async function expectSoundWalk(seed: number): Promise<void> {
-  const services = SERVICES[seed % SERVICES.length] ?? [];
-  const failure = await walk(services, (world) => draw(seed, world));
-  if (!failure) return;
-  const shortest =
-    process.env["WALK_SHORTEN"] === "off" ? failure : await shorten(services, failure);
-  throw new Error(`SEED=${seed}\n${describe(services, shortest)}`);
+export function expectSoundWalk(seed: number): Promise<void> {
+  return searchWith(SERVICES[seed % SERVICES.length] ?? []).expectSoundWalk(seed);
 }
