@@ -9,6 +9,7 @@ import { packAgent } from "../../components/host/agent";
 import { type Facts } from "../../components/host/facts";
 import { type ProbeResult } from "../../components/host/probe/types";
 import { type Phase, stageScript } from "../../components/host/remoteText";
+import { type FactsRequest } from "../../components/host/spec";
 import { type Connector, type PhaseResult } from "../../components/host/connector";
 import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
 import { suggestFrom } from "../../hosts/suggestions";
@@ -86,21 +87,29 @@ export class HostSelection {
   }
 
   /** Probes the hosts, and shows the progress on standard error. */
-  async survey(names: readonly string[]): Promise<Probes> {
+  async survey(names: readonly string[], more?: Partial<FactsRequest>): Promise<Probes> {
     const progress = probeProgress(new Set(names).size);
-    const probes = await this.probe(names, () => progress.one());
+    const probes = await this.probe(names, () => progress.one(), more);
     progress.end();
     this.plan = withProbedLockedMacs(this.plan, probes);
     return probes;
   }
 
-  async probe(names: readonly string[], onResult = (): void => undefined): Promise<Probes> {
+  async probe(
+    names: readonly string[],
+    onResult = (): void => undefined,
+    more?: Partial<FactsRequest>,
+  ): Promise<Probes> {
     const hosts = deployedHosts(this.plan)
       .filter(({ name }) => names.includes(name))
       .map((host) => this.corrected.get(host.name) ?? host);
     const { probeParallel, probeSeconds } = this.settings;
     const options = { parallel: probeParallel, longest: probeSeconds * 1000, onResult };
-    const { probes, corrected } = await probeHosts(hosts, requestOf, options);
+    const { probes, corrected } = await probeHosts(
+      hosts,
+      (host) => ({ ...requestOf(host), ...more }),
+      options,
+    );
     for (const host of corrected) this.corrected.set(host.name, host);
     // Without a stack, the fleet's ID is unknown.
     return this.stack === undefined ? probes : ownProbes(probes, this.plan.fleetId);

@@ -2,13 +2,15 @@
 
 import { operatorName } from "../../components/fleet/operator";
 import { misnamedAmong, votesOf, whyNotDown } from "../../components/fleet/quorum";
+import { type Blame, blameFor } from "../../components/fleet/rollout/failures";
+import { type PhaseResult } from "../../components/host/connector";
 import { VoterWatch } from "../../components/fleet/rollout/voterWatch";
 import { factsOf } from "../../components/fleet/commandDecision";
 import { type Facts } from "../../components/host/facts";
 import { describeJobs, interruptedJobs, trainingOf } from "../../components/host/facts/jobs";
 import { sshConnector } from "../../components/host/sshConnector";
 import { reachableFromItself } from "../../components/host/render";
-import { type RestartRequest } from "../../components/host/spec";
+import { type FactsRequest, type RestartRequest } from "../../components/host/spec";
 import { leads } from "../../components/fleet/leader/leadership";
 import { pauseForRollback } from "../repair/pause";
 import { NETWORK } from "../stack/mistakes";
@@ -24,7 +26,7 @@ import {
   resultOf,
   tell,
 } from "./results";
-import { groupingOf, orderOf, runWaves } from "./waves";
+import { groupingOf, orderOf, runWaves, type TurnResult } from "./waves";
 import { selfManagedVoters } from "../../hosts/plan/selfManaged";
 
 /** A change that restarts the daemon. */
@@ -33,6 +35,8 @@ export interface Change {
   readonly hosts: readonly Reached[];
   /** Chosen hosts that are left out, and why. */
   readonly others: readonly HostResult[];
+  /** Identifies a rollback for which no hosts were named. */
+  readonly ofFleet?: string;
   /** Says what changes on a host besides the restart, or returns an empty text. */
   readonly describe: (facts: Facts) => string;
 }
@@ -69,11 +73,15 @@ export async function restart(patterns: readonly string[], options: RestartOptio
 }
 
 /** Probes the chosen hosts, and all voters if one of them is chosen. */
-export function surveyWithVoters(selection: HostSelection): Promise<Probes> {
+export function surveyWithVoters(
+  selection: HostSelection,
+  more?: Partial<FactsRequest>,
+): Promise<Probes> {
   const names = selection.chosen.map(({ name }) => name);
   const { declared, effective } = selection.plan.voters;
   return selection.survey(
     names.some((name) => declared.includes(name)) ? [...names, ...effective] : names,
+    more,
   );
 }
 
@@ -155,7 +163,7 @@ function jobsRemark(facts: Facts, endJobs: boolean): string {
 async function restartAll(
   selection: HostSelection,
   probes: Probes,
-  { phase, hosts }: Change,
+  { phase, hosts, ofFleet }: Change,
   { endJobs = false }: RestartOptions,
   signal: AbortSignal,
 ): Promise<HostResult[]> {
@@ -166,7 +174,7 @@ async function restartAll(
   );
   const connector = sshConnector(settings.probeParallel);
   const operator = operatorName();
-  const act = async (name: string): Promise<HostResult> => {
+  const act = async (name: string): Promise<TurnResult> => {
     const { host, facts } = reached.find((one) => one.host.name === name) as Reached;
     const planned = hosts.find((one) => one.host.name === name);
     if (facts.release.current !== planned?.facts.release.current)
@@ -177,9 +185,11 @@ async function restartAll(
       port: host.port,
       deadlineSeconds: settings.healthSeconds,
     };
-    const request: RestartRequest = { node: name, health, operator, endJobs };
+    const request: RestartRequest = { node: name, health, operator, endJobs, ofFleet };
     const result = await runAgent(host, facts, phase, request, connector);
-    return resultOf(name, result, WORDS[phase].done);
+    const ended = resultOf(name, result, WORDS[phase].done);
+    if (ended.outcome !== "failed") return ended;
+    return { ...ended, blame: blameOf(result, phase, plan.voters.declared.includes(name)) };
   };
   const watch = new VoterWatch(
     plan.voters.effective.map((name) => ({ name, facts: factsOf(probes.get(name)) })),
@@ -207,6 +217,13 @@ async function restartAll(
   });
   await connector.close();
   return [...results, ...unusable];
+}
+
+/** Every host has been healthy on its previous release, so a worker that cannot go back is probably at fault itself. */
+function blameOf(result: PhaseResult, phase: Change["phase"], isVoter: boolean): Blame {
+  const isRollback = phase === "rollback";
+  const blame = result.kind === "verdict" ? blameFor(result.verdict, isRollback) : "change";
+  return blame === "change" && isRollback && !isVoter ? "probably host" : blame;
 }
 
 function factsIn(probes: Probes): Map<string, Facts> {

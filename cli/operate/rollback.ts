@@ -22,7 +22,7 @@ export async function rollback(
 ): Promise<void> {
   const selection = HostSelection.open(patterns, options, WAVE_SETTINGS);
   if (!selection) return;
-  const probes = await surveyWithVoters(selection);
+  const probes = await surveyWithVoters(selection, { wayBack: true });
   const { reached, unusable } = partition(selection.chosen, probes);
   const isNamed = patterns.length > 0;
   const found = new Map(reached.map(({ host, facts }) => [host.name, facts]));
@@ -38,7 +38,9 @@ export async function rollback(
     else others.push(whyLeftOut(one, wanted));
   }
   const hosts = reached.filter(({ host }) => moves.has(host.name));
-  const change: Change = { phase: "rollback", hosts, others, describe };
+  const isOfFleet = !isNamed && selection.settings.limit.length === 0;
+  const ofFleet = isOfFleet ? new Date().toISOString() : undefined;
+  const change: Change = { phase: "rollback", hosts, others, ofFleet, describe };
   const report = await applyChange(selection, probes, change, options);
   const done = report.hosts.flatMap(({ host, outcome }) => (outcome === "done" ? [host] : []));
   const made = new Map([...moves].filter(([name]) => done.includes(name)));
@@ -51,10 +53,11 @@ export async function rollback(
   const old = commitAfter([...made.values()]);
   const written = old === undefined ? undefined : await offerPin(selection, old, options);
   const commit = written?.commit ?? selection.settings.source?.commit ?? null;
+  const hasRequirementsFile = "file" in (selection.settings.requirements ?? {});
   const advice = [
     ...(written?.advice ?? []),
     ...(moves.size === 0 && reached.length > 0 ? adviceWithoutMove(found, options) : []),
-    ...adviceAfter(made, { stack: options.stack, commit }),
+    ...adviceAfter(made, { stack: options.stack, commit, hasRequirementsFile }),
   ];
   if (options.json) {
     const whole = { ...report, hosts: withMoves, advice: [...report.advice, ...advice] };
@@ -65,7 +68,10 @@ export async function rollback(
 
 function describe(facts: Facts): string {
   const move = moveOf(facts);
-  return move ? describeMove(move) : "";
+  const obstacles = (facts.obstacles ?? []).map(
+    ({ text, isCertain }) => `${isCertain ? "will" : "may"} fail: ${text}`,
+  );
+  return move ? [describeMove(move), ...obstacles].join("; ") : "";
 }
 
 function whyLeftOut({ host: { name }, facts }: Reached, wanted?: readonly string[]): HostResult {

@@ -109,6 +109,8 @@ export interface StackState {
   readonly stack: string | undefined;
   /** `p2p:source.commit`; null if it is not set or not known. */
   readonly commit: string | null;
+  /** True if `p2p:requirements` names a file of the repository, which goes back with the commit. @default false */
+  readonly hasRequirementsFile?: boolean;
 }
 
 const SHOWN_HOSTS = 6;
@@ -177,7 +179,9 @@ export function adviceAfter(moves: ReadonlyMap<string, Move>, state: StackState)
       const command = `  pulumi config set --path p2p:source.commit ${commit}${flag}`;
       return commits.length > 1 ? `${command}   # as on ${hosts}` : command;
     });
-  const packages = all.filter(([, { otherPackages }]) => otherPackages);
+  const packages = all.filter(
+    ([, move]) => move.otherPackages && !(state.hasRequirementsFile && changesCommit(move)),
+  );
   const settings = all.filter((one) => !moved.includes(one) && !packages.includes(one));
   const steps = [
     ...(commits.length > 1 ? ["  Choose one commit; the stack has one for all hosts:"] : []),

@@ -1,8 +1,9 @@
-/** Takes hosts through a restart in the order of `up`, and under its quorum rules. */
+/** Gives hosts their turns in `fleet restart` and `fleet rollback`, when the scheduler of `up` calls for them. */
 
-import pLimit from "p-limit";
 import { isAlive, mayBeWorking } from "../../components/fleet/quorum";
 import { relaySetsOf, RestartGroups } from "../../components/fleet/rollout/groups";
+import { type Blame, Failures } from "../../components/fleet/rollout/failures";
+import { Scheduler } from "../../components/fleet/rollout/scheduler";
 import { type VoterWatch } from "../../components/fleet/rollout/voterWatch";
 import { orderRestarts, type Restarts, type Wave } from "../../components/fleet/rollout/waves";
 import { leads } from "../../components/fleet/leader/leadership";
@@ -36,9 +37,14 @@ export function groupingOf(
   };
 }
 
+export interface TurnResult extends HostResult {
+  /** Says whose fault a failure is. @default "change" */
+  readonly blame?: Blame;
+}
+
 export interface WaveOptions {
   /** Restarts one host. */
-  readonly act: (name: string) => Promise<HostResult>;
+  readonly act: (name: string) => Promise<TurnResult>;
   readonly watch: Pick<VoterWatch, "whyRefused" | "isCounted">;
   /** Voters that the others can reach, and so count. */
   readonly effective: readonly string[];
@@ -58,8 +64,8 @@ export interface WaveOptions {
 export async function runWaves(restarts: Restarts, options: WaveOptions): Promise<HostResult[]> {
   const { act, watch, signal, tell, grouping } = options;
   const results: HostResult[] = [];
-  let failure: string | undefined;
-  const whyStopped = () => (signal.aborted ? "interrupted" : failure);
+  const failures = new Failures();
+  const whyStopped = () => (signal.aborted ? "interrupted" : failures.stopped);
   const unlessInterrupted = <T>(waiting: Promise<T>): Promise<T | undefined> =>
     waiting.catch((error: unknown) => {
       if (!signal.aborted) throw error;
@@ -75,46 +81,28 @@ export async function runWaves(restarts: Restarts, options: WaveOptions): Promis
     return undefined;
   };
 
-  const perform = async (host: string, wave: Wave): Promise<HostResult> => {
+  const perform = async (host: string, wave: Wave): Promise<TurnResult> => {
     const reason = await whyHeld(host, wave);
     if (reason !== undefined) return { host, outcome: "held", detail: reason };
     const result = await act(host);
-    if (result.outcome !== "done" || wave !== "voter" || !options.effective.includes(host))
-      return result;
+    const hasRestarted = result.outcome === "done" || result.blame === "probably host";
+    if (!hasRestarted || wave !== "voter" || !options.effective.includes(host)) return result;
     tell(host, "waiting until the other voters count it again");
     if ((await unlessInterrupted(watch.isCounted(host))) !== false) return result;
     const detail = `${result.detail}, but the other voters do not count it again (p2p:voterReturnSeconds)`;
-    return { ...result, outcome: "failed", detail };
+    return { host, outcome: "failed", detail };
   };
 
-  const takeTurn = async (host: string, wave: Wave): Promise<void> => {
-    const result = await perform(host, wave);
-    // A daemon that was down before may have reasons of its own.
-    if (result.outcome === "failed" && wave !== "starting") failure ??= `${wave} ${host} failed`;
+  const turn = async (host: string, wave: Wave): Promise<boolean> => {
+    const { blame = "change", ...result } = await perform(host, wave);
+    if (result.outcome === "failed") failures.record(host, wave, blame);
     tell(host, result.outcome);
     results.push(result);
+    return result.outcome === "done";
   };
 
-  const take = (wave: Wave, hosts: readonly string[], parallel: number): Promise<unknown> => {
-    const limit = pLimit(parallel);
-    const groups = wave === "worker" ? grouping?.groups : undefined;
-    const turn = (host: string) =>
-      groups?.restart(host, () => takeTurn(host, wave)) ?? takeTurn(host, wave);
-    return Promise.all(hosts.map((host) => limit(() => turn(host))));
-  };
-
-  const isProven = (): boolean => results.some(({ outcome }) => outcome === "done");
-  await take("starting", restarts.starting, Infinity);
-  const workers = [...restarts.worker];
-  // A worker that is deferred or held proves nothing, so the next one is the canary.
-  while (workers.length > 0 && !isProven()) await take("canary", workers.splice(0, 1), 1);
-  const voters = grouping
-    ? grouping.groups.restartVoters(
-        restarts.voter,
-        (host) => !isProven() || whyStopped() !== undefined || grouping.isSerial(host),
-        (host) => takeTurn(host, "voter"),
-      )
-    : take("voter", restarts.voter, 1);
-  await Promise.all([voters, take("worker", workers, options.maxParallel)]);
+  const { maxParallel } = options;
+  const scheduler = new Scheduler({ turn, failures, maxParallel, groups: grouping?.groups });
+  await scheduler.run(restarts, (host) => signal.aborted || (grouping?.isSerial(host) ?? true));
   return results;
 }

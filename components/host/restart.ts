@@ -71,15 +71,6 @@ export function bringsNewCode(spec: ActivateSpec, facts: Facts): boolean {
   return switchesCode(spec.release, facts);
 }
 
-/** Returns whether the host is healthy on the wanted code, packages and interpreter, and their switch is confirmed. */
-export function runsWantedCode(spec: ActivateSpec, facts: Facts): boolean {
-  if (spec.state === "absent" || facts.oldDaemon) return false;
-  const { release, service, health } = facts;
-  const isUp = service?.state === "running" && health?.nodeId === spec.node;
-  const isConfirmed = release.good !== null && release.good === release.current;
-  return isUp && isConfirmed && !switchesCode(spec.release, facts);
-}
-
 /** Returns whether this release, or its commit, has failed on the host and was not healthy there since. */
 export function hasFailedBefore(spec: ActivateSpec, facts: Facts): boolean {
   return (facts.release.failed ?? []).some((failed) => returnsTo(failed, spec, facts));

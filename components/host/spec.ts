@@ -3,6 +3,7 @@
  * `activate` carry no secret, because a person reads their difference in a preview.
  */
 
+import { type CodeVerdict } from "./facts/verdicts";
 import { type ProxyRequest, type ProxySpec } from "./proxy";
 
 /** A file's text is in the spec, or is staged with the agent if many hosts share a long text, such as the inventory. */
@@ -341,7 +342,13 @@ export interface ActivatePresent {
     readonly extraSeconds: number;
     readonly command?: readonly string[];
     readonly commandSeconds?: number;
+    /** The planned leader, and where the host's forwarder offers it. @default the daemon's own word counts */
+    readonly leader?: { readonly node: string; readonly address: string; readonly port: number };
   };
+  /** The canary completes this verdict, and records it. Its `checks` have failed before, and have to pass now. */
+  readonly trial?: Omit<CodeVerdict, "state">;
+  /** The stack has not saved these verdicts yet, so the host keeps them in case the run is killed. @default none */
+  readonly verdicts?: readonly CodeVerdict[];
   /** Seconds for which a restart waits for training, before the host is deferred. @default 0 */
   readonly drainSeconds?: number;
   /** Restart although training runs. @default false */
@@ -356,7 +363,10 @@ export interface ActivatePresent {
 export type RestartRequest = Pick<
   ActivatePresent,
   "node" | "health" | "operator" | "drainSeconds" | "endJobs"
->;
+> & {
+  /** A rollback of the whole fleet has its start here, which is the same on all hosts. */
+  readonly ofFleet?: string;
+};
 
 export type ActivateSpec = ActivatePresent | Absent;
 
@@ -404,6 +414,8 @@ export interface FactsRequest {
   readonly source: string | null;
   /** Where the host has another commit, report what stands in the way of this one. @default no report */
   readonly commit?: string;
+  /** Report what stands in the way of the previous release's commit instead. @default false */
+  readonly wayBack?: boolean;
   /** Report which of these faults the checkout has. The probe adds them to every request. */
   readonly faults?: readonly Readonly<Record<"id" | "file" | "sign", string>>[];
   /** Report the promoted models, the repository, and an old daemon that is still starting. @default false */

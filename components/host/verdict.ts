@@ -2,9 +2,7 @@ import * as z from "zod";
 import { count, list, parseOutput, record, text, type Parsed } from "../untrusted";
 import { factsSchema, type Facts, tailnetFact } from "./facts";
 import { newErrorsFact } from "./facts/newErrors";
-
-/** These steps of a canary check whether the work goes on. */
-export const CHECK_STEPS: readonly string[] = ["comparison", "canary command"];
+import { check } from "./facts/verdicts";
 
 const wholeStep = z.object({
   name: text(120),
@@ -71,6 +69,8 @@ export const verdictSchema = z
     soaked: z.number().optional(),
     /** Maps `claims` and `heartbeats` to the reason for which the soak has not shown that they go on. */
     notShown: record(text(120), 2).optional(),
+    /** The canary has rejected its code. These checks have failed, now or in an earlier trial. */
+    failedChecks: list(check, 8).optional(),
     newErrors: newErrorsFact,
     /** The daemon is healthy on the wanted release, although the command has failed, as for a service. */
     switched: z.boolean().optional(),

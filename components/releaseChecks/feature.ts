@@ -7,6 +7,7 @@ import { type Notice, notice } from "../fleet/report/notice";
 import { type Feature, type RunEnd, type RunStart } from "../fleet/resources/feature";
 import { runProgress } from "../fleet/resources/progress";
 import { isActivated, restarts, type Task, type TaskResult } from "../fleet/resources/task";
+import { UNSKIPPABLE } from "../fleet/rollout/resources/trials";
 import { DEFAULT_SOAK } from "../fleet/settings/rollout";
 import { asksForWork, describeRefusals, LEADER_SECONDS } from "../fleet/work/activity";
 import { CLAIMS_REFUSED } from "../fleet/work/conditions";
@@ -19,6 +20,7 @@ import {
   errorNotices,
   leaderNotices,
   newestErrors,
+  rejectionNotice,
   remark,
   wayBackFor,
 } from "./notices";
@@ -28,10 +30,22 @@ const SKIPPED = "the checks of the release are skipped: nothing shows that the w
 export const releaseChecksFeature: Feature = (start) => {
   let notices: Notice[] = [];
   return Promise.resolve({
-    finish: async (end) => void (notices = await check(start, end)),
+    finish: async (end) => void (notices = [...(await check(start, end)), ...rejections(end)]),
     notices: () => notices,
+    outputs: (end) => Promise.resolve({ verdicts: verdictsAfter(end) }),
   });
 };
+
+/** A preview has only forecast its canary's result. */
+const verdictsAfter = ({ trials }: RunEnd) =>
+  pulumi.runtime.isDryRun() ? trials?.atStart : trials?.state;
+
+/** A daemon that does not run is no matter of a check that could be skipped, and the host's error says enough. */
+function rejections(end: RunEnd): Notice[] {
+  const rejection = end.trials?.rejection(verdictsAfter(end)?.code);
+  const isSkippable = rejection?.checks?.some((one) => !UNSKIPPABLE.includes(one));
+  return rejection && isSkippable ? [rejectionNotice(rejection)] : [];
+}
 
 const getsNewCode = (task: Task): boolean =>
   restarts(task) && task.facts !== undefined && bringsNewCode(task.activate.spec, task.facts);

@@ -8,7 +8,8 @@ import { CLAIMS_REFUSED } from "../fleet/work/conditions";
 import { type Facts } from "../host/facts";
 import { releasesIn } from "../host/facts/history";
 import { type NewError, quoteError } from "../host/facts/newErrors";
-import { CHECK_STEPS, type Verdict } from "../host/verdict";
+import { type Check, type CodeVerdict } from "../host/facts/verdicts";
+import { type Verdict } from "../host/verdict";
 import { type LeaderResult } from "./leaderWatch";
 
 export const remark = (reason: string): Notice => ({
@@ -28,17 +29,30 @@ export function errorNotices(errors: ReadonlyMap<string, readonly NewError[]>): 
 }
 
 /** Returns the notices for a host's verdict. Only a canary's has any. */
-export function canaryNotices(host: string, { notShown = {}, steps }: Verdict): Notice[] {
+export function canaryNotices(host: string, { notShown = {} }: Verdict): Notice[] {
   const gaps = groupBy(
     Object.entries(notShown),
     ([, why]) => why,
     ([[, why]], alike) => `that its ${alike.map(([kind]) => kind).join(" and ")} go on: ${why}`,
   );
-  const hasFailed = steps.some((one) => one.status === "failed" && CHECK_STEPS.includes(one.name));
-  return [
-    ...gaps.map((gap) => remark(`inconclusive: the canary ${host} has not shown ${gap}`)),
-    ...(hasFailed ? [remark("if the check is wrong, P2P_SKIP_CHECKS=true ships the release")] : []),
-  ];
+  return gaps.map((gap) => remark(`inconclusive: the canary ${host} has not shown ${gap}`));
+}
+
+const TO_PASS: Readonly<Record<Check, string>> = {
+  health: "stays healthy",
+  services: "runs your services",
+  claims: "asks for work",
+  heartbeats: "sends heartbeats",
+  command: "passes canaryCommand",
+};
+
+/** Names both ways by which rejected code can still ship. */
+export function rejectionNotice({ commit, hosts = [], checks = [] }: CodeVerdict): Notice {
+  const code = commit === null ? "this release" : `the release of ${commit.slice(0, 7)}`;
+  const passes = checks.map((check) => TO_PASS[check]).join(" and ");
+  return remark(
+    `${code} was rejected on ${hosts.join(" and ")}. A later up ships it if an idle canary ${passes} with it; if the check is wrong, P2P_SKIP_CHECKS=true ships the release`,
+  );
 }
 
 /** Returns the errors that the host's newest release has brought. */

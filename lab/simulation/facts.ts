@@ -13,7 +13,7 @@ import { THIS_VERSION } from "../../components/version";
 import { BASE, VENV_PYTHON } from "../../components/host/names";
 import { factsInOrder } from "./factsInOrder";
 import { SOUND_HOST } from "./soundHost";
-import { leads, LOCK, type SimulatedHost, TRAINING } from "./host";
+import { leads, type SimulatedHost, TRAINING } from "./host";
 import { installedFrom } from "../../components/host/facts/installed";
 
 /** The rest of the fleet, as far as a daemon sees it. */
@@ -33,7 +33,9 @@ export function factsOf(host: SimulatedHost, request: FactsRequest, around: Surr
 
 function allFacts(host: SimulatedHost, request: FactsRequest, around: Surroundings): Facts {
   const { prepared, agent, commit } = host;
-  const isMoving = commit !== null && request.commit !== undefined && request.commit !== commit;
+  const previous = request.wayBack ? host.releases.previous : undefined;
+  const obstacle = host.obstacleTo(previous ? commitOf(previous.release) : request.commit);
+  const hasCheckout = commit !== null && (request.source ?? request.aiServicePath) !== null;
   return factsSchema.parse({
     ...SOUND_HOST,
     ...NOTHING_FOUND,
@@ -48,8 +50,10 @@ function allFacts(host: SimulatedHost, request: FactsRequest, around: Surroundin
     secrets: Object.fromEntries(
       host.secrets.map(({ path, digest, owner }) => [path, { digest, mode: "0600", owner }]),
     ),
-    source: request.source === null || commit === null ? null : { commit, dirty: false },
-    obstacles: host.fault === "lock" && isMoving ? [{ text: LOCK, isCertain: true }] : [],
+    source: hasCheckout ? { commit, dirty: host.fault === "local work" } : null,
+    obstacles: obstacle === undefined ? [] : [{ text: obstacle, isCertain: true }],
+    lastRun: host.lastRun,
+    history: host.releases.history,
     ...(host.fault === "full disk" && { disk: [{ path: "/", freeBytes: 0, totalBytes: 1e9 }] }),
     // A probe of a leaving host does not look at its daemon.
     ...(request.manager === null && { service: null, port: [], health: null, status: null }),
@@ -230,7 +234,7 @@ function releaseFacts(host: SimulatedHost, around: Surroundings): object {
       ...sound.release,
       requires: requiredToken(active.release),
       goodCommit: commitOf(active.release),
-      failed: host.failed.filter(({ digest }) => digest !== active.digest),
+      ...host.releases.facts(active),
     },
     installed: installedFrom(prepared, active.release),
     teamServices: Object.fromEntries(services),

@@ -2,6 +2,7 @@
 
 import { inflateSync } from "node:zlib";
 import { packAgent } from "../../components/host/agent";
+import { type Facts } from "../../components/host/facts";
 import { type RunningJob } from "../../components/host/facts/jobs";
 import { FORWARDER_SERVICE } from "../../components/host/forwarderNames";
 import { type JoinSpec } from "../../components/host/join";
@@ -13,9 +14,13 @@ import {
   type ManagedFile,
   type PreparePresent,
   type PrepareSpec,
+  type Release,
+  type RestartRequest,
   type SecretFile,
   type SecretsSpec,
 } from "../../components/host/spec";
+import { Releases, withLeadership } from "./releases";
+import { compare, type Failure } from "./soak";
 import { SOUND_HOST } from "./soundHost";
 
 /** What a seeded test picks from. The last five are faults of the daemon or its checkout. */
@@ -28,10 +33,17 @@ export type Fault =
   | "lost session"
   /** New firewall rules keep the controller out. */
   | "locked out"
+  /** It cannot reach the repository, which no probe shows. */
+  | "no fetch"
+  /** A file that every commit changes was edited there. A probe shows that only for a commit that the host has. */
+  | "local work"
+  /** Its GPU is busy, also after a restart, so it asks for no work. */
+  | "busy"
   | "full disk";
 
 export const NO_SPACE = "No space left on device";
-export const LOCK = ".git/index.lock belongs to another git";
+const LOCK = ".git/index.lock belongs to another git";
+const LOCAL_WORK = "the checkout has local changes that the commit would replace";
 export const TRAINING: RunningJob = {
   pid: 9,
   kind: "training",
@@ -57,9 +69,12 @@ type Request = Readonly<Record<string, unknown>> & {
 
 const failed = (error: string): Answer => ({ ok: false, error });
 
-/** A daemon asks for work at this interval, once it has warmed up. The canary fails after three missed requests. */
-const CLAIM_SECONDS = 10;
-const WARM_UP_SECONDS = 30;
+const heldBySource = (error: string): Answer => ({
+  ...failed(`source: ${error}`),
+  steps: [{ name: "source", status: "held", error }],
+});
+
+const EXITED: Failure = { step: "service health", error: "the daemon has exited", check: "health" };
 
 export const leads = (host: SimulatedHost): boolean =>
   host.setting("RINGRIFT_IS_COORDINATOR") === "true";
@@ -81,8 +96,9 @@ export class SimulatedHost {
   commit: string | null = null;
   /** The values of the inventory that its daemon read when it was started. */
   startedWith: ManagedFile["readAtStart"];
-  /** The releases that have not started here. */
-  readonly failed: { digest: string; commit: string | null }[] = [];
+  releases = new Releases();
+  lastRun: Facts["lastRun"] = null;
+  private readonly fetched = new Set<string | null>();
   /** What the dead-man timer puts back, while it runs. */
   armed: { readonly before: PreparePresent | undefined } | undefined;
 
@@ -92,6 +108,7 @@ export class SimulatedHost {
     private readonly world: {
       readonly faults: Map<string, Fault>;
       readonly idleCommits?: ReadonlySet<string | null>;
+      readonly crashes?: (release: Release) => boolean;
       readonly started: string[];
       all?(): SimulatedHost[];
       /** @returns why the tailnet refuses the key */
@@ -111,7 +128,15 @@ export class SimulatedHost {
 
   get wantsWork(): boolean {
     const isIdle = this.world.idleCommits?.has(this.commit);
-    return this.answers && !leads(this) && this.fault !== "training" && !isIdle;
+    const isBusy = this.fault === "training" || this.fault === "busy";
+    return this.answers && !leads(this) && !isBusy && !isIdle;
+  }
+
+  /** Says what keeps its checkout from moving to this commit, as far as it can tell without fetching. */
+  obstacleTo(commit: string | null | undefined): string | undefined {
+    if (!commit || this.commit === null || commit === this.commit) return undefined;
+    if (this.fault === "local work" && this.fetched.has(commit)) return LOCAL_WORK;
+    return this.fault === "lock" ? LOCK : undefined;
   }
 
   /** Returns the values that a daemon would read from its copy of the inventory now. */
@@ -153,10 +178,18 @@ export class SimulatedHost {
       enclosed: undefined,
       ...(JSON.parse(details ?? "{}") as object),
     };
+    const answer = await this.perform(phase, spec);
+    const { ok, error = null } = answer as { ok: boolean; error?: string };
+    this.lastRun = this.agent === null ? null : { id: "run", phase, at: SOUND_HOST.at, ok, error };
+    return answer;
+  }
+
+  private perform(phase: Phase, spec: unknown): Answer | Promise<Answer> {
     if (phase === "prepare") return this.prepare(spec as PrepareSpec);
     if (phase === "secrets") return this.writeSecrets(spec as SecretsSpec);
     if (phase === "join") return this.join(spec as JoinSpec & { key: string | null });
     if (phase === "activate") return this.activate(spec as ActivateSpec);
+    if (phase === "rollback") return this.rollBack(spec as RestartRequest);
     return phase === "disarm" ? { ok: true } : failed(`${phase} is not simulated`);
   }
 
@@ -164,8 +197,11 @@ export class SimulatedHost {
     this.lacksDataGuard = false;
     if (spec.state === "absent") return { ok: true };
     const wanted = spec.source?.commit ?? null;
-    if (this.fault === "lock" && this.commit !== null && wanted !== this.commit)
-      return failed(LOCK);
+    if (this.fault === "no fetch" && !this.fetched.has(wanted))
+      return failed("source: git: exit 128: the repository does not answer");
+    this.fetched.add(wanted);
+    const obstacle = this.obstacleTo(wanted);
+    if (obstacle !== undefined) return heldBySource(obstacle);
     const lacking = spec.files.find((file) => "staged" in file && !this.contents.has(file.digest));
     if (lacking) return failed(`${lacking.path} was not staged`);
     const before = this.prepared;
@@ -223,60 +259,89 @@ export class SimulatedHost {
       ([path, digest]) => !this.secrets.some((one) => one.path === path && one.digest === digest),
     );
     if (lacking) return failed(`${lacking[0]} is missing`);
-    if (restarts) {
-      this.world.started.push(this.name);
-      this.startedWith = this.readAtStart;
-    }
-    if (restarts && fault === "bad release" && spec.digest !== active?.digest)
-      return this.rollBack(spec, "service health: the daemon has exited");
-    const error = this.compare(spec);
-    if (error !== undefined) {
-      const steps = [SERVICE_RESTART, { name: "comparison", status: "failed", error }];
-      return { ...this.rollBack(spec, `comparison: ${error}`), steps };
-    }
     const commit = commitOf(spec.release);
-    const soaks =
-      (spec.soakSeconds ?? 0) > 0 && active && commit !== null && commit !== this.commit;
-    [this.active, this.commit] = [spec, commit ?? this.commit];
-    this.secrets = this.secrets.filter(
-      (file) => this.wantedSecrets.includes(file) || this.needs(file.path),
-    );
+    const obstacle = this.obstacleTo(commit);
+    if (obstacle !== undefined) return heldBySource(obstacle);
+    this.releases.keep(spec.verdicts ?? []);
+    const isCodeNew = active !== undefined && commit !== null && commit !== this.commit;
+    const failure = restarts ? (this.start(spec) ?? this.soak(spec, isCodeNew)) : undefined;
+    const judged = isCodeNew && this.judge(spec, failure);
+    if (failure) return { ...this.undo(spec, failure, "up"), ...judged };
+    this.releases.confirm(spec, active);
+    this.use(spec, restarts);
     if (!restarts) return { ok: true, steps: ["release"] };
-    if (["stopped", "silent", "training", "port"].includes(fault ?? ""))
-      this.world.faults.delete(this.name);
+    const soaks = isCodeNew && (spec.soakSeconds ?? 0) > 0;
     return { ok: true, steps: [SERVICE_RESTART], ...(soaks && { soaked: spec.soakSeconds }) };
   }
 
-  /** Says why the soak rejects an idle commit. Like the agent, it needs counts from before, equal settings, and time. */
-  private compare({ release, checks, soakSeconds }: ActivatePresent): string | undefined {
-    const { active, prepared, world } = this;
-    if (!active || !checks || !soakSeconds || !world.idleCommits?.has(commitOf(release))) return;
-    const hasBaseline =
-      this.wantsWork &&
-      world.all?.().some((one) => one.answers && leads(one)) &&
-      prepared?.services.some(({ name }) => name === FORWARDER_SERVICE);
-    const [before, after] = [active.release, release].map(({ launch, secrets }) =>
-      JSON.stringify([launch.argv, { ...launch.environment, RINGRIFT_BUILD_VERSION: "" }, secrets]),
-    );
-    const idle = soakSeconds + checks.extraSeconds - WARM_UP_SECONDS;
-    if (!hasBaseline || before !== after || idle < 3 * CLAIM_SECONDS) return;
-    return `the daemon answers, but asked for no work in ${idle} idle seconds (before: every ${CLAIM_SECONDS} s)`;
+  private rollBack({ endJobs, ofFleet }: RestartRequest): Answer {
+    const { active, releases } = this;
+    if (!active || !releases.previous) return failed("there is no previous healthy release");
+    if (this.fault === "training" && !endJobs) return { ok: true, outcome: "deferred" };
+    const target = withLeadership(releases.previous, active);
+    const obstacle = this.obstacleTo(commitOf(target.release));
+    if (obstacle !== undefined) return heldBySource(obstacle);
+    const failure = this.start(target);
+    if (failure) return this.undo(target, failure, "rollback");
+    releases.confirmRollback(target, active, ofFleet);
+    this.use(target, true);
+    return { ok: true, steps: [SERVICE_RESTART] };
   }
 
-  private rollBack({ digest, release }: ActivatePresent, error: string): Answer {
-    const commit = commitOf(release);
-    this.failed.push({ digest, commit: commit === this.commit ? null : commit });
-    const failure = failed(error);
-    if (!this.active) return failure;
+  private start({ digest, release }: ActivatePresent): Failure | undefined {
+    this.world.started.push(this.name);
+    this.startedWith = this.readAtStart;
+    const isRefused = this.fault === "bad release" && digest !== this.active?.digest;
+    return isRefused || this.world.crashes?.(release) ? EXITED : undefined;
+  }
+
+  private soak(spec: ActivatePresent, isCodeNew: boolean): Failure | undefined {
+    const { active, prepared, world } = this;
+    if (!active || !isCodeNew) return undefined;
+    const hasLeader = world.all?.().some((one) => one !== this && one.answers && leads(one));
+    const hasForwarder = prepared?.services.some(({ name }) => name === FORWARDER_SERVICE);
+    return compare(spec, {
+      before: active.release,
+      askedBefore: this.wantsWork,
+      couldAsk: Boolean(hasLeader && hasForwarder) && this.fault !== "busy",
+      isCodeIdle: world.idleCommits?.has(commitOf(spec.release)) ?? false,
+    });
+  }
+
+  /** Records a canary's verdict on the code, and returns what its answer says of that. */
+  private judge({ trial }: ActivatePresent, failure: Failure | undefined): Answer {
+    if (!trial) return {};
+    const { commit, runtimes, serial, checks = [] } = trial;
+    if (!failure) this.releases.keep([{ commit, runtimes, serial, state: "proven" }]);
+    if (!failure?.check) return {};
+    const all = [...new Set([...checks, failure.check])].sort();
+    this.releases.keep([{ ...trial, state: "rejected", checks: all }]);
+    return { failedChecks: all };
+  }
+
+  private use(spec: ActivatePresent, hasRestarted: boolean): void {
+    [this.active, this.commit] = [spec, commitOf(spec.release) ?? this.commit];
+    this.secrets = this.secrets.filter(
+      (file) => this.wantedSecrets.includes(file) || this.needs(file.path),
+    );
+    if (hasRestarted && ["stopped", "silent", "training", "port"].includes(this.fault ?? ""))
+      this.world.faults.delete(this.name);
+  }
+
+  private undo(spec: ActivatePresent, failure: Failure, action: "up" | "rollback"): Answer {
+    const error = `${failure.step}: ${failure.error}`;
+    const steps = [SERVICE_RESTART, { name: failure.step, status: "failed", error: failure.error }];
+    this.releases.fail(spec, this.active, { action, error });
+    if (!this.active) return { ...failed(error), steps };
     const before = commitOf(this.active.release);
-    const other = before !== null && before !== commit && { commit: before };
+    const other = before !== null && before !== commitOf(spec.release) && { commit: before };
     const rollback = { to: this.active.digest, ok: true, ...other };
-    return { ...failure, steps: [SERVICE_RESTART], outcome: "rolled-back", rollback };
+    return { ...failed(error), steps, outcome: "rolled-back", rollback };
   }
 
   private remove(): Answer {
     [this.prepared, this.active, this.device] = [undefined, undefined, undefined];
-    [this.secrets, this.agent] = [[], null];
+    [this.secrets, this.agent, this.releases] = [[], null, new Releases()];
     this.contents.clear();
     if (this.fault !== "lock") this.world.faults.delete(this.name);
     return { ok: true, outcome: "absent", steps: ["remove"] };

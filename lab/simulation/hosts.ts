@@ -10,6 +10,7 @@ import {
 import { type Facts } from "../../components/host/facts";
 import { type ProbeResult, type ProbeTarget } from "../../components/host/probe/types";
 import { type Phase, phaseText } from "../../components/host/remoteText";
+import { type Release } from "../../components/host/spec";
 import { verdictSchema } from "../../components/host/verdict";
 import { factsOf } from "./facts";
 import { type Fault, NO_SPACE, SimulatedHost } from "./host";
@@ -26,6 +27,8 @@ export class SimulatedHosts implements Connector {
   readonly faults = new Map<string, Fault>();
   /** On these commits, a daemon is healthy but asks for no work. */
   readonly idleCommits = new Set<string | null>();
+  /** Says whether the daemon exits at its start with this release, on every host. */
+  crashes: (release: Release) => boolean = () => false;
   /** The daemons that were started since `beginRun`, in their order. */
   readonly started: string[] = [];
   /** What was done to hosts since `beginRun`, such as `h1 prepare`, in its order. */

@@ -60,21 +60,19 @@ describe("a deploy", () => {
     expect(stack.hosts.started[0]).toBe("h5");
   });
 
-  it.each([
-    ["training", null],
-    ["bad release", { digest: "d", commit: sourceAt(2).commit, at: null, otherPackages: false }],
-  ] as const)(
+  it.each(["training", "bad release"] as const)(
     "takes no new host for a canary, after %s on the workers",
-    async (fault, previous) => {
-      stack.hosts.moreFacts = (name, { release }) =>
-        name === "h6" ? { release: { ...release, previous } } : {};
+    async (fault) => {
       stack.edit("h6", {});
       stack.hosts.faults.set("h4", fault).set("h5", fault);
       await stack.up();
       expect([stack.hosts.host("h6").commit, hasBadCommit()]).toEqual([sourceAt(2).commit, false]);
       stack.hosts.faults.clear();
       await stack.up();
-      expect(stack.hosts.host("h4").active).toMatchObject({ soakSeconds: 60, checks: {} });
+      expect(stack.hosts.host(stack.hosts.started[0] ?? "").active).toMatchObject({
+        soakSeconds: 60,
+        checks: {},
+      });
     },
   );
 
@@ -82,11 +80,17 @@ describe("a deploy", () => {
     count("h1", { claims: REFUSING }, hasBadCommit);
     const { recap } = await stack.up();
     expect([recap.light, recap.conditions?.[0]?.code]).toEqual(["red", "claims-refused"]);
-    // A simulated host keeps no previous release.
-    expect(recap.next?.command).toContain(`fleet deploy ${sourceAt(1).commit} --skip-checks`);
+    expect(recap.next?.command).toBe("npx fleet rollback --stack test");
     expect((await stack.up()).recap.light).toBe("yellow");
     stack.settings["source"] = sourceAt(3);
     expect((await stack.up()).recap.light).toBe("green");
+  });
+
+  it("names the old commit as the way back if the leader keeps no previous release", async () => {
+    count("h1", { claims: REFUSING }, hasBadCommit);
+    Object.assign(stack.settings, { clusterToken: "planted-token", requireAuth: true });
+    const { recap } = await stack.up();
+    expect(recap.next?.command).toContain(`fleet deploy ${sourceAt(1).commit} --skip-checks`);
   });
 
   it("is not red for a leader that refused before", async () => {

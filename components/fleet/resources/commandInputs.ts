@@ -11,7 +11,14 @@ import { engineCommand } from "./stackRun";
 /** These options belong to one run. The program sends them beside the spec, so they are neither in the state nor in a diff. */
 export type ActivateOptions = Pick<
   ActivatePresent,
-  "soakSeconds" | "checks" | "drainSeconds" | "endJobs" | "operator" | "runStart"
+  | "soakSeconds"
+  | "checks"
+  | "trial"
+  | "verdicts"
+  | "drainSeconds"
+  | "endJobs"
+  | "operator"
+  | "runStart"
 >;
 
 /** Returns a command's input as JSON: the desired state first, then why the command runs or waits. */

@@ -23,6 +23,7 @@ import { type PartialRun } from "./partialRun";
 import { relaySetsOf } from "../rollout/groups";
 import { rollOut, type RolloutOptions, type Task } from "../rollout/resources/rollout";
 import { keepRunningWork } from "../rollout/resources/runningWork";
+import { Trials } from "../rollout/resources/trials";
 import { endOfRun, report } from "./runReport";
 import { beginRun } from "./runStart";
 import { makeGoals, type HostGoal, type GoalOptions, rebuildGoals } from "./goals";
@@ -66,8 +67,14 @@ async function converge(start: RunStart, all: readonly Feature[]): Promise<Commo
   const probedFleet = await probeFleetForGoals(start, features);
   const tasks = await makeTasks(start, features, probedFleet);
   prepareForLargeRollout(tasks.filter(hasWork).length);
-  const results = await rollOut(tasks, rolloutOptions(start, probedFleet.goals, tasks));
-  const end = endOfRun(start, tasks, results, probedFleet.missing, features.members);
+  const trials = new Trials(tasks, {
+    stored: start.previous.verdicts,
+    ofVoters: start.config.fromVoters?.verdicts,
+    fleetId: start.plan.fleetId,
+    skipChecks: start.config.rollout.skipChecks,
+  });
+  const results = await rollOut(tasks, rolloutOptions(start, probedFleet.goals, tasks), trials);
+  const end = { ...endOfRun(start, tasks, results, probedFleet.missing, features.members), trials };
   await features.finish(end);
   return report(start, features, end, await checkContact(start, probedFleet, results));
 }
@@ -176,6 +183,7 @@ function rolloutOptions(
 ): RolloutOptions {
   const { config, connector, plan, shardPlan, previous, now } = start;
   const isWriting = !pulumi.runtime.isDryRun() && tasks.some(hasWork);
+  const leader = plan.hosts.get(plan.coordinator ?? "");
   return {
     scope: config.scope,
     maxParallel: config.maxParallel,
@@ -184,6 +192,11 @@ function rolloutOptions(
     policy: config.policy,
     limit: config.limit,
     leader: plan.coordinator,
+    ...(leader?.action === "deploy" &&
+      leader.forwarded && {
+        leaderAt: { node: leader.name, address: leader.loopback, port: leader.port },
+      }),
+    isUnattended: isUnattended(),
     hasOtherWorkers: [...plan.hosts.values()].some(
       (host) =>
         host.action === "deploy" &&

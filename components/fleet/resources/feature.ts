@@ -13,6 +13,7 @@ import { type FleetOutputs } from "./outputs";
 import { type PartialRun } from "./partialRun";
 import { type PreviousRun } from "./previousRun";
 import { type Task, type TaskResult } from "../rollout/resources/rollout";
+import { type Trials } from "../rollout/resources/trials";
 import { type GoalOptions } from "./goals";
 import { type Member } from "../member";
 
@@ -47,6 +48,8 @@ export interface RunEnd {
   readonly results: ReadonlyMap<string, TaskResult>;
   /** @default none */
   readonly members?: Members;
+  /** Says which code is proven or rejected. A preview expects its canary to pass. */
+  readonly trials?: Trials;
   /** True while our software may still run on a host that is leaving: until a probe finds nothing there. */
   mayStillRun(node: string): boolean;
 }

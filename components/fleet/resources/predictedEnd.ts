@@ -40,10 +40,14 @@ export async function predictLeader(start: RunStart, end: RunEnd): Promise<Leade
 }
 
 /** Warns if the preview plans a release that has failed before. Only a run can show whether the cause is gone. */
-export function retryNotices({ tasks, results }: RunEnd): Notice[] {
+export function retryNotices({ tasks, results, trials }: RunEnd): Notice[] {
   const isRetried = ({ name, activate, facts }: Task): boolean =>
     isPlanned(results.get(name)) && facts !== undefined && hasFailedBefore(activate.spec, facts);
-  const hosts = [...tasks.values()].filter(isRetried).map(({ name }) => name);
+  const retried = [...tasks.values()].filter(isRetried).map(({ name }) => name);
+  const rejection = [...results.values()].some(isPlanned)
+    ? trials?.rejection(trials.atStart.code)
+    : undefined;
+  const hosts = [...new Set([...retried, ...(rejection?.hosts ?? [])])];
   if (hosts.length === 0) return [];
   const reason = `this release has failed on ${hostList(hosts, SHOWN_HOSTS)}; up is red if it fails again`;
   return [notice(RELEASE_FAILED_BEFORE, reason)];

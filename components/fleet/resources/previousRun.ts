@@ -13,6 +13,7 @@ import { type Machine } from "../../host/machine";
 import { type DeviceOutput, type HostOutput, type VoterOutputs } from "./outputs";
 import { type TunnelState } from "../state/tunnels";
 import { type PlainOutputs } from "../state/outputs";
+import { type VerdictsState } from "../state/verdicts";
 import { readState } from "../state/read";
 
 /**
@@ -48,6 +49,8 @@ export interface PreviousRun extends FleetState {
   readonly stateFormat: StateFormat;
   /** This is undefined until a version from 0.9.0 on has made a run. */
   readonly network?: NetworkState;
+  /** This is undefined until a version from 0.10.0 on has made a run. */
+  readonly verdicts?: VerdictsState;
   /** This is undefined if the stack has never admitted guests. */
   readonly guests?: GuestsOutput;
   /** `ssh_host` by host; undefined in the outputs of an older version. */
@@ -79,6 +82,7 @@ export function previousRun(outputs: Outputs): PreviousRun {
     ),
     tunnels,
     network: stored.network,
+    verdicts: stored.verdicts,
     sshHosts: stored.sshHosts,
     hidesLogins: stored.privateAddresses !== undefined || states.length === 0,
     knowsCopies: stored.copies !== undefined,

@@ -6,12 +6,14 @@ const ROLES = ["worker", "voter", "leader"] as const;
 export interface CanaryHost {
   readonly name: string;
   readonly role: (typeof ROLES)[number];
-  /** True if the host would get code that has not been soaked anywhere. */
-  readonly isUnsoaked: boolean;
+  /** True if the host would get code that is not proven, and can try it. */
+  readonly isUnproven: boolean;
+  /** Names a canary that has rejected this host's code. */
+  readonly rejectedOn?: string;
   /** The release has failed here before. */
   readonly hasFailed: boolean;
-  /** True if its venv needs a repair, whose failure would say nothing about the release. @default false */
-  readonly isDamaged?: boolean;
+  /** True if it has trouble with its checkout or its venv, so that a failure would say nothing about the release. */
+  readonly isTroubled?: boolean;
   readonly isProbed: boolean;
   readonly isAlive: boolean;
   readonly isTraining: boolean;
@@ -27,7 +29,7 @@ export type CanaryChoice =
   | { readonly kind: "host"; readonly name: string }
   /** No host needs a canary, or the first of the ordered hosts soaks in its turn. */
   | { readonly kind: "none" }
-  /** Hosts with unsoaked code have to wait; `deferred` if only training is in the way. */
+  /** Hosts with unproven code have to wait; `deferred` if only training is in the way. */
   | { readonly kind: "wait"; readonly cause: "held" | "deferred"; readonly why: string };
 
 /**
@@ -35,22 +37,22 @@ export type CanaryChoice =
  * @param hasOtherWorkers true if other stacks of the fleet have workers
  */
 export function chooseCanary(hosts: readonly CanaryHost[], hasOtherWorkers = false): CanaryChoice {
-  const unsoaked = hosts.filter(({ isUnsoaked }) => isUnsoaked);
-  if (unsoaked.every(({ obstacle }) => obstacle !== undefined)) return { kind: "none" };
-  const failed = hosts.find(({ hasFailed }) => hasFailed);
+  const unproven = hosts.filter(({ isUnproven }) => isUnproven);
+  if (unproven.every(({ obstacle }) => obstacle !== undefined)) return { kind: "none" };
+  const failed = unproven.find(({ rejectedOn }) => rejectedOn)?.rejectedOn;
   const workers = hosts.filter(({ role }) => role === "worker");
   if (failed && hasOtherWorkers && workers.length === 0)
     return held(
-      `the release failed on ${failed.name}, and has to be tried on a worker: give this stack one in p2p:shard.stacks`,
+      `the release failed on ${failed}, and has to be tried on a worker: give this stack one in p2p:shard.stacks`,
     );
   // What an unreachable worker runs is unknown, so it only counts if no other worker answers.
   const unknown = workers.some(({ isProbed }) => isProbed) ? [] : workers;
   // With p2p:limit the operator chooses the canary, but not for a release that has failed.
-  const eligible = [...unsoaked, ...unknown].filter(
+  const eligible = [...unproven, ...unknown].filter(
     ({ obstacle }) => failed !== undefined || obstacle?.cause !== "limited",
   );
   const role = ROLES.find((one) => eligible.some((host) => host.role === one));
-  const peers = eligible.filter((host) => host.role === role).sort(byPreference);
+  const peers = byPreference(eligible.filter((host) => host.role === role));
   const ready = peers.filter(({ obstacle }) => obstacle === undefined);
   const free = ready.find(({ isOrdered }) => !isOrdered);
   if (free) return { kind: "host", name: free.name };
@@ -58,18 +60,24 @@ export function chooseCanary(hosts: readonly CanaryHost[], hasOtherWorkers = fal
 }
 
 /**
- * Prefers hosts without training or damage, then those where the release has failed already: another failure there
- * costs nothing. Next come those that can show whether the work goes on.
+ * Sorts hosts by how well they can try a release. Those without training or trouble come first, then one that a failed
+ * release has left down, where another failure costs nothing, and then those that can show whether the work goes on.
+ * One host's failure may be its own, so the next run takes another. After two, further hosts are spared.
  */
-function byPreference(a: CanaryHost, b: CanaryHost): number {
-  return (
-    Number(a.isTraining) - Number(b.isTraining) ||
-    Number(a.isDamaged ?? false) - Number(b.isDamaged ?? false) ||
-    Number(b.hasFailed) - Number(a.hasFailed) ||
-    Number(b.hasBaseline ?? false) - Number(a.hasBaseline ?? false) ||
-    Number(b.isAlive) - Number(a.isAlive) ||
-    (a.name < b.name ? -1 : 1)
-  );
+export function byPreference(hosts: readonly CanaryHost[]): CanaryHost[] {
+  const isConfirmed = hosts.filter(({ hasFailed }) => hasFailed).length > 1;
+  const drawbacks = ({ isTraining, isTroubled, hasFailed, hasBaseline, isAlive }: CanaryHost) =>
+    [
+      isTraining,
+      isTroubled,
+      isAlive || !hasFailed,
+      !hasBaseline,
+      !isAlive,
+      hasFailed !== isConfirmed,
+    ]
+      .map((applies) => (applies ? "1" : "0"))
+      .join("");
+  return [...hosts].sort((a, b) => (drawbacks(a) + a.name < drawbacks(b) + b.name ? -1 : 1));
 }
 
 function waitFor(peers: readonly CanaryHost[]): CanaryChoice {

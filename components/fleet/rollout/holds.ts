@@ -19,6 +19,14 @@ export const NO_CANARY = condition({
   remedy: "make a worker available, and include it in the run",
 });
 
+export const CODE_REJECTED = condition({
+  code: "code-rejected",
+  light: "policy",
+  scope: "restart",
+  text: "A canary has rejected the code.",
+  remedy: "fix or revert it, let an idle worker pass the failed check, or use --skip-checks",
+});
+
 export const WAITS_FOR_HOST = condition({
   code: "waits-for-host",
   light: "policy",

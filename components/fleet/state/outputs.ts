@@ -15,6 +15,7 @@ import { recap } from "./recap";
 import { repairState } from "./repair";
 import { tailnetState } from "./tailnet";
 import { tunnelState } from "./tunnels";
+import { verdictsState } from "./verdicts";
 
 /**
  * - `planned`: it follows from the inventory and the probe, so a saved plan can bind it.
@@ -70,6 +71,7 @@ const OPTIONAL = {
   tunnels: output("The fleet's objects at Cloudflare.", tunnelState),
   guests: output("Who may join as a guest, once the stack has admitted guests.", guestsOutput),
   repair: output("What the last `up` has confirmed, and when `fleet repair` acted.", repairState),
+  verdicts: output("Which code is proven, and which is rejected.", verdictsState, "packed"),
   network: output(
     "The choices of relays and firewall that are in force.",
     networkState,

@@ -26,6 +26,7 @@ import { jobsFact } from "./jobs";
 import { firewall, ownTailscaledFact, pathsFact, sshSessionFact, tailnetFact } from "./network";
 import { alteration, fileFact, service, support, tool } from "./service";
 import { count, lines, list, record, text } from "../../untrusted";
+import { verdictsFact } from "./verdicts";
 import { installedFact } from "./installed";
 
 export { tailnetFact };
@@ -57,6 +58,8 @@ const jobs = z.object({
   changes: list(alteration.extend({ want: text(300), is: text(300) }), 32),
   /** A new venv was built, and the daemon has not been restarted on it. */
   isPending: z.boolean(),
+  /** A digest of the requirements in a checkout that no `p2p:source` pins. */
+  requirements: text(64).optional(),
   /** Is set if a logout would make logind delete the shared memory of jobs. */
   linger: alteration.nullable(),
   /** This is null if it was not checked, or if `prepare` is going to make a new venv and will report it. */
@@ -158,7 +161,15 @@ export const factsSchema = z.object({
      */
     previous: version.extend({ at: text(40).nullable(), otherPackages: z.boolean() }).nullish(),
     /** `fleet rollback` has left this release. It is remembered until the next one. */
-    rolledBackFrom: version.extend({ at: text(40) }).nullish(),
+    rolledBackFrom: version
+      .extend({
+        at: text(40),
+        /** Identifies a rollback for which no hosts were named. */
+        ofFleet: text(40).optional(),
+        otherPackages: z.boolean().optional(),
+      })
+      .nullish(),
+    verdicts: verdictsFact,
     /** Releases that failed here and were not healthy since, with their commit if that was new. */
     failed: list(version, 8).optional(),
     /** A switch is under way, or was interrupted. */

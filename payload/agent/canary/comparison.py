@@ -40,6 +40,10 @@ class Sample(NamedTuple):
     is_isolated: bool = False
     # The daemon is connecting to an unresponsive address, which delays its heartbeats.
     is_dialling: bool = False
+    is_drained: bool = False
+    # The daemon names this leader, and its forwarder reaches the daemons of these nodes.
+    leader: str | None = None
+    reachable: frozenset[str] = frozenset()
 
 
 class Baseline(NamedTuple):
@@ -177,6 +181,11 @@ class Comparison:
     def is_undecided(self) -> bool:
         """Tells whether a request is due, so that watching for longer would show more."""
         return any(one.is_overdue() or one.awaits_first for one in (self._claims, self._heartbeats))
+
+    def stopped(self) -> list[str]:
+        """Returns the kinds of request that the daemon has stopped sending."""
+        silences = {"claims": self._claims, "heartbeats": self._heartbeats}
+        return [name for name, silence in silences.items() if silence.has_stopped()]
 
     def failure(self) -> str | None:
         """Says what the daemon has stopped doing, or returns None without clear evidence."""

@@ -8,6 +8,7 @@ from __future__ import annotations
 import time
 
 from agent.canary.comparison import Sample
+from agent.canary.request import Leader
 from agent.facts import forwarder_status
 from agent.macos import IS_MAC
 from agent.network import builtin_peers, ports
@@ -53,6 +54,14 @@ def why_no_claims(report: dict[str, object], is_drained: bool, reachable: set[st
     return None if leader in reachable else "the leader could not be reached"
 
 
+def ask_leader(leader: Leader) -> tuple[float | None, bool]:
+    """Returns the planned leader's uptime, or None without an answer, and whether it leads."""
+    report = health.get(leader["address"], leader["port"], "/health", TIMEOUT_SECONDS)[1] or {}
+    if report.get("node_id") != leader["node"]:
+        return None, False
+    return health.number(report.get("uptime_seconds")), report.get("role") == "leader"
+
+
 class Observer:
     """Observes one process of the daemon."""
 
@@ -93,4 +102,7 @@ class Observer:
             why_no_claims=why_no_claims(report, summary["drained"], reachable),
             is_isolated=not reachable,
             is_dialling=is_dialling(self._port),
+            is_drained=summary["drained"],
+            leader=health.text(report.get("leader_id")) or None,
+            reachable=frozenset(reachable),
         )

@@ -11,10 +11,22 @@ class Health(TypedDict):
     deadlineSeconds: int
 
 
+class Leader(TypedDict):
+    node: str
+    address: str
+    port: int
+
+
+class Earlier(TypedDict):
+    # These checks have failed in earlier trials of the same code.
+    checks: list[str]
+
+
 class Checks(TypedDict, total=False):
     extraSeconds: int
     command: list[str]
     commandSeconds: int
+    leader: Leader
 
 
 class Request(TypedDict, total=False):
@@ -22,3 +34,4 @@ class Request(TypedDict, total=False):
     health: Health
     soakSeconds: int
     checks: Checks
+    trial: Earlier

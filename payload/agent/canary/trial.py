@@ -12,8 +12,17 @@ from typing import Any
 
 from agent import state
 from agent.canary import command, soak
-from agent.canary.comparison import Baseline, Comparison, Excuses, baseline_of
-from agent.canary.observer import Observer
+from agent.canary.comparison import (
+    CLAIM_SECONDS,
+    HEARTBEAT_SECONDS,
+    Baseline,
+    Comparison,
+    Excuses,
+    Sample,
+    baseline_of,
+)
+from agent.canary.following import Following
+from agent.canary.observer import Observer, ask_leader
 from agent.canary.request import Request
 from agent.facts import forwarder_status, stale_keys
 from agent.journal import Failed, Run
@@ -30,13 +39,13 @@ OTHER_SETTINGS = "its settings changed too"
 NO_FORWARDER = "only a forwarder counts them (p2p:paths)"
 
 
-def take_baseline(observer: Observer) -> Baseline:
+def take_baseline(sample: Sample) -> Baseline:
     """
     Measures and saves the baseline: the running daemon's request intervals. A daemon that a
     rollback has just restarted may have sent too few requests, so its missing intervals are taken
-    from the saved baseline. Otherwise a bad release would pass on a retry.
+    from the saved baseline. Otherwise a fix that is just as bad would pass.
     """
-    sample, saved = observer.sample(), state.load()
+    saved = state.load()
     baseline, last = baseline_of(sample), saved.get("baseline") or {}
     # `confirmed` identifies the last successful switch of releases; a rollback leaves it unchanged.
     is_retry = last.get("of") == saved.get("confirmed", "") and sample.uptime < YOUNG_SECONDS
@@ -68,6 +77,17 @@ def other_changes(before: Release, after: Release, started: float) -> Excuses:
     return Excuses()
 
 
+def insist_on(kinds: list[str], baseline: Baseline, excuses: Excuses) -> tuple[Baseline, Excuses]:
+    """Makes these kinds of request due, whatever the old daemon did and whatever else changes."""
+    if "claims" in kinds:
+        baseline = baseline._replace(claims=baseline.claims or CLAIM_SECONDS)
+        excuses = excuses._replace(claims=None)
+    if "heartbeats" in kinds:
+        baseline = baseline._replace(heartbeats=baseline.heartbeats or HEARTBEAT_SECONDS)
+        excuses = excuses._replace(heartbeats=None)
+    return baseline, excuses
+
+
 class Trial:
     """Compares the new daemon with the old one, so it must be created while the old one runs."""
 
@@ -76,9 +96,12 @@ class Trial:
         self._seconds, self._checks = spec.get("soakSeconds", 0), spec.get("checks")
         self._release = after
         self._baseline, self._excuses = Baseline(), Excuses()
+        self._failed_before = spec["trial"]["checks"] if "trial" in spec else []
+        self._leader_before: str | None = None
         started = (service.fact() or {}).get("startedAt")
         if self._checks and self._seconds and started:
-            self._baseline = take_baseline(self._observer())
+            sample = self._observer().sample()
+            self._baseline, self._leader_before = take_baseline(sample), sample.leader
             self._excuses = other_changes(before, after, started)
 
     def _observer(self) -> Observer:
@@ -104,16 +127,34 @@ class Trial:
             run.more["notShown"] = {"claims": NO_FORWARDER, "heartbeats": NO_FORWARDER}
             return bool(run.step("soak", *soak_call))
         observer = self._observer()
-        comparison = Comparison(self._baseline, time.monotonic(), self._excuses)
+        baseline, excuses = insist_on(self._failed_before, self._baseline, self._excuses)
+        comparison = Comparison(baseline, time.monotonic(), excuses)
+        leader = None if excuses.claims else (self._checks or {}).get("leader")
+        planned = leader["node"] if leader else ""
+        following = Following(
+            self._spec["node"], planned, self._leader_before, bool(baseline.claims)
+        )
 
         def sample() -> float:
-            comparison.add(observer.sample())
-            return extra_seconds if comparison.is_undecided() else 0
+            seen = observer.sample()
+            comparison.add(seen)
+            if leader:
+                following.add(
+                    seen, *(ask_leader(leader) if following.is_astray(seen) else (None, False))
+                )
+            return extra_seconds if comparison.is_undecided() or following.is_undecided() else 0
 
         def judge() -> None:
-            if failure := comparison.failure():
+            if failure := comparison.failure() or following.failure():
+                run.more["failedChecks"] = comparison.stopped() or ["claims"]
                 raise Failed(failure)
-            if not_shown := comparison.not_shown():
+            not_shown = comparison.not_shown()
+            for kind in sorted(not_shown.keys() & self._failed_before):
+                raise Failed(
+                    f"inconclusive: this code was rejected, and has not shown that its {kind} "
+                    f"go on: {not_shown[kind]}"
+                )
+            if not_shown:
                 run.more["notShown"] = not_shown
 
         return bool(run.step("soak", *soak_call, sample) and run.step("comparison", judge))

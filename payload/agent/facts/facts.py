@@ -219,6 +219,9 @@ def collect(request, modules, packed):
     if facts["source"] and "commit" in request and {facts["source"]["commit"], facts["release"].get("goodCommit")} - {None, request["commit"]}:
         from agent.source import obstacles
         guarded(facts, "obstacles", lambda: obstacles.fact(request["source"], request["user"], facts["source"]["commit"], request["commit"]))
+    if facts["source"] and request.get("wayBack"):
+        from agent.source import obstacles
+        guarded(facts, "obstacles", lambda: obstacles.of_rollback(facts["source"]["commit"]))
     if request["aiServicePath"] and "faults" in request:
         guarded(facts, "codeFaults", lambda: code_faults.fact(request["aiServicePath"], request["faults"]))
     # Also on a host that is to leave.

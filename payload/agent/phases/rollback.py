@@ -70,6 +70,7 @@ def rollback(run: Run, request: dict[str, Any]) -> None:
         return
     venv = runtime_switch.identify(VENV) if target["venv"] else None
     switch = dict(activate.plan(run, request, target, venv), action="rollback", restarts=True)
+    switch["ofFleet"] = request.get("ofFleet")
     if not activate.check_port(run, request, service):
         return
     try:

@@ -6,6 +6,7 @@ comparison needs no pip. In a record, `base` describes the Python that the venv 
 
 from __future__ import annotations
 
+import contextlib
 import json
 import os
 
@@ -218,5 +219,13 @@ def fact(request: dict[str, Any]) -> dict[str, Any]:
         found.insert(0, drift("venv", "intact", venv_damage.describe(damaged)))
     checks_torch = request.get("trains") and not found
     torch = has_torch(PYTHON, request["user"]) if checks_torch else None
-    more = {"needsTorch": needs_torch(request["aiServicePath"])} if torch is False else {}
+    more: dict[str, object] = {}
+    if torch is False:
+        more["needsTorch"] = needs_torch(request["aiServicePath"])
+    if spec and "commit" not in request and "file" in spec.get("requirements", {}):
+        # `found` says so if the file cannot be read.
+        with contextlib.suppress(Failed):
+            more["requirements"] = (
+                Wanted(spec, request["aiServicePath"]).requirements().digest() or ""
+            )
     return {"changes": found[:32], "isPending": is_pending(), "hasTorch": torch, **more}

@@ -8,6 +8,7 @@ The `switch` dictionary, which the journal stores for crash recovery, has these 
 - `restarts`: whether the daemon restarts. `services`: the services that must run afterwards.
 - `before` and `leadershipOnly`: set if the fleet's leader changes (see versions.with_fallback).
 - `takesOver` and `oldDaemon`: set if a daemon that predates p2p-fleet is replaced.
+- `ofFleet`: identifies a rollback of the whole fleet.
 - `id`, `action`, `operator`, `run` and `began`: identify the switch in the state and the history.
 """
 
@@ -26,6 +27,7 @@ from agent.release import (
     switch_journal,
     switch_steps,
     switch_undo,
+    verdicts,
     versions,
 )
 from agent.services import service_own, services, team_control, team_services
@@ -171,12 +173,17 @@ def perform(run: Run, switch: dict[str, Any], spec: dict[str, Any], service: Any
     is_undoable = can_roll_back and switch["action"] == "up"
     switch = dict(switch, services=team_services.running() if is_undoable else [])
     trial = observe_old(switch, spec, service)
+    verdicts.keep(spec.get("verdicts", []))
+    verdict = spec.get("trial") if switch_steps.is_code_new(switch) else None
+    was_running = bool(verdict) and (service.fact() or {}).get("state") == "running"
     needs_journal = can_roll_back or switch["head"] or "takesOver" in switch
     if needs_journal and not run.step("journal", begin, switch, service):
         return
     has_passed = try_target(run, switch, spec, service, trial)
     if has_passed and run.step("confirm", versions.confirm, switch):
         switch_journal.close()
+        if verdict:
+            verdicts.prove(verdict)
         if run.error is not None:
             run.more["switched"] = True
         if is_new:
@@ -190,6 +197,8 @@ def perform(run: Run, switch: dict[str, Any], spec: dict[str, Any], service: Any
         switch_undo.roll_back(run, switch, spec, service)
     elif switch["head"]:
         switch_undo.undo(run, switch, service, True)
+    if verdict:
+        verdicts.reject(run, verdict, was_running)
     if is_new:
         history.add(switch, run.outcome or "failed", run.error)
         versions.mark_failed(switch)

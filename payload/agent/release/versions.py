@@ -142,6 +142,8 @@ def confirm(switch: dict[str, Any]) -> None:
     is_same_code = dict(fallback, digest=target["digest"]) == target
     if switch["action"] == "rollback":
         abandoned = {"digest": fallback["digest"], "commit": fallback["commit"], "at": now()}
+        more = {"ofFleet": switch.get("ofFleet"), "otherPackages": bool(target["venv"])}
+        abandoned.update({key: value for key, value in more.items() if value})
         reason = f"this host was rolled back to it at {abandoned['at']}"
         saved.update(previous=None, whyNoPrevious=reason, rolledBackFrom=abandoned)
     elif switch.get("leadershipOnly"):
@@ -220,5 +222,6 @@ def fact() -> dict[str, Any]:
         },
         "rolledBackFrom": saved.get("rolledBackFrom"),
         "failed": saved.get("failed", []),
+        "verdicts": saved.get("verdicts", []),
         "unfinished": os.path.exists(SWITCH_JOURNAL),
     }

@@ -10,7 +10,7 @@ import time
 
 from agent import state
 from agent.journal import Failed, Held
-from agent.release import versions
+from agent.release import release, versions
 from agent.source import access, differences, git, local_commits, next_source
 
 LOCK_SECONDS = 2
@@ -116,6 +116,15 @@ def fact(path: str, owner: str, head: str, new: str) -> list[dict[str, object]]:
         # The preview stays silent, because `pulumi up` hits the same error and reports it.
         pass
     return [{"text": one[:600], "isCertain": one in result} for one in (result + uncertain)[:8]]
+
+
+def of_rollback(head: str) -> list[dict[str, object]]:
+    """Returns the obstacles to the previous release's commit, for the plan of `fleet rollback`."""
+    previous = versions.rollback_target()
+    content = previous and release.load(previous["digest"])
+    if not previous or not content or previous["commit"] in (None, head):
+        return []
+    return fact(content["launch"]["workingDirectory"], content["user"], head, previous["commit"])
 
 
 def folders_to_try(repository: git.Repository, head: str) -> list[str]:

@@ -7,7 +7,6 @@ import {
   bringsNewCode,
   hasFailedBefore,
   restartsDaemon,
-  runsWantedCode,
   startDigest,
   undoesRollback,
 } from "../../../components/host/restart";
@@ -108,12 +107,12 @@ describe("new code", () => {
     ["other settings", at(OLD, { A: "1" }), host(), false],
     ["a host that has lost git", at(OLD), host({}, { source: null }), false],
   ])("is or is not brought by %s", (_, spec, facts, isNew) => {
-    expect([bringsNewCode(spec, facts), runsWantedCode(spec, facts)]).toEqual([isNew, !isNew]);
+    expect(bringsNewCode(spec, facts)).toBe(isNew);
   });
 
   it("is not what a first installation brings", () => {
     const empty = host({ current: null, good: null, goodCommit: null });
-    expect([bringsNewCode(at(NEW), empty), runsWantedCode(at(OLD), empty)]).toEqual([false, false]);
+    expect(bringsNewCode(at(NEW), empty)).toBe(false);
   });
 
   it("is replaced with a restart where somebody has checked it out", () => {

@@ -25,9 +25,14 @@ export async function handOver(
   const pending = pendingOf(hosts);
   const next = pending.find(({ task }) => task.handover === "to");
   const old = pending.filter(({ task }) => task.handover === "from");
-  const isUntried = next && turns.withoutCanary && turns.unsoaked.has(next.name);
+  const isUntried = next && turns.canaryRefusal(next);
   const isPrepared = !next || (!isUntried && (await next.whyUnprepared()) === undefined);
-  if (next && isPrepared && turns.stopped === undefined && !(await fetchData(next, old, options)))
+  if (
+    next &&
+    isPrepared &&
+    turns.failures.stopped === undefined &&
+    !(await fetchData(next, old, options))
+  )
     return;
   const isReady = isPrepared && !(next && old.length > 0 && (await isTraining(next, options)));
   for (const host of old) {

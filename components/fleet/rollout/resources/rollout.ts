@@ -9,6 +9,7 @@ import { previewOptions, PreviewRun } from "./previewRun";
 import { runProgress } from "../../resources/progress";
 import { type RolloutOptions } from "./rolloutOptions";
 import { type Task, type TaskResult } from "../../resources/task";
+import { Trials } from "./trials";
 import { Waves } from "./waves";
 import { TOP_LEVEL } from "../../resources/scope";
 
@@ -22,6 +23,7 @@ export { type Task, type TaskResult } from "../../resources/task";
 export async function rollOut(
   tasks: readonly Task[],
   options: RolloutOptions,
+  trials = new Trials(tasks, options.settings),
 ): Promise<ReadonlyMap<string, TaskResult>> {
   runProgress.begin(
     "prepare",
@@ -43,7 +45,7 @@ export async function rollOut(
     );
   const idle = hosts.filter((host) => !isActing(host));
   const settled = idle.map((host) => host.postpone(host.task.activate.decision));
-  const waves = new Waves(hosts, forecast ? previewOptions(options, forecast) : options);
+  const waves = new Waves(hosts, forecast ? previewOptions(options, forecast) : options, trials);
   await Promise.all([...settled, waves.run()]);
   return new Map(
     hosts.flatMap((host) => {

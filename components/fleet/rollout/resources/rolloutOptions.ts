@@ -1,3 +1,4 @@
+import { type ActivatePresent } from "../../../host/spec";
 import { type FleetPolicy } from "../../report/policy";
 import { type RolloutSettings } from "../../settings/rollout";
 import { type GroupOptions } from "../groups";
@@ -19,6 +20,10 @@ export interface RolloutOptions extends VoterWatchOptions, Runner {
   readonly limit?: readonly string[];
   /** The planned leader. @default only the one that reports itself */
   readonly leader?: string | null;
+  /** Says where a canary can ask that leader. @default nowhere */
+  readonly leaderAt?: NonNullable<ActivatePresent["checks"]>["leader"];
+  /** True for a pass of `fleet repair`, which gives rejected code no second trial. @default false */
+  readonly isUnattended?: boolean;
   /** True if other stacks of the fleet have workers. @default false */
   readonly hasOtherWorkers?: boolean;
   /** True if not even the replacement of a dead leader may interrupt the quorum. @default false */

@@ -1,17 +1,19 @@
-/** Finds the hosts that would get code which no host has soaked, from their tasks. Pure. */
+/** Describes hosts for the choice of a canary and the order of restarts, from their tasks. Pure. */
 
 import { trainingOf } from "../../../host/facts/jobs";
-import { bringsNewCode, hasFailedBefore, runsWantedCode } from "../../../host/restart";
+import { hasFailedBefore } from "../../../host/restart";
 import { leads } from "../../leader/leadership";
 import { type CanaryHost } from "../canary";
 import { matchesLimit } from "../../limit";
 import { formerId } from "../../../host/oldDaemon";
-import { isAlive, mayBeWorking } from "../../quorum";
+import { mayBeWorking } from "../../quorum";
 import { type Restart } from "../waves";
 import { type RolloutOptions } from "./rolloutOptions";
 import { type Task } from "../../resources/task";
 import { asksForWork } from "../../work/activity";
-import { type RolloutSettings } from "../../settings/rollout";
+import { type Trials } from "./trials";
+import { FORWARDER_SERVICE } from "../../../host/forwarderNames";
+import { type Check } from "../../../host/facts/verdicts";
 import { type ActivatePresent } from "../../../host/spec";
 import { withDaemonPython } from "../../../host/names";
 
@@ -29,13 +31,12 @@ export function restartOf(task: Task, { declared = [], leader }: RolloutOptions)
   };
 }
 
-export function canaryHosts(tasks: readonly Task[], options: RolloutOptions): CanaryHost[] {
+export function canaryHosts(
+  tasks: readonly Task[],
+  options: RolloutOptions,
+  trials: Trials,
+): CanaryHost[] {
   const present = tasks.filter(({ activate }) => activate.spec.state === "present");
-  const { soakSeconds } = options.settings;
-  const rejected = new Set(present.filter(hasRejected).map(codeOf));
-  const isProof = (task: Task) =>
-    hasSoaked(task, soakSeconds) && (!rejected.has(codeOf(task)) || cameFromOtherCode(task));
-  const soaked = new Set(present.filter(isProof).map(codeOf));
   return present.map((task) => {
     const { name, facts } = task;
     const restart = restartOf(task, options);
@@ -43,9 +44,11 @@ export function canaryHosts(tasks: readonly Task[], options: RolloutOptions): Ca
     return {
       name,
       role: restart.isLeader ? "leader" : restart.isVoter || isOrdered ? "voter" : "worker",
-      isUnsoaked: getsNewCode(task) && !soaked.has(codeOf(task)),
-      hasFailed: hasRejected(task),
-      isDamaged: facts?.jobs.changes.some(({ want }) => want === "intact"),
+      isUnproven: trials.needsCanary(name) && canTry(task, options, trials),
+      rejectedOn:
+        trials.checksToPass(name).length > 0 ? trials.verdictFor(name)?.hosts?.[0] : undefined,
+      hasFailed: facts !== undefined && hasFailedBefore(task.activate.spec, facts),
+      isTroubled: isTroubled(task),
       isProbed: facts !== undefined,
       isAlive: restart.isAlive,
       isTraining: trainingOf(facts).length > 0,
@@ -60,11 +63,12 @@ export function canaryHosts(tasks: readonly Task[], options: RolloutOptions): Ca
 }
 
 /** Returns what the canary checks besides its health. */
-export function checksOf(settings: RolloutSettings): ActivatePresent["checks"] {
+export function checksOf({ settings, leaderAt }: RolloutOptions): ActivatePresent["checks"] {
   const { canaryCommand, canaryCommandSeconds: commandSeconds } = settings;
   if (settings.skipChecks) return undefined;
   return {
     extraSeconds: settings.extraSoakSeconds,
+    ...(leaderAt && { leader: leaderAt }),
     ...(canaryCommand && { command: withDaemonPython(canaryCommand), commandSeconds }),
   };
 }
@@ -74,34 +78,29 @@ function obstacleOf({ name, activate }: Task, limit: readonly string[]): CanaryH
   return activate.decision.kind === "waiting" ? activate.decision : undefined;
 }
 
-function getsNewCode({ facts, activate }: Task): boolean {
-  if (!facts || activate.decision.kind === "in-order") return false;
-  return bringsNewCode(activate.spec, facts);
+function isTroubled({ facts }: Task): boolean {
+  const { jobs, obstacles = [], lastRun } = facts ?? {};
+  const isDamaged = jobs?.changes.some(({ want }) => want === "intact") ?? false;
+  return isDamaged || obstacles.length > 0 || (lastRun?.phase === "prepare" && !lastRun.ok);
 }
 
-function hasRejected(task: Task): boolean {
-  const { facts, activate } = task;
-  return facts !== undefined && getsNewCode(task) && hasFailedBefore(activate.spec, facts);
-}
-
-/** Returns whether the host's last switch brought its present code, which it then got as or after a canary. */
-function cameFromOtherCode({ facts }: Task): boolean {
-  const { previous, goodCommit } = facts?.release ?? {};
-  return !!previous && (previous.commit !== goodCommit || previous.otherPackages);
-}
-
-/**
- * Returns whether the host's daemon runs the wanted code, and has been up for as long as a soak takes. A first
- * installation does not count: nothing has checked it, and a daemon that does no work stays up too.
- */
-function hasSoaked({ name, facts, activate }: Task, seconds: number): boolean {
-  if (!facts || !isAlive(name, facts) || facts.release.previous === null) return false;
-  return runsWantedCode(activate.spec, facts) && (facts.health?.uptimeSeconds ?? 0) >= seconds;
-}
-
-/** Returns a key for the host's commit, interpreter and packages. Hosts with equal keys can soak for each other. */
-function codeOf({ prepare: { spec } }: Task): string {
-  if (spec.state === "absent") return "";
-  const { interpreter, requirements } = spec.python;
-  return JSON.stringify([spec.source?.commit, interpreter, requirements]);
+/** Returns whether the host can be a canary. For rejected code, it has to be able to repeat the checks that failed. */
+export function canTry(task: Task, options: RolloutOptions, trials: Trials): boolean {
+  const { name, facts, prepare, activate } = task;
+  if (!facts?.release.good || prepare.spec.state === "absent" || activate.spec.state === "absent")
+    return false;
+  const { settings, isUnattended, leader } = options;
+  const { state, soakSeconds = 0 } = trials.verdictFor(name) ?? {};
+  if (isUnattended && state === "rejected") return false;
+  const isCompared =
+    prepare.spec.services.some((service) => service.name === FORWARDER_SERVICE) &&
+    Math.max(soakSeconds, settings.soakSeconds) > 0;
+  const canRepeat: Record<Check, boolean> = {
+    health: true,
+    services: settings.skipChecks || activate.spec.release.services !== undefined,
+    claims: isCompared && name !== leader,
+    heartbeats: isCompared,
+    command: Boolean(settings.canaryCommand),
+  };
+  return trials.checksToPass(name).every((check) => canRepeat[check]);
 }

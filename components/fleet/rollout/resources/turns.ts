@@ -5,23 +5,23 @@
 import { type CommandResult, failureOf } from "../../resources/commandResult";
 import { whyNotStep } from "../../membership/voterStep";
 import { allowed } from "../../report/policy";
+import { bringsNewCode } from "../../../host/restart";
+import { type Blame, blameFor, Failures } from "../failures";
+import { type Trials } from "./trials";
 import { VoterWatch } from "../voterWatch";
 import { type Wave } from "../waves";
 import { type CommandDecision } from "../../commandDecision";
-import { ROLLOUT_STOPPED, UNPREPARED, VOTE_NEEDED } from "../holds";
+import { CODE_REJECTED, ROLLOUT_STOPPED, UNPREPARED, VOTE_NEEDED } from "../holds";
 import { hold } from "../../conditions/hold";
 import { type HostRun, LEFT_OUT } from "./hostRun";
 import { runProgress } from "../../resources/progress";
-import { checksOf, restartOf } from "./soak";
+import { canTry, checksOf, restartOf } from "./soak";
 import { withSoakClock } from "./soakClock";
 import { type RolloutOptions } from "./rolloutOptions";
 import { isActivated, type Task } from "../../resources/task";
 
 /** Says how a host's turn ended. */
 export type ActivationResult = "done" | "failed" | "held" | "deferred";
-
-/** A failure in these waves holds the later hosts. A daemon that was down may fail for reasons of its own. */
-const INTERRUPTING: readonly Wave[] = ["canary", "services", "voter", "worker", "token"];
 
 /** The progress line has these names for the waves. */
 const WAVES: Readonly<Record<Wave, string>> = {
@@ -45,16 +45,17 @@ const SLICE_SECONDS = 60;
 const QUORUM_CHECK_MS = 1000;
 
 export class Turns {
-  /** Once this reason is set, every host whose turn has not come is held. */
-  stopped: string | undefined;
-  /** These hosts would get code that no host has soaked. The set is emptied once one has. */
-  readonly unsoaked = new Set<string>();
-  /** The hosts in `unsoaked` get this decision if the run has no canary. */
+  readonly failures = new Failures();
+  /** The hosts that need a canary get this decision if the run has none, or if it has failed. */
   withoutCanary: CommandDecision | undefined;
 
   readonly voters: VoterWatch;
   /** True if the run replaces a leader that is down. */
   private readonly isFailover: boolean;
+  /** Canaries are counted apart, so that those which were replaced do not count against later hosts. */
+  private readonly canaries = new Failures();
+  /** True once a daemon has started with this run's settings. */
+  private hasStarted = false;
   private readonly lost = { voters: 0, workers: 0 };
   /** Says for each host when the wait for its training ends, by `performance.now()`. */
   private readonly drainEnds = new Map<string, number>();
@@ -62,6 +63,7 @@ export class Turns {
   constructor(
     private readonly tasks: readonly Task[],
     private readonly options: RolloutOptions,
+    private readonly trials: Trials,
   ) {
     this.isFailover =
       !options.keepsQuorum &&
@@ -79,12 +81,16 @@ export class Turns {
   async take(host: HostRun, wave: Wave): Promise<ActivationResult> {
     const refusal = await this.refusal(host, wave);
     if (refusal !== undefined) {
+      this.drainEnds.delete(host.name);
       await host.postpone(refusal);
       return refusal.kind === "waiting" && refusal.cause === "deferred" ? "deferred" : "held";
     }
     const { settings, operator, runStart } = this.options;
-    const isTrial = this.unsoaked.has(host.name);
-    const soakSeconds = isTrial ? settings.soakSeconds : 0;
+    const { trials } = this;
+    const trial = trials.needsCanary(host.name)
+      ? trials.trialOn(host.name, settings.soakSeconds)
+      : undefined;
+    const soakSeconds = trial?.soakSeconds ?? 0;
     if (soakSeconds > 0 && !host.result)
       host.log("info", `canary: the new release has to stay healthy here for ${soakSeconds} s`);
     const drainSeconds = Math.min(SLICE_SECONDS, this.drainLeft(host));
@@ -95,8 +101,12 @@ export class Turns {
     const lateRefusal = async (): Promise<CommandDecision | undefined> =>
       this.stopRefusal(host, wave) ??
       (performance.now() - checked > QUORUM_CHECK_MS ? this.quorumRefusal(host, wave) : undefined);
-    const checks = isTrial ? checksOf(settings) : undefined;
-    const options = { soakSeconds, checks, drainSeconds, endJobs, operator, runStart };
+    const verdicts = host.task.activate.spec.state === "present" ? trials.unsaved : [];
+    const options = {
+      ...{ soakSeconds, drainSeconds, endJobs, operator, runStart },
+      ...(trial && { trial, checks: checksOf(this.options) }),
+      ...(verdicts.length > 0 && { verdicts }),
+    };
     const result = await runProgress.during(
       { host: host.name, wave: WAVES[wave], what: drainSeconds > 0 ? "training to end" : soak },
       withSoakClock(
@@ -107,8 +117,16 @@ export class Turns {
       ),
     );
     const turned = await this.judge(host, wave, result);
-    if (isTrial && turned === "done") this.recordTrial(host, result);
-    if (turned === "failed") await this.recordFailure(host, wave, result, isTrial);
+    if (trial && result.kind === "verdict") trials.conclude(host.name, trial, result.verdict);
+    if (
+      turned === "done" &&
+      !host.task.keepsRunning &&
+      host.task.activate.spec.state === "present"
+    ) {
+      trials.noteStart(host.name);
+      this.hasStarted = true;
+    }
+    if (turned === "failed") await this.recordFailure(host, wave, result);
     if (turned === "deferred" && !this.drainEnds.has(host.name)) this.beginDrain(host);
     if (!this.isDraining(host)) runProgress.finish(host.name);
     return turned;
@@ -128,6 +146,20 @@ export class Turns {
     return isDeferred && this.stopped === undefined && this.drainLeft(host) > 0;
   }
 
+  /** Returns why a host cannot have its code in this run, neither as a canary nor after one. */
+  canaryRefusal({ name, task }: HostRun): CommandDecision | undefined {
+    if (!this.trials.needsCanary(name)) return undefined;
+    if (this.withoutCanary || canTry(task, this.options, this.trials)) return this.withoutCanary;
+    return hold(
+      CODE_REJECTED,
+      "its code was rejected, and this run cannot repeat the failed check",
+    );
+  }
+
+  private get stopped(): string | undefined {
+    return this.failures.stopped;
+  }
+
   private drainLeft({ name }: HostRun): number {
     return Math.max(0, Math.ceil(((this.drainEnds.get(name) ?? 0) - performance.now()) / 1000));
   }
@@ -141,11 +173,10 @@ export class Turns {
   }
 
   private async refusal(host: HostRun, wave: Wave): Promise<CommandDecision | undefined> {
-    const isUnsoaked = this.unsoaked.has(host.name);
     if (!host.hasBegun) {
       const early =
         this.stopRefusal(host, wave) ??
-        (isUnsoaked ? this.withoutCanary : undefined) ??
+        this.canaryRefusal(host) ??
         (await this.quorumRefusal(host, wave));
       if (early) return early;
     }
@@ -154,17 +185,15 @@ export class Turns {
     const stop = this.stopRefusal(host, wave);
     if (stop) return stop;
     if (unprepared) {
-      // What cannot be built for the canary is probably wrong for all hosts.
-      if (unprepared.isFailure && isUnsoaked && wave === "canary" && !this.mayLose(host))
-        this.stopped = `canary ${host.name} failed`;
+      if (unprepared.isFailure && wave === "canary" && this.trials.needsCanary(host.name))
+        this.loseCanary(host, wave, this.mayLose(host) ? "host" : "probably host");
       return hold(UNPREPARED, unprepared.why);
     }
-    if (isUnsoaked && this.withoutCanary) return this.withoutCanary;
-    return this.quorumRefusal(host, wave);
+    return this.canaryRefusal(host) ?? this.quorumRefusal(host, wave);
   }
 
   private stopRefusal({ name }: HostRun, wave: Wave): CommandDecision | undefined {
-    const isHeld = wave !== "paths" || this.unsoaked.has(name);
+    const isHeld = wave !== "paths" || this.trials.needsCanary(name);
     return this.stopped !== undefined && isHeld ? hold(ROLLOUT_STOPPED, this.stopped) : undefined;
   }
 
@@ -226,26 +255,45 @@ export class Turns {
     return "failed";
   }
 
-  /** Records that the canary has proved the code. A host on which nothing was new does not soak, and proves nothing. */
-  private recordTrial({ name }: HostRun, result: CommandResult): void {
-    const hasSoaked = result.kind === "verdict" && result.verdict.soaked !== undefined;
-    if (hasSoaked || this.options.settings.soakSeconds === 0) this.unsoaked.clear();
-    else this.unsoaked.delete(name);
-  }
-
-  private async recordFailure(
-    host: HostRun,
-    wave: Wave,
-    result: CommandResult,
-    isTrial: boolean,
-  ): Promise<void> {
-    if (!isTrial && !INTERRUPTING.includes(wave)) return;
+  private async recordFailure(host: HostRun, wave: Wave, result: CommandResult): Promise<void> {
     // An old leader has stopped leading, whatever its services do, so the new one has to start.
     if (host.task.handover === "from" && isActivated(host.result)) return;
-    // A lost session says nothing about the release.
-    if (result.kind !== "lost" || !this.mayLose(host))
-      this.stopped ??= `${wave === "services" ? "a service on" : wave} ${host.name} failed`;
-    else if (this.takesVote(host, wave)) await this.awaitLostVoter(host);
+    const blame = this.blameOf(host, wave, result);
+    if (!this.trials.needsCanary(host.name)) this.failures.record(host.name, wave, blame);
+    else
+      this.loseCanary(
+        host,
+        wave,
+        blame === "host" && result.kind !== "lost" ? "probably host" : blame,
+      );
+    if (this.stopped === undefined && this.takesVote(host, wave)) await this.awaitFailedVoter(host);
+  }
+
+  private blameOf(host: HostRun, wave: Wave, result: CommandResult): Blame {
+    // A lost session says nothing about the release, unless that has brought the machine down.
+    if (result.kind !== "verdict") return this.mayLose(host) ? "host" : "change";
+    const { task } = host;
+    const { verdict } = result;
+    const { isAlive, isVoter } = restartOf(task, this.options);
+    if (this.trials.needsCanary(task.name)) {
+      const staysDown = !isAlive && verdict.rollback?.ok === false && !verdict.failedChecks;
+      return staysDown ? "host" : blameFor(verdict, false);
+    }
+    const getsProvenCode =
+      task.facts !== undefined && bringsNewCode(task.activate.spec, task.facts);
+    // Without a leader nobody works, so no worker keeps a dead one from being replaced.
+    const isAlone = this.hasStarted || getsProvenCode || this.isFailover;
+    return blameFor(verdict, isAlone && !isVoter && wave !== "services");
+  }
+
+  /** Lets the next host be the canary, or holds those that wait for one. Hosts that have their code already go on. */
+  private loseCanary({ name }: HostRun, wave: Wave, blame: Blame): void {
+    const why = this.canaries.weigh(name, wave, blame);
+    if (why === undefined) return;
+    this.withoutCanary ??= hold(ROLLOUT_STOPPED, why);
+    const goesOn = ({ name: other, facts, activate }: Task): boolean =>
+      activate.spec.state === "present" && !!facts?.release.good && !this.trials.needsCanary(other);
+    if (!this.tasks.some(goesOn)) this.failures.stopped ??= why;
   }
 
   /** Counts a failed host, and returns whether `p2p:policy` lets the others go on. */
@@ -256,13 +304,16 @@ export class Turns {
   }
 
   /**
-   * Waits for a voter whose session was lost, because its agent may still restart it. The empty command waits for that
-   * agent's lock.
+   * Waits until a voter that has failed alone counts again. After a lost session its agent may still restart it, so the
+   * empty command first waits for that agent's lock.
    */
-  private async awaitLostVoter({ name, task }: HostRun): Promise<void> {
+  private async awaitFailedVoter({ name, task, result }: HostRun): Promise<void> {
     const nothing = JSON.stringify({ node: name, names: [] });
-    const result = await this.options.connector.runPhase(task.connection, "disarm", nothing);
-    const isBack = failureOf(result) === undefined && (await this.voters.isCounted(name));
+    const hasEnded =
+      result?.activate.kind !== "lost" ||
+      failureOf(await this.options.connector.runPhase(task.connection, "disarm", nothing)) ===
+        undefined;
+    const isBack = hasEnded && (await this.voters.isCounted(name));
     if (!isBack) this.voters.doubt(name);
   }
 }

@@ -1,11 +1,11 @@
 /** Restarts daemons in waves: a canary first, and the leader as the last voter. */
 
-import pLimit from "p-limit";
 import { changesServices } from "../../../host/compareServices";
-import { type CanaryChoice, type CanaryHost, chooseCanary } from "../canary";
+import { byPreference, type CanaryChoice, type CanaryHost, chooseCanary } from "../canary";
 import { RestartGroups } from "../groups";
 import { isAlive } from "../../quorum";
-import { orderRestarts, type Wave } from "../waves";
+import { Scheduler } from "../scheduler";
+import { orderRestarts } from "../waves";
 import { matchesLimit } from "../../limit";
 import { awaitsTakeover } from "../../takeover/succession";
 import { WAITS_FOR_HOST } from "../holds";
@@ -16,7 +16,8 @@ import { againstKills, inTurn, returnsAsLeader } from "./oldLeader";
 import { canaryHosts, restartOf } from "./soak";
 import { type RolloutOptions } from "./rolloutOptions";
 import { isActivated, type Task } from "../../resources/task";
-import { type ActivationResult, Turns } from "./turns";
+import { type Trials } from "./trials";
+import { Turns } from "./turns";
 import { behind, obstacleOf, waiting } from "./waiting";
 
 function isRunning({ name, task, result }: HostRun): boolean {
@@ -25,47 +26,47 @@ function isRunning({ name, task, result }: HostRun): boolean {
 
 export class Waves {
   private readonly turns: Turns;
-  private readonly groups: RestartGroups;
+  private readonly scheduler: Scheduler;
   private readonly acting: ReadonlyMap<string, HostRun>;
   private readonly candidates: readonly CanaryHost[];
-  /** True once a canary has been restarted, and is healthy. */
-  private hasRestarted = false;
 
   constructor(
     private readonly hosts: readonly HostRun[],
     private readonly options: RolloutOptions,
+    private readonly trials: Trials,
   ) {
     const tasks = hosts.map(({ task }) => task);
-    this.turns = new Turns(tasks, options);
-    this.groups = new RestartGroups({
+    this.turns = new Turns(tasks, options, trials);
+    const groups = new RestartGroups({
       watch: this.turns.voters,
       relaySets: options.groups?.relaySets ?? [],
       isRunning: (name) => hosts.some((host) => host.name === name && isRunning(host)),
     });
     this.acting = new Map(hosts.filter(isActing).map((host) => [host.name, host]));
-    this.candidates = canaryHosts(tasks, options);
-    for (const { name, isUnsoaked } of this.candidates)
-      if (isUnsoaked) this.turns.unsoaked.add(name);
+    this.candidates = canaryHosts(tasks, options, trials);
+    this.scheduler = new Scheduler({
+      turn: async (name, wave) =>
+        (await this.turns.take(this.acting.get(name) as HostRun, wave)) === "done",
+      failures: this.turns.failures,
+      maxParallel: options.maxParallel,
+      groups,
+    });
   }
 
   async run(): Promise<void> {
     await this.changeTogether();
     await this.endKills();
-    const early = this.ordinary((name) => !this.turns.unsoaked.has(name));
+    const early = this.ordinary((name) => !this.trials.needsCanary(name));
     await Promise.all([
-      this.wave("starting", early.starting, Infinity),
+      this.scheduler.wave("starting", early.starting, Infinity),
       this.withoutRestart(early.running),
     ]);
     await this.proveNewCode();
-    // Bad settings do the least harm on one worker too.
-    for (const host of this.named(this.ordinary().worker)) {
-      if (this.hasRestarted || this.turns.stopped !== undefined) break;
-      this.hasRestarted = (await this.turns.take(host, "canary")) === "done";
-    }
+    await this.scheduler.firstWorker(this.firstWorkers());
     await this.waitForOldWorker();
     await handOver(this.hosts, this.turns, this.options);
     const late = this.ordinary();
-    await this.wave("starting", late.starting, Infinity);
+    await this.scheduler.wave("starting", late.starting, Infinity);
     await this.changeVoters();
     const rest = this.ordinary();
     await Promise.all([
@@ -82,7 +83,7 @@ export class Waves {
     const first = againstKills(this.hosts, this.options);
     const isMove = first.some(({ task }) => task.handover);
     const moving = isMove ? this.hosts.filter(({ task }) => task.handover) : [];
-    if ([...first, ...moving].some(({ name }) => this.turns.unsoaked.has(name)))
+    if ([...first, ...moving].some(({ name }) => this.trials.needsCanary(name)))
       await this.proveNewCode();
     const staying = first.filter(({ task }) => !task.handover);
     await inTurn(staying, this.turns);
@@ -99,7 +100,7 @@ export class Waves {
       ({ name, task }) =>
         awaitsTakeover(task.facts) && matchesLimit(name, this.options.limit ?? []),
     );
-    if (!first || this.turns.stopped !== undefined || workers.some(isOurs)) return;
+    if (!first || this.turns.failures.stopped !== undefined || workers.some(isOurs)) return;
     while (this.turns.isDraining(first)) await this.turns.take(first, "canary");
     if (isOurs(first)) return;
     const why = `a worker is taken over first, such as ${first.name}; a limit without the workers overrides this`;
@@ -123,34 +124,31 @@ export class Waves {
     );
   }
 
-  private wave(
-    wave: Wave,
-    names: readonly string[],
-    parallel: number,
-  ): Promise<ActivationResult[]> {
-    const limit = pLimit(parallel);
-    return Promise.all(this.named(names).map((host) => limit(() => this.turns.take(host, wave))));
+  /** Returns the live workers in the order in which they try other settings. Their work is not compared for that. */
+  private firstWorkers(): string[] {
+    const { worker } = this.ordinary();
+    const staying = this.candidates.filter(({ name }) => worker.includes(name));
+    const preferred = byPreference(staying.map((host) => ({ ...host, hasBaseline: false })));
+    return [...new Set([...preferred.map(({ name }) => name), ...worker])];
   }
 
   /** Activates hosts whose daemons keep running. Where services change, one host tries them before the others. */
   private async withoutRestart(names: readonly string[]): Promise<void> {
-    const { maxParallel } = this.options;
     const changing = this.named(names)
       .filter(({ task }) => changesServices(task.activate.spec, task.facts))
       .sort((a, b) => Number(a.task.isVoter) - Number(b.task.isVoter))
       .map(({ name }) => name);
-    await this.wave(
+    await this.scheduler.wave(
       "running",
       names.filter((name) => !changing.includes(name)),
-      maxParallel,
     );
-    await this.wave("services", changing.slice(0, 1), 1);
-    await this.wave("services", changing.slice(1), maxParallel);
+    await this.scheduler.wave("services", changing.slice(0, 1));
+    await this.scheduler.wave("services", changing.slice(1));
   }
 
   /** Restarts the live voters. Only an ordinary restart of a release that has run on another host is part of a group. */
   private async voterWave(names: readonly string[]): Promise<void> {
-    const { turns, options } = this;
+    const { trials, options } = this;
     const changesRoles = this.hosts.some(({ task }) => task.handover || task.voterStep);
     const mayGroup = options.groups !== undefined && !changesRoles;
     const ordinary = this.named(names).filter(
@@ -163,26 +161,18 @@ export class Waves {
     // The count of votes would be out of date if a voter of its group were still being prepared.
     await Promise.all(ordinary.flatMap((host) => (host.hasBegun ? host.whyUnprepared() : [])));
     const isSerial = (name: string): boolean =>
-      !this.hasRestarted ||
-      turns.stopped !== undefined ||
-      turns.unsoaked.has(name) ||
-      !ordinary.some((host) => host.name === name && host.hasBegun);
-    return this.groups.restartVoters(names, isSerial, async (name) => {
-      const [result] = await this.wave("voter", [name], 1);
-      this.hasRestarted ||= result === "done";
-    });
+      trials.needsCanary(name) || !ordinary.some((host) => host.name === name && host.hasBegun);
+    return this.scheduler.voters(names, isSerial);
   }
 
   /** Restarts the workers. One that waits for its training does not count against `maxParallel`. */
   private async workerWave(names: readonly string[]): Promise<void> {
-    const limit = pLimit(this.options.maxParallel);
     const draining = this.draining().filter((host) => this.turns.turnOf(host) !== "voter");
     await Promise.all(
       [...draining, ...this.named(names)].map(async (host) => {
-        const take = (wave: Wave) =>
-          this.groups.restart(host.name, () => this.turns.take(host, wave));
-        if (!host.result) await limit(() => take("worker"));
-        while (this.turns.isDraining(host)) await take(this.turns.turnOf(host));
+        if (!host.result) await this.scheduler.worker(host.name);
+        while (this.turns.isDraining(host))
+          await this.scheduler.sparingRelays(host.name, this.turns.turnOf(host));
       }),
     );
   }
@@ -199,15 +189,14 @@ export class Waves {
   private async drainVoters(): Promise<void> {
     const voters = () => this.draining().filter((host) => this.turns.turnOf(host) === "voter");
     while (voters().length > 0)
-      for (const host of voters())
-        await this.groups.restart(host.name, () => this.turns.take(host, "voter"));
+      for (const host of voters()) await this.scheduler.sparingRelays(host.name, "voter");
   }
 
   private chooseCanary(): CanaryChoice {
     const hosts = this.candidates.map((candidate): CanaryHost => {
-      const isUnsoaked = this.turns.unsoaked.has(candidate.name);
+      const isUnproven = candidate.isUnproven && this.trials.needsCanary(candidate.name);
       const result = this.acting.get(candidate.name)?.result;
-      return { ...candidate, isUnsoaked, ...(result ? { obstacle: obstacleOf(result) } : {}) };
+      return { ...candidate, isUnproven, ...(result ? { obstacle: obstacleOf(result) } : {}) };
     });
     return chooseCanary(hosts, this.options.hasOtherWorkers);
   }
@@ -215,19 +204,18 @@ export class Waves {
   /** Tries hosts one at a time, until one has soaked the new code, or none is left that may. */
   private async proveNewCode(): Promise<void> {
     const { turns } = this;
-    while (turns.stopped === undefined && turns.withoutCanary === undefined) {
+    while (turns.failures.stopped === undefined && turns.withoutCanary === undefined) {
       const choice = this.chooseCanary();
       const next =
         choice.kind === "host"
           ? this.named([choice.name])
-          : this.draining().filter(({ name }) => turns.unsoaked.has(name));
+          : this.draining().filter(({ name }) => this.trials.needsCanary(name));
       if (next.length === 0) {
         if (choice.kind === "wait") turns.withoutCanary = waiting(choice);
         return;
       }
-      for (const host of next)
-        if (turns.unsoaked.has(host.name) && (await turns.take(host, "canary")) === "done")
-          this.hasRestarted = true;
+      for (const { name } of next)
+        if (this.trials.needsCanary(name)) await this.scheduler.take(name, "canary");
     }
   }
 
@@ -246,13 +234,16 @@ export class Waves {
     for (const host of members("token")) {
       const unprepared = await host.whyUnprepared();
       if (unprepared)
-        turns.stopped ??= `the token is not switched: ${host.name}: ${unprepared.why}`;
+        turns.failures.stopped ??= `the token is not switched: ${host.name}: ${unprepared.why}`;
     }
     // With new code, the canary is cut off from the others while it soaks.
-    if ([...members("token"), ...members("paths")].some(({ name }) => turns.unsoaked.has(name)))
+    if (
+      [...members("token"), ...members("paths")].some(({ name }) => this.trials.needsCanary(name))
+    )
       await this.proveNewCode();
-    if (turns.withoutCanary && members("token").length > 0)
-      turns.stopped ??= "the token is not switched before a canary has tried the new release";
+    if (members("token").some((host) => turns.withoutCanary ?? turns.canaryRefusal(host)))
+      turns.failures.stopped ??=
+        "the token is not switched before a canary has tried the new release";
     for (const change of ["token", "paths"] as const)
       await Promise.all(members(change).map((host) => turns.take(host, change)));
   }

@@ -8,6 +8,7 @@ import { knownNumbers } from "../../resources/previousRun";
 import { textOf } from "../../resources/secretText";
 import { type FromVoters, type Shared } from "./types";
 import { type Outputs } from "../../record";
+import { readState } from "../../state/read";
 import { whyTooNew } from "../../../version";
 import { type ConfigSource, resolveInput } from "../../resources/source";
 import { referenceTo } from "../../resources/stackRun";
@@ -46,6 +47,7 @@ async function takeFrom(stack: string, config: ConfigSource): Promise<FromVoters
     ),
     accessToken: shared.accessToken,
     numbers: knownNumbers(outputs),
+    ...readState(outputs, "verdicts"),
   };
 }
 

@@ -4,6 +4,7 @@ import type * as pulumi from "@pulumi/pulumi";
 import { type SettingsSource } from "../../settings/fleetSettings";
 import { type SecretName } from "../../settings/secrets";
 import { type FleetState } from "../../resources/previousRun";
+import { type VerdictsState } from "../../state/verdicts";
 
 /** The secret output `shared` of the stack with the voters. */
 export interface Shared {
@@ -21,4 +22,5 @@ export interface FromVoters {
   readonly secrets: Readonly<Partial<Record<SecretName, pulumi.Output<string>>>>;
   readonly accessToken: string | null;
   readonly numbers: FleetState;
+  readonly verdicts?: VerdictsState;
 }

@@ -1,6 +1,6 @@
 import { type CommandDecision } from "../../../../../components/fleet/commandDecision";
 import { rollOut, type Task } from "../../../../../components/fleet/rollout/resources/rollout";
-import { type Facts } from "../../../../../components/host/facts";
+import { type Facts, NOTHING_FOUND } from "../../../../../components/host/facts";
 import { CONNECTION, dialled, ON_MOCKS, quietly, startMocks } from "../../../mocks";
 
 const NEEDED: CommandDecision = { kind: "needed", drift: [], nonce: "2026-01-01T00:00:00.000Z" };
@@ -9,6 +9,7 @@ const VOTERS = ["a", "b", "c"];
 
 const alive = (node: string) =>
   ({
+    ...NOTHING_FOUND,
     service: { state: "running" },
     port: [],
     health: { status: 200, nodeId: node, uptimeSeconds: 600 },

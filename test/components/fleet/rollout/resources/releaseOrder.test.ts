@@ -31,20 +31,20 @@ const TRAINING: RunningJob = {
 interface Found {
   /** The commit that it runs. @default OLD */
   readonly commit?: string;
-  readonly uptime?: number;
   readonly isDown?: boolean;
   readonly release?: object;
   readonly jobs?: readonly RunningJob[];
 }
 
 function factsOf(node: string, found: Found = {}): Facts {
-  const { commit = OLD, uptime = 3600, isDown = false, release, jobs } = found;
+  const { commit = OLD, isDown = false, release, jobs } = found;
   return {
     ...NOTHING_FOUND,
-    release: { current: "r", good: "r", ...release },
+    node,
+    release: { current: "r", good: "r", goodCommit: commit, ...release },
     source: { commit },
     service: { state: isDown ? "failed" : "running" },
-    health: isDown ? null : { status: 200, nodeId: node, uptimeSeconds: uptime },
+    health: isDown ? null : { status: 200, nodeId: node, uptimeSeconds: 3600 },
     status: { alive: VOTERS, heard: {} },
     runningJobs: jobs,
   } as unknown as Facts;
@@ -135,13 +135,9 @@ describe("new code", () => {
     expect((await ship([fresh, host("w1")])).order).toEqual(["w0", "w1 soaks"]);
   });
 
-  it("needs no soak once another host has run it for as long", async () => {
-    const after = (uptime: number) => [
-      withWork(host("w1", { commit: NEW, uptime }), { kind: "in-order" }),
-      host("w2"),
-    ];
-    expect((await ship(after(61))).order).toEqual(["w2"]);
-    expect((await ship(after(20))).order).toEqual(["w2 soaks"]);
+  it("needs no soak if a host ran it before the fleet had verdicts", async () => {
+    const first = withWork(host("w1", { commit: NEW }), { kind: "in-order" });
+    expect((await ship([first, host("w2")])).order).toEqual(["w2"]);
   });
 
   it("is not proven by a host that did not soak it", async () => {
@@ -151,9 +147,9 @@ describe("new code", () => {
     expect(order).toEqual(["w1 soaks", "w2 soaks", "w3"]);
   });
 
-  it.each(["w1-prepare", "w1-activate"])("reaches nobody else when %s fails", async (command) => {
+  it("reaches nobody else when it fails on the canary", async () => {
     const tasks = [...voters(), host("w1"), host("w2", { isDown: true })];
-    const { order, waiting } = await ship(tasks, { [command]: ["failed"] });
+    const { order, waiting } = await ship(tasks, { "w1-activate": ["failed"] });
     expect(order.filter((entry) => entry !== "w1 soaks")).toEqual([]);
     expect([waiting["v1"], waiting["w2"]]).toEqual(Array(2).fill("held: canary w1 failed"));
   });

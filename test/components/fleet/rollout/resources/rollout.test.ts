@@ -7,7 +7,7 @@ import {
   type Task,
 } from "../../../../../components/fleet/rollout/resources/rollout";
 import { type CommandDecision } from "../../../../../components/fleet/commandDecision";
-import { type Facts } from "../../../../../components/host/facts";
+import { type Facts, NOTHING_FOUND } from "../../../../../components/host/facts";
 import { type Verdict } from "../../../../../components/host/verdict";
 import {
   type Answer,
@@ -34,6 +34,7 @@ const spec = (node: string) => ({ state: "absent" as const, node, agent: "a1" })
 
 function facts(node: string, alive: readonly string[], isUp = true): Facts {
   return {
+    ...NOTHING_FOUND,
     service: { state: isUp ? "running" : "failed" },
     port: [],
     health: { status: 200, nodeId: node },

@@ -5,7 +5,7 @@ import {
   type Task,
 } from "../../../../../components/fleet/rollout/resources/rollout";
 import { type CommandDecision } from "../../../../../components/fleet/commandDecision";
-import { type Facts } from "../../../../../components/host/facts";
+import { type Facts, NOTHING_FOUND } from "../../../../../components/host/facts";
 import { type Answer, dialled, ON_MOCKS, startMocks, quietly, CONNECTION } from "../../../mocks";
 
 const NEEDED: CommandDecision = { kind: "needed", drift: [], nonce: "2026-01-01T00:00:00.000Z" };
@@ -13,6 +13,7 @@ const IN_ORDER: CommandDecision = { kind: "in-order" };
 const spec = (node: string) => ({ state: "absent" as const, node });
 const alive = (node: string) =>
   ({
+    ...NOTHING_FOUND,
     service: { state: "running" },
     port: [],
     health: { status: 200, nodeId: node },

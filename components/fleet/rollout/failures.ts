@@ -1,0 +1,49 @@
+/** Decides whether a host fails alone, or stops the restarts of the others. Pure. */
+
+import { type Verdict } from "../../host/verdict";
+import { type Wave } from "./waves";
+
+/** This many hosts may fail alone although the change may be at fault. The next one stops the run. */
+const TOLERATED = 3;
+
+/** These steps only check the host. If one of them fails first, its daemon has noticed nothing. */
+const CHECKS_HOST = [
+  "lock",
+  "source",
+  "supervisord",
+  "journal",
+  "previous release",
+  "secret files",
+];
+/** These steps of a switch come before anything of the new release runs. */
+const CHANGES_HOST = ["service stop", "owners", "checkout", "venv"];
+
+/** Says whose fault a failure is: certainly the host's, probably the host's, or possibly that of the change. */
+export type Blame = "host" | "probably host" | "change";
+
+/** @param worksElsewhere true if other hosts have shown that the change works */
+export function blameFor({ steps, outcome }: Verdict, worksElsewhere: boolean): Blame {
+  const step = steps.find(({ status }) => status === "failed" || status === "held")?.name ?? "";
+  if (CHECKS_HOST.includes(step)) return "host";
+  const isBack = outcome === "rolled-back";
+  return isBack && (worksElsewhere || CHANGES_HOST.includes(step)) ? "probably host" : "change";
+}
+
+export class Failures {
+  /** Once this reason is set, every host whose turn has not come is held. */
+  stopped: string | undefined;
+  private tolerated = 0;
+
+  /** Counts a failure, and returns why other hosts have to wait because of it, or undefined if it fails alone. */
+  weigh(name: string, wave: Wave, blame: Blame): string | undefined {
+    if (blame === "host" || (blame === "probably host" && ++this.tolerated <= TOLERATED))
+      return undefined;
+    return `${wave === "services" ? "a service on" : wave} ${name} failed`;
+  }
+
+  /** Records a failure, which may stop the run. A daemon that was down, or was not restarted, fails alone. */
+  record(name: string, wave: Wave, blame: Blame): void {
+    if (!["starting", "running", "paths"].includes(wave))
+      this.stopped ??= this.weigh(name, wave, blame);
+  }
+}

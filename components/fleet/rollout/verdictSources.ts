@@ -1,0 +1,122 @@
+/** Collects the verdicts that a run starts from: the stack's, the hosts', and those that follow from rollbacks. Pure. */
+
+import { type Facts } from "../../host/facts";
+import { type Check, type CodeVerdict } from "../../host/facts/verdicts";
+import { type VerdictsState } from "../state/verdicts";
+import { type Code, inForce, nextSerial } from "./verdicts";
+
+const KEPT_ROLLBACKS = 20;
+
+export interface Witness {
+  readonly name: string;
+  readonly facts: Facts | undefined;
+  /** The code that the host is to run. A host that is leaving has none. */
+  readonly code: Code | undefined;
+}
+
+const distinct = <T>(items: readonly T[]): T[] => [...new Set(items)].sort();
+
+export const runtimesOf = (hosts: readonly Pick<Witness, "code">[]): string[] =>
+  distinct(hosts.flatMap(({ code }) => code?.runtime ?? []));
+
+/** Returns the times by which the hosts' last rollbacks are known. All hosts have the same for one of the fleet. */
+export function rollbacksOn(hosts: Iterable<Facts | undefined>): string[] {
+  const rollbacks = [...hosts].flatMap((facts) => facts?.release.rolledBackFrom ?? []);
+  return distinct(rollbacks.map(({ ofFleet, at }) => ofFleet ?? at));
+}
+
+export function collectVerdicts(
+  stored: VerdictsState | undefined,
+  hosts: readonly Witness[],
+): VerdictsState {
+  const last = stored ?? { code: [], rollbacks: [] };
+  const probed = hosts.flatMap(({ facts }) => facts ?? []);
+  const known = inForce([...last.code, ...recordedOn(probed)]);
+  const added = known.length === 0 ? adopted(hosts) : withdrawn(known, last, probed);
+  const present = rollbacksOn(probed);
+  const earlier = last.rollbacks.filter((time) => !present.includes(time)).slice(-KEPT_ROLLBACKS);
+  return { code: inForce([...known, ...added]), rollbacks: distinct([...earlier, ...present]) };
+}
+
+const recordedOn = (hosts: readonly Facts[]): CodeVerdict[] =>
+  hosts.flatMap(({ release }) => release.verdicts ?? []);
+
+/** Returns whether `fleet rollback` has taken the host off this code, and not only off some settings. */
+function hasLeft(verdict: CodeVerdict, known: readonly CodeVerdict[], { release }: Facts): boolean {
+  const left = release.rolledBackFrom;
+  if (left?.commit !== verdict.commit) return false;
+  if (left.commit !== (release.goodCommit ?? null)) return true;
+  // The commit has stayed, so the host has left the packages that were proven last with it.
+  const [newest, before] = known.filter(
+    (one) => one.commit === left.commit && one.state === "proven",
+  );
+  return left.otherPackages === true && before !== undefined && verdict === newest;
+}
+
+/** Makes proven code untried after a rollback of the fleet, or of at least half of the hosts that ran it. */
+function withdrawn(
+  known: readonly CodeVerdict[],
+  last: VerdictsState,
+  hosts: readonly Facts[],
+): CodeVerdict[] {
+  return known.flatMap((verdict): CodeVerdict[] => {
+    if (verdict.state !== "proven") return [];
+    const left = hosts.filter((facts) => hasLeft(verdict, known, facts));
+    const recent = left.filter((one) =>
+      rollbacksOn([one]).some((at) => !last.rollbacks.includes(at)),
+    );
+    if (recent.length === 0) return [];
+    const staying = hosts.filter(
+      (one) => !left.includes(one) && (one.release.goodCommit ?? null) === verdict.commit,
+    );
+    const isOfFleet = recent.some(({ release }) => release.rolledBackFrom?.ofFleet);
+    // A killed run may have proven the code again since. That verdict is on other hosts, and has a higher serial.
+    const serial = nextSerial([...last.code, ...recordedOn(recent)]);
+    return isOfFleet || left.length >= staying.length
+      ? [{ ...verdict, state: "untried", serial }]
+      : [];
+  });
+}
+
+/** Gives a fleet that an older version has deployed its first verdicts, from what its hosts run and list as failed. */
+function adopted(hosts: readonly Witness[]): CodeVerdict[] {
+  const probed = hosts.flatMap(({ facts }) => facts ?? []);
+  // The wanted interpreter and requirements are known to run only where the venv has them already.
+  const settled = hosts.filter(
+    ({ facts }) => facts?.release.good && facts.jobs.changes.length === 0,
+  );
+  const runtimes = runtimesOf([...settled, ...hosts.filter(({ facts }) => !facts)]);
+  const failed = probed
+    .flatMap(({ release }) => release.failed ?? [])
+    .flatMap((one) => one.commit ?? []);
+  const left = probed.flatMap(({ release: { rolledBackFrom, goodCommit } }) =>
+    rolledBackFrom?.commit && rolledBackFrom.commit !== goodCommit ? rolledBackFrom.commit : [],
+  );
+  const running = settled.map(({ facts }) => facts?.release.goodCommit ?? null);
+  const leading = probed.filter(({ health }) => health?.role === "leader");
+  return distinct([...running, ...failed]).map((commit): CodeVerdict => {
+    if (commit === null || ![...failed, ...left].includes(commit))
+      return { commit, runtimes, serial: 1, state: "proven" };
+    const failures = probed.flatMap((facts) => failureOn(facts, commit));
+    // Code that has reached the leader has passed a canary, wherever else it has failed.
+    if (failures.length === 0 || leading.some(({ release }) => release.goodCommit === commit))
+      return { commit, runtimes, serial: 1, state: "untried" };
+    return {
+      commit,
+      runtimes: runtimesOf(hosts),
+      serial: 1,
+      state: "rejected",
+      checks: distinct(failures.map(({ check }) => check)),
+      hosts: failures.map(({ host }) => host).slice(0, 8),
+    };
+  });
+}
+
+/** Older versions have recorded the failed step only as the beginning of the history's error. */
+function failureOn(facts: Facts, commit: string): { host: string; check: Check }[] {
+  if (!facts.release.failed?.some((one) => one.commit === commit)) return [];
+  const entry = facts.history?.find((one) => one.commit === commit && one.error !== null);
+  const step = entry?.error?.split(":")[0] ?? "comparison";
+  if (step === "canary command") return [{ host: facts.node, check: "command" }];
+  return [{ host: facts.node, check: step === "comparison" && facts.paths ? "claims" : "health" }];
+}

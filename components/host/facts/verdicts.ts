@@ -1,0 +1,37 @@
+/** Describes the verdicts on code, which hosts and the stack record alike (payload/agent/release/verdicts.py). */
+
+import * as z from "zod";
+import { count, list, text } from "../../untrusted";
+
+/** A canary can fail these checks. `services` stands for the team's, and `command` for `canaryCommand`. */
+export const check = z.enum(["health", "services", "claims", "heartbeats", "command"]);
+export type Check = z.infer<typeof check>;
+
+export const verdictState = z.enum(["rejected", "untried", "proven"]);
+
+export interface CodeVerdict {
+  /** This is null without `p2p:source`. */
+  readonly commit: string | null;
+  /** Has a digest for each pair of interpreter and requirements that the verdict covers. */
+  readonly runtimes: readonly string[];
+  readonly state: z.infer<typeof verdictState>;
+  /** A later verdict has a higher number, so that no clock decides. */
+  readonly serial: number;
+  /** A rejection has the checks that failed, the hosts on which they did, and the length of that soak. */
+  readonly checks?: readonly Check[];
+  readonly hosts?: readonly string[];
+  readonly soakSeconds?: number;
+}
+
+const verdict: z.ZodType<CodeVerdict> = z.object({
+  commit: text(64).nullable(),
+  runtimes: list(text(16), 512),
+  state: verdictState,
+  serial: count.max(2 ** 32),
+  checks: list(check, 8).optional(),
+  hosts: list(text(128), 8).optional(),
+  soakSeconds: count.max(600).optional(),
+});
+
+/** A damaged record does not hide the host's other facts. */
+export const verdictsFact = list(verdict, 8).catch([]).optional();

@@ -1,0 +1,116 @@
+/** What a simulated host remembers of its releases, like payload/agent/release/versions.py and its neighbours. */
+
+import { sha256 } from "../../components/host/digest";
+import { type Facts } from "../../components/host/facts";
+import { type HistoryEntry } from "../../components/host/facts/history";
+import { type CodeVerdict } from "../../components/host/facts/verdicts";
+import { NODE_CONF, VENV_PYTHON } from "../../components/host/names";
+import { releaseDigest, requiredToken } from "../../components/host/render";
+import { commitOf } from "../../components/host/restart";
+import { type ActivatePresent, type Release } from "../../components/host/spec";
+
+const LEADER_VARIABLES = ["RINGRIFT_IS_COORDINATOR", "P2P_FLEET_LEADER"];
+const LEADER_LINE = /^(IS_COORDINATOR|COORDINATOR_URL)=.*$/gm;
+
+function nodeConfOf({ files }: Release): string {
+  const file = files.find(({ path }) => path === NODE_CONF);
+  return file && "text" in file ? file.text : "";
+}
+
+/** Returns a release with the leader settings of another, because no rollback changes who leads. */
+export function withLeadership(
+  spec: ActivatePresent,
+  { release: source }: ActivatePresent,
+): ActivatePresent {
+  const [own, other] = [spec.release.launch, source.launch];
+  const environment = Object.fromEntries([
+    ...Object.entries(own.environment).filter(([name]) => !LEADER_VARIABLES.includes(name)),
+    ...Object.entries(other.environment).filter(([name]) => LEADER_VARIABLES.includes(name)),
+  ]);
+  const argv = [
+    ...other.argv.slice(0, other.argv.lastIndexOf(VENV_PYTHON)),
+    ...own.argv.slice(own.argv.lastIndexOf(VENV_PYTHON)),
+  ];
+  const lines = nodeConfOf(source).match(LEADER_LINE) ?? [];
+  const text = nodeConfOf(spec.release).replace(
+    LEADER_LINE,
+    (line, key: string) => lines.find((one) => one.startsWith(key)) ?? line,
+  );
+  const files = spec.release.files.map((file) =>
+    file.path === NODE_CONF ? { ...file, text, digest: sha256(text) } : file,
+  );
+  const release = { ...spec.release, files, launch: { ...own, argv, environment } };
+  return { ...spec, release, digest: releaseDigest(release) };
+}
+
+const versionOf = ({ digest, release }: ActivatePresent) => ({ digest, commit: commitOf(release) });
+
+export class Releases {
+  /** `fleet rollback` returns to this release. */
+  previous: ActivatePresent | undefined;
+  /** The newest entry comes first. */
+  history: HistoryEntry[] = [];
+  verdicts: CodeVerdict[] = [];
+  private failed: NonNullable<Facts["release"]["failed"]> = [];
+  private rolledBackFrom: Facts["release"]["rolledBackFrom"] = null;
+
+  confirm(spec: ActivatePresent, before: ActivatePresent | undefined): void {
+    const { digest, commit } = versionOf(spec);
+    this.failed = this.failed.filter(
+      (one) => one.digest !== digest && one.commit !== (commit ?? ""),
+    );
+    if (before?.digest === digest) return;
+    const leadershipOnly = before && withLeadership(before, spec).digest === digest;
+    this.log(spec, { outcome: "ok", ...(leadershipOnly && { leadershipOnly }) });
+    if (!before || leadershipOnly) return;
+    const hasSameToken = requiredToken(before.release) === requiredToken(spec.release);
+    [this.previous, this.rolledBackFrom] = [hasSameToken ? before : undefined, null];
+  }
+
+  confirmRollback(spec: ActivatePresent, left: ActivatePresent, ofFleet: string | undefined): void {
+    this.previous = undefined;
+    this.rolledBackFrom = { ...versionOf(left), at: new Date().toISOString(), ofFleet };
+    this.log(spec, { action: "rollback", outcome: "ok", run: null });
+  }
+
+  fail(
+    spec: ActivatePresent,
+    before: ActivatePresent | undefined,
+    more: Partial<HistoryEntry>,
+  ): void {
+    const { digest, commit } = versionOf(spec);
+    const isNew = before !== undefined && commit !== commitOf(before.release);
+    this.failed = [{ digest, commit: isNew ? commit : null }, ...this.failed].slice(0, 8);
+    this.log(spec, { outcome: before ? "rolled-back" : "failed", ...more });
+  }
+
+  keep(verdicts: readonly CodeVerdict[]): void {
+    const all = new Map([...verdicts, ...this.verdicts].map((one) => [JSON.stringify(one), one]));
+    this.verdicts = [...all.values()].sort((a, b) => b.serial - a.serial).slice(0, 8);
+  }
+
+  facts(active: ActivatePresent): Partial<Facts["release"]> {
+    const { failed, rolledBackFrom, verdicts } = this;
+    const previous = this.previous && versionOf(withLeadership(this.previous, active));
+    return {
+      previous: previous ? { ...previous, at: null, otherPackages: false } : null,
+      failed,
+      rolledBackFrom,
+      verdicts,
+    };
+  }
+
+  private log(spec: ActivatePresent, more: Partial<HistoryEntry>): void {
+    const entry: HistoryEntry = {
+      ...versionOf(spec),
+      at: new Date().toISOString(),
+      operator: spec.operator ?? null,
+      run: spec.runStart,
+      action: "up",
+      outcome: "ok",
+      error: null,
+      ...more,
+    };
+    this.history = [entry, ...this.history].slice(0, 10);
+  }
+}

@@ -1,0 +1,59 @@
+"""
+Keeps the latest verdicts on code, which say whether a canary has proven or rejected it. The stack
+has the whole record; the hosts' copies outlast a run that is killed before it saves that record.
+components/host/facts/verdicts.ts describes the fields.
+"""
+
+from __future__ import annotations
+
+from agent import state
+from agent.journal import Run, say
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any
+
+MAX_VERDICTS = 8
+# Each of these steps makes one check. The step `comparison` names the checks that have failed.
+CHECK_OF_STEP = {"service health": "health", "soak": "health", "canary command": "command"}
+# The steps with these last words run none of the new code.
+HOST_STEPS = ("stop", "files", "restart", "removal")
+
+
+def keep(verdicts: list[dict[str, Any]]) -> None:
+    known = state.load().get("verdicts", [])
+    added = [one for one in verdicts if one not in known]
+    if not added:
+        return
+    try:
+        state.update(verdicts=sorted(added + known, key=lambda one: -one["serial"])[:MAX_VERDICTS])
+    except OSError as error:
+        # A full disk must not prevent a rollback. The run's answer has the verdict too.
+        say("the verdict could not be recorded:", error)
+
+
+def prove(trial: dict[str, Any]) -> None:
+    of_rejection = ("checks", "hosts", "soakSeconds")
+    keep([{**{key: trial[key] for key in trial if key not in of_rejection}, "state": "proven"}])
+
+
+def failed_checks(run: Run, was_running: bool) -> set[str]:
+    """Returns the checks that the new code has failed, which are none if the host is at fault."""
+    if not was_running and run.outcome != "rolled-back":
+        return set()
+    names = [step["name"] for step in run.steps if step["status"] == "failed"]
+    found = {CHECK_OF_STEP[name] for name in names if name in CHECK_OF_STEP}
+    found.update(run.more.get("failedChecks", []))
+    words = names[0].split() if names and "comparison" not in names else [""]
+    is_service = words[0] == "service" and words[-1] not in HOST_STEPS
+    return found or ({"services"} if is_service else set())
+
+
+def reject(run: Run, trial: dict[str, Any], was_running: bool) -> None:
+    """
+    Records a failed trial, unless that says nothing about the code. A daemon that was down before
+    counts only once the old release has started again.
+    """
+    if found := failed_checks(run, was_running):
+        run.more["failedChecks"] = sorted({*found, *trial["checks"]})
+        keep([dict(trial, state="rejected", checks=run.more["failedChecks"])])
