@@ -1,4 +1,4 @@
-/** Makes a yes hold only for the inputs that its plan was made from. Drift on a host is no input. */
+/** Makes a yes hold only for the inputs that its plan was made from. Drift on a host is no input, but a rollback is. */
 
 import { resolve } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
@@ -7,6 +7,8 @@ import { parseArguments, valuesOf } from "../fleet/pulumiArguments";
 import { DEPLOYMENT } from "../fleet/record";
 import { type Feature, type RunStart } from "../fleet/resources/feature";
 import { stackSource } from "../fleet/resources/source";
+import { rollbacksOn } from "../fleet/rollout/verdictSources";
+import { type Facts } from "../host/facts";
 import { stackFileOf } from "../fleet/settings/outsideConfig";
 import { isUnattended } from "../fleet/unattended";
 import { shortDigest } from "../host/digest";
@@ -16,9 +18,11 @@ import { inputsOf } from "../repair/resources/inputs";
 import { type Inputs } from "../repair/state";
 import {
   hasLeftPreviewedState,
+  hasUnseenRollback,
   keepsShownInputs,
   readShown,
   refusalText,
+  ROLLED_BACK,
   type Shown,
   writeRefusal,
   writeShown,
@@ -33,20 +37,25 @@ const OUTDATED_APPROVAL =
 export const confirmationFeature: Feature = async (start) => {
   const { prefix, lastOutputs } = start.config.scope;
   const isPreview = pulumi.runtime.isDryRun();
-  if (isPreview && keepsShownInputs()) writeShown(prefix, await shownBy(start));
-  // A pass only restores the last deployment, and so keeps its digest.
+  const previewed = isPreview && keepsShownInputs() ? await shownBy(start) : undefined;
+  if (previewed) writeShown(prefix, previewed);
   if (isPreview || isUnattended())
-    return { outputs: () => Promise.resolve(readState(lastOutputs, DEPLOYMENT)) };
+    return {
+      revise(seen) {
+        if (previewed) writeShown(prefix, { ...previewed, rollbacks: rollbacksIn(seen) });
+        return false;
+      },
+      // A pass only restores the last deployment, and so keeps its digest.
+      outputs: () => Promise.resolve(readState(lastOutputs, DEPLOYMENT)),
+    };
 
   const now = await shownBy(start);
   if (hasLeftPreviewedState(now)) throw new pulumi.RunError(OUTDATED_APPROVAL);
   const shown = readShown()[prefix];
   const changed = shown ? changedSince(shown, now) : [];
-  if (changed.length > 0) {
-    writeRefusal(changed);
-    throw new pulumi.RunError(refusalText(changed));
-  }
+  if (changed.length > 0) refuse(changed);
   return {
+    revise: (seen) => hasUnseenRollback(rollbacksIn(seen), shown) && refuse([ROLLED_BACK]),
     outputs(_end, { hosts }) {
       // A later run with the same inputs may bring them to more hosts.
       const reached = Object.entries(hosts).map(([name, host]) => [name, host.state, host.release]);
@@ -56,6 +65,14 @@ export const confirmationFeature: Feature = async (start) => {
     },
   };
 };
+
+function refuse(changed: readonly string[]): never {
+  writeRefusal(changed);
+  throw new pulumi.RunError(refusalText(changed));
+}
+
+const rollbacksIn = (seen: ReadonlyMap<string, Facts | undefined>): string[] =>
+  rollbacksOn(seen.values()).map((time) => shortDigest(time));
 
 function changedSince(shown: Shown, now: Shown): string[] {
   const parts = ["inputs", "stackFile", "state"] as const;

@@ -16,6 +16,8 @@ export interface Shown {
   readonly state: Inputs;
   /** Has the settings in the stack's file, if the update will not read that file again. */
   readonly stackFile?: Inputs;
+  /** Has a digest for each rollback that the probe found. It is undefined if the hosts were not probed. */
+  readonly rollbacks?: readonly string[];
 }
 
 /** Runs previews and updates, of which each update is bound to the inputs of the preview before it. */
@@ -41,7 +43,7 @@ export const writeShown = (prefix: string, shown: Shown): void =>
 /** Returns digests of the states that the last preview started from. CI passes them on to the job that deploys. */
 export const previewedState = (): string =>
   Object.values(readShown())
-    .map(({ state }) => shortDigest(state))
+    .flatMap(({ state, rollbacks = [] }) => [shortDigest(state), ...rollbacks])
     .join();
 
 /** Returns whether another job of CI has previewed this update, and has started from another state. */
@@ -50,13 +52,24 @@ export function hasLeftPreviewedState({ state }: Shown): boolean {
   return !!previewed && !previewed.split(",").includes(shortDigest(state));
 }
 
+/** Returns whether a rollback is unknown to the preview that this update is bound to, if there is such a preview. */
+export function hasUnseenRollback(rollbacks: readonly string[], shown: Shown | undefined): boolean {
+  const previewed = process.env["FLEET_PREVIEWED_STATE"];
+  return [shown?.rollbacks, previewed ? previewed.split(",") : undefined].some(
+    (seen) => seen && rollbacks.some((one) => !seen.includes(one)),
+  );
+}
+
+/** Only the probe finds this change, and by then the run may have made a new host's tunnel. */
+export const ROLLED_BACK = "the hosts' release, by fleet rollback";
+
 /** Returns the names of the changed inputs, if the program has refused an update because of them. */
 export const readRefusal = (): readonly string[] | undefined => read(REFUSAL);
 
 export const writeRefusal = (changed: readonly string[]): void => write(REFUSAL, changed);
 
 export const refusalText = (changed: readonly string[]): string =>
-  `nothing was changed, because the plan is out of date. Changed since it was made: ${changed.join(", ")}. Run the command again for a new plan`;
+  `${changed.includes(ROLLED_BACK) ? "no host" : "nothing"} was changed, because the plan is out of date. Changed since it was made: ${changed.join(", ")}. Run the command again for a new plan`;
 
 const pathOf = (name: string): string => join(process.env[FOLDER_VARIABLE] ?? "", name);
 
