@@ -1,0 +1,144 @@
+/** A simulated fleet with commits of known quality. It runs `up` and `fleet rollback`, and notes what hosts are told. */
+
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { rollback } from "../../../../cli/operate/rollback";
+import { type Report } from "../../../../cli/operate/results";
+import { type Recap } from "../../../../components/fleet/report/report";
+import { renderText } from "../../../../components/fleet/report/text";
+import { type ActivatePresent } from "../../../../components/host/spec";
+import { sshConnector } from "../../../../components/host/sshConnector";
+import { SimulatedStack } from "../../stack";
+
+// The CLI's commands must reach the simulated hosts, and never dial their addresses.
+jest.mock("../../../../components/host/sshConnector");
+
+export type Quality = "good" | "crashing" | "idle";
+
+export interface Up {
+  readonly limit?: string;
+  readonly skipsChecks?: boolean;
+  /** The run is killed after this many activations, and so saves no outputs. */
+  readonly killedAfter?: number;
+}
+
+/** Describes one `activate` that a host has received. */
+export interface Activation {
+  readonly host: string;
+  /** The commit that its daemon ran before, or undefined for a first installation. */
+  readonly from: string | undefined;
+  readonly isSoaked: boolean;
+  readonly outcome: string;
+  readonly error: string;
+}
+
+export interface UpResult {
+  readonly activations: readonly Activation[];
+  /** A run that was killed has no recap. */
+  readonly recap?: Recap;
+  readonly lines: readonly string[];
+}
+
+const VOTERS = ["h1", "h2", "h3", "h4", "h5"];
+
+export class ReleasingFleet extends SimulatedStack {
+  readonly qualities = new Map<string, Quality>();
+  pinned = "";
+  /** No daemon starts with the variable `BAD`. */
+  variables: Record<string, string> = {};
+
+  constructor(workers = ["w1", "w2", "w3"]) {
+    super([...VOTERS, ...workers], VOTERS);
+    this.settings = { paths: { enabled: true }, fleetSecret: "f".repeat(40) };
+    this.hosts.crashes = ({ launch: { environment } }) =>
+      "BAD" in environment ||
+      this.qualities.get(environment["RINGRIFT_BUILD_VERSION"] ?? "") === "crashing";
+    this.commit("good");
+  }
+
+  get names(): string[] {
+    return Object.keys(this.entries);
+  }
+
+  get workers(): string[] {
+    return this.names.filter((name) => !this.voters.includes(name));
+  }
+
+  /** Makes a commit, and pins it. Its ID begins with its number. */
+  commit(quality: Quality): string {
+    this.pinned = String(this.qualities.size + 1).padEnd(40, "a");
+    this.qualities.set(this.pinned, quality);
+    if (quality === "idle") this.hosts.idleCommits.add(this.pinned);
+    return this.pinned;
+  }
+
+  /** Returns a variable of a host's daemon, or undefined if it has no such variable or no daemon. */
+  variableOn(name: string, variable: string): string | undefined {
+    const host = this.hosts.all().find((one) => one.name === name);
+    return host?.active?.release.launch.environment[variable];
+  }
+
+  commitOn(name: string): string | undefined {
+    return this.variableOn(name, "RINGRIFT_BUILD_VERSION");
+  }
+
+  hostsOn(commit: string): string[] {
+    return this.names.filter((name) => this.commitOn(name) === commit);
+  }
+
+  override settingTexts(): [string, string][] {
+    const source = { repository: "file:///repo", commit: this.pinned };
+    Object.assign(this.settings, { source, env: this.variables });
+    return super.settingTexts();
+  }
+
+  async deploy({ limit, skipsChecks, killedAfter = Infinity }: Up = {}): Promise<UpResult> {
+    const { hosts, outputs } = this;
+    const runPhase = hosts.runPhase.bind(hosts);
+    const activations: Activation[] = [];
+    let begun = 0;
+    hosts.runPhase = async (connection, phase, stdin) => {
+      if (begun >= killedAfter) return { kind: "lost", why: "the run was killed" };
+      if (phase !== "activate") return runPhase(connection, phase, stdin);
+      begun++;
+      const { node: host, soakSeconds } = JSON.parse(stdin) as ActivatePresent;
+      const from = this.commitOn(host);
+      const result = await runPhase(connection, phase, stdin);
+      const { outcome = "lost", error = "" } = result.kind === "verdict" ? result.verdict : {};
+      activations.push({ host, from, isSoaked: Boolean(soakSeconds), outcome, error });
+      return result;
+    };
+    const { recap } = await this.up({
+      ...(limit && { P2P_LIMIT: limit }),
+      ...(skipsChecks && { P2P_SKIP_CHECKS: "true" }),
+    }).finally(() => (hosts.runPhase = runPhase));
+    if (begun < killedAfter) return { activations, recap, lines: [renderText(recap, 1000)] };
+    this.outputs = outputs;
+    return { activations, lines: [] };
+  }
+
+  /** Runs `fleet rollback` with the inventory alone, as a colleague does from another checkout. */
+  async rollBack(names: string[] = [], { dryRun = false } = {}): Promise<Report> {
+    const folder = mkdtempSync(join(tmpdir(), "walk-"));
+    const file = join(folder, "distributed_hosts.yaml");
+    writeFileSync(file, this.inventoryText());
+    jest.mocked(sshConnector).mockReturnValue(this.hosts);
+    this.hosts.beginRun();
+    let printed = "";
+    const spies = [
+      jest.spyOn(process.stdout, "write").mockImplementation((text) => !!(printed += String(text))),
+      jest.spyOn(process.stderr, "write").mockReturnValue(true),
+      jest.spyOn(process, "cwd").mockReturnValue(folder),
+    ];
+    const { exitCode } = process;
+    try {
+      await rollback(names, { file, yes: true, json: true, dryRun });
+      return JSON.parse(printed) as Report;
+    } finally {
+      for (const spy of spies) spy.mockRestore();
+      process.exitCode = exitCode;
+      rmSync(folder, { recursive: true });
+    }
+  }
+}

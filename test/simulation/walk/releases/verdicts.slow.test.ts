@@ -1,0 +1,128 @@
+/** What proves code, what rejects it, and whom one host's trouble may hold. */
+
+import { previewedState, withShownInputs } from "../../../../components/confirmation/shownInputs";
+import { withoutWaiting } from "../../stack";
+import { ReleasingFleet, type Up } from "./fleet";
+import { expectSoundSequence } from "./walk";
+
+withoutWaiting();
+
+it.each([
+  "idle commit and up; w1 is busy; w2 is busy; w3 is busy; up",
+  "idle commit and up; remove w1; edit a setting; add a worker; up",
+  "idle commit and up killed after 1; edit a setting; up on h*; up",
+  "good commit and up; idle commit and up; roll back w2; pin 2; up; pin 3; lose the leader; up",
+  "w1 cannot fetch; w2 has local work; good commit and up",
+  "w3 has local work; good commit and up; good commit and up; roll back and pin; edit a setting; up; lose the leader; up",
+  "good commit and up on w1; break a setting; up; edit a setting; up",
+  "good commit and up; w1 dies; roll back; w1 returns; up killed after 1; up",
+  "good commit and up; roll back w1; up",
+])("finds no fault in: %s", expectSoundSequence);
+
+describe("a fleet", () => {
+  let fleet: ReleasingFleet;
+  const canaries = async (up?: Up) =>
+    (await fleet.deploy(up)).activations.flatMap(({ host, isSoaked }) => (isSoaked ? host : []));
+  const lacking = () => fleet.names.filter((name) => fleet.commitOn(name) !== fleet.pinned);
+
+  function forgetVerdicts(): void {
+    fleet.outputs = { ...fleet.outputs, verdicts: undefined };
+    for (const host of fleet.hosts.all()) host.releases.verdicts = [];
+  }
+
+  beforeEach(async () => {
+    fleet = new ReleasingFleet(["w1", "w2", "w3", "w4", "w5"]);
+    await fleet.deploy();
+  });
+
+  it("names both remedies after an inconclusive second trial, and ships once the check passes", async () => {
+    const commit = fleet.commit("idle");
+    await fleet.deploy();
+    fleet.hosts.idleCommits.clear();
+    for (const name of fleet.workers) fleet.hosts.faults.set(name, "busy");
+    const { said, recap } = await fleet.up();
+    expect([recap.light, fleet.hostsOn(commit)]).toEqual(["red", []]);
+    expect(said).toMatch(/rejected on w1\. .* idle canary asks for work.*SKIP_CHECKS/);
+    fleet.hosts.faults.delete("w4");
+    expect([await canaries(), lacking()]).toEqual([["w4"], []]);
+  });
+
+  it("keeps a rejection despite a shorter soak, until the setting skips the checks", async () => {
+    const commit = fleet.commit("idle");
+    await fleet.deploy();
+    fleet.settings["rollout"] = { soakSeconds: 0 };
+    expect([await canaries(), fleet.hostsOn(commit)]).toEqual([["w2"], []]);
+    fleet.settings["rollout"] = { skipChecks: true };
+    await fleet.deploy({ limit: "w3" });
+    delete fleet.settings["rollout"];
+    expect([await canaries(), lacking()]).toEqual([[], []]);
+  });
+
+  it("tries a proven commit afresh with other requirements", async () => {
+    fleet.commit("good");
+    await fleet.deploy({ limit: "w1" });
+    fleet.settings["requirements"] = ["numpy"];
+    expect(await canaries()).toEqual(["w2"]);
+  });
+
+  it("takes what runs at the upgrade as proven, and what has failed as rejected", async () => {
+    const good = fleet.commit("good");
+    await fleet.deploy({ limit: "w1" });
+    const idle = fleet.commit("idle");
+    await fleet.deploy();
+    forgetVerdicts();
+    fleet.variables = { STEP: "1" };
+    await fleet.deploy();
+    expect(fleet.hostsOn(idle)).toEqual([]);
+    fleet.pinned = good;
+    expect([await canaries(), lacking()]).toEqual([[], []]);
+  });
+
+  it("replaces three canaries that cannot fetch, and begins with another host next time", async () => {
+    const cutOff = ["w1", "w2", "w3", "w4"];
+    for (const name of cutOff) fleet.hosts.faults.set(name, "no fetch");
+    fleet.commit("good");
+    expect((await fleet.up()).said).toContain("held: canary w4 failed");
+    expect([await canaries(), lacking()]).toEqual([["w5"], cutOff]);
+  });
+
+  it("takes no canary that is known to fail, although it alone asks for work", async () => {
+    for (const name of fleet.workers) fleet.hosts.faults.set(name, name === "w3" ? "lock" : "busy");
+    fleet.commit("good");
+    expect([await canaries(), lacking()]).toEqual([["w1"], ["w3"]]);
+  });
+
+  it("gets past a worker on which no new release starts", async () => {
+    fleet.hosts.faults.set("w1", "bad release");
+    fleet.commit("good");
+    expect([await canaries(), await canaries(), lacking()]).toEqual([["w1"], ["w2"], ["w1"]]);
+  });
+
+  it("rolls back around local work, which the plan names", async () => {
+    const commit = fleet.commit("good");
+    await fleet.deploy();
+    const edited = ["h2", "w1", "w2", "w3", "w4"];
+    for (const name of edited) fleet.hosts.faults.set(name, "local work");
+    const { hosts } = await fleet.rollBack([], { dryRun: true });
+    const named = hosts.filter(({ detail }) => /will fail: .*local changes/.test(detail));
+    expect(named.map(({ host }) => host)).toEqual(edited);
+    await fleet.rollBack();
+    expect(fleet.hostsOn(commit)).toEqual(edited);
+  });
+
+  it("refuses a yes and an approval that are older than a rollback", async () => {
+    const commit = fleet.commit("good");
+    await fleet.deploy();
+    fleet.edit("w6", {});
+    const approval = await withShownInputs(async () => {
+      await fleet.preview();
+      await fleet.rollBack();
+      await expect(fleet.up()).rejects.toThrow(/out of date.*fleet rollback/);
+      return { FLEET_PREVIEWED_STATE: previewedState() };
+    });
+    await expect(fleet.up(approval)).rejects.toThrow("fleet rollback");
+    expect(fleet.hostsOn(commit)).toEqual([]);
+    await withShownInputs(() => fleet.preview().then(() => fleet.up()));
+    expect(lacking()).toEqual([]);
+  });
+});
