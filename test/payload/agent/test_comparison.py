@@ -6,6 +6,7 @@ import private  # noqa: F401
 
 # isort: split
 from agent.canary.comparison import Baseline, Comparison, Excuses, Sample, baseline_of
+from agent.canary.following import Following
 
 USUAL = Baseline(10, 15)
 CLAIMS = tuple(range(34, 700, 10))
@@ -96,6 +97,44 @@ class StalledRelease(unittest.TestCase):
 
     def test_is_not_judged_by_less_than_three_intervals(self):
         self.assertEqual(soak([], seconds=55, extra=0)[0], {"claims": "the soak was too short"})
+
+
+def follow(leader, before="h1", planned="h1", uptime=lambda now: 600 + now, **given):
+    """Samples the worker w1 for 105 s. The planned leader takes its role 50 s after its start."""
+    following = Following("w1", planned, before, has_claimed=True)
+    given = {"leader": leader, "heartbeats": (1,), "reachable": frozenset(["h1"]), **given}
+    for now in range(106):
+        values = {key: one(now) if callable(one) else one for key, one in given.items()}
+        following.add(Sample(now, now, **values), uptime(now), (uptime(now) or 0) > 50)
+    return following.failure()
+
+
+class OwnExcuses(unittest.TestCase):
+    def test_leading_is_none_even_with_jobs_of_its_own(self):
+        self.assertIn("took itself for the leader for 105 s", follow("w1", why_busy="a job"))
+
+    def test_leading_counts_if_it_is_planned_or_was_so_before(self):
+        self.assertIsNone(follow("w1", planned="w1"))
+        self.assertIsNone(follow("w1", before="w1"))
+
+    def test_knowing_no_leader_or_a_wrong_one_is_none(self):
+        self.assertIn("knew no leader", follow(None))
+        self.assertIn("followed gone", follow("gone"))
+        self.assertIn("knew no leader", follow(None, uptime=lambda now: 600 if now % 9 else None))
+
+    def test_knowing_no_leader_counts_if_it_knew_none_before_or_has_another_reason(self):
+        for given in ({"before": None}, {"why_busy": "a job"}, {"is_drained": True}):
+            self.assertIsNone(follow(None, **given))
+
+    def test_a_good_daemon_has_time_to_learn(self):
+        self.assertIsNone(follow(lambda now: "h1" if now > 100 else None))
+        self.assertIsNone(follow(None, heartbeats=lambda now: (50,) if now >= 50 else ()))
+
+    def test_a_leader_that_is_new_or_restarts_explains_it(self):
+        self.assertIsNone(follow(None, uptime=lambda now: 55 + now))
+        for named in (None, "w1"):
+            self.assertIsNone(follow(named, uptime=lambda now: now - 90 if now > 90 else 600))
+        self.assertIsNone(follow(None, reachable=lambda now: frozenset(["h1"] * (now != 5))))
 
 
 class Baselines(unittest.TestCase):

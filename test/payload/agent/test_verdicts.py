@@ -1,0 +1,73 @@
+"""What a canary records of a failed trial, and what it demands of rejected code."""
+
+import unittest
+from unittest import mock
+
+import private  # noqa: F401
+
+# isort: split
+from agent import state
+from agent.canary import trial
+from agent.canary.comparison import Sample
+from agent.journal import Run
+from agent.release import verdicts
+
+TRIAL = {"commit": "c", "runtimes": ["r"], "serial": 2, "checks": []}
+
+
+class FailedTrial(unittest.TestCase):
+    def recorded(self, step, earlier=(), was_running=True, outcome="rolled-back"):
+        state.update(verdicts=[])
+        run = Run("activate", "w1")
+        run.steps, run.outcome = [{"name": step, "status": "failed"}], outcome
+        verdicts.reject(run, dict(TRIAL, checks=earlier), was_running)
+        return [one["checks"] for one in state.load()["verdicts"]]
+
+    def test_names_the_check_beside_those_that_failed_before(self):
+        self.assertEqual(self.recorded("service loop"), [["services"]])
+        self.assertEqual(self.recorded("canary command"), [["command"]])
+        self.assertEqual(self.recorded("soak", ["claims"]), [["claims", "health"]])
+
+    def test_is_no_verdict_if_the_new_code_has_not_run(self):
+        for step in ("checkout", "service stop", "service loop files"):
+            self.assertEqual(self.recorded(step), [])
+
+    def test_is_no_verdict_if_the_daemon_was_down_and_stays_so(self):
+        self.assertEqual(self.recorded("service health", was_running=False, outcome="failed"), [])
+        self.assertEqual(self.recorded("service health", outcome="failed"), [["health"]])
+
+
+class SecondTrial(unittest.TestCase):
+    def soak(self, earlier, claims=(), **seen):
+        """Soaks for 100 s on a host whose old daemon is down, and so gives no baseline."""
+        samples = [
+            Sample(now, now, tuple(at for at in claims if at <= now), last_claim="no-job", **seen)
+            for now in range(100)
+        ]
+        spec = {"node": "w1", "soakSeconds": 100, "checks": {"extraSeconds": 0}}
+        spec.update(health={"address": "", "port": 0}, trial={"checks": earlier})
+        run = Run("activate", "w1")
+
+        def watch(_service, _spec, _seconds, sample):
+            for _ in samples:
+                sample()
+
+        with mock.patch.multiple(
+            trial,
+            Observer=lambda *_: mock.Mock(sample=iter(samples).__next__),
+            soak=mock.Mock(watch=watch),
+            time=mock.Mock(monotonic=lambda: 0),
+            forwarder_status=mock.Mock(),
+        ):
+            trial.Trial({}, {}, spec, mock.Mock(fact=dict)).passes(run)
+        return run.error, run.more.get("failedChecks")
+
+    def test_missing_evidence_passes_only_untried_code(self):
+        self.assertEqual(self.soak([], why_busy="it had a job"), (None, None))
+        error, checks = self.soak(["claims"], why_busy="it had a job")
+        self.assertRegex(error, "inconclusive: .* claims go on: it had a job")
+        self.assertIsNone(checks)
+
+    def test_needs_claims_that_go_on(self):
+        self.assertEqual(self.soak(["claims"], range(30, 100, 10)), (None, None))
+        self.assertEqual(self.soak(["claims"], [30])[1], ["claims"])
