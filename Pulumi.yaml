@@ -110,6 +110,11 @@ config:
     default: {}
     description: >-
       {repository, commit} that the hosts' checkouts are converged to; local changes are never overwritten.
+  daemonPaths:
+    type: array
+    default: []
+    description: >-
+      A commit that changes none of these paths restarts no daemon. A later entry with ! leaves a path out.
   packageIndex:
     type: string
     default: ""

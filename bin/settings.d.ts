@@ -81,6 +81,8 @@ export interface Settings {
     readonly repository: Input<string>;
     readonly commit: Input<string>;
   } | null>;
+  /** A commit that changes none of these paths restarts no daemon. A later entry with `!` leaves a path out. */
+  readonly daemonPaths?: Input<readonly Input<string>[]>;
   /** URL of a Python package index, or the absolute path of a wheelhouse on the hosts. */
   readonly packageIndex?: Input<string>;
   /** Base URL of a Debian mirror for missing system packages. */

@@ -79,6 +79,16 @@ export class Clone {
     return failure === undefined ? output.split("\n").filter(Boolean).map(singleLine) : undefined;
   }
 
+  /** Fetches one commit without its files' contents, in place of `create`, and returns its `git ls-tree`. */
+  async list(commit: string): Promise<string | undefined> {
+    await this.git("init", "--quiet", "--bare", this.folder);
+    await this.inClone("remote", "add", "--", "origin", this.url);
+    const options = ["--quiet", "--no-tags", "--depth=1", "--filter=blob:none"];
+    if ((await this.inClone("fetch", ...options, "origin", commit)).failure) return undefined;
+    const { output, failure } = await this.inClone("ls-tree", "-r", "-z", "--full-tree", commit);
+    return failure === undefined ? output : undefined;
+  }
+
   remove(): void {
     rmSync(this.folder, { recursive: true, force: true, maxRetries: 3 });
   }
@@ -102,6 +112,12 @@ export async function lacksCommit(url: string, commit: string, login?: Login): P
   } finally {
     clone.remove();
   }
+}
+
+/** Returns the commit's `git ls-tree`, or undefined if this machine cannot read it without a question. */
+export function listFiles(url: string, commit: string, login?: Login): Promise<string | undefined> {
+  const clone = new Clone(url, login, unattendedGit(AbortSignal.timeout(CHECK_SECONDS * 1000)));
+  return clone.list(commit).finally(() => clone.remove());
 }
 
 const NO_QUESTIONS = {

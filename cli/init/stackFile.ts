@@ -1,11 +1,13 @@
 /** Creates a stack's settings file: first what is set, then the most common other settings as comments. */
 
+import { DAEMON_PATHS } from "../../components/ringrift/daemon";
 import { toYaml } from "../../hosts/yamlText";
 import { DEFAULT_INVENTORY } from "../inventoryFile";
 
 const MEANINGS = {
   fleetId: "Keeps this fleet's hosts, tags and DNS names apart from those of your other stacks.",
   source: "The code that every host runs. `npx fleet deploy` changes the commit.",
+  daemonPaths: "A commit that changes none of these paths restarts no daemon.",
   ringrift: "RingRift's defaults: its training loop, and copies of games and models between hosts.",
   onboarding: "`up` restarts the leader when you add a host, so that the host gets training jobs.",
   voterRestarts: "Voters restart together while a majority plus one answers.",
@@ -49,6 +51,7 @@ export function renderStackFile(
   // These are not the defaults, because they would change what existing stacks do.
   const chosen: Readonly<Record<string, unknown>> = {
     ...given,
+    daemonPaths: DAEMON_PATHS,
     onboarding: "automatic",
     voterRestarts: "groups",
   };

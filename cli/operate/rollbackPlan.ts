@@ -68,6 +68,11 @@ export function onNewestRelease(hosts: ReadonlyMap<string, HostFacts>): string[]
     const before = isInUse ? facts.release.previous?.commit : facts.source?.commit;
     return entry.commit && before && entry.commit !== before ? [entry.commit] : [];
   });
+  // A host that has missed a commit outside `p2p:daemonPaths` runs the same code as those that have got it.
+  for (const commit of shipped)
+    for (const { entry } of attempts)
+      if (entry.commit === commit && entry.sameAs && !shipped.includes(entry.sameAs))
+        shipped.push(entry.sameAs);
   const runsNewest = (facts: HostFacts): boolean => {
     const { previous } = facts.release;
     const commit = facts.source?.commit ?? "";

@@ -6,7 +6,7 @@ import { type Change, type Section } from "../fleet/plan/types";
 import { daemonChanges, serviceChanges } from "../fleet/plan/values";
 import { installedFrom } from "../host/facts/installed";
 import { CLUSTER_TOKEN, SECRET_ENV } from "../host/names";
-import { commitOf, startDigest } from "../host/restart";
+import { commitOf, startDigest, withCommit } from "../host/restart";
 import { shownName } from "../host/serviceNames";
 import { type ManagedFile, type RenderedService } from "../host/spec";
 import { describeKeys } from "../staleKeys/text";
@@ -99,9 +99,19 @@ function restartsOf(
       ? hasNewCode
       : files.some(({ path }) => service.files.includes(path));
   });
+  // A diff reads no commit of the daemon's repository.
+  const besideCommit = (host: DeclaredHost) => [
+    codeOf(host).slice(1),
+    startDigest(withCommit(host.activate.release, "")),
+  ];
+  const mayStay =
+    after.activate.daemonPaths &&
+    !whyRestart &&
+    isDeepStrictEqual(besideCommit(before), besideCommit(after));
+  const condition = mayStay ? ", if the commit changes files in p2p:daemonPaths" : "";
   return [
     ...(hasNewStart || whyRestart
-      ? [`${DAEMON_RESTART}${hasNewStart ? "" : `, ${whyRestart}`}`]
+      ? [DAEMON_RESTART + (hasNewStart ? condition : `, ${whyRestart}`)]
       : []),
     ...services.map(({ name }) => `restart the service ${shownName(name)}`),
   ].map((text) => ({ text }));

@@ -84,6 +84,7 @@ export function factsRequest(
     port: activate.health.port,
     source: prepare.source?.path ?? null,
     ...(prepare.source ? { commit: prepare.source.commit } : {}),
+    ...(activate.daemonPaths && { daemonPaths: activate.daemonPaths }),
     ...(activate.takeover ? { takeover: true } : {}),
     tools: prepare.tools.map(({ name }) => name),
     firewall: prepare.firewall,

@@ -22,7 +22,15 @@ import { type FactsRequest } from "./spec";
 
 /** Names a phase that the staged agent runs. With `disarm` the controller stops a dead-man timer. */
 export type Phase =
-  "prepare" | "secrets" | "join" | "activate" | "disarm" | "rollback" | "restart" | "drain";
+  | "fetch"
+  | "prepare"
+  | "secrets"
+  | "join"
+  | "activate"
+  | "disarm"
+  | "rollback"
+  | "restart"
+  | "drain";
 
 /** A command and what to write to its stdin. */
 export interface RemoteScript {

@@ -51,8 +51,10 @@ export interface RenderOptions {
   readonly requirements?: Requirements | null;
   /** @default null: the host's own package sources */
   readonly aptMirror?: string | null;
-  /** The value of `p2p:source`. The daemon also gets the commit, so a new one means a restart. @default null */
+  /** The value of `p2p:source`. The daemon also gets the commit, so a new one is a new release. @default null */
   readonly source?: { readonly repository: string; readonly commit: string } | null;
+  /** `p2p:daemonPaths`. @default none */
+  readonly daemonPaths?: readonly string[];
   /** `p2p:takeover`. @default false */
   readonly takeover?: boolean;
   /** The daemon has to be healthy within this time. @default 120 */
@@ -177,6 +179,7 @@ export function renderActivate(plan: DeployHostPlan, options: RenderOptions): Ac
       deadlineSeconds: options.deadlineSeconds ?? 120,
     },
     takeover: options.takeover ?? false,
+    ...(options.source && options.daemonPaths?.[0] && { daemonPaths: options.daemonPaths }),
   };
 }
 

@@ -1,6 +1,7 @@
 /** Decides whether a run restarts a running daemon, and what it would start instead. */
 
 import { compareVenv } from "./compareJobs";
+import { hasSameCode } from "./daemonCode";
 import { sha256, shortDigest } from "./digest";
 import { type Facts } from "./facts";
 import { type ActivateSpec, type Release } from "./spec";
@@ -36,7 +37,15 @@ export function restartsDaemon(spec: ActivateSpec, facts: Facts): boolean {
     release.runs !== false &&
     !runsOnEdits(spec.release, facts);
   const starts = [release.starts, release.startsWithoutLeader];
-  return !isUp || !isAsInstalled || !starts.includes(startDigest(spec.release));
+  const wanted = hasSameCode(facts)
+    ? withCommit(spec.release, release.goodCommit ?? "")
+    : spec.release;
+  return !isUp || !isAsInstalled || !starts.includes(startDigest(wanted));
+}
+
+export function withCommit({ launch, ...release }: Release, commit: string): Release {
+  const environment = { ...launch.environment, RINGRIFT_BUILD_VERSION: commit };
+  return { ...release, launch: { ...launch, environment } };
 }
 
 /** Returns whether the daemon may have been started from an edited unit. Later edits are undone without a restart. */
@@ -61,7 +70,7 @@ function switchesCode(wanted: Release, facts: Facts): boolean {
   return (
     facts.release.unfinished === true ||
     compareVenv(facts).length > 0 ||
-    (commit !== null && present.some((one) => (one ?? commit) !== commit))
+    (commit !== null && !hasSameCode(facts) && present.some((one) => (one ?? commit) !== commit))
   );
 }
 

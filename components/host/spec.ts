@@ -332,6 +332,10 @@ export interface ActivatePresent {
   };
   /** Disable the known old managers (recorded, so that leaving restores them). */
   readonly takeover: boolean;
+  /** A commit that changes none of these paths needs no restart. @default every commit does */
+  readonly daemonPaths?: readonly string[];
+  /** The run counts on that, and has checked no quorum. So the host refuses code that needs a restart. @default false */
+  readonly expectsSameCode?: boolean;
   /** Restart the daemon even if it is in order. @default false */
   readonly restart?: boolean;
   /** Seconds for which new code, packages or a new interpreter have to stay healthy. @default 0 */
@@ -414,6 +418,8 @@ export interface FactsRequest {
   readonly source: string | null;
   /** Where the host has another commit, report what stands in the way of this one. @default no report */
   readonly commit?: string;
+  /** Where the host has another commit, report what both hold in these paths. @default no report */
+  readonly daemonPaths?: readonly string[];
   /** Report what stands in the way of the previous release's commit instead. @default false */
   readonly wayBack?: boolean;
   /** Report which of these faults the checkout has. The probe adds them to every request. */

@@ -25,6 +25,7 @@ export const verdictSchema = z
   .object({
     phase: z.enum([
       "stage",
+      "fetch",
       "prepare",
       "secrets",
       "join",
@@ -65,6 +66,8 @@ export const verdictSchema = z
     /** Dead-man timers, which undo a change unless the controller opens a new connection in time. */
     armed: list(text(64), 8).optional(),
     release: text(64).optional(),
+    /** The digest of `p2p:daemonPaths` in a fetched commit, or null if that lacks one of them. */
+    daemonCode: text(16).nullish(),
     /** Seconds for which new code was watched and stayed healthy; absent where it was not watched. */
     soaked: z.number().optional(),
     /** Maps `claims` and `heartbeats` to the reason for which the soak has not shown that they go on. */

@@ -5,3 +5,6 @@ export const RINGRIFT_ENV = {
   // up to 1.5 hours in the queue, and four of training.
   RINGRIFT_QUEUE_MAX_CLAIMED_AGE_HOURS: "6",
 };
+
+/** The daemon and its jobs use these paths of RingRift's repository. */
+export const DAEMON_PATHS = ["ai-service", "!ai-service/docs", "!ai-service/tests"];

@@ -52,12 +52,22 @@ function allFacts(host: SimulatedHost, request: FactsRequest, around: Surroundin
     ),
     source: hasCheckout ? { commit, dirty: host.fault === "local work" } : null,
     obstacles: obstacle === undefined ? [] : [{ text: obstacle, isCertain: true }],
+    daemonCode: daemonCodeOf(host, request),
     lastRun: host.lastRun,
     history: host.releases.history,
     ...(host.fault === "full disk" && { disk: [{ path: "/", freeBytes: 0, totalBytes: 1e9 }] }),
     // A probe of a leaving host does not look at its daemon.
     ...(request.manager === null && { service: null, port: [], health: null, status: null }),
   });
+}
+
+function daemonCodeOf(
+  host: SimulatedHost,
+  { daemonPaths, commit }: FactsRequest,
+): Facts["daemonCode"] {
+  if (!daemonPaths || !commit || !host.active || commit === host.commit) return undefined;
+  const wanted = host.fetched.has(commit) ? host.daemonCodeOf(commit) : null;
+  return { running: host.daemonCodeOf(host.commit), wanted, link: null };
 }
 
 function staleKeysOf(host: SimulatedHost, request: FactsRequest): Facts["staleKeys"] {

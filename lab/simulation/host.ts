@@ -2,12 +2,13 @@
 
 import { inflateSync } from "node:zlib";
 import { packAgent } from "../../components/host/agent";
+import { shortDigest } from "../../components/host/digest";
 import { type Facts } from "../../components/host/facts";
 import { type RunningJob } from "../../components/host/facts/jobs";
 import { FORWARDER_SERVICE } from "../../components/host/forwarderNames";
 import { type JoinSpec } from "../../components/host/join";
 import { type Phase } from "../../components/host/remoteText";
-import { commitOf, SERVICE_RESTART, startDigest } from "../../components/host/restart";
+import { commitOf, SERVICE_RESTART, startDigest, withCommit } from "../../components/host/restart";
 import {
   type ActivatePresent,
   type ActivateSpec,
@@ -98,7 +99,7 @@ export class SimulatedHost {
   startedWith: ManagedFile["readAtStart"];
   releases = new Releases();
   lastRun: Facts["lastRun"] = null;
-  private readonly fetched = new Set<string | null>();
+  readonly fetched = new Set<string | null>();
   /** What the dead-man timer puts back, while it runs. */
   armed: { readonly before: PreparePresent | undefined } | undefined;
 
@@ -109,6 +110,7 @@ export class SimulatedHost {
       readonly faults: Map<string, Fault>;
       readonly idleCommits?: ReadonlySet<string | null>;
       readonly crashes?: (release: Release) => boolean;
+      readonly sameCode?: ReadonlyMap<string, string>;
       readonly started: string[];
       all?(): SimulatedHost[];
       /** @returns why the tailnet refuses the key */
@@ -130,6 +132,11 @@ export class SimulatedHost {
     const isIdle = this.world.idleCommits?.has(this.commit);
     const isBusy = this.fault === "training" || this.fault === "busy";
     return this.answers && !leads(this) && !isBusy && !isIdle;
+  }
+
+  /** Returns a digest of what a commit has in `p2p:daemonPaths`. */
+  daemonCodeOf(commit: string | null): string | null {
+    return commit && shortDigest(this.world.sameCode?.get(commit) ?? commit);
   }
 
   /** Says what keeps its checkout from moving to this commit, as far as it can tell without fetching. */
@@ -185,6 +192,7 @@ export class SimulatedHost {
   }
 
   private perform(phase: Phase, spec: unknown): Answer | Promise<Answer> {
+    if (phase === "fetch") return this.fetch((spec as PreparePresent).source?.commit ?? null);
     if (phase === "prepare") return this.prepare(spec as PrepareSpec);
     if (phase === "secrets") return this.writeSecrets(spec as SecretsSpec);
     if (phase === "join") return this.join(spec as JoinSpec & { key: string | null });
@@ -193,12 +201,29 @@ export class SimulatedHost {
     return phase === "disarm" ? { ok: true } : failed(`${phase} is not simulated`);
   }
 
+  private fetch(commit: string | null): Answer {
+    if (this.fault === "no fetch" && !this.fetched.has(commit))
+      return failed("source: git: exit 128: the repository does not answer");
+    return { ok: true, daemonCode: this.daemonCodeOf(commit) };
+  }
+
+  /** Returns the commit in use, if this release differs from it only outside `p2p:daemonPaths`. */
+  private sameAs(spec: ActivateSpec): string | undefined {
+    const { active, commit } = this;
+    if (spec.state === "absent" || !spec.daemonPaths || !active || !commit) return undefined;
+    const wanted = commitOf(spec.release);
+    const startsAlike =
+      startDigest(active.release) === startDigest(withCommit(spec.release, commit));
+    const isSame = wanted !== commit && this.daemonCodeOf(wanted) === this.daemonCodeOf(commit);
+    return startsAlike && isSame ? commit : undefined;
+  }
+
   private prepare(spec: PrepareSpec): Answer {
     this.lacksDataGuard = false;
     if (spec.state === "absent") return { ok: true };
     const wanted = spec.source?.commit ?? null;
-    if (this.fault === "no fetch" && !this.fetched.has(wanted))
-      return failed("source: git: exit 128: the repository does not answer");
+    const fetched = this.fetch(wanted);
+    if (!fetched["ok"]) return fetched;
     this.fetched.add(wanted);
     const obstacle = this.obstacleTo(wanted);
     if (obstacle !== undefined) return heldBySource(obstacle);
@@ -244,12 +269,13 @@ export class SimulatedHost {
 
   private activate(spec: ActivateSpec): Answer {
     const { active, fault } = this;
+    const sameAs = this.sameAs(spec);
     const restarts =
       spec.state === "absent" ||
       spec.restart === true ||
       !active ||
       !this.answers ||
-      startDigest(active.release) !== startDigest(spec.release);
+      (!sameAs && startDigest(active.release) !== startDigest(spec.release));
     const endsJobs = "endJobs" in spec && spec.endJobs === true;
     if (restarts && fault === "training" && active && !endsJobs)
       return { ok: true, outcome: "deferred" };
@@ -263,11 +289,11 @@ export class SimulatedHost {
     const obstacle = this.obstacleTo(commit);
     if (obstacle !== undefined) return heldBySource(obstacle);
     this.releases.keep(spec.verdicts ?? []);
-    const isCodeNew = active !== undefined && commit !== null && commit !== this.commit;
+    const isCodeNew = restarts && active !== undefined && commit !== null && commit !== this.commit;
     const failure = restarts ? (this.start(spec) ?? this.soak(spec, isCodeNew)) : undefined;
     const judged = isCodeNew && this.judge(spec, failure);
     if (failure) return { ...this.undo(spec, failure, "up"), ...judged };
-    this.releases.confirm(spec, active);
+    this.releases.confirm(spec, active, sameAs);
     this.use(spec, restarts);
     if (!restarts) return { ok: true, steps: ["release"] };
     const soaks = isCodeNew && (spec.soakSeconds ?? 0) > 0;
@@ -311,8 +337,8 @@ export class SimulatedHost {
   /** Records a canary's verdict on the code, and returns what its answer says of that. */
   private judge({ trial }: ActivatePresent, failure: Failure | undefined): Answer {
     if (!trial) return {};
-    const { commit, runtimes, serial, checks = [] } = trial;
-    if (!failure) this.releases.keep([{ commit, runtimes, serial, state: "proven" }]);
+    const { commit, content, runtimes, serial, checks = [] } = trial;
+    if (!failure) this.releases.keep([{ commit, content, runtimes, serial, state: "proven" }]);
     if (!failure?.check) return {};
     const all = [...new Set([...checks, failure.check])].sort();
     this.releases.keep([{ ...trial, state: "rejected", checks: all }]);

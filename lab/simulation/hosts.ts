@@ -29,6 +29,8 @@ export class SimulatedHosts implements Connector {
   readonly idleCommits = new Set<string | null>();
   /** Says whether the daemon exits at its start with this release, on every host. */
   crashes: (release: Release) => boolean = () => false;
+  /** Maps a commit that changes nothing in `p2p:daemonPaths` to the last one that has. */
+  readonly sameCode = new Map<string, string>();
   /** The daemons that were started since `beginRun`, in their order. */
   readonly started: string[] = [];
   /** What was done to hosts since `beginRun`, such as `h1 prepare`, in its order. */

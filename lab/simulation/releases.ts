@@ -54,15 +54,15 @@ export class Releases {
   private failed: NonNullable<Facts["release"]["failed"]> = [];
   private rolledBackFrom: Facts["release"]["rolledBackFrom"] = null;
 
-  confirm(spec: ActivatePresent, before: ActivatePresent | undefined): void {
+  confirm(spec: ActivatePresent, before: ActivatePresent | undefined, sameAs?: string): void {
     const { digest, commit } = versionOf(spec);
     this.failed = this.failed.filter(
       (one) => one.digest !== digest && one.commit !== (commit ?? ""),
     );
     if (before?.digest === digest) return;
     const leadershipOnly = before && withLeadership(before, spec).digest === digest;
-    this.log(spec, { outcome: "ok", ...(leadershipOnly && { leadershipOnly }) });
-    if (!before || leadershipOnly) return;
+    this.log(spec, { outcome: "ok", sameAs, ...(leadershipOnly && { leadershipOnly }) });
+    if (!before || leadershipOnly || sameAs) return;
     const hasSameToken = requiredToken(before.release) === requiredToken(spec.release);
     [this.previous, this.rolledBackFrom] = [hasSameToken ? before : undefined, null];
   }

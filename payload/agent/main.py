@@ -74,6 +74,9 @@ def perform(doing, request, modules, packed):
     AFTER_RECOVERY = {"prepare": prepare.prepare, "activate": activate.activate, "rollback": rollback.rollback, "restart": rollback.restart}
     if doing.phase == "recover":
         return guard(doing, lambda run, spec: switching.recover(run, spec.get("start", False)), request)
+    if doing.phase == "fetch":
+        from agent.phases import fetch
+        return guard(doing, fetch.fetch, request)
     if doing.phase == "drain":
         # Not recorded as the last run, which would hide one that failed.
         return guard(doing, drain.perform, request)

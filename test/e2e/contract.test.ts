@@ -1,7 +1,7 @@
 /** The same runs on simulated hosts and on a lab, so that the simulation is never kinder than a real host. */
 
 import { spawn } from "node:child_process";
-import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { appendFileSync, cpSync, existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse } from "yaml";
@@ -10,18 +10,28 @@ import { type Connector } from "../../components/host/connector";
 import { type Facts } from "../../components/host/facts";
 import { type ProbeTarget } from "../../components/host/probe/types";
 import { stageScript } from "../../components/host/remoteText";
+import { commitOf } from "../../components/host/restart";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { eventually } from "../eventually";
 import { remoteConnector } from "../../lab/simulation/bridge";
 import { type Entry, hostKeyOf } from "../../lab/simulation/inventory";
 import { SimulatedStack, sourceAt } from "../simulation/stack";
+import { Repository } from "../cli/deploy/repository";
+import { REPOSITORY, serveRepository } from "./gitServer";
 import { LabFleet } from "./labFleet";
 import { smallLab } from "./smallLab";
 import { describeUnless } from "../skip";
 
 const HOSTS = ["h1", "h2"];
 
+/** Each commit follows the one before. `text` changes only a README, and with `crashing` the daemon exits. */
+type Commits = Readonly<Record<"first" | "second" | "text" | "crashing", string>>;
+const EDITED = "ai-service/scripts/p2p/worker.py";
+
 interface World {
+  readonly commits: Commits;
+  /** Edits a file that the second commit changes, or undoes that. */
+  setLocalWork(host: string, exists: boolean): Promise<unknown>;
   readonly stack: SimulatedStack<Connector>;
   stop(host: string): Promise<unknown>;
   /** Keeps a release with the variable `BAD` from starting. */
@@ -34,10 +44,16 @@ interface World {
 
 function simulation(): Promise<World> {
   const stack = new SimulatedStack(HOSTS, ["h1"]);
-  stack.settings = { source: sourceAt(1) };
+  const idOf = (digit: number) => sourceAt(digit).commit;
+  const commits = { first: idOf(1), second: idOf(2), text: idOf(3), crashing: idOf(4) };
+  stack.hosts.sameCode.set(commits.text, commits.second);
+  stack.hosts.crashes = (release) => commitOf(release) === commits.crashing;
   const { faults } = stack.hosts;
   return Promise.resolve({
     stack,
+    commits,
+    setLocalWork: (host, exists) =>
+      Promise.resolve(exists ? faults.set(host, "local work") : faults.delete(host)),
     stop: (host) => Promise.resolve(faults.set(host, "stopped")),
     refuseBadRelease: (host) => Promise.resolve(faults.set(host, "bad release")),
     removeGuard: (host) => Promise.resolve((stack.hosts.host(host).lacksDataGuard = true)),
@@ -47,10 +63,36 @@ function simulation(): Promise<World> {
   });
 }
 
+/** Gives each host the stand-in's repository, which the controller cannot read, in place of its checkout. */
+async function makeCommits(fleet: LabFleet, folder: string): Promise<Commits> {
+  const repository = new Repository(join(folder, "ringrift"));
+  cpSync(join(projectRoot(), "lab/daemon"), join(repository.folder, "ai-service"), {
+    recursive: true,
+  });
+  const commit = (file: string, line: string): string => {
+    appendFileSync(join(repository.folder, file), `${line}\n`);
+    repository.git("add", "--all");
+    repository.git("add", "--force", file);
+    return repository.commit(line);
+  };
+  const commits = {
+    first: commit("ai-service/.env.local", "RINGRIFT_STANDIN_STOP_SECONDS=1"),
+    second: commit(EDITED, "SECOND = True"),
+    text: commit("README.md", "Text"),
+    crashing: commit(EDITED, "raise SystemExit(1)"),
+  };
+  const endServer = serveRepository(fleet.lab, folder);
+  const clone = `for _ in $(seq 30); do git clone -q --mirror ${REPOSITORY} /var/tmp/ringrift.git && exit; sleep 1; done; exit 1`;
+  await Promise.all(HOSTS.map((host) => fleet.on(host, `rm -r ringrift; ${clone}`))).finally(
+    endServer,
+  );
+  return commits;
+}
+
 async function lab(): Promise<World> {
   const folder = mkdtempSync(join(tmpdir(), "contract-"));
   const fleet = await LabFleet.up(smallLab(folder, { hosts: HOSTS, voters: ["h1"] }));
-  await fleet.stopQuickly(HOSTS);
+  const commits = await makeCommits(fleet, folder);
   await fleet.pulumi("config");
   const socket = join(folder, "hosts.sock");
   const script = ["--require", "./bin/runtime/transpile.js", "test/simulation/serveSsh.ts", socket];
@@ -72,6 +114,9 @@ async function lab(): Promise<World> {
     "[ %n != ringrift-p2p-node.service ] || ! grep -q BAD /opt/ringrift-p2p/current/release.json";
   return {
     stack,
+    commits,
+    setLocalWork: (host, exists) =>
+      fleet.on(host, `cd ringrift && ${exists ? "echo >>" : "git checkout -q"} ${EDITED}`),
     stop: (host) => fleet.on(host, "systemctl stop ringrift-p2p-node"),
     refuseBadRelease: (host) =>
       fleet.on(
@@ -109,14 +154,34 @@ for (const [title, start, obstacle] of [
       return answers;
     }
 
-    async function factsOfWorker(): Promise<Facts> {
-      const probe = (await world.stack.hosts.probe([target])).get("h2");
+    async function factsOfWorker(more = {}): Promise<Facts> {
+      const request = { ...target.request, ...more };
+      const probe = (await world.stack.hosts.probe([{ ...target, request }])).get("h2");
       if (probe?.class !== "ready") throw new Error(JSON.stringify(probe));
       return probe.facts;
     }
 
+    function pin(name: keyof Commits): string {
+      world.stack.settings["source"] = {
+        repository: "file:///var/tmp/ringrift.git",
+        commit: world.commits[name],
+      };
+      return world.commits[name];
+    }
+
+    async function rollBack(): Promise<unknown> {
+      const { address, port } = target.request;
+      const request = {
+        node: "h2",
+        health: { address, port, deadlineSeconds: 120 },
+        ofFleet: "now",
+      };
+      return world.stack.hosts.runPhase(target.connection, "rollback", JSON.stringify(request));
+    }
+
     beforeAll(async () => {
       world = await start();
+      pin("first");
       const { hosts, settings } = world.stack;
       Object.assign(settings, {
         clusterToken: "planted-token",
@@ -228,13 +293,71 @@ for (const [title, start, obstacle] of [
       await world.freeDisk("h2");
     });
 
+    it("keep the previous release, and record the code that they have proven", async () => {
+      world.stack.settings["limit"] = "h2";
+      const commit = pin("second");
+      expect(await up()).toEqual(["prepare ok", "activate ok"]);
+      const { previous, verdicts } = (await factsOfWorker()).release;
+      expect(previous?.commit).toBe(world.commits.first);
+      expect(verdicts?.[0]).toMatchObject({ commit, state: "proven" });
+    });
+
+    it("keep their daemon and their previous release for a commit outside its paths", async () => {
+      const { service } = await factsOfWorker();
+      world.stack.settings["daemonPaths"] = ["ai-service"];
+      const commit = pin("text");
+      expect(await up()).toEqual(["fetch ok", "prepare ok", "activate ok"]);
+      expect(world.stack.outputs.report).not.toContain("restart");
+      expect(await factsOfWorker()).toMatchObject({
+        service: { pid: service?.pid },
+        source: { commit },
+        release: { runs: true, previous: { commit: world.commits.first } },
+      });
+      expect(await up()).toEqual([]);
+    });
+
+    it("record the code that they have rejected", async () => {
+      const commit = pin("crashing");
+      expect((await up()).at(-1)).toBe("activate rolled-back");
+      const [verdict] = (await factsOfWorker()).release.verdicts ?? [];
+      expect(verdict).toMatchObject({
+        commit,
+        state: "rejected",
+        checks: ["health"],
+        hosts: ["h2"],
+      });
+      expect(world.stack.outputs.verdicts?.code[0]).toEqual(verdict);
+    });
+
+    it("name the local work that is in the way of a rollback, and go back without it", async () => {
+      await world.setLocalWork("h2", true);
+      expect((await factsOfWorker({ commit: undefined, wayBack: true })).obstacles).toEqual([
+        { text: expect.stringContaining("local changes"), isCertain: true },
+      ]);
+      const held = expect.objectContaining({ name: "source", status: "held" });
+      expect(await rollBack()).toMatchObject({
+        verdict: { steps: expect.arrayContaining([held]) },
+      });
+      await world.setLocalWork("h2", false);
+      await rollBack();
+      expect((await factsOfWorker()).release).toMatchObject({
+        goodCommit: pin("first"),
+        previous: null,
+        rolledBackFrom: { commit: world.commits.text, ofFleet: "now" },
+      });
+      delete world.stack.settings["limit"];
+    });
+
     it("go back to the last release if a new one does not start, and remember the failure", async () => {
       const before = (await factsOfWorker()).release.current;
       await world.refuseBadRelease("h2");
       world.stack.edit("h2", { p2p_env: { BAD: "1" } });
       expect(await up()).toEqual(["prepare ok", "activate rolled-back"]);
       expect(await factsOfWorker()).toMatchObject({
-        release: { current: before, failed: [{ commit: null }] },
+        release: {
+          current: before,
+          failed: [{ commit: null }, { commit: world.commits.crashing }],
+        },
         health: { status: 200 },
       });
       world.stack.edit("h2", { p2p_env: undefined });

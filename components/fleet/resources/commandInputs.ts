@@ -15,6 +15,7 @@ export type ActivateOptions = Pick<
   | "checks"
   | "trial"
   | "verdicts"
+  | "expectsSameCode"
   | "drainSeconds"
   | "endJobs"
   | "operator"

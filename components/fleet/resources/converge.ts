@@ -23,6 +23,7 @@ import { type PartialRun } from "./partialRun";
 import { relaySetsOf } from "../rollout/groups";
 import { rollOut, type RolloutOptions, type Task } from "../rollout/resources/rollout";
 import { keepRunningWork } from "../rollout/resources/runningWork";
+import { withWantedCode } from "../rollout/resources/sameCode";
 import { Trials } from "../rollout/resources/trials";
 import { endOfRun, report } from "./runReport";
 import { beginRun } from "./runStart";
@@ -132,23 +133,29 @@ async function makeTasks(
   probedFleet: ProbedFleet,
 ): Promise<readonly Task[]> {
   const { config, connector, plan, partial } = start;
-  const { probes } = probedFleet;
   runProgress.begin("planning");
-  const decide = ({ goals, atOnce }: Pick<ProbedFleet, "goals" | "atOnce">): readonly Task[] => {
+  const decide = (
+    { goals, atOnce }: Pick<ProbedFleet, "goals" | "atOnce">,
+    found: ProbedFleet["probes"],
+  ): readonly Task[] => {
     const decided = goals.map((goal) =>
-      makeTask(goal, probes.get(goal.name) ?? NOT_PROBED, config, config.scope.nonce, atOnce),
+      makeTask(goal, found.get(goal.name) ?? NOT_PROBED, config, config.scope.nonce, atOnce),
     );
     return holdIfFleetWouldSplit(onOwnMachines(decided, plan), partial);
   };
+  const probes = await withWantedCode(probedFleet.probes, start, () =>
+    decide(probedFleet, probedFleet.probes),
+  );
   const remake = async (): Promise<readonly Task[]> => {
     const options = features.extend(await goalOptions(start, features));
     const goals = rebuildGoals(probedFleet.goals, plan, probes, options);
     return decide(
       config.probe ? settleToken(goals, probes, plan, options) : { ...probedFleet, goals },
+      probes,
     );
   };
   const registered = keepRunningWork(
-    await features.register(decide(probedFleet), remake),
+    await features.register(decide(probedFleet, probes), remake),
     config.rollout,
   );
   const isPreview = pulumi.runtime.isDryRun();

@@ -141,6 +141,7 @@ export function presentGoal(
     requirements: config.requirements,
     aptMirror: config.aptMirror,
     source: config.source,
+    daemonPaths: config.daemonPaths,
     takeover: config.takeover,
     deadlineSeconds: config.healthSeconds,
     stopSeconds: config.stopSeconds,

@@ -19,7 +19,7 @@ import { runProgress } from "./progress";
 import { type Task } from "./task";
 
 /** Copying may take this many milliseconds. A host without Python gets longer, because Python is installed first. */
-const STAGE_DEADLINE = 60_000;
+export const STAGE_DEADLINE = 60_000;
 export const STAGE_DEADLINE_WITHOUT_PYTHON = 320_000;
 
 /** A disk with this many free bytes certainly has room for the texts of one run. */

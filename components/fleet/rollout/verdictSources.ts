@@ -1,5 +1,6 @@
 /** Collects the verdicts that a run starts from: the stack's, the hosts', and those that follow from rollbacks. Pure. */
 
+import { hasSameCode } from "../../host/daemonCode";
 import { type Facts } from "../../host/facts";
 import { type Check, type CodeVerdict } from "../../host/facts/verdicts";
 import { type VerdictsState } from "../state/verdicts";
@@ -35,7 +36,29 @@ export function collectVerdicts(
   const added = known.length === 0 ? adopted(hosts) : withdrawn(known, last, probed);
   const present = rollbacksOn(probed);
   const earlier = last.rollbacks.filter((time) => !present.includes(time)).slice(-KEPT_ROLLBACKS);
-  return { code: inForce([...known, ...added]), rollbacks: distinct([...earlier, ...present]) };
+  return {
+    code: withEqualCommits([...known, ...added], hosts),
+    rollbacks: distinct([...earlier, ...present]),
+  };
+}
+
+/** Returns the digest of `p2p:daemonPaths` in the wanted commit, if it is known. */
+export const contentOf = (hosts: readonly Witness[]): string | undefined =>
+  hosts.flatMap(({ facts }) => facts?.daemonCode?.wanted ?? [])[0];
+
+/** Gives the wanted commit the verdicts on other commits that are the same code for the daemon. */
+export function withEqualCommits(
+  verdicts: readonly CodeVerdict[],
+  hosts: readonly Witness[],
+): CodeVerdict[] {
+  const [commit] = hosts.flatMap(({ code }) => code?.commit ?? []);
+  const content = contentOf(hosts);
+  if (!commit || !content) return inForce(verdicts);
+  const running = hosts.flatMap(({ facts }) =>
+    facts && hasSameCode(facts) ? facts.release.goodCommit : [],
+  );
+  const shared = verdicts.filter((one) => one.content === content || running.includes(one.commit));
+  return inForce([...shared.map((one) => ({ ...one, commit, content })), ...verdicts]);
 }
 
 const recordedOn = (hosts: readonly Facts[]): CodeVerdict[] =>

@@ -8,6 +8,7 @@ import * as z from "zod";
 import { splitLogins } from "../../../hosts/logins";
 import { type PackageIndex } from "../../host/spec";
 import { MAX_PROBE_MS } from "../../ssh/limits";
+import { daemonPaths } from "./daemonPaths";
 import { FEATURE_SETTINGS } from "./features";
 import { firewall } from "./firewall";
 import { choice, count, flag, isEmpty, mapping, onOff, optional, patterns, text } from "./kinds";
@@ -125,6 +126,11 @@ export const SETTINGS = z.object({
     description:
       "`{repository, commit}` that the hosts' checkouts are converged to; local changes are never overwritten.",
     unset: "unset",
+  }),
+  daemonPaths: daemonPaths.meta({
+    description:
+      "A commit that changes none of these paths restarts no daemon. A later entry with `!` leaves a path out.",
+    unset: "every commit restarts",
   }),
   packageIndex: packageIndex.meta({
     description:

@@ -2,10 +2,11 @@
 
 import * as z from "zod";
 import { check, type CodeVerdict, verdictState } from "../../host/facts/verdicts";
-import { number, type Stored, textOrNull, texts } from "./fields";
+import { number, type Stored, text, textOrNull, texts } from "./fields";
 
 const verdict = z.object({
   commit: textOrNull,
+  content: text.optional().describe("Commits with this digest of `p2p:daemonPaths` share it."),
   runtimes: texts.describe("Digests of the interpreters and requirements that it covers."),
   state: verdictState,
   serial: number.describe("The highest one decides."),

@@ -16,6 +16,8 @@ const entry = z.object({
   action: z.enum(["up", "rollback"]),
   /** True if only the leader has changed, which is no release that a rollback could undo. */
   leadershipOnly: z.boolean().optional(),
+  /** The checkout has moved on from this commit, which is the same code for the daemon. */
+  sameAs: text(64).optional(),
   /** `rolled-back`: it failed, and the release before is healthy again. `interrupted`: undone after a crash. */
   outcome: z.enum(["ok", "failed", "rolled-back", "interrupted", "deferred"]),
   error: text(200).nullable(),
@@ -32,7 +34,7 @@ export function actionOf({ action, leadershipOnly }: HistoryEntry): string {
 
 /** Returns the releases that have run on a host, the newest first. */
 export function releasesIn(history: readonly HistoryEntry[] = []): HistoryEntry[] {
-  return history.filter(({ outcome, leadershipOnly }) => outcome === "ok" && !leadershipOnly);
+  return history.filter((one) => one.outcome === "ok" && !one.leadershipOnly && !one.sameAs);
 }
 
 /** Names the release of this time by its commit, unless it has only brought other settings or packages. */

@@ -191,6 +191,14 @@ export const factsSchema = z.object({
   /** Last error of the service from the journal or its log. */
   lastError: text(600).nullable(),
   source: z.object({ commit: text(64), dirty: z.boolean() }).nullable(),
+  /** Has digests of `p2p:daemonPaths` in the running commit and the wanted one, and a link that leads out of them. */
+  daemonCode: z
+    .object({
+      running: text(16).nullable(),
+      wanted: text(16).nullable(),
+      link: text(200).nullable(),
+    })
+    .optional(),
   /** IDs of the known faults of the team's code that the checkout has; left out where none was looked for. */
   codeFaults: codeFaultsFact.optional(),
   /** Lists what would keep the wanted commit from being checked out, each with its remedy. */

@@ -12,6 +12,8 @@ export const verdictState = z.enum(["rejected", "untried", "proven"]);
 export interface CodeVerdict {
   /** This is null without `p2p:source`. */
   readonly commit: string | null;
+  /** A digest of `p2p:daemonPaths` in that commit. Commits with the same digest share the verdict. */
+  readonly content?: string;
   /** Has a digest for each pair of interpreter and requirements that the verdict covers. */
   readonly runtimes: readonly string[];
   readonly state: z.infer<typeof verdictState>;
@@ -25,6 +27,7 @@ export interface CodeVerdict {
 
 const verdict: z.ZodType<CodeVerdict> = z.object({
   commit: text(64).nullable(),
+  content: text(16).optional(),
   runtimes: list(text(16), 512),
   state: verdictState,
   serial: count.max(2 ** 32),

@@ -219,6 +219,9 @@ def collect(request, modules, packed):
     if facts["source"] and "commit" in request and {facts["source"]["commit"], facts["release"].get("goodCommit")} - {None, request["commit"]}:
         from agent.source import obstacles
         guarded(facts, "obstacles", lambda: obstacles.fact(request["source"], request["user"], facts["source"]["commit"], request["commit"]))
+        if "daemonPaths" in request:
+            from agent.source import daemon_code, git
+            guarded(facts, "daemonCode", lambda: daemon_code.fact(git.at(request["source"], request["user"]), facts["release"].get("goodCommit"), request["commit"], request["daemonPaths"]))
     if facts["source"] and request.get("wayBack"):
         from agent.source import obstacles
         guarded(facts, "obstacles", lambda: obstacles.of_rollback(facts["source"]["commit"]))

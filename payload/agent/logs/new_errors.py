@@ -50,7 +50,7 @@ def load() -> Record | None:
 
 def releases() -> list[str]:
     """Returns the releases that have run here, the newest first."""
-    entries = (one for one in history.fact() if not one.get("leadershipOnly"))
+    entries = (one for one in history.fact() if not (one.get("leadershipOnly") or "sameAs" in one))
     return [one["at"] for one in entries if one.get("outcome") == "ok"]
 
 

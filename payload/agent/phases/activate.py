@@ -7,6 +7,7 @@ from agent.network import ports
 from agent.python import runtime_switch
 from agent.release import health, history, release, restore_watch, running_jobs, switch_steps, switching, versions
 from agent.services import program_text, service_own, services, support, team_services
+from agent.source import daemon_code, obstacles
 from agent.system import host_keys
 from agent.takeover import competitors, old_processes, succession, way_back
 
@@ -35,10 +36,10 @@ def check_port(run: Run, spec: dict, service) -> bool:
     return False
 
 
-def needs_restart(spec: dict, service) -> bool:
+def needs_restart(spec: dict, service, same_as: "str | None" = None) -> bool:
     """For the release's settings or the daemon's health. A daemon that is in order is not restarted."""
     was, before = service.fact() or {}, release.current()
-    if not release.starts_alike(spec["digest"], before) or release.runs(before, was.get("pid")) is False:
+    if not release.starts_alike(spec["digest"], before, same_as) or release.runs(before, was.get("pid")) is False:
         return True
     # The process may have loaded empty modules from the damaged venv.
     if state.load().get("hasReplacedVenv"):
@@ -65,6 +66,14 @@ def plan(run: Run, spec: dict, target: dict, venv: "str | None") -> dict:
         "id": run.id, "action": "up", "operator": spec.get("operator"), "run": run_name, "target": target,
         "fallback": {"digest": digest, "commit": commit, "venv": venv}, "head": None if head == target["commit"] else head,
     }
+
+
+def same_code(switch: dict, spec: dict) -> "str | None":
+    """Returns the commit in use, if the switch moves the checkout on from it and changes nothing that the daemon uses."""
+    target, running = switch["target"], versions.commit_of(state.load()["good"])
+    if "daemonPaths" not in spec or target["venv"] or not running or switch["head"] != running:
+        return None
+    return running if daemon_code.is_same(switch_steps.repository_of(spec["release"]), running, target["commit"], spec["daemonPaths"]) else None
 
 
 def within_time_limit(spec: dict) -> dict:
@@ -122,7 +131,16 @@ def activate(run, spec):
         return
     old_venv, new_venv = runtime_switch.plan()
     switch = plan(run, spec, {"digest": digest, "commit": versions.commit_of(digest), "venv": new_venv}, old_venv)
-    switch["restarts"] = bool(switch["head"] or new_venv or spec.get("restart")) or needs_restart(spec, service)
+    same_as = same_code(switch, spec)
+    is_other_code = bool(switch["head"] and not same_as or new_venv)
+    if is_other_code and spec.get("expectsSameCode"):
+        run.step("source", obstacles.hold_for, ["the commit needs a restart after all, for which this run has not planned; run `up` again"])
+        return
+    switch["restarts"] = is_other_code or bool(spec.get("restart")) or needs_restart(spec, service, same_as)
+    if same_as and release.starts_alike(digest, release.current(), same_as):
+        switch["sameAs"] = same_as
+    if same_as and not switch["restarts"]:
+        release.note_same_code((service.fact() or {}).get("pid"), [same_as, switch["target"]["commit"]])
     try:
         if not may_switch(run, switch, spec, service):
             return

@@ -40,8 +40,7 @@ def add(switch: dict[str, Any], outcome: str, error: str | None = None) -> None:
         return
     entry.update(at=now(), operator=switch["operator"], run=switch["run"])
     entry.update(version=written_by.OWN["version"], error=error and error[:160])
-    if "began" in switch:
-        entry.update(began=switch["began"])
+    entry.update({key: switch[key] for key in ("began", "sameAs") if key in switch})
     if switch.get("leadershipOnly"):
         entry.update(leadershipOnly=True)
         # Limit the leader changes, so that they do not evict the release that a rollback needs.

@@ -12,6 +12,7 @@ from forwarder import atomic
 
 # Each token has its own file, so that a rotation never changes a file that a running daemon may read.
 TOKENS = "/etc/ringrift/cluster-token"
+COMMIT = "RINGRIFT_BUILD_VERSION"
 
 
 def content(release):
@@ -116,6 +117,9 @@ def runs(digest, pid):
     # Other characters than ASCII depend on the host's locale.
     wanted = {"%s=%s" % item for item in launch["environment"].items() if item[0] != "PATH"}
     given = set(environ.decode("utf-8", "replace").split("\0"))
+    same = {"%s=%s" % (COMMIT, one) for one in state.load().get("sameCode", [])}
+    if same & given:
+        given |= same
     # The launcher adds the image's folders.
     folders = {folder for one in given if one.startswith("PATH=") for folder in one[5:].split(":")}
     if not folders.issuperset(filter(None, launch["environment"].get("PATH", "").split(":"))):
@@ -136,10 +140,19 @@ def start_of(release):
     return dict(rest, files=None, launch=dict(release["launch"], argv=argv))
 
 
-def starts_alike(digest, before):
+def starts_alike(digest, before, same_as: "str | None" = None):
     """True where both releases start the daemon in the same way, so that one that runs keeps running."""
+    wanted = load(digest)
+    if same_as:
+        wanted["launch"]["environment"][COMMIT] = same_as
     # What was edited may have been read by the daemon.
-    return digest == before or intact(before) and start_of(load(digest)) in (start_of(load(before)), start_of(leadership.without_leader_name(load(before))))
+    return digest == before or intact(before) and start_of(wanted) in (start_of(load(before)), start_of(leadership.without_leader_name(load(before))))
+
+
+def note_same_code(pid: "int | None", commits: list) -> None:
+    """Records that these commits are the same code as the one that the daemon's process still names, so that `runs` accepts it."""
+    named = [one.partition("=")[2] for one in inspection.environ_of(pid) if one.startswith(COMMIT + "=")] if pid else []
+    state.update(sameCode=sorted({*named, *commits}))
 
 
 def token_of(digest):

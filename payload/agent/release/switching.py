@@ -8,6 +8,7 @@ The `switch` dictionary, which the journal stores for crash recovery, has these 
 - `restarts`: whether the daemon restarts. `services`: the services that must run afterwards.
 - `before` and `leadershipOnly`: set if the fleet's leader changes (see versions.with_fallback).
 - `takesOver` and `oldDaemon`: set if a daemon that predates p2p-fleet is replaced.
+- `sameAs`: the old commit, if only files that the daemon does not use change (daemon_code.py).
 - `ofFleet`: identifies a rollback of the whole fleet.
 - `id`, `action`, `operator`, `run` and `began`: identify the switch in the state and the history.
 """
@@ -84,7 +85,7 @@ def run_daemon(run: Run, switch: dict[str, Any], spec: dict[str, Any], service: 
         return False
     if switch["head"] or target["venv"] or ownership.moves(content, former):
         team_control.halt_all(run)
-        if not run.step("service stop", switch_steps.stop, service):
+        if switch["restarts"] and not run.step("service stop", switch_steps.stop, service):
             return False
         run.step("owners", ownership.follow_release, content, former)
     if switch["head"]:
@@ -174,7 +175,7 @@ def perform(run: Run, switch: dict[str, Any], spec: dict[str, Any], service: Any
     switch = dict(switch, services=team_services.running() if is_undoable else [])
     trial = observe_old(switch, spec, service)
     verdicts.keep(spec.get("verdicts", []))
-    verdict = spec.get("trial") if switch_steps.is_code_new(switch) else None
+    verdict = spec.get("trial") if switch["restarts"] and switch_steps.is_code_new(switch) else None
     was_running = bool(verdict) and (service.fact() or {}).get("state") == "running"
     needs_journal = can_roll_back or switch["head"] or "takesOver" in switch
     if needs_journal and not run.step("journal", begin, switch, service):

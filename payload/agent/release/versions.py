@@ -148,7 +148,9 @@ def confirm(switch: dict[str, Any]) -> None:
         saved.update(previous=None, whyNoPrevious=reason, rolledBackFrom=abandoned)
     elif switch.get("leadershipOnly"):
         saved = replace_good(saved, switch["before"], target["digest"])
-    elif is_same_code and only_runner_differs(fallback["digest"], target["digest"]):
+    elif "sameAs" in switch or (
+        is_same_code and only_runner_differs(fallback["digest"], target["digest"])
+    ):
         saved = replace_good(saved, switch.get("before", fallback["digest"]), target["digest"])
     elif fallback != target:
         fallback = dict(fallback, digest=switch.get("before", fallback["digest"]))

@@ -7,7 +7,13 @@ import { type Verdict } from "../../../host/verdict";
 import { type Task } from "../../resources/task";
 import { type VerdictsState } from "../../state/verdicts";
 import { type Code, codeOf, inForce, nextSerial, verdictOn } from "../verdicts";
-import { collectVerdicts, runtimesOf, type Witness } from "../verdictSources";
+import {
+  collectVerdicts,
+  contentOf,
+  runtimesOf,
+  withEqualCommits,
+  type Witness,
+} from "../verdictSources";
 
 /** A host keeps this many verdicts. */
 const ON_HOSTS = 8;
@@ -58,7 +64,9 @@ export class Trials {
     const ours = hosts.filter(({ facts }) => (facts?.fleetId ?? fleetId) === fleetId);
     this.atStart = collectVerdicts(stored, ours);
     this.own = this.atStart.code;
-    this.inherited = (ofVoters?.code ?? []).filter(({ state }) => state === "rejected");
+    this.inherited = withEqualCommits(ofVoters?.code ?? [], ours).filter(
+      ({ state }) => state === "rejected",
+    );
     this.saved = new Set(stored?.code.map(canonicalJson));
   }
 
@@ -112,8 +120,10 @@ export class Trials {
     const last = standing(name);
     const { commit } = this.hosts.get(name)?.code as Code;
     const alike = [...this.hosts.values()].filter((host) => standing(host.name) === last);
+    const content = contentOf([...this.hosts.values()]);
     return {
       commit,
+      ...(content && { content }),
       runtimes: runtimesOf(alike),
       serial: nextSerial([...this.own, ...this.inherited]),
       checks: last?.checks ?? [],
@@ -124,11 +134,11 @@ export class Trials {
 
   /** Records what a canary has answered. Its own trouble, or an inconclusive second trial, changes no verdict. */
   conclude(name: string, trial: Trial, { outcome, switched, soaked, failedChecks }: Verdict): void {
-    const { commit, runtimes, serial, soakSeconds } = trial;
+    const { commit, content, runtimes, serial, soakSeconds } = trial;
     if (failedChecks) return this.add({ ...trial, state: "rejected", checks: failedChecks });
     if (outcome !== "ok" && !switched) return;
     if (soaked === undefined && soakSeconds !== 0) this.unchanged.add(name);
-    else this.add({ commit, runtimes, serial, state: "proven" });
+    else this.add({ commit, ...(content && { content }), runtimes, serial, state: "proven" });
   }
 
   /** Records a new fleet's first code as proven once a host runs it: it is the way back from all later code. */

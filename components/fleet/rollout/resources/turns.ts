@@ -5,6 +5,7 @@
 import { type CommandResult, failureOf } from "../../resources/commandResult";
 import { whyNotStep } from "../../membership/voterStep";
 import { allowed } from "../../report/policy";
+import { hasSameCode } from "../../../host/daemonCode";
 import { bringsNewCode } from "../../../host/restart";
 import { type Blame, blameFor, Failures } from "../failures";
 import { type Trials } from "./trials";
@@ -101,10 +102,13 @@ export class Turns {
     const lateRefusal = async (): Promise<CommandDecision | undefined> =>
       this.stopRefusal(host, wave) ??
       (performance.now() - checked > QUORUM_CHECK_MS ? this.quorumRefusal(host, wave) : undefined);
-    const verdicts = host.task.activate.spec.state === "present" ? trials.unsaved : [];
+    const { facts, keepsRunning } = host.task;
+    const isStaying = host.task.activate.spec.state === "present";
+    const verdicts = isStaying ? trials.unsaved : [];
     const options = {
       ...{ soakSeconds, drainSeconds, endJobs, operator, runStart },
       ...(trial && { trial, checks: checksOf(this.options) }),
+      ...(keepsRunning && facts && hasSameCode(facts) && { expectsSameCode: true }),
       ...(verdicts.length > 0 && { verdicts }),
     };
     const result = await runProgress.during(
@@ -118,11 +122,7 @@ export class Turns {
     );
     const turned = await this.judge(host, wave, result);
     if (trial && result.kind === "verdict") trials.conclude(host.name, trial, result.verdict);
-    if (
-      turned === "done" &&
-      !host.task.keepsRunning &&
-      host.task.activate.spec.state === "present"
-    ) {
+    if (turned === "done" && !keepsRunning && isStaying) {
       trials.noteStart(host.name);
       this.hasStarted = true;
     }

@@ -110,6 +110,44 @@ describe("a fleet", () => {
     expect(fleet.hostsOn(commit)).toEqual(edited);
   });
 
+  describe("with p2p:daemonPaths", () => {
+    /** Pins a commit that changes only a README. */
+    function commitText(): void {
+      const parent = fleet.pinned;
+      fleet.hosts.sameCode.set(fleet.commit(fleet.qualities.get(parent) ?? "good"), parent);
+    }
+    beforeEach(() => void (fleet.settings["daemonPaths"] = ["ai-service"]));
+
+    it("restarts only the host that runs other code, and defers no training", async () => {
+      fleet.hosts.faults.set("w1", "off");
+      fleet.commit("good");
+      await fleet.deploy();
+      fleet.hosts.faults.set("w2", "training").delete("w1");
+      commitText();
+      expect([await canaries(), fleet.hosts.started, lacking()]).toEqual([[], ["w1"], []]);
+    });
+
+    it("ships no rejected code under another commit's name", async () => {
+      fleet.commit("idle");
+      await fleet.deploy({ killedAfter: 1 });
+      for (const name of fleet.workers) fleet.hosts.faults.set(name, "busy");
+      commitText();
+      await fleet.deploy();
+      expect(lacking()).toEqual(fleet.names);
+    });
+
+    it("rolls back to the code before, also where the last commit has not arrived", async () => {
+      const [first, second] = [fleet.pinned, fleet.commit("good")];
+      await fleet.deploy();
+      commitText();
+      await fleet.deploy({ limit: "h*" });
+      await fleet.rollBack();
+      expect(fleet.hostsOn(first)).toEqual(fleet.names);
+      fleet.pinned = second;
+      expect(await canaries()).toEqual(["w1"]);
+    });
+  });
+
   it("refuses a yes and an approval that are older than a rollback", async () => {
     const commit = fleet.commit("good");
     await fleet.deploy();

@@ -1,0 +1,20 @@
+"""Fetches the wanted commit ahead of a run, and reports what it holds for the daemon."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from agent.journal import Run
+from agent.network import proxy
+from agent.source import daemon_code, git, source
+from agent.system import logins
+
+
+def fetch(run: Run, request: dict[str, Any]) -> None:
+    spec = request["source"]
+    logins.use(request["logins"])
+    proxy.use_for_downloads(request)
+    repository, commit = git.at(spec["path"], spec["owner"]), spec["commit"]
+    if run.step("source", source.fetch, repository, spec["repository"], commit, repository.head()):
+        entries = daemon_code.entries_of(repository, commit)
+        run.more["daemonCode"] = daemon_code.digest_of(entries, request["daemonPaths"])
