@@ -1,6 +1,6 @@
 /** The same runs on simulated hosts and on a lab, so that the simulation is never kinder than a real host. */
 
-import { spawn } from "node:child_process";
+import { execFileSync, spawn } from "node:child_process";
 import { appendFileSync, cpSync, existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -17,7 +17,6 @@ import { remoteConnector } from "../../lab/simulation/bridge";
 import { type Entry, hostKeyOf } from "../../lab/simulation/inventory";
 import { SimulatedStack, sourceAt } from "../simulation/stack";
 import { Repository } from "../cli/deploy/repository";
-import { REPOSITORY, serveRepository } from "./gitServer";
 import { LabFleet } from "./labFleet";
 import { smallLab } from "./smallLab";
 import { describeUnless } from "../skip";
@@ -81,11 +80,9 @@ async function makeCommits(fleet: LabFleet, folder: string): Promise<Commits> {
     text: commit("README.md", "Text"),
     crashing: commit(EDITED, "raise SystemExit(1)"),
   };
-  const endServer = serveRepository(fleet.lab, folder);
-  const clone = `for _ in $(seq 30); do git clone -q --mirror ${REPOSITORY} /var/tmp/ringrift.git && exit; sleep 1; done; exit 1`;
-  await Promise.all(HOSTS.map((host) => fleet.on(host, `rm -r ringrift; ${clone}`))).finally(
-    endServer,
-  );
+  const input = execFileSync("tar", ["-czC", repository.folder, ".git"]).toString("base64");
+  const unpack = "rm -r ringrift && mkdir /srv/repo && base64 -d | tar -xzC /srv/repo";
+  for (const host of HOSTS) await fleet.lab.ssh(host, unpack, { input });
   return commits;
 }
 
@@ -163,7 +160,7 @@ for (const [title, start, obstacle] of [
 
     function pin(name: keyof Commits): string {
       world.stack.settings["source"] = {
-        repository: "file:///var/tmp/ringrift.git",
+        repository: "file:///srv/repo",
         commit: world.commits[name],
       };
       return world.commits[name];
