@@ -18,6 +18,7 @@ const SECRET = "planted-in-the-environment";
 
 type Edit = readonly [file: string, from: string | RegExp, to: string];
 const ASKS_FOR_NOTHING: Edit = ["worker.py", "if leader is None or not kinds:", "if True:"];
+const ELECTS_ITSELF: Edit = ["members.py", "if self.own.leader_eligible or", "if True or"];
 const REFUSES: Edit = [
   "work_queue.py",
   /(def _claim[^]*?)not self._members.is_leader\(\)/,
@@ -105,6 +106,14 @@ onLab("a commit with a fault that ends no process", () => {
     await claimsAreServed();
     expect(await deploy("Idle", ASKS_FOR_NOTHING)).toMatch(
       /^1: .*Not deployed.*asked for no work.*--skip-checks/,
+    );
+    expect(await running()).toEqual(["Good", "Good"]);
+  });
+
+  it("stops at the canary if the worker elects itself", async () => {
+    await claimsAreServed();
+    expect(await deploy("Electing", ELECTS_ITSELF)).toMatch(
+      /^1: .*Not deployed.*asked for no work/,
     );
     expect(await running()).toEqual(["Good", "Good"]);
   });

@@ -178,6 +178,10 @@ class Comparison:
             silence.ignore_until(start + WARM_UP_INTERVALS * silence.interval)
         silence.update(sample.at, sample.claims, why)
 
+    def excuse_claims(self, why: str) -> None:
+        """Explains afterwards why claims have been missing so far."""
+        self._claims.longest, self._claims.explanation = 0.0, why
+
     def is_undecided(self) -> bool:
         """Tells whether a request is due, so that watching for longer would show more."""
         return any(one.is_overdue() or one.awaits_first for one in (self._claims, self._heartbeats))

@@ -107,6 +107,13 @@ class Trial:
     def _observer(self) -> Observer:
         return Observer(self._spec["health"]["address"], self._spec["health"]["port"])
 
+    def _following(self) -> Following | None:
+        leader = (self._checks or {}).get("leader")
+        if leader is None:
+            return None
+        node, before = self._spec["node"], self._leader_before
+        return Following(node, leader["node"], before, lambda: ask_leader(leader))
+
     def passes(self, run: Run) -> bool:
         """Tests the new daemon, which has just become healthy. Records the results in `run`."""
         if not self._checks:
@@ -129,25 +136,21 @@ class Trial:
         observer = self._observer()
         baseline, excuses = insist_on(self._failed_before, self._baseline, self._excuses)
         comparison = Comparison(baseline, time.monotonic(), excuses)
-        leader = None if excuses.claims else (self._checks or {}).get("leader")
-        planned = leader["node"] if leader else ""
-        following = Following(
-            self._spec["node"], planned, self._leader_before, bool(baseline.claims)
-        )
+        following = self._following() if baseline.claims and not excuses.claims else None
 
         def sample() -> float:
-            seen = observer.sample()
-            comparison.add(seen)
-            if leader:
-                following.add(
-                    seen, *(ask_leader(leader) if following.is_astray(seen) else (None, False))
-                )
-            return extra_seconds if comparison.is_undecided() or following.is_undecided() else 0
+            if following:
+                following.add(observer.sample(), comparison)
+            else:
+                comparison.add(observer.sample())
+            is_learning = following is not None and following.is_learning
+            return extra_seconds if comparison.is_undecided() or is_learning else 0
 
         def judge() -> None:
-            if failure := comparison.failure() or following.failure():
-                run.more["failedChecks"] = comparison.stopped() or ["claims"]
-                raise Failed(failure)
+            if failure := comparison.failure():
+                run.more["failedChecks"] = comparison.stopped()
+                finding = following.finding if following else None
+                raise Failed(f"{failure}; it {finding}" if finding else failure)
             not_shown = comparison.not_shown()
             for kind in sorted(not_shown.keys() & self._failed_before):
                 raise Failed(

@@ -101,17 +101,26 @@ class StalledRelease(unittest.TestCase):
 
 def follow(leader, before="h1", planned="h1", uptime=lambda now: 600 + now, **given):
     """Samples the worker w1 for 105 s. The planned leader takes its role 50 s after its start."""
-    following = Following("w1", planned, before, has_claimed=True)
-    given = {"leader": leader, "heartbeats": (1,), "reachable": frozenset(["h1"]), **given}
+    comparison, now = Comparison(USUAL, 0, Excuses()), 0
+    following = Following("w1", planned, before, lambda: (uptime(now), (uptime(now) or 0) > 50))
+    claims, heartbeats = given.pop("claims", ()), given.pop("heartbeats", HEARTBEATS)
+    given = {"leader": leader, "reachable": frozenset(["h1"]), "last_claim": "no-job", **given}
     for now in range(106):
         values = {key: one(now) if callable(one) else one for key, one in given.items()}
-        following.add(Sample(now, now, **values), uptime(now), (uptime(now) or 0) > 50)
-    return following.failure()
+        sent = [tuple(at for at in times if at <= now) for times in (claims, heartbeats)]
+        why = None if values["leader"] == "h1" else "its own word"
+        following.add(Sample(now, now, *sent, why_no_claims=why, **values), comparison)
+    return comparison.failure() and str(following.finding)
 
 
 class OwnExcuses(unittest.TestCase):
     def test_leading_is_none_even_with_jobs_of_its_own(self):
-        self.assertIn("took itself for the leader for 105 s", follow("w1", why_busy="a job"))
+        self.assertIn("took itself for the leader", follow("w1", why_busy="a job"))
+
+    def test_leading_for_seconds_at_a_time_is_none(self):
+        # The real daemon gives such a role up, knows no leader, follows, and takes it again.
+        names = ["w1"] * 5 + [None] * 5 + ["h1"] * 20
+        self.assertIn("took itself", follow(lambda now: names[now % 30]))
 
     def test_leading_counts_if_it_is_planned_or_was_so_before(self):
         self.assertIsNone(follow("w1", planned="w1"))
@@ -127,13 +136,13 @@ class OwnExcuses(unittest.TestCase):
             self.assertIsNone(follow(None, **given))
 
     def test_a_good_daemon_has_time_to_learn(self):
-        self.assertIsNone(follow(lambda now: "h1" if now > 100 else None))
-        self.assertIsNone(follow(None, heartbeats=lambda now: (50,) if now >= 50 else ()))
+        self.assertIsNone(follow(lambda now: "h1" if now > 90 else None, claims=[100]))
+        self.assertIsNone(follow(None, heartbeats=range(40, 200, 15)))
 
     def test_a_leader_that_is_new_or_restarts_explains_it(self):
-        self.assertIsNone(follow(None, uptime=lambda now: 55 + now))
-        for named in (None, "w1"):
-            self.assertIsNone(follow(named, uptime=lambda now: now - 90 if now > 90 else 600))
+        self.assertIsNone(follow(None, uptime=lambda now: 20 + now))
+        self.assertIsNone(follow("w1", uptime=lambda now: now - 20 if now > 20 else 600))
+        self.assertIsNone(follow(None, uptime=lambda now: now - 90 if now > 90 else 600))
         self.assertIsNone(follow(None, reachable=lambda now: frozenset(["h1"] * (now != 5))))
 
 
