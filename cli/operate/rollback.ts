@@ -9,12 +9,15 @@ import { type HostResult, printReport } from "./results";
 import {
   adviceAfter,
   adviceWithoutMove,
+  boundForRejected,
   commitAfter,
   describeMove,
   type Move,
   moveOf,
   onNewestRelease,
 } from "./rollbackPlan";
+
+const REJECTED = "its previous release was rejected; the next up gives it the pinned commit";
 
 export async function rollback(
   patterns: readonly string[],
@@ -36,6 +39,10 @@ export async function rollback(
     const move = wanted?.includes(one.host.name) ? moveOf(one.facts) : undefined;
     if (move) moves.set(one.host.name, move);
     else others.push(whyLeftOut(one, wanted));
+  }
+  for (const host of isNamed ? [] : boundForRejected(moves, found.values())) {
+    moves.delete(host);
+    others.push({ host, outcome: "failed", detail: REJECTED });
   }
   const hosts = reached.filter(({ host }) => moves.has(host.name));
   const isOfFleet = !isNamed && selection.settings.limit.length === 0;

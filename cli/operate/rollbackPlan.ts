@@ -3,6 +3,7 @@
 import { groupBy } from "../../components/fleet/report/groupBy";
 import { hostList } from "../../components/fleet/report/hostList";
 import { shortCommit } from "../../components/fleet/report/versions";
+import { verdictOn } from "../../components/fleet/rollout/verdicts";
 import { type Facts } from "../../components/host/facts";
 import { type HistoryEntry } from "../../components/host/facts/history";
 import { shellWord } from "../../hosts/finding";
@@ -85,6 +86,21 @@ export function onNewestRelease(hosts: ReadonlyMap<string, HostFacts>): string[]
     );
   };
   return [...hosts].flatMap(([name, facts]) => (runsNewest(facts) ? [name] : []));
+}
+
+/**
+ * Returns the hosts that would go back to rejected code while most go back to another commit. A host that was added
+ * during a trial has such a previous release.
+ */
+export function boundForRejected(
+  moves: ReadonlyMap<string, Move>,
+  hosts: Iterable<HostFacts>,
+): string[] {
+  const verdicts = [...hosts].flatMap(({ release }) => release.verdicts ?? []);
+  const bound = [...moves].filter(
+    ([, move]) => changesCommit(move) && verdictOn(move.to, verdicts)?.state === "rejected",
+  );
+  return bound.length * 2 < moves.size ? bound.map(([name]) => name) : [];
 }
 
 function runOf({ run, at }: HistoryEntry): string {

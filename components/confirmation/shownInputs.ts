@@ -79,5 +79,5 @@ function read<T>(name: string): T | undefined {
 }
 
 function write(name: string, value: unknown): void {
-  writeFileSync(pathOf(name), JSON.stringify(value), { mode: 0o600 });
+  if (keepsShownInputs()) writeFileSync(pathOf(name), JSON.stringify(value), { mode: 0o600 });
 }

@@ -351,6 +351,8 @@ export interface ActivatePresent {
   };
   /** The canary completes this verdict, and records it. Its `checks` have failed before, and have to pass now. */
   readonly trial?: Omit<CodeVerdict, "state">;
+  /** Most hosts are healthy on this code, so the canary does not reject it for its own health. @default false */
+  readonly isLatecomer?: boolean;
   /** The stack has not saved these verdicts yet, so the host keeps them in case the run is killed. @default none */
   readonly verdicts?: readonly CodeVerdict[];
   /** Seconds for which a restart waits for training, before the host is deferred. @default 0 */

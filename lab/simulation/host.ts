@@ -335,11 +335,11 @@ export class SimulatedHost {
   }
 
   /** Records a canary's verdict on the code, and returns what its answer says of that. */
-  private judge({ trial }: ActivatePresent, failure: Failure | undefined): Answer {
+  private judge({ trial, isLatecomer }: ActivatePresent, failure: Failure | undefined): Answer {
     if (!trial) return {};
     const { commit, content, runtimes, serial, checks = [] } = trial;
     if (!failure) this.releases.keep([{ commit, content, runtimes, serial, state: "proven" }]);
-    if (!failure?.check) return {};
+    if (!failure?.check || (isLatecomer && failure.check === "health")) return {};
     const all = [...new Set([...checks, failure.check])].sort();
     this.releases.keep([{ ...trial, state: "rejected", checks: all }]);
     return { failedChecks: all };

@@ -14,6 +14,7 @@ export type ActivateOptions = Pick<
   | "soakSeconds"
   | "checks"
   | "trial"
+  | "isLatecomer"
   | "verdicts"
   | "expectsSameCode"
   | "drainSeconds"

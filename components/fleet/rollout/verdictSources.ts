@@ -58,7 +58,13 @@ export function withEqualCommits(
     facts && hasSameCode(facts) ? facts.release.goodCommit : [],
   );
   const shared = verdicts.filter((one) => one.content === content || running.includes(one.commit));
-  return inForce([...shared.map((one) => ({ ...one, commit, content })), ...verdicts]);
+  return inForce([
+    ...shared.flatMap((one) => [
+      { ...one, commit, content },
+      { ...one, content },
+    ]),
+    ...verdicts,
+  ]);
 }
 
 const recordedOn = (hosts: readonly Facts[]): CodeVerdict[] =>
@@ -68,8 +74,11 @@ const recordedOn = (hosts: readonly Facts[]): CodeVerdict[] =>
 function hasLeft(verdict: CodeVerdict, known: readonly CodeVerdict[], { release }: Facts): boolean {
   const left = release.rolledBackFrom;
   if (left?.commit !== verdict.commit) return false;
-  if (left.commit !== (release.goodCommit ?? null)) return true;
-  // The commit has stayed, so the host has left the packages that were proven last with it.
+  const isEqual = known.some(
+    (one) => one.commit === release.goodCommit && one.content && one.content === verdict.content,
+  );
+  if (left.commit !== (release.goodCommit ?? null) && !isEqual) return true;
+  // The sources have stayed, so the host has left the packages that were proven last with them.
   const [newest, before] = known.filter(
     (one) => one.commit === left.commit && one.state === "proven",
   );
@@ -116,13 +125,15 @@ function adopted(hosts: readonly Witness[]): CodeVerdict[] {
     rolledBackFrom?.commit && rolledBackFrom.commit !== goodCommit ? rolledBackFrom.commit : [],
   );
   const running = settled.map(({ facts }) => facts?.release.goodCommit ?? null);
-  const leading = probed.filter(({ health }) => health?.role === "leader");
   return distinct([...running, ...failed]).map((commit): CodeVerdict => {
     if (commit === null || ![...failed, ...left].includes(commit))
       return { commit, runtimes, serial: 1, state: "proven" };
     const failures = probed.flatMap((facts) => failureOn(facts, commit));
-    // Code that has reached the leader has passed a canary, wherever else it has failed.
-    if (failures.length === 0 || leading.some(({ release }) => release.goodCommit === commit))
+    // Code that most hosts run has passed a canary, wherever else it has failed.
+    if (
+      failures.length === 0 ||
+      running.filter((one) => one === commit).length * 2 > running.length
+    )
       return { commit, runtimes, serial: 1, state: "untried" };
     return {
       commit,

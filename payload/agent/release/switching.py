@@ -199,7 +199,7 @@ def perform(run: Run, switch: dict[str, Any], spec: dict[str, Any], service: Any
     elif switch["head"]:
         switch_undo.undo(run, switch, service, True)
     if verdict:
-        verdicts.reject(run, verdict, was_running)
+        verdicts.reject(run, verdict, was_running, spec.get("isLatecomer", False))
     if is_new:
         history.add(switch, run.outcome or "failed", run.error)
         versions.mark_failed(switch)

@@ -49,11 +49,11 @@ def failed_checks(run: Run, was_running: bool) -> set[str]:
     return found or ({"services"} if is_service else set())
 
 
-def reject(run: Run, trial: dict[str, Any], was_running: bool) -> None:
+def reject(run: Run, trial: dict[str, Any], was_running: bool, is_latecomer: bool = False) -> None:
     """
     Records a failed trial, unless that says nothing about the code. A daemon that was down before
-    counts only once the old release has started again.
+    counts only once the old release has started again, and a latecomer's health does not count.
     """
-    if found := failed_checks(run, was_running):
+    if found := failed_checks(run, was_running) - ({"health"} if is_latecomer else set()):
         run.more["failedChecks"] = sorted({*found, *trial["checks"]})
         keep([dict(trial, state="rejected", checks=run.more["failedChecks"])])

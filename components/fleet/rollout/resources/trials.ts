@@ -4,6 +4,7 @@ import { canonicalJson } from "../../../host/digest";
 import { type Check, type CodeVerdict } from "../../../host/facts/verdicts";
 import { bringsNewCode } from "../../../host/restart";
 import { type Verdict } from "../../../host/verdict";
+import { isAlive } from "../../quorum";
 import { type Task } from "../../resources/task";
 import { type VerdictsState } from "../../state/verdicts";
 import { type Code, codeOf, inForce, nextSerial, verdictOn } from "../verdicts";
@@ -99,6 +100,19 @@ export class Trials {
     if (!gets || this.unchanged.has(name) || this.verdictFor(name)?.state === "proven")
       return false;
     return gets === "new code" || (!this.options.skipChecks && this.rejection() !== undefined);
+  }
+
+  /** Returns whether most hosts run this host's code already. A daemon that does not start with it is then no evidence. */
+  isLatecomer(name: string): boolean {
+    const { runtime } = this.hosts.get(name)?.code ?? {};
+    const installed = [...this.hosts.values()].filter(
+      ({ code, facts }) => code && facts?.release.good,
+    );
+    const running = installed.filter(
+      ({ name: other, code, facts, gets }) =>
+        !gets && code?.runtime === runtime && isAlive(other, facts),
+    );
+    return running.length * 2 > installed.length;
   }
 
   /** Returns the checks that have failed for this host's code, and that this run has to see passing. */

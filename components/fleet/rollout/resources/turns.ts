@@ -107,6 +107,7 @@ export class Turns {
     const verdicts = isStaying ? trials.unsaved : [];
     const options = {
       ...{ soakSeconds, drainSeconds, endJobs, operator, runStart },
+      ...(trial && trials.isLatecomer(host.name) && { isLatecomer: true }),
       ...(trial && { trial, checks: checksOf(this.options) }),
       ...(keepsRunning && facts && hasSameCode(facts) && { expectsSameCode: true }),
       ...(verdicts.length > 0 && { verdicts }),
@@ -277,7 +278,9 @@ export class Turns {
     const { isAlive, isVoter } = restartOf(task, this.options);
     if (this.trials.needsCanary(task.name)) {
       const staysDown = !isAlive && verdict.rollback?.ok === false && !verdict.failedChecks;
-      return staysDown ? "host" : blameFor(verdict, false);
+      return staysDown
+        ? "host"
+        : blameFor(verdict, !verdict.failedChecks && this.trials.isLatecomer(task.name));
     }
     const getsProvenCode =
       task.facts !== undefined && bringsNewCode(task.activate.spec, task.facts);

@@ -78,6 +78,28 @@ describe("a fleet", () => {
     expect([await canaries(), lacking()]).toEqual([[], []]);
   });
 
+  it("lets no broken worker reject what the others ran at the upgrade", async () => {
+    fleet.hosts.faults.set("w5", "bad release");
+    fleet.commit("good");
+    await fleet.deploy();
+    forgetVerdicts();
+    await fleet.deploy();
+    fleet.edit("w6", {});
+    await fleet.deploy();
+    expect(lacking()).toEqual(["w5"]);
+  });
+
+  it("rolls no host back to rejected code that it was installed with", async () => {
+    const [first, idle] = [fleet.pinned, fleet.commit("idle")];
+    fleet.edit("w6", {});
+    await fleet.deploy();
+    fleet.commit("good");
+    await fleet.deploy();
+    await fleet.rollBack();
+    fleet.pinned = first;
+    expect([fleet.hostsOn(idle), lacking()]).toEqual([[], ["w6"]]);
+  });
+
   it("replaces three canaries that cannot fetch, and begins with another host next time", async () => {
     const cutOff = ["w1", "w2", "w3", "w4"];
     for (const name of cutOff) fleet.hosts.faults.set(name, "no fetch");
@@ -125,6 +147,19 @@ describe("a fleet", () => {
       fleet.hosts.faults.set("w2", "training").delete("w1");
       commitText();
       expect([await canaries(), fleet.hosts.started, lacking()]).toEqual([[], ["w1"], []]);
+    });
+
+    it("withdraws no code by a rollback of settings and a README", async () => {
+      fleet.hosts.faults.set("w1", "off");
+      const good = fleet.commit("good");
+      await fleet.deploy();
+      commitText();
+      fleet.variables = { STEP: "1" };
+      await fleet.deploy();
+      await fleet.rollBack();
+      fleet.hosts.faults.clear();
+      fleet.pinned = good;
+      expect([await canaries(), lacking()]).toEqual([[], []]);
     });
 
     it("ships no rejected code under another commit's name", async () => {
