@@ -30,7 +30,7 @@ import { beginRun } from "./runStart";
 import { makeGoals, type HostGoal, type GoalOptions, rebuildGoals } from "./goals";
 import { planInventory } from "./inventory";
 import { keepHeapSmaller } from "./smallerHeap";
-import { onOwnMachines } from "../membership/resources/tasks";
+import { onOwnMachines, skipUninstalled } from "../membership/resources/tasks";
 import { makeTask } from "./tasks";
 import { selfManagedVoters } from "../../../hosts/plan/selfManaged";
 import { withPreviewLog } from "../plan/resources/previewLog";
@@ -122,7 +122,7 @@ async function probeFleetForGoals(start: RunStart, features: Features): Promise<
   const revised = isRevised ? rebuildGoals(goals, plan, probes, finalOptions) : goals;
   const settled = settleToken(revised, probes, plan, finalOptions);
   const seconds = ((Date.now() - began) / 1000).toFixed(1);
-  void pulumi.log.info(`probed ${goals.length} hosts in ${seconds} s`);
+  void pulumi.log.info(`probed ${probes.size} hosts in ${seconds} s`);
   return { ...settled, probes };
 }
 
@@ -141,7 +141,7 @@ async function makeTasks(
     const decided = goals.map((goal) =>
       makeTask(goal, found.get(goal.name) ?? NOT_PROBED, config, config.scope.nonce, atOnce),
     );
-    return holdIfFleetWouldSplit(onOwnMachines(decided, plan), partial);
+    return holdIfFleetWouldSplit(onOwnMachines(skipUninstalled(decided, start), plan), partial);
   };
   const probes = await withWantedCode(probedFleet.probes, start, () =>
     decide(probedFleet, probedFleet.probes),

@@ -19,6 +19,7 @@ import { type ProxyRequest } from "../../host/proxy";
 import { type JoinSpec } from "../../host/join";
 import { renderVoterFile } from "../../host/voterFile";
 import { type ProbeResult, type ProbeTarget } from "../../host/probe/types";
+import { uninstallAddress } from "../membership/uninstalled";
 import { type Reason } from "../report/outcome";
 import { type FleetConfig } from "./config";
 
@@ -71,15 +72,10 @@ export function makeGoals(plan: FleetPlan, options: GoalOptions): HostGoal[] {
     if (host.action === "deploy" && host.selfManaged) return [];
     if (host.action === "deploy" && options.config.state === "present")
       return [presentGoal(host, options)];
-    return host.connection && (host.action === "deploy" || isTakenDown(host))
+    return host.connection && (host.action === "deploy" || uninstallAddress(host))
       ? [absentGoal(host, host.connection, options.config)]
       : [];
   });
-}
-
-/** Returns whether a host is to be uninstalled. One without a pinned key was never deployed, so it is not contacted. */
-function isTakenDown(host: HostPlan): boolean {
-  return host.action !== "deploy" && host.leaving && typeof host.connection?.hostKey === "string";
 }
 
 /**

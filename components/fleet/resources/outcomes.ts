@@ -93,6 +93,7 @@ function outcomeOfTask(
   result: TaskResult,
   extraNotes: readonly string[],
 ): Omit<Outcome, "host" | "provider" | "role"> {
+  if (task.isUninstalled) return { kind: "absent", detail: "", notes: [] };
   if (task.skipped !== undefined) return { kind: "skipped", detail: task.skipped, notes: [] };
   const results = [result.prepare, result.secrets, result.join, result.activate];
   const allVerdicts = results.flatMap((one) => (one.kind === "verdict" ? [one.verdict] : []));

@@ -19,6 +19,7 @@ import { withPython } from "./withoutPython";
 import { correctedGoal, type HostGoal, type GoalOptions } from "./goals";
 import { CLAIM_HOSTS, isSet } from "../overrides";
 import { ownProbes } from "../membership/owner";
+import { isUninstalled } from "../membership/uninstalled";
 
 async function probe(
   goals: readonly HostGoal[],
@@ -44,11 +45,14 @@ export async function probeAndCorrectGoals(
 ) {
   const probeGoals = (goals: readonly HostGoal[]) =>
     probe(goals, start, (name) => runProgress.finish(name));
+  const dialled = guesses.filter(
+    ({ name }) => !isUninstalled(start.plan.hosts.get(name), start.previous),
+  );
   runProgress.begin(
     "probe",
-    guesses.map(({ name }) => name),
+    dialled.map(({ name }) => name),
   );
-  const probes = await withPython(guesses, await probeGoals(guesses), start, probeGoals);
+  const probes = await withPython(dialled, await probeGoals(dialled), start, probeGoals);
   const corrected = new Map(
     guesses.flatMap((goal) => {
       const facts = factsOf(probes.get(goal.name));

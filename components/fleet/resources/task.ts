@@ -95,8 +95,10 @@ interface TaskMessages {
   readonly plannedNotes?: readonly string[];
   /** Says what the host does not get in this run, and why. Everything else is applied. @default nothing */
   readonly waits?: Reason;
-  /** Says why the host is skipped, if another inventory entry owns the same machine. */
+  /** Says why the host is skipped, if another inventory entry owns the same machine or it is uninstalled. */
   readonly skipped?: string;
+  /** True if an earlier run has uninstalled this retired host, so that it is not dialled. @default false */
+  readonly isUninstalled?: boolean;
 }
 
 /** Holds the results of a host's commands. `activateDecision` says whether the rollout has postponed `activate`. */

@@ -17,6 +17,7 @@ import { condition } from "../../conditions/catalogue";
 import { holdTask } from "../../conditions/resources";
 import { OTHER_FLEET } from "../../conditions/probe";
 import { hold } from "../../conditions/hold";
+import { isUninstalled } from "../uninstalled";
 
 const MACHINE_TAKEN = condition({
   code: "machine-taken",
@@ -66,22 +67,38 @@ export function onOwnMachines(tasks: readonly Task[], plan: FleetPlan): Task[] {
       return former === undefined ? task : { ...task, formerName: former };
     }
     const isHeld = conflict.kind === "held";
-    const decision: CommandDecision = { kind: "in-order" };
-    const idle = {
-      ...task,
-      prepare: { ...task.prepare, decision },
-      secrets: task.secrets && { ...task.secrets, decision },
-      ...(task.join ? { join: { ...task.join, decision } } : {}),
-      activate: { ...task.activate, decision },
-      facts: undefined,
-      target: undefined,
-      together: undefined,
-      warnings: [conflict.why],
-    };
+    const idle = { ...withoutWork(task), warnings: [conflict.why] };
     return isHeld
       ? holdTask(idle, hold(MACHINE_TAKEN, conflict.why))
       : { ...idle, skipped: conflict.why };
   });
+}
+
+/**
+ * Takes the work from the retired hosts that an earlier run has uninstalled. Their commands stay registered, so that the
+ * run after an uninstall changes no resource.
+ */
+export function skipUninstalled(tasks: readonly Task[], { plan, previous }: RunStart): Task[] {
+  return tasks.map((task) =>
+    isUninstalled(plan.hosts.get(task.name), previous)
+      ? { ...withoutWork(task), skipped: "it is uninstalled", isUninstalled: true }
+      : task,
+  );
+}
+
+function withoutWork(task: Task): Task {
+  const decision: CommandDecision = { kind: "in-order" };
+  return {
+    ...task,
+    prepare: { ...task.prepare, decision },
+    secrets: task.secrets && { ...task.secrets, decision },
+    ...(task.join ? { join: { ...task.join, decision } } : {}),
+    activate: { ...task.activate, decision },
+    facts: undefined,
+    target: undefined,
+    together: undefined,
+    warnings: [],
+  };
 }
 
 export function inSafeOrder(tasks: readonly Task[], change: SafeChange, start: RunStart): Task[] {
