@@ -3,6 +3,7 @@
 import { apiCredentialsFeature } from "../apiCredentials/feature";
 import { confirmationFeature } from "../confirmation/feature";
 import { copiesFeature } from "../copies/feature";
+import { departuresFeature } from "../departures/feature";
 import { drainFeature } from "../drain/feature";
 import { failoverFeature } from "../failover/feature";
 import { faultsFeature } from "../faults/feature";
@@ -68,6 +69,7 @@ export const FEATURES: readonly Feature[] = [
   monitoringFeature,
   shardFeature,
   drainFeature,
+  departuresFeature,
   gpuFeature,
   renewalsFeature,
   repairEndFeature,
