@@ -23,6 +23,7 @@ import { orphansCommand } from "./orphans/command";
 import { outputsCommand } from "./outputs";
 import { pinCommand } from "./pin/command";
 import { planCommand } from "./plan";
+import { pruneCommand } from "./prune/command";
 import { repairCommand } from "./repair/command";
 import { secretsCommand } from "./secrets/command";
 import { silenceCommand } from "./silence/command";
@@ -75,6 +76,7 @@ export function fleetCommand(): Command {
     .addCommand(importCommand().summary("Make it from an Ansible inventory or an ssh_config."))
     .addCommand(enableCommand().summary("Switch hosts on."))
     .addCommand(trustCommand().summary("Record the hosts' SSH keys."))
+    .addCommand(pruneCommand().summary("Delete the entries of machines that are gone."))
     .addCommand(checkCommand().summary("Find mistakes in it."))
     .addCommand(planCommand().summary("Show what is done with each host, and why."))
     .addCommand(diffCommand().summary("Show what your edits change, without any access."))

@@ -72,6 +72,15 @@ export function chooseFleet(
 }
 
 /**
+ * Reads the outputs of the fleet's last run from the state, which unlike the stack's outputs needs no passphrase.
+ * @throws UsageError
+ */
+export function readRecord(stack: string | undefined, deadline?: number): Outputs | undefined {
+  const state = parsePulumi(runPulumi(["stack", "export"], stack, "no state", deadline));
+  return chooseFleet(recordedOutputs(state), process.env["P2P_FLEET"]);
+}
+
+/**
  * Returns the stack's outputs if they are a fleet's, or else those that the fleet has recorded in the state.
  * @throws UsageError
  */
@@ -81,8 +90,7 @@ export function readFleetOutputs(stack: string | undefined, showSecrets = false)
   const exported = Object(parseOutputs(text)) as Outputs;
   const wanted = process.env["P2P_FLEET"];
   if (!wanted && "p2pDiscovery" in exported && "nodeConf" in exported) return exported;
-  const state = parsePulumi(runPulumi(["stack", "export"], stack, "no state"));
-  const recorded = chooseFleet(recordedOutputs(state), wanted);
+  const recorded = readRecord(stack);
   // Secrets at the top level may be another fleet's.
   const isSame = !wanted || isDeepStrictEqual(recorded?.["nodeConf"], exported["nodeConf"]);
   return isSame ? { ...exported, ...recorded } : recorded;

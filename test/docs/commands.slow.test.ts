@@ -117,6 +117,7 @@ const RUN_BY: Readonly<Record<string, { readonly test?: string; readonly why?: s
   "fleet lab": { test: "test/e2e/installed.test.ts" },
   "fleet enable": { test: "test/cli/enable.slow.test.ts" },
   "fleet secrets": { test: "test/cli/secrets.slow.test.ts" },
+  "fleet prune": { test: "test/cli/prune.test.ts" },
   "fleet orphans": { test: "test/cli/orphans.slow.test.ts" },
   "fleet pin": { test: "test/cli/pin.slow.test.ts" },
   "fleet silence": { test: "test/cli/monitors.slow.test.ts" },

@@ -1,0 +1,95 @@
+/** Shows which entries can be deleted, asks, and edits the inventory. */
+
+import { textDiff } from "../../components/diff";
+import { groupBy } from "../../components/fleet/report/groupBy";
+import { hostList } from "../../components/fleet/report/hostList";
+import { type PlainOutputs } from "../../components/fleet/state/outputs";
+import { readState } from "../../components/fleet/state/read";
+import { escapeControls } from "../../hosts/finding";
+import { isGone } from "../../hosts/plan/action";
+import { type FleetPlan } from "../../hosts/plan/types";
+import { canAsk, confirm } from "../confirm";
+import { nextCommand } from "../enable/pin";
+import { planOrErrors, readInventory } from "../inventoryFile";
+import { type InventoryOptions } from "../remote/target";
+import { readRecord } from "../stack/fleetOutputs";
+import { siblingOf } from "../stack/name";
+import { loadStackContext, type StackContext } from "../stack/settings";
+import { printJson } from "../terminal";
+import { replaceFile } from "../trust/replaceFile";
+import { UsageError } from "../usageError";
+import { whyNeeded } from "./choose";
+import { deleteEntries } from "./edit";
+
+export interface PruneOptions extends InventoryOptions {
+  readonly dryRun?: boolean;
+  readonly yes?: boolean;
+  readonly json?: boolean;
+}
+
+const REFERRED_TO = "another part of the file uses the entry's name or anchor";
+const SHOWN_HOSTS = 12;
+
+export async function runPrune(options: PruneOptions): Promise<void> {
+  const context = loadStackContext(options.file, options, ["shard"]);
+  const { file } = context;
+  if (file === "-") throw new UsageError("--file: the inventory is edited, so a file is needed");
+  const before = readInventory(file);
+  const plan = planOrErrors(before, file, context.planOptions)?.plan;
+  if (!plan) return;
+  const { text, deleted, kept } = planPruning(before, plan, context);
+
+  const say = (line: string): void =>
+    void (options.json || process.stdout.write(`${escapeControls(line)}\n`));
+  if (options.dryRun && !options.json) process.stdout.write(textDiff(file, before, text));
+  describeKept(kept).forEach(say);
+  say(deleted.length > 0 ? `to delete: ${deleted.join(", ")}` : `${file}: nothing to delete`);
+
+  const entries = deleted.length === 1 ? "1 entry" : `${deleted.length} entries`;
+  const isWanted = deleted.length > 0 && !options.dryRun;
+  const written = isWanted && (await isConfirmed(`Delete ${entries} from ${file}?`, options));
+  if (written) {
+    replaceFile(file, before, text);
+    [`${file}: ${entries} deleted`, nextCommand([], options)].forEach(say);
+  } else if (isWanted) {
+    process.stderr.write("fleet: nothing was deleted; confirm on a terminal, or add --yes\n");
+    process.exitCode = 1;
+  }
+  if (options.json) printJson({ file, deleted, kept: Object.fromEntries(kept), written });
+}
+
+/** Returns the edit, and the reason for each host that has left and keeps its entry. */
+function planPruning(text: string, plan: FleetPlan, context: StackContext) {
+  const gone = [...plan.hosts.values()].filter(isGone);
+  const states = gone.length > 0 ? readStates(plan, context) : [];
+  const unneeded = gone.flatMap((host) => (whyNeeded(host, states) ? [] : host.name));
+  const deletion = deleteEntries(text, unneeded);
+  if (!deletion)
+    throw new UsageError(
+      `${context.file} cannot be edited safely`,
+      `delete these entries by hand: ${escapeControls(unneeded.join(", "))}`,
+    );
+  const kept = gone
+    .filter(({ name }) => !deletion.deleted.includes(name))
+    .map((host) => [host.name, whyNeeded(host, states) ?? REFERRED_TO] as const);
+  return { ...deletion, kept: new Map(kept) };
+}
+
+/** Reads the last outputs of every stack that shares the inventory. */
+function readStates(plan: FleetPlan, { stack, divide }: StackContext): Partial<PlainOutputs>[] {
+  if (stack === undefined) return [];
+  const shards = divide && Object.keys(divide(plan).stacks).map((name) => siblingOf(stack, name));
+  return (shards ?? [stack]).map((name) => readState(readRecord(name) ?? {}));
+}
+
+function describeKept(kept: ReadonlyMap<string, string>): string[] {
+  return groupBy(
+    [...kept.keys()],
+    (name) => kept.get(name) ?? "",
+    ([first], names) => `keeping ${hostList(names, SHOWN_HOSTS)}: ${kept.get(first)}`,
+  );
+}
+
+async function isConfirmed(question: string, { yes, json }: PruneOptions): Promise<boolean> {
+  return yes === true || (!json && canAsk() && (await confirm(question)));
+}
