@@ -38,8 +38,8 @@ export const STANDBY_BEHIND = condition({
 
 export const COPY_FAILS = condition({
   code: "copy-fails",
-  light: "green",
+  light: "yellow",
   alert: "CopyFails",
-  text: "A copy of files keeps failing.",
+  text: "A copy of files keeps failing. Runs turn yellow after an hour.",
   remedy: "docs/troubleshoot/messages.md#when-a-copy-fails has the remedy for each error",
 });

@@ -9,7 +9,7 @@ import { copiesNotices } from "./notices";
 import { copierProgram, copiesPart } from "./part";
 import { standbyRules } from "./standbyRules";
 import { uncoveredStorage } from "./uncovered";
-import { aboutData, restoreNotices, withPrefetch } from "./resources";
+import { aboutCopies, aboutData, restoreNotices, withPrefetch } from "./resources";
 
 export const copiesFeature: Feature = (start): Promise<FeatureRun> => {
   const { config, connector, plan, previous } = start;
@@ -18,8 +18,10 @@ export const copiesFeature: Feature = (start): Promise<FeatureRun> => {
   const notices = said.map((reason): Notice => ({ light: "green", reason }));
   if (config.state === "present")
     notices.push(...uncoveredStorage(start.text, start.shardPlan, config));
-  const finish = (end: RunEnd): Promise<void> =>
-    Promise.resolve(void notices.push(...aboutData(end, start), ...restoreNotices(end)));
+  const finish = async (end: RunEnd): Promise<void> => {
+    const ofCopies = await aboutCopies(end, start);
+    notices.push(...aboutData(end, start), ...ofCopies, ...restoreNotices(end));
+  };
   if (!carriesTransfers(config)) return Promise.resolve({ finish, notices: () => notices });
   const former = assignLeader(plan.coordinator, previous.leader).movedFrom.map(({ host }) => host);
   const standby = config.standby ? standbyRules(config.standby, former) : undefined;

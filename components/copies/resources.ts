@@ -12,6 +12,7 @@ import { isPlanned } from "../fleet/rollout/resources/forecast";
 import { carriesTransfers } from "../fleet/settings/transfersMode";
 import { assignLeader } from "../fleet/state/leader";
 import { VENV_PYTHON } from "../host/names";
+import { askHosts } from "../host/probe/askHosts";
 import { type ProbeAgain } from "../host/probe/types";
 import { type Connector } from "../host/connector";
 import { withoutFatalWords } from "../ringrift/fatalWords";
@@ -19,7 +20,8 @@ import { parseOutput, singleLine, text } from "../untrusted";
 import { condition } from "../fleet/conditions/catalogue";
 import { leftBehind } from "./leftBehind";
 import { dataNotices, gamesWarning } from "./notices";
-import { COPIER } from "./part";
+import { COPIER, RULES } from "./part";
+import { troubleNotices } from "./trouble";
 
 const DATA_BEHIND = condition({
   code: "data-behind",
@@ -120,4 +122,24 @@ export function aboutData(
   for (const text of leftBehind({ from, to, standby }, facts).concat(games ?? []))
     announce(text, "irreversible", [to]);
   return [];
+}
+
+/** Returns the notices about the rules of `p2p:copies`. The standby's copy has its own. */
+export async function aboutCopies({ tasks }: RunEnd, start: RunStart): Promise<Notice[]> {
+  const { config, connector, plan, shardPlan } = start;
+  if (!carriesTransfers(config) || !config.probe || config.state === "absent") return [];
+  const hosts = [...shardPlan.hosts.values()].filter((host) => host.action === "deploy");
+  // A Mac whose sudo needs a password has no task, but its user can read the copier's status.
+  const lockedMacs = hosts.filter(({ name, byInstaller }) => byInstaller && !tasks.has(name));
+  const asked = await askHosts(lockedMacs, connector, config);
+  const reports = hosts.flatMap(({ name: host }) => {
+    const { facts = asked.get(host), prepare } = tasks.get(host) ?? {};
+    const drift = prepare?.decision.kind === "needed" ? prepare.decision.drift : [];
+    const getsNewRules = drift.some(({ what }) => what === RULES);
+    return (facts?.transfers.copies?.rules ?? []).map((rule) => ({ ...rule, host, getsNewRules }));
+  });
+  return troubleNotices(
+    reports.filter(({ name }) => name in config.copies),
+    plan,
+  );
 }

@@ -12,7 +12,7 @@ import time
 from urllib.parse import unquote
 
 from agent.system import mounts
-from copies.copy_displaced import DISPLACED
+from copies.copy_folders import COLLECTED, DISPLACED
 from copies.copy_host import Host
 from copies.copy_job import Job
 from copies.copy_rules import WHOLE_SOURCE, CopyError, Rule, SourceBusy, parse_standby
@@ -39,7 +39,7 @@ COLLECT = Rule(
     exclude=["*.log", "*.lock", "*.tmp", "*.pid"],
     interval=0,
     max_database=100 << 30,
-    into="data/collected",
+    into=COLLECTED,
     quota=100 << 30,
 )
 COLLECT_ATTEMPTS, SHOWN_PROBLEMS = 3, 20

@@ -10,6 +10,7 @@ import os
 import shutil
 
 from copies import copy_landing as landing
+from copies.copy_folders import DISPLACED
 from copies.copy_host import Host, log
 from copies.copy_receipts import received_positions
 from copies.copy_rules import CopyError
@@ -22,7 +23,6 @@ from forwarder.transfers.transfer_listing import COMPANIONS, Entry, log_of
 
 # Backups go to this folder, which neither the daemon nor the training loop reads. Keep it in sync
 # with payload/agent/facts/copy_status.py and payload/drain/data_files.py.
-DISPLACED = "data/displaced"
 MODELS = ("models/", "data/models/")
 
 

@@ -57,7 +57,7 @@ class Job:
         self.is_cancelled = False
         self._defers = False  # If true, new games wait, since the daemon fetches them itself.
         self._receipts: dict[str, Receipt] = {}
-        self._quota = Quota(host, rule, self.target_folder)
+        self.quota = Quota(host, rule, self.target_folder)
         self._downloader = Downloader(host, source, self.is_for_standby)
         self.listing = Listing(False, [], [])
         # `_last_copies` maps each large database to the start and the duration of its last copy.
@@ -77,7 +77,10 @@ class Job:
 
     def run(self, deadline: float) -> bool:
         """Syncs once. Returns False if the deadline cut it short. Raises SourceBusy."""
-        return self.copy_all(self.without_deferred(self.compare()), deadline)
+        is_complete = self.copy_all(self.without_deferred(self.compare()), deadline)
+        if self.checked_at is not None:
+            self.quota.end_sync()
+        return is_complete
 
     def check_listing(self, listing: Listing) -> Listing:
         """Filters a listing. Raises CopyError if nothing may be copied from this source now."""
@@ -105,7 +108,7 @@ class Job:
             self.record_failure(WHOLE_SOURCE, error)
             return []
         self.checked_at, self.listing = time.time(), listing
-        self._quota = Quota(self.host, self.rule, self.target_folder)
+        self.quota.begin_sync()
         folder, listed = self.target_folder, {one.path for one in listing.entries}
         self._receipts = copy_receipts.load_current(self.host, self.rule, folder, listed)
         entries = [entry for entry in listing.entries if only is None or entry.path in only]
@@ -251,7 +254,7 @@ class Job:
         if entry.is_database:
             landing.require_closed(target)
         folder, old_size = os.path.dirname(target), counted_size(target)
-        max_bytes, too_large = self._quota.limit_for(entry, old_size)
+        max_bytes, too_large = self.quota.limit_for(entry, old_size)
         if entry.size > max_bytes:
             raise too_large
         limit, needed = self.disk_limit(entry.path), self._needed_bytes(entry)
@@ -271,7 +274,7 @@ class Job:
                 if self.target_folder is None:
                     back_up_if_newer(self.host, entry, self.position.term, target, staged)
                 size = landing.land(staged, target, entry, max_bytes)
-        self._quota.charge(entry, size, old_size)
+        self.quota.charge(entry, size, old_size)
         return size
 
     def _download(self, entry: Entry, max_bytes: int, staged: str, target: str) -> None:

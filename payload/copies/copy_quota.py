@@ -12,14 +12,36 @@ from forwarder.transfers.transfer_listing import Entry
 BLOCK = 4096
 # A database may grow by a quarter plus this much between its listing and its snapshot.
 GROWTH_BYTES = 8 << 20
+# From this share of a quota on, runs say that it is nearly full.
+NEARLY_FULL_PERCENT = 80
 
 
 class Quota:
-    """Tracks the disk usage of the folder that receives one worker's files, during one sync."""
+    """Tracks the disk usage of the folder that receives one worker's files."""
 
     def __init__(self, host: Host, rule: Rule, folder: str | None) -> None:
         self._host, self._rule, self._folder = host, rule, folder
         self._used: int | None = None
+        self.percent: int | None = None  # The share of the quota that the last sync left in use.
+
+    def begin_sync(self) -> None:
+        """Forgets the usage, because somebody may have deleted files since the last sync."""
+        self._used = None
+
+    def end_sync(self) -> None:
+        """Updates `percent`. A folder that had room and has received nothing is not measured."""
+        is_due = self._used is not None or self.percent is None or self.is_nearly_full
+        if is_due and self._rule.quota and self._folder is not None:
+            self.percent = 100 * self._usage_of(self._folder) // self._rule.quota
+
+    @property
+    def is_nearly_full(self) -> bool:
+        return (self.percent or 0) >= NEARLY_FULL_PERCENT
+
+    def _usage_of(self, folder: str) -> int:
+        if self._used is None:
+            self._used = usage(os.path.join(self._host.access().service, folder))
+        return self._used
 
     def limit_for(self, entry: Entry, old_size: int) -> tuple[int, CopyError]:
         """Returns the most bytes that may arrive, and the error to raise for a larger file."""
@@ -29,10 +51,13 @@ class Quota:
             text = f"the database is larger than maxDatabase, {size_text(rule.max_database)}"
             limits.append((rule.max_database, CopyError("size", text)))
         if rule.into is not None and self._folder is not None:
-            if self._used is None:
-                self._used = usage(os.path.join(self._host.access().service, self._folder))
-            left = rule.quota - self._used - parent_folders_size(entry) - BLOCK
+            left = rule.quota - self._usage_of(self._folder) - parent_folders_size(entry) - BLOCK
             text = f"{self._folder} would exceed its quota of {size_text(rule.quota)}"
+            if not rule.is_one_off:
+                text += (
+                    f"; raise p2p:copies.{rule.name}.quota,"
+                    " or archive the files and delete them on both hosts"
+                )
             limits.append((left + old_size, CopyError("quota", text)))
         return min(limits, key=lambda one: one[0])
 

@@ -66,9 +66,13 @@ def rule_status(rule: Rule, jobs: list[Job], idle: Failure | None, now: float) -
     for job in jobs:
         if failures := list(job.failures.values()):
             oldest.append((job.source.name, min(failures, key=lambda one: one.since)))
+    # Hosts that are switched off must not push the other problems out of the short list.
+    oldest.sort(key=lambda pair: (pair[1].kind == "unreachable", pair[1].since))
+    nearly_full = [job for job in jobs if job.quota.is_nearly_full]
+    nearly_full.sort(key=lambda job: (WHOLE_SOURCE in job.failures, -(job.quota.percent or 0)))
     problems = [
         {"source": source, **one._asdict(), "persists": now - one.since >= threshold}
-        for source, one in sorted(oldest, key=lambda pair: pair[1].since)
+        for source, one in oldest
     ]
     return {
         "name": rule.name,
@@ -83,6 +87,10 @@ def rule_status(rule: Rule, jobs: list[Job], idle: Failure | None, now: float) -
         "copiedBytes": sum(job.copied_bytes for job in jobs),
         "failingSources": sum(one["persists"] is True for one in problems),
         "problems": problems[:SHOWN_PROBLEMS],
+        "nearQuota": [
+            {"source": job.source.name, "percent": job.quota.percent}
+            for job in nearly_full[:SHOWN_PROBLEMS]
+        ],
         "overdue": next((job.overdue() for job in jobs if isinstance(job, StoreJob)), None),
     }
 

@@ -15,6 +15,7 @@ import os
 import shutil
 from typing import Iterator
 
+from copies import copy_folders
 from copies.copy_host import DISK_VARIABLE, Host
 from copies.copy_rules import CopyError, size_text
 from copies.copy_staging import locked
@@ -110,6 +111,15 @@ def free_space(host: Host, path: str, limit: Limit, needed: int) -> dict[str, in
     return {**kept, **{name: bytes_in(trash.path_of(name)) for name in (MOVES, REPLACED)}}
 
 
+def describe_holders(host: Host, path: str, in_store: dict[str, int]) -> str:
+    """Names our folders that take up space on a path's disk, the largest first."""
+    sizes = {f"{STORE}/{name}": size for name, size in in_store.items() if size}
+    sizes.update(copy_folders.sizes_on(host, os.stat(nearest_existing(path)).st_dev))
+    largest = sorted(sizes, key=lambda folder: -sizes[folder])
+    notes = [f"{folder} keeps {size_text(sizes[folder])}" for folder in largest]
+    return f" ({', '.join(notes)})" if notes else ""
+
+
 def bytes_in(folder: str) -> int:
     return bytes_freed(os.path.join(folder, path) for path in files_in(folder))
 
@@ -147,12 +157,9 @@ def reserve(host: Host, path: str, limit: Limit, needed: int, extra: int = 0) ->
         with locked(host.state + "/room.lock"):
             taken = reserved_bytes(host.state, limit) + needed
             kept = free_space(host, path, limit, taken)
-            notes = [
-                f"{STORE}/{name} keeps {size_text(size)}" for name, size in kept.items() if size
-            ]
-            hint = f" ({', '.join(notes)})" if notes else ""
             for space, consequence in bounds(host, path, limit):
                 if space < taken:
+                    hint = describe_holders(host, path, kept)
                     raise CopyError("disk", f"{size_text(needed)} more would {consequence}{hint}")
                 extra = min(extra, space - taken)
             file = f"{host.state}/{RESERVATION}{limit.name}-{needed + extra}-{os.urandom(8).hex()}"

@@ -36,8 +36,10 @@ const copyRule = z.object({
   copiedBytes: count,
   /** The number of sources with a problem that persists. */
   failingSources: count,
-  /** Has one problem for each source, the oldest first. */
+  /** Has one problem for each source, the oldest first. Unreachable sources come last. */
   problems: list(copyProblem, 5),
+  /** Names the workers that have used most of their quota, the fullest first. It is left out if there are none. */
+  nearQuota: list(z.object({ source: text(128), percent: count }), 5).optional(),
 });
 
 const keptFiles = z.object({ files: count, bytes: count });

@@ -205,6 +205,7 @@ def _rule_status(rule: dict[str, Any], now: float) -> dict[str, object]:
         "pacedFiles": int(rule.get("pacedFiles", 0)),
         "behindSeconds": 0 if rule["behindSince"] is None else age(rule["behindSince"]),
         "checkedSeconds": None if rule["checkedAt"] is None else age(rule["checkedAt"]),
+        **({"nearQuota": rule["nearQuota"]} if rule.get("nearQuota") else {}),
         "problems": [
             {
                 **{key: one[key] for key in ("source", "kind", "error", "persists")},

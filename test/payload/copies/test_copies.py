@@ -167,12 +167,20 @@ class Status(unittest.TestCase):
             source=types.SimpleNamespace(name="w"),
             missing=lambda: {"a": (5, 0.0)},
             paced={},
+            quota=types.SimpleNamespace(is_nearly_full=False),
             failures={"a": Failure("open", "it is open", 0.0)},
             **{"checked_at": 1.0, "copied_files": 0, "copied_bytes": 0},
         )
         for interval, now, failing in ((60, 599, 0), (60, 600, 7), (900, 2699, 0), (900, 2700, 7)):
             status = rule_status(Rule("r", [], [], interval, 1), [job] * 7, None, now)
             self.assertEqual((status["failingSources"], len(status["problems"])), (failing, 5))
+
+    def test_hosts_that_are_off_hide_no_other_problem(self):
+        rule = Rule("r", [], [], 60, 1)
+        jobs = [Job(mock.Mock(), rule, mock.Mock()) for _ in range(7)]
+        for since, job in enumerate(jobs):
+            job.failures["a"] = Failure("quota" if job is jobs[-1] else "unreachable", "", since)
+        self.assertEqual(rule_status(rule, jobs, None, 9)["problems"][0]["kind"], "quota")
 
 
 class Deferring(Checkout):

@@ -1,5 +1,6 @@
 """How full each kind of copy may make a disk that has reserved blocks, as ext4 does."""
 
+import json
 import os
 import types
 from unittest import mock
@@ -7,9 +8,11 @@ from unittest import mock
 from test_manifest import SAMPLES, STANDBY, WithLeader, archive
 from test_standby import ELO, make_database
 
+from agent.facts import copy_status
 from copies import copier, copy_send, standby_move
 from copies.copy_job import Job
 from copies.copy_rules import CopyError, Rule
+from copies.copy_schedule import rule_status
 from copies.copy_space import Limit, reserve
 from copies.standby_job import GamesJob, StandbyJob
 from forwarder.leader.tenure import Tenure
@@ -47,6 +50,33 @@ class OnSmallDisk(WithLeader):
         (self.service / ".env.local").write_text(f"RINGRIFT_P2P_DISK_WARNING_THRESHOLD={limit}")
 
 
+class LifetimeQuota(OnSmallDisk):
+    RULE = Rule("games", ["data/x/*"], [], 60, 0, "data/in", 10 * PERCENT)
+
+    def sync(self, job, **sizes):
+        """Returns the shares of nearly full quotas and the errors, as a probe reports them."""
+        for name, size in sizes.items():
+            self.leader.write("data/x/" + name, bytes(size * PERCENT))
+        job.run(float("inf"))
+        fact = copy_status._rule_status(rule_status(self.RULE, [job], None, 0), 0)
+        shares = [one["percent"] for one in fact.get("nearQuota", [])]
+        return shares, [one["error"] for one in fact["problems"]]
+
+    def test_warns_then_refuses_and_has_room_after_a_deletion_on_both_hosts(self):
+        job = Job(self.host, self.RULE, self.leader)
+        self.assertEqual(self.sync(job, a=7), ([], []))
+        self.assertEqual(self.sync(job, b=2), ([90], []))
+        job = Job(self.host, self.RULE, self.leader)
+        self.assertEqual(self.sync(job), ([90], []))
+        copy = self.service / job.target_folder / "data/x/a"
+        copy.unlink()
+        _, (error,) = self.sync(job, c=2)
+        self.assertRegex(error, "^data/x/c: .*; raise p2p:copies.games.quota, or archive the files")
+        copy.unlink()
+        (self.leader.folder / "data/x/a").unlink()
+        self.assertEqual(self.sync(job), ([], []))
+
+
 class Room(OnSmallDisk):
     def refusal(self, path, rule=None, into=None):
         """Copies a file of 2 % of the disk, and returns why that has failed."""
@@ -65,6 +95,19 @@ class Room(OnSmallDisk):
             )
             self.fill(82.5)
             self.assertIsNone(self.refusal(path, into=into))
+
+    def test_a_refusal_names_our_folders_that_hold_the_space(self):
+        rule = {"name": "a", "files": [], "exclude": [], "interval": 60, "maxDatabase": 1}
+        with open(self.host.folder + "/copies.json", "w") as stream:
+            json.dump({"rules": [dict(rule, into="data/candidates", quota=1)]}, stream)
+        for folder, size in {"candidates": 1, "collected": 3, "theirs": 4}.items():
+            (self.service / "data" / folder).mkdir(parents=True)
+            (self.service / "data" / folder / "a").write_bytes(bytes(size * PERCENT))
+        self.fill(84)
+        self.assertRegex(
+            self.refusal(SELFPLAY, into="data/in"),
+            r"space \(data/collected keeps 3.0 MiB, data/candidates keeps 1.0 MiB\)$",
+        )
 
     def test_a_lower_limit_holds_and_no_higher_one_than_the_cap_is_advised(self):
         self.fill(74.5, limit=70)
