@@ -16,6 +16,8 @@ from agent.system import causes, files
 
 FILE = STATE + "/log-errors.json"
 MAX_KNOWN = 500
+# An error that this many releases in a row have not logged is new if it returns.
+FORGET_AFTER = 10
 # The quoted log lines must fit into the agent's JSON result, which is limited to 2 KB.
 MAX_QUOTES = 3
 QUOTE_LENGTH = 220
@@ -28,11 +30,15 @@ class Sighting(TypedDict):
     # The release that introduced the error, or None if the error predates the known releases.
     broughtBy: str | None
     seenIn: str | None
+    # The number of releases since `seenIn`. The history is too short to count them.
+    missedBy: int
 
 
 class Record(TypedDict):
     # The first recorded release. Its errors never count as new, as there is nothing to compare.
     first: str | None
+    # The last recorded release. A failed deployment records the same one again.
+    last: str | None
     errors: dict[str, Sighting]
 
 
@@ -40,10 +46,12 @@ def load() -> Record | None:
     try:
         stored = json.loads(files.text_of(FILE))
         errors = {
-            key: Sighting(broughtBy=one["broughtBy"], seenIn=one["seenIn"])
+            key: Sighting(
+                broughtBy=one["broughtBy"], seenIn=one["seenIn"], missedBy=one.get("missedBy", 0)
+            )
             for key, one in stored["errors"].items()
         }
-        return {"first": stored["first"], "errors": errors}
+        return {"first": stored["first"], "last": stored.get("last"), "errors": errors}
     except (OSError, ValueError, KeyError, TypeError, AttributeError):
         return None
 
@@ -58,19 +66,22 @@ def updated(record: Record | None, signatures: list[str], known: list[str]) -> R
     """Returns `record` plus the current release's errors. `known` lists releases, newest first."""
     current = known[0] if known else None
     if record is None:
-        record = {"first": current, "errors": {}}
+        record = {"first": current, "last": current, "errors": {}}
         signatures = [python_errors.signature_of(FROM_SECOND_START), *signatures]
     errors: dict[str, Sighting] = {}
+    blamed = None if current == record["first"] else current
+    new = Sighting(broughtBy=blamed, seenIn=current, missedBy=0)
     for signature in [*signatures, *record["errors"]]:
-        new = Sighting(broughtBy=None if current == record["first"] else current, seenIn=current)
         last = record["errors"].get(signature, new)
         origin = last["broughtBy"] if last["broughtBy"] in known else None
         seen = current if signature in signatures else last["seenIn"]
+        counted = max(len(known), last["missedBy"] + (current != record["last"]))
+        missed = 0 if seen == current else known.index(seen) if seen in known else counted
         # Forget an error that a known release introduced once it disappears, so that it is reported
-        # again if it returns. Keep errors of unknown origin, which may just be rare.
-        if (origin is None or seen == current) and len(errors) < MAX_KNOWN:
-            errors[signature] = {"broughtBy": origin, "seenIn": seen}
-    return {"first": record["first"], "errors": errors}
+        # again if it returns. Keep errors of unknown origin for longer, as they may just be rare.
+        if missed < (FORGET_AFTER if origin is None else 1) and len(errors) < MAX_KNOWN:
+            errors[signature] = {"broughtBy": origin, "seenIn": seen, "missedBy": missed}
+    return {"first": record["first"], "last": current, "errors": errors}
 
 
 def read(manager: str, started: float | None) -> dict[str, python_errors.Error] | None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import re
+from urllib.parse import quote, unquote
 
 from agent import journal, state
 from agent.facts import workload
@@ -14,6 +15,8 @@ from agent.system import files
 MASK = "[secret]"
 # Shorter secrets are not masked, because they would match ordinary words.
 MIN_SECRET_LENGTH = 4
+# The last segment of a secret URL's path is taken for a token from this length on.
+MIN_TOKEN_LENGTH = 10
 SECRET_NAMES = (*daemon_env.SECRET_WORDS, "WEBHOOK", "DSN")
 # These patterns find secrets by their shape. Group 1 is kept, and the rest of the match is masked.
 PATTERNS = (
@@ -46,8 +49,22 @@ def secrets_of(release: Release) -> list[str]:
     return values
 
 
+def url_parts(secret: str) -> set[str]:
+    """Returns the parts of a secret's URLs that HTTP clients print without the host."""
+    parts = set()
+    for target in re.findall(r"""(?i)https?://[^/?\s,]+/*([^\s,"'#]+)?""", secret):
+        path, _, query = target.partition("?")
+        path = path.rstrip("/")
+        token = path.rpartition("/")[2]
+        parts |= {"/" + path, query, token if len(token) >= MIN_TOKEN_LENGTH else ""}
+    # Clients normalize the percent-encoding.
+    decoded = {unquote(part) for part in parts}
+    return parts | decoded | {quote(part, "/:@!$&()*+;=", errors="replace") for part in decoded}
+
+
 def redact(text: str, secrets: list[str]) -> str:
     lines = {line.strip() for value in secrets for line in value.splitlines()}
+    lines |= {part for line in lines for part in url_parts(line)}
     # An exception prints a value with its special characters escaped.
     forms = lines | {repr(line)[1:-1] for line in lines}
     for form in sorted(forms, key=len, reverse=True):

@@ -101,6 +101,26 @@ class Attribution(unittest.TestCase):
     def test_an_error_ages_with_the_history(self):
         self.assertEqual(self.origins("", *"b" * 11), {"b": None})
 
+    def test_an_error_that_was_gone_for_ten_releases_is_new_again(self):
+        self.assertEqual(self.origins("", *"b" * 12, *[""] * 9, "b"), {"b": None})
+        self.assertEqual(self.origins("", *"b" * 12, *[""] * 10, "b"), {"b": "24"})
+
+    def test_failed_deployments_are_no_releases(self):
+        record = new_errors.updated(None, ["a"], ["0"])
+        for number in range(1, 11):
+            self.assertIn("a", record["errors"])
+            # Each attempt records the running release again, and pushes others out of the history.
+            for _ in range(9):
+                record = new_errors.updated(record, [], [str(number)])
+        self.assertNotIn("a", record["errors"])
+
+    def test_an_earlier_versions_record_ages_by_the_history(self):
+        errors = {key: {"broughtBy": None, "seenIn": key} for key in ("3", "15")}
+        stored = json.dumps({"first": "1", "errors": errors})
+        with mock.patch("agent.system.files.text_of", return_value=stored):
+            record = new_errors.updated(new_errors.load(), [], list(map(str, range(20, 10, -1))))
+        self.assertEqual(list(record["errors"]), ["15"])
+
 
 class InFolder(unittest.TestCase):
     def setUp(self):
@@ -155,6 +175,18 @@ class Secrets(InFolder):
             "ghp_a1B2c3D4e5F6g7H8i9J0k1": "a1B2",
         }.items():
             self.assertNotIn(secret, redaction.redact(text, redaction.secrets_of(self.release)))
+
+    def test_a_webhook_is_also_removed_without_its_host(self):
+        for url, printed in {
+            "https://hooks.slack.com/services/T0/B0/hush": "/services/T0/B0/hush",
+            "https://chat.example.com:8443/hooks/hush/?sig=hush": "/hooks/hush/?sig=hush",
+            "https://a.example.com/one,https://b.example.com/hush": "/hush",
+            "https://chat.example.com/hush%7Eä": "/hush~%C3%A4",
+            "https://chat.example.com/hooks/hush-hush-hush": "hush-hush-hush",
+        }.items():
+            self.release["launch"]["environment"]["CHAT_WEBHOOK_URL"] = url
+            text = redaction.redact(f"url {printed} failed", redaction.secrets_of(self.release))
+            self.assertRegex(text, r"^url (\[secret\][/?]*)+ failed$")
 
     def test_an_error_stays_readable(self):
         for text in ("KeyError: 'board'", "cannot get token: name 'plan' is not defined"):
