@@ -14,7 +14,7 @@ import json
 import os
 
 from agent import state
-from agent.journal import Failed, Run
+from agent.journal import Failed, Run, warn
 from agent.paths import CURRENT, NEXT_SOURCE, NEXT_VENV, PYTHON, VENV, VENV_RECORD
 from agent.python import (
     distributions,
@@ -36,6 +36,8 @@ if TYPE_CHECKING:
     from typing import Any, Callable
 
 HELD_RECORD = NEXT_VENV + "/p2p-fleet.held.json"
+# A longer list might not fit into one note of the result.
+PACKAGES_PER_NOTE = 8
 
 
 def converge(
@@ -145,6 +147,7 @@ def replace_damaged(
         return None
     if record:
         mark_ready(record, wanted.spec["user"])
+    warn_of_dropped_packages()
     # `activate` itself needs these files to start the daemon, so their repair cannot wait for it.
     is_needed_now = any("/supervisor/" in path or path.endswith("/pyvenv.cfg") for path in paths)
     is_untried = runtime.changes(wanted) or has_other_versions()
@@ -161,13 +164,24 @@ def replace_damaged(
     return venv_damage.describe(paths), "built again"
 
 
+def own_versions(folder: str) -> dict[str, str | None]:
+    """Returns the versions of a venv's packages, without those that it inherits."""
+    return distributions.versions(files.matching(folder + "/lib/*/site-packages"))
+
+
 def has_other_versions() -> bool:
     """Tells whether pip has resolved a package of the venv in use to another version."""
-    old, new = (
-        distributions.versions(files.matching(folder + "/lib/*/site-packages"))
-        for folder in (VENV, NEXT_VENV)
-    )
+    old, new = own_versions(VENV), own_versions(NEXT_VENV)
     return any(old[name] != new[name] for name in old.keys() & new.keys())
+
+
+def warn_of_dropped_packages() -> None:
+    """Names the packages that only the venv in use has, such as those installed by hand."""
+    old, new = own_versions(VENV), own_versions(NEXT_VENV)
+    dropped = [f"{name}=={old[name]}" if old[name] else name for name in old if name not in new]
+    for start in range(0, len(dropped), PACKAGES_PER_NOTE):
+        names = ", ".join(dropped[start : start + PACKAGES_PER_NOTE])
+        warn(f"the repaired venv lacks {names}; add what you still need to p2p:requirements")
 
 
 def build(

@@ -84,6 +84,23 @@ class Venvs(InFolder):
                 runtime_build.replace_damaged(mock.Mock(), ["a.py"], None)
             self.assertEqual(switch.use.called, switches)
 
+    def test_a_repair_names_the_packages_that_it_drops(self):
+        self.damage(0, 9000)
+        self.write("lib/python3.11/site-packages/Hand_made-1.0.dist-info/RECORD", b"x")
+        self.write("next/lib/python3.11/site-packages/p0-2.dist-info/RECORD", b"x")
+        warnings = []
+        with mock.patch.multiple(
+            runtime_build,
+            VENV=str(self.top),
+            NEXT_VENV=f"{self.top}/next",
+            CURRENT=str(self.top),
+            build_anew=mock.Mock(return_value=None),
+            runtime=mock.Mock(),
+            warn=warnings.append,
+        ):
+            runtime_build.replace_damaged(mock.Mock(), ["a.py"], None)
+        self.assertRegex("".join(warnings), r"^the repaired venv lacks hand-made==1\.0; add")
+
 
 class Refs(InFolder):
     def test_only_our_broken_refs_are_moved(self):
