@@ -123,3 +123,41 @@ it("lets the firewall in once its list has the container's address", async () =>
   set({ firewall: { allow: ["203.0.113.0/24"] } })(stack);
   expect(isHeld(await stack.preview())).toBe(false);
 });
+
+describe("a relay that does not answer", () => {
+  /** The container w1 has no path but its relays, and h4 is switched off. */
+  async function withRelays(...relays: string[]) {
+    const stack = new SimulatedStack(["h1", "h2", "h3", "h4", "h5", "w1"]);
+    stack.edit("w1", { p2p_public_host: undefined, is_container: true, nat_blocked: true });
+    stack.settings = { identitySecret: "a".repeat(64), relay: "open" };
+    const moveTo = (...names: string[]) => {
+      for (const name of ["h2", "h4", "h5"])
+        stack.edit(name, { relay_capable: names.includes(name) });
+      return stack.up();
+    };
+    await moveTo(...relays);
+    stack.hosts.faults.set("h4", "off");
+    const list = (): unknown => JSON.parse(stack.hosts.host("w1").text(NODES) ?? "");
+    return { stack, moveTo, list };
+  }
+
+  it("replaces a working one only once it is back", async () => {
+    const { stack, moveTo, list } = await withRelays("h2");
+    expect((await moveTo("h4")).said).toMatch(
+      /is held, .* \(this run cannot reach h4, which would/,
+    );
+    expect(list()).toHaveProperty("nodes.w1.relay", ["h2"]);
+    stack.hosts.faults.clear();
+    expect((await stack.up()).recap.light).toBe("green");
+    expect(list()).toHaveProperty("nodes.w1.relay", ["h4"]);
+  });
+
+  it.each([
+    [["h2", "h4"], ["h4"], true],
+    [["h2"], ["h4", "h5"], false],
+    [["h4"], ["h5"], false],
+  ])("holds a move from %j to %j: %s", async (before, after, expected) => {
+    const { moveTo } = await withRelays(...before);
+    expect(isHeld(await moveTo(...after))).toBe(expected);
+  });
+});

@@ -14,6 +14,8 @@ export interface NetworkChange {
   readonly unproven: (node: DeployHostPlan) => Outage | undefined;
   /** Says which relays count afterwards. Hosts that a run leaves out know only the present ones. */
   readonly usableRelays: "all" | "present" | "none";
+  /** These relays have not answered this run. */
+  readonly silentRelays: readonly string[];
 }
 
 export interface LostPath {
@@ -49,7 +51,7 @@ interface Node {
   readonly next: DeployHostPlan;
 }
 
-function nodesOf({ before, after, isRunning, usableRelays }: NetworkChange): Node[] {
+function nodesOf({ before, after, isRunning, usableRelays, silentRelays }: NetworkChange): Node[] {
   const deployedIn = ({ plan }: Network) =>
     [...plan.hosts.values()].filter((host) => host.action === "deploy");
   const relays = new Set(deployedIn(after).flatMap(({ mailboxes }) => mailboxes));
@@ -60,7 +62,13 @@ function nodesOf({ before, after, isRunning, usableRelays }: NetworkChange): Nod
       // A host that the change makes the inventory refuse goes on running as it is.
       const next = planned?.action === "deploy" ? planned : now;
       const usable = { all: next.mailboxes, present: now.mailboxes, none: [] }[usableRelays];
-      const mailboxes = usable.filter((one) => next.mailboxes.includes(one) && relays.has(one));
+      const offered = usable.filter((one) => next.mailboxes.includes(one) && relays.has(one));
+      const answers = (relay: string): boolean => !silentRelays.includes(relay);
+      // A silent relay replaces no other. If the node has it already and loses none that answers, nothing gets worse.
+      const losesNone = now.mailboxes.filter(answers).every((one) => offered.includes(one));
+      const mailboxes = offered.filter(
+        (one) => answers(one) || (losesNone && now.mailboxes.includes(one)),
+      );
       return { now, next: { ...next, mailboxes } };
     });
 }

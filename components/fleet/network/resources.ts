@@ -8,6 +8,7 @@ import { type CheckedInventory } from "../../../hosts/checkedInventory";
 import { loadInventory } from "../../../hosts/inventory";
 import { pathKeysOf } from "../../../hosts/pathKeys";
 import { type Network } from "../../../hosts/plan/reach";
+import { askHosts } from "../../host/probe/askHosts";
 import { condition } from "../conditions/catalogue";
 import { wasDeployed } from "../membership/dropped";
 import { ALLOW_CUT_OFF, CUT_OFF_OVERRIDE, isSet } from "../overrides";
@@ -68,17 +69,20 @@ function choicesOf(
  * Returns undefined if nobody is cut off, and otherwise the notice, with the choices to use unless that is allowed.
  * @throws ConfigError if the last choices have to stay, but their secret has gone
  */
-export function guardNetwork(start: RunStart): { kept?: Choices; notice: Notice } | undefined {
+export async function guardNetwork(
+  start: RunStart,
+): Promise<{ kept?: Choices; notice: Notice } | undefined> {
   const [last, ...earlier] = recordedChoices(start.previous.network);
   const kept = last && planWith(last, start);
   if (!kept) return undefined;
   const ofLeftOut = start.partial.isPartial
     ? earlier.flatMap((one) => planWith(one, start) ?? [])
     : [];
-  const lost = [kept, ...ofLeftOut].flatMap((before) => lostPaths(changeOf(before, start)));
+  const silent = await findSilentRelays(kept, start);
+  const lost = [kept, ...ofLeftOut].flatMap((before) => lostPaths(changeOf(before, start, silent)));
   if (lost.length === 0) return undefined;
   const what = `the change of ${changedChoices(kept, start).join(" and ")}`;
-  const loss = describeLoss(lost);
+  const loss = describeLoss(lost) + describeSilence(silent);
   if (isSet(ALLOW_CUT_OFF))
     return { notice: { light: "green", reason: `as you have allowed, ${what} ${loss}` } };
   const remedy = start.partial.isPartial
@@ -131,7 +135,28 @@ function requiresCertificates(config: FleetConfig, { previous }: RunStart): bool
   return config.hasIdentities === true && mode === "required";
 }
 
-function changeOf(kept: Choices, start: RunStart): NetworkChange {
+/** Asks the future relays of the nodes that lose one, and returns those on which this run could set nothing up. */
+async function findSilentRelays(
+  kept: Choices,
+  { config, connector, plan }: RunStart,
+): Promise<string[]> {
+  if (!config.probe) return [];
+  const deployed = [...plan.hosts.values()].filter((host) => host.action === "deploy");
+  const needed = deployed.flatMap(({ name, mailboxes }) => {
+    const before = kept.plan.hosts.get(name);
+    const present = before?.action === "deploy" ? before.mailboxes : [];
+    return present.every((relay) => mailboxes.includes(relay)) ? [] : mailboxes;
+  });
+  const relays = deployed.filter(({ name, selfManaged }) => needed.includes(name) && !selfManaged);
+  const answers = await askHosts(relays, connector, config);
+  return relays.flatMap(({ name }) => {
+    const facts = answers.get(name);
+    // Without Python, the probe cannot tell whether the login gets root.
+    return facts?.elevated || facts?.python === null ? [] : name;
+  });
+}
+
+function changeOf(kept: Choices, start: RunStart, silentRelays: readonly string[]): NetworkChange {
   const { previous, shardPlan, partial } = start;
   const networkOf = ({ config, plan }: Choices): Network => ({
     plan,
@@ -154,6 +179,7 @@ function changeOf(kept: Choices, start: RunStart): NetworkChange {
       return planned.includes("cloudflare") && !previous.tunnels ? "cloudflare" : undefined;
     },
     usableRelays: partial.isPartial ? knownRelays : "all",
+    silentRelays,
   };
 }
 
@@ -176,6 +202,12 @@ function describeLoss(lost: readonly LostPath[]): string {
   return lost.some(({ isDropped }) => isDropped)
     ? `may cut ${paths}: our firewall would drop nodes behind NAT, unless p2p:firewall.allow has their outgoing addresses`
     : `would cut ${paths}`;
+}
+
+function describeSilence(relays: readonly string[]): string {
+  return relays.length === 0
+    ? ""
+    : ` (this run cannot reach ${hostList(relays, SHOWN_HOSTS)}, which would relay)`;
 }
 
 function missingSecret(kept: FleetConfig, wanted: FleetConfig): string | undefined {

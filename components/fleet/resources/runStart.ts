@@ -57,7 +57,7 @@ export async function beginRun(
 
 /** Keeps the last run's relays and firewall if the new ones would cut nodes off. */
 async function withSafeNetwork(start: RunStart): Promise<RunStart> {
-  const { kept, notice: cutOff } = guardNetwork(start) ?? {};
+  const { kept, notice: cutOff } = (await guardNetwork(start)) ?? {};
   if (!kept) return { ...start, cutOff };
   const plan = kept.config.probe ? await withLockedMacs(kept.plan, start.connector) : kept.plan;
   const shardPlan = shardPlanOf(plan, kept.config, pulumi.getStack());
