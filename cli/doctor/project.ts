@@ -139,6 +139,12 @@ function checkPins(values: SettingTexts, mistakes: readonly string[], stack: str
     if (pin === null || !isComplete(pin)) return failed("pins", `${name} is not pinned`, fix);
     const mistake = mistakes.find((text) => programPinnedBy(text.split(": ")[0] ?? "") === name);
     if (mistake !== undefined) return failed("pins", mistake.replace(/; to set it.*/, ""), fix);
+    if (name === "cloudflared" && isOverAYearOld(pin.version))
+      return warning(
+        "pins",
+        `cloudflared ${pin.version} is out of support, which lasts for a year`,
+        fix,
+      );
     const machines = MACHINE_TYPES.filter((machine) => machine in pin.sha256);
     return ok("pins", `${name} ${pin.version} for ${machines.join(" and ")}`);
   });
@@ -169,4 +175,10 @@ export function checkInventory(file: string, settings: FleetSettings | undefined
         )
       : ok("inventory", file);
   return { check, fleet, plan };
+}
+
+/** A version of cloudflared begins with the year and the month of its release. The age counts from that month's end. */
+function isOverAYearOld(version: string): boolean {
+  const [year = NaN, month = NaN] = version.split(".").map(Number);
+  return Date.now() >= Date.UTC(year + 1, month);
 }

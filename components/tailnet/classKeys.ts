@@ -154,12 +154,12 @@ export function keyName({
 const TAGGED_RESOURCES = 50;
 const EPHEMERAL_MINUTES = 1_000;
 
-/** Returns warnings about the limits of Tailscale's plans, from the number of hosts. */
-export function pricingWarnings(hosts: number, ephemeralClasses: readonly string[]): string[] {
+/** Returns warnings about the limits of Tailscale's plans, from the number of tagged devices. */
+export function pricingWarnings(devices: number, ephemeralClasses: readonly string[]): string[] {
   return [
-    ...(hosts > TAGGED_RESOURCES * 0.8
+    ...(devices > TAGGED_RESOURCES * 0.8
       ? [
-          `tailnet: ${hosts} tagged devices; Tailscale's Personal plan allows ${TAGGED_RESOURCES}${hosts > TAGGED_RESOURCES ? ", so hosts beyond it cannot join there" : ""}`,
+          `tailnet: ${devices} tagged devices; Tailscale's Personal plan allows ${TAGGED_RESOURCES}${devices > TAGGED_RESOURCES ? ", so hosts beyond it cannot join there" : ""}; npx fleet orphans lists those that no host uses`,
         ]
       : []),
     ...(ephemeralClasses.length > 0

@@ -52,6 +52,9 @@ async function doctor(env: NodeJS.ProcessEnv = {}, cwd = folder) {
   };
 }
 
+/** A release of this year is still supported. */
+const CLOUDFLARED = `${new Date().getUTCFullYear()}.1.2`;
+
 beforeAll(async () => {
   lab = await Loopback.start();
   const keys = makeKeys();
@@ -60,7 +63,7 @@ beforeAll(async () => {
   write("Pulumi.yaml", "name: p2p\nruntime: nodejs\n");
   const host = `ssh_host: 203.0.113.1, ssh_user: root, ssh_key: ~/key, ssh_host_key: ${pinOf(keys)}, p2p_enabled: true, role: coordinator, ringrift_path: /srv/ringrift/ai-service`;
   write("distributed_hosts.yaml", `p2p_voters: [a]\nhosts:\n  a: {${host}}\n`);
-  const zone = `{accountId: "${LAB_ACCOUNT_ID}", zone: ${LAB_ZONE}, cloudflared: {version: 2026.8.2, sha256: {x86_64: ${"a".repeat(64)}}}}`;
+  const zone = `{accountId: "${LAB_ACCOUNT_ID}", zone: ${LAB_ZONE}, cloudflared: {version: ${CLOUDFLARED}, sha256: {x86_64: ${"a".repeat(64)}}}}`;
   write(
     "Pulumi.prod.yaml",
     `config:\n  cloudflare:baseUrl: ${lab.apiUrl}\n  p2p:cloudflare: ${zone}\n`,
@@ -80,7 +83,7 @@ it("passes a sound project as documented, and changes nothing", async () => {
   const { code, faults, of } = await doctor();
   expect({ code, faults }).toEqual({ code: 0, faults: [] });
   expect(of("cloudflare")?.status).toBe("ok");
-  expect(of("pins")?.message).toBe("cloudflared 2026.8.2 for x86_64");
+  expect(of("pins")?.message).toBe(`cloudflared ${CLOUDFLARED} for x86_64`);
   for (const [, ...words] of commandsToRun("fleet", "doctor"))
     expect({ words, code: (await fleet(words, "", folder, ENV)).code }).toEqual({
       words,

@@ -16,6 +16,7 @@ import { dependencies } from "../../package.json";
 import { startRealAgent } from "../components/ssh/realAgent";
 import { makeKeys } from "../components/ssh/sshServer";
 import { API_TOKEN, Loopback } from "../lab/cloudflare/loopback";
+import { fleet } from "./inProcess";
 
 const folder = mkdtempSync(join(tmpdir(), "doctor-"));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -191,4 +192,22 @@ it("masks secrets and logins that a message quotes", () => {
   expect(withoutSecrets(check, ["planted-token", "db"]).message.trim()).toBe(
     "postgres://****@db refuses ****",
   );
+});
+
+it.each([
+  ["2026-12-31", /^ok +pins +cloudflared 2025.12.1/m],
+  [
+    "2027-01-01",
+    /^warning +pins .* out of support.*\n +-> npx fleet pin cloudflared --stack prod/m,
+  ],
+])("judges on %s whether Cloudflare still supports a release", async (today, line) => {
+  const project = mkdtempSync(join(folder, "project-"));
+  const cloudflared = { version: "2025.12.1", sha256: { x86_64: "a".repeat(64) } };
+  const config = { "p2p:cloudflare": { accountId: LAB_ACCOUNT_ID, zone: LAB_ZONE, cloudflared } };
+  writeFileSync(join(project, "Pulumi.yaml"), "name: p2p\nruntime: nodejs\n");
+  writeFileSync(join(project, "Pulumi.prod.yaml"), JSON.stringify({ config }));
+  const clock = jest.spyOn(Date, "now").mockReturnValue(Date.parse(today));
+  const { stdout } = await fleet(["doctor", "--offline", "-s", "prod"], "", project, { PATH: "" });
+  clock.mockRestore();
+  expect(stdout).toMatch(line);
 });

@@ -67,7 +67,7 @@ export function tailnetWarnings(
     );
   const policyAfterRun = expectedPolicy(survey, decision);
   return new Set([
-    ...pricingWarnings(hosts.length, ephemeralClasses),
+    ...pricingWarnings(taggedDevices(survey, tasks) ?? hosts.length, ephemeralClasses),
     ...(decision?.kind === "held" ? [decision.why] : (decision?.notes ?? [])),
     ...("why" in survey.policy && (settings.policy.manage || needsNewKeys) && api
       ? [`${survey.policy.why}; the tailnet is left unchanged`]
@@ -91,6 +91,16 @@ export function tailnetWarnings(
         : wideRuleAdvice(userspaceHosts, policyAfterRun, outsideOf(context, survey)),
     ),
   ]);
+}
+
+/** Counts the tailnet's tagged devices, and those that this run adds. It returns undefined without the API's list. */
+function taggedDevices({ devices }: TailnetSurvey, tasks: readonly Task[]): number | undefined {
+  if (!("value" in devices)) return undefined;
+  const tagged = devices.value.filter(({ tags }) => tags.length > 0);
+  const added = tasks
+    .filter(isJoining)
+    .filter(({ facts }) => !tagged.some(({ nodeId }) => nodeId === facts?.tailnet?.nodeId));
+  return tagged.length + added.length;
 }
 
 /** Warns if the rule that lets people reach devices of other tailnets is narrowed, or may have to be. */

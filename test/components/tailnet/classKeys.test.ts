@@ -119,10 +119,10 @@ describe("pricingWarnings", () => {
 
   it("names the limit of tagged devices, and the metered minutes", () => {
     expect(pricingWarnings(45, [])).toEqual([
-      "tailnet: 45 tagged devices; Tailscale's Personal plan allows 50",
+      "tailnet: 45 tagged devices; Tailscale's Personal plan allows 50; npx fleet orphans lists those that no host uses",
     ]);
     expect(pricingWarnings(60, ["vast-nodes"])).toEqual([
-      "tailnet: 60 tagged devices; Tailscale's Personal plan allows 50, so hosts beyond it cannot join there",
+      "tailnet: 60 tagged devices; Tailscale's Personal plan allows 50, so hosts beyond it cannot join there; npx fleet orphans lists those that no host uses",
       "tailnet: keys of vast-nodes are ephemeral: a device that leaves within four hours uses metered minutes (1000 a month on the Personal and Standard plans), and one that stays counts as a tagged device",
     ]);
   });
