@@ -46,4 +46,4 @@ export const MEND_TOGETHER = `such faults have to be mended together; see ${FAUL
 export const OLD_PATCH_HARM =
   "the patch of p2p-fleet 0.5.0, with which chance decides who becomes champion, and no model for three or four players is promoted";
 
-export const OLD_PATCH_REMEDY = `take all of it back, which revives the scan of ratings; see ${FAULTS_PAGE}`;
+export const OLD_PATCH_REMEDY = `revert that whole patch, although this brings back the fault ${RATING_SCAN}; see ${FAULTS_PAGE}`;

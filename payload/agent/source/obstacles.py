@@ -14,6 +14,11 @@ from agent.release import release, versions
 from agent.source import access, differences, git, local_commits, next_source
 
 LOCK_SECONDS = 2
+DATA_SUFFIXES = (".db", ".db-wal", ".db-shm", ".sqlite", ".sqlite3", ".pth", ".pt", ".npz")
+DATA_REMEDY = (
+    "that looks like data, so deploy a commit that leaves these paths alone;"
+    " move them only if nothing needs them there"
+)
 
 
 def hold_for(obstacles: list[str]) -> None:
@@ -33,8 +38,11 @@ def local_change_obstacles(
     if broken:
         names = access.listed(broken)
         result.append(f"{top} has links that lead nowhere: {names}; mount their volume first")
+    local = [one for one in paths if one not in broken + staged]
+    data = [one for one in local if one.endswith(DATA_SUFFIXES) or os.path.isdir(f"{top}/{one}")]
     for affected, kind, remedy in (
-        ([one for one in paths if one not in broken + staged], "local", "move them away first"),
+        (data, "local", DATA_REMEDY),
+        ([one for one in local if one not in data], "local", "move them away first"),
         (staged, "staged", "keep them with `git stash push -- FILE` first"),
     ):
         if affected:

@@ -4,7 +4,7 @@ from agent import state
 from agent.journal import Failed, Held, say
 from agent.paths import CURRENT
 from agent.release import versions
-from agent.source import access, checkout, differences, git, git_damage, git_remote, local_commits, next_source, obstacles
+from agent.source import access, checkout, differences, git, git_damage, git_remote, lfs, local_commits, next_source, obstacles
 from agent.system import files, packages
 from agent.takeover import succession
 
@@ -38,6 +38,9 @@ def converge(spec, mirror, has_requirements_file=False, note=say):
     submodules = differences.submodules(repository, have, wanted)
     if submodules:
         note("submodules are left out of the release: " + access.listed(submodules))
+    pointers = lfs.pointers(repository, have, wanted)
+    if pointers:
+        note("git-lfs is not set up, so these files are only pointers: %s; install it, then run `git lfs install` and `git lfs pull` in the checkout" % access.listed(pointers))
     is_in_use = have and (os.path.lexists(CURRENT) or succession.first_daemon())
     if is_in_use:
         next_source.export(repository, have, wanted, has_requirements_file)

@@ -79,7 +79,7 @@ describe("fleet doctor", () => {
     const faults = [WRONG_FILE, "long-jobs", RATING_SCAN, OLD_PATCH];
     expect(await checksOf({ codeFaults: [{ commit: null, faults, hosts: ["h1"] }] })).toMatchObject(
       [
-        { status: "warning", fix: expect.stringMatching(/^take all of it back, which revives/) },
+        { status: "warning", fix: expect.stringMatching(/^revert that whole patch, although/) },
         { fix: expect.stringMatching(/^do not fix long-jobs before rating-scan/) },
         {
           message:

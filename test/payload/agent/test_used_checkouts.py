@@ -58,6 +58,25 @@ class Edits(Case):
         write(volume, {"state": "the daemon's"})
         self.assert_held(commits[2], "would replace: data/state;")
 
+    def test_a_commit_that_replaces_data_is_the_mistake(self):
+        host, commits = self.start([ONE, {**TWO, "data/elo.db": "empty", "models": "->/mnt/m"}])
+        write(host.top, {"data/elo.db": "ratings", "models/a.pth": "weights", "main.py": "mine"})
+        self.assert_held(
+            commits[1], "replace: data/elo.db, models; that looks like data, so deploy"
+        )
+        self.assert_held(commits[1], "replace: main.py; move them away first")
+
+    def test_pointers_of_lfs_are_named_until_the_host_has_its_filter(self):
+        pointer = f"version https://git-lfs.github.com/spec/v1\noid sha256:{'a' * 64}\nsize "
+        tree = {**TWO, "nets/.gitattributes": "*.bin filter=lfs"}
+        host, commits = self.start([ONE, *({**tree, "nets/a.bin": pointer + n} for n in "123")])
+        for commit in commits[1:3]:
+            host.ship(commit)
+            self.assertIn("only pointers: nets/a.bin; install it", host.notes.pop())
+        host.git("config", "filter.lfs.smudge", "cat")
+        host.ship(commits[3])
+        self.assertEqual(host.notes, [])
+
     def test_submodules_are_named_and_block_nothing(self):
         a, b = "@" + "a" * 40, "@" + "b" * 40
         trees = [{**ONE, "rules": a}, {**TWO, "rules": b, "x/more": a}, {**TWO, "rules": "file"}]
