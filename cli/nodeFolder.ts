@@ -11,6 +11,7 @@ import {
 } from "node:fs";
 import { dirname, join } from "node:path";
 import * as z from "zod";
+import { SECRET_OUTPUTS } from "../components/fleet/state/outputs";
 import {
   isInside,
   MANIFEST,
@@ -50,7 +51,7 @@ export function writeNodeFolder(options: NodeFolderOptions): string {
 
 export function readFolder(host: string, source: OutputSource): NodeFolder {
   const { nodeFolders = {} } = readOutputs({ ...source, showSecrets: true });
-  const folders = z.record(z.string(), z.string()).safeParse(nodeFolders).data;
+  const folders = SECRET_OUTPUTS.nodeFolders.safeParse(nodeFolders).data;
   if (!folders)
     throw new UsageError(
       "these outputs hide their secrets",

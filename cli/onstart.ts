@@ -11,6 +11,7 @@ import {
   type StartProvider,
 } from "../components/rentals/startScript";
 import { type FleetSettings } from "../components/fleet/settings/fleetSettings";
+import { plainOutputs, SECRET_OUTPUTS } from "../components/fleet/state/outputs";
 import { entryHostname } from "../hosts/plan/tunnelNames";
 import { PROVIDERS } from "../hosts/providers";
 import { briefKey, joinSecretOf } from "../components/rentals/startKey";
@@ -100,18 +101,16 @@ function mirrorVariable({ tailnet, logins }: FleetSettings): Record<string, stri
   return { P2P_MIRROR_AUTH: Buffer.from(`${login.user}:${login.password}`).toString("base64") };
 }
 
-const keys = z.record(z.string(), z.string()).default({});
-const schema = z.looseObject({ nodeKeys: keys, startKeys: keys });
-
 /**
  * Returns the provider's keys as variables.
  * @throws UsageError if there are none
  */
 function variables(provider: StartProvider, stack: string | undefined): Record<string, string> {
+  const schema = z.object(SECRET_OUTPUTS).pick({ nodeKeys: true, startKeys: true }).partial();
   const outputs = schema.safeParse(readFleetOutputs(stack, true));
   if (!outputs.success)
     throw new UsageError("the stack's outputs have no keys with which machines can join the fleet");
-  const { nodeKeys, startKeys } = outputs.data;
+  const { nodeKeys = {}, startKeys = {} } = outputs.data;
   const found = {
     P2P_START_KEY: nodeKeys[provider],
     P2P_TAILNET_KEY: startKeys[`${provider}-nodes`],
@@ -125,15 +124,13 @@ function variables(provider: StartProvider, stack: string | undefined): Record<s
   return Object.fromEntries(known);
 }
 
-const withClient = z.looseObject({ guests: z.looseObject({ client: z.string() }) });
-
 /**
  * Returns the SHA-256 of the join client that the voters serve.
  * @throws UsageError if no run has given them one
  */
 function joinClient(stack: string | undefined): string {
-  const outputs = withClient.safeParse(readFleetOutputs(stack));
-  if (outputs.success) return outputs.data.guests.client;
+  const outputs = plainOutputs.pick({ guests: true }).safeParse(readFleetOutputs(stack)).data;
+  if (outputs?.guests?.client) return outputs.guests.client;
   throw new UsageError(
     "with p2p:identitySecret, the start script pins a client that the voters do not have yet",
     "run pulumi up",

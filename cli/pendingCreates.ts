@@ -3,28 +3,21 @@
  * later `up`, although the program finds such objects and adopts or recreates them.
  */
 
-/** This is the part of `pulumi stack export` that is read here. */
-interface StackState {
-  readonly deployment?: {
-    readonly resources?: readonly { readonly urn: string; readonly type: string }[];
-    readonly pending_operations?: readonly {
-      readonly type: string;
-      readonly resource: { readonly urn: string };
-    }[];
-  };
-}
+import { exportStateWith, type Pulumi } from "./stack/state";
 
 /** Returns whether this program has created the resource. A team's own project may contain others. */
 const isOurs = (urn: string): boolean => /(::|\$)p2p:components:/.test(urn);
-
-type Pulumi = (...args: string[]) => string | Promise<string>;
 
 /**
  * Removes the pending creations after a successful `up`, with a message on standard error.
  * @param pulumi runs a Pulumi command on the stack and returns its output; throws if the command fails
  */
 export async function clearPendingCreates(pulumi: Pulumi): Promise<void> {
-  const { urns, stack } = await pendingCreates(pulumi);
+  // Failing here must not make a successful run fail.
+  const state = await exportStateWith(pulumi).catch(() => undefined);
+  const creations = state?.pending.filter(({ type }) => type === "creating") ?? [];
+  const urns = creations.map(({ resource }) => resource.urn);
+  const stack = state?.resources.find(({ type }) => type === "pulumi:pulumi:Stack")?.urn;
   if (urns.length === 0 || stack === undefined) return;
   const others = urns.filter((urn) => !isOurs(urn));
   if (others.length > 0) {
@@ -50,20 +43,4 @@ export async function clearPendingCreates(pulumi: Pulumi): Promise<void> {
 
 function say(...lines: readonly string[]): void {
   process.stderr.write(lines.map((line) => `${line}\n`).join(""));
-}
-
-/** Returns the pending creations in the state, and the URN of the stack itself. */
-async function pendingCreates(pulumi: Pulumi): Promise<{ urns: string[]; stack?: string }> {
-  let state: StackState;
-  try {
-    state = JSON.parse(await pulumi("stack", "export")) as StackState;
-  } catch {
-    // Failing here must not make a successful run fail.
-    return { urns: [] };
-  }
-  const { resources = [], pending_operations: operations = [] } = state.deployment ?? {};
-  return {
-    urns: operations.filter(({ type }) => type === "creating").map(({ resource }) => resource.urn),
-    stack: resources.find(({ type }) => type === "pulumi:pulumi:Stack")?.urn,
-  };
 }

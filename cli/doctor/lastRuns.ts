@@ -4,8 +4,8 @@ import { type Outputs } from "../../components/fleet/record";
 import { type Connector } from "../../components/host/connector";
 import { lastSignOfLife, readNotes } from "../../components/repair/notes";
 import { type DeployHostPlan } from "../../hosts/plan/types";
-import { chooseFleet, recordedOutputs } from "../stack/fleetOutputs";
-import { parsePulumi } from "../stack/pulumi";
+import { chooseFleet } from "../stack/fleetOutputs";
+import { exportStateWith } from "../stack/state";
 import { type Situation } from "./production";
 import { type PulumiCall } from "./pulumiCall";
 
@@ -15,8 +15,7 @@ export async function lastOutputs(
   stack: string,
   env: NodeJS.ProcessEnv,
 ): Promise<Outputs> {
-  const state = parsePulumi(await pulumi("stack", "export", "--stack", stack));
-  return chooseFleet(recordedOutputs(state), env["P2P_FLEET"]) ?? {};
+  return chooseFleet(await exportStateWith(pulumi, "--stack", stack), env) ?? {};
 }
 
 /** Asks the hosts that keep the passes' notes, because a pass without work leaves nothing in the backend. */

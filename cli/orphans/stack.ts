@@ -1,11 +1,10 @@
 /** Reads a stack from Pulumi: its settings with secrets, and the resources in its state. */
 
-import * as z from "zod";
 import { type Outputs, whyStackTooNew } from "../../components/fleet/record";
+import { plainOutputs } from "../../components/fleet/state/outputs";
 import { readStackConfig, type StackConfig } from "../stack/config";
-import { parsePulumi, runPulumi } from "../stack/pulumi";
-import { UsageError } from "../usageError";
-import { exportSchema, recordedOutputs } from "../stack/fleetOutputs";
+import { exportState, type StackState } from "../stack/state";
+import { recordedOutputs } from "../stack/fleetOutputs";
 
 export interface StackKnowledge {
   readonly config: StackConfig;
@@ -27,28 +26,23 @@ export interface StackKnowledge {
  */
 export function readStack(stack: string | undefined): StackKnowledge {
   const config = readStackConfig(stack, true);
-  const state = parsePulumi(runPulumi(["stack", "export"], stack, "no state"));
+  const state = exportState(stack);
   const [outputs, second] = recordedOutputs(state).values();
   return { config, ...stateOf(state), ...(!second && { outputs }) };
 }
 
-export function stateOf(state: unknown): Omit<StackKnowledge, "config" | "outputs"> {
-  const exported = exportSchema.safeParse(state);
-  if (!exported.success) throw new UsageError("the stack's state cannot be read");
-  const { resources, pending_operations } = exported.data.deployment;
-  const ofStack = resources?.find(({ type }) => type === "pulumi:pulumi:Stack")?.outputs ?? {};
+export function stateOf(state: StackState): Omit<StackKnowledge, "config" | "outputs"> {
+  const { resources, pending } = state;
+  const ofStack = resources.find(({ type }) => type === "pulumi:pulumi:Stack")?.outputs ?? {};
   return {
-    managed: new Set((resources ?? []).flatMap(({ id }) => id ?? [])),
+    managed: new Set(resources.flatMap(({ id }) => id ?? [])),
     names: [...new Set([ofStack, ...recordedOutputs(state).values()].flatMap(namesIn))],
-    isInterrupted: (pending_operations ?? []).length > 0,
-    whyTooNew: whyStackTooNew(resources ?? []),
+    isInterrupted: pending.length > 0,
+    whyTooNew: whyStackTooNew(resources),
   };
 }
 
 function namesIn(outputs: Readonly<Record<string, unknown>>): string[] {
-  const left = z.array(z.object({ node: z.string() })).safeParse(outputs["leftNumbers"]);
-  return [
-    ...Object.keys(outputs["hosts"] ?? {}),
-    ...(left.success ? left.data.map(({ node }) => node) : []),
-  ];
+  const left = plainOutputs.shape.leftNumbers.safeParse(outputs["leftNumbers"]).data ?? [];
+  return [...Object.keys(outputs["hosts"] ?? {}), ...left.map(({ node }) => node)];
 }

@@ -12,9 +12,10 @@ import { canAsk, confirm } from "../confirm";
 import { nextCommand } from "../enable/pin";
 import { planOrErrors, readInventory } from "../inventoryFile";
 import { type InventoryOptions } from "../remote/target";
-import { readRecord } from "../stack/fleetOutputs";
+import { chooseFleet } from "../stack/fleetOutputs";
 import { siblingOf } from "../stack/name";
 import { loadStackContext, type StackContext } from "../stack/settings";
+import { exportState } from "../stack/state";
 import { printJson } from "../terminal";
 import { replaceFile } from "../trust/replaceFile";
 import { UsageError } from "../usageError";
@@ -79,7 +80,7 @@ function planPruning(text: string, plan: FleetPlan, context: StackContext) {
 function readStates(plan: FleetPlan, { stack, divide }: StackContext): Partial<PlainOutputs>[] {
   if (stack === undefined) return [];
   const shards = divide && Object.keys(divide(plan).stacks).map((name) => siblingOf(stack, name));
-  return (shards ?? [stack]).map((name) => readState(readRecord(name) ?? {}));
+  return (shards ?? [stack]).map((name) => readState(chooseFleet(exportState(name)) ?? {}));
 }
 
 function describeKept(kept: ReadonlyMap<string, string>): string[] {

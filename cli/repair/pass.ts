@@ -20,7 +20,7 @@ import { HostSelection } from "../operate/hostSelection";
 import { readStackConfig } from "../stack/config";
 import { recordedOutputs } from "../stack/fleetOutputs";
 import { isStale } from "../../components/pulumiFiles/locks";
-import { parsePulumi, runPulumi } from "../stack/pulumi";
+import { exportState } from "../stack/state";
 import { findProjectFile } from "../../components/pulumiFiles/projectFile";
 import { loadStackContext } from "../stack/settings";
 import { UsageError } from "../usageError";
@@ -118,7 +118,7 @@ function after({ report: first }: Ended, second: Ended): Ended {
 }
 
 function lastOutputs(stack: string): Readonly<Record<string, unknown>> {
-  const fleets = recordedOutputs(parsePulumi(runPulumi(["stack", "export"], stack, "no state")));
+  const fleets = recordedOutputs(exportState(stack));
   if (fleets.size > 1)
     throw new UsageError("the stack has several fleets", "give each fleet to repair its own stack");
   return [...fleets.values()][0] ?? {};

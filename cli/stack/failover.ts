@@ -2,25 +2,14 @@
 
 import { DamagedState } from "../../components/fleet/record";
 import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
-import { type LeaderState } from "../../components/fleet/state/leader";
 import { readState } from "../../components/fleet/state/read";
 import { type Failover } from "../../hosts/plan/types";
 import { UsageError } from "../usageError";
-import { chooseFleet, recordedOutputs } from "./fleetOutputs";
+import { chooseFleet } from "./fleetOutputs";
 import { siblingOf } from "./name";
-import { parsePulumi, runPulumi } from "./pulumi";
+import { exportState } from "./state";
 
 const DEADLINE_MILLISECONDS = 60_000;
-
-/**
- * Reads the leader from the state, which unlike the outputs needs no passphrase.
- * @throws UsageError or DamagedState
- */
-function readLeaderState(stack: string): LeaderState | undefined {
-  const state = runPulumi(["stack", "export"], stack, "no state", DEADLINE_MILLISECONDS);
-  const outputs = chooseFleet(recordedOutputs(parsePulumi(state)), process.env["P2P_FLEET"]);
-  return readState(outputs ?? {}, "leader").leader;
-}
 
 /**
  * Returns the stack's failover. A stack with a standby is asked even without `p2p:failover`, which may have been turned
@@ -32,7 +21,9 @@ export function rememberedFailover(
 ): Failover | undefined {
   if (failover === null && standby === null) return undefined;
   try {
-    return readLeaderState(shard?.voters ? siblingOf(stack, shard.voters) : stack)?.failover;
+    const withVoters = shard?.voters ? siblingOf(stack, shard.voters) : stack;
+    const outputs = chooseFleet(exportState(withVoters, DEADLINE_MILLISECONDS));
+    return readState(outputs ?? {}, "leader").leader?.failover;
   } catch (error) {
     if (!(error instanceof UsageError || error instanceof DamagedState)) throw error;
     if (failover)

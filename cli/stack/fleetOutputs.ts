@@ -1,7 +1,6 @@
 /** Reads a fleet's outputs, whether or not the team's program exports them. */
 
 import { isDeepStrictEqual } from "node:util";
-import * as z from "zod";
 import {
   FLEET_TYPE,
   nameInUrn,
@@ -10,35 +9,17 @@ import {
   recordIn,
 } from "../../components/fleet/record";
 import { UsageError } from "../usageError";
-import { parsePulumi, runPulumi } from "./pulumi";
+import { runPulumi } from "./pulumi";
+import { exportState, type StackState } from "./state";
 
 /** Messages give this advice for outputs that the state has only if the program exports them. */
 export const EXPORT_ADVICE = "a program with new Fleet has to export fleet.outputs for this";
 
-/** Describes what commands read of `pulumi stack export`. */
-export const exportSchema = z.object({
-  deployment: z.object({
-    resources: z
-      .array(
-        z.object({
-          urn: z.string().default(""),
-          type: z.string(),
-          id: z.string().optional(),
-          outputs: z.record(z.string(), z.unknown()).optional(),
-        }),
-      )
-      .nullish(),
-    pending_operations: z.array(z.unknown()).nullish(),
-  }),
-});
-
 /**
  * Returns the outputs of each fleet's last run by its name, without the secret ones.
- * @param state what `pulumi stack export` prints
  * @throws UsageError if a fleet's record cannot be read
  */
-export function recordedOutputs(state: unknown): Map<string, Outputs> {
-  const resources = exportSchema.safeParse(state).data?.deployment.resources ?? [];
+export function recordedOutputs({ resources }: StackState): Map<string, Outputs> {
   try {
     return new Map(
       resources.flatMap(({ urn, type, outputs }) => {
@@ -52,15 +33,12 @@ export function recordedOutputs(state: unknown): Map<string, Outputs> {
 }
 
 /**
- * Returns the outputs of the wanted fleet, or of the only one.
- * @param wanted `P2P_FLEET`
+ * Returns the outputs of the fleet that `P2P_FLEET` names, or of the only one.
  * @returns undefined if no fleet has finished a run
  * @throws UsageError if it is not clear which fleet is meant
  */
-export function chooseFleet(
-  fleets: ReadonlyMap<string, Outputs>,
-  wanted: string | undefined,
-): Outputs | undefined {
+export function chooseFleet(state: StackState, env = process.env): Outputs | undefined {
+  const [fleets, wanted] = [recordedOutputs(state), env["P2P_FLEET"]];
   const names = [...fleets.keys()];
   if (!wanted && names.length <= 1) return fleets.get(names[0] ?? "");
   const chosen = fleets.get(wanted ?? "");
@@ -69,15 +47,6 @@ export function chooseFleet(
     wanted ? `the stack has no fleet ${wanted}` : "the stack has several fleets",
     names.length > 0 ? `set P2P_FLEET to one of ${names.join(", ")}` : "unset P2P_FLEET",
   );
-}
-
-/**
- * Reads the outputs of the fleet's last run from the state, which unlike the stack's outputs needs no passphrase.
- * @throws UsageError
- */
-export function readRecord(stack: string | undefined, deadline?: number): Outputs | undefined {
-  const state = parsePulumi(runPulumi(["stack", "export"], stack, "no state", deadline));
-  return chooseFleet(recordedOutputs(state), process.env["P2P_FLEET"]);
 }
 
 /**
@@ -90,7 +59,7 @@ export function readFleetOutputs(stack: string | undefined, showSecrets = false)
   const exported = Object(parseOutputs(text)) as Outputs;
   const wanted = process.env["P2P_FLEET"];
   if (!wanted && "p2pDiscovery" in exported && "nodeConf" in exported) return exported;
-  const recorded = readRecord(stack);
+  const recorded = chooseFleet(exportState(stack));
   // Secrets at the top level may be another fleet's.
   const isSame = !wanted || isDeepStrictEqual(recorded?.["nodeConf"], exported["nodeConf"]);
   return isSame ? { ...exported, ...recorded } : recorded;

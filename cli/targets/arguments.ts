@@ -7,10 +7,8 @@ import {
   valuesOf,
 } from "../../components/fleet/pulumiArguments";
 import { FLEET_TYPE } from "../../components/fleet/record";
-import { ANY_FLEET, dependentsOf, isFormer, spellingsOf, type Stored } from "./formerUrns";
-
-/** Runs a Pulumi command and returns its output; throws if the command fails. */
-type Pulumi = (...args: string[]) => string | Promise<string>;
+import { exportStateWith, type Pulumi, type Stored } from "../stack/state";
+import { ANY_FLEET, dependentsOf, isFormer, spellingsOf } from "./formerUrns";
 
 const TARGETS = ["target", "target-replace"];
 const WITH_URN = [...TARGETS, "replace", "exclude"];
@@ -26,7 +24,8 @@ export async function withCurrentUrns(args: readonly string[], pulumi: Pulumi): 
   const place = ["stack", "cwd"].flatMap((name) =>
     valuesOf(given, name).map((one) => `--${name}=${one}`),
   );
-  const state = await readState(() => pulumi("stack", "export", ...place));
+  // If the state cannot be read, the run itself says why.
+  const state = (await exportStateWith(pulumi, ...place).catch(() => undefined))?.resources;
   const spell = (value: string): string[] => spellingsOf(value, state ?? []);
 
   const respell = ({ words, names, value }: Argument): readonly string[] => {
@@ -54,14 +53,4 @@ function lacksFleet(state: readonly Stored[], targets: readonly string[]): boole
   if (targets.some((one) => one.includes(`${FLEET_TYPE}::`))) return false;
   const isNew = state.every(({ type }) => type.startsWith("pulumi:"));
   return isNew || [...targets, ...state.map(({ urn }) => urn)].some(isFormer);
-}
-
-/** Returns the state's resources, or undefined if it cannot be read. The run itself then says why. */
-async function readState(exported: () => ReturnType<Pulumi>): Promise<Stored[] | undefined> {
-  try {
-    const state = JSON.parse(await exported()) as { deployment?: { resources?: Stored[] } };
-    return state.deployment?.resources ?? [];
-  } catch {
-    return undefined;
-  }
 }

@@ -6,16 +6,7 @@
 import { urnPattern } from "../../components/fleet/engineCommand";
 import { pathInFleet, resourcesOf } from "../../components/fleet/placement";
 import { FLEET_TYPE } from "../../components/fleet/record";
-
-/** This is the part of a resource in `pulumi stack export` that is read here. */
-export interface Stored {
-  readonly urn: string;
-  readonly type: string;
-  readonly parent?: string;
-  readonly provider?: string;
-  readonly deletedWith?: string;
-  readonly dependencies?: readonly string[];
-}
+import { type Stored } from "../stack/state";
 
 /** Matches the component under any name and parent. It is a pattern, because Pulumi demands that a full URN exists. */
 export const ANY_FLEET = `**${FLEET_TYPE}::*`;

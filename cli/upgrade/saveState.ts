@@ -4,9 +4,7 @@ import { chmodSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { writersOf } from "../../components/fleet/record";
 import { writtenBySchema } from "../../components/version";
-import { exportSchema } from "../stack/fleetOutputs";
-import { parsePulumi, runPulumi } from "../stack/pulumi";
-import { UsageError } from "../usageError";
+import { exportState } from "../stack/state";
 
 const SAVED_STATES = "saved-states";
 
@@ -18,10 +16,8 @@ const SAVED_STATES = "saved-states";
  * @throws UsageError if Pulumi gives no state, or the system's error if it cannot be written
  */
 export function saveState(project: string, stack: string | undefined, now = new Date()): string {
-  const text = runPulumi(["stack", "export"], stack, "pulumi stack export");
-  const state = exportSchema.safeParse(parsePulumi(text)).data;
-  if (!state) throw new UsageError("pulumi stack export printed no state");
-  const [writer] = writersOf(state.deployment.resources ?? []);
+  const { text, resources } = exportState(stack);
+  const [writer] = writersOf(resources);
   const version = writtenBySchema.safeParse(writer).data?.version;
   const time = now.toISOString().replace(/[-:]|\.\d+/g, "");
   const name = [basename(stack ?? "stack"), time, version].filter(Boolean).join("-");

@@ -20,6 +20,7 @@ import { recordComment } from "../../components/tunnels/survey";
 import { ownerMark, tunnelSecret } from "../../components/tunnels/token";
 import { ACCOUNT, API_TOKEN, Loopback, RECORDS } from "../lab/cloudflare/loopback";
 import { root } from "./run";
+import { parseState } from "../../cli/stack/state";
 
 const SECRET = "stack-secret";
 const LATER = new Date(Date.now() + 2 * 3_600_000);
@@ -300,14 +301,14 @@ describe("the stack's resources", () => {
           { type: "pulumi:pulumi:Stack", outputs },
           { type: "x:y:Z", id: "id-1" },
         ],
-        pending_operations: [{}],
+        pending_operations: [{ type: "creating", resource: { urn: "urn" } }],
       },
     };
-    expect(stateOf(state)).toEqual({
+    expect(stateOf(parseState(JSON.stringify(state)))).toEqual({
       managed: new Set(["id-1"]),
       names: ["a", "b"],
       isInterrupted: true,
     });
-    expect(() => stateOf({})).toThrow("the stack's state cannot be read");
+    expect(() => parseState("{}")).toThrow("the stack's state cannot be read");
   });
 });

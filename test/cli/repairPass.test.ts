@@ -36,7 +36,7 @@ jest.mock("../../cli/foreground", () => ({ foreground: (...given: Call) => pulum
 jest.mock("../../cli/stack/pulumi", () => ({
   choosePulumi: () => ({ command: "pulumi", env: {} }),
   runPulumi: () => "",
-  parsePulumi: () => ({}),
+  parsePulumi: () => ({ deployment: {} }),
 }));
 jest.mock("../../cli/stack/fleetOutputs", () => ({
   recordedOutputs: () => {

@@ -1,5 +1,5 @@
 import { withCurrentUrns } from "../../cli/targets/arguments";
-import { type Stored } from "../../cli/targets/formerUrns";
+import { type Stored } from "../../cli/stack/state";
 
 const HEAD = "urn:pulumi:prod::p2p::";
 const FLEET = `${HEAD}p2p:components:Fleet::fleet`;

@@ -184,7 +184,7 @@ describe("fleet upgrade", () => {
       "#!/bin/sh\necho 'error: no stack named prod' >&2; exit 255",
       "no stack named prod",
     ],
-    ["state.json", "{}", "printed no state"],
+    ["state.json", "{}", "the stack's state cannot be read"],
     ["saved-states", "a file", "EEXIST"],
   ])("ends with a warning if it could not save the state (%s)", (path, text, why) => {
     project(GIT);

@@ -19,6 +19,7 @@ import { fleet, root } from "../cli/run";
 import { factsInOrder } from "../../lab/simulation/factsInOrder";
 import { quietly, startStrictMocks } from "./mocks";
 import { NO_SETTINGS } from "./noSettings";
+import { parseState } from "../../cli/stack/state";
 
 const NEWER = { version: "9.1.0", format: FORMAT + 1 };
 const ADVICE = `has format ${FORMAT + 1}, and p2p-fleet ${VERSION} knows formats up to ${FORMAT}: install p2p-fleet 9.1.0 or newer`;
@@ -115,7 +116,9 @@ describe("a stack", () => {
   it("of a newer format is read as far as possible", () => {
     const record = { version: 1, prefix: "", hasSelfReference: false } as const;
     const outputs = packRecord({ ...record, outputs: { writtenBy: NEWER, hosts: { h1: {} } } });
-    const known = stateOf({ deployment: { resources: [{ type: FLEET_TYPE, outputs }] } });
+    const known = stateOf(
+      parseState(JSON.stringify({ deployment: { resources: [{ type: FLEET_TYPE, outputs }] } })),
+    );
     expect(known).toMatchObject({ names: ["h1"], whyTooNew: `the stack ${ADVICE}` });
     expect(() => recordIn("a", newer.outputs)).toThrow(ADVICE);
   });

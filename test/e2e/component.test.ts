@@ -10,6 +10,7 @@ import { installPackage } from "../package/installed";
 import { unpackCommit, hasCommit } from "../history";
 import { example, OwnProgram } from "./ownProgram";
 import { itUnless } from "../skip";
+import { parseState } from "../../cli/stack/state";
 
 /** The last release without the component. */
 const RELEASED = "79b2d2c";
@@ -27,7 +28,7 @@ describe("the component, with hosts that cannot be logged in to", () => {
   const installed = mkdtempSync(join(tmpdir(), "component-"));
   let stack: OwnProgram;
   let cloudflare: Loopback | undefined;
-  const records = async () => recordedOutputs(await stack.state());
+  const records = async () => recordedOutputs(parseState(JSON.stringify(await stack.state())));
 
   beforeAll(() => void installPackage(installed));
   afterAll(() => rmSync(installed, { recursive: true }));

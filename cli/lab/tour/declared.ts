@@ -1,6 +1,6 @@
 /** Describes what the program has declared, from the stack's state and from what the hosts were sent. */
 
-import { runPulumi } from "../../stack/pulumi";
+import { exportState } from "../../stack/state";
 import { type IngressRule } from "../../../components/tunnels/ingress";
 import { type SimulatedHost } from "../../../lab/simulation/host";
 import { STACK } from "./project";
@@ -18,10 +18,7 @@ interface Resource {
 
 const nameOf = ({ urn }: Resource): string => urn.split("::").at(-1) ?? "";
 
-export function stackResources(): Resource[] {
-  const state = runPulumi(["stack", "export"], STACK, "the stack has no state");
-  return (JSON.parse(state) as { deployment: { resources: Resource[] } }).deployment.resources;
-}
+export const stackResources = (): Resource[] => exportState(STACK).resources;
 
 /** Returns a host's tags, the first rule that the fleet has added to the policy, and the host's ingress rules. */
 export function networkLines(resources: readonly Resource[], host: string): string[] {
