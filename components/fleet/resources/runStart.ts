@@ -26,15 +26,11 @@ export async function beginRun(
     ...previousRun(baseConfig.scope.lastOutputs),
     ...baseConfig.fromVoters?.numbers,
   };
-  const {
-    text,
-    inventory,
-    plan: inventoryPlan,
-  } = withFailover(planned, baseConfig, previous.leader?.failover);
-  const plan = baseConfig.probe ? await withLockedMacs(inventoryPlan, connector) : inventoryPlan;
-  reportFindings(inventory, baseConfig, plan);
-  const shardPlan = shardPlanOf(plan, baseConfig, pulumi.getStack());
-  const hosts = { planned: [...shardPlan.hosts.keys()], last: previous.hosts };
+  const failover = previous.leader?.failover;
+  const { text, inventory, plan: wanted } = withFailover(planned, baseConfig, failover);
+  const plans = await plansOf(wanted, baseConfig, connector);
+  reportFindings(inventory, baseConfig, plans.plan);
+  const hosts = { planned: [...plans.shardPlan.hosts.keys()], last: previous.hosts };
   const { partial, limit } = await findPartialRun(baseConfig, hosts);
   const firewall = baseConfig.firewall && {
     ...baseConfig.firewall,
@@ -42,26 +38,17 @@ export async function beginRun(
   };
   const config = { ...baseConfig, limit, firewall };
   const now = new Date().toISOString();
-  return withSafeNetwork({
-    text,
-    config,
-    connector,
-    plan,
-    shardPlan,
-    inventory,
-    previous,
-    partial,
-    now,
-  });
+  const start = { ...plans, text, config, connector, inventory, previous, partial, now };
+  // The run keeps the last relays and firewall if the new ones would cut nodes off.
+  const { kept, notice: cutOff } = (await guardNetwork(start)) ?? {};
+  const keptPlans = kept && (await plansOf(kept.plan, kept.config, connector));
+  return { ...start, ...kept, ...keptPlans, cutOff };
 }
 
-/** Keeps the last run's relays and firewall if the new ones would cut nodes off. */
-async function withSafeNetwork(start: RunStart): Promise<RunStart> {
-  const { kept, notice: cutOff } = (await guardNetwork(start)) ?? {};
-  if (!kept) return { ...start, cutOff };
-  const plan = kept.config.probe ? await withLockedMacs(kept.plan, start.connector) : kept.plan;
-  const shardPlan = shardPlanOf(plan, kept.config, pulumi.getStack());
-  return { ...start, ...kept, plan, shardPlan, cutOff };
+/** Fits the inventory's plan to the Macs that need a password, and picks this stack's hosts from it. */
+async function plansOf(wanted: FleetPlan, config: FleetConfig, connector: Connector) {
+  const plan = config.probe ? await withLockedMacs(wanted, connector) : wanted;
+  return { plan, shardPlan: shardPlanOf(plan, config, pulumi.getStack()) };
 }
 
 /** Returns the addresses that the hosts outside this run had in the last one, except shared SSH gateways. */
