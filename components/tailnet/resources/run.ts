@@ -19,20 +19,16 @@ import {
   type WantedKey,
 } from "../classKeys";
 import { type PolicyDecision } from "../decidePolicy";
-import { type DnsPlan, keptDnsNote, planDns } from "../dns";
 import { expectedPolicy, whyNoKey } from "../plannedKeys";
 import { NO_TAILNET_STATE, type TailnetState } from "../../fleet/state/tailnet";
 import { type TailnetSurvey, surveyTailnet } from "../survey";
-import { valueOf } from "../../fleet/resources/commandResult";
 import { type Task } from "../../fleet/rollout/resources/rollout";
-import { type JoinKey, Tailnet } from "./tailnet";
-import { isJoining, type JoiningTask, waitingFor } from "./joins";
-import { tagsToGive, TailnetKeys, wantedKeys } from "./keys";
-import { policyArgs, policyDecision, type TailnetContext } from "./policy";
-import { announceUnread, tailnetWarnings } from "./warnings";
+import { type Registered, registerTailnet } from "./register";
+import { isJoining, waitingFor } from "./joins";
+import { wantedKeys } from "./keys";
+import { policyDecision, type TailnetContext } from "./policy";
+import { announceUnread } from "./warnings";
 import { checkMissingCredentials, tailnetApi } from "./settings";
-import { logError } from "../../fleet/resources/stackRun";
-import { warn } from "../../fleet/plan/resources/previewLog";
 import { renewalNotices } from "../../renewals/notice";
 import { KeyRevocation } from "./keyRevocation";
 import { nodeKeyNotices } from "./nodeKeys";
@@ -59,15 +55,9 @@ export interface TailnetOutputs {
   readonly startKeys: pulumi.Output<Record<string, string>>;
 }
 
-/** The notice for a first policy. Only the API knows whether one that allows everything was saved on purpose. */
-const FIRST_POLICY =
-  "the tailnet's policy allows everything, as a new tailnet's does, and that rule is narrowed. If Tailscale refuses that (Overwrite Protected), somebody has saved it: set policy.existing of p2p:tailnet to adopt, and run again";
-
 export class TailnetRun {
-  private tailnet: Tailnet | undefined;
-  private keys: TailnetKeys | undefined;
+  private registered: Registered | undefined;
   private readonly revocation: KeyRevocation;
-  private dns: DnsPlan | null = null;
   private retagging: Retagging | undefined;
   /** Says why the policy is held. `review` fills this in. */
   notices: readonly Notice[] = [];
@@ -216,73 +206,19 @@ export class TailnetRun {
       this.decision = retagging.final;
   }
 
-  /**
-   * Registers policy and keys, and waits until they are created. A host whose key could not be created waits, and
-   * nothing has been started on it by then.
-   */
+  /** Revokes the keys that are due, and registers the resources. */
   async register(tasks: readonly Task[]): Promise<Task[]> {
-    const { context, survey, decision } = this;
-    const { settings, config } = context;
+    const { context, api, survey, decision, checkedKeys, team } = this;
     const allTasks = tasks.map((task) => this.postponeIfNoKey(task));
-    await this.revocation.revoke(context, this.api);
-    const sdk = await import("@pulumi/tailscale");
-    this.dns = this.dnsPlan();
-    const { prefix, parent } = config.scope;
-    const args = {
-      sdk,
-      fleetId: config.fleetId,
-      prefix,
-      policy: policyArgs(context, survey, decision),
-      dns: this.dns,
-      keySeconds: settings.keyMinutes * 60,
-      nonce: config.scope.nonce,
-    };
-    const tailnet = new Tailnet(`${prefix}tailnet`, args, { parent });
-    this.tailnet = tailnet;
-    // This is logged in advance, because the engine ends the program as soon as the resource fails.
-    if (decision?.kind === "write" && !decision.overwrite)
-      void pulumi.log.info(FIRST_POLICY, tailnet);
-    const joinKeys = config.tailnetAuthKey ? [] : allTasks.flatMap((task) => this.joinKey(task));
-    const classKeys = this.classKeys();
-    this.warn(tasks, tagsToGive(joinKeys, classKeys, context.previous));
-    const keys = new TailnetKeys(tailnet, context.previous);
-    this.keys = keys;
-    const isPolicyReady = await this.isPolicyInPlace();
-    const wereKeysCreated = await keys.register(joinKeys, classKeys, isPolicyReady);
-    if (isPolicyReady && !wereKeysCreated)
-      logError(
-        "an auth key could not be created: hosts that have to join wait for the next run; joined hosts are not affected",
-        tailnet,
-      );
-    // Retagging a device was only checked against the new policy. If that policy was not written, the join has to
-    // wait, even if `p2p:tailnetAuthKey` supplies its key.
-    const retagsWithoutPolicy = (task: JoiningTask): boolean =>
-      !isPolicyReady && task.join.spec.ownLogin === "replace";
-    return this.withKeys(
-      allTasks.map((task) =>
-        isJoining(task) && retagsWithoutPolicy(task)
-          ? waitingFor(task, "the policy could not be written")
-          : task,
-      ),
-    );
+    await this.revocation.revoke(context, api);
+    const snapshot = { context, api, survey, decision, checkedKeys, team };
+    this.registered = await registerTailnet(snapshot, tasks, allTasks, this.classKeys());
+    return this.registered.tasks;
   }
 
   private whyNoKey(tags: readonly string[]): string | undefined {
     const { manage } = this.context.settings.policy;
     return whyNoKey(tags, this.survey, this.decision, manage);
-  }
-
-  private dnsPlan(): DnsPlan | null {
-    const { settings, previous, config } = this.context;
-    const { dns } = this.survey;
-    if (settings.dns === null || dns === null || ("why" in dns && previous.dns === null))
-      return null;
-    return planDns(
-      settings.dns,
-      "value" in dns ? dns.value : null,
-      previous.dns,
-      config.scope.nonce,
-    );
   }
 
   /** Postpones a join whose key cannot be created, with the reason. */
@@ -292,56 +228,10 @@ export class TailnetRun {
     return why === undefined ? task : waitingFor(task, why);
   }
 
-  private joinKey(task: Task): JoinKey[] {
-    if (!task.join) return [];
-    const isNeeded = isJoining(task);
-    const hasKeyInState = this.context.previous.joinKeys.includes(task.name);
-    return isNeeded || hasKeyInState
-      ? [{ host: task.name, tags: task.join.spec.tags, isNeeded }]
-      : [];
-  }
-
-  /** Returns false if the policy had to be written and this failed. */
-  private async isPolicyInPlace(): Promise<boolean> {
-    const policy = this.tailnet?.policy;
-    if (pulumi.runtime.isDryRun() || this.decision?.kind !== "write" || !policy) return true;
-    if ((await valueOf(policy)) !== undefined) return true;
-    const text =
-      "the tailnet's policy could not be written; the next run retries it. Joined hosts are not affected";
-    logError(text, this.tailnet);
-    return false;
-  }
-
-  /** Gives each joining host its auth key. In `up`, it waits until the key has been created. */
-  private async withKeys(tasks: readonly Task[]): Promise<Task[]> {
-    const { tailnetAuthKey } = this.context.config;
-    const isPreview = pulumi.runtime.isDryRun();
-    return Promise.all(
-      tasks.map(async (task) => {
-        if (!isJoining(task)) return task;
-        if (tailnetAuthKey) return { ...task, join: { ...task.join, key: tailnetAuthKey } };
-        const key = this.keys?.ofHost(task.name);
-        if (key && (isPreview || (await valueOf(key)) !== undefined))
-          return { ...task, join: { ...task.join, key } };
-        return waitingFor(task, "its auth key could not be created");
-      }),
-    );
-  }
-
-  private warn(tasks: readonly Task[], tags: readonly string[]): void {
-    const { context, api, survey, decision, checkedKeys, dns } = this;
-    const hasReadLiveDns =
-      dns !== null && api !== null && survey.dns !== null && "value" in survey.dns;
-    const note = hasReadLiveDns ? keptDnsNote(dns) : undefined;
-    if (note !== undefined) void pulumi.log.info(note, this.tailnet);
-    const snapshot = { context, api, survey, decision, checkedKeys, dns, team: this.team };
-    for (const text of tailnetWarnings(snapshot, tasks, tags)) warn(text, { row: this.tailnet });
-  }
-
   async outputs(): Promise<TailnetOutputs> {
     const { previous } = this.context;
     const isPreview = pulumi.runtime.isDryRun();
-    const registeredKeys = (await this.keys?.registeredClassKeys()) ?? [];
+    const registeredKeys = (await this.registered?.keys.registeredClassKeys()) ?? [];
     const newest = registeredKeys.filter(
       ({ key, expires }) => key.isNewest && (isPreview || expires),
     );
@@ -358,11 +248,11 @@ export class TailnetRun {
     const state = this.decision && "memory" in this.decision ? this.decision.memory : null;
     return {
       tailnet: {
-        joinKeys: this.keys?.hosts() ?? [],
+        joinKeys: this.registered?.keys.hosts() ?? [],
         classKeys,
         ...(classKeys.length > 0 && { startGeneration: this.revocation.generation }),
         policy: state ?? previous.policy,
-        dns: this.dns?.memory ?? null,
+        dns: this.registered?.dns?.memory ?? null,
       },
       startKeys: pulumi.secret(pulumi.all(Object.fromEntries(keys))),
     };
