@@ -1,7 +1,7 @@
 /** Decides whether a run restarts a running daemon, and what it would start instead. */
 
 import { compareVenv } from "./compareJobs";
-import { hasSameCode } from "./daemonCode";
+import { hasSameCode } from "./facts/daemonCode";
 import { sha256, shortDigest } from "./digest";
 import { type Facts } from "./facts";
 import { type ActivateSpec, type Release } from "./spec";

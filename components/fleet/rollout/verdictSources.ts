@@ -1,6 +1,6 @@
 /** Collects the verdicts that a run starts from: the stack's, the hosts', and those that follow from rollbacks. Pure. */
 
-import { hasSameCode } from "../../host/daemonCode";
+import { hasSameCode } from "../../host/facts/daemonCode";
 import { type Facts } from "../../host/facts";
 import { type Check, type CodeVerdict } from "../../host/facts/verdicts";
 import { type VerdictsState } from "../state/verdicts";

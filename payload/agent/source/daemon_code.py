@@ -1,6 +1,6 @@
 """
 Tells whether two commits are the same code for the daemon: whether they are equal in the paths of
-the setting p2p:daemonPaths. components/host/daemonCode.ts computes the same digest for previews.
+the setting p2p:daemonPaths. components/host/facts/daemonCode.ts computes the same digest.
 """
 
 from __future__ import annotations

@@ -6,7 +6,7 @@ import { tmpdir, userInfo } from "node:os";
 import { dirname, join } from "node:path";
 import { daemonPaths } from "../../../components/fleet/settings/daemonPaths";
 import { listFiles } from "../../../components/gitClone";
-import { daemonCodeOf } from "../../../components/host/daemonCode";
+import { daemonCodeOf } from "../../../components/host/facts/daemonCode";
 import { projectRoot } from "../../../components/projectRoot";
 import { Repository } from "../../cli/deploy/repository";
 

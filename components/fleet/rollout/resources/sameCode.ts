@@ -3,7 +3,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { listFiles } from "../../../gitClone";
 import { packAgent } from "../../../host/agent";
-import { daemonCodeOf } from "../../../host/daemonCode";
+import { daemonCodeOf } from "../../../host/facts/daemonCode";
 import { type ProbeResult } from "../../../host/probe/types";
 import { stageScript } from "../../../host/remoteText";
 import { factsOf } from "../../commandDecision";

@@ -5,7 +5,7 @@
 import { type CommandResult, failureOf } from "../../resources/commandResult";
 import { whyNotStep } from "../../membership/voterStep";
 import { allowed } from "../../report/policy";
-import { hasSameCode } from "../../../host/daemonCode";
+import { hasSameCode } from "../../../host/facts/daemonCode";
 import { bringsNewCode } from "../../../host/restart";
 import { type Blame, blameFor, Failures } from "../failures";
 import { type Trials } from "./trials";

@@ -1,7 +1,7 @@
 /** Tells whether two commits are the same code for the daemon, like payload/agent/source/daemon_code.py. Pure. */
 
-import { sha256 } from "./digest";
-import { type Facts } from "./facts";
+import { sha256 } from "../digest";
+import { type Facts } from "./index";
 
 /** These files count wherever they are, because they decide what a checkout or a venv contains. */
 const ALWAYS = /(^|\/)(\.gitattributes|[^/]*(requirements|constraints)[^/]*\.txt)$/;
