@@ -3,7 +3,10 @@
 import { hostList } from "../fleet/report/hostList";
 import { type PresetValue } from "../fleet/settings/preset";
 import { type Facts } from "../host/facts";
+import { endingCommands, loopNames } from "../host/notes/loop";
 import { LOOP_NAME } from "../ringrift/loop";
+
+const SHOWN_HOSTS = 5;
 
 type Seen = ReadonlyMap<string, Pick<Facts, "ownLoops" | "teamServices"> | undefined>;
 
@@ -28,8 +31,13 @@ export function secondLoop(seen: Seen): SecondLoop | undefined {
   if (hosts.length === 0) return undefined;
   const isHeld = ![...seen.values()].some((facts) => facts?.teamServices?.[LOOP_NAME]?.wanted);
   const state = isHeld ? "is not started, because there is" : "runs beside";
+  const endings = hosts.sort().slice(0, SHOWN_HOSTS).map((name) => {
+    const loops = seen.get(name)?.ownLoops ?? [];
+    const commands = endingCommands(loops);
+    return commands && `. To end ${loopNames(loops).join(" and ")}, run on ${name}: ${commands}`;
+  });
   return {
     isHeld,
-    reason: `the training loop of p2p:ringrift ${state} a loop of your own on ${hostList(hosts.sort(), 5)}: stop and disable yours, or set p2p:ringrift to {loop: false}`,
+    reason: `the training loop of p2p:ringrift ${state} a loop of your own on ${hostList(hosts, SHOWN_HOSTS)}: stop and disable yours, or set p2p:ringrift to {loop: false}${endings.join("")}`,
   };
 }

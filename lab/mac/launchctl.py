@@ -36,6 +36,20 @@ def file_of(folder: str, target: str) -> str:
     return f"{folder}/{target.replace('/', ':')}"
 
 
+def override_of(target: str) -> str:
+    """A user's two domains share one list of disabled jobs."""
+    return file_of(DISABLED, "gui" + target[4:] if target.startswith("user/") else target)
+
+
+def print_disabled(domain: str) -> None:
+    prefix = os.path.basename(override_of(domain + "/"))
+    print("disabled services = {")
+    for name in os.listdir(DISABLED) if os.path.isdir(DISABLED) else []:
+        if name.startswith(prefix):
+            print(f'\t"{name[len(prefix) :]}" => disabled')
+    print("}")
+
+
 def load(target: str) -> Any:
     with contextlib.suppress(FileNotFoundError), open(file_of(RECORDS, target)) as stream:
         return json.load(stream)
@@ -148,7 +162,7 @@ def bootstrap(domain: str, path: str) -> None:
         job, info = plistlib.load(stream), os.stat(path)
     target, uid = f"{domain}/{job['Label']}", int(domain.partition("/")[2] or 0)
     is_unsafe = info.st_uid not in (0, uid) or info.st_mode & 0o022
-    is_disabled = job.get("Disabled") or os.path.exists(file_of(DISABLED, target))
+    is_disabled = job.get("Disabled") or os.path.exists(override_of(target))
     if load(target) or is_unsafe or is_disabled or not path.endswith(".plist"):
         fail(5, "Bootstrap failed: 5: Input/output error")
     account = pwd.getpwuid(uid) if uid else pwd.getpwnam(job.get("UserName", "root"))
@@ -177,11 +191,13 @@ def main(verb: str, target: str = "", path: str = "") -> None:
         list_jobs()
     elif verb == "bootstrap":
         bootstrap(target, path)
+    elif verb == "print-disabled":
+        print_disabled(target)
     elif verb == "disable":
-        os.makedirs(file_of(DISABLED, target), exist_ok=True)
+        os.makedirs(override_of(target), exist_ok=True)
     elif verb == "enable":
         with contextlib.suppress(FileNotFoundError):
-            os.rmdir(file_of(DISABLED, target))
+            os.rmdir(override_of(target))
     elif verb not in ("print", "bootout"):
         fail(1, f"Unrecognized subcommand: {verb}")
     elif not (record := load(target)):

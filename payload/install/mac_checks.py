@@ -26,7 +26,7 @@ from agent.release import health, running_jobs
 from agent.services.service_launchd import Launchd
 from agent.source import obstacles
 from agent.system import contents, inspection, shell
-from agent.takeover import competitors, old_environment, old_processes, succession
+from agent.takeover import competitors, old_environment, old_loops, old_processes, succession
 
 PROGRAM_FOLDERS = "/opt/homebrew/bin:/usr/local/bin:/usr/bin"
 TAKEOVER_HINT = "to replace it, run pulumi config set p2p:takeover true, and then up"
@@ -48,6 +48,7 @@ def check(folder: NodeFolder, end_jobs: bool, is_pulumi_up: bool) -> dict[str, s
         *mac_network.problems(folder),
         *file_problems(folder),
         *([] if is_pulumi_up else daemon_problems(folder, end_jobs)),
+        *([] if is_pulumi_up else loop_problems(folder)),
         *([] if is_pulumi_up else torch_problems(folder, programs["python3"])),
         *data_access.problems(folder, programs["python3"]),
     ]
@@ -132,6 +133,17 @@ def daemon_problems(folder: NodeFolder, end_jobs: bool) -> Iterator[str]:
         yield f"{user} cannot write {found['foreign']['path']}; run: {remedy}"
 
 
+def has_loop(folder: NodeFolder) -> bool:
+    services = folder.activate["release"].get("services", [])
+    return any(old_loops.search(word) for one in services for word in one["program"]["argv"])
+
+
+def loop_problems(folder: NodeFolder) -> Iterator[str]:
+    """Yields what would keep our training loop from starting after a takeover."""
+    if has_loop(folder) and not state.load()["good"] and (others := old_loops.find()):
+        yield f"this Mac has a training loop already: {old_loops.describe(others)}"
+
+
 def old_environment_of(folder: NodeFolder, **python: str) -> dict[str, Any]:
     """Compares an old daemon's environment with the new one's. Returns {} without an old daemon."""
     old, spec = succession.first_daemon(), {**folder.prepare["python"], **python}
@@ -182,5 +194,7 @@ def old_managers(folder: NodeFolder) -> Iterator[str]:
         yield f"{one['kind']} {one['id']} manages an old daemon; {advice}"
     for one in survey["keptManagers"]:
         yield f"{one['file']} manages the daemon too, and stays because it {one['why']}"
+    if (state.load()["good"] or not has_loop(folder)) and (others := old_loops.find()):
+        yield f"no loop in p2p:services can start beside {old_loops.describe(others)}"
     if names := ", ".join(lost_variables(folder)):
         yield f"the new daemon does not get {names}; set those that it needs in p2p:env"

@@ -28,4 +28,5 @@ def notes(release: dict[str, Any], user_loops: list[dict[str, Any]]) -> list[str
 
 def find(release: dict[str, Any]) -> list[str]:
     """Returns this host's warnings. `release` has the daemon's folder and environment."""
-    return [f"{note} (docs/reference/daemon.md)" for note in notes(release, old_loops.find())]
+    loops = [one for one in old_loops.find() if one["role"] == "loop"]
+    return [f"{note} (docs/reference/daemon.md)" for note in notes(release, loops)]

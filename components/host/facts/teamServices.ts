@@ -26,12 +26,16 @@ const ownLoop = z.object({
   kind: z.enum(["unit", "cron", "starter", "program", "launchd", "process"]),
   /** Unit name, file path or process ID. */
   id: text(300),
+  /** A sentinel restarts a watchdog, which restarts the loop. @default loop */
+  role: z.enum(["sentinel", "watchdog", "loop"]).optional(),
+  /** The commands that end it. There are none for a line in a file, or for a process that ends with its job. */
+  stop: list(text(700), 8).optional(),
   /** Has only the loop's variables that are about restarts, and only switches and numbers. */
   variables: record(text(16), 64),
   /** When the loop started, in seconds since 1970. It is absent unless the loop runs. */
   startedAt: z.number().optional(),
 });
 
-export const ownLoopsFact = list(ownLoop, 8).optional();
+export const ownLoopsFact = list(ownLoop, 16).optional();
 
 export type TeamServiceFact = z.infer<typeof teamService>;

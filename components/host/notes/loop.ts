@@ -38,6 +38,24 @@ export function loopDanger(variables: Variables): string | undefined {
   return `may ${open.map(({ danger }) => danger).join(", ")}; set ${settings.join(" ")}`;
 }
 
+type OwnLoop = NonNullable<Facts["ownLoops"]>[number];
+
+/** Names what runs or restarts a loop. A process that belongs to one of the jobs is left out. */
+export function loopNames(loops: readonly OwnLoop[]): string[] {
+  const hasStarter = ({ role }: OwnLoop): boolean =>
+    loops.some((other) => other.kind !== "process" && other.role === role);
+  return loops
+    .filter((one) => one.kind !== "process" || !hasStarter(one))
+    .map(({ kind, id, role = "loop" }) => {
+      const name = `${kind} ${kind === "launchd" ? posix.basename(id, ".plist") : id}`;
+      return role === "loop" ? name : `${name} (loop ${role})`;
+    });
+}
+
+/** Returns the commands that end a loop, or an empty text. The host lists the sentinel first. */
+export const endingCommands = (loops: readonly OwnLoop[]): string =>
+  loops.flatMap(({ stop = [] }) => stop).join("; ");
+
 /**
  * Returns one note about all that runs a training loop outside `p2p:services`.
  * @param services those that the host is to run
@@ -48,13 +66,10 @@ export function loopNotes(
 ): Note[] {
   const ours = services.find(({ program }) => isLoop(program.argv));
   // A loop is found both as a process and as the job that starts it. The process has the true variables.
-  const running = ownLoops.filter(({ kind }) => kind === "process");
-  const starters = ownLoops.filter(({ kind }) => kind !== "process");
-  const names = (starters.length > 0 ? starters : running).map(
-    ({ kind, id }) => `${kind} ${kind === "launchd" ? posix.basename(id, ".plist") : id}`,
-  );
+  const running = ownLoops.filter(({ kind, role = "loop" }) => kind === "process" && role === "loop");
+  const [names, commands] = [loopNames(ownLoops), endingCommands(ownLoops)];
   if (names.length === 0) return [];
-  const [danger] = (running.length > 0 ? running : starters).flatMap(
+  const [danger] = (running.length > 0 ? running : ownLoops).flatMap(
     ({ variables }) => loopDanger(variables) ?? [],
   );
   const fate = ours
@@ -65,6 +80,7 @@ export function loopNotes(
     "It does not move with the leader",
     "It rents and destroys machines with any provider's command or key that it finds: only a loop in p2p:services runs without them",
     ...(danger ? [`It ${danger}`] : []),
+    ...(commands ? [`To end it, run there: ${commands}`] : []),
   ];
   return [{ text: sentences.join(". "), short: `${sentences[0]}; --details says more` }];
 }

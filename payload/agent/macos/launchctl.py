@@ -25,6 +25,15 @@ def is_loaded(target: str) -> bool:
     return bool(shell.run(["launchctl", "print", target], quiet=True)[0] == 0)
 
 
+def is_disabled(target: str, default: bool) -> bool:
+    """Returns what `launchctl disable` or `enable` has recorded, or else `default`."""
+    domain, _, label = target.rpartition("/")
+    output = shell.run(["launchctl", "print-disabled", domain], quiet=True)[1]
+    found = re.search(rf'"{re.escape(label)}" => (\w+)', output)
+    # Before macOS 13, the word is "true".
+    return found[1] in ("disabled", "true") if found else default
+
+
 def number_of(target: str, key: str) -> int | None:
     """Returns a job's `pid` or `runs`. Apple does not promise this format, so it may be unknown."""
     output = shell.run(["launchctl", "print", target], quiet=True)[1]

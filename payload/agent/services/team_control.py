@@ -9,7 +9,7 @@ import os
 import time
 
 from agent.journal import Failed, Run
-from agent.release import release
+from agent.release import leadership, release
 from agent.services import handover, service_record, support
 from agent.services.service_record import PREFIX
 from agent.services.team_services import condition_of, installed, last_error, specs_of
@@ -70,17 +70,44 @@ def restart(spec: dict[str, Any]) -> tuple[str, str]:
     return "stopped or outdated", "restarted"
 
 
-def refuse_second_loop(spec: dict[str, Any]) -> None:
+def loops_of(digest: str | None) -> list[dict[str, Any]]:
+    return [one for one in specs_of(digest) if any(map(old_loops.search, one["program"]["argv"]))]
+
+
+def may_stop_loop(run: Run, switch: dict[str, Any]) -> bool:
+    """Returns False, with the outcome "blocked", if our loop would stop and not start again."""
+    current, target = release.current(), switch["target"]["digest"]
+    old, new = loops_of(current), loops_of(target)
+    if not old or not new or (old == new and not switch["head"] and not switch["target"]["venv"]):
+        return True
+    # Nothing may hold a rollback, or a move of the leader.
+    is_move = leadership.leads(release.load(current)) != leadership.leads(release.load(target))
+    if switch["action"] != "up" or is_move:
+        return True
+    others = any(condition_of(one) != "stopped" for one in old) and old_loops.find()
+    if others:
+        run.outcome = "blocked"
+        run.error = f"nothing was stopped, because of another loop: {old_loops.describe(others)}"
+    return not others
+
+
+def refuse_second_loop(spec: dict[str, Any], is_way_back: bool) -> None:
     """Raises Failed if the service is a training loop and the host already has another."""
-    old_loops.refuse_second(spec["program"]["argv"], old_loops.find())
+    others = old_loops.find()
+    # A rollback has stopped our loop. Unless another one runs by now, the host would have none.
+    resumes = is_way_back and support.started(spec["name"])
+    if not resumes or any("startedAt" in one for one in others):
+        old_loops.refuse_second(spec["program"]["argv"], others)
 
 
-def start(run: Run, spec: dict[str, Any], is_forced: bool = False) -> bool:
+def start(
+    run: Run, spec: dict[str, Any], is_forced: bool = False, is_way_back: bool = False
+) -> bool:
     """Installs a service, and restarts it unless it is already running and up to date."""
     name = label(spec["name"])
     is_current = support.started(spec["name"]) == spec["digest"] and condition_of(spec) == "running"
     needs_restart = is_forced or not is_current
-    if needs_restart and not run.step(name, refuse_second_loop, spec):
+    if needs_restart and not run.step(name, refuse_second_loop, spec, is_way_back):
         return False
     if not run.step(name + " files", install, spec):
         return False
@@ -90,6 +117,10 @@ def start(run: Run, spec: dict[str, Any], is_forced: bool = False) -> bool:
 
 def wait(spec: dict[str, Any], since: float) -> None:
     """Waits for `readySeconds` of uptime. Raises Failed if the program exits after `since`."""
+    # The status file of a stopped service still says that it runs.
+    if condition_of(spec) == "stopped":
+        old_loops.refuse_second(spec["program"]["argv"], old_loops.find())
+        raise Failed("it is stopped")
     deadline = time.monotonic() + spec["readySeconds"] + SLACK_SECONDS
     while True:
         record = service_record.load(spec["name"])
@@ -109,9 +140,9 @@ def wait_for_all(run: Run, digest: str, names: Collection[str], since: float) ->
     return {spec["name"] for spec in specs if not run.step(label(spec["name"]), wait, spec, since)}
 
 
-def start_all(run: Run, digest: str) -> set[str]:
+def start_all(run: Run, digest: str, is_way_back: bool = False) -> set[str]:
     """Starts a release's services, and returns those that were started or left running."""
-    return {spec["name"] for spec in specs_of(digest) if start(run, spec)}
+    return {spec["name"] for spec in specs_of(digest) if start(run, spec, is_way_back=is_way_back)}
 
 
 def bring_back(run: Run, digest: str, daemon: Any) -> None:
@@ -122,7 +153,7 @@ def bring_back(run: Run, digest: str, daemon: Any) -> None:
         for spec in specs_of(digest):
             run.step(label(spec["name"]) + " files", install, spec)
     else:
-        start_all(run, digest)
+        start_all(run, digest, is_way_back=True)
 
 
 def restart_one(run: Run, name: str) -> None:
