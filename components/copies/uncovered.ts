@@ -12,11 +12,12 @@ const FOLDER_NOT_COPIED = condition({
   code: "folder-not-copied",
   light: "yellow",
   text: "No copy covers a folder of the leader's storage_paths.",
-  remedy: "link that folder into the checkout",
+  remedy: "list an archive in p2p:standby.archives, and link a working folder into the checkout",
 });
 
+const ARCHIVES = "If they are archives, list them or their volume in p2p:standby.archives";
 const REMEDY =
-  "Copies read only below ai-service: make data/games, data/training or models there a link to the folder, and name the link in storage_paths; back up other folders yourself";
+  "Copies read only below ai-service. If the programs work in such a folder, make data/games, data/training or models there a link to the folder, and name the link in storage_paths; back up other folders yourself";
 
 /** Returns a notice for each such host. It is yellow if a failover would lose these files. */
 export function uncoveredStorage(
@@ -35,12 +36,14 @@ export function uncoveredStorage(
     const uncovered = Object.entries(storagePathsOf(inventory, host)).filter(
       ([kind, path]) =>
         kind !== "logs" &&
+        !standby?.archives?.some((archive) => `${path}/`.startsWith(posix.join(archive, "/"))) &&
         !patterns.some((pattern) => reaches(`${host.aiServicePath}/${pattern}`, path)),
     );
     if (uncovered.length === 0) return [];
     const isMissed = leads && uncovered.some(([kind]) => kindsOf(standby).includes(kind));
     const folders = uncovered.map(([kind, path]) => `${kind} (${path})`).join(", ");
-    const reason = `no copy covers these storage_paths of ${host.name}: ${folders}. ${REMEDY}`;
+    const ifArchive = standby ? `${ARCHIVES}. ` : "";
+    const reason = `no copy covers these storage_paths of ${host.name}: ${folders}. ${ifArchive}${REMEDY}`;
     return [notice(FOLDER_NOT_COPIED, reason, isMissed ? "yellow" : "green")];
   });
 }

@@ -22,7 +22,7 @@ export const STORAGE_FAILS = condition({
   light: "policy",
   scope: "host",
   alert: "StorageFails",
-  text: "The host cannot store files, so its daemon is not restarted.",
+  text: "The host cannot store files. Unless that concerns only an archive, its daemon is not restarted.",
   remedy: `docs/runbook.md#storagefails has the remedy for each cause; ${HOW_TO_EXEMPT}`,
 });
 
@@ -39,14 +39,14 @@ export function storageNotices(tasks: Iterable<Host>): Notice[] {
   const found = [...tasks]
     .filter(({ activate }) => activate.spec.state === "present")
     .flatMap(({ name, facts }) =>
-      (facts?.storage ?? []).map((problem) => ({ name, text: explainStorage(problem) })),
+      (facts?.storage ?? []).map((problem) => ({ name, text: `${problem.isArchive ? "cannot reach an archive" : "cannot store files"}: ${explainStorage(problem)}` })),
     );
   return groupBy(
     found,
     ({ text }) => text,
     ([{ text }], members): Notice => {
       const names = members.map(({ name }) => name).sort();
-      const reason = `${hostList(names, SHOWN_HOSTS)} cannot store files: ${text}`;
+      const reason = `${hostList(names, SHOWN_HOSTS)} ${text}`;
       return { ...notice(STORAGE_FAILS, reason), isForOperator: true };
     },
   );
@@ -64,7 +64,7 @@ export function storageHold(spec: ActivateSpec, facts: Facts): string | undefine
   );
   if (!willLead && isFlagged(facts, false)) return undefined;
   // On the root disk, the first command fails before anything restarts.
-  const problem = facts.storage.find(({ mount }) => mount !== "/");
+  const problem = facts.storage.find(({ mount, isArchive }) => mount !== "/" && !isArchive);
   const isRunning = facts.service?.state === "running" || facts.port.length > 0;
   const restarts = isRunning && restartsDaemon(spec, facts);
   return problem && restarts ? describeStorage(problem) : findStorageProblem(facts, "unmounted");

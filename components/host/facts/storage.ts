@@ -7,6 +7,8 @@ const storageProblem = z.object({
   /** The mount point, or the target of a link to nothing. */
   mount: text(300),
   cause: z.enum(["read-only", "full", "over-quota", "no-inodes", "hung", "unmounted"]),
+  /** Only `storage_paths` or a link points into it. No program works there, so it holds nothing. */
+  isArchive: z.literal(true).optional(),
 });
 
 export const storageFact = list(storageProblem, 32).optional();
@@ -40,11 +42,11 @@ export function explainStorage(problem: StorageProblem): string {
   return `${describeStorage(problem)}${problem.mount === "/" ? "" : ` (${HOW_TO_EXEMPT})`}`;
 }
 
-/** Returns the first problem with this cause in words, or undefined if there is none. */
+/** Returns the first problem with this cause outside the archives in words, or undefined if there is none. */
 export function findStorageProblem(
   { storage = [] }: WithStorage,
   cause: StorageProblem["cause"],
 ): string | undefined {
-  const problem = storage.find((one) => one.cause === cause);
+  const problem = storage.find((one) => one.cause === cause && !one.isArchive);
   return problem && describeStorage(problem);
 }

@@ -16,6 +16,7 @@ import json
 import os
 import sys
 
+from agent.facts import archives
 from agent.paths import BASE, LOG_DIR
 from agent.system import mounts, write_check
 
@@ -24,18 +25,7 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, Callable
 
-# Users often move these subfolders of `data` to other disks, with a mount or a symlink.
-DATA_FOLDERS = (
-    "games",
-    "games/synced",
-    "selfplay",
-    "training",
-    "candidates",
-    "coordination",
-    "models",
-    "standby",
-)
-SERVICE_FOLDERS = [*mounts.WRITTEN_FOLDERS, *("data/" + name for name in DATA_FOLDERS)]
+SERVICE_FOLDERS = mounts.SERVICE_FOLDERS
 # A folder counts as hung after ANSWER_SECONDS (enough for a disk to spin up), or REPEAT_SECONDS if
 # a hang is already known. A child that finds a hang holds HANG_LOCK for up to LINGER_SECONDS.
 ANSWER_SECONDS, REPEAT_SECONDS, LINGER_SECONDS = 15.0, 1.0, 120.0
@@ -135,6 +125,7 @@ class Survey:
         inner = [point for point in table if service and mounts.contains(service, point)]
         self._others = [Folder(point, table) for point in inner if point not in written]
         self._unmounted: list[str] = []
+        self._archives: list[str] = []
         self._write_errors: dict[str, str | None] = {}
         self._running: list[_thread.LockType] = []
         for folder in (*self._folders, *self._others):
@@ -142,6 +133,7 @@ class Survey:
         if service:
             self._start(lambda: self._read_write_errors(service))
             self._start(lambda: self._unmounted.extend(mounts.awaited(service)))
+            self._start(lambda: self._archives.extend(archives.missing(service)))
         self._start(lambda: self._unmounted.extend(mounts.missing(written)))
 
     def _read_write_errors(self, service: str) -> None:
@@ -183,7 +175,12 @@ class Survey:
             elif not is_beneath and (write_error := self._write_errors.get(folder.path)):
                 causes.setdefault(folder.mount(), write_error)
         problems = [{"mount": mount, "cause": cause} for mount, cause in sorted(causes.items())]
-        return {"disk": list(disks.values()), "storage": problems}
+        unneeded = [
+            {"mount": mount, "cause": "unmounted", "isArchive": True}
+            for mount in self._archives
+            if mount not in causes
+        ]
+        return {"disk": list(disks.values()), "storage": [*problems, *unneeded]}
 
 
 def is_hang_known() -> bool:

@@ -1,5 +1,6 @@
 """
-Finds the mounts that a host declares for its boot, and waits for those that the daemon needs.
+Finds the mounts that a host declares for its boot, and waits for those that the daemon needs. A Mac
+declares none: there, each folder in /Volumes stands for an external volume.
 
 The launcher contains this file, so it imports only the standard library.
 """
@@ -22,6 +23,19 @@ MOUNT_TABLE = "/proc/self/mounts"
 EXEMPT = "/etc/ringrift/storage-exempt"
 # The daemon and its jobs write to these folders of ai-service.
 WRITTEN_FOLDERS = ("data", "models", "logs")
+# Users often move these subfolders of `data` to other disks, with a mount or a symlink.
+DATA_FOLDERS = (
+    "games",
+    "games/synced",
+    "selfplay",
+    "training",
+    "candidates",
+    "coordination",
+    "models",
+    "standby",
+)
+SERVICE_FOLDERS = [*WRITTEN_FOLDERS, *("data/" + name for name in DATA_FOLDERS)]
+VOLUMES = "/Volumes" if os.uname().sysname == "Darwin" else None
 
 
 def read_lines(path: str) -> list[str]:
@@ -82,16 +96,32 @@ def is_exempt(*names: str) -> bool:
     return any(contains(outer, name) for outer in listed for name in names)
 
 
+def absent_volume(place: str) -> str | None:
+    """Returns the Mac's volume on which a resolved path lies, if that volume is not mounted."""
+    if not VOLUMES or not place.startswith(VOLUMES + "/"):
+        return None
+    point = os.path.join(VOLUMES, os.path.relpath(place, VOLUMES).partition("/")[0])
+    try:
+        # A crash can leave the mount point behind as a plain folder.
+        return point if os.stat(point).st_dev == os.stat(VOLUMES).st_dev else None
+    except OSError as error:
+        return point if isinstance(error, FileNotFoundError) else None
+
+
 def missing(folders: Iterable[str]) -> list[str]:
     """Returns the unmounted mount points on which these folders lie, also through links."""
     points = unmounted()
-    real = {folder: os.path.realpath(folder) for folder in folders} if points else {}
+    real = {folder: os.path.realpath(folder) for folder in folders} if points or VOLUMES else {}
     places = [place for folder, place in real.items() if not is_exempt(folder, place)]
-    return [point for point in points if any(contains(point, place) for place in places)]
+    found = {point for point in points if any(contains(point, place) for place in places)}
+    return sorted(found.union(filter(None, map(absent_volume, places))))
 
 
 def awaited(service: str) -> list[str]:
     """Returns the unmounted mount points of an ai-service folder, and those in its data."""
+    if VOLUMES:
+        # A Mac mounts its volumes only at a login, so an archive must not hold a start.
+        return missing([service, *(os.path.join(service, name) for name in SERVICE_FOLDERS)])
     points = unmounted()
     if not points:
         return []

@@ -33,6 +33,12 @@ const standby = mapping(
     games: flag(false).meta({ description: "Also copy `data/games/canonical_*.db`." }),
     databases: patterns.meta({ description: "Patterns for further SQLite databases." }),
     files: patterns.meta({ description: "Patterns for further files, without generations." }),
+    archives: z
+      .preprocess(orAbsent, z.array(text(/^\//, "an absolute path"), "a list of absolute paths").optional())
+      .meta({
+        description: "Folders that need no copy. Runs do not warn of the `storage_paths` in them.",
+        unset: "none",
+      }),
     maxDatabase: size("1G").meta({
       description: "A database above this size is not copied, unless it holds games.",
     }),
