@@ -106,6 +106,8 @@ async function observe(
  */
 function isOpen(host: HostPlan, { facts, status }: Observation): boolean {
   if (status.problems?.some(dependsOnAllHosts)) return true;
+  // Only the workers know whether a leader that cannot be inspected serves their claims.
+  if (status.leader?.planned && !facts.get(status.leader.planned)) return true;
   if (isSelfManaged(host)) return !isWitnessed(host.name, facts);
   const alive = [...facts].filter(([name, found]) => isAlive(name, found));
   return alive.length === 1 && alive[0]?.[0] === host.name;

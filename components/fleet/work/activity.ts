@@ -42,6 +42,22 @@ export function describeRefusals(facts: Facts | undefined): string | undefined {
     : `the leader ${facts.node} refuses every claim for work (${describeAnswer(claims)})`;
 }
 
+/** Says the same of a leader that cannot be inspected, if every worker that asks it is refused. */
+export function describeWitnessedRefusals(
+  leader: string,
+  facts: ReadonlyMap<string, Facts | undefined>,
+): string | undefined {
+  const reports = [...facts].flatMap(([name, found]) =>
+    name === leader ? [] : (found?.paths?.activity?.leaderAnswers ?? []),
+  );
+  const asking = reports.filter(({ lastAgeSeconds }) => isRecent(lastAgeSeconds));
+  const isServed = reports.some(({ servedAgeSeconds: age }) => (age ?? Infinity) < LEADER_SECONDS);
+  const lasting = asking.find((one) => keepsFailing(one) && (one.failingSeconds ?? 0) >= LEADER_SECONDS);
+  return lasting && !isServed && asking.every(({ failedInARow }) => failedInARow > 0)
+    ? `the leader ${leader} refuses every claim for work (${describeAnswer(lasting)})`
+    : undefined;
+}
+
 /** Says that job starts only fail, unless one has succeeded with the release under which they began to. */
 function describeFailingStarts(facts: Facts): string | undefined {
   const starts = facts.paths?.activity?.jobStarts;
@@ -68,7 +84,10 @@ export function activityProblems(
   facts: ReadonlyMap<string, Facts | undefined>,
   leader: string | null | undefined,
 ): Problem[] {
-  const refusals = describeRefusals(facts.get(leader ?? ""));
+  const own = facts.get(leader ?? "");
+  const refusals = own?.paths?.activity
+    ? describeRefusals(own)
+    : leader && describeWitnessedRefusals(leader, facts);
   return [
     ...(refusals ? [{ kind: "claims-refused", host: null, text: refusals } as const] : []),
     ...[...facts].flatMap(([host, found]): Problem[] => {

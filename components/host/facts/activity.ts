@@ -25,6 +25,8 @@ export const activityFact = z
     /** The fate of the last of them: `job`, `no-job`, `refused` or `unanswered`. */
     lastClaim: text(16).nullable(),
     claims: answers,
+    /** The leader's answers to the daemon's own claims, except the last one. It is absent before 0.10.0. */
+    leaderAnswers: answers.optional(),
     jobStarts: answers,
   })
   .optional()

@@ -78,6 +78,8 @@ class Activity:
         self._claims_sent: deque[float] = deque(maxlen=KEPT_ROUNDS)
         self._heartbeats_sent: deque[float] = deque(maxlen=KEPT_ROUNDS)
         self._claim_answers, self._start_answers = Answers(), Answers()
+        # These show a refusing leader that nobody can log in to.
+        self._leader_answers = Answers()
         self._last_claim: Exchange | None = None
         # If the leader has no job, the daemon sends a second claim to another coordinator.
         self._second_claim: Exchange | None = None
@@ -91,6 +93,9 @@ class Activity:
             _add_round(self._claims_sent)
             exchange.answer_start = bytearray()
             if is_to_leader:
+                # A claim that got no answer may have failed on its path, so it does not count.
+                if (last := self._last_claim) and last.status is not None:
+                    self._leader_answers.add(last.status, _is_fallback(last))
                 self._last_claim, self._second_claim = exchange, None
             else:
                 self._second_claim = exchange
@@ -124,6 +129,7 @@ class Activity:
             "heartbeatsSent": [_age(one) for one in self._heartbeats_sent],
             "lastClaim": self._last_claim_outcome(),
             "claims": self._claim_answers.report(),
+            "leaderAnswers": self._leader_answers.report(),
             "jobStarts": self._start_answers.report(),
         }
 
