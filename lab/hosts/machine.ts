@@ -39,6 +39,12 @@ export interface Machine {
   readonly nat?: boolean;
   /** Whether a lab in use makes it somebody's laptop: a second coordinator, which runs skip. @default false */
   readonly laptop?: boolean;
+  /** In a lab in use, sudo on this Mac asks for this password. @default none */
+  readonly password?: string;
+  /** Whether a lab in use gives this Mac an archive on an external volume. @default false */
+  readonly archive?: boolean;
+  /** Whether a lab in use gives this Mac a watchdog for the team's loop, and a sentinel for that. @default false */
+  readonly watchdog?: boolean;
   /** Number of GPUs that its stand-in for nvidia-smi lists, from the entry's `gpu`. @default 0 */
   readonly gpus?: number;
 }
@@ -52,7 +58,13 @@ const rawMachine = z.strictObject({
   nat: z.boolean().optional(),
   laptop: z.boolean().optional(),
   volume: z.union([z.boolean(), z.string().regex(/^[a-z0-9-]+$/)]).optional(),
-});
+  password: z.string().regex(/^.+$/).optional(),
+  archive: z.boolean().optional(),
+  watchdog: z.boolean().optional(),
+}).refine(
+  ({ kind, password, archive, watchdog }) => kind === "mac" || ![password, archive, watchdog].some(Boolean),
+  "password, archive and watchdog are only for the kind mac",
+);
 
 /** The keys that a host is made from. A mistake in another one is left for the program to report. */
 const NEEDED = /^hosts\..*\.(ssh_host|ssh_user|ringrift_path|p2p_port|is_container|gpu)$/;

@@ -15,6 +15,7 @@ import { until } from "../fleet/until";
 import { PYTHON_MOUNT } from "../hosts/container";
 import { type HostFile } from "../hosts/files";
 import { homeOf, isAlive, type Machine } from "../hosts/machine";
+import { ARCHIVE_ENTRY, macInUse } from "./mac";
 import { launchAgent, loadAgent, managerOf, script, SETTINGS, unit } from "./managers";
 import { joinByHand, type OwnDevices } from "./tailnet";
 
@@ -41,11 +42,11 @@ export async function startOldFleet(lab: Lab, progress: Progress): Promise<void>
   const devices: OwnDevices = lab.tailnet()
     ? await joinByHand(lab, hosts, plan, progress)
     : new Map();
-  const laptops = hosts.filter(({ laptop }) => laptop).map(({ name }) => name);
-  writeFileSync(
-    lab.inventory,
-    withLabValues(read(), (name) => (laptops.includes(name) ? LAPTOP_ENTRY : {})),
-  );
+  const entryOf = (name: string) => {
+    const { laptop, archive } = hosts.find((one) => one.name === name) ?? {};
+    return { ...(laptop && LAPTOP_ENTRY), ...(archive && ARCHIVE_ENTRY) };
+  };
+  writeFileSync(lab.inventory, withLabValues(read(), entryOf));
   const copy =
     inventoryCopy(read(), plan, { copy: "whole", isForwarded: false, hasTransfers: false }) ?? "";
   const start = async (machine: Machine): Promise<void> => {
@@ -92,6 +93,15 @@ export async function startOldFleet(lab: Lab, progress: Progress): Promise<void>
   await Promise.all(hosts.map(start));
   const leader = hosts.find(({ name }) => name === plan.coordinator);
   if (leader) await armDeployer(lab, leader);
+  // This comes last, because the steps above need sudo without a password.
+  for (const mac of hosts.filter(({ kind }) => kind === "mac")) await finishMac(lab, mac);
+}
+
+async function finishMac(lab: Lab, mac: Machine): Promise<void> {
+  const { files, commands } = macInUse(mac, pythonOf(lab));
+  const input = [...files.map(writing), `cd ${shellWord(mac.checkout ?? ".")}`, ...commands].join("\n");
+  const { code, stderr } = await lab.ssh(mac.name, "sudo -H bash -e", { input });
+  if (code !== 0) throw new LabError("failed", `${mac.name}: cannot set the Mac up. ${stderr}`);
 }
 
 /** Returns the commands that make the following voters call themselves unhealthy, and give one worker a newer model. */

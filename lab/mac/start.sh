@@ -51,6 +51,9 @@ ln -sf fd/0 /dev/stdin
 ln -sf fd/1 /dev/stdout
 ln -sf fd/2 /dev/stderr
 
+# macOS has no /run, and nobody can make one. The lab needs it, so a file blocks our folder there.
+: > /run/ringrift-p2p
+
 # Every user counts as logged in.
 for job in /Library/LaunchDaemons/*.plist /Users/*/Library/LaunchAgents/*.plist; do
   [ -e "$job" ] || continue
