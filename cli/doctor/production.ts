@@ -17,6 +17,7 @@ import { type Notes } from "../../components/repair/notes";
 import { pathsTo } from "../../hosts/plan/addresses";
 import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
 import { describePasses, remedyFor, suspensionOf } from "../status/lastPass";
+import { blindSpots } from "./blindSpots";
 import { type Check, failed, ok, skipped, warning } from "./check";
 
 export interface Situation {
@@ -218,6 +219,7 @@ function alerts(situation: Situation): Check[] {
       "nobody notices if the monitors are down",
       `${SET} --secret p2p:watchdogUrl`,
     ),
+    ...(monitoring ? blindSpots(situation.plan, situation.outputs) : []),
   ];
   return checks.length > 0
     ? checks

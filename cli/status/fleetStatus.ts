@@ -180,8 +180,8 @@ export function judgeFleet(
     limits: leaderLimits(seen.values()),
   };
   const hosts = deployed.flatMap((host): HostStatus[] => {
-    if (host.selfManaged) return [selfManagedStatus(host, seen)];
     const probe = probes.get(host.name);
+    if (host.selfManaged) return [selfManagedStatus(host, seen, probe)];
     return probe ? [probedStatus(host, probe, view)] : [];
   });
   const unprobed = selfManagedVoters(plan);
@@ -288,11 +288,17 @@ function warningsOf(
 function selfManagedStatus(
   { name, provider, voter }: DeployHostPlan,
   seen: ReadonlyMap<string, Facts | undefined>,
+  probe: ProbeResult | undefined,
 ): HostStatus {
+  // A Mac whose sudo needs a password still shows its disks.
+  const storage = (probe?.class === "degraded" && probe.facts?.storage) || [];
+  const { state, detail } = statusOf(sightingOf(name, seen));
   const status = { host: name, provider, voter, since: null, listens: null, paths: null };
   return {
     ...status,
-    ...statusOf(sightingOf(name, seen)),
+    state,
+    detail: [detail, ...storage.map(describeStorage)].join("; "),
+    ...(storage.length > 0 && { storage }),
     ...standbyRound(findCopy(name, seen)),
     selfManaged: true,
   };

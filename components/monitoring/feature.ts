@@ -24,7 +24,7 @@ import { type Feature } from "../fleet/resources/feature";
 import { keyedSecret } from "../fleet/resources/secretText";
 import { deviceName } from "../../hosts/plan/deviceName";
 import { type FleetId } from "../../hosts/plan/fleetId";
-import { hasFolder, hostsWithFolder } from "../../hosts/plan/selfManaged";
+import { hasExporter, hasFolder, hostsWithFolder } from "../../hosts/plan/selfManaged";
 import { type DeployHostPlan } from "../../hosts/plan/types";
 import { warn } from "../fleet/plan/resources/previewLog";
 import { tailnetFeature } from "../tailnet/feature";
@@ -86,9 +86,16 @@ export const monitoringFeature: Feature = async ({ config, plan }, before = []) 
   return {
     staged: new Map([exporterProgram(), ...texts].map((text) => [sha256(text), text])),
     part: (host) => {
-      if (hasFolder(host)) return undefined;
+      if (!hasExporter(host)) return undefined;
       const own = options.get(host.name);
-      const variables = exporterVariables(host, members, own !== undefined, runbook, plan.fleetId);
+      const witnessed = hasFolder(host) ? [] : members;
+      const variables = exporterVariables(
+        host,
+        witnessed,
+        own !== undefined,
+        runbook,
+        plan.fleetId,
+      );
       const exporter = exporterPart(reach, variables, host.connection.user);
       return own === undefined ? exporter : joinParts([exporter, monitorPart(host, own)]);
     },
@@ -104,7 +111,7 @@ function exporterVariables(
   runbook: string,
   fleetId: FleetId,
 ): Record<string, string> {
-  // Self-managed nodes have no exporter: those of the voters and monitors report on them.
+  // A node with a folder may have no exporter, so those of the voters and monitors report on it.
   const isWitness = selfManaged.length > 0 && (voter || isMonitor);
   const devices = selfManaged.map(({ name, addresses: { tailscale }, connection }) => [
     name,

@@ -1,6 +1,6 @@
 /** Prometheus' configuration: targets and retention. Pure. */
 
-import { hasFolder } from "../../hosts/plan/selfManaged";
+import { hasExporter } from "../../hosts/plan/selfManaged";
 import { toYaml } from "../../hosts/yamlText";
 import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
 import { MONITOR_METRICS, NODE_METRICS, sampleLimit, scrapeLimits } from "./metrics";
@@ -14,7 +14,7 @@ export function renderTargets(plan: FleetPlan, reach: Reach): string {
   const deployed = [...plan.hosts.values()].filter((host) => host.action === "deploy");
   const lines = deployed.flatMap((host) => {
     const address = metricsAddress(host, reach);
-    if (address === null || hasFolder(host)) return [];
+    if (address === null || !hasExporter(host)) return [];
     const { name: node, provider, voter } = host;
     const labels = { node, provider, role: voter ? "voter" : "worker" };
     return [JSON.stringify({ targets: [address], labels })];

@@ -1,6 +1,6 @@
 /** How monitors read the metrics of a node. Pure. */
 
-import { hasFolder } from "../../hosts/plan/selfManaged";
+import { hasExporter } from "../../hosts/plan/selfManaged";
 import { hostPort } from "../../hosts/plan/addresses";
 import { sourcesOfHosts } from "../../hosts/plan/firewall";
 import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
@@ -62,7 +62,7 @@ export function monitoringNotes(plan: FleetPlan, monitors: Monitors, reach: Reac
   if (monitors.length === 0)
     return ["p2p:monitoring: no deployed voter can be a monitor; name one in p2p:monitoring.hosts"];
   const hidden = [...plan.hosts.values()].filter(
-    (host) => host.action === "deploy" && !hasFolder(host) && metricsAddress(host, reach) === null,
+    (host) => host.action === "deploy" && hasExporter(host) && metricsAddress(host, reach) === null,
   );
   if (hidden.length === 0) return [];
   const names = hidden.map(({ name }) => name).join(", ");

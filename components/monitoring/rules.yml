@@ -43,6 +43,7 @@ groups:
           up{job="node"} == 0
           and on (node) (max_over_time(up{job="node"}[1h]) == 1 or count_over_time(up{job="node"}[1h]) >= 40)
           unless on (node) label_replace(p2p_monitor_sees{node="@OTHER@"} == 1, "node", "$1", "seen", "(.+)")
+          unless on (node) p2p:member_up
           unless on () p2p:blind == 1
         for: 15s
         keep_firing_for: 1m
@@ -50,7 +51,8 @@ groups:
         annotations:
           summary: 'no monitor reaches the host{{ if eq $labels.node "@LEADER@" }}, which is the leader{{ end }}'
       - alert: ExporterDown
-        expr: p2p_exporter_up == 0
+        # A Mac is up while its peers hear from it, also if its exporter is not installed yet.
+        expr: p2p_exporter_up == 0 or (up{job="node"} == 0 and on (node) p2p:member_up == 1)
         for: 5m
         labels: { severity: warning, scope: node }
         annotations:
@@ -202,7 +204,7 @@ groups:
       - alert: NoLeader
         # Followers name a dead leader for minutes, so their word counts only for a leader that is out of sight.
         expr: >-
-          sum(p2p:leads or p2p:member_leads) == 0
+          sum(p2p:leads or on (node) p2p:member_leads) == 0
           unless on () (p2p:leader_unseen and on () p2p_daemon_knows_leader{@ELIGIBLE@} == 1)
           unless on () p2p:blind == 1
           or (max(ALERTS{alertname="NoLeader", alertstate="firing"}) and on () p2p:blind == 1)
@@ -213,7 +215,7 @@ groups:
           summary: 'no daemon leads{{ with "@LEADER@" }}; the leader should be {{ . }}{{ end }}'
       - alert: SeveralLeaders
         # Not a sum, from which a node could subtract.
-        expr: count((p2p_daemon_is_leader or p2p:member_leads) == 1) > 1
+        expr: count((p2p_daemon_is_leader or on (node) p2p:member_leads) == 1) > 1
         for: 1m
         labels: { severity: critical }
         annotations:

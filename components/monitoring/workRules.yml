@@ -56,7 +56,7 @@ groups:
           or label_replace(time() - last_over_time(p2p_daemon_start_time_seconds[2m]), "kind", "promoted-model", "", "")
           and on (node) last_over_time(p2p_newest_file_timestamp_seconds{kind="model"}[2m]))
           and on (node) last_over_time(p2p:leads[2m]) == 1 and on (node) last_over_time(p2p_drained[2m]) == 0
-          or min by (kind) (time() - last_over_time(p2p_newest_file_timestamp_seconds{kind=~"training-file|promoted-model"}[2m]))
+          or on (kind) min by (kind) (time() - last_over_time(p2p_newest_file_timestamp_seconds{kind=~"training-file|promoted-model"}[2m]))
           * on () group_left (node, provider) topk(1, last_over_time(p2p:member_leads[2m]) == 1)
       - alert: NoNewResults
         expr: >-

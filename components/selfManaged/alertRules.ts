@@ -1,4 +1,4 @@
-/** Prometheus' rules for self-managed nodes. They have no exporter, so those of the other nodes report on them. Pure. */
+/** Prometheus' rules for self-managed nodes. Unless such a node runs an exporter, those of the other nodes report on it. Pure. */
 
 import { type DeployHostPlan } from "../../hosts/plan/types";
 import { CAP_PERCENT, CLEAN_UP_DELETES } from "../ringrift/cleanUp";
@@ -34,7 +34,7 @@ export function memberRules(
     : "";
   const down = {
     alert: "NodeDown",
-    expr: "p2p:member_up == 0 unless on () p2p:blind == 1",
+    expr: "p2p:member_up == 0 unless on (node) p2p_exporter_up == 1 unless on () p2p:blind == 1",
     for: "1m",
     keep_firing_for: "1m",
     labels: { severity: "warning", scope: "node" },
@@ -42,7 +42,7 @@ export function memberRules(
   };
   const disk = {
     alert: "DiskNearlyFull",
-    expr: `p2p:member_disk_used_percent > ${CAP_PERCENT}`,
+    expr: `p2p:member_disk_used_percent > ${CAP_PERCENT} unless on (node) p2p_disk_size_bytes`,
     for: "5m",
     labels: down.labels,
     annotations: {

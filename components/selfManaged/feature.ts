@@ -10,25 +10,17 @@ import { fatalCommandWarnings } from "../fleet/report/fatalCommands";
 import { NO_DATA_GUARD } from "../host/notes/disk";
 import { writtenBySchema } from "../version";
 import { INSTALLED_VARIABLE } from "../fleet/overrides";
-import { condition } from "../fleet/conditions/catalogue";
 import { renderFolder } from "./resources/folder";
 import { awaitingFolders } from "./resources/handover";
 import { contextOf } from "./resources/folderContext";
 import { withInstaller } from "./resources/macTask";
 import { splitPatterns } from "../fleet/limit";
 import { type Task } from "../fleet/resources/task";
-import { judgeMember } from "./member";
+import { judgeMember, MEMBER_OUTDATED } from "./member";
 import { type Member } from "../fleet/member";
 import { type NodeFolder, packFolder } from "./packedFolder";
 import { assumedMachine, macPart } from "./part";
 import { sightingOf } from "./sighting";
-
-const MEMBER_OUTDATED = condition({
-  code: "member-outdated",
-  light: "yellow",
-  text: "A host that you install yourself is outdated.",
-  remedy: "run its installer there, or fleet install HOST for a Mac",
-});
 
 /** The folders of these versions install no data guard. */
 const BEFORE_DATA_GUARD = /^0\.[0-5]\./;

@@ -18,10 +18,15 @@ export function selfManagedHosts({ hosts }: Pick<FleetPlan, "hosts">): DeployHos
 
 /**
  * Returns whether the host is installed from a generated installer folder (`fleet outputs --format node`), either by
- * hand or by `up`. Such a host runs no metrics exporter.
+ * hand or by `up`.
  */
 export function hasFolder(host: HostPlan | undefined): boolean {
   return host?.action === "deploy" && Boolean(host.selfManaged ?? host.byInstaller);
+}
+
+/** Returns whether the host runs the metrics exporter. Of the hosts with a folder, only Macs do. */
+export function hasExporter(host: DeployHostPlan): boolean {
+  return !hasFolder(host) || host.supervisor === "launchd";
 }
 
 export function hostsWithFolder({ hosts }: Pick<FleetPlan, "hosts">): DeployHostPlan[] {

@@ -7,7 +7,7 @@ import { hostBodies } from "../../hosts/inventoryCopy";
  */
 export function withLabValues(
   inventory: string,
-  valuesOf: (host: string) => Readonly<Record<string, string | null | undefined>>,
+  valuesOf: (host: string) => Readonly<Record<string, string | object | null | undefined>>,
 ): string {
   // With this schema every word stays as it was written: `010` and `no` mean something else in YAML 1.2.
   const document = parseDocument(inventory, { schema: "failsafe" });

@@ -3,7 +3,8 @@ import os
 from exporter.trouble import plain
 
 # The path forwarder serves this file. It is in memory, so that metrics are written even if the disk is full.
-FACTS = "/run/ringrift-p2p/metrics.prom"
+# macOS has no /run.
+FACTS = ("/private/var/run" if os.uname().sysname == "Darwin" else "/run") + "/ringrift-p2p/metrics.prom"
 
 METRICS = {
     "p2p_daemon_state": "1 for the daemon's state in the words of `fleet status`",

@@ -28,8 +28,12 @@ def label(name: str) -> str:
     return "service " + name[len(PREFIX) :]
 
 
+def is_stopped(service: Any) -> bool:
+    return bool((service.fact() or {"state": "stopped"})["state"] == "stopped")
+
+
 def halt(service: Any) -> tuple[str, str] | None:
-    if (service.fact() or {"state": "stopped"})["state"] == "stopped":
+    if is_stopped(service):
         return None
     service.halt()
     return "running", "stopped"
@@ -118,7 +122,7 @@ def start(
 def wait(spec: dict[str, Any], since: float) -> None:
     """Waits for `readySeconds` of uptime. Raises Failed if the program exits after `since`."""
     # The status file of a stopped service still says that it runs.
-    if condition_of(spec) == "stopped":
+    if service_record.load(spec["name"]) and is_stopped(support.service_for(spec)):
         old_loops.refuse_second(spec["program"]["argv"], old_loops.find())
         raise Failed("it is stopped")
     deadline = time.monotonic() + spec["readySeconds"] + SLACK_SECONDS
