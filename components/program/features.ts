@@ -30,6 +30,7 @@ import { selfManagedFeature } from "../selfManaged/feature";
 import { servicesFeature } from "../services/feature";
 import { shardFeature } from "../shard/feature";
 import { staleKeysFeature } from "../staleKeys/feature";
+import { storageFeature } from "../storage/feature";
 import { tailnetFeature } from "../tailnet/feature";
 import { transfersFeature } from "../transfers/feature";
 import { tunnelsFeature } from "../tunnels/feature";
@@ -55,6 +56,7 @@ export const FEATURES: readonly Feature[] = [
   relayFeature,
   transfersFeature,
   copiesFeature,
+  storageFeature,
   failoverFeature,
   jobsFeature,
   urlCredentialsFeature,

@@ -10,7 +10,7 @@ from forwarder.routing.path_check import PathCheck
 
 HOSTS = {b"127.0.0.1", b"localhost", b"[::1]"}
 # What the exporter knows about this host, and the seconds after which it is no news any more.
-FACTS, FRESH = "/run/ringrift-p2p/metrics.prom", 180
+FACTS, FRESH = ("/private/var/run" if os.uname().sysname == "Darwin" else "/run") + "/ringrift-p2p/metrics.prom", 180
 
 
 class Admin(RequestServer):

@@ -6,7 +6,7 @@ from agent.journal import Failed, Run
 from agent.network import ports
 from agent.python import runtime_switch
 from agent.release import health, history, release, restore_watch, running_jobs, switch_steps, switching, versions
-from agent.services import program_text, service_own, services, support, team_services
+from agent.services import program_text, service_own, services, support, team_control, team_services
 from agent.source import daemon_code, obstacles
 from agent.system import host_keys
 from agent.takeover import competitors, old_processes, succession, way_back
@@ -87,6 +87,8 @@ def within_time_limit(spec: dict) -> dict:
 def may_switch(run: Run, switch: dict, spec: dict, service) -> bool:
     """False where the host has to stay as it is. Local changes are looked for last, because training may take long."""
     if not switching.check_mounts(run, switch["target"]["digest"]):
+        return False
+    if not team_control.may_stop_loop(run, switch):
         return False
     # An edit of our own program may be what supervisord refuses, and the switch repairs that.
     is_checked = switch["restarts"] and service.manager == "supervisord" and service.text() in ("", release.load(switch["target"]["digest"])["service"])

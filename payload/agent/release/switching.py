@@ -52,6 +52,8 @@ def check_mounts(run: Run, digest: str) -> bool:
     why = mounts.why_wait(content["launch"]["workingDirectory"])
     if why:
         remedy = "mount it, or remove it from /etc/fstab or disable its unit"
+        if mounts.VOLUMES:
+            remedy = f"mount it, or add its path to {mounts.EXEMPT}"
         run.outcome, run.error = "blocked", f"nothing was restarted, because {why}: {remedy}"
     return not why
 
@@ -137,7 +139,7 @@ def try_target(
     switch_journal.allow_starts()
     needed = {one["name"] for one in team_services.specs_of(digest)} & set(switch["services"])
     began = time.time()
-    healthy = team_control.start_all(run, digest)
+    healthy = team_control.start_all(run, digest, is_way_back=switch["action"] == "rollback")
     healthy -= team_control.wait_for_all(run, digest, healthy, began)
     if trial and needed <= healthy:
         if not trial.passes(run):
