@@ -17,7 +17,7 @@ export function deployCommand(): Command {
     .addHelpText(
       "after",
       notes(
-        "Shows the plan, with the commits that the hosts would gain or lose, and asks for confirmation. Without a ref, it refuses to take commits back. Then it writes the commit into p2p:source in Pulumi.<stack>.yaml, and runs `up`. If no host runs the commit in the end, the old one is written back.",
+        "Shows the plan, with the commits that the hosts would gain or lose, and asks for confirmation. Without a ref, it refuses to take commits back. Then it writes the commit into p2p:source in Pulumi.<stack>.yaml, and runs `up`. A Mac whose sudo needs a password comes last: the password is asked for, or with --yes the command is printed. If no host runs the commit in the end, the old one is written back.",
         "Exit codes: 0 deployed, or the plan of --dry-run is shown, 1 not confirmed, the plan is out of date, no host runs the commit, or `up` has failed, 2 wrong usage or refused, 130 interrupted.",
         "Example: fleet deploy faster-search",
       ),

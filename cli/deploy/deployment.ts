@@ -3,6 +3,7 @@
 import { matchesLimit } from "../../components/fleet/limit";
 import { type PlanEntry } from "../../components/fleet/plan/types";
 import { type RunRecap } from "../../components/fleet/report/commits";
+import { type HostResult } from "../operate/results";
 import { type Target } from "./repository";
 
 export interface Deployment {
@@ -35,6 +36,30 @@ export type Ending =
       /** Why the old pin is not confirmed: a sentence, or the hosts that an `up` would change. null if it is. */
       readonly unconfirmed: string | readonly string[] | null;
     };
+
+/** Returns the recap as it is after the Macs' turns, with the self-managed hosts among the commits. */
+export function withMembers(recap: RunRecap, macs: readonly HostResult[]): RunRecap {
+  if (!recap.members) return recap;
+  const members = Object.entries(recap.members);
+  const isDone = (name: string) =>
+    macs.some(({ host, outcome }) => host === name && outcome === "done");
+  const commits = members.map(([host, { isCurrent, advice }]) => {
+    const hasFolder = isDone(host) || (isCurrent && advice === undefined);
+    return { host, commit: (hasFolder && recap.wanted) || null, daemon: null };
+  });
+  // The result of a Mac's turn replaces the run's advice to install it.
+  const outdated = macs.map(({ host }) => recap.members?.[host]?.advice);
+  const reasons = [
+    ...macs.flatMap(({ host, outcome }) => (outcome === "done" ? [] : `${host} ${outcome}`)),
+    ...recap.reasons.filter((reason) => !outdated.includes(reason)),
+  ];
+  const isRed = recap.light === "red" || macs.some(({ outcome }) => outcome === "failed");
+  const light = isRed ? "red" : reasons.length === 0 ? "green" : recap.light;
+  const groups = recap.groups
+    .map((group) => ({ ...group, hosts: group.hosts.filter((host) => !isDone(host)) }))
+    .filter(({ hosts }) => hosts.length > 0);
+  return { ...recap, light, reasons, groups, commits: [...(recap.commits ?? []), ...commits] };
+}
 
 export function hostsOn(commit: string, recap: RunRecap | undefined): string[] {
   return (recap?.commits ?? []).filter((one) => one.commit === commit).map(({ host }) => host);

@@ -10,10 +10,16 @@ import { lightOf } from "../../components/fleet/plan/outlook";
 import { counted } from "../../components/fleet/plan/text";
 import { type Recap } from "../../components/fleet/report/report";
 import { CLAIMS_REFUSED } from "../../components/fleet/work/conditions";
+import { type TurnResult } from "../mac/turn";
 
 const MOST_ROWS = 10;
 
-export function renderEnding(deployment: Deployment, ending: Ending, width: number): string {
+export function renderEnding(
+  deployment: Deployment,
+  ending: Ending,
+  width: number,
+  macs: readonly TurnResult[] = [],
+): string {
   const recap = ending.pin === "undecided" ? undefined : ending.result;
   const facts = [
     // After the way back, the colour of the first run is no longer the fleet's.
@@ -22,13 +28,24 @@ export function renderEnding(deployment: Deployment, ending: Ending, width: numb
     ...(recap?.times && recap.light === "green" ? [`Time: ${describeTimes(recap.times)}`] : []),
   ].map((line) => clip(line, width));
   const head = [headline(deployment, ending), ...departures(deployment, recap), ...facts];
-  const advice = adviceOf(deployment, ending);
+  const advice = [
+    ...(ending.pin === "new" ? macs.flatMap(macLines) : []),
+    ...adviceOf(deployment, ending, macs),
+  ];
   const rows = [...head, ...advice].reduce((sum, line) => sum + Math.ceil(line.length / width), 0);
   const problems = fit(recap ? problemsOf(recap) : [], Math.max(2, MOST_ROWS - rows), width);
   const notes = (recap?.releaseNotices ?? []).flatMap((text) =>
     wrap(`Note: ${text}`, width, "", "  "),
   );
   return `${[...head, ...problems, ...notes, ...advice].join("\n")}\n`;
+}
+
+function macLines({ host, outcome, detail, command }: TurnResult): string[] {
+  if (outcome === "done") return [];
+  return [
+    `  ${outcome} ${host}: ${withFlags(detail)}`,
+    ...(command ? [`To install ${host}: ${command}`] : []),
+  ];
 }
 
 function headline({ target }: Deployment, ending: Ending): string {
@@ -63,7 +80,7 @@ function fit(problems: readonly string[], rows: number, width: number): string[]
   return problems.map((line, index) => clip(line, width + (index === 0 ? spare : 0)));
 }
 
-function adviceOf(deployment: Deployment, ending: Ending): string[] {
+function adviceOf(deployment: Deployment, ending: Ending, macs: readonly TurnResult[]): string[] {
   const { target, pinned, file, stackFlag, limit, hasRepair, hasOtherStacks } = deployment;
   // What was allowed for some hosts must not reach all of them unasked.
   const up = limit
@@ -93,12 +110,15 @@ function adviceOf(deployment: Deployment, ending: Ending): string[] {
       ...suspended("then"),
     ];
   }
-  const { commits = [], conditions = [], light, next } = ending.result;
+  const { commits = [], conditions = [], light, next, members } = ending.result;
   if (next && light === "red" && conditions.some(({ code }) => code === CLAIMS_REFUSED.code))
     return [`${next.text} ${next.command}`];
-  const isBehind = commits.some((host) => host.commit !== target.commit);
+  const isBehind = commits.some((one) => one.commit !== target.commit && !members?.[one.host]);
+  // `up` does not ask for a Mac's password.
+  const holdsMac = macs.some(({ outcome }) => outcome === "held");
+  const again = holdsMac ? `npx fleet deploy ${commit}${stackFlag}` : up;
   return [
-    ...when(isBehind, `To update the other hosts: ${up}`),
+    ...when(isBehind || holdsMac, `To update the other hosts: ${again}`),
     ...when(hasOtherStacks, "The fleet's other stacks get the commit with their next up."),
     ...when(isNew, `Commit and push ${file}, or an up from another checkout takes ${commit} back.`),
     ...(limit

@@ -6,7 +6,7 @@ import {
   withShownInputs,
 } from "../../components/confirmation/shownInputs";
 import { SECRET_SETTINGS } from "../../components/repair/programDigest";
-import { splitPatterns, uselessPatterns } from "../../components/fleet/limit";
+import { matchesLimit, splitPatterns, uselessPatterns } from "../../components/fleet/limit";
 import { noticeLines, outlookLines } from "../../components/fleet/plan/outlook";
 import { planLines } from "../../components/fleet/plan/text";
 import { type RunRecap } from "../../components/fleet/report/commits";
@@ -14,6 +14,7 @@ import { suggestFrom } from "../../hosts/suggestions";
 import { hostNames } from "../completion/hostNames";
 import { canAsk, confirm } from "../confirm";
 import { applyLimit, type LimitOptions } from "../limitOption";
+import { deployToMacs } from "../mac/deploy";
 import { interruptibly } from "../operate/approval";
 import { INTERRUPTED } from "../operate/results";
 import { type ProgramRun } from "../recapLast";
@@ -21,7 +22,7 @@ import { stackForPulumi } from "../stack/choice";
 import { loadStackContext } from "../stack/settings";
 import { tableWidth } from "../terminal";
 import { UsageError } from "../usageError";
-import { type Deployment, type Ending, hostsOn, unaskedChanges } from "./deployment";
+import { type Deployment, type Ending, hostsOn, unaskedChanges, withMembers } from "./deployment";
 import { type Edits, watchFiles, watchPreviews } from "./edits";
 import { preview, up } from "./engine";
 import { historyLines, mayTakeBack, type Replaced, runningCommits } from "./history";
@@ -90,10 +91,19 @@ async function planAndShip(ref: string | undefined, options: DeployOptions): Pro
       if (written.commit === commit) writeCommit(written, pin.commit);
       return refuse(changed);
     }
-    const ending = await settle(stack, deployment, run, signal, edits);
-    process.stdout.write(`\n${renderEnding(deployment, ending, tableWidth())}`);
-    if (signal.aborted) return INTERRUPTED;
-    return run.code === 0 && ending.pin === "new" && hostsOn(commit, run.result).length > 0 ? 0 : 1;
+    const macs = run.result
+      ? await deployToMacs(run.result, given.limit ?? settings.limit, options, signal)
+      : [];
+    const result = run.result && withMembers(run.result, macs);
+    // A Mac that is not held may run the commit now, or will after its command.
+    const ending: Ending =
+      result && macs.some(({ outcome }) => outcome !== "held")
+        ? { pin: "new", result }
+        : await settle(stack, deployment, { ...run, result }, signal, edits);
+    process.stdout.write(`\n${renderEnding(deployment, ending, tableWidth(), macs)}`);
+    if (signal.aborted || macs.some(({ interrupted }) => interrupted)) return INTERRUPTED;
+    if (run.code !== 0 || macs.some(({ outcome }) => outcome === "failed")) return 1;
+    return ending.pin === "new" && hostsOn(commit, result).length > 0 ? 0 : 1;
   };
   // The second Ctrl-C ends Pulumi at once, and the verdict has to follow that.
   return interruptibly("hosts that have begun finish, and no other begins", ship, 3);
@@ -168,6 +178,11 @@ function planText(
   const lines = [
     ...(recap.plan ? planLines(recap.plan, width, wantsDetails()) : []),
     ...historyLines(target, replaced, width),
+    ...Object.entries(recap.members ?? {}).flatMap(([name, { needsPassword, advice }]) =>
+      needsPassword && advice && matchesLimit(name, limit ?? [])
+        ? `${name} is installed last, which needs the password of its sudo.`
+        : [],
+    ),
     ...outlookLines(recap, width),
     ...noticeLines(recap, width, `npx fleet outputs${stackFlag}`),
     ...(hasRepair && limit
@@ -225,7 +240,16 @@ async function settle(
   if (switching.length > 0) return { pin: "undecided", switching };
   if (hostsOn(target.commit, now).length > 0)
     return recap
-      ? { pin: "new", result: { ...recap, commits: now?.commits } }
+      ? {
+          pin: "new",
+          result: {
+            ...recap,
+            commits: [
+              ...(now?.commits ?? []),
+              ...(recap.commits ?? []).filter(({ host }) => recap.members?.[host]),
+            ],
+          },
+        }
       : { pin: "undecided" };
   writeCommit(pin, pinned);
   // A run that has not finished has confirmed nothing.

@@ -15,4 +15,8 @@ export interface Member {
   readonly outcome: Pick<Outcome, "kind" | "detail" | "notes">;
   /** What the team has to do; undefined if nothing. */
   readonly advice: string | undefined;
+  /** It is a Mac that a run would install if its sudo needed no password. */
+  readonly needsPassword?: true;
+  /** Names a part that its folder still waits for. */
+  readonly lacks?: string;
 }

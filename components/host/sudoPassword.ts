@@ -1,14 +1,16 @@
-/** Finds the Macs on which sudo needs a password. Runs send nothing to those. */
+/** Finds the Macs on which sudo needs a password. Runs send nothing to those, but commands can ask for it. */
 
 import { type Connection, type FleetPlan } from "../../hosts/plan/types";
 import { type Connector } from "./connector";
+import { type Facts } from "./facts";
 import { type ProbeResult } from "./probe/types";
-import { throughSh } from "./remoteText";
+import { type RemoteScript, throughSh } from "./remoteText";
 import { SUDO } from "./shell";
 
 /** A script ends with this code if sudo refuses. */
 export const SUDO_REFUSED = 77;
 export const AS_ROOT = ["set --", `[ "$(id -u)" = 0 ] || set -- ${SUDO}`];
+const END_OF_PASSWORD = "p2p-end-of-password";
 const SUDO_CHECK_MS = 10_000;
 
 type Runner = Pick<Connector, "run">;
@@ -18,6 +20,25 @@ export async function needsPassword(connector: Runner, connection: Connection): 
   const command = throughSh([...AS_ROOT, `"$@" true || exit ${SUDO_REFUSED}`]);
   const result = await connector.run(connection, { command, stdin: "", deadline: SUDO_CHECK_MS });
   return result.ok && result.code === SUDO_REFUSED;
+}
+
+/** Makes a script run as root. The password travels on stdin, so no other user can see it, and sudo does not cache it. */
+export function withPassword<Script extends RemoteScript>(
+  script: Script,
+  password: string,
+): Script {
+  const sudo = `/usr/bin/sudo -kSp ""`;
+  const command = throughSh([
+    "PATH=/usr/local/bin:/usr/bin:/bin:/usr/sbin:/sbin",
+    "IFS= read -r word",
+    "IFS= read -r script",
+    // After a wrong password, sudo would take the script's input for the next attempt.
+    `printf "%s\\n" "$word" | ${sudo} true || exit ${SUDO_REFUSED}`,
+    // The loop skips the password if sudo has not asked for it.
+    `skip="while read -r line && [ \\"\\$line\\" != ${END_OF_PASSWORD} ]; do :; done"`,
+    `{ printf "%s\\n" "$word" ${END_OF_PASSWORD}; cat; } | ${sudo} /bin/sh -c "$skip; $script"`,
+  ]);
+  return { ...script, command, stdin: `${password}\n${script.command}\n${script.stdin}` };
 }
 
 /** Returns the plan in which each Mac that needs a password is self-managed, so that its peers report on it. */
@@ -39,10 +60,14 @@ export function withProbedLockedMacs(
   plan: FleetPlan,
   probes: ReadonlyMap<string, ProbeResult>,
 ): FleetPlan {
-  const locked = [...probes].flatMap(([name, probe]) =>
-    probe.class === "degraded" && probe.facts?.python && !probe.facts.elevated ? [name] : [],
-  );
+  const locked = [...probes].flatMap(([name, probe]) => (lockedFacts(probe) ? [name] : []));
   return withSelfManaged(plan, locked);
+}
+
+/** Returns the facts of a host on which the probe got no root. They have only what every user can read. */
+export function lockedFacts(probe: ProbeResult | undefined): Facts | undefined {
+  const facts = probe?.class === "degraded" ? probe.facts : null;
+  return facts?.python && !facts.elevated ? facts : undefined;
 }
 
 function withSelfManaged(plan: FleetPlan, names: readonly string[]): FleetPlan {

@@ -54,7 +54,15 @@ export const selfManagedFeature: Feature = (start): Promise<FeatureRun> => {
         const hasDevice = Boolean(previous.devices[name]);
         const machine = assumedMachine(host, previous.machines[name], hasDevice);
         const goal = presentGoal(host, latest, machine);
-        const folder = renderFolder(host, goal, config, contextOf(host, start));
+        const last = previous.hosts[name]?.folder;
+        const firstMade = (digest: string) => (last?.digest === digest ? last.since : now);
+        const folder = renderFolder(
+          host,
+          goal,
+          config,
+          contextOf(host, start),
+          host.selfManaged && firstMade,
+        );
         folders.set(name, folder);
         if (!host.selfManaged) continue;
         if (goal.waits !== undefined)
@@ -65,14 +73,18 @@ export const selfManagedFeature: Feature = (start): Promise<FeatureRun> => {
           digest: folder.digest,
           sighting: sightingOf(name, seen),
           isForwarded: paths !== null,
-          last: previous.hosts[name]?.folder,
+          last,
           wasSeen: wasDeployed(previous.hosts[name]),
           now,
           needsPassword: host.byInstaller,
           isConfirmed: confirmed.includes(name),
           isPreview: pulumi.runtime.isDryRun(),
         });
-        members.set(name, member);
+        members.set(name, {
+          ...member,
+          needsPassword: host.byInstaller,
+          lacks: goal.waits?.detail,
+        });
         if (predatesGuard && previous.hosts[name]?.folder)
           warnings.push(`until ${name} is installed again, ${NO_DATA_GUARD}`);
       }

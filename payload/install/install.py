@@ -19,10 +19,12 @@ def parse_options() -> argparse.Namespace:
     action = parser.add_mutually_exclusive_group()
     action.add_argument("--check", action="store_true", help="only check, and change nothing")
     action.add_argument("--uninstall", action="store_true", help="remove the node; its data stays")
+    action.add_argument("--rollback", action="store_true", help="return to the previous release")
     # `pulumi up` requests one phase at a time, and reads its result as JSON.
     action.add_argument(
         "--phase", choices=("prepare", "secrets", "activate"), help=argparse.SUPPRESS
     )
+    parser.add_argument("--force", action="store_true", help="also if that undoes a rollback")
     parser.add_argument("--end-jobs", action="store_true", help="also if that ends training")
     parser.add_argument(
         "--allow-downgrade", action="store_true", help="also if a newer version is installed here"
@@ -48,8 +50,10 @@ def run(options: argparse.Namespace) -> None:
             print(json.dumps(steps.perform(folder, options.phase)))
         elif options.uninstall:
             steps.uninstall(folder, options.end_jobs)
+        elif options.rollback:
+            steps.roll_back(folder, options.end_jobs)
         else:
-            steps.install(folder, options.end_jobs, options.check)
+            steps.install(folder, options.end_jobs, options.check, options.force)
 
 
 def main() -> int:

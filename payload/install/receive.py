@@ -1,6 +1,6 @@
 """
-Unpacks a node's installation bundle from the last line of stdin into a temporary folder that only
-root can read, runs its installer with this program's arguments, and removes the folder.
+Unpacks a node's installation bundle from stdin into a temporary folder that only root can read,
+runs its installer with this program's arguments, and removes the folder.
 """
 
 from __future__ import annotations
@@ -30,8 +30,7 @@ def unpack(packed: bytes, folder: str) -> None:
 
 
 def main() -> int:
-    # Take the last line, since the sudo password comes first unless sudo has consumed it.
-    packed = sys.stdin.buffer.read().splitlines()[-1]
+    packed = sys.stdin.buffer.read()
     os.umask(0o077)
     signal.signal(signal.SIGHUP, signal.SIG_IGN)
     signal.signal(signal.SIGTERM, lambda number, _: sys.exit(128 + number))

@@ -20,15 +20,15 @@ import preflight
 import provider_notes
 import rehearsal
 import shell_texts
+from leader_check import LeaderCheck
 from node_folder import InstallError, NodeFolder, refuse
 
 from agent import journal, main, state, written_by
 from agent.facts import installation, stale_keys
 from agent.paths import AGENT_LOG, BASE
+from agent.release import installed_folder, leadership, versions
 from agent.services import services
-
-# This file has the digest of the installed bundle, which the node reports to its peers.
-DIGEST_FILE = BASE + "/paths/folder"
+from agent.system import files
 
 
 def print_notes(notes: Iterable[str]) -> None:
@@ -117,15 +117,46 @@ def prepare(folder: NodeFolder, programs: dict[str, str]) -> dict[str, Any]:
     return dict(journal.brief(run.verdict(), journal.MOST_OF_VERDICT))
 
 
+def daemon_fact(folder: NodeFolder) -> dict[str, Any]:
+    with contextlib.redirect_stdout(io.StringIO()):
+        return services.of(folder.prepare["manager"], folder.prepare["startScript"]).fact() or {}
+
+
 def stale_inventory_keys(folder: NodeFolder) -> list[str]:
     """Returns the keys of the inventory for which the running daemon has an old value."""
-    with contextlib.redirect_stdout(io.StringIO()):
-        service = services.of(folder.prepare["manager"], folder.prepare["startScript"]).fact()
-    started = (service or {}).get("startedAt")
+    started = daemon_fact(folder).get("startedAt")
     return stale_keys.since(started) if started else []
 
 
-def install(folder: NodeFolder, end_jobs: bool, only_checks: bool) -> None:
+def refuse_withdrawn(folder: NodeFolder) -> None:
+    """Raises InstallError if the folder would undo this node's rollback."""
+    known, commit = versions.fact(), (folder.prepare["source"] or {}).get("commit")
+    left = known["rolledBackFrom"] or {}
+    is_left_commit = commit and commit == left.get("commit") != known["goodCommit"]
+    if is_left_commit or left.get("digest") == folder.activate["digest"]:
+        what = f"the commit {commit[:7]}" if is_left_commit else "the release"
+        refuse(
+            [
+                f"this folder has {what}, from which {folder.node} was rolled back at {left['at']}",
+                "Make a new folder with fleet deploy or fleet up, or add --force.",
+            ]
+        )
+
+
+def record_folder(folder: NodeFolder) -> None:
+    rest = {key: value for key, value in folder.prepare.items() if key not in ("source", "python")}
+    installed_folder.record(
+        folder.manifest["digest"], files.digest_of([rest, folder.manifest["secrets"]])
+    )
+
+
+def operator() -> str:
+    return os.environ.get("SUDO_USER", "root")
+
+
+def install(folder: NodeFolder, end_jobs: bool, only_checks: bool, is_forced: bool = False) -> None:
+    if not is_forced:
+        refuse_withdrawn(folder)
     if folder.is_mac:
         # Check first that the daemon's user exists, since old_managers runs Python as that user.
         preflight.check_identity(folder)
@@ -136,11 +167,14 @@ def install(folder: NodeFolder, end_jobs: bool, only_checks: bool) -> None:
         print_notes(mac_checks.preview_notes(folder))
         print(f"{folder.node} has passed the checks; nothing was changed")
         return
+    health = folder.activate["health"]
+    leader_check = LeaderCheck(health["address"], health["port"])
     stage(folder, folder.staged())
     new_hosts.remember(folder)
     report(prepare(folder, programs))
     report(run_agent(folder, "secrets", folder.secrets()))
-    options = {"endJobs": end_jobs, "operator": os.environ.get("SUDO_USER", "root")}
+    old_pid, run_start = daemon_fact(folder).get("pid"), folder.manifest.get("runStart")
+    options = {"endJobs": end_jobs, "operator": operator(), "runStart": run_start}
     if unknown := new_hosts.unknown_to_leader(folder):
         print_notes([f"the leader has to restart, to give work to {', '.join(unknown)}"])
         options["restart"] = True
@@ -149,11 +183,23 @@ def install(folder: NodeFolder, end_jobs: bool, only_checks: bool) -> None:
         options["restart"] = True
     report(run_agent(folder, "activate", {**folder.activate, **options}))
     new_hosts.forget()
-    if os.path.isdir(os.path.dirname(DIGEST_FILE)):
-        with open(DIGEST_FILE, "w", encoding="ascii") as stream:
-            stream.write(folder.manifest["digest"] + "\n")
+    record_folder(folder)
     print_notes(provider_notes.find(folder.activate["release"]))
+    if leadership.leads(folder.activate["release"]) and not folder.manifest.get("skipsChecks"):
+        has_restarted = daemon_fact(folder).get("pid") != old_pid
+        if doubt := leader_check.run(has_restarted, folder.manifest["wayBack"]):
+            print_notes([f"nothing shows that the leader gives work: {doubt}"])
     print(f"{folder.node} is installed, and its daemon is healthy")
+
+
+def roll_back(folder: NodeFolder, end_jobs: bool) -> None:
+    if not os.path.isdir(BASE):
+        raise InstallError("no node is installed here")
+    preflight.check_identity(folder)
+    stage(folder, {})
+    request = {"node": folder.node, "health": folder.activate["health"], "operator": operator()}
+    report(run_agent(folder, "rollback", {**request, "endJobs": end_jobs}))
+    print(f"{folder.node} is back on its previous release, and its daemon is healthy")
 
 
 def perform(folder: NodeFolder, phase: str) -> dict[str, Any]:

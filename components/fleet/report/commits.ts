@@ -1,5 +1,6 @@
 /** Describes what a run does about the commit of `p2p:source`. `fleet deploy` reads it from the recap's file. */
 
+import { type Member } from "../member";
 import { type StepTimes } from "./progress";
 import { type Recap } from "./report";
 import { type ChangePlan } from "../plan/types";
@@ -24,6 +25,8 @@ export interface RunRecap extends Recap {
   readonly wanted?: string | null;
   /** Every host that the run may log in to, and that is meant to run a daemon. */
   readonly commits?: readonly HostCommit[];
+  /** The other hosts that are meant to run a daemon. They change only when somebody installs their folder. */
+  readonly members?: Readonly<Record<string, Member>>;
   /** The notices with which `fleet deploy` ends. */
   readonly releaseNotices?: readonly string[];
   /** Says what `up` would do. Only a preview has it. */

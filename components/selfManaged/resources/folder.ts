@@ -7,7 +7,7 @@ import { THIS_VERSION } from "../../version";
 import { packAgent } from "../../host/agent";
 import { sha256, shortDigest } from "../../host/digest";
 import { LAUNCHD_LABEL, SERVICE, supportName } from "../../host/names";
-import { installCommands } from "../../host/remoteText";
+import { installCommands, phaseText } from "../../host/remoteText";
 import { listPythonFiles, readSource } from "../../host/sources";
 import { type ActivatePresent, type PreparePresent } from "../../host/spec";
 import { type FolderFile, MANIFEST, type NodeFolder } from "../packedFolder";
@@ -15,11 +15,13 @@ import { type FolderContext } from "./folderContext";
 import { renderReadme } from "../readme";
 import { type FleetSettings } from "../../fleet/settings/fleetSettings";
 
+/** @param firstMade returns the start of the run that first made the folder with this digest */
 export function renderFolder(
   host: DeployHostPlan,
   goal: Pick<HostGoal, "prepare" | "activate" | "secrets" | "contents">,
   { tailnet, logins = [] }: Pick<FleetSettings, "tailnet" | "logins">,
   context: FolderContext = { hosts: [], storagePaths: [] },
+  firstMade?: (digest: string) => string,
 ): NodeFolder {
   const { prepare, activate } = goal;
   if (prepare.state !== "present" || activate.state !== "present")
@@ -61,7 +63,10 @@ export function renderFolder(
     activate,
     secrets,
     ...context,
-    commands: installCommands(),
+    wayBack: `To go back: npx fleet rollback${host.byInstaller ? "" : ", and here: sudo sh install.sh --rollback"}`,
+    // A rollback takes back what one run has shipped, so an installation counts for the run that made its folder.
+    runStart: firstMade?.(digest),
+    commands: { ...installCommands(), rollback: phaseText("rollback") },
     checksums: Object.fromEntries(
       Object.entries(files).map(([path, { text }]) => [path, sha256(text)]),
     ),

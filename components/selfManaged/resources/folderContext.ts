@@ -11,6 +11,8 @@ export interface FolderContext {
   /** The leader's queue has to know these hosts. */
   readonly hosts: readonly string[];
   readonly storagePaths: readonly string[];
+  /** The installer does not check that a leader gives work. */
+  readonly skipsChecks?: true;
   /** Identifies the stack's inventory, if the controller has it at the path of the daemon's copy. */
   readonly stackInventory?: { readonly machine: string; readonly inode: string };
 }
@@ -25,6 +27,7 @@ export function contextOf(
   return {
     hosts: [...plan.hosts.keys()],
     storagePaths: Object.values(storagePathsOf(text, host)),
+    ...(config.rollout.skipChecks && { skipsChecks: true }),
     ...(isSame ? { stackInventory: { machine: hostname(), inode: String(own.ino) } } : {}),
   };
 }

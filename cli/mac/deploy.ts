@@ -1,0 +1,83 @@
+/** Installs the Macs whose sudo needs a password, after the run of `fleet deploy` has changed the other hosts. */
+
+import { isSet } from "../../components/fleet/overrides";
+import { type RunRecap } from "../../components/fleet/report/commits";
+import { type Connector } from "../../components/host/connector";
+import { lockedFacts } from "../../components/host/sudoPassword";
+import { readFolder } from "../nodeFolder";
+import { HostSelection } from "../operate/hostSelection";
+import { type OperateOptions } from "../operate/options";
+import { WAVE_SETTINGS } from "../operate/restart";
+import { type HostResult } from "../operate/results";
+import { UsageError } from "../usageError";
+import { whyUnproven } from "./code";
+import { type FleetFacts, whyRunHolds } from "./holds";
+import { sendFolder } from "./install";
+import { installCommandLine, takeTurn, type TurnResult } from "./turn";
+
+/**
+ * Gives each Mac whose folder is out of date its turn, the leader last.
+ * @param limit the run's patterns; none for all hosts
+ */
+export async function deployToMacs(
+  recap: RunRecap,
+  limit: readonly string[],
+  options: OperateOptions,
+  signal: AbortSignal,
+): Promise<TurnResult[]> {
+  const leads = (name: string): number => Number(name === recap.leader?.planned);
+  const names = Object.entries(recap.members ?? {})
+    .flatMap(([name, { needsPassword, advice }]) => (needsPassword && advice ? name : []))
+    .sort((one, other) => leads(one) - leads(other));
+  const results: TurnResult[] = [];
+  for (const host of names) {
+    const last = results.find(({ outcome, interrupted }) => outcome === "failed" || interrupted);
+    const stop = signal.aborted ? "interrupted" : last && `${last.host} has not finished`;
+    const detail = stop ?? whyRunHolds(host, recap, limit);
+    try {
+      results.push(
+        detail ? { host, outcome: "held", detail } : await deployTo(host, recap, options, signal),
+      );
+    } catch (error) {
+      // The other hosts have changed, and the deploy still has to say so.
+      if (!(error instanceof UsageError)) throw error;
+      results.push({ host, outcome: "held", detail: error.message });
+    }
+  }
+  return results;
+}
+
+async function deployTo(
+  name: string,
+  { members, wanted }: RunRecap,
+  options: OperateOptions,
+  signal: AbortSignal,
+): Promise<TurnResult> {
+  const selection = HostSelection.open([name], options, [...WAVE_SETTINGS, "rollout"]);
+  const [host] = selection?.chosen ?? [];
+  if (!selection || !host)
+    return { host: name, outcome: "held", detail: "the inventory has errors" };
+  const read = () => readFolder(name, { stack: options.stack });
+  const folder = read();
+  const known = lockedFacts((await selection.survey([name])).get(name));
+  const flags = [
+    // As on any host, a deploy may bring back a commit that was rolled back, once it is proven again.
+    ...(known?.release.rolledBackFrom?.commit === wanted ? ["--force"] : []),
+    ...(isSet("P2P_END_JOBS") ? ["--end-jobs"] : []),
+  ];
+  const whyHeld = (facts: FleetFacts) =>
+    signal.aborted ? "interrupted" : whyUnproven(folder, facts);
+  const act = async (asRoot: Connector): Promise<HostResult> => {
+    if (read().digest !== members?.[name]?.folder.digest)
+      return { host: name, outcome: "held", detail: "another run has changed its folder" };
+    return (await sendFolder(asRoot, host, folder, flags)) === 0
+      ? { host: name, outcome: "done", detail: "installed" }
+      : {
+          host: name,
+          outcome: "failed",
+          detail: "the installer's error above says why, and what to do",
+        };
+  };
+  const command = installCommandLine(name, flags, options);
+  return takeTurn(selection, { host, command, whyHeld, act }, options);
+}

@@ -1,0 +1,49 @@
+/** Decides whether a Mac whose sudo needs a password may change now. No run has a task for it. Pure. */
+
+import { matchesLimit } from "../../components/fleet/limit";
+import { misnamedAmong, votesOf, whyNotDown } from "../../components/fleet/quorum";
+import { type RunRecap } from "../../components/fleet/report/commits";
+import { type Facts } from "../../components/host/facts";
+import { selfManagedVoters } from "../../hosts/plan/selfManaged";
+import { type FleetPlan } from "../../hosts/plan/types";
+
+export type FleetFacts = ReadonlyMap<string, Facts>;
+
+/** These conditions concern the whole change, and not just the hosts that have them. */
+export const FLEET_HOLDS: readonly string[] = [
+  "claims-refused",
+  "no-canary",
+  "partial-run",
+  "pulumi-failed",
+  "rollout-stopped",
+  "voters-unsafe",
+  "would-cut-off",
+];
+
+/** Returns why the run that has just ended would have held the Mac, or undefined. */
+export function whyRunHolds(
+  name: string,
+  recap: RunRecap,
+  limit: readonly string[],
+): string | undefined {
+  if (!matchesLimit(name, limit)) return "it is outside the limit";
+  const held = recap.conditions?.find(({ code }) => FLEET_HOLDS.includes(code));
+  if (held) return `the run has ended with ${held.code}: ${held.remedy}`;
+  const kinds = recap.groups.map(({ kind }) => kind);
+  if (kinds.includes("failed") && !kinds.includes("changed") && !kinds.includes("healthy"))
+    return "the change has failed on every host that tried it";
+  const lacks = recap.members?.[name]?.lacks;
+  return lacks && `its folder lacks its ${lacks}`;
+}
+
+/** Returns why the quorum cannot do without this host's vote, or undefined. */
+export function whyVoteIsNeeded(
+  name: string,
+  plan: FleetPlan,
+  facts: FleetFacts,
+): string | undefined {
+  const { effective, quorum } = plan.voters;
+  const { alive, silent, unknown } = votesOf(effective, facts, selfManagedVoters(plan));
+  const doubtful = new Set([...silent, ...unknown]);
+  return whyNotDown(name, { alive, doubtful, misnamed: misnamedAmong(effective, facts), quorum });
+}

@@ -1,0 +1,107 @@
+/** Runs `fleet install`. */
+
+import { factsOf } from "../../components/fleet/commandDecision";
+import { type Connector } from "../../components/host/connector";
+import { withSsh } from "../../components/host/sshConnector";
+import { lockedFacts } from "../../components/host/sudoPassword";
+import { runInstaller } from "../../components/selfManaged/installer";
+import { type NodeFolder } from "../../components/selfManaged/packedFolder";
+import { clean } from "../../components/untrusted";
+import { readFolder } from "../nodeFolder";
+import { HostSelection, partition } from "../operate/hostSelection";
+import { INTERRUPTED, tell } from "../operate/results";
+import { findTarget, type InventoryOptions, type Target } from "../remote/target";
+import { UsageError } from "../usageError";
+import { whyTakenBack } from "./code";
+import { rollBackMac } from "./rollback";
+import { factsIn, surveyAll } from "./turn";
+import { NOT_UNLOCKED, unlock } from "./unlock";
+
+export interface InstallOptions extends InventoryOptions {
+  readonly check?: boolean;
+  readonly uninstall?: boolean;
+  readonly rollback?: boolean;
+  readonly force?: boolean;
+  readonly allowDowngrade?: boolean;
+  readonly endJobs?: boolean;
+}
+
+type Login = Pick<Target, "name" | "connection">;
+
+const NO_LOGIN = 255;
+
+/** Returns the exit code. */
+export async function install(name: string, options: InstallOptions): Promise<number> {
+  const target = findTarget(name, options);
+  if (!target) return 1;
+  if (options.rollback) return rollBack(name, options);
+  const folder = readFolder(name, { stack: options.stack });
+  const { check, uninstall, force, endJobs, allowDowngrade } = options;
+  const selection = check || uninstall || force ? undefined : HostSelection.open([name], options);
+  const why = selection && whyTakenBack(folder, factsIn(await surveyAll(selection)));
+  if (why !== undefined) {
+    tell(name, `nothing was changed, because ${why}`);
+    tell(name, "make a new folder with fleet deploy or fleet up, or add --force");
+    return 1;
+  }
+  const given = { check, uninstall, force, "end-jobs": endJobs, "allow-downgrade": allowDowngrade };
+  const flags = Object.entries(given).flatMap(([flag, isSet]) => (isSet ? [`--${flag}`] : []));
+  return withRoot(target, (asRoot) => sendFolder(asRoot, target, folder, flags));
+}
+
+/** Runs the installer, prints what it has said, and returns the exit code of `fleet install`. */
+export async function sendFolder(
+  asRoot: Connector,
+  { name, connection }: Login,
+  folder: NodeFolder,
+  flags: readonly string[],
+): Promise<number> {
+  tell(name, "running the installer, which may take minutes");
+  const result = await runInstaller(asRoot, connection, folder, flags);
+  if (!result.ok) {
+    tell(name, result.reason);
+    return NO_LOGIN;
+  }
+  process.stdout.write(clean(result.stdout));
+  process.stderr.write(clean(result.stderr));
+  return result.code === 0 ? 0 : 1;
+}
+
+/** Needs no folder, so that the way back is open without the stack's state. */
+async function rollBack(name: string, options: InstallOptions): Promise<number> {
+  const selection = HostSelection.open([name], options, ["healthSeconds"]);
+  const [host] = selection?.chosen ?? [];
+  if (!selection || !host) return 1;
+  if (!host.byInstaller)
+    throw new UsageError(
+      `${name} does not have p2p_managed: installer`,
+      `npx fleet rollback ${name}`,
+    );
+  const probes = await selection.survey([name]);
+  const facts = factsOf(probes.get(name)) ?? lockedFacts(probes.get(name));
+  if (!facts) {
+    for (const { detail } of partition([host], probes).unusable) tell(name, detail);
+    return NO_LOGIN;
+  }
+  return withRoot(host, async (asRoot) => {
+    const { outcome, detail } = await rollBackMac(
+      selection,
+      { host, facts },
+      asRoot,
+      options.endJobs,
+    );
+    tell(name, detail);
+    return outcome === "done" ? 0 : 1;
+  });
+}
+
+function withRoot(host: Login, work: (asRoot: Connector) => Promise<number>): Promise<number> {
+  return withSsh(async (connector) => {
+    const asRoot = await unlock(connector, host);
+    if (typeof asRoot !== "string") return work(asRoot);
+    if (asRoot === "cancelled" && !process.stdin.isTTY)
+      throw new UsageError(`sudo on ${host.name} needs a password`, "run this on a terminal");
+    tell(host.name, NOT_UNLOCKED[asRoot]);
+    return asRoot === "cancelled" ? INTERRUPTED : 1;
+  });
+}

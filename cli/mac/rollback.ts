@@ -1,0 +1,98 @@
+/** Rolls back the Macs whose sudo needs a password. Their turn comes after that of all other hosts. */
+
+import { factsOf } from "../../components/fleet/commandDecision";
+import { operatorName } from "../../components/fleet/operator";
+import { type Connector } from "../../components/host/connector";
+import { reachableFromItself } from "../../components/host/render";
+import { lockedFacts } from "../../components/host/sudoPassword";
+import { type HostSelection, type Probes, type Reached, runAgent } from "../operate/hostSelection";
+import { type RestartOptions } from "../operate/options";
+import { type HostResult, type Report, resultOf, tell } from "../operate/results";
+import { describeMove, type Move } from "../operate/rollbackPlan";
+import { probeHosts } from "../probeHosts";
+import { requestOf } from "../statusRequest";
+import { installCommandLine, NEEDS_PASSWORD, takeTurn, type TurnResult } from "./turn";
+
+/** Returns the chosen Macs that need a password and have a release, with the facts that a probe gets without root. */
+export function lockedMacs({ chosen }: HostSelection, probes: Probes): Reached[] {
+  return chosen.flatMap((host) => {
+    const facts = host.byInstaller && lockedFacts(probes.get(host.name));
+    return facts?.release.current ? [{ host, facts }] : [];
+  });
+}
+
+/**
+ * Returns a Mac's row in the plan, or undefined if it is left out.
+ * @param wanted the hosts that run the release which is taken back
+ */
+export function planForMac(
+  { host: { name }, facts }: Reached,
+  move: Move | undefined,
+  wanted: readonly string[] = [],
+): HostResult | undefined {
+  // If a version before 0.10.0 has installed it, only root can read which release it had before.
+  const isUnknown = !facts.history?.length && wanted.includes(name);
+  if (!move && !isUnknown) return undefined;
+  const way = move ? describeMove(move) : "to its previous release";
+  return { host: name, outcome: "planned", detail: `${way}; last, because ${NEEDS_PASSWORD}` };
+}
+
+export async function rollBackMac(
+  { settings }: HostSelection,
+  { host, facts }: Reached,
+  asRoot: Connector,
+  endJobs = false,
+): Promise<HostResult> {
+  tell(host.name, "rolling back");
+  const address = reachableFromItself(host.listen);
+  const health = { address, port: host.port, deadlineSeconds: settings.healthSeconds };
+  const request = { health, operator: operatorName(), endJobs };
+  return resultOf(
+    host.name,
+    await runAgent(host, facts, "rollback", request, asRoot),
+    "rolled back",
+  );
+}
+
+/** Gives each Mac that the report has as planned its turn, and returns the report with the results. */
+export async function withMacsRolledBack(
+  selection: HostSelection,
+  macs: readonly Reached[],
+  report: Report,
+  options: RestartOptions,
+): Promise<Report> {
+  if (!report.confirmed) return report;
+  const flags = ["--rollback", ...(options.endJobs ? ["--end-jobs"] : [])];
+  const hosts: TurnResult[] = [];
+  const isInterrupted = (): boolean => report.interrupted || hosts.some((one) => one.interrupted);
+  for (const row of report.hosts) {
+    const mac = row.outcome === "planned" && macs.find(({ host }) => host.name === row.host);
+    if (!mac) hosts.push(row);
+    else if (isInterrupted()) hosts.push({ ...row, outcome: "held", detail: "interrupted" });
+    else {
+      const command = installCommandLine(row.host, flags, options);
+      const act = async (asRoot: Connector): Promise<HostResult> =>
+        (await releaseOn(mac, asRoot)) === mac.facts.release.current
+          ? rollBackMac(selection, mac, asRoot, options.endJobs)
+          : {
+              ...row,
+              outcome: "held",
+              detail: "it does not report the release of the plan any more",
+            };
+      hosts.push(await takeTurn(selection, { host: mac.host, command, act }, options));
+    }
+  }
+  const advice = hosts.flatMap(({ host, command }) =>
+    command ? `To roll back ${host}: ${command}` : [],
+  );
+  return { ...report, hosts, interrupted: isInterrupted(), advice: [...report.advice, ...advice] };
+}
+
+async function releaseOn(
+  { host }: Reached,
+  connector: Connector,
+): Promise<string | null | undefined> {
+  const { probes } = await probeHosts([host], requestOf, {}, connector);
+  const probe = probes.get(host.name);
+  return (factsOf(probe) ?? lockedFacts(probe))?.release.current;
+}

@@ -1,0 +1,81 @@
+/** Takes a Mac whose sudo needs a password through its turn in a deploy or a rollback. */
+
+import { factsOf } from "../../components/fleet/commandDecision";
+import { type Connector } from "../../components/host/connector";
+import { withSsh } from "../../components/host/sshConnector";
+import { shellWord } from "../../hosts/finding";
+import { type DeployHostPlan } from "../../hosts/plan/types";
+import { canAsk } from "../confirm";
+import { type HostSelection, type Probes } from "../operate/hostSelection";
+import { type OperateOptions } from "../operate/options";
+import { type HostResult } from "../operate/results";
+import { type InventoryOptions } from "../remote/target";
+import { type FleetFacts, whyVoteIsNeeded } from "./holds";
+import { NOT_UNLOCKED, unlock } from "./unlock";
+
+export interface Turn {
+  readonly host: DeployHostPlan;
+  /** This command does the same later. */
+  readonly command: string;
+  /** Returns a reason besides the quorum for which the Mac has to wait. */
+  readonly whyHeld?: (facts: FleetFacts) => string | undefined;
+  readonly act: (asRoot: Connector) => Promise<HostResult>;
+}
+
+export interface TurnResult extends HostResult {
+  /** The command with which the operator goes on. */
+  readonly command?: string;
+  readonly interrupted?: true;
+}
+
+export const NEEDS_PASSWORD = "its sudo needs a password";
+
+export function installCommandLine(
+  name: string,
+  flags: readonly string[],
+  { file, stack }: InventoryOptions,
+): string {
+  const place = [...(file ? ["--file", file] : []), ...(stack ? ["--stack", stack] : [])];
+  return ["npx fleet install", ...[name, ...flags, ...place].map(shellWord)].join(" ");
+}
+
+export const surveyAll = (selection: HostSelection): Promise<Probes> =>
+  selection.survey([...selection.plan.hosts.keys()]);
+
+export function factsIn(probes: Probes): FleetFacts {
+  return new Map(
+    [...probes].flatMap(([name, probe]) => {
+      const facts = factsOf(probe);
+      return facts ? [[name, facts]] : [];
+    }),
+  );
+}
+
+/** Asks for the password and acts. With `--yes`, `--json` or no terminal, the result has the command instead. */
+export async function takeTurn(
+  selection: HostSelection,
+  { host, command, whyHeld, act }: Turn,
+  { yes, json }: OperateOptions,
+): Promise<TurnResult> {
+  const { name } = host;
+  const findHold = async (): Promise<HostResult | undefined> => {
+    const facts = factsIn(await surveyAll(selection));
+    const { plan, settings } = selection;
+    const detail =
+      whyHeld?.(facts) ??
+      (settings.allowQuorumLoss ? undefined : whyVoteIsNeeded(name, plan, facts));
+    return detail === undefined ? undefined : { host: name, outcome: "held", detail };
+  };
+  const held = await findHold();
+  if (held) return held;
+  const later = { host: name, outcome: "deferred", command } as const;
+  if (yes || json || !canAsk()) return { ...later, detail: NEEDS_PASSWORD };
+  return withSsh(async (connector): Promise<TurnResult> => {
+    const asRoot = await unlock(connector, host);
+    if (asRoot === "cancelled")
+      return { ...later, detail: NOT_UNLOCKED[asRoot], interrupted: true };
+    if (asRoot === "refused") return { ...later, outcome: "failed", detail: NOT_UNLOCKED[asRoot] };
+    // The question may have been open for long.
+    return (await findHold()) ?? act(asRoot);
+  });
+}
