@@ -1,6 +1,7 @@
 /** `fleet rollback` returns hosts to their previous healthy release. */
 
 import { type Facts } from "../../components/host/facts";
+import { lockedMacs, planForMac, withMacsRolledBack } from "../mac/rollback";
 import { HostSelection, NOT_INSTALLED, partition, type Reached } from "./hostSelection";
 import { offerPin } from "./offerPin";
 import { type RollbackOptions } from "./options";
@@ -26,10 +27,12 @@ export async function rollback(
   const selection = HostSelection.open(patterns, options, WAVE_SETTINGS);
   if (!selection) return;
   const probes = await surveyWithVoters(selection, { wayBack: true });
-  const { reached, unusable } = partition(selection.chosen, probes);
+  const macs = lockedMacs(selection, probes);
+  const open = selection.chosen.filter((host) => !macs.some((mac) => mac.host === host));
+  const { reached, unusable } = partition(open, probes);
   const isNamed = patterns.length > 0;
-  const found = new Map(reached.map(({ host, facts }) => [host.name, facts]));
-  const wanted = isNamed ? reached.map(({ host }) => host.name) : onNewestRelease(found);
+  const found = new Map([...reached, ...macs].map(({ host, facts }) => [host.name, facts]));
+  const wanted = isNamed ? [...found.keys()] : onNewestRelease(found);
   const moves = new Map<string, Move>();
   // A host without any release has not got the bad one either.
   const others = unusable.map((one): HostResult =>
@@ -44,11 +47,22 @@ export async function rollback(
     moves.delete(host);
     others.push({ host, outcome: "failed", detail: REJECTED });
   }
+  for (const mac of macs) {
+    const host = mac.host.name;
+    const move = wanted?.includes(host) ? moveOf(mac.facts) : undefined;
+    if (move && !isNamed && boundForRejected(new Map([[host, move]]), found.values()).length > 0) {
+      others.push({ host, outcome: "failed", detail: REJECTED });
+      continue;
+    }
+    if (move) moves.set(host, move);
+    others.push(planForMac(mac, move, wanted) ?? whyLeftOut(mac, wanted));
+  }
   const hosts = reached.filter(({ host }) => moves.has(host.name));
   const isOfFleet = !isNamed && selection.settings.limit.length === 0;
   const ofFleet = isOfFleet ? new Date().toISOString() : undefined;
   const change: Change = { phase: "rollback", hosts, others, ofFleet, describe };
-  const report = await applyChange(selection, probes, change, options);
+  const ofOthers = await applyChange(selection, probes, change, options);
+  const report = await withMacsRolledBack(selection, macs, ofOthers, options);
   const done = report.hosts.flatMap(({ host, outcome }) => (outcome === "done" ? [host] : []));
   const made = new Map([...moves].filter(([name]) => done.includes(name)));
   const withMoves = report.hosts.map((result) => {

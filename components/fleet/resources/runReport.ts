@@ -189,7 +189,8 @@ export async function report(
   const standing = findStanding(recap, remarks, last);
   const whole = { ...recap, ...planned, wanted, commits, standing, ...(hasChanged && { times }) };
   const releaseNotices = notices.flatMap((one) => (one.isAboutRelease ? one.reason : []));
-  writeRecap({ ...whole, releaseNotices }, outputs, config.scope);
+  const members = end.members?.size ? Object.fromEntries(end.members) : undefined;
+  writeRecap({ ...whole, releaseNotices, members }, outputs, config.scope);
   return outputs;
 }
 

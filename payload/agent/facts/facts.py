@@ -262,6 +262,9 @@ def collect(request, modules, packed):
     guarded(facts, "isCopy", lambda: machine.is_copy(request["node"]))
     guarded(facts, "tailnetFolder", lambda: tailnet.folder(request["node"]))
     guarded(facts, "hostKeys", lambda: host_keys.fact(request["node"]))
+    if IS_MAC and not facts["elevated"]:
+        from agent.release import public_record
+        public_record.add_to(facts)
     if gpus:
         guarded(facts, "gpu", gpus.result)
         if gpus.driver:

@@ -22,7 +22,9 @@ from agent.journal import Failed, Held, Run, now
 from agent.python import runtime_switch
 from agent.release import (
     history,
+    installed_folder,
     leadership,
+    public_record,
     release,
     running_jobs,
     switch_journal,
@@ -191,6 +193,9 @@ def perform(run: Run, switch: dict[str, Any], spec: dict[str, Any], service: Any
             run.more["switched"] = True
         if is_new:
             history.add(switch, "ok")
+        if switch["action"] == "rollback":
+            installed_folder.follow_rollback()
+        public_record.write()
         run.step("old versions", switch_steps.prune, switch)
         run.step("old tokens", release.forget_tokens, release.load(target["digest"]))
         return
@@ -205,6 +210,7 @@ def perform(run: Run, switch: dict[str, Any], spec: dict[str, Any], service: Any
     if is_new:
         history.add(switch, run.outcome or "failed", run.error)
         versions.mark_failed(switch)
+        public_record.write()
 
 
 def recover(run: Run, starts: bool) -> bool:
