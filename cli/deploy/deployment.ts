@@ -3,7 +3,7 @@
 import { matchesLimit } from "../../components/fleet/limit";
 import { type PlanEntry } from "../../components/fleet/plan/types";
 import { type RunRecap } from "../../components/fleet/report/commits";
-import { type HostResult } from "../operate/results";
+import { type TurnResult } from "../mac/turn";
 import { type Target } from "./repository";
 
 export interface Deployment {
@@ -38,13 +38,14 @@ export type Ending =
     };
 
 /** Returns the recap as it is after the Macs' turns, with the self-managed hosts among the commits. */
-export function withMembers(recap: RunRecap, macs: readonly HostResult[]): RunRecap {
+export function withMembers(recap: RunRecap, macs: readonly TurnResult[]): RunRecap {
   if (!recap.members) return recap;
   const members = Object.entries(recap.members);
   const isDone = (name: string) =>
     macs.some(({ host, outcome }) => host === name && outcome === "done");
   const commits = members.map(([host, { isCurrent, advice }]) => {
-    const hasFolder = isDone(host) || (isCurrent && advice === undefined);
+    const hasSwitched = macs.some((one) => one.host === host && one.hasSwitched);
+    const hasFolder = isDone(host) || hasSwitched || (isCurrent && advice === undefined);
     return { host, commit: (hasFolder && recap.wanted) || null, daemon: null };
   });
   // The result of a Mac's turn replaces the run's advice to install it.

@@ -113,6 +113,10 @@ function adviceOf(deployment: Deployment, ending: Ending, macs: readonly TurnRes
   const { commits = [], conditions = [], light, next, members } = ending.result;
   if (next && light === "red" && conditions.some(({ code }) => code === CLAIMS_REFUSED.code))
     return [`${next.text} ${next.command}`];
+  const back = `To go back: npx fleet rollback${stackFlag}`;
+  if (macs.some(({ hasSwitched }) => hasSwitched)) return [back];
+  if (macs.some(({ outcome }) => outcome === "failed"))
+    return [`${file} pins ${commit}. To go on: npx fleet deploy ${commit}${stackFlag}`, back];
   const isBehind = commits.some((one) => one.commit !== target.commit && !members?.[one.host]);
   // `up` does not ask for a Mac's password.
   const holdsMac = macs.some(({ outcome }) => outcome === "held");

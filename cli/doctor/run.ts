@@ -3,6 +3,7 @@
 import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
 import { readState } from "../../components/fleet/state/read";
 import { keepersOf } from "../../components/repair/notes";
+import { blindSpots } from "./blindSpots";
 import { type CheckedInventory } from "../../hosts/checkedInventory";
 import { type ProviderName } from "../../hosts/providers";
 import { DEFAULT_INVENTORY } from "../inventoryFile";
@@ -98,6 +99,7 @@ export async function runDoctor(options: DoctorOptions): Promise<void> {
     );
   else if (options.production)
     report(failed("production", "needs the stack and its inventory", "correct the failures above"));
+  else if (settings?.monitoring && plan) report(...blindSpots(plan, {}));
 
   const isFine = checks.every(({ status }) => status !== "failed");
   if (options.json) printJson({ ok: isFine, stack: stack ?? null, checks });

@@ -1,19 +1,16 @@
 /** Installs the Macs whose sudo needs a password, after the run of `fleet deploy` has changed the other hosts. */
 
-import { isSet } from "../../components/fleet/overrides";
 import { type RunRecap } from "../../components/fleet/report/commits";
 import { type Connector } from "../../components/host/connector";
-import { lockedFacts } from "../../components/host/sudoPassword";
 import { readFolder } from "../nodeFolder";
 import { HostSelection } from "../operate/hostSelection";
 import { type OperateOptions } from "../operate/options";
 import { WAVE_SETTINGS } from "../operate/restart";
-import { type HostResult } from "../operate/results";
 import { UsageError } from "../usageError";
 import { whyUnproven } from "./code";
 import { type FleetFacts, whyRunHolds } from "./holds";
 import { sendFolder } from "./install";
-import { installCommandLine, takeTurn, type TurnResult } from "./turn";
+import { installCommandLine, releaseOn, takeTurn, type TurnResult } from "./turn";
 
 /**
  * Gives each Mac whose folder is out of date its turn, the leader last.
@@ -59,24 +56,27 @@ async function deployTo(
     return { host: name, outcome: "held", detail: "the inventory has errors" };
   const read = () => readFolder(name, { stack: options.stack });
   const folder = read();
-  const known = lockedFacts((await selection.survey([name])).get(name));
+  const known = await releaseOn(host);
   const flags = [
     // As on any host, a deploy may bring back a commit that was rolled back, once it is proven again.
-    ...(known?.release.rolledBackFrom?.commit === wanted ? ["--force"] : []),
-    ...(isSet("P2P_END_JOBS") ? ["--end-jobs"] : []),
+    ...(known?.rolledBackFrom?.commit === wanted ? ["--force"] : []),
+    ...(selection.settings.rollout.endJobs ? ["--end-jobs"] : []),
   ];
   const whyHeld = (facts: FleetFacts) =>
     signal.aborted ? "interrupted" : whyUnproven(folder, facts);
-  const act = async (asRoot: Connector): Promise<HostResult> => {
+  const act = async (asRoot: Connector): Promise<TurnResult> => {
     if (read().digest !== members?.[name]?.folder.digest)
       return { host: name, outcome: "held", detail: "another run has changed its folder" };
-    return (await sendFolder(asRoot, host, folder, flags)) === 0
-      ? { host: name, outcome: "done", detail: "installed" }
-      : {
-          host: name,
-          outcome: "failed",
-          detail: "the installer's error above says why, and what to do",
-        };
+    if ((await sendFolder(asRoot, host, folder, flags)) === 0)
+      return { host: name, outcome: "done", detail: "installed" };
+    const hasSwitched =
+      known?.goodCommit !== wanted && (await releaseOn(host))?.goodCommit === wanted;
+    return {
+      host: name,
+      outcome: "failed",
+      detail: "see the installer's error above",
+      hasSwitched,
+    };
   };
   const command = installCommandLine(name, flags, options);
   return takeTurn(selection, { host, command, whyHeld, act }, options);

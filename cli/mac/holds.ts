@@ -11,7 +11,6 @@ export type FleetFacts = ReadonlyMap<string, Facts>;
 
 /** These conditions concern the whole change, and not just the hosts that have them. */
 export const FLEET_HOLDS: readonly string[] = [
-  "claims-refused",
   "no-canary",
   "partial-run",
   "pulumi-failed",

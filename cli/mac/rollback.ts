@@ -1,6 +1,5 @@
 /** Rolls back the Macs whose sudo needs a password. Their turn comes after that of all other hosts. */
 
-import { factsOf } from "../../components/fleet/commandDecision";
 import { operatorName } from "../../components/fleet/operator";
 import { type Connector } from "../../components/host/connector";
 import { reachableFromItself } from "../../components/host/render";
@@ -9,9 +8,7 @@ import { type HostSelection, type Probes, type Reached, runAgent } from "../oper
 import { type RestartOptions } from "../operate/options";
 import { type HostResult, type Report, resultOf, tell } from "../operate/results";
 import { describeMove, type Move } from "../operate/rollbackPlan";
-import { probeHosts } from "../probeHosts";
-import { requestOf } from "../statusRequest";
-import { installCommandLine, NEEDS_PASSWORD, takeTurn, type TurnResult } from "./turn";
+import { installCommandLine, NEEDS_PASSWORD, releaseOn, takeTurn, type TurnResult } from "./turn";
 
 /** Returns the chosen Macs that need a password and have a release, with the facts that a probe gets without root. */
 export function lockedMacs({ chosen }: HostSelection, probes: Probes): Reached[] {
@@ -72,7 +69,7 @@ export async function withMacsRolledBack(
     else {
       const command = installCommandLine(row.host, flags, options);
       const act = async (asRoot: Connector): Promise<HostResult> =>
-        (await releaseOn(mac, asRoot)) === mac.facts.release.current
+        (await releaseOn(mac.host))?.current === mac.facts.release.current
           ? rollBackMac(selection, mac, asRoot, options.endJobs)
           : {
               ...row,
@@ -86,13 +83,4 @@ export async function withMacsRolledBack(
     command ? `To roll back ${host}: ${command}` : [],
   );
   return { ...report, hosts, interrupted: isInterrupted(), advice: [...report.advice, ...advice] };
-}
-
-async function releaseOn(
-  { host }: Reached,
-  connector: Connector,
-): Promise<string | null | undefined> {
-  const { probes } = await probeHosts([host], requestOf, {}, connector);
-  const probe = probes.get(host.name);
-  return (factsOf(probe) ?? lockedFacts(probe))?.release.current;
 }

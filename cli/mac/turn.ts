@@ -2,14 +2,18 @@
 
 import { factsOf } from "../../components/fleet/commandDecision";
 import { type Connector } from "../../components/host/connector";
+import { type Facts } from "../../components/host/facts";
 import { withSsh } from "../../components/host/sshConnector";
+import { lockedFacts } from "../../components/host/sudoPassword";
 import { shellWord } from "../../hosts/finding";
 import { type DeployHostPlan } from "../../hosts/plan/types";
 import { canAsk } from "../confirm";
 import { type HostSelection, type Probes } from "../operate/hostSelection";
 import { type OperateOptions } from "../operate/options";
 import { type HostResult } from "../operate/results";
+import { probeHosts } from "../probeHosts";
 import { type InventoryOptions } from "../remote/target";
+import { requestOf } from "../statusRequest";
 import { type FleetFacts, whyVoteIsNeeded } from "./holds";
 import { NOT_UNLOCKED, unlock } from "./unlock";
 
@@ -19,13 +23,15 @@ export interface Turn {
   readonly command: string;
   /** Returns a reason besides the quorum for which the Mac has to wait. */
   readonly whyHeld?: (facts: FleetFacts) => string | undefined;
-  readonly act: (asRoot: Connector) => Promise<HostResult>;
+  readonly act: (asRoot: Connector) => Promise<TurnResult>;
 }
 
 export interface TurnResult extends HostResult {
   /** The command with which the operator goes on. */
   readonly command?: string;
   readonly interrupted?: true;
+  /** The installation has failed, but the Mac runs the new commit. */
+  readonly hasSwitched?: boolean;
 }
 
 export const NEEDS_PASSWORD = "its sudo needs a password";
@@ -37,6 +43,12 @@ export function installCommandLine(
 ): string {
   const place = [...(file ? ["--file", file] : []), ...(stack ? ["--stack", stack] : [])];
   return ["npx fleet install", ...[name, ...flags, ...place].map(shellWord)].join(" ");
+}
+
+/** Probes a Mac without its password. A selection no longer does that once it knows that the Mac needs one. */
+export async function releaseOn(host: DeployHostPlan): Promise<Facts["release"] | undefined> {
+  const probe = (await probeHosts([host], requestOf, {})).probes.get(host.name);
+  return (factsOf(probe) ?? lockedFacts(probe))?.release;
 }
 
 export const surveyAll = (selection: HostSelection): Promise<Probes> =>

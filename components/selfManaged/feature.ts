@@ -10,6 +10,8 @@ import { fatalCommandWarnings } from "../fleet/report/fatalCommands";
 import { NO_DATA_GUARD } from "../host/notes/disk";
 import { writtenBySchema } from "../version";
 import { INSTALLED_VARIABLE } from "../fleet/overrides";
+import { describeWitnessedRefusals } from "../fleet/work/activity";
+import { CLAIMS_REFUSED } from "../fleet/work/conditions";
 import { renderFolder } from "./resources/folder";
 import { awaitingFolders } from "./resources/handover";
 import { contextOf } from "./resources/folderContext";
@@ -33,12 +35,14 @@ export const selfManagedFeature: Feature = (start): Promise<FeatureRun> => {
   if (hosts.length === 0) return Promise.resolve({ register: withInstallers });
   const confirmed = splitPatterns(process.env[INSTALLED_VARIABLE] ?? "");
   const { paths } = config;
+  const isPreview = pulumi.runtime.isDryRun();
   const folders = new Map<string, NodeFolder>();
   const members = new Map<string, Member>();
   const lastVersion = writtenBySchema.safeParse(config.scope.lastOutputs["writtenBy"]).data
     ?.version;
   const predatesGuard = !lastVersion || BEFORE_DATA_GUARD.test(lastVersion);
   let latest: GoalOptions;
+  let refusals: string | undefined;
   const warnings: string[] = [];
   return Promise.resolve({
     part: (host) =>
@@ -49,13 +53,15 @@ export const selfManagedFeature: Feature = (start): Promise<FeatureRun> => {
     extend: (options) => (latest = options),
     members(seen) {
       warnings.length = 0;
+      const probed = [...seen.values()].flatMap((facts) => facts ?? []);
       for (const host of hosts) {
         const { name } = host;
         const hasDevice = Boolean(previous.devices[name]);
         const machine = assumedMachine(host, previous.machines[name], hasDevice);
         const goal = presentGoal(host, latest, machine);
         const last = previous.hosts[name]?.folder;
-        const firstMade = (digest: string) => (last?.digest === digest ? last.since : now);
+        const firstMade = (digest: string) =>
+          last?.digest === digest ? last.since : isPreview ? undefined : now;
         const folder = renderFolder(
           host,
           goal,
@@ -78,7 +84,9 @@ export const selfManagedFeature: Feature = (start): Promise<FeatureRun> => {
           now,
           needsPassword: host.byInstaller,
           isConfirmed: confirmed.includes(name),
-          isPreview: pulumi.runtime.isDryRun(),
+          isFirstForwarded:
+            paths !== null && probed.length > 0 && !probed.some((facts) => facts.paths),
+          isPreview,
         });
         members.set(name, {
           ...member,
@@ -88,14 +96,21 @@ export const selfManagedFeature: Feature = (start): Promise<FeatureRun> => {
         if (predatesGuard && previous.hosts[name]?.folder)
           warnings.push(`until ${name} is installed again, ${NO_DATA_GUARD}`);
       }
+      // A leader whose folder is out of date has that notice, and its installer checks the claims.
+      const leader = plan.coordinator ?? "";
+      refusals = members.get(leader)?.isCurrent
+        ? describeWitnessedRefusals(leader, seen)
+        : undefined;
       return members;
     },
     register: (tasks) =>
       withInstallers(awaitingFolders(tasks, members, plan.coordinator, paths !== null)),
-    notices: () =>
-      [...[...members.values()].flatMap(({ advice }) => advice ?? []), ...warnings].map(
+    notices: () => [
+      ...(refusals ? [notice(CLAIMS_REFUSED, refusals, "yellow")] : []),
+      ...[...[...members.values()].flatMap(({ advice }) => advice ?? []), ...warnings].map(
         (reason): Notice => notice(MEMBER_OUTDATED, reason),
       ),
+    ],
     outputs(_end, common) {
       const withFolder = Object.entries(common.hosts).map(([name, host]) => {
         const folder = members.get(name)?.folder;

@@ -28,6 +28,8 @@ export interface MemberInput {
   readonly needsPassword?: boolean;
   /** True if `P2P_INSTALLED` names the node. @default false */
   readonly isConfirmed?: boolean;
+  /** True if its folder has a forwarder, and no other host had one when it was probed. @default false */
+  readonly isFirstForwarded?: boolean;
 }
 
 export function judgeMember(input: MemberInput): Member {
@@ -42,13 +44,17 @@ export function judgeMember(input: MemberInput): Member {
   const isCurrent =
     !isOutdated && (isForwarded ? sighting.folder !== null : sighting.state === "up");
   const install = `${isNew && input.isPreview ? "after up, " : ""}${howToInstall(input)}`;
-  if (sighting.state !== "up" && !wasSeen && !sighting.folder) {
+  const isAhead = input.isFirstForwarded === true && folder.confirmed === true;
+  if (sighting.state !== "up" && (!wasSeen || isAhead) && !sighting.folder) {
     const outcome = {
       kind: "awaited",
       detail: "self-managed; not heard from yet",
       notes: [],
     } as const;
-    return { folder, isCurrent, outcome, advice: `${name} waits for its installation: ${install}` };
+    const advice = isAhead
+      ? `only hosts with a forwarder can hear from ${name}: run up again`
+      : `${name} waits for its installation: ${install}`;
+    return { folder, isCurrent, outcome, advice };
   }
   // An old daemon under the same name is heard too, so being heard proves no installation.
   const isProven = isForwarded ? sighting.folder !== null : folder.confirmed;

@@ -71,4 +71,6 @@ class LeaderCheck:
             fault = "has not taken its role, and has given no work"
         else:
             return "the workers stopped asking for work"
-        raise InstallError(f"the leader is installed, but {fault} for {LEADER_SECONDS} s\n{way_back}")
+        raise InstallError(
+            f"the leader is installed, but {fault} for {LEADER_SECONDS} s\n{way_back}"
+        )

@@ -130,7 +130,7 @@ def stale_inventory_keys(folder: NodeFolder) -> list[str]:
 
 def refuse_withdrawn(folder: NodeFolder) -> None:
     """Raises InstallError if the folder would undo this node's rollback."""
-    known, commit = versions.fact(), (folder.prepare["source"] or {}).get("commit")
+    known, commit = versions.fact(), (folder.prepare["source"] or {}).get("commit", "")
     left = known["rolledBackFrom"] or {}
     is_left_commit = commit and commit == left.get("commit") != known["goodCommit"]
     if is_left_commit or left.get("digest") == folder.activate["digest"]:

@@ -21,7 +21,7 @@ export function renderFolder(
   goal: Pick<HostGoal, "prepare" | "activate" | "secrets" | "contents">,
   { tailnet, logins = [] }: Pick<FleetSettings, "tailnet" | "logins">,
   context: FolderContext = { hosts: [], storagePaths: [] },
-  firstMade?: (digest: string) => string,
+  firstMade?: (digest: string) => string | undefined,
 ): NodeFolder {
   const { prepare, activate } = goal;
   if (prepare.state !== "present" || activate.state !== "present")
@@ -63,7 +63,6 @@ export function renderFolder(
     activate,
     secrets,
     ...context,
-    wayBack: `To go back: npx fleet rollback${host.byInstaller ? "" : ", and here: sudo sh install.sh --rollback"}`,
     // A rollback takes back what one run has shipped, so an installation counts for the run that made its folder.
     runStart: firstMade?.(digest),
     commands: { ...installCommands(), rollback: phaseText("rollback") },

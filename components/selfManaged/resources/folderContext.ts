@@ -3,6 +3,7 @@
 import { statSync } from "node:fs";
 import { hostname } from "node:os";
 import { resolve } from "node:path";
+import * as pulumi from "@pulumi/pulumi";
 import { type DeployHostPlan } from "../../../hosts/plan/types";
 import { storagePathsOf } from "../../../hosts/storagePaths";
 import { type RunStart } from "../../fleet/resources/feature";
@@ -13,6 +14,8 @@ export interface FolderContext {
   readonly storagePaths: readonly string[];
   /** The installer does not check that a leader gives work. */
   readonly skipsChecks?: true;
+  /** Says what to do if it does not. */
+  readonly wayBack?: string;
   /** Identifies the stack's inventory, if the controller has it at the path of the daemon's copy. */
   readonly stackInventory?: { readonly machine: string; readonly inode: string };
 }
@@ -24,10 +27,12 @@ export function contextOf(
   const own = identify(resolve(config.origin.directory, config.inventory));
   const copy = identify(`${host.aiServicePath}/config/distributed_hosts.yaml`);
   const isSame = own && own.ino === copy?.ino && own.dev === copy.dev;
+  const here = host.byInstaller ? "" : ", and here: sudo sh install.sh --rollback";
   return {
     hosts: [...plan.hosts.keys()],
     storagePaths: Object.values(storagePathsOf(text, host)),
     ...(config.rollout.skipChecks && { skipsChecks: true }),
+    wayBack: `To go back: npx fleet rollback --stack ${pulumi.getStack()}${here}`,
     ...(isSame ? { stackInventory: { machine: hostname(), inode: String(own.ino) } } : {}),
   };
 }

@@ -121,10 +121,6 @@ def start(
 
 def wait(spec: dict[str, Any], since: float) -> None:
     """Waits for `readySeconds` of uptime. Raises Failed if the program exits after `since`."""
-    # The status file of a stopped service still says that it runs.
-    if service_record.load(spec["name"]) and is_stopped(support.service_for(spec)):
-        old_loops.refuse_second(spec["program"]["argv"], old_loops.find())
-        raise Failed("it is stopped")
     deadline = time.monotonic() + spec["readySeconds"] + SLACK_SECONDS
     while True:
         record = service_record.load(spec["name"])
@@ -138,10 +134,22 @@ def wait(spec: dict[str, Any], since: float) -> None:
         time.sleep(0.2)
 
 
+def wait_unless_stopped(spec: dict[str, Any], since: float) -> None:
+    # The status file of a service that was stopped still says that it runs.
+    if service_record.load(spec["name"]) and is_stopped(support.service_for(spec)):
+        old_loops.refuse_second(spec["program"]["argv"], old_loops.find())
+        raise Failed("it is stopped")
+    wait(spec, since)
+
+
 def wait_for_all(run: Run, digest: str, names: Collection[str], since: float) -> set[str]:
     """Waits for the named services to start, and returns those that have failed."""
     specs = [spec for spec in specs_of(digest) if spec["name"] in names]
-    return {spec["name"] for spec in specs if not run.step(label(spec["name"]), wait, spec, since)}
+    return {
+        spec["name"]
+        for spec in specs
+        if not run.step(label(spec["name"]), wait_unless_stopped, spec, since)
+    }
 
 
 def start_all(run: Run, digest: str, is_way_back: bool = False) -> set[str]:

@@ -60,7 +60,7 @@ export function unprobedOldLeader(
   const name = indirect.find((one) => plan.hosts.has(one)) ?? plan.coordinator ?? "";
   const member = members?.get(name);
   const mayBeOld = member
-    ? !(config.paths ? member.isCurrent : member.folder.confirmed)
+    ? !(member.folder.confirmed ?? (config.paths && member.isCurrent))
     : tasks.has(name) && !facts.get(name) && !previous.releases[name];
   return mayBeOld ? name : undefined;
 }

@@ -52,8 +52,11 @@ export function nextStep(
     ({ prepare, activate }) => failureOf(prepare) ?? failureOf(activate),
   );
   const next = hasFailed ? "Mend what has failed. Then" : "Next,";
-  const leader = tasks.some(isAtRisk) ? unprobedOldLeader(start, end) : undefined;
-  if (leader !== undefined) return unprobedLeaderStep(start, leader, option);
+  const danger = tasks.some(isAtRisk)
+    ? "would kill the new ones"
+    : config.paths && "cannot reach a daemon behind a forwarder";
+  const leader = danger && unprobedOldLeader(start, end);
+  if (danger && leader) return unprobedLeaderStep(start, leader, option, danger);
   const hasOurs = left.length < tasks.length || tasks.some(({ facts }) => facts?.release.good);
   const first = hasOurs ? undefined : firstWorker(old);
   if (first) {
@@ -99,10 +102,15 @@ export function nextStep(
 }
 
 /** Returns the step that replaces an old leader to which runs cannot log in. No other host changes in it. */
-function unprobedLeaderStep({ plan }: RunStart, name: string, option: string): NextStep {
+function unprobedLeaderStep(
+  { plan }: RunStart,
+  name: string,
+  option: string,
+  danger: string,
+): NextStep {
   const [host, word] = [plan.hosts.get(name), shellWord(name)];
   const up = `npx fleet up ${option} --limit ${word}`;
-  const first = `First, take over the leader ${name}, whose old daemon would kill the new ones.`;
+  const first = `First, take over the leader ${name}, whose old daemon ${danger}.`;
   if (host?.action !== "deploy" || !host.selfManaged)
     return { text: `${first} Make sure that you can log in to it, and run:`, command: up };
   // Only `up` makes the folder that is installed.
