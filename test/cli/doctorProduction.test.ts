@@ -135,3 +135,23 @@ it("says that failover is off as soon as a pass is refused, with the reason and 
     { status: "failed", message: "failover is off, because passes on ops-1 are refused" },
   ]);
 });
+
+it("says for which hosts the exporter's alerts cannot fire", () => {
+  const blind = (keys: object, outputs: object = {}) => {
+    const text = stringify({
+      p2p_voters: ["h1"],
+      hosts: { h1: entryOf("h1"), h2: { ...entryOf("h2"), ...keys } },
+    });
+    return lacks(COMPLETE, { plan: loadInventory(text, "hosts.yaml").plan, outputs })
+      .flatMap(({ name, message }) => (name === "alerts" ? message : []))
+      .join();
+  };
+  const mac = { p2p_managed: "installer", supervisor: "launchd" };
+  const outdated = {
+    recap: { conditions: [{ code: "member-outdated" }] },
+    hosts: { h2: { folder: {} } },
+  };
+  expect(blind(mac)).toBe("");
+  expect(blind(mac, outdated)).toMatch(/^StorageFails.* cannot fire for h2 unless/);
+  expect(blind({ p2p_managed: false })).toMatch(/cannot fire for h2: .* has no exporter/);
+});

@@ -142,10 +142,19 @@ export class LabFleet {
   }
 
   async commandWith(input: string | undefined, ...args: string[]): Promise<RunResult> {
+    const { argv, ...options } = this.invocation(args);
+    return this.lab.exec(argv, { ...options, input });
+  }
+
+  /** Returns how `command` starts `fleet` inside the lab. */
+  invocation(args: readonly string[]) {
     const { env, cwd } = this.commands([]).at(-1) ?? {};
     const argv = [process.execPath, join(projectRoot(), "bin", "fleet.js"), ...args];
-    const environment = { ...env, ...CHEAP_NODE, FLEET_PULUMI: this.cli, ...this.environment };
-    return this.lab.exec(argv, { env: environment, cwd, input });
+    return {
+      argv,
+      cwd,
+      env: { ...env, ...CHEAP_NODE, FLEET_PULUMI: this.cli, ...this.environment },
+    };
   }
 
   /** Sets a secret through stdin, to keep it off the command line. */

@@ -17,6 +17,8 @@ export interface SmallLab {
   readonly dead?: readonly string[];
   /** This host is a Mac that runs install, and it leads. */
   readonly mac?: string;
+  /** Further keys of the Mac in the machines file. @default none */
+  readonly macKeys?: object;
   /** Each of these hosts is behind a router, and has no public address. */
   readonly nat?: readonly string[];
   /** Containers whose /workspace survives when they are recreated. */
@@ -30,7 +32,16 @@ const MACHINE = { kind: "systemd", tun: true, modules: true };
 /** Writes inventory and machines of a part of the lab's fleet into a folder. */
 export function smallLab(
   folder: string,
-  { hosts, voters, mac, dead = [], nat = [], volumes = [], isVolumeShared = false }: SmallLab,
+  {
+    hosts,
+    voters,
+    mac,
+    macKeys,
+    dead = [],
+    nat = [],
+    volumes = [],
+    isVolumeShared = false,
+  }: SmallLab,
 ): LabFiles {
   const document = parseDocument(readFileSync(join(projectRoot(), "lab", "lab.yaml"), "utf8"));
   const all = (document.toJS() as { hosts: Record<string, unknown> }).hosts;
@@ -50,7 +61,7 @@ export function smallLab(
     d1: { kind: "dead" },
   };
   if (mac) {
-    kinds[mac] = { kind: "mac" };
+    kinds[mac] = { kind: "mac", ...macKeys };
     const entry = { role: "coordinator", ssh_user: "team", p2p_managed: "installer" };
     for (const [key, value] of Object.entries(entry)) document.setIn(["hosts", mac, key], value);
   }

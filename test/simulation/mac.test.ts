@@ -1,10 +1,13 @@
 /** What a run decides about a Mac. test/e2e/mac.soak.test.ts runs the installer itself. */
 
+import { describeWitnessedRefusals } from "../../components/fleet/work/activity";
+import { type Facts } from "../../components/host/facts";
 import { type Phase } from "../../components/host/remoteText";
 import { SUDO_REFUSED } from "../../components/host/sudoPassword";
 import { type TimedScript } from "../../components/host/connector";
 import { unpackFolder } from "../../components/selfManaged/packedFolder";
-import { SimulatedStack, withoutWaiting } from "./stack";
+import { NO_ANSWERS } from "../../lab/simulation/facts";
+import { SimulatedStack, sourceAt, withoutWaiting } from "./stack";
 
 withoutWaiting();
 
@@ -79,6 +82,66 @@ it("warns of storage_paths until they name the folders that the standby copies",
   expect((await stack.preview()).said).toContain(
     "storage_paths of h1: models (/Volumes/Data/models). ",
   );
+  for (const [archive, warns] of [
+    ["/Volumes/Data/", false],
+    ["/Volumes/Da", true],
+  ] as const) {
+    stack.settings["standby"] = { host: "h2", archives: [archive] };
+    expect((await stack.preview()).said.includes("storage_paths")).toBe(warns);
+  }
   stack.edit("h1", { storage_paths: { models: "/srv/r/ai-service/models/" } });
   expect((await stack.preview()).said).not.toContain("storage_paths");
+});
+
+it("gives a Mac the exporter", async () => {
+  const { stack, sent } = withMac("installer");
+  const pin = (version: string) => ({ version, sha256: { x86_64: "a".repeat(64) } });
+  stack.settings = { monitoring: { prometheus: pin("3.13.7"), alertmanager: pin("0.35.1") } };
+  await stack.up();
+  expect(sent[0]?.[1]).toContain("services/com.ringrift.p2p-exporter.plist");
+});
+
+it.each([
+  ["deploys without an archive", true, 2],
+  ["holds a host without a working folder", undefined, 1],
+] as const)("%s, and names its volume", async (_, isArchive, version) => {
+  const stack = new SimulatedStack(["h1", "h2", "h3", "h4"]);
+  stack.settings = { source: sourceAt(1) };
+  await stack.up();
+  const problem = { mount: "/Volumes/Data", cause: "unmounted", isArchive } as const;
+  stack.hosts.moreFacts = (name) => (name === "h1" ? { storage: [problem] } : {});
+  stack.settings = { source: sourceAt(2) };
+  expect((await stack.up()).said).toContain("/Volumes/Data is not mounted");
+  expect(stack.hosts.host("h1").commit).toBe(sourceAt(version).commit);
+});
+
+it("names a watchdog of the team's loop, with the command that ends it", async () => {
+  const stack = new SimulatedStack(["h1", "h2", "h3"]);
+  stack.settings = {
+    fleetSecret: "0123456789abcdef".repeat(4),
+    paths: { enabled: true },
+    ringrift: true,
+  };
+  const ownLoops: Facts["ownLoops"] = [
+    { kind: "process", id: "7", role: "watchdog", variables: {}, stop: ["sudo kill 7"] },
+  ];
+  stack.hosts.moreFacts = (name) => (name === "h1" ? { ownLoops } : {});
+  expect((await stack.up()).said).toContain("process 7 (loop watchdog), run on h1: sudo kill 7");
+});
+
+describe("a leader that cannot be inspected", () => {
+  const refused = { failedInARow: 15, lastStatus: 403, lastAgeSeconds: 2, failingSeconds: 200 };
+
+  it.each([
+    ["refuses if its workers are refused, or busy", [refused, { lastAgeSeconds: 900 }], true],
+    ["may still take its role", [{ ...refused, failingSeconds: 90 }], false],
+    ["works if it has served another worker", [refused, { servedAgeSeconds: 60 }], false],
+    ["is not judged by old answers", [{ ...refused, lastAgeSeconds: 100 }], false],
+  ])("%s", (_, workers, refuses) => {
+    const facts = workers.map((answers, index): [string, Facts] => [
+      `w${index}`,
+      { paths: { activity: { leaderAnswers: { ...NO_ANSWERS, ...answers } } } } as Facts,
+    ]);
+    expect(describeWitnessedRefusals("h1", new Map(facts)) !== undefined).toBe(refuses);
+  });
 });

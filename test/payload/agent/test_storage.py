@@ -18,6 +18,8 @@ sys.path.insert(0, sys.argv[1])
 from agent.facts import storage
 from agent.system import mounts
 mounts.FSTAB, mounts.EXEMPT, storage.ANSWER_SECONDS = "fstab", "exempt", 2
+storage.archives.STORAGE_PATHS = "storage-paths"
+mounts.VOLUMES = os.path.abspath("Volumes") if os.path.isdir("Volumes") else None
 if os.path.isdir("hung"):
     fuse = os.open("/dev/fuse", os.O_RDWR)
     options = b"fd=%d,rootmode=40000,user_id=0,group_id=0" % fuse
@@ -57,7 +59,28 @@ class Mounts(unittest.TestCase):
             argv = ["unshare", "--mount", "sh", "-ec", script, "sh", *program]
             found = json.loads(subprocess.check_output(argv, cwd=folder, timeout=100))
         self.disks = {os.path.relpath(one["path"], folder): one for one in found["disk"]}
-        return {os.path.relpath(one["mount"], folder): one["cause"] for one in found["storage"]}
+        return {
+            os.path.relpath(one["mount"], folder): "archive" if "isArchive" in one else one["cause"]
+            for one in found["storage"]
+        }
+
+    def test_a_mac_waits_only_for_the_volumes_that_its_programs_work_in(self):
+        setup = """V=$PWD/Volumes; mkdir -p $V/Here $V/Stale/games ai/data/selfplay/a
+            mount -t tmpfs none $V/Here; ln -s $V/Here ai/logs; ln -s / $V/System
+            ln -s "$V/My Models/m" ai/models; ln -s $V/Stale/games ai/data/games
+            ln -s $V/Deep/gpu ai/data/selfplay/a/gpu; ln -s $V/Old ai/data/archive
+            printf "$V/%s/x\\n" Named Here System Stale Optional > storage-paths
+            echo $V/Optional > exempt"""
+        needed = {f"Volumes/{name}": "unmounted" for name in ("My Models", "Stale")}
+        archives = {f"Volumes/{name}": "archive" for name in ("Deep", "Old", "Named")}
+        self.assertEqual(self.problems(setup), {**needed, **archives})
+
+    def test_linux_names_a_declared_mount_of_a_deeper_link_or_of_storage_paths(self):
+        setup = """mkdir -p ai/data/selfplay; ln -s $PWD/deep/x ai/data/selfplay/gpu
+            ln -s $PWD/near/x ai/data/archive; echo $PWD/named/x > storage-paths
+            printf "none $PWD/%s tmpfs nofail\\n" deep near named other > fstab"""
+        causes = {"near": "unmounted", "deep": "archive", "named": "archive"}
+        self.assertEqual(self.problems(setup), causes)
 
     def test_a_folder_that_is_not_made_yet_and_a_read_only_archive_are_no_problem(self):
         self.assertEqual(self.problems("rmdir ai"), {})

@@ -27,3 +27,15 @@ class SecondClaim(unittest.TestCase):
     def test_explains_a_silence_while_it_waits_or_has_a_job(self):
         self.assertEqual(fate_after(None, is_over=False), "unanswered")
         self.assertEqual(fate_after(200, b'{"source": "autonomous_queue", "work": {}}'), "job")
+
+
+class LeaderAnswers(unittest.TestCase):
+    def test_count_neither_other_nodes_nor_claims_without_an_answer(self):
+        activity, request = Activity(), SimpleNamespace(target=b"/work/claim?node_id=a")
+        for status in (200, 403, None, 403, None):
+            for is_to_leader in (True, False):
+                claim = SimpleNamespace(request=request, client=SimpleNamespace(lost=True))
+                activity.sending(claim, (), is_to_leader)
+                claim.status = status if is_to_leader else 200
+        answers = activity.report()["leaderAnswers"]
+        self.assertEqual((answers["served"], answers["failedInARow"]), (1, 2))

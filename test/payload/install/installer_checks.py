@@ -22,6 +22,7 @@ from node_folder import InstallError, NodeFolder
 ROOT = Path(__file__).resolve().parents[3]
 sys.path.insert(0, str(ROOT / "payload"))
 
+import leader_check
 import mac_checks
 import mac_network
 import new_hosts
@@ -236,6 +237,53 @@ shell.become(nobody)"""
         done = subprocess.run(["sh", script, "127.65.0.1", "1"], env=env, capture_output=True)
         aliases = [line.split()[2] for line in done.stdout.decode().splitlines() if "alias" in line]
         self.assertEqual(aliases, ["127.127.3.9", "127.65.0.1"])
+
+    def test_a_folder_does_not_undo_a_rollback(self):
+        def check(commit, digest, good="old"):
+            left = {"commit": commit, "digest": digest, "at": "noon"}
+            known = {"rolledBackFrom": left, "goodCommit": good}
+            with mock.patch.object(steps.versions, "fact", return_value=known):
+                steps.refuse_withdrawn(self.folder)
+
+        self.folder.prepare["source"], digest = {"commit": "bad"}, self.folder.activate["digest"]
+        self.assertRaisesRegex(InstallError, "the commit bad", check, "bad", "other")
+        self.assertRaisesRegex(InstallError, "the release", check, "bad", digest, "bad")
+        check("worse", "other")
+        check("bad", "other", "bad")
+
+
+SERVING = {"servedAgeSeconds": 1, "lastAgeSeconds": 1, "failedInARow": 0}
+REFUSING = {"servedAgeSeconds": 500, "lastAgeSeconds": 1, "failedInARow": 9}
+
+
+class Leader(unittest.TestCase):
+    def watch(self, before, after, has_restarted=True, role="leader"):
+        """`after` gives the counts for each second after the installation."""
+        slept = []
+        clock = mock.Mock(monotonic=lambda: sum(slept), sleep=slept.append)
+        status, health = mock.Mock(), mock.Mock()
+        with mock.patch.multiple(leader_check, time=clock, forwarder_status=status, health=health):
+            status.summary = lambda: {"activity": {"claims": before}}
+            health.health_fact.side_effect = [{"role": "leader"}, {"role": role}]
+            check = leader_check.LeaderCheck("127.0.0.1", 1)
+            status.summary = lambda: {"activity": {"claims": after(sum(slept))}}
+            return check.run(has_restarted, "go back")
+
+    def test_has_its_time_to_take_its_role(self):
+        self.assertIsNone(self.watch(SERVING, lambda second: SERVING if second > 99 else REFUSING))
+
+    def test_fails_if_it_refuses_also_when_the_installation_is_repeated(self):
+        for before, has_restarted in ((SERVING, True), (REFUSING, False)):
+            with self.assertRaisesRegex(InstallError, "refused every claim.*\ngo back"):
+                self.watch(before, lambda _: REFUSING, has_restarted)
+
+    def test_fails_if_nobody_asks_because_it_never_leads(self):
+        with self.assertRaisesRegex(InstallError, "not taken its role"):
+            self.watch(SERVING, lambda _: {}, role="follower")
+
+    def test_is_not_blamed_for_busy_workers(self):
+        self.assertRegex(self.watch({}, lambda _: {}), "no worker was asking")
+        self.assertRegex(self.watch(SERVING, lambda _: {}), "stopped asking")
 
 
 if __name__ == "__main__":

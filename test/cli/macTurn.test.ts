@@ -1,0 +1,89 @@
+/** When a Mac whose sudo needs a password may change, and how a deploy ends. test/e2e/macPassword.soak.test.ts types the password. */
+
+import { stringify } from "yaml";
+import { type Deployment, withMembers } from "../../cli/deploy/deployment";
+import { renderEnding } from "../../cli/deploy/recapText";
+import { FLEET_HOLDS, whyRunHolds, whyVoteIsNeeded } from "../../cli/mac/holds";
+import { type TurnResult } from "../../cli/mac/turn";
+import { catalogue } from "../../components/fleet/conditions/catalogue";
+import { type RunRecap } from "../../components/fleet/report/commits";
+import { type Facts } from "../../components/host/facts";
+import "../../components/program/program";
+import { loadInventory } from "../../hosts/inventory";
+import { type FleetPlan } from "../../hosts/plan/types";
+import { entryOf } from "../../lab/simulation/inventory";
+
+const [OLD, NEW] = ["a".repeat(40), "b".repeat(40)];
+const recapWith = (more: object = {}) =>
+  ({
+    light: "yellow",
+    reasons: ["install h1"],
+    groups: [{ kind: "changed", hosts: ["h2"] }],
+    wanted: NEW,
+    commits: [{ host: "h2", commit: NEW }],
+    members: { h1: { isCurrent: false, advice: "install h1", needsPassword: true } },
+    ...more,
+  }) as unknown as RunRecap;
+
+describe("the Mac's turn", () => {
+  it("comes although another host trains or is down", () => {
+    const conditions = [{ code: "training" }, { code: "unreachable" }];
+    expect(whyRunHolds("h1", recapWith({ conditions }), ["h*"])).toBeUndefined();
+  });
+
+  it.each([
+    ["outside the limit", {}, ["h2"]],
+    ["rollout-stopped", { conditions: [{ code: "rollout-stopped" }] }, []],
+    ["failed on every host", { groups: [{ kind: "failed" }, { kind: "member" }] }, []],
+    ["lacks its tunnel", { members: { h1: { lacks: "tunnel" } } }, []],
+  ])("is held: %s", (why, more, limit) => {
+    expect(whyRunHolds("h1", recapWith(more), limit)).toContain(why);
+  });
+
+  it("is held only by codes that exist", () => {
+    expect(FLEET_HOLDS.filter((code) => !catalogue().has(code))).toEqual([]);
+  });
+
+  it("is held while the quorum needs its vote", () => {
+    const hosts = {
+      h1: { ...entryOf("h1"), p2p_managed: false },
+      h2: entryOf("h2"),
+      h3: entryOf("h3"),
+    };
+    const { plan } = loadInventory(
+      stringify({ p2p_voters: Object.keys(hosts), hosts }),
+      "hosts.yaml",
+    );
+    const hearsMac = (nodeId: string) =>
+      ({
+        service: { state: "running" },
+        health: { status: 200, nodeId },
+        status: { alive: ["h1"], heard: { h1: 3 } },
+      }) as unknown as Facts;
+    const withAlive = (...names: string[]) =>
+      whyVoteIsNeeded(
+        "h1",
+        plan as FleetPlan,
+        new Map(names.map((name) => [name, hearsMac(name)])),
+      );
+    expect(withAlive("h2", "h3")).toBeUndefined();
+    expect(withAlive("h2")).toContain("would leave 1 of 2 votes");
+  });
+});
+
+it.each([
+  ["without a turn", undefined, /to 1 of 2 hosts.\nFleet: yellow \(install h1\)\nCommit/],
+  ["installed", { outcome: "done" }, /to all 2 hosts.\nFleet: green\nCommit/],
+  ["deferred", { outcome: "deferred", command: "npx x" }, /1 of 2.*To install h1: npx x/s],
+  ["held", { outcome: "held" }, /1 of 2.*other hosts: npx fleet deploy bbbbbbb/s],
+  ["that refuses work", { outcome: "failed", hasSwitched: true }, /red.*npx fleet rollback\n$/s],
+])("a deploy ends truthfully with a Mac %s", (_, turn, expected) => {
+  const macs = turn ? [{ host: "h1", detail: "why", ...turn } as TurnResult] : [];
+  const deployment = {
+    target: { commit: NEW, name: null },
+    pinned: OLD,
+    stackFlag: "",
+  } as Deployment;
+  const result = withMembers(recapWith(), macs);
+  expect(renderEnding(deployment, { pin: "new", result }, 100, macs)).toMatch(expected);
+});
