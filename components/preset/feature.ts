@@ -1,5 +1,7 @@
 /** What a run adds to `p2p:ringrift`: it starts no second training loop, and says what written entries lack. */
 
+import * as pulumi from "@pulumi/pulumi";
+import { shellWord } from "../../hosts/finding";
 import { type Notice, notice } from "../fleet/report/notice";
 import { type Feature, type FeatureRun } from "../fleet/resources/feature";
 import { type HostPart } from "../host/spec";
@@ -31,10 +33,21 @@ export const presetFeature: Feature = ({ config }): Promise<FeatureRun> => {
     },
     notices: (): Notice[] => [
       ...(second ? [notice(SECOND_LOOP, second.reason)] : []),
+      ...(second?.ending ? [endingStep(second.ending)] : []),
       ...(lacks === undefined ? [] : [{ light: "green", reason: lacks } as const]),
     ],
   });
 };
+
+/** A recap wraps its reasons, but not its next step, so only that can be pasted. */
+function endingStep({ host, commands }: NonNullable<SecondLoop["ending"]>): Notice {
+  const words = ["--stack", pulumi.getStack(), host, commands].map(shellWord);
+  return {
+    light: "green",
+    reason: "To end your own training loop:",
+    command: `npx fleet ssh ${words.join(" ")}`,
+  };
+}
 
 function withoutLoop(part: HostPart): HostPart {
   const teamServices = part.teamServices?.filter(({ name }) => name !== LOOP_NAME);

@@ -14,6 +14,8 @@ export interface SecondLoop {
   /** False if our loop runs already: a run does not stop it for a loop that somebody has added. */
   readonly isHeld: boolean;
   readonly reason: string;
+  /** The commands that end the loop on the first host that has told them. */
+  readonly ending?: { readonly host: string; readonly commands: string };
 }
 
 /**
@@ -31,13 +33,15 @@ export function secondLoop(seen: Seen): SecondLoop | undefined {
   if (hosts.length === 0) return undefined;
   const isHeld = ![...seen.values()].some((facts) => facts?.teamServices?.[LOOP_NAME]?.wanted);
   const state = isHeld ? "is not started, because there is" : "runs beside";
-  const endings = hosts.sort().slice(0, SHOWN_HOSTS).map((name) => {
-    const loops = seen.get(name)?.ownLoops ?? [];
+  const [ending] = hosts.sort().flatMap((host) => {
+    const loops = seen.get(host)?.ownLoops ?? [];
     const commands = endingCommands(loops);
-    return commands && `. To end ${loopNames(loops).join(" and ")}, run on ${name}: ${commands}`;
+    return commands ? { host, commands, names: loopNames(loops).join(" and ") } : [];
   });
+  const how = ending ? `. To end ${ending.names}, run on ${ending.host}: ${ending.commands}` : "";
   return {
     isHeld,
-    reason: `the training loop of p2p:ringrift ${state} a loop of your own on ${hostList(hosts, SHOWN_HOSTS)}: stop and disable yours, or set p2p:ringrift to {loop: false}${endings.join("")}`,
+    reason: `the training loop of p2p:ringrift ${state} a loop of your own on ${hostList(hosts, SHOWN_HOSTS)}: stop and disable yours, or set p2p:ringrift to {loop: false}${how}`,
+    ending,
   };
 }

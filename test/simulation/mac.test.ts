@@ -126,7 +126,9 @@ it("names a watchdog of the team's loop, with the command that ends it", async (
     { kind: "process", id: "7", role: "watchdog", variables: {}, stop: ["sudo kill 7"] },
   ];
   stack.hosts.moreFacts = (name) => (name === "h1" ? { ownLoops } : {});
-  expect((await stack.up()).said).toContain("process 7 (loop watchdog), run on h1: sudo kill 7");
+  const { said, recap } = await stack.up();
+  expect(said).toContain("process 7 (loop watchdog)");
+  expect(recap.next?.command).toMatch(/^npx fleet ssh --stack \S+ h1 'sudo kill 7'$/);
 });
 
 describe("a leader that cannot be inspected", () => {
