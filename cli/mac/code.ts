@@ -1,28 +1,60 @@
-/** Says what the other hosts know of the code in a Mac's folder. Pure. */
+/** Says what the stack and the other hosts know of the code in a Mac's folder. Pure. */
 
-import { commitOf } from "../../components/host/restart";
-import { type ActivatePresent } from "../../components/host/spec";
+import { codeOf, verdictOn } from "../../components/fleet/rollout/verdicts";
+import { collectVerdicts } from "../../components/fleet/rollout/verdictSources";
+import { readState } from "../../components/fleet/state/read";
+import { type CodeVerdict } from "../../components/host/facts/verdicts";
+import { type PreparePresent } from "../../components/host/spec";
 import { MANIFEST, type NodeFolder } from "../../components/selfManaged/packedFolder";
+import { type FleetPlan } from "../../hosts/plan/types";
 import { type FleetFacts } from "./holds";
 
-const specOf = ({ files }: NodeFolder): ActivatePresent =>
-  (JSON.parse(files[MANIFEST]?.text ?? "") as { activate: ActivatePresent }).activate;
-
-const isRunBy = (commit: string | null, facts: FleetFacts): boolean =>
-  [...facts.values()].some(({ release }) => release.goodCommit === commit);
-
-/** Returns why the folder's code must not be installed even by hand, or undefined. */
-export function whyTakenBack(folder: NodeFolder, facts: FleetFacts): string | undefined {
-  const commit = commitOf(specOf(folder).release);
-  const [host] =
-    [...facts].find(([, { release }]) => release.rolledBackFrom?.commit === commit) ?? [];
-  if (commit === null || host === undefined || isRunBy(commit, facts)) return undefined;
-  return `its folder has the commit ${commit.slice(0, 7)}, from which ${host} was rolled back`;
+export interface Evidence {
+  readonly folder: NodeFolder;
+  /** The outputs of the stack's last run. */
+  readonly outputs: object;
+  readonly plan: Pick<FleetPlan, "hosts">;
+  readonly facts: FleetFacts;
 }
 
-/** Returns why a deploy must not install the folder's code, or undefined. */
-export function whyUnproven(folder: NodeFolder, facts: FleetFacts): string | undefined {
-  return isRunBy(commitOf(specOf(folder).release), facts)
-    ? undefined
-    : "no worker has proven this code";
+const specOf = ({ files }: NodeFolder): PreparePresent =>
+  (JSON.parse(files[MANIFEST]?.text ?? "") as { prepare: PreparePresent }).prepare;
+
+/** No canary has the Mac's interpreter, so this is the verdict on its commit and requirements with any host's. */
+function stateOf({ folder, outputs, plan, facts }: Evidence): CodeVerdict["state"] {
+  const spec = specOf(folder);
+  const witnesses = [...plan.hosts.values()].flatMap((host) => {
+    if (host.action !== "deploy") return [];
+    const python = { ...spec.python, interpreter: host.interpreter.path };
+    return {
+      name: host.name,
+      facts: facts.get(host.name),
+      code: codeOf({ ...spec, python }, undefined),
+    };
+  });
+  const known = collectVerdicts(readState(outputs, "verdicts").verdicts, witnesses).code;
+  const fitting = witnesses.flatMap(({ code }) => verdictOn(code, known) ?? []);
+  return verdictOn({ commit: spec.source?.commit ?? null }, fitting)?.state ?? "untried";
+}
+
+/** Returns why the folder must not be installed even by hand, or undefined. */
+export function whyTakenBack(evidence: Evidence): string | undefined {
+  const [state, commit] = [stateOf(evidence), specOf(evidence.folder).source?.commit];
+  if (state === "rejected") return "a canary has rejected the code in its folder";
+  if (state === "proven" || commit === undefined) return undefined;
+  const left = [...evidence.facts].find(
+    ([, { release }]) => release.rolledBackFrom?.commit === commit && release.goodCommit !== commit,
+  );
+  return (
+    left && `its folder has the commit ${commit.slice(0, 7)}, from which ${left[0]} was rolled back`
+  );
+}
+
+/** Returns why a deploy must not install the folder, or undefined. */
+export function whyUnproven(evidence: Evidence): string | undefined {
+  const canTry = [...evidence.plan.hosts.values()].some(
+    (host) => host.action === "deploy" && !host.selfManaged,
+  );
+  const waits = canTry && stateOf(evidence) !== "proven";
+  return whyTakenBack(evidence) ?? (waits ? "no canary has proven this code" : undefined);
 }

@@ -6,6 +6,7 @@ import { readFolder } from "../nodeFolder";
 import { HostSelection } from "../operate/hostSelection";
 import { type OperateOptions } from "../operate/options";
 import { WAVE_SETTINGS } from "../operate/restart";
+import { readOutputs } from "../stack/outputs";
 import { UsageError } from "../usageError";
 import { whyUnproven } from "./code";
 import { type FleetFacts, whyRunHolds } from "./holds";
@@ -54,18 +55,20 @@ async function deployTo(
   const [host] = selection?.chosen ?? [];
   if (!selection || !host)
     return { host: name, outcome: "held", detail: "the inventory has errors" };
-  const read = () => readFolder(name, { stack: options.stack });
-  const folder = read();
+  const outputs = readOutputs({ stack: options.stack });
+  const folder = readFolder(name, { stack: options.stack });
   const known = await releaseOn(host);
+  const left = known?.rolledBackFrom;
+  // As on any host, a deploy may bring back a proven commit, unless its rollback is newer than this command.
+  const isRetry = left && left.commit === wanted && Date.parse(left.at) < performance.timeOrigin;
   const flags = [
-    // As on any host, a deploy may bring back a commit that was rolled back, once it is proven again.
-    ...(known?.rolledBackFrom?.commit === wanted ? ["--force"] : []),
+    ...(isRetry ? ["--force"] : []),
     ...(selection.settings.rollout.endJobs ? ["--end-jobs"] : []),
   ];
   const whyHeld = (facts: FleetFacts) =>
-    signal.aborted ? "interrupted" : whyUnproven(folder, facts);
+    signal.aborted ? "interrupted" : whyUnproven({ folder, outputs, plan: selection.plan, facts });
   const act = async (asRoot: Connector): Promise<TurnResult> => {
-    if (read().digest !== members?.[name]?.folder.digest)
+    if (readFolder(name, { stack: options.stack }).digest !== members?.[name]?.folder.digest)
       return { host: name, outcome: "held", detail: "another run has changed its folder" };
     if ((await sendFolder(asRoot, host, folder, flags)) === 0)
       return { host: name, outcome: "done", detail: "installed" };

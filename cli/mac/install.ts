@@ -11,6 +11,7 @@ import { readFolder } from "../nodeFolder";
 import { HostSelection, partition } from "../operate/hostSelection";
 import { INTERRUPTED, tell } from "../operate/results";
 import { findTarget, type InventoryOptions, type Target } from "../remote/target";
+import { readOutputs } from "../stack/outputs";
 import { UsageError } from "../usageError";
 import { whyTakenBack } from "./code";
 import { rollBackMac } from "./rollback";
@@ -35,10 +36,12 @@ export async function install(name: string, options: InstallOptions): Promise<nu
   const target = findTarget(name, options);
   if (!target) return 1;
   if (options.rollback) return rollBack(name, options);
+  const outputs = readOutputs({ stack: options.stack });
   const folder = readFolder(name, { stack: options.stack });
   const { check, uninstall, force, endJobs, allowDowngrade } = options;
   const selection = check || uninstall || force ? undefined : HostSelection.open([name], options);
-  const why = selection && whyTakenBack(folder, factsIn(await surveyAll(selection)));
+  const facts = selection && factsIn(await surveyAll(selection));
+  const why = facts && whyTakenBack({ folder, outputs, plan: selection.plan, facts });
   if (why !== undefined) {
     tell(name, `nothing was changed, because ${why}`);
     tell(name, "make a new folder with fleet deploy or fleet up, or add --force");

@@ -63,7 +63,10 @@ export async function rollback(
   const change: Change = { phase: "rollback", hosts, others, ofFleet, describe };
   const ofOthers = await applyChange(selection, probes, change, options);
   const report = await withMacsRolledBack(selection, macs, ofOthers, options);
-  const done = report.hosts.flatMap(({ host, outcome }) => (outcome === "done" ? [host] : []));
+  // A Mac that waits for its printed command needs the old pin too.
+  const done = report.hosts.flatMap((one) =>
+    one.outcome === "done" || "command" in one ? one.host : [],
+  );
   const made = new Map([...moves].filter(([name]) => done.includes(name)));
   const withMoves = report.hosts.map((result) => {
     const move = moves.get(result.host);
@@ -77,7 +80,9 @@ export async function rollback(
   const hasRequirementsFile = "file" in (selection.settings.requirements ?? {});
   const advice = [
     ...(written?.advice ?? []),
-    ...(moves.size === 0 && reached.length > 0 ? adviceWithoutMove(found, options) : []),
+    ...(!report.confirmed && moves.size === 0 && found.size > 0
+      ? adviceWithoutMove(found, options)
+      : []),
     ...adviceAfter(made, { stack: options.stack, commit, hasRequirementsFile }),
   ];
   if (options.json) {

@@ -73,7 +73,9 @@ async function check(start: RunStart, end: RunEnd): Promise<Notice[]> {
 /** Judges a leader that gets no new code, so that repeating a red run does not end green. */
 function unwatchedLeader(name: string, end: RunEnd, hasShipped: boolean): Notice[] {
   if (end.members?.has(name) && hasShipped)
-    return [remark(`the leader ${name} is self-managed, so no run checks the release there`)];
+    return [
+      remark(`the leader ${name} gets the release from its installer, which checks it there`),
+    ];
   const task = end.tasks.get(name);
   const refusals = task && !restarts(task) && describeRefusals(task.facts);
   return refusals ? [notice(CLAIMS_REFUSED, refusals, "yellow")] : [];

@@ -1,11 +1,15 @@
 /** What a run decides about a Mac. test/e2e/mac.soak.test.ts runs the installer itself. */
 
+import type * as pulumi from "@pulumi/pulumi";
+import { whyTakenBack, whyUnproven } from "../../cli/mac/code";
 import { describeWitnessedRefusals } from "../../components/fleet/work/activity";
 import { type Facts } from "../../components/host/facts";
 import { type Phase } from "../../components/host/remoteText";
 import { SUDO_REFUSED } from "../../components/host/sudoPassword";
 import { type TimedScript } from "../../components/host/connector";
-import { unpackFolder } from "../../components/selfManaged/packedFolder";
+import { type NodeFolder, unpackFolder } from "../../components/selfManaged/packedFolder";
+import { loadInventory } from "../../hosts/inventory";
+import { type FleetPlan } from "../../hosts/plan/types";
 import { NO_ANSWERS } from "../../lab/simulation/facts";
 import { SimulatedStack, sourceAt, withoutWaiting } from "./stack";
 
@@ -145,5 +149,46 @@ describe("a leader that cannot be inspected", () => {
       { paths: { activity: { leaderAnswers: { ...NO_ANSWERS, ...answers } } } } as Facts,
     ]);
     expect(describeWitnessedRefusals("h1", new Map(facts)) !== undefined).toBe(refuses);
+  });
+});
+
+describe("the folder of a Mac with a password", () => {
+  let stack: SimulatedStack;
+
+  /** Returns why `fleet install` and `fleet deploy` would refuse it. */
+  async function refusals(facts = new Map<string, Facts>()) {
+    const { outputs } = stack;
+    const folders = outputs["nodeFolders"] as pulumi.Output<Record<string, string>>;
+    const packed = await new Promise<string>(
+      (resolve) => void folders.apply(({ h1 = "" }) => resolve(h1)),
+    );
+    const planned = loadInventory(stack.inventoryText(), "hosts.yaml").plan as FleetPlan;
+    const evidence = { folder: unpackFolder(packed) as NodeFolder, outputs, plan: planned, facts };
+    return [whyTakenBack(evidence), whyUnproven(evidence)].join(" | ");
+  }
+
+  beforeEach(async () => {
+    ({ stack } = withMac("installer", false));
+    stack.edit("h1", { venv_activate: "source /Users/team/venv/bin/activate" });
+    stack.edit("h4", {});
+    stack.settings = { source: sourceAt(1), allowQuorumLoss: true };
+    await stack.up();
+    stack.settings["source"] = sourceAt(2);
+  });
+
+  it("is deployed only after a canary, and refused after the fleet's rollback", async () => {
+    await stack.up({ P2P_LIMIT: "h1" });
+    expect(await refusals()).toBe(" | no canary has proven this code");
+    await stack.up();
+    expect(await refusals()).toBe(" | ");
+    const rolledBackFrom = { commit: sourceAt(2).commit, at: "noon", ofFleet: "noon" };
+    const facts = { release: { goodCommit: sourceAt(1).commit, rolledBackFrom } } as Facts;
+    expect(await refusals(new Map([["h4", facts]]))).toMatch(/rolled back \| .*rolled back$/);
+  });
+
+  it("is refused if the canary has rejected its commit", async () => {
+    stack.hosts.crashes = (release) => JSON.stringify(release).includes(sourceAt(2).commit);
+    await stack.up();
+    expect(await refusals()).toMatch(/rejected.* \| .*rejected/);
   });
 });
