@@ -23,6 +23,12 @@ export function installCommand(): Command {
       ]),
     )
     .option("--force", "go ahead even if the folder's code was rejected or rolled back")
+    .addOption(
+      new Option(
+        "--folder <digest>",
+        "install only the folder that a deploy has named; --force then undoes only the Mac's own rollback",
+      ).conflicts(["rollback", "uninstall"]),
+    )
     .option("--end-jobs", "go ahead even if that ends a training job")
     .option("--allow-downgrade", "go ahead even if a newer p2p-fleet has installed the node")
     .addOption(inventoryOption())

@@ -51,10 +51,18 @@ export function whyTakenBack(evidence: Evidence): string | undefined {
 }
 
 /** Returns why a deploy must not install the folder, or undefined. */
-export function whyUnproven(evidence: Evidence): string | undefined {
-  const canTry = [...evidence.plan.hosts.values()].some(
+export function whyUnproven(evidence: Evidence, skipsChecks = false): string | undefined {
+  const { plan, facts, folder } = evidence;
+  const others = [...plan.hosts.values()].filter(
     (host) => host.action === "deploy" && !host.selfManaged,
   );
-  const waits = canTry && stateOf(evidence) !== "proven";
-  return whyTakenBack(evidence) ?? (waits ? "no canary has proven this code" : undefined);
+  const takenBack = whyTakenBack(evidence);
+  if (takenBack || others.length === 0 || stateOf(evidence) === "proven") return takenBack;
+  const commit = specOf(folder).source?.commit;
+  const canTry =
+    facts.size === 0 || [...facts.values()].some(({ release }) => release.goodCommit !== commit);
+  if (canTry) return "no canary has proven this code";
+  return skipsChecks
+    ? undefined
+    : "no canary has proven this code, and none can, because all hosts run it already; deploy again with P2P_SKIP_CHECKS=true";
 }

@@ -66,7 +66,12 @@ async function deployTo(
     ...(selection.settings.rollout.endJobs ? ["--end-jobs"] : []),
   ];
   const whyHeld = (facts: FleetFacts) =>
-    signal.aborted ? "interrupted" : whyUnproven({ folder, outputs, plan: selection.plan, facts });
+    signal.aborted
+      ? "interrupted"
+      : whyUnproven(
+          { folder, outputs, plan: selection.plan, facts },
+          selection.settings.rollout.skipChecks,
+        );
   const act = async (asRoot: Connector): Promise<TurnResult> => {
     if (readFolder(name, { stack: options.stack }).digest !== members?.[name]?.folder.digest)
       return { host: name, outcome: "held", detail: "another run has changed its folder" };
@@ -81,6 +86,6 @@ async function deployTo(
       hasSwitched,
     };
   };
-  const command = installCommandLine(name, flags, options);
+  const command = installCommandLine(name, ["--folder", folder.digest, ...flags], options);
   return takeTurn(selection, { host, command, whyHeld, act }, options);
 }

@@ -22,6 +22,7 @@ export interface InstallOptions extends InventoryOptions {
   readonly check?: boolean;
   readonly uninstall?: boolean;
   readonly rollback?: boolean;
+  readonly folder?: string;
   readonly force?: boolean;
   readonly allowDowngrade?: boolean;
   readonly endJobs?: boolean;
@@ -39,12 +40,21 @@ export async function install(name: string, options: InstallOptions): Promise<nu
   const outputs = readOutputs({ stack: options.stack });
   const folder = readFolder(name, { stack: options.stack });
   const { check, uninstall, force, endJobs, allowDowngrade } = options;
-  const selection = check || uninstall || force ? undefined : HostSelection.open([name], options);
+  if ((options.folder ?? folder.digest) !== folder.digest) {
+    tell(
+      name,
+      "nothing was changed, because the stack has another folder by now; run fleet deploy again",
+    );
+    return 1;
+  }
+  const isOverruled = force && options.folder === undefined;
+  const selection =
+    check || uninstall || isOverruled ? undefined : HostSelection.open([name], options);
   const facts = selection && factsIn(await surveyAll(selection));
   const why = facts && whyTakenBack({ folder, outputs, plan: selection.plan, facts });
   if (why !== undefined) {
     tell(name, `nothing was changed, because ${why}`);
-    tell(name, "make a new folder with fleet deploy or fleet up, or add --force");
+    tell(name, "make a new folder with fleet deploy or fleet up, or use --force without --folder");
     return 1;
   }
   const given = { check, uninstall, force, "end-jobs": endJobs, "allow-downgrade": allowDowngrade };

@@ -196,6 +196,7 @@ onLab("a Mac with a password that leads", () => {
     await asRoot("python3 scripts/master_loop_watchdog.py > /dev/null 2>&1 &");
     const said = await run(`deploy ${commit("Next")} --yes`);
     expect(said).toMatch(/^0: .*to 1 of 2 hosts/s);
+    expect(await run("install h1 --folder 0123456789abcdef")).toMatch(/^1: .*another folder/s);
     const refusal = await follow(said, "To install h1");
     expect(refusal).toMatch(/^1: .*nothing was stopped.*loop watchdog/s);
     expect([await heads(), await loops()]).toEqual([["Good", "Next"], before]);

@@ -156,7 +156,7 @@ describe("the folder of a Mac with a password", () => {
   let stack: SimulatedStack;
 
   /** Returns why `fleet install` and `fleet deploy` would refuse it. */
-  async function refusals(facts = new Map<string, Facts>()) {
+  async function refusals(facts = new Map<string, Facts>(), skipsChecks = false) {
     const { outputs } = stack;
     const folders = outputs["nodeFolders"] as pulumi.Output<Record<string, string>>;
     const packed = await new Promise<string>(
@@ -164,7 +164,7 @@ describe("the folder of a Mac with a password", () => {
     );
     const planned = loadInventory(stack.inventoryText(), "hosts.yaml").plan as FleetPlan;
     const evidence = { folder: unpackFolder(packed) as NodeFolder, outputs, plan: planned, facts };
-    return [whyTakenBack(evidence), whyUnproven(evidence)].join(" | ");
+    return [whyTakenBack(evidence), whyUnproven(evidence, skipsChecks)].join(" | ");
   }
 
   beforeEach(async () => {
@@ -179,6 +179,9 @@ describe("the folder of a Mac with a password", () => {
   it("is deployed only after a canary, and refused after the fleet's rollback", async () => {
     await stack.up({ P2P_LIMIT: "h1" });
     expect(await refusals()).toBe(" | no canary has proven this code");
+    const runsIt = new Map([["h4", { release: { goodCommit: sourceAt(2).commit } } as Facts]]);
+    expect(await refusals(runsIt)).toContain("P2P_SKIP_CHECKS=true");
+    expect(await refusals(runsIt, true)).toBe(" | ");
     await stack.up();
     expect(await refusals()).toBe(" | ");
     const rolledBackFrom = { commit: sourceAt(2).commit, at: "noon", ofFleet: "noon" };
