@@ -203,7 +203,8 @@ config:
     description: >-
       The voter that keeps a copy of the leader's data: its name, or a mapping with host. If it is set, moving
       the leader also moves the data (docs/operate/standby.md). Keys: host (required), interval (60), maxAge
-      (600), generations (24), keepDays (14), games (false), databases ([]), files ([]), maxDatabase (1G).
+      (600), generations (24), keepDays (14), games (false), databases ([]), files ([]), archives (none),
+      maxDatabase (1G).
   env:
     type: object
     default: {}

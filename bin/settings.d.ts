@@ -361,6 +361,8 @@ export interface Settings {
         readonly databases?: Input<readonly Input<string>[]>;
         /** Patterns for further files, without generations. */
         readonly files?: Input<readonly Input<string>[]>;
+        /** Folders that need no copy. Runs do not warn of the `storage_paths` in them. */
+        readonly archives?: Input<readonly Input<string>[]>;
         /** A database above this size is not copied, unless it holds games. */
         readonly maxDatabase?: Input<string>;
       }
