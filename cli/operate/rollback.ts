@@ -38,24 +38,19 @@ export async function rollback(
   const others = unusable.map((one): HostResult =>
     !isNamed && one.detail === NOT_INSTALLED ? { ...one, outcome: "unchanged" } : one,
   );
-  for (const one of reached) {
-    const move = wanted?.includes(one.host.name) ? moveOf(one.facts) : undefined;
-    if (move) moves.set(one.host.name, move);
-    else others.push(whyLeftOut(one, wanted));
+  for (const [name, facts] of found) {
+    const move = wanted?.includes(name) ? moveOf(facts) : undefined;
+    if (move) moves.set(name, move);
   }
-  for (const host of isNamed ? [] : boundForRejected(moves, found.values())) {
-    moves.delete(host);
-    others.push({ host, outcome: "failed", detail: REJECTED });
-  }
-  for (const mac of macs) {
-    const host = mac.host.name;
-    const move = wanted?.includes(host) ? moveOf(mac.facts) : undefined;
-    if (move && !isNamed && boundForRejected(new Map([[host, move]]), found.values()).length > 0) {
+  const rejected = isNamed ? [] : boundForRejected(moves, found.values());
+  for (const one of [...reached, ...macs]) {
+    const host = one.host.name;
+    if (rejected.includes(host)) {
+      moves.delete(host);
       others.push({ host, outcome: "failed", detail: REJECTED });
-      continue;
-    }
-    if (move) moves.set(host, move);
-    others.push(planForMac(mac, move, wanted) ?? whyLeftOut(mac, wanted));
+    } else if (macs.includes(one))
+      others.push(planForMac(one, moves.get(host), wanted) ?? whyLeftOut(one, wanted));
+    else if (!moves.has(host)) others.push(whyLeftOut(one, wanted));
   }
   const hosts = reached.filter(({ host }) => moves.has(host.name));
   const isOfFleet = !isNamed && selection.settings.limit.length === 0;
