@@ -138,6 +138,8 @@ def summary(fleet):
         "absence": fleet.absence.report(),
         "results": fleet.results.report(),
         "activity": fleet.activity.report(),
+        "claims": fleet.claims.report(),
+        "leader": fleet.pending.leader_address(),
         "drained": fleet.drain.is_on(),
         "connections": {
             name: {"open": len(connections.accepted), "evicted": connections.evicted, "refused": connections.refused}

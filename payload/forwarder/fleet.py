@@ -17,7 +17,11 @@ from forwarder.http.dial import Dialler, Failed, from_address
 from forwarder.http.http1 import read_response, write_head
 from forwarder.http.wire import Gone, Wire
 from forwarder.jobs.activity import Activity
+from forwarder.jobs.claims import Claims
 from forwarder.jobs.drain import Drain
+from forwarder.jobs.leader_queue import LeaderQueue
+from forwarder.jobs.pending_switch import PendingSwitch
+from forwarder.jobs.requeue import Requeue
 from forwarder.jobs.results import Results
 from forwarder.leader.absence import Absence
 from forwarder.leader.leadership import Leadership
@@ -53,7 +57,8 @@ class Fleet:
         self.gate = None
         self.daemon_token = DaemonToken()
         self.dialler = Dialler()
-        self.drain = Drain(os.path.join(os.path.dirname(nodes or ""), "drain"))
+        folder = os.path.dirname(nodes or "")
+        self.drain, self.pending = Drain(os.path.join(folder, "drain")), PendingSwitch(self, folder)
         self.activity = Activity()
         self.events = Events(state and os.path.join(state, "events.jsonl"), self.say)
         self.clock = Clock(state and os.path.join(state, "clock"))
@@ -63,7 +68,8 @@ class Fleet:
         self.inbound, self.outbound, self.desk = ConnectionLimit(8), ConnectionLimit(8), ConnectionLimit(32)
         self.door = Inbound(self)
         self.has_own_address, self.own_address = has_own_address, OwnAddress(self)
-        self.results = Results(self, self._server_of)
+        self.queue, self.claims = LeaderQueue(self, self._server_of), Claims(os.path.join(state or os.devnull, "claims.json"))
+        self.results, self.requeue = Results(self, self.queue), Requeue(self, os.path.join(folder, "ended-jobs.json"))
         self.hub, self.relay_pages, self.relays = Hub(self), RelayPages(self), Relays(self)
         self.admin = Admin(self)
         self.leadership = Leadership(state, self.events)
@@ -117,7 +123,7 @@ class Fleet:
         self.events.add("started", reason="pid %d" % os.getpid())
         await self._once(self.look)
         jobs = [self._every(1.0, self._sweep)]
-        jobs += [self._every(LOOK, job) for job in (self.look, self._look_at_daemon, self._ask_tailscaled, self.list_updates.look, self.results.deliver)]
+        jobs += [self._every(LOOK, job) for job in (self.look, self._look_at_daemon, self._ask_tailscaled, self.list_updates.look, self.results.deliver, self.requeue.look, self.pending.look)]
         await asyncio.gather(*(self.spawn(job) for job in jobs))
 
     async def _every(self, seconds, job):

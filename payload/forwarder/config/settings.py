@@ -102,12 +102,13 @@ def parse(own, fleet, devices=()):
     result.ca_file = values.path(own["caFile"], "caFile") if own.get("caFile") else None
     result.entry_port = values.port(own.get("entryPort", 8770), "entryPort")
     result.serves_entry = values.flag(own.get("servesEntry", False), "servesEntry")
+    result.tracks_jobs = values.flag(own.get("tracksJobs", False), "tracksJobs")
     result.release_file = values.path(own["releaseFile"], "releaseFile") if own.get("releaseFile") else None
     result.token_prefix = values.path(own["tokenPrefix"], "tokenPrefix") if own.get("tokenPrefix") else None
     for name, (default, least, most) in NUMBERS.items():
         setattr(result, name, values.number(own.get(name, default), least, most, name))
     known = {"node", "daemonPort", "inboundHost", "inboundPort", "adminPort", "tailnet", "socks", "secretFile", "identity"}
-    known |= {"accessFile", "caFile", "entryPort", "servesEntry", "version", "releaseFile", "tokenPrefix", "tailscaled", "brokersFile"} | set(NUMBERS)
+    known |= {"accessFile", "caFile", "entryPort", "servesEntry", "version", "releaseFile", "tokenPrefix", "tailscaled", "brokersFile", "tracksJobs"} | set(NUMBERS)
     for key in own:
         if key not in known:
             raise Mistake("the settings: %s is not known" % key)

@@ -34,6 +34,7 @@ class Exchange:
         # The status of the answer that was passed on, and the beginning of its body if somebody has asked for that.
         self.status: "int | None" = None
         self.answer_start: "bytearray | None" = None
+        self.answer_limit = ANSWER_START
         # What was wrong with the request's body, if anything was.
         self.broken = None
 
@@ -145,7 +146,7 @@ class Exchange:
         error(self.client, status, message, lines, is_bare=self.request.method == b"HEAD")
 
     def _keep_start(self, part: bytes) -> None:
-        self.answer_start += part[:ANSWER_START - len(self.answer_start)]
+        self.answer_start += part[:self.answer_limit - len(self.answer_start)]
 
     def _keep(self, part):
         if self.kept is None:

@@ -9,6 +9,7 @@ from __future__ import annotations
 import fcntl
 import json
 import os
+import time
 from typing import Container
 from urllib.parse import parse_qs
 
@@ -33,10 +34,13 @@ JOB_STARTS = {
 JOB_COMMANDS = ("start_job", "canonical_selfplay")
 MAX_HEARTBEAT_BYTES = 8 << 20
 JSON = b"Content-Type: application/json"
+# The first of these files exists while a switch is pending. The second drains the node until its
+# modification time, which the agent keeps at most this many seconds ahead.
+PENDING, LEASE, MAX_LEASE_SECONDS = "pending", "lease", 3600
 
 
 class Drain:
-    """Checks for a drain on each request: `folder` then has operator.json or a held lock file."""
+    """Checks for a drain on each request: `folder` then has operator.json, a lease or a lock."""
 
     def __init__(self, folder: str) -> None:
         self._folder = folder
@@ -46,6 +50,8 @@ class Drain:
             names = os.listdir(self._folder)
         except OSError:
             return False
+        if LEASE in names and _is_valid(os.path.join(self._folder, LEASE)):
+            return True
         locks = (os.path.join(self._folder, name) for name in names if name.endswith(".lock"))
         return "operator.json" in names or any(map(_is_locked, locks))
 
@@ -100,7 +106,7 @@ async def read_heartbeat_answer(exchange: Exchange, response: Response) -> bytes
     exchange.part("read whole")
     if len(data) > MAX_HEARTBEAT_BYTES:
         raise ValueError("the answer to a relay heartbeat is too large")
-    return _join_chunks(bytes(data)) if isinstance(framing, Chunked) else bytes(data)
+    return join_chunks(bytes(data)) if isinstance(framing, Chunked) else bytes(data)
 
 
 def _without_jobs(body: bytes) -> bytes:
@@ -117,7 +123,7 @@ def _without_jobs(body: bytes) -> bytes:
         return body
 
 
-def _join_chunks(data: bytes) -> bytes:
+def join_chunks(data: bytes) -> bytes:
     """Returns the content of a chunked body. `Chunked` has checked the framing already."""
     chunks: list[bytes] = []
     position = 0
@@ -145,6 +151,13 @@ def is_for_peer(claim: Request, peers: Container[str]) -> bool:
 def route_of(request: Request) -> bytes:
     target: bytes = request.target
     return target.partition(b"?")[0]
+
+
+def _is_valid(lease: str) -> bool:
+    try:
+        return 0 < os.stat(lease).st_mtime - time.time() <= MAX_LEASE_SECONDS
+    except OSError:
+        return False
 
 
 def _is_locked(path: str) -> bool:

@@ -11,22 +11,17 @@ from __future__ import annotations
 import json
 import os
 import time
-from typing import Any, Callable
+from typing import Any
 
 from forwarder import disk_thread
-from forwarder.auth.daemon_token import HEADERS
 from forwarder.http.exchange import Exchange
-from forwarder.http.request_server import RequestServer
 from forwarder.jobs.drain import JSON, send_whole
+from forwarder.jobs.leader_queue import LeaderQueue
 from forwarder.jobs.result_store import MAX_TEXT, UNSENT, Result, ResultStore, read_report
-from forwarder.leader import leader_record
-from forwarder.routing import own_request
 from forwarder.routing.own_request import Answer, NoAnswer
 
 COMPLETE = b"/work/complete"
 MAX_REPORT_BYTES = 1 << 20
-# The timeout is long, because the leader's handler may wait for its queue's lock.
-TIMEOUT = 60.0
 # Each wait for the disk, before and after a report is sent, is limited to this time.
 DISK_SECONDS = 4.0
 FIRST_RETRY, MAX_RETRY = 1.0, 15.0
@@ -38,11 +33,11 @@ DROPPED_HEADERS = {b"host", b"content-length", b"expect", b"accept-encoding"}
 
 
 class Results:
-    """Stores and resends reports. `server_of` returns the local proxy for a node, if known."""
+    """Stores and resends reports."""
 
-    def __init__(self, fleet: Any, server_of: Callable[[str], RequestServer | None]) -> None:
+    def __init__(self, fleet: Any, queue: LeaderQueue) -> None:
         self._fleet = fleet
-        self._server_of = server_of
+        self._queue = queue
         self._store = ResultStore(os.path.join(fleet.state or os.devnull, "results"))
         self._in_flight: set[str] = set()
         self._retry_at, self._backoff = 0.0, FIRST_RETRY
@@ -60,14 +55,15 @@ class Results:
         await exchange.client.pump(exchange.body, None, tee=body.extend)
         exchange.client.patience = None
         lines = exchange.request.lines(DROPPED_HEADERS)
-        result = read_report(bytes(body), self._fleet.settings.node, self._credentials(lines))
+        result = read_report(bytes(body), self._fleet.settings.node, self._queue.credentials(lines))
         if result is not None:
             self._store.put(result)
             self._in_flight.add(result.work_id)
+        self._fleet.claims.reported(bytes(body))
         answer = None
         try:
             await disk_thread.catch_up(DISK_SECONDS)
-            answer = await self._send(receiver, b"POST " + COMPLETE, lines, bytes(body))
+            answer = await self._queue.send(receiver, b"POST " + COMPLETE, lines, bytes(body))
             reason = answer.describe()
         except NoAnswer as error:
             reason = str(error)
@@ -97,7 +93,7 @@ class Results:
         ]
         if not waiting or self._fleet.settings is None or time.monotonic() < self._retry_at:
             return
-        leader = self._leader()
+        leader = self._queue.leader()
         try:
             await self._deliver_to(leader, waiting)
         except NoAnswer as error:
@@ -106,6 +102,9 @@ class Results:
                     self._defer(result, f"{leader}: {error}" if leader else "no leader is known")
         self._retry_at = time.monotonic() + self._backoff
         self._backoff = min(MAX_RETRY, 2 * self._backoff)
+
+    def has(self, work_id: str) -> bool:
+        return any(one.work_id == work_id and not one.is_refused for one in self._store.all())
 
     def report(self) -> dict[str, object]:
         """Returns the counts and the newest results for the status, those with a model first."""
@@ -132,16 +131,11 @@ class Results:
         node = self._fleet.settings.node
         for result in waiting:
             lines = [line.encode("latin-1") for line in result.credentials]
-            queue = await self._send(leader, b"GET /work/status", lines)
-            if queue.status != 200 or not isinstance(queue.fields.get("running"), list):
-                raise NoAnswer(queue.describe())
-            if queue.fields.get("is_leader") is False:
-                raise NoAnswer("its daemon does not lead yet")
-            claimant = claimant_of(result, queue.fields["running"])
+            claimant = claimant_of(result, await self._queue.running(leader, lines))
             if claimant == node:
                 await self._resend(result, leader, lines)
                 continue
-            history = await self._send(leader, b"GET " + HISTORY, lines)
+            history = await self._queue.send(leader, b"GET " + HISTORY, lines)
             if history.status >= 500:
                 raise NoAnswer(history.describe())
             if claimant_of(result, history.fields.get("history")) == node:
@@ -152,29 +146,15 @@ class Results:
                 self._refuse(result, f"{claimant} has the job now")
 
     async def _resend(self, result: Result, leader: str, lines: list[bytes]) -> None:
-        answer = await self._send(leader, b"POST " + COMPLETE, [*lines, JSON], result.body.encode())
+        answer = await self._queue.send(
+            leader, b"POST " + COMPLETE, [*lines, JSON], result.body.encode()
+        )
         if is_accepted(answer):
             self._delivered(result, leader)
         elif answer.status in (200, 400):
             self._refuse(result, f"{leader}: {answer.describe()}")
         else:
             raise NoAnswer(answer.describe())
-
-    async def _send(self, node: str, first: bytes, lines: list[bytes], body: bytes = b"") -> Answer:
-        server = self._server_of(node)
-        if server is None:
-            raise NoAnswer("it is not in the list of nodes")
-        return await own_request.request(server, first, lines, body, TIMEOUT)
-
-    def _leader(self) -> str:
-        record = leader_record.load(self._fleet.state)
-        assigned = record.leader if record else self._fleet.settings.leader
-        return str(assigned.node) if assigned else ""
-
-    def _credentials(self, lines: list[bytes]) -> list[str]:
-        if self._fleet.daemon_token.named is not None:
-            return []
-        return [one.decode("latin-1") for one in lines if one.split(b":")[0].lower() in HEADERS]
 
     def _defer(self, result: Result, reason: str) -> None:
         if result.reason == UNSENT:

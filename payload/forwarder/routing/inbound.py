@@ -219,7 +219,7 @@ class Inbound(RequestServer):
             serial = {"serial": fleet.settings.serial} if fleet.settings.identity else {}
             asker = fleet.settings.nodes.get(who.sender)
             standby = standby_report.for_ping(fleet.state, fleet.settings.node) if fleet.state and asker and asker.watched else {}
-            body = json.dumps({"node": fleet.settings.node, "daemon": fleet.daemon, **serial, **standby, **fleet.leadership.for_ping(asker.name if asker and asker.watched else None), **fleet.absence.for_ping(), **installed_folder.for_ping(fleet.own)}).encode()
+            body = json.dumps({"node": fleet.settings.node, "daemon": fleet.daemon, **serial, **standby, **fleet.leadership.for_ping(asker.name if asker and asker.watched else None), **fleet.absence.for_ping(), **installed_folder.for_ping(fleet.own), **fleet.pending.for_ping()}).encode()
         else:
             body = fleet.nodes_text
         theirs = now if who.key is None else fleet.gate.time(now)

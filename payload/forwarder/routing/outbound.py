@@ -9,6 +9,7 @@ from forwarder.http.http1 import Malformed, Response, write_head
 from forwarder.http.request_server import RequestServer
 from forwarder.http.wire import Gone
 from forwarder.jobs import worker_answers
+from forwarder.jobs.claims import FAIL
 from forwarder.jobs.drain import JSON, answer_no_work, pass_without_jobs, read_heartbeat_answer, send_whole
 from forwarder.routing.file_paths import paths_for
 from forwarder.routing.peer import MOST_VOTERS, SUSPICIOUS
@@ -54,6 +55,7 @@ class Outbound(RequestServer):
             # Sent on, it would be refused behind the path, and the path be blamed.
             raise OverflowError("the head is too large to be sent on")
         self.fleet.activity.sending(exchange, settings.peers, not settings.leader or settings.leader.node == peer.node.name)
+        self.fleet.claims.sending(exchange, settings.peers)
         if self.results and self.results.is_report(exchange):
             await self.results.pass_on(exchange, peer.node.name)
             return False
@@ -81,6 +83,15 @@ class Outbound(RequestServer):
             peer.under_way -= 1
             peer.exchanges.discard(exchange)
             exchange.part("given up")
+            self._track_claims(exchange)
+
+    def _track_claims(self, exchange: Exchange) -> None:
+        request, claims = exchange.request, self.fleet.claims
+        if exchange.status == 200 and exchange.answer_start:
+            claims.answered(bytes(exchange.answer_start), self.fleet.queue.credentials(request.lines()))
+        # The forwarder's own requests come without `results`, and are no reports of the daemon.
+        elif self.results and request.target == FAIL and exchange.kept:
+            claims.reported(bytes(exchange.kept))
 
     async def _try_all(self, exchange):
         """Round after round, for as long as the daemon waits: a path that comes back meanwhile costs it nothing."""
@@ -196,7 +207,7 @@ class Outbound(RequestServer):
         first = b"%s %s HTTP/1.1" % (request.method, request.target)
         # The other forwarder knows what its daemon asks for, and the way there may be plain.
         dropped = DROPPED if self.fleet.daemon_token.named is None else DROPPED | HEADERS
-        if is_filtered:
+        if is_filtered or exchange.answer_start is not None:
             # An edge would compress the answer.
             dropped = dropped | {b"accept-encoding"}
         head = write_head(first, [*proof.lines, *request.lines(dropped)])
