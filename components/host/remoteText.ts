@@ -30,7 +30,8 @@ export type Phase =
   | "disarm"
   | "rollback"
   | "restart"
-  | "drain";
+  | "drain"
+  | "pending";
 
 /** A command and what to write to its stdin. */
 export interface RemoteScript {

@@ -357,6 +357,8 @@ export interface ActivatePresent {
   readonly verdicts?: readonly CodeVerdict[];
   /** Seconds for which a restart waits for training, before the host is deferred. @default 0 */
   readonly drainSeconds?: number;
+  /** An evaluation defers the restart too, and so does a training without a process yet. @default false */
+  readonly keepsClaims?: boolean;
   /** Restart although training runs. @default false */
   readonly endJobs?: boolean;
   /** Who started the run, for the host's record of releases. @default unknown */
@@ -368,7 +370,7 @@ export interface ActivatePresent {
 /** The phases `rollback` and `restart` get this as their input. */
 export type RestartRequest = Pick<
   ActivatePresent,
-  "node" | "health" | "operator" | "drainSeconds" | "endJobs"
+  "node" | "health" | "operator" | "drainSeconds" | "endJobs" | "keepsClaims"
 > & {
   /** A rollback of the whole fleet has its start here, which is the same on all hosts. */
   readonly ofFleet?: string;

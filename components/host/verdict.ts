@@ -36,6 +36,7 @@ export const verdictSchema = z
       "rollback",
       "restart",
       "drain",
+      "pending",
     ]),
     node: text(128).default(""),
     /** Everything required succeeded. Optional steps may have failed: see the steps. */

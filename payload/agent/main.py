@@ -68,6 +68,14 @@ def perform(doing, request, modules, packed):
         guard(doing, lambda run, spec: contents.receive(request.pop("enclosed")), {})
         if doing.error:
             return
+    from agent.pending import switch as pending_switch
+    if doing.phase == "pending":
+        return guard(doing, pending_switch.perform, request)
+    is_unattended = doing.phase == "switch"
+    if is_unattended:
+        request = pending_switch.begin(doing)
+        if request is None:
+            return
     from agent.phases import activate, join, prepare, rollback, secrets_files
     from agent.release import switching
     # Phases that first undo a switch that was interrupted.
@@ -82,6 +90,8 @@ def perform(doing, request, modules, packed):
         return guard(doing, drain.perform, request)
     if doing.phase in AFTER_RECOVERY:
         guard(doing, lambda run, spec: switching.recover(run, True) and AFTER_RECOVERY[run.phase](run, spec), request)
+        if doing.phase in ("activate", "rollback"):
+            guard(doing, lambda run, spec: pending_switch.settle(run, is_unattended), {})
         if doing.phase != "prepare":
             guard(doing, lambda run, spec: built_on.refresh(run), {})
         if doing.phase == "activate":

@@ -67,6 +67,7 @@ def load_phases() -> None:
     import shutil  # noqa: F401
     import subprocess  # noqa: F401
 
+    from agent.pending import switch  # noqa: F401
     from agent.phases import activate, join, prepare, rollback  # noqa: F401
 
 

@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 # components/host/agent.ts replaces these placeholders when it bundles the agent.
 OWN: dict[str, Any] = {"version": "0", "format": 0}
 # These agent commands cannot downgrade the host, so an older version may run them.
-OPERATING_PHASES = ("stage", "restart", "rollback", "drain", "disarm")
+OPERATING_PHASES = ("stage", "restart", "rollback", "drain", "pending", "disarm")
 
 
 def fact() -> dict[str, Any] | None:

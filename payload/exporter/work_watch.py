@@ -20,7 +20,7 @@ SEARCH_INTERVAL_SECONDS = 60
 
 def samples_of(work: dict[str, Any], is_drained: bool) -> list[tuple[str, dict[str, str], Any]]:
     """Turns the result of `workload.describe` into samples."""
-    limits = work["limits"]
+    limits, takes_work = work["limits"], not (is_drained or drain.has_lease())
     return [
         ("p2p_jobs", {"kind": "selfplay"}, work["selfplayJobs"]),
         ("p2p_jobs", {"kind": "training"}, work["trainingJobs"]),
@@ -35,7 +35,7 @@ def samples_of(work: dict[str, Any], is_drained: bool) -> list[tuple[str, dict[s
         ("p2p_daemon_sees_gpu", {}, work["seesGpu"]),
         ("p2p_drained", {}, is_drained),
         *[
-            ("p2p_work_expected", {"kind": kind}, is_expected and not is_drained)
+            ("p2p_work_expected", {"kind": kind}, is_expected and takes_work)
             for kind, is_expected in work["expected"].items()
         ],
     ]

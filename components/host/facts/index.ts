@@ -22,7 +22,8 @@ import { newErrorsFact } from "./newErrors";
 import { upkeepFact } from "./upkeep";
 import { hangFact } from "./hang";
 import { drainFact } from "./drain";
-import { jobsFact } from "./jobs";
+import { jobsFact, leftClaimsFact } from "./jobs";
+import { pendingSwitchFact } from "./pending";
 import { firewall, ownTailscaledFact, pathsFact, sshSessionFact, tailnetFact } from "./network";
 import { alteration, fileFact, service, support, tool } from "./service";
 import { count, lines, list, record, text } from "../../untrusted";
@@ -249,6 +250,12 @@ export const factsSchema = z.object({
   upkeep: upkeepFact,
   drain: drainFact,
   runningJobs: jobsFact,
+  leftClaims: leftClaimsFact,
+  pendingSwitch: pendingSwitchFact,
+  /** A run or a pending switch keeps new jobs away from the host. */
+  hasDrainLease: z.boolean().optional(),
+  /** Says what `prepare` has left ready for `activate`, and for which `codeDigest`. */
+  prepared: z.object({ digest: text(64), hasCommit: z.boolean(), hasVenv: z.boolean() }).nullish(),
   gpu: gpuFact,
   torch: torchFact,
   checks: checksFact,

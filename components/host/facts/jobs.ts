@@ -6,8 +6,8 @@ import { count, list, text } from "../../untrusted";
 
 const job = z.object({
   pid: count,
-  kind: z.enum(["training", "selfplay", "other"]),
-  /** Its script or module, without arguments. */
+  kind: z.enum(["training", "evaluation", "selfplay", "other"]),
+  /** Its script or module, without arguments. An evaluation runs in the daemon, and has its job's ID here. */
   program: text(80),
   /** When the process started, in ISO 8601. */
   startedAt: text(32),
@@ -20,10 +20,14 @@ const job = z.object({
 
 export const jobsFact = list(job, 64).optional();
 
+/** Lists the claims that the leader still holds for this host, although no daemon will report their jobs. */
+export const leftClaimsFact = list(z.object({ workId: text(80), kind: text(16) }), 32).optional();
+
 export type RunningJob = z.infer<typeof job>;
 
 interface JobFacts {
   readonly runningJobs?: readonly RunningJob[];
+  readonly leftClaims?: z.infer<typeof leftClaimsFact>;
 }
 
 const SHOWN_JOBS = 4;
@@ -38,6 +42,11 @@ export function trainingOf(facts: JobFacts | undefined): RunningJob[] {
   return interruptedJobs(facts).filter(({ kind }) => kind === "training");
 }
 
+/** Returns the evaluations that run. Only hosts with `p2p:busyWorkers: drain` report them. */
+export function evaluationsOf(facts: JobFacts | undefined): RunningJob[] {
+  return interruptedJobs(facts).filter(({ kind }) => kind === "evaluation");
+}
+
 /** Lists jobs for a message, such as `training app.training.train (pid 812, 3 h 5 min), selfplay …`. */
 export function describeJobs(jobs: readonly RunningJob[]): string {
   const shown = jobs.slice(0, SHOWN_JOBS).map(({ kind, program, pid, ageSeconds }) => {
@@ -48,8 +57,14 @@ export function describeJobs(jobs: readonly RunningJob[]): string {
   return shown.join(", ") + (more > 0 ? ` and ${more} more` : "");
 }
 
-/** Names the job processes that no daemon accounts for. Nobody reports their results. */
+/** Names the evaluations, which the daemon does not count, and the jobs and claims that nobody will report. */
 export function jobRemarks(facts: JobFacts): string[] {
   const strays = (facts.runningJobs ?? []).filter(({ accounted }) => !accounted);
-  return strays.length === 0 ? [] : [`jobs that no daemon accounts for: ${describeJobs(strays)}`];
+  const claims = (facts.leftClaims ?? []).map(({ kind, workId }) => `${kind} ${workId}`);
+  return Object.entries({
+    running: describeJobs(evaluationsOf(facts)),
+    "jobs that no daemon accounts for": describeJobs(strays),
+    "claims that nobody will report, and that the leader keeps until their limit":
+      claims.join(", "),
+  }).flatMap(([label, jobs]) => (jobs ? `${label}: ${jobs}` : []));
 }

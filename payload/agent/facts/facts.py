@@ -9,9 +9,10 @@ from agent.journal import now
 from agent.macos import IS_MAC
 from agent.network import firewall, ports, proxy_services, tailnet, transfers
 from agent.paths import BASE, LOG_DIR, MARK, PYTHON, SERVICE, START_SCRIPTS, UNIT
+from agent.pending import record as pending_switch
 from agent.phases import drain, stage
 from agent.python import guards, root_python, runtime, venv
-from agent.release import built_on, health, history, provider_access, release, running_jobs, upkeep, versions
+from agent.release import built_on, ended_jobs, health, history, prepared, provider_access, release, running_jobs, upkeep, versions
 from agent.services import handover, linger, program_text, service_systemd, services, support, team_services
 from agent.services.service_own import OPEN
 from agent.source import doubled, git_damage
@@ -252,7 +253,12 @@ def collect(request, modules, packed):
     guarded(facts, "cpuQuota", lambda: cpu_quota.fact((facts["service"] or {}).get("pid")))
     guarded(facts, "hang", hangs.fact)
     guarded(facts, "drain", drain.fact)
-    guarded(facts, "runningJobs", running_jobs.fact)
+    guarded(facts, "runningJobs", running_jobs.with_evaluation)
+    guarded(facts, "leftClaims", ended_jobs.left_claims)
+    guarded(facts, "hasDrainLease", drain.has_lease)
+    if facts["elevated"]:
+        guarded(facts, "pendingSwitch", pending_switch.fact)
+        guarded(facts, "prepared", prepared.fact)
     guarded(facts, "doubled", lambda: doubled.fact(request["aiServicePath"]))
     guarded(facts, "transfers", lambda: transfers.fact(request.get("transfers")))
     guarded(facts, "proxy", lambda: proxy_services.fact(request))

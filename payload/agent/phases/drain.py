@@ -3,7 +3,8 @@ Drains this node: it gets no new jobs, while running jobs finish. The agent only
 in a folder. The forwarder, the proxy for the daemon's traffic, reads the folder and enforces it.
 
 An operator's drain is a file that stays until `fleet drain --end`. The agent's own drain before a
-restart is a file lock, so it is released even if the agent crashes.
+restart is a file lock, so it is released even if the agent crashes. The drain of a deferred worker
+is a lease, which ends by itself unless the agent renews it.
 """
 
 from __future__ import annotations
@@ -11,6 +12,7 @@ from __future__ import annotations
 import fcntl
 import json
 import os
+import time
 
 from agent.facts import forwarder_status
 from agent.journal import Failed, Run, now
@@ -19,6 +21,9 @@ from agent.system import files
 
 FOLDER = BASE + "/paths/drain"
 OPERATOR_FILE = FOLDER + "/operator.json"
+# The modification time of this file says when the lease ends. A lease outlasts any one command.
+LEASE = FOLDER + "/lease"
+LEASE_SECONDS = 1200
 
 _locks: dict[str, int] = {}
 
@@ -43,6 +48,25 @@ def end(owner: str) -> None:
     if handle is not None:
         os.close(handle)
         files.remove_tree(f"{FOLDER}/{owner}.lock")
+
+
+def renew_lease(latest: float = float("inf")) -> None:
+    if not os.path.exists(LEASE):
+        files.make_dirs(FOLDER)
+        files.write(LEASE, b"")
+    until = min(latest, time.time() + LEASE_SECONDS)
+    os.utime(LEASE, (until, until))
+
+
+def end_lease() -> None:
+    files.remove_tree(LEASE)
+
+
+def has_lease() -> bool:
+    try:
+        return os.stat(LEASE).st_mtime > time.time()
+    except OSError:
+        return False
 
 
 def fact() -> dict[str, str | None] | None:

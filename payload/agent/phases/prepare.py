@@ -8,7 +8,7 @@ from agent.network import firewall, proxy, proxy_services, tailnet, transfers
 from agent.paths import BASE
 from agent.phases import secrets_files
 from agent.python import root_python, runtime_build, venv, wheels
-from agent.release import built_on, upkeep
+from agent.release import built_on, prepared, upkeep
 from agent.services import linger, service_own, services, support
 from agent.source import doubled, git_damage, next_source, source
 from agent.system import contents, files, host_keys, logins, machine, needrestart, tools
@@ -29,6 +29,7 @@ def room(path):
 def prepare(run, spec):
     if spec["state"] == "absent":
         return
+    code = prepared.digest_of(spec)
     logins.use(spec.get("logins", []))
     way_out = proxy.use_for_downloads(spec)
     try:
@@ -36,6 +37,7 @@ def prepare(run, spec):
             run.step("passwords", logins.scrub, spec)
         converge(run, spec)
         proxy.explain(run, way_out)
+        prepared.record(None if run.error else code)
     finally:
         logins.forget()
 

@@ -2,7 +2,8 @@
 Finds the jobs that run on this host, and delays a restart of the daemon while one is training.
 
 Jobs are found in the process table. The daemon's own counts are only a hint: they are cached, and
-include every process that has `train_` somewhere in its command line.
+include every process that has `train_` somewhere in its command line. An evaluation has no process,
+and is known only by its claim.
 """
 
 from __future__ import annotations
@@ -14,7 +15,7 @@ from agent import state
 from agent.facts import forwarder_status
 from agent.journal import Failed, Run, say
 from agent.phases import drain
-from agent.release import health
+from agent.release import claims, health
 from agent.services import descent
 from agent.system import inspection
 
@@ -93,6 +94,13 @@ def daemons_among(programs: dict[int, list[str]]) -> set[int]:
     return {pid for pid, names in programs.items() if DAEMON in map(stem_of, names)}
 
 
+def times_of(started: float) -> dict[str, object]:
+    return {
+        "startedAt": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(started)),
+        "ageSeconds": max(0, int(time.time() - started)),
+    }
+
+
 def job_of(pid: int, names: list[str], daemons: set[int]) -> dict[str, Any] | None:
     if not any(kind_of(name, True) for name in names) or is_in_container(pid):
         return None
@@ -108,8 +116,7 @@ def job_of(pid: int, names: list[str], daemons: set[int]) -> dict[str, Any] | No
         "pid": pid,
         "kind": kind_of(program, under_daemon),
         "program": program[:80],
-        "startedAt": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(started)),
-        "ageSeconds": max(0, int(time.time() - started)),
+        **times_of(started),
         "accounted": under_daemon,
         # At its start, the daemon kills jobs whose parent is process 1.
         "endsWithDaemon": under_daemon or ancestors[:1] == [1] or bool(descent.daemon_of(pid)),
@@ -135,6 +142,47 @@ def fact() -> list[dict[str, Any]]:
 def training() -> list[dict[str, Any]]:
     """Returns the training jobs that a restart of the daemon would kill."""
     return [job for job in fact() if job["kind"] == "training" and job["endsWithDaemon"]]
+
+
+def find_daemon() -> tuple[float, int] | None:
+    """Returns the start time and the ID of the daemon's main process, if one runs."""
+    daemons = daemons_among({pid: programs_of(argv) for pid, argv in inspection.processes()})
+    starts = [(inspection.stat_of(pid)[1], pid) for pid in daemons if not is_in_container(pid)]
+    return min((one for one in starts if one[0] is not None), default=None)
+
+
+def claimed_job() -> claims.Claim | None:
+    """Returns the evaluation that runs, or a training that is still fetching or uploading files."""
+    open_claims = claims.read()
+    daemon = find_daemon() if open_claims else None
+    claim = claims.in_progress(open_claims, daemon[0]) if daemon else None
+    if claim is None or claim["kind"] == "evaluation":
+        return claim
+    is_new = time.time() - claim["beganAt"] < claims.FETCH_SECONDS
+    return claim if is_new or is_transferring() else None
+
+
+def as_job(claim: claims.Claim) -> dict[str, Any]:
+    return {
+        "pid": (find_daemon() or (0, 0))[1],
+        "kind": claim["kind"],
+        "program": claim["workId"],
+        **times_of(claim["beganAt"]),
+        "accounted": True,
+        "endsWithDaemon": True,
+    }
+
+
+def with_evaluation() -> list[dict[str, Any]]:
+    claim = claimed_job()
+    evaluations = [as_job(claim)] if claim and claim["kind"] == "evaluation" else []
+    return [*evaluations, *fact()][:MAX_JOBS]
+
+
+def long_jobs(spec: dict[str, Any]) -> list[dict[str, Any]]:
+    """Returns the jobs that defer a restart: training, and with `keepsClaims` any claimed job."""
+    claim = claimed_job() if spec.get("keepsClaims") else None
+    return training() or ([as_job(claim)] if claim else [])
 
 
 def is_transferring() -> bool:
@@ -164,11 +212,12 @@ def was_just_deferred() -> bool:
     return 0 <= since < REPORT_SECONDS
 
 
-def wait_for_training(seconds: float) -> list[dict[str, Any]]:
-    """Waits for training and its upload to end. Returns the jobs still running after `seconds`."""
+def wait_for_jobs(spec: dict[str, Any]) -> list[dict[str, Any]]:
+    """Waits for long jobs and their uploads. Returns those still running after `drainSeconds`."""
+    seconds = spec.get("drainSeconds") or 0
     last_seen = last_busy = began = time.monotonic()
     while True:
-        jobs, now = training(), time.monotonic()
+        jobs, now = long_jobs(spec), time.monotonic()
         if jobs:
             if now - began >= seconds:
                 return jobs
@@ -200,20 +249,26 @@ def may_restart(run: Run, spec: dict[str, Any], service: object = None) -> bool:
     call `restarted` afterwards. `service` is ignored, because any daemon's training counts.
     """
     stop_claims()
+    if run.phase == "activate":
+        # The new daemon has to claim, above all on the canary.
+        drain.end_lease()
     if spec.get("endJobs"):
         for job in training():
             run.note(f"ended training on request: {job['program']}, started {job['startedAt']}")
         return True
-    if not (training() or was_just_deferred() or reports_training(spec)):
+    if not (long_jobs(spec) or was_just_deferred() or reports_training(spec)):
         return True
     say("waiting for training")
-    jobs = wait_for_training(spec.get("drainSeconds") or 0)
+    jobs = wait_for_jobs(spec)
     if not jobs:
         return True
+    if run.phase == "activate" and spec.get("keepsClaims") and claims.are_tracked():
+        # At its end, the run either arms the switch or ends this drain.
+        drain.renew_lease()
     drain.end(DRAIN_OWNER)
     state.update(deferredAt=time.time())
     run.outcome = "deferred"
-    run.note(f"training runs: {jobs[0]['program']}, started {jobs[0]['startedAt']}")
+    run.note(f"{jobs[0]['kind']} runs: {jobs[0]['program']}, started {jobs[0]['startedAt']}")
     return False
 
 

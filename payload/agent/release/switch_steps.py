@@ -5,7 +5,7 @@ from __future__ import annotations
 from agent import state
 from agent.journal import Failed, Run
 from agent.python import runtime_switch
-from agent.release import health, release, switch_journal, versions
+from agent.release import ended_jobs, health, release, switch_journal, versions
 from agent.services import handover
 from agent.source import checkout, git
 
@@ -45,17 +45,19 @@ def put_in_place(digest: str, service: Any) -> tuple[str, str] | None:
 
 
 def stop(service: Any) -> None:
-    handover.reclaim(service)
-    service.halt()
+    with ended_jobs.returned():
+        handover.reclaim(service)
+        service.halt()
     switch_journal.forbid_starts()
     if (service.fact() or {}).get("state") == "running":
         raise Failed("the daemon did not stop")
 
 
 def restart(service: Any) -> tuple[str, str]:
-    handover.reclaim(service)
-    switch_journal.allow_starts()
-    service.restart()
+    with ended_jobs.returned():
+        handover.reclaim(service)
+        switch_journal.allow_starts()
+        service.restart()
     if state.load().get("hasReplacedVenv"):
         state.update(hasReplacedVenv=False)
     return "due", "restarted"

@@ -1,0 +1,64 @@
+/** Describes the release that a deferred worker will switch to by itself (payload/agent/pending/). */
+
+import * as z from "zod";
+import { describeAge } from "../../age";
+import { count, text } from "../../untrusted";
+
+const WAITS = {
+  job: "when its job has ended, and claims nothing until then",
+  report: "after its last job's upload and report",
+  "leader-silent": "once the leader answers",
+  "leader-differs": "once the leader runs it, and works on until then",
+  "out-of-service": "once its daemon runs and fleet drain has ended",
+  switching: "now",
+} as const;
+
+const ENDINGS = {
+  expired: "has expired",
+  outdated: "was dropped, because the host has changed since",
+  failed: "has failed",
+} as const;
+
+type State = keyof typeof WAITS | keyof typeof ENDINGS;
+
+const pendingSwitch = z.object({
+  /** The release's digest. */
+  digest: text(64),
+  commit: text(64).nullable(),
+  /** The release's `codeDigest`. */
+  code: text(64),
+  state: z.enum(Object.keys({ ...WAITS, ...ENDINGS }) as State[]),
+  error: text(300).nullable(),
+  /** The time until the switch and its drain expire. */
+  secondsLeft: count,
+});
+
+export const pendingSwitchFact = pendingSwitch.nullish();
+
+export type PendingSwitch = z.infer<typeof pendingSwitch>;
+
+const isEnding = (state: State): state is keyof typeof ENDINGS => state in ENDINGS;
+
+/** Returns whether the host may still make this switch. */
+export const isArmed = (pending: PendingSwitch | null | undefined): boolean =>
+  !!pending && !isEnding(pending.state);
+
+export const targetOf = ({ commit, digest }: PendingSwitch): string =>
+  commit === null ? `release ${digest}` : commit.slice(0, 7);
+
+/** Says what waits on a host, or returns an empty text. */
+export function pendingRemark(facts: {
+  readonly pendingSwitch?: PendingSwitch | null;
+  readonly hasDrainLease?: boolean;
+}): string {
+  if (facts.pendingSwitch) return describePending(facts.pendingSwitch);
+  return facts.hasDrainLease ? "a run has drained it, for at most 20 minutes" : "";
+}
+
+export function describePending(pending: PendingSwitch): string {
+  const { state, error, secondsLeft } = pending;
+  if (isEnding(state))
+    return `its pending switch to ${targetOf(pending)} ${ENDINGS[state]}${error ? `: ${error}` : ""}`;
+  const expiry = state === "switching" ? "" : ` (expires in ${describeAge(secondsLeft)})`;
+  return `switches to ${targetOf(pending)} ${WAITS[state]}${expiry}`;
+}

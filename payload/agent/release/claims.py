@@ -1,0 +1,44 @@
+"""Reads the forwarder's record of the trainings and evaluations that have not been reported."""
+
+from __future__ import annotations
+
+import json
+
+from agent.facts import forwarder_status
+from agent.system import files
+
+# The daemon may fetch data for this long before it starts the process of a training.
+FETCH_SECONDS = 600
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import TypedDict
+
+    class Claim(TypedDict):
+        """forwarder/jobs/claims.py explains the fields."""
+
+        key: str
+        workId: str
+        kind: str
+        claimedAt: float
+        beganAt: float
+        isAwaited: bool
+
+
+def are_tracked() -> bool:
+    """Tells whether this host has a forwarder and `p2p:busyWorkers: drain`."""
+    try:
+        settings = json.loads(files.text_of(forwarder_status.FOLDER + "/settings.json"))
+        return settings["tracksJobs"] is True
+    except (KeyError, TypeError, ValueError):
+        return False
+
+
+def read() -> list[Claim]:
+    """Returns the open claims, the oldest first."""
+    return list(forwarder_status.summary().get("claims", [])) if are_tracked() else []
+
+
+def in_progress(claims: list[Claim], daemon_start: float) -> Claim | None:
+    """Returns the job that the running daemon waits for. The rest of a batch has not begun."""
+    return next((c for c in claims if c["isAwaited"] and c["claimedAt"] >= daemon_start), None)

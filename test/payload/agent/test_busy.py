@@ -1,0 +1,225 @@
+"""Claimed jobs, the jobs that a stop ends, and the switch that a worker makes by itself."""
+
+import json
+import os
+from unittest import mock
+
+import private
+from test_running_jobs import DAEMON, TRAINING, Host
+
+# isort: split
+from agent import state
+from agent.facts import forwarder_status
+from agent.journal import Run
+from agent.paths import NEXT_SOURCE, NEXT_VENV, VENV_RECORD
+from agent.pending import record, switch
+from agent.phases import drain
+from agent.release import claims, ended_jobs, prepared, release, running_jobs
+from agent.source import next_source
+from agent.system import files
+
+UPLOAD = (40, 10, ["aws", "s3", "cp"])
+SPEC = {"node": "w1", "digest": "next", "release": {"secrets": {"/secret": "1"}}}
+
+
+def claim(name, kind="evaluation", at=9_000, is_awaited=True):
+    """Every process of `Host` has started at 9,000, and its clock begins at 10,000."""
+    times = {"claimedAt": at, "beganAt": at}
+    return {"key": name, "workId": name, "kind": kind, "isAwaited": is_awaited, **times}
+
+
+@private.needs_root
+class Worker(Host):
+    def setUp(self):
+        super().setUp()
+        self.table, self.claims = [DAEMON], []
+        self.patch(claims, "are_tracked", lambda: True)
+        self.patch(forwarder_status, "summary", lambda: {"claims": self.claims})
+        for module in (drain, record, switch):
+            self.patch(module, "time", running_jobs.time)
+        os.makedirs(drain.FOLDER, exist_ok=True)
+        for path in (drain.FOLDER, record.FILE, ended_jobs.FILE, NEXT_SOURCE, NEXT_VENV):
+            self.addCleanup(files.remove_tree, path)
+
+    def patch(self, *args):
+        patch = mock.patch.object(*args)
+        patch.start()
+        self.addCleanup(patch.stop)
+
+
+class ClaimedJobs(Worker):
+    def test_an_evaluation_defers_only_on_request_and_leaves_the_host_drained(self):
+        self.claims = [claim("e")]
+        self.assertEqual([job["kind"] for job in running_jobs.with_evaluation()], ["evaluation"])
+        self.assertFalse(self.may_restart(keepsClaims=True))
+        self.assertTrue(drain.has_lease())
+        self.assertTrue(self.may_restart())
+        self.assertTrue(self.may_restart(keepsClaims=True, endJobs=True))
+        self.assertFalse(drain.has_lease())
+
+    def test_an_open_claim_alone_defers_nothing(self):
+        for one in (claim("e", is_awaited=False), claim("e", at=8_990), claim("t", "training")):
+            self.claims = [one]
+            self.assertTrue(self.may_restart(keepsClaims=True), one)
+
+    def test_a_training_defers_while_it_fetches_or_uploads(self):
+        self.claims = [claim("t", "training", at=9_990)]
+        self.assertFalse(self.may_restart(keepsClaims=True))
+        self.claims, self.table = [claim("t", "training")], [DAEMON, UPLOAD]
+        self.assertFalse(self.may_restart(keepsClaims=True))
+
+    def stop(self, *survivors):
+        with ended_jobs.returned():
+            self.table = list(survivors)
+        return json.loads(files.text_of(ended_jobs.FILE) or "[]")
+
+    def test_a_stop_ends_only_the_job_that_ran(self):
+        self.claims = [claim("abandoned", is_awaited=False), claim("runs"), claim("not begun")]
+        self.assertEqual([one["workId"] for one in ended_jobs.left_claims()], ["abandoned"])
+        self.assertEqual(self.stop(), ["runs"])
+        self.assertEqual(len(ended_jobs.left_claims()), 3)
+
+    def test_nothing_is_returned_while_the_daemon_lives(self):
+        self.claims = [claim("e")]
+        self.assertEqual(self.stop(DAEMON), [])
+
+    def test_an_ended_training_is_named_but_not_returned(self):
+        self.claims, self.table = [claim("t", "training", at=9_990)], [DAEMON, TRAINING]
+        self.assertEqual(self.stop(), [])
+        self.assertEqual(ended_jobs.left_claims(), [{"workId": "t", "kind": "training"}])
+
+
+class PendingSwitch(Worker):
+    def setUp(self):
+        super().setUp()
+        self.current = "old"
+        self.leader = {"node": "hub", "daemon": "up", "release": {"commit": "new"}}
+        self.patch(release, "current", lambda: self.current)
+        self.patch(switch, "ping_leader", lambda: self.leader)
+        self.patch(switch.machine, "is_copy", lambda node: False)
+        self.addCleanup(state.save, state.load())
+        state.update(secrets={"/secret": {}})
+        os.makedirs(NEXT_SOURCE, exist_ok=True)
+        next_source.mark_ready("new")
+        prepared.record("code")
+        self.assertIsNone(self.send("arm"))
+
+    def send(self, action, **more):
+        request = {"spec": SPEC, "commit": "new", "needsCommit": True, "code": "code"}
+        request.update(leader="hub", release="old", runSeconds=100, seconds=7200, action=action)
+        run = Run("pending", "w1")
+        switch.perform(run, {**request, **more})
+        return run.error
+
+    def switch_within(self, seconds):
+        """Looks every ten seconds, like the forwarder, and returns the run that has begun."""
+        for _ in range(seconds // 10):
+            self.clock += 10
+            run = Run("switch", "")
+            if switch.begin(run):
+                return run
+        return None
+
+    def assert_waits(self, seconds, expected, is_drained):
+        self.assertIsNone(self.switch_within(seconds))
+        self.assertEqual((record.fact()["state"], drain.has_lease()), (expected, is_drained))
+
+    def test_waits_for_the_job_its_upload_and_its_report(self):
+        self.table, self.claims = [DAEMON, TRAINING], [claim("t", "training")]
+        self.assert_waits(3000, "job", True)
+        self.table = [DAEMON, UPLOAD]
+        self.assert_waits(600, "job", True)
+        self.table = [DAEMON]
+        self.assert_waits(60, "report", True)
+        self.claims = []
+        run = self.switch_within(10)
+        self.assertEqual((run.phase, run.node), ("activate", "w1"))
+        switch.settle(run, True)
+        self.assertEqual((record.fact(), os.listdir(drain.FOLDER)), (None, []))
+
+    def test_switches_although_the_training_is_never_reported(self):
+        self.claims = [claim("t", "training")]
+        self.assertTrue(self.switch_within(120))
+
+    def test_endless_transfers_do_not_keep_it_for_ever(self):
+        self.table = [DAEMON, UPLOAD]
+        self.assert_waits(600, "report", True)
+        self.assertTrue(self.switch_within(60))
+
+    def test_works_on_while_the_leader_runs_something_else(self):
+        wanted = self.leader
+        for other in (
+            {"release": {"commit": "new", "rollbackAgeSeconds": 50}},
+            {"release": {"commit": "old"}},
+            {"release": None},
+            {"node": "standby"},
+        ):
+            self.leader = {**wanted, **other}
+            self.assert_waits(100, "leader-differs", False)
+        self.leader = {**wanted, "release": {"commit": "new", "rollbackAgeSeconds": 5000}}
+        self.assert_waits(10, "report", True)
+        self.assertTrue(self.switch_within(10))
+
+    def test_stays_drained_only_over_a_short_silence_of_the_leader(self):
+        self.leader = {**self.leader, "daemon": "connection refused"}
+        self.assert_waits(300, "leader-silent", True)
+        self.leader = None
+        self.assert_waits(400, "leader-silent", False)
+
+    def test_leaves_a_stopped_or_drained_daemon_alone(self):
+        self.table = []
+        self.assert_waits(100, "out-of-service", False)
+        self.table = [DAEMON]
+        files.write(drain.OPERATOR_FILE, b"{}")
+        self.assert_waits(100, "out-of-service", False)
+        self.send("cancel")
+        self.assertEqual(os.listdir(drain.FOLDER), ["operator.json"])
+
+    def test_expires_with_its_drain(self):
+        self.claims = [claim("e")]
+        self.assert_waits(7190, "job", True)
+        self.claims = []
+        self.assert_waits(100, "expired", False)
+
+    def test_a_drain_ends_if_nothing_renews_it(self):
+        self.send("hold")
+        self.assertTrue(drain.has_lease())
+        self.assertIsNone(self.switch_within(1200))
+        self.assertFalse(drain.has_lease())
+
+    def test_takes_no_venv_that_a_later_run_has_built(self):
+        os.makedirs(NEXT_VENV)
+        files.write(NEXT_VENV + VENV_RECORD, b"{}")
+        self.assert_waits(100, "outdated", False)
+        self.assertIn("other code has been prepared", self.send("arm"))
+
+    def test_is_dropped_when_its_secret_was_withdrawn(self):
+        state.update(secrets={})
+        self.assert_waits(100, "outdated", False)
+
+    def test_does_not_undo_another_switch(self):
+        self.current = "older"
+        self.assertIsNone(self.switch_within(100))
+        self.assertIn("its release has changed", self.send("arm"))
+
+    def test_is_not_repeated_after_a_failure(self):
+        run = self.switch_within(20)
+        run.error, run.outcome = "service health: crash loop", "rolled-back"
+        switch.settle(run, True)
+        self.assert_waits(100, "failed", False)
+        self.assertIn("crash loop", self.send("arm"))
+
+    def test_is_not_repeated_after_an_interruption(self):
+        self.assertTrue(self.switch_within(20))
+        self.assert_waits(100, "failed", False)
+
+    def test_waits_again_if_a_job_has_begun_at_the_last_moment(self):
+        run = self.switch_within(20)
+        run.outcome = "deferred"
+        switch.settle(run, True)
+        self.assertTrue(self.switch_within(20))
+
+    def test_a_damaged_record_starts_nothing(self):
+        files.write(record.FILE, b'{"spec": ')
+        self.assertIsNone(self.switch_within(1200))
+        self.assertFalse(drain.has_lease() or os.path.exists(record.MARKER))
