@@ -12,6 +12,7 @@ import { type RepairState } from "../state";
 import { condition } from "../../fleet/conditions/catalogue";
 import { holdTask } from "../../fleet/conditions/resources";
 import { hold, type Waiting } from "../../fleet/conditions/hold";
+import { withoutRepeats } from "./prepared";
 
 const REPAIRS_SPENT = condition({
   code: "repairs-spent",
@@ -73,7 +74,7 @@ export function guardTasks(tasks: readonly Task[], rules: GuardRules): Task[] {
   // The limit must not leave the fleet with two leaders or none.
   const isMoving = tasks.some((task) => changesRole(task, rules.leader));
   const within = isMoving ? { ...rules, maxPerDay: Infinity } : rules;
-  return tasks.map((task) => {
+  return tasks.map(withoutRepeats).map((task) => {
     const { facts } = task;
     if (!facts || !hasWork(task)) return task;
     const decision = notOurs(task, facts) ?? needsPerson(task, facts, rules.state, failedCommits);
