@@ -11,6 +11,7 @@ const MEANINGS = {
   ringrift: "RingRift's defaults: its training loop, and copies of games and models between hosts.",
   onboarding: "`up` restarts the leader when you add a host, so that the host gets training jobs.",
   voterRestarts: "Voters restart together while a majority plus one answers.",
+  busyWorkers: "A busy worker finishes its job, and then takes a new release by itself.",
 };
 
 const OPTIONAL = `  # To set one of these, remove its comment sign. The values are the defaults.
@@ -54,6 +55,7 @@ export function renderStackFile(
     daemonPaths: DAEMON_PATHS,
     onboarding: "automatic",
     voterRestarts: "groups",
+    busyWorkers: "drain",
   };
   return [
     `# Settings of the stack ${stack}. docs/reference/settings.md in node_modules/p2p-fleet lists all of them.`,

@@ -47,6 +47,8 @@ export interface PartOptions {
   readonly libraries?: readonly Tool[];
   /** True for the nodes that serve the fleet's shared entry. */
   readonly servesEntry: boolean;
+  /** True with `p2p:busyWorkers: drain`. @default false */
+  readonly tracksJobs?: boolean;
 }
 
 /**
@@ -133,6 +135,7 @@ function renderSettings(host: DeployHostPlan, options: PartOptions): string {
     ...(!options.brokersFile ? {} : { brokersFile: options.brokersFile }),
     ...(caFile === null ? {} : { caFile }),
     servesEntry: options.servesEntry,
+    ...(options.tracksJobs && { tracksJobs: true }),
     ...timing,
   };
   return `${JSON.stringify(own, null, 2)}\n`;

@@ -101,6 +101,7 @@ export async function openPaths(
         brokersFile: brokerOf(config.relay) ? RELAY_LOGINS : null,
         libraries: known.broker ? libraryTools(known.broker.kind) : [],
         servesEntry: plan.entry.includes(host.name),
+        tracksJobs: config.busyWorkers === "drain",
       }),
   };
 }

@@ -1,6 +1,7 @@
 /** Lists all features. A new feature needs a folder in components/ and an entry here. */
 
 import { apiCredentialsFeature } from "../apiCredentials/feature";
+import { busyFeature } from "../busy/feature";
 import { confirmationFeature } from "../confirmation/feature";
 import { copiesFeature } from "../copies/feature";
 import { departuresFeature } from "../departures/feature";
@@ -75,6 +76,8 @@ export const FEATURES: readonly Feature[] = [
   gpuFeature,
   renewalsFeature,
   repairEndFeature,
-  // This comes last, because a self-managed host's install folder contains what all other features add to it.
+  // A self-managed host's install folder contains what all earlier features add to it.
   selfManagedFeature,
+  // This adds nothing to hosts, and has to see every hold.
+  busyFeature,
 ];

@@ -6,6 +6,7 @@
 
 import { type Facts } from "../../host/facts";
 import { jobRemarks } from "../../host/facts/jobs";
+import { pendingRemark } from "../../host/facts/pending";
 import { type ProbeResult } from "../../host/probe/types";
 import { hangRemark } from "./hangRemark";
 import { workRemark } from "../work/text";
@@ -44,12 +45,12 @@ export function stateOf(node: string, probe: ProbeResult, work?: WorkStatus): No
   return withRemarks(daemonState(node, probe, work), "facts" in probe ? probe.facts : null);
 }
 
-/** Adds what holds in any state: restarts by the watchdog, and job processes without a daemon. */
+/** Adds what holds in any state: restarts by the watchdog, jobs that the daemon does not count, and a pending switch. */
 export function withRemarks(
   { state, detail }: NodeStatus,
   facts: Facts | null | undefined,
 ): NodeStatus {
-  const remarks = facts ? [hangRemark(facts), ...jobRemarks(facts)] : [];
+  const remarks = facts ? [hangRemark(facts), ...jobRemarks(facts), pendingRemark(facts)] : [];
   return { state, detail: [detail, ...remarks].filter(Boolean).join("; ") };
 }
 

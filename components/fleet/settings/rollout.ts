@@ -1,6 +1,7 @@
 /** `p2p:rollout` says how a new release is proven, and what a restart does to running training. */
 
 import * as z from "zod";
+import { WAIT_FOR_JOBS } from "../overrides";
 import { command } from "./features/serviceCommand";
 import { count, flag, mapping, optional, orAbsent } from "./kinds";
 import { type Fail, readSetting } from "./readSetting";
@@ -38,7 +39,8 @@ export const rollout = mapping({
       "Do not check that the work goes on with a release. `P2P_SKIP_CHECKS` sets it for one run.",
   }),
   drainSeconds: wholeSeconds(0, MAX_DRAIN).meta({
-    description: "Time for which a restart waits for training. After that, the host is deferred.",
+    description:
+      "Time for which a restart waits for training. After that, the host is deferred. `P2P_WAIT_FOR_JOBS` makes it a day for one run.",
   }),
   checkSeconds: wholeSeconds(90, MAX_CHECK).meta({
     description:
@@ -67,15 +69,16 @@ export function resolveRollout(
   healthSeconds: number,
   fail: Fail,
 ): RolloutSettings {
-  const overridden = (key: "endJobs" | "skipChecks", variable: string): boolean => {
+  const overridden = (key: keyof Values, variable: string): boolean => {
     const text = process.env[variable];
-    if (!text) return values[key];
+    if (!text) return values[key] === true;
     return readSetting(flag(false), `rollout.${key} (${variable})`, text, fail) ?? false;
   };
   const spare = spareSeconds(values, healthSeconds, fail);
   const isSoakSet = orAbsent((Object(given) as Partial<Values>).soakSeconds) !== undefined;
   return {
     ...values,
+    drainSeconds: overridden("drainSeconds", WAIT_FOR_JOBS) ? MAX_DRAIN : values.drainSeconds,
     endJobs: overridden("endJobs", "P2P_END_JOBS"),
     skipChecks: overridden("skipChecks", "P2P_SKIP_CHECKS"),
     extraSoakSeconds: isSoakSet ? 0 : Math.min(EXTRA_SOAK, spare),

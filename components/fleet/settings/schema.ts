@@ -82,6 +82,10 @@ export const SETTINGS = z.object({
     description:
       "`groups`: voters restart together while a majority plus one answers, and every node keeps a relay.",
   }),
+  busyWorkers: choice("defer", "drain").meta({
+    description:
+      "`drain`: a worker that trains or evaluates claims nothing new, and switches by itself after its job. An evaluation that a restart ends goes back to the queue.",
+  }),
   commandRunner: choice("program", "plugin").meta({
     description:
       "Who runs a host's commands: this program over its own SSH connections, or the `command` plugin. With the plugin, a run cannot wait for training to end, and one lost SSH session fails the whole run.",

@@ -1,0 +1,52 @@
+/** Words what a run has done about busy hosts, for its plan and its recap. Pure. */
+
+import { shellWord } from "../../hosts/finding";
+import { condition } from "../fleet/conditions/catalogue";
+import { flagOf, WAIT_FOR_JOBS } from "../fleet/overrides";
+import { hostList } from "../fleet/report/hostList";
+import { type Notice, notice } from "../fleet/report/notice";
+import { PENDING_HOURS } from "./request";
+
+const SWITCH_UNSETTLED = condition({
+  code: "switch-unsettled",
+  light: "yellow",
+  text: "A host's pending switch could not be armed or cancelled.",
+  remedy: "see what is pending with fleet status, and run up again",
+});
+
+const SHOWN_HOSTS = 6;
+
+export interface BusyHosts {
+  /** These hosts switch by themselves. */
+  readonly pending: readonly string[];
+  readonly cancelled: readonly string[];
+  /** These hosts wait for a job, and need another run. */
+  readonly waiting: readonly string[];
+  /** Says for each host what could not be done there. */
+  readonly failures: ReadonlyMap<string, string>;
+}
+
+/** @param limit the hosts to which the command that waits is limited; none for all */
+export function busyNotices(hosts: BusyHosts, stack: string, limit: readonly string[]): Notice[] {
+  const about = (names: readonly string[], text: string): Notice[] =>
+    names.length === 0
+      ? []
+      : [
+          {
+            light: "green",
+            reason: `${hostList(names, SHOWN_HOSTS)}: ${text}`,
+            isAboutRelease: true,
+          },
+        ];
+  const limitFlag = limit.length > 0 ? ` --limit ${shellWord(limit.join())}` : "";
+  const command = `npx fleet up ${flagOf(WAIT_FOR_JOBS)}${limitFlag} --stack ${shellWord(stack)}`;
+  return [
+    ...[...hosts.failures].map(([host, why]) => notice(SWITCH_UNSETTLED, `${host}: ${why}`)),
+    ...about(hosts.cancelled, "the pending switch is cancelled"),
+    ...about(
+      hosts.pending,
+      `claims nothing new, and switches by itself once its job has ended and the leader runs this code; this expires after ${PENDING_HOURS} hours`,
+    ),
+    ...about(hosts.waiting, `will not switch by itself; to wait for its job: ${command}`),
+  ];
+}
