@@ -2,7 +2,14 @@
 
 import { type Facts } from "../../components/host/facts";
 import { lockedMacs, planForMac, withMacsRolledBack } from "../mac/rollback";
-import { HostSelection, NOT_INSTALLED, partition, type Reached } from "./hostSelection";
+import { hasPendingSwitch, unseenSwitches } from "./cancelSwitches";
+import {
+  HostSelection,
+  NOT_INSTALLED,
+  partition,
+  type Probes,
+  type Reached,
+} from "./hostSelection";
 import { offerPin } from "./offerPin";
 import { type RollbackOptions } from "./options";
 import { applyChange, type Change, surveyWithVoters, WAVE_SETTINGS } from "./restart";
@@ -27,35 +34,15 @@ export async function rollback(
   const selection = HostSelection.open(patterns, options, WAVE_SETTINGS);
   if (!selection) return;
   const probes = await surveyWithVoters(selection, { wayBack: true });
-  const macs = lockedMacs(selection, probes);
-  const open = selection.chosen.filter((host) => !macs.some((mac) => mac.host === host));
-  const { reached, unusable } = partition(open, probes);
   const isNamed = patterns.length > 0;
-  const found = new Map([...reached, ...macs].map(({ host, facts }) => [host.name, facts]));
-  const wanted = isNamed ? [...found.keys()] : onNewestRelease(found);
-  const moves = new Map<string, Move>();
-  // A host without any release has not got the bad one either.
-  const others = unusable.map((one): HostResult =>
-    !isNamed && one.detail === NOT_INSTALLED ? { ...one, outcome: "unchanged" } : one,
+  const { hosts, macs, pending, others, moves, found, unseen } = sortHosts(
+    selection,
+    probes,
+    isNamed,
   );
-  for (const [name, facts] of found) {
-    const move = wanted?.includes(name) ? moveOf(facts) : undefined;
-    if (move) moves.set(name, move);
-  }
-  const rejected = isNamed ? [] : boundForRejected(moves, found.values());
-  for (const one of [...reached, ...macs]) {
-    const host = one.host.name;
-    if (rejected.includes(host)) {
-      moves.delete(host);
-      others.push({ host, outcome: "failed", detail: REJECTED });
-    } else if (macs.includes(one))
-      others.push(planForMac(one, moves.get(host), wanted) ?? whyLeftOut(one, wanted));
-    else if (!moves.has(host)) others.push(whyLeftOut(one, wanted));
-  }
-  const hosts = reached.filter(({ host }) => moves.has(host.name));
   const isOfFleet = !isNamed && selection.settings.limit.length === 0;
   const ofFleet = isOfFleet ? new Date().toISOString() : undefined;
-  const change: Change = { phase: "rollback", hosts, others, ofFleet, describe };
+  const change: Change = { phase: "rollback", hosts, others, pending, ofFleet, describe };
   const ofOthers = await applyChange(selection, probes, change, options);
   const report = await withMacsRolledBack(selection, macs, ofOthers, options);
   // A Mac that waits for its printed command needs the old pin too.
@@ -75,7 +62,8 @@ export async function rollback(
   const hasRequirementsFile = "file" in (selection.settings.requirements ?? {});
   const advice = [
     ...(written?.advice ?? []),
-    ...(!report.confirmed && moves.size === 0 && found.size > 0
+    ...unseen,
+    ...(!report.confirmed && moves.size + pending.length === 0 && found.size > 0
       ? adviceWithoutMove(found, options)
       : []),
     ...adviceAfter(made, { stack: options.stack, commit, hasRequirementsFile }),
@@ -85,6 +73,40 @@ export async function rollback(
     printReport({ ...whole, ...(written && { pinned: written.commit }) }, options);
   } else if (advice.length > 0) process.stdout.write(`\n${advice.join("\n")}\n`);
   if (options.write && old !== undefined && old !== commit) process.exitCode ||= 1;
+}
+
+/** Sorts the chosen hosts into those that go back, those that only lose a pending switch, and the others. */
+function sortHosts(selection: HostSelection, probes: Probes, isNamed: boolean) {
+  const macs = lockedMacs(selection, probes);
+  const open = selection.chosen.filter((host) => !macs.some((mac) => mac.host === host));
+  const { reached, unusable } = partition(open, probes);
+  const found = new Map([...reached, ...macs].map(({ host, facts }) => [host.name, facts]));
+  const wanted = isNamed ? [...found.keys()] : onNewestRelease(found);
+  const moves = new Map<string, Move>();
+  // A host without any release has not got the bad one either.
+  const others = unusable.map((one): HostResult =>
+    !isNamed && one.detail === NOT_INSTALLED ? { ...one, outcome: "unchanged" } : one,
+  );
+  const pending = reached.filter(hasPendingSwitch);
+  for (const [name, facts] of found) {
+    // The release to take back from such a host is the one that it waits for.
+    if (isNamed && pending.some(({ host }) => host.name === name)) continue;
+    const move = wanted?.includes(name) ? moveOf(facts) : undefined;
+    if (move) moves.set(name, move);
+  }
+  const rejected = isNamed ? [] : boundForRejected(moves, found.values());
+  for (const one of [...reached, ...macs]) {
+    const host = one.host.name;
+    if (rejected.includes(host)) {
+      moves.delete(host);
+      others.push({ host, outcome: "failed", detail: REJECTED });
+    } else if (macs.includes(one))
+      others.push(planForMac(one, moves.get(host), wanted) ?? whyLeftOut(one, wanted));
+    else if (!moves.has(host) && !pending.includes(one)) others.push(whyLeftOut(one, wanted));
+  }
+  const hosts = reached.filter(({ host }) => moves.has(host.name));
+  const unseen = unseenSwitches(selection, reached, unusable);
+  return { hosts, macs, pending, others, moves, found, unseen };
 }
 
 function describe(facts: Facts): string {

@@ -85,7 +85,9 @@ function unwatchedLeader(name: string, end: RunEnd, hasShipped: boolean): Notice
 function mayStillAsk({ activate, facts }: Task, result: TaskResult | undefined): boolean {
   const verdict = result?.activate.kind === "verdict" ? result.activate.verdict : undefined;
   const wasSilent = (verdict?.soaked ?? 0) >= DEFAULT_SOAK && verdict?.notShown?.["claims"];
-  return activate.spec.state === "present" && asksForWork(facts) && !wasSilent;
+  // A deferred worker is busy, and may be drained.
+  const isQuiet = wasSilent || verdict?.outcome === "deferred";
+  return activate.spec.state === "present" && asksForWork(facts) && !isQuiet;
 }
 
 /** Watches the leader, and returns its notices, and its facts with the errors of its log. */

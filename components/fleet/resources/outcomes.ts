@@ -6,16 +6,15 @@ import { type FleetPlan, type HostPlan } from "../../../hosts/plan/types";
 import { commitOf, SERVICE_RESTART } from "../../host/restart";
 import { compareVenv } from "../../host/compareJobs";
 import { type HostChange, summarizeChange } from "../report/changes";
-import { type Outcome, type OutcomeKind, DEFERRED } from "../report/outcome";
+import { type Outcome, type OutcomeKind } from "../report/outcome";
 import { UNREACHABLE } from "../conditions/probe";
-import { TRAINS } from "../rollout/holds";
 import { PORT_TAKEN } from "../conditions/hostHolds";
 import { reasonsOf } from "../conditions/hold";
 import { condition } from "../conditions/catalogue";
 import { type Note, textsOf } from "../../host/notes/note";
 import { failureOf } from "./commandResult";
 import { restarts, type Task, type TaskResult } from "./task";
-import { TRAINING } from "../rollout/resources/runningWork";
+import { deferralOf } from "../rollout/resources/runningWork";
 import { START_STEP } from "../takeover/succession";
 import { notesOf } from "../report/warnings";
 import { type Member } from "../member";
@@ -117,7 +116,7 @@ function outcomeOfTask(
   if (blocked)
     return { kind: "blocked", code: PORT_TAKEN.code, detail: blocked.error ?? "blocked", notes };
   if (verdicts.length < allVerdicts.length)
-    return { kind: "deferred", code: TRAINS.code, detail: DEFERRED + TRAINING, notes };
+    return { kind: "deferred", ...deferralOf(task, result), notes };
   const decisions = [task.prepare, task.secrets, task.join].flatMap((step) =>
     step ? [step.decision] : [],
   );

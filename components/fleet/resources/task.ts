@@ -64,6 +64,8 @@ interface RestartRules {
    * forwarder that connects it. Changed and unchanged daemons could not reach each other.
    */
   readonly together?: "token" | "paths";
+  /** True if an evaluation defers the restart too, and the host may switch by itself after its job. @default false */
+  readonly finishesJobs?: boolean;
   /** Says when the host restarts during a change of voters. */
   readonly voterStep?: VoterStep;
   /**
