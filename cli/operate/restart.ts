@@ -7,7 +7,12 @@ import { type PhaseResult } from "../../components/host/connector";
 import { VoterWatch } from "../../components/fleet/rollout/voterWatch";
 import { factsOf } from "../../components/fleet/commandDecision";
 import { type Facts } from "../../components/host/facts";
-import { describeJobs, interruptedJobs, trainingOf } from "../../components/host/facts/jobs";
+import {
+  describeJobs,
+  evaluationsOf,
+  interruptedJobs,
+  trainingOf,
+} from "../../components/host/facts/jobs";
 import { sshConnector } from "../../components/host/sshConnector";
 import { reachableFromItself } from "../../components/host/render";
 import { type FactsRequest, type RestartRequest } from "../../components/host/spec";
@@ -15,6 +20,7 @@ import { leads } from "../../components/fleet/leader/leadership";
 import { pauseForRollback } from "../repair/pause";
 import { NETWORK } from "../stack/mistakes";
 import { approve, interruptibly } from "./approval";
+import { cancelSwitches, plannedCancel } from "./cancelSwitches";
 import { HostSelection, partition, type Probes, type Reached, runAgent } from "./hostSelection";
 import { type RestartOptions } from "./options";
 import { restartService } from "./restartService";
@@ -35,6 +41,8 @@ export interface Change {
   readonly hosts: readonly Reached[];
   /** Chosen hosts that are left out, and why. */
   readonly others: readonly HostResult[];
+  /** The pending switches of these hosts are cancelled first. @default none */
+  readonly pending?: readonly Reached[];
   /** Identifies a rollback for which no hosts were named. */
   readonly ofFleet?: string;
   /** Says what changes on a host besides the restart, or returns an empty text. */
@@ -92,19 +100,23 @@ export async function applyChange(
   change: Change,
   options: RestartOptions,
 ): Promise<Report> {
-  const plan = [...planOf(selection, surveyed, change, options), ...change.others];
+  const { pending = [] } = change;
+  const staysUp = ({ host }: HostResult) => !change.hosts.some((one) => one.host.name === host);
+  const cancels = pending.map(plannedCancel).filter(staysUp);
+  const plan = [...cancels, ...planOf(selection, surveyed, change, options), ...change.others];
   if (!(await approve(WORDS[change.phase].verb, plan, options)))
     return { confirmed: false, interrupted: false, hosts: plan, advice: [] };
   // The question may have been open for long, and a voter that was down may be up again.
   const probes = options.yes ? surveyed : await surveyWithVoters(selection);
   if (change.phase === "rollback" && selection.settings.repair) await pauseForRollback(selection);
   return interruptibly(INTERRUPT_NOTICE, async (signal) => {
+    const cancelled = (await cancelSwitches(selection, pending)).filter(staysUp);
     const results = await restartAll(selection, probes, change, options, signal);
     const isDeferred = results.some(({ outcome }) => outcome === "deferred");
     return {
       confirmed: true,
       interrupted: signal.aborted,
-      hosts: [...results, ...change.others],
+      hosts: [...cancelled, ...results, ...change.others],
       advice: isDeferred
         ? ["`fleet drain` waits for a host's training to finish; --end-jobs ends it instead."]
         : [],
@@ -116,7 +128,7 @@ export async function applyChange(
 function planOf(
   { plan, settings }: HostSelection,
   probes: Probes,
-  { hosts, describe }: Change,
+  { phase, hosts, describe }: Change,
   { endJobs = false }: RestartOptions,
 ): HostResult[] {
   const { voters } = plan;
@@ -142,7 +154,7 @@ function planOf(
       leads(name, facts) ? "leader" : role,
       starting.includes(name) ? "its daemon is down" : "",
       describe(facts),
-      jobsRemark(facts, endJobs),
+      jobsRemark(facts, endJobs, waitsForEvaluation(name, phase, plan)),
       refusal === undefined
         ? ""
         : settings.allowQuorumLoss
@@ -153,9 +165,18 @@ function planOf(
   });
 }
 
-function jobsRemark(facts: Facts, endJobs: boolean): string {
-  const training = trainingOf(facts);
-  if (training.length > 0 && !endJobs) return `will be deferred: ${describeJobs(training)}`;
+/** An evaluation holds neither a voter nor a rollback. */
+function waitsForEvaluation(
+  name: string,
+  phase: Change["phase"],
+  plan: HostSelection["plan"],
+): boolean {
+  return phase === "restart" && !plan.voters.declared.includes(name);
+}
+
+function jobsRemark(facts: Facts, endJobs: boolean, keepsClaims: boolean): string {
+  const kept = [...trainingOf(facts), ...(keepsClaims ? evaluationsOf(facts) : [])];
+  if (kept.length > 0 && !endJobs) return `will be deferred: ${describeJobs(kept)}`;
   const ended = interruptedJobs(facts);
   return ended.length > 0 ? `ends ${describeJobs(ended)}` : "";
 }
@@ -185,7 +206,8 @@ async function restartAll(
       port: host.port,
       deadlineSeconds: settings.healthSeconds,
     };
-    const request: RestartRequest = { node: name, health, operator, endJobs, ofFleet };
+    const keepsClaims = waitsForEvaluation(name, phase, plan);
+    const request: RestartRequest = { node: name, health, operator, endJobs, keepsClaims, ofFleet };
     const result = await runAgent(host, facts, phase, request, connector);
     const ended = resultOf(name, result, WORDS[phase].done);
     if (ended.outcome !== "failed") return ended;

@@ -4,6 +4,7 @@ import { groupBy } from "../../components/fleet/report/groupBy";
 import { hostList } from "../../components/fleet/report/hostList";
 import { shortCommit } from "../../components/fleet/report/versions";
 import { type Facts } from "../../components/host/facts";
+import { type PendingSwitch } from "../../components/host/facts/pending";
 
 const SHOWN_HOSTS = 3;
 
@@ -13,6 +14,8 @@ export interface HostRelease {
   readonly commit?: string;
   /** Left out unless it is switching to another release, or was interrupted in that. */
   readonly switching?: true;
+  /** Left out unless a run has told it to switch by itself after its job. */
+  readonly pendingSwitch?: PendingSwitch;
 }
 
 type ReleaseHost = HostRelease & { readonly host: string };
@@ -27,10 +30,15 @@ export interface Rollout {
   readonly pending: readonly string[];
 }
 
-export function hostRelease({ source, release }: Pick<Facts, "source" | "release">): HostRelease {
+export function hostRelease({
+  source,
+  release,
+  pendingSwitch,
+}: Pick<Facts, "source" | "release" | "pendingSwitch">): HostRelease {
   return {
     ...(source ? { commit: source.commit } : {}),
     ...(release.unfinished ? { switching: true } : {}),
+    ...(pendingSwitch ? { pendingSwitch } : {}),
   };
 }
 

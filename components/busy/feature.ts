@@ -23,8 +23,14 @@ import { releaseChecksFeature } from "../releaseChecks/feature";
 import { whyDowngrade } from "../version";
 import { busyNotices } from "./notices";
 import { type ArmRequest, PENDING_HOURS, type PendingRequest } from "./request";
-import { afterRollout, beforeRollout, type Rules, waitsForJob } from "./resources/decision";
-import { trustIn } from "./resources/trust";
+import {
+  afterRollout,
+  beforeRollout,
+  maySwitchAlone,
+  type Rules,
+  waitsForJob,
+} from "./resources/decision";
+import { whyDistrusted } from "./resources/trust";
 
 const STAGE_MILLISECONDS = 60_000;
 
@@ -65,22 +71,26 @@ class BusyRun implements FeatureRun {
         if (action) await this.send(task, { action });
       }),
     );
-    return tasks;
+    return tasks.map((task) =>
+      maySwitchAlone(task, this.rules) ? { ...task, finishesJobs: true } : task,
+    );
   }
 
   async finish(end: RunEnd): Promise<void> {
-    const trustOf = trustIn(this.start, end, this.checks);
+    const checks = this.checks.flatMap((run) => run.notices?.() ?? []);
+    const distrust = whyDistrusted(end, this.start.plan.coordinator, checks);
     await Promise.all(
       this.tasks.map(async (task) => {
         const result = end.results.get(task.name);
         if (!result || !this.includes(task)) return;
-        const action = afterRollout(task, result, trustOf(task), this.rules);
+        const isTrusted = distrust === undefined && !end.trials?.needsCanary(task.name);
+        const action = afterRollout(task, result, isTrusted, this.rules);
         const request = action === "arm" && this.armRequest(task);
         if (request && (await this.send(task, request))) return;
         if (action) await this.send(task, { action: "cancel" });
       }),
     );
-    this.said = this.noticesAfter(end);
+    this.said = this.noticesAfter(end, distrust);
   }
 
   notices(): readonly Notice[] {
@@ -137,7 +147,7 @@ class BusyRun implements FeatureRun {
     return failureOf(await connector.runPhase(connection, "pending", stdin));
   }
 
-  private noticesAfter({ results }: RunEnd): Notice[] {
+  private noticesAfter({ results }: RunEnd, distrust: string | undefined): Notice[] {
     const { config } = this.start;
     const deferred = [...results].flatMap(([name, one]) => (waitsForJob(one) ? name : [])).sort();
     const pending = deferred.filter((name) => this.armed.has(name) && !this.failures.has(name));
@@ -147,7 +157,7 @@ class BusyRun implements FeatureRun {
     // The plugin runs each command once, and so cannot wait.
     const canWait = config.busyWorkers === "drain" && config.commandRunner === "program";
     const waiting = canWait ? deferred.filter((name) => !pending.includes(name)) : [];
-    const hosts = { pending, cancelled, waiting, failures: this.failures };
+    const hosts = { pending, cancelled, waiting, distrust, failures: this.failures };
     return busyNotices(hosts, pulumi.getStack(), pending.length > 0 ? waiting : config.limit);
   }
 }

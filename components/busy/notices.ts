@@ -22,6 +22,8 @@ export interface BusyHosts {
   readonly cancelled: readonly string[];
   /** These hosts wait for a job, and need another run. */
   readonly waiting: readonly string[];
+  /** Says why no host may take this release by itself. */
+  readonly distrust: string | undefined;
   /** Says for each host what could not be done there. */
   readonly failures: ReadonlyMap<string, string>;
 }
@@ -40,6 +42,7 @@ export function busyNotices(hosts: BusyHosts, stack: string, limit: readonly str
         ];
   const limitFlag = limit.length > 0 ? ` --limit ${shellWord(limit.join())}` : "";
   const command = `npx fleet up ${flagOf(WAIT_FOR_JOBS)}${limitFlag} --stack ${shellWord(stack)}`;
+  const because = hosts.distrust === undefined ? "" : `, because ${hosts.distrust}`;
   return [
     ...[...hosts.failures].map(([host, why]) => notice(SWITCH_UNSETTLED, `${host}: ${why}`)),
     ...about(hosts.cancelled, "the pending switch is cancelled"),
@@ -47,6 +50,6 @@ export function busyNotices(hosts: BusyHosts, stack: string, limit: readonly str
       hosts.pending,
       `claims nothing new, and switches by itself once its job has ended and the leader runs this code; this expires after ${PENDING_HOURS} hours`,
     ),
-    ...about(hosts.waiting, `will not switch by itself; to wait for its job: ${command}`),
+    ...about(hosts.waiting, `will not switch by itself${because}; to wait for its job: ${command}`),
   ];
 }

@@ -43,6 +43,8 @@ export const verdictSchema = z
     ok: z.boolean(),
     /** Says how the command ended. `blocked` means that another process holds the port, and nothing was changed. */
     outcome: z.enum(["ok", "failed", "blocked", "deferred", "rolled-back", "absent"]).optional(),
+    /** The kind of job that has deferred the restart. */
+    job: z.enum(["training", "evaluation"]).optional(),
     steps: list(step, 80).default([]),
     error: text(1200).optional(),
     /** Is set after a rollback: to which release, its commit if that is another one, and whether it became healthy. */

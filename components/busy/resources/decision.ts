@@ -6,7 +6,6 @@ import { TRAINS } from "../../fleet/rollout/holds";
 import { evaluationsOf, trainingOf } from "../../host/facts/jobs";
 import { isArmed } from "../../host/facts/pending";
 import { codeDigest } from "../../host/prepared";
-import { bringsNewCode, commitOf } from "../../host/restart";
 
 export interface Rules {
   /** False if no host may switch by itself, because of the settings or for want of a planned leader. */
@@ -18,7 +17,7 @@ export interface Rules {
 }
 
 /** Returns whether the host can restart at any time without a controller. A Mac needs its installer. */
-function maySwitchAlone(task: Task, { isOn, voters }: Rules): boolean {
+export function maySwitchAlone(task: Task, { isOn, voters }: Rules): boolean {
   const { name, facts, activate, installer, together, handover, voterStep } = task;
   if (!isOn || voters.includes(name) || installer || together || handover || voterStep)
     return false;
@@ -65,9 +64,10 @@ export function afterRollout(
   if (isActivated(result)) return undefined;
   const [before, wasArmed] = [beforeRollout(task, rules), isArmed(task.facts?.pendingSwitch)];
   const isRepeat = rules.isPass && hasSameSwitch(task);
+  if (isRepeat && !wasArmed) return undefined;
   if (isTrusted && maySwitchAlone(task, rules)) {
-    if (isRepeat && wasArmed) return undefined;
-    if (!isRepeat && waitsForJob(result) && isPrepared(task, result)) return "arm";
+    if (isRepeat) return undefined;
+    if (waitsForJob(result) && isPrepared(task, result)) return "arm";
   }
   // An agent that defers its restart drains the host.
   const hasDeferred = rules.isOn && result.activate.kind === "verdict" && waitsForJob(result);
@@ -80,13 +80,5 @@ function isPrepared(task: Task, result: TaskResult): boolean {
       task[phase]?.decision.kind !== "waiting" &&
       result[phase].kind !== "left out" &&
       failureOf(result[phase]) === undefined,
-  );
-}
-
-/** Returns whether the leader keeps other packages on the wanted commit. A worker sees only its commit. */
-export function hidesOtherCode({ activate: { spec }, facts }: Task): boolean {
-  if (!facts || spec.state === "absent") return false;
-  return (
-    (facts.release.goodCommit ?? null) === commitOf(spec.release) && bringsNewCode(spec, facts)
   );
 }

@@ -1,13 +1,49 @@
-/** Decides whether a release is safe enough for a host to take it while nobody watches. Pure. */
+/** Decides whether a release is safe enough for hosts to take it while nobody watches. Pure. */
 
+import { type Notice } from "../../fleet/report/notice";
 import { failureOf } from "../../fleet/resources/commandResult";
-import { type FeatureRun, type RunEnd, type RunStart } from "../../fleet/resources/feature";
-import { type Task } from "../../fleet/resources/task";
+import { type RunEnd } from "../../fleet/resources/feature";
+import { isActivated, type Task, type TaskResult } from "../../fleet/resources/task";
+import { blameFor } from "../../fleet/rollout/failures";
+import { isPlanned } from "../../fleet/rollout/resources/forecast";
+import { CLAIMS_REFUSED } from "../../fleet/work/conditions";
+import { bringsNewCode, commitOf, hasFailedBefore } from "../../host/restart";
 
-export function trustIn(
-  _s: RunStart,
-  end: RunEnd,
-  _c: readonly FeatureRun[],
-): (task: Task) => boolean {
-  return () => ![...end.results.values()].some(({ activate }) => failureOf(activate));
+/**
+ * Returns why no host may switch by itself, or undefined if hosts with proven code may.
+ * @param checks what the checks of the release have reported
+ */
+export function whyDistrusted(
+  { tasks, results }: RunEnd,
+  leaderName: string | null,
+  checks: readonly Notice[],
+): string | undefined {
+  const failed = [...tasks.values()].find((task) => hasFailed(task, results.get(task.name)));
+  if (failed) return `the release has failed on ${failed.name}`;
+  if (checks.some(({ code }) => code === CLAIMS_REFUSED.code)) return "the leader refuses claims";
+  const leader = tasks.get(leaderName ?? "");
+  const isBehind = leader && !getsRelease(results.get(leader.name)) && lacksOnlyPackages(leader);
+  return isBehind ? "the leader lacks the new packages" : undefined;
+}
+
+const getsRelease = (result: TaskResult | undefined): boolean =>
+  isActivated(result) || isPlanned(result);
+
+/** A first installation, a repair or a host's own trouble says nothing about the release. */
+function hasFailed({ activate: { spec }, facts }: Task, result: TaskResult | undefined): boolean {
+  if (spec.state === "absent" || !facts?.release.good) return false;
+  const isNew = facts.release.good !== spec.digest || bringsNewCode(spec, facts);
+  const answer = result?.activate;
+  const failsNow =
+    answer?.kind === "verdict" &&
+    failureOf(answer) !== undefined &&
+    blameFor(answer.verdict, false) === "change";
+  return (isNew && failsNow) || (!getsRelease(result) && hasFailedBefore(spec, facts));
+}
+
+/** A worker sees only the leader's commit, and so could not wait for its packages. */
+function lacksOnlyPackages({ activate: { spec }, facts }: Task): boolean {
+  if (!facts || spec.state === "absent") return false;
+  const hasCommit = (facts.release.goodCommit ?? null) === commitOf(spec.release);
+  return hasCommit && bringsNewCode(spec, facts);
 }

@@ -18,6 +18,7 @@ export type ActivateOptions = Pick<
   | "verdicts"
   | "expectsSameCode"
   | "drainSeconds"
+  | "keepsClaims"
   | "endJobs"
   | "operator"
   | "runStart"

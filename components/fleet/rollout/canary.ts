@@ -16,6 +16,7 @@ export interface CanaryHost {
   readonly isTroubled?: boolean;
   readonly isProbed: boolean;
   readonly isAlive: boolean;
+  /** True if it trains or evaluates. */
   readonly isTraining: boolean;
   /** True if the leader answers its claims and its entry is unchanged, so that the soak can compare. @default false */
   readonly hasBaseline?: boolean;

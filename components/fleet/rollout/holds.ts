@@ -11,6 +11,15 @@ export const TRAINS = condition({
   remedy: "run up later, or end the job with --end-jobs",
 });
 
+export const EVALUATES = condition({
+  code: "evaluation",
+  light: "yellow",
+  scope: "restart",
+  cause: "deferred",
+  text: "A restart would end an evaluation.",
+  remedy: "let the job finish, or end it with --end-jobs",
+});
+
 export const NO_CANARY = condition({
   code: "no-canary",
   light: "policy",

@@ -4,6 +4,7 @@ from agent import state
 from agent.dry_start import programs, starters, units
 from agent.journal import Failed, Run
 from agent.network import ports
+from agent.phases import drain
 from agent.python import runtime_switch
 from agent.release import health, history, release, restore_watch, running_jobs, switch_steps, switching, versions
 from agent.services import program_text, service_own, services, support, team_control, team_services
@@ -153,6 +154,8 @@ def activate(run, spec):
             run.step("old managers", way_back.stop_old, content, old)
             if not check_port(run, spec, service):
                 return
+        # The new daemon has to claim, above all on the canary.
+        drain.end_lease()
         began = time.time()
         switching.perform(run, switch, spec, service)
         restore_watch.note(run, began)

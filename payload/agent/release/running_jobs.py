@@ -14,6 +14,7 @@ import time
 from agent import state
 from agent.facts import forwarder_status
 from agent.journal import Failed, Run, say
+from agent.pending import record
 from agent.phases import drain
 from agent.release import claims, health
 from agent.services import descent
@@ -249,9 +250,6 @@ def may_restart(run: Run, spec: dict[str, Any], service: object = None) -> bool:
     call `restarted` afterwards. `service` is ignored, because any daemon's training counts.
     """
     stop_claims()
-    if run.phase == "activate":
-        # The new daemon has to claim, above all on the canary.
-        drain.end_lease()
     if spec.get("endJobs"):
         for job in training():
             run.note(f"ended training on request: {job['program']}, started {job['startedAt']}")
@@ -262,12 +260,12 @@ def may_restart(run: Run, spec: dict[str, Any], service: object = None) -> bool:
     jobs = wait_for_jobs(spec)
     if not jobs:
         return True
-    if run.phase == "activate" and spec.get("keepsClaims") and claims.are_tracked():
-        # At its end, the run either arms the switch or ends this drain.
+    if run.phase == "activate" and spec.get("keepsClaims") and not record.load():
+        # At its end, the run arms a switch or ends this drain. A switch decides on its own drain.
         drain.renew_lease()
     drain.end(DRAIN_OWNER)
     state.update(deferredAt=time.time())
-    run.outcome = "deferred"
+    run.outcome, run.more["job"] = "deferred", jobs[0]["kind"]
     run.note(f"{jobs[0]['kind']} runs: {jobs[0]['program']}, started {jobs[0]['startedAt']}")
     return False
 

@@ -55,7 +55,6 @@ class ClaimedJobs(Worker):
         self.assertTrue(drain.has_lease())
         self.assertTrue(self.may_restart())
         self.assertTrue(self.may_restart(keepsClaims=True, endJobs=True))
-        self.assertFalse(drain.has_lease())
 
     def test_an_open_claim_alone_defers_nothing(self):
         for one in (claim("e", is_awaited=False), claim("e", at=8_990), claim("t", "training")):
@@ -180,6 +179,8 @@ class PendingSwitch(Worker):
         self.assert_waits(7190, "job", True)
         self.claims = []
         self.assert_waits(100, "expired", False)
+        self.claims = [claim("e")]
+        self.assertFalse(self.may_restart(keepsClaims=True) or drain.has_lease())
 
     def test_a_drain_ends_if_nothing_renews_it(self):
         self.send("hold")

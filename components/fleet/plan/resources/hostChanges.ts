@@ -77,17 +77,19 @@ export function hostChanges(task: Task, facts: Facts): HostChanges {
 }
 
 /**
- * Returns the changes of a host whose training `up` will wait for. What depends on that wait says so.
+ * Returns the changes of a host whose restart waits for a job. What depends on that wait says so.
  * @param certain the changes that the host gets in any case
  */
 export function afterTraining(task: Task, facts: Facts, certain: HostChanges): HostChanges {
-  const runningJobs = facts.runningJobs?.filter(({ kind }) => kind !== "training");
+  const awaited = task.finishesJobs ? ["training", "evaluation"] : ["training"];
+  const runningJobs = facts.runningJobs?.filter(({ kind }) => !awaited.includes(kind));
+  const when = task.finishesJobs ? "once its job has ended" : "if its training ends in time";
   const all = hostChanges(task, { ...facts, runningJobs });
   const marked = (section: Section): Change[] =>
     (all[section] ?? []).map((change) =>
       certain[section]?.some(({ name, text }) => name === change.name && text === change.text)
         ? change
-        : { ...change, text: `${change.text}, if its training ends in time` },
+        : { ...change, text: `${change.text}, ${when}` },
     );
   return { ...all, irreversible: marked("irreversible"), restarts: marked("restarts") };
 }

@@ -4,7 +4,7 @@
  */
 
 import { type Facts } from "../../../host/facts";
-import { trainingOf } from "../../../host/facts/jobs";
+import { evaluationsOf, trainingOf } from "../../../host/facts/jobs";
 import { bringsNewCode } from "../../../host/restart";
 import { type Verdict } from "../../../host/verdict";
 import { isAlive, isWitnessed } from "../../quorum";
@@ -33,11 +33,16 @@ export class Forecast {
     );
   }
 
-  activate(task: Task, { soakSeconds = 0, endJobs = false }: ActivateOptions): Verdict {
+  activate(
+    task: Task,
+    { soakSeconds = 0, endJobs = false, keepsClaims }: ActivateOptions,
+  ): Verdict {
     const { name, facts, activate, keepsRunning } = task;
     const verdict = verdictOf(task, "activate");
     if (!facts || keepsRunning) return verdict;
     if (!endJobs && trainingOf(facts).length > 0) return { ...verdict, outcome: "deferred" };
+    if (keepsClaims && evaluationsOf(facts).length > 0)
+      return { ...verdict, outcome: "deferred", job: "evaluation" };
     this.facts.set(name, afterRestart(task, facts, this.witnessed));
     const soaks = soakSeconds > 0 && bringsNewCode(activate.spec, facts);
     return soaks ? { ...verdict, soaked: soakSeconds } : verdict;

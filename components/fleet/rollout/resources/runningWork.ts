@@ -1,18 +1,30 @@
 /** Decides what a run does about the jobs that its restarts would end, and what it says about them. Pure. */
 
-import { describeJobs, interruptedJobs, trainingOf } from "../../../host/facts/jobs";
+import { describeJobs, evaluationsOf, interruptedJobs, trainingOf } from "../../../host/facts/jobs";
 import { undoesRollback } from "../../../host/restart";
 import { hostList } from "../../report/hostList";
-import { DEFERRED } from "../../report/outcome";
+import { DEFERRED, type Reason } from "../../report/outcome";
 import { type RolloutSettings } from "../../settings/rollout";
-import { restarts, type Task } from "../../resources/task";
-import { TRAINS } from "../holds";
+import { restarts, type Task, type TaskResult } from "../../resources/task";
+import { EVALUATES, TRAINS } from "../holds";
 import { isHeldBack, holdTask } from "../../conditions/resources";
 import { hold } from "../../conditions/hold";
 
 /** This reason leaves out the job's age, so that the next run has the same outputs. */
-export const TRAINING =
-  "training runs here; a later up updates it, or P2P_END_JOBS=true ends the job";
+const TRAINING = "training runs here; a later up updates it, or P2P_END_JOBS=true ends the job";
+
+/** Returns whether the host's agent has deferred its restart for an evaluation. */
+export const isEvaluating = (result: TaskResult | undefined): boolean =>
+  result?.activate.kind === "verdict" && result.activate.verdict.job === "evaluation";
+
+/** Returns the reason of a host that was deferred in its turn. Whether it switches by itself is decided later. */
+export function deferralOf({ finishesJobs }: Task, result: TaskResult): Reason {
+  const [{ code }, job] = isEvaluating(result)
+    ? [EVALUATES, "an evaluation"]
+    : [TRAINS, "training"];
+  const why = finishesJobs ? `${job} runs here; P2P_END_JOBS=true ends the job` : TRAINING;
+  return { code, detail: DEFERRED + why };
+}
 
 const SHOWN_HOSTS = 6;
 
@@ -36,7 +48,9 @@ export function keepRunningWork(tasks: readonly Task[], settings: RolloutSetting
     if (task.activate.decision.kind !== "needed") return alsoTraining(task, settings);
     const joint = stuck.find(({ includes }) => includes(task));
     const isTraining = training.includes(task);
-    const isDeferred = joint !== undefined || (isTraining && settings.drainSeconds === 0);
+    // A host that may switch by itself gets its turn, in which its agent tries the release's files.
+    const hasTurn = settings.drainSeconds > 0 || task.finishesJobs;
+    const isDeferred = joint !== undefined || (isTraining && !hasTurn);
     if (!isDeferred) {
       const notes = [
         ...jobNotes(task, settings),
@@ -68,6 +82,8 @@ function alsoTraining(task: Task, settings: RolloutSettings): Task {
 export function jobNotes(task: Task, { drainSeconds, endJobs }: RolloutSettings): string[] {
   if (!restarts(task)) return [];
   const training = trainingOf(task.facts);
+  const long = [...training, ...evaluationsOf(task.facts)];
+  if (task.finishesJobs && long.length > 0) return [`running: ${describeJobs(long)}`];
   const others = interruptedJobs(task.facts).filter(({ kind }) => kind !== "training");
   const fate = endJobs
     ? "up ends these jobs, as endJobs asks"

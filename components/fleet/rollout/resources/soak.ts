@@ -1,6 +1,6 @@
 /** Describes hosts for the choice of a canary and the order of restarts, from their tasks. Pure. */
 
-import { trainingOf } from "../../../host/facts/jobs";
+import { evaluationsOf, trainingOf } from "../../../host/facts/jobs";
 import { hasFailedBefore } from "../../../host/restart";
 import { leads } from "../../leader/leadership";
 import { type CanaryHost } from "../canary";
@@ -51,7 +51,7 @@ export function canaryHosts(
       isTroubled: isTroubled(task),
       isProbed: facts !== undefined,
       isAlive: restart.isAlive,
-      isTraining: trainingOf(facts).length > 0,
+      isTraining: trainingOf(facts).length + evaluationsOf(facts).length > 0,
       hasBaseline:
         asksForWork(facts) &&
         facts?.paths?.activity?.lastClaim !== "refused" &&

@@ -50,6 +50,9 @@ export class Turns {
   /** The hosts that need a canary get this decision if the run has none, or if it has failed. */
   withoutCanary: CommandDecision | undefined;
 
+  /** These hosts restart despite an evaluation, because no other canary is left. */
+  readonly lastCanaries = new Set<string>();
+
   readonly voters: VoterWatch;
   /** True if the run replaces a leader that is down. */
   private readonly isFailover: boolean;
@@ -108,6 +111,7 @@ export class Turns {
     const options = {
       ...{ soakSeconds, drainSeconds, endJobs, operator, runStart },
       ...(trial && trials.isLatecomer(host.name) && { isLatecomer: true }),
+      ...(host.task.finishesJobs && { keepsClaims: !this.lastCanaries.has(host.name) }),
       ...(trial && { trial, checks: checksOf(this.options) }),
       ...(keepsRunning && facts && hasSameCode(facts) && { expectsSameCode: true }),
       ...(verdicts.length > 0 && { verdicts }),

@@ -13,6 +13,7 @@ import { hold } from "../../conditions/hold";
 import { handOver } from "./handOver";
 import { type HostRun, isActing, pendingOf } from "./hostRun";
 import { againstKills, inTurn, returnsAsLeader } from "./oldLeader";
+import { isEvaluating } from "./runningWork";
 import { canaryHosts, restartOf } from "./soak";
 import { type RolloutOptions } from "./rolloutOptions";
 import { isActivated, type Task } from "../../resources/task";
@@ -210,6 +211,7 @@ export class Waves {
         choice.kind === "host"
           ? this.named([choice.name])
           : this.draining().filter(({ name }) => this.trials.needsCanary(name));
+      if (next.length === 0) next.push(...this.lastCanary());
       if (next.length === 0) {
         if (choice.kind === "wait") turns.withoutCanary = waiting(choice);
         return;
@@ -217,6 +219,19 @@ export class Waves {
       for (const { name } of next)
         if (this.trials.needsCanary(name)) await this.scheduler.take(name, "canary");
     }
+  }
+
+  /** Gives one worker that an evaluation has deferred another turn, which ends that job. */
+  private lastCanary(): HostRun[] {
+    const { lastCanaries } = this.turns;
+    const host = this.named(byPreference(this.candidates).map(({ name }) => name)).find(
+      ({ name, result }) =>
+        isEvaluating(result) && this.trials.needsCanary(name) && !lastCanaries.has(name),
+    );
+    if (!host) return [];
+    lastCanaries.add(host.name);
+    host.log("warn", "its evaluation is ended, because no other worker can be the canary");
+    return [host];
   }
 
   /**
