@@ -13,7 +13,7 @@ import { THIS_VERSION } from "../../components/version";
 import { BASE, VENV_PYTHON } from "../../components/host/names";
 import { factsInOrder } from "./factsInOrder";
 import { SOUND_HOST } from "./soundHost";
-import { leads, type SimulatedHost, TRAINING } from "./host";
+import { leads, type SimulatedHost } from "./host";
 import { installedFrom } from "../../components/host/facts/installed";
 
 /** The rest of the fleet, as far as a daemon sees it. */
@@ -224,7 +224,7 @@ function tailnetFacts({ device }: SimulatedHost): object {
 }
 
 function releaseFacts(host: SimulatedHost, around: Surroundings): object {
-  const { prepared, active, fault } = host;
+  const { prepared, active } = host;
   if (!prepared || !active) return {};
   const sound = factsInOrder(prepared, active);
   const services = (active.release.services ?? []).map((service) => [
@@ -248,7 +248,9 @@ function releaseFacts(host: SimulatedHost, around: Surroundings): object {
     },
     installed: installedFrom(prepared, active.release),
     teamServices: Object.fromEntries(services),
-    runningJobs: fault === "training" ? [TRAINING] : [],
+    runningJobs: host.jobs,
+    prepared: host.staged,
+    ...host.pending.facts(),
     ...daemonFacts(host, sound, around),
   };
 }

@@ -1,11 +1,13 @@
 /** One host in memory: what is installed on it, and what the agent's phases do to that. contract.test.ts holds it to a real one. */
 
 import { inflateSync } from "node:zlib";
+import { type PendingRequest } from "../../components/busy/request";
+import { codeDigest } from "../../components/host/prepared";
 import { packAgent } from "../../components/host/agent";
 import { shortDigest } from "../../components/host/digest";
 import { type Facts } from "../../components/host/facts";
 import { type RunningJob } from "../../components/host/facts/jobs";
-import { FORWARDER_SERVICE } from "../../components/host/forwarderNames";
+import { FORWARDER_SERVICE, NODES, SETTINGS } from "../../components/host/forwarderNames";
 import { type JoinSpec } from "../../components/host/join";
 import { type Phase } from "../../components/host/remoteText";
 import { commitOf, SERVICE_RESTART, startDigest, withCommit } from "../../components/host/restart";
@@ -20,6 +22,7 @@ import {
   type SecretFile,
   type SecretsSpec,
 } from "../../components/host/spec";
+import { PendingSwitch, type View } from "./pendingSwitch";
 import { Releases, withLeadership } from "./releases";
 import { compare, type Failure } from "./soak";
 import { SOUND_HOST } from "./soundHost";
@@ -40,6 +43,8 @@ export type Fault =
   | "local work"
   /** Its GPU is busy, also after a restart, so it asks for no work. */
   | "busy"
+  /** Its daemon evaluates a model, which shows only with `p2p:busyWorkers: drain`. */
+  | "evaluation"
   | "full disk";
 
 export const NO_SPACE = "No space left on device";
@@ -54,6 +59,7 @@ export const TRAINING: RunningJob = {
   accounted: true,
   endsWithDaemon: true,
 };
+const EVALUATION: RunningJob = { ...TRAINING, kind: "evaluation", program: "5e1f0c2a" };
 
 export interface Device {
   readonly spec: JoinSpec;
@@ -98,6 +104,10 @@ export class SimulatedHost {
   /** The values of the inventory that its daemon read when it was started. */
   startedWith: ManagedFile["readAtStart"];
   releases = new Releases();
+  readonly pending = new PendingSwitch();
+  /** A `prepare` that fails, and every switch, discards the staged commit. */
+  private isStaged = false;
+  private rolledBackAt = -Infinity;
   lastRun: Facts["lastRun"] = null;
   readonly fetched = new Set<string | null>();
   /** What the dead-man timer puts back, while it runs. */
@@ -130,13 +140,49 @@ export class SimulatedHost {
 
   get wantsWork(): boolean {
     const isIdle = this.world.idleCommits?.has(this.commit);
-    const isBusy = this.fault === "training" || this.fault === "busy";
+    const isBusy = ["training", "evaluation", "busy"].includes(this.fault ?? "");
     return this.answers && !leads(this) && !isBusy && !isIdle;
   }
 
   /** Returns a digest of what a commit has in `p2p:daemonPaths`. */
   daemonCodeOf(commit: string | null): string | null {
     return commit && shortDigest(this.world.sameCode?.get(commit) ?? commit);
+  }
+
+  get jobs(): RunningJob[] {
+    if (this.fault === "training") return [TRAINING];
+    return this.fault === "evaluation" && this.text(SETTINGS)?.includes("tracksJobs")
+      ? [EVALUATION]
+      : [];
+  }
+
+  /** Says what `prepare` has left ready for the next restart. */
+  get staged(): Facts["prepared"] {
+    const { prepared } = this;
+    if (!prepared?.source || prepared.source.commit === this.commit) return null;
+    return this.isStaged ? { digest: codeDigest(prepared), hasCommit: true, hasVenv: false } : null;
+  }
+
+  /** Does what the forwarder has the agent do at intervals. */
+  lookAtPendingSwitch(): void {
+    if (this.fault !== "off")
+      this.pending.look(this.view, (spec) => this.activate(spec)["ok"] === true);
+  }
+
+  private get view(): View {
+    const planned = (JSON.parse(this.text(NODES) ?? "{}") as { leader?: { node: string } }).leader;
+    const leader = this.world.all?.().find((one) => one.name === planned?.node && one.answers);
+    return {
+      release: this.active?.digest ?? null,
+      code: this.prepared && codeDigest(this.prepared),
+      isUp: this.answers,
+      hasJob: this.jobs.length > 0,
+      leader: leader && {
+        name: leader.name,
+        commit: leader.commit,
+        rolledBackAt: leader.rolledBackAt,
+      },
+    };
   }
 
   /** Says what keeps its checkout from moving to this commit, as far as it can tell without fetching. */
@@ -176,6 +222,7 @@ export class SimulatedHost {
   async run(phase: Phase, request: Request): Promise<Answer> {
     if (this.agent !== packAgent().digest) return failed("the agent was not staged");
     if (this.fault === "full disk") return failed(NO_SPACE);
+    if (phase === "pending") return this.setPending(request as unknown as PendingRequest);
     if (request.enclosed) this.receive(request.enclosed);
     const details = this.contents.get(request.details ?? "");
     if (request.details !== undefined && details === undefined)
@@ -218,7 +265,13 @@ export class SimulatedHost {
     return startsAlike && isSame ? commit : undefined;
   }
 
+  private setPending(request: PendingRequest): Answer {
+    const refusal = this.pending.receive(request, this.view);
+    return refusal === undefined ? { ok: true, release: this.active?.digest } : failed(refusal);
+  }
+
   private prepare(spec: PrepareSpec): Answer {
+    this.isStaged = false;
     this.lacksDataGuard = false;
     if (spec.state === "absent") return { ok: true };
     const wanted = spec.source?.commit ?? null;
@@ -230,7 +283,7 @@ export class SimulatedHost {
     const lacking = spec.files.find((file) => "staged" in file && !this.contents.has(file.digest));
     if (lacking) return failed(`${lacking.path} was not staged`);
     const before = this.prepared;
-    this.prepared = spec;
+    [this.prepared, this.isStaged] = [spec, true];
     // An existing checkout moves only when the daemon restarts.
     this.commit ??= wanted;
     if (spec.dropsSecrets) this.secrets = [];
@@ -268,8 +321,8 @@ export class SimulatedHost {
   }
 
   private activate(spec: ActivateSpec): Answer {
-    const { active, fault } = this;
     const sameAs = this.sameAs(spec);
+    const { active } = this;
     const restarts =
       spec.state === "absent" ||
       spec.restart === true ||
@@ -277,8 +330,13 @@ export class SimulatedHost {
       !this.answers ||
       (!sameAs && startDigest(active.release) !== startDigest(spec.release));
     const endsJobs = "endJobs" in spec && spec.endJobs === true;
-    if (restarts && fault === "training" && active && !endsJobs)
-      return { ok: true, outcome: "deferred" };
+    const keepsClaims = "keepsClaims" in spec && spec.keepsClaims === true;
+    const job = this.jobs.find(({ kind }) => kind === "training" || keepsClaims)?.kind;
+    if (restarts && job && active && !endsJobs) {
+      if (keepsClaims && !this.pending.facts().pendingSwitch) this.pending.drain(true);
+      return { ok: true, outcome: "deferred", job };
+    }
+    this.setPending({ action: "cancel" });
     if (spec.state === "absent")
       return { ...this.remove(), oldDaemonAnswers: spec.oldDaemon && this.oldDaemonStarts };
     const lacking = Object.entries(spec.release.secrets).find(
@@ -302,6 +360,8 @@ export class SimulatedHost {
 
   private rollBack({ endJobs, ofFleet }: RestartRequest): Answer {
     const { active, releases } = this;
+    this.rolledBackAt = Date.now();
+    this.setPending({ action: "cancel" });
     if (!active || !releases.previous) return failed("there is no previous healthy release");
     if (this.fault === "training" && !endJobs) return { ok: true, outcome: "deferred" };
     const target = withLeadership(releases.previous, active);
@@ -316,6 +376,8 @@ export class SimulatedHost {
 
   private start({ digest, release }: ActivatePresent): Failure | undefined {
     this.world.started.push(this.name);
+    this.isStaged = false;
+    if (this.fault === "evaluation") this.world.faults.delete(this.name);
     this.startedWith = this.readAtStart;
     const isRefused = this.fault === "bad release" && digest !== this.active?.digest;
     return isRefused || this.world.crashes?.(release) ? EXITED : undefined;

@@ -31,6 +31,8 @@ export class SimulatedHosts implements Connector {
   crashes: (release: Release) => boolean = () => false;
   /** Maps a commit that changes nothing in `p2p:daemonPaths` to the last one that has. */
   readonly sameCode = new Map<string, string>();
+  /** These hosts refuse logins, whatever else goes on there. */
+  readonly withoutSsh = new Set<string>();
   /** The daemons that were started since `beginRun`, in their order. */
   readonly started: string[] = [];
   /** What was done to hosts since `beginRun`, such as `h1 prepare`, in its order. */
@@ -152,7 +154,7 @@ export class SimulatedHosts implements Connector {
     });
     const host = this.machines.get(endpoint(connection));
     if (connection.hostKey === null) return refuse("untrusted", "no ssh_host_key is pinned");
-    if (!host || host.fault === "off" || host.fault === "no SSH")
+    if (!host || host.fault === "off" || host.fault === "no SSH" || this.withoutSsh.has(host.name))
       return refuse("timed-out", "no answer");
     if (connection.hostKey !== host.hostKey)
       return refuse("host-key-changed", "the host key has changed");

@@ -90,6 +90,7 @@ describe("fleet init", () => {
       "p2p:ringrift": true,
       "p2p:onboarding": "automatic",
       "p2p:voterRestarts": "groups",
+      "p2p:busyWorkers": "drain",
     });
     const plan = await fleet(["plan", "--json"], "", folder);
     expect(JSON.parse(plan.stdout)).toMatchObject({ ringrift: { loop: true, evaluations: true } });

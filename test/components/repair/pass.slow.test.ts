@@ -152,6 +152,40 @@ describe("a pass", () => {
     expect(detailOf("h5")).toContain("training runs here");
   });
 
+  it.each([[["h5"]], [["h4", "h5"]]])("spends no repairs while it waits for %s", async (busy) => {
+    settings["secretEnv"] = { KEY: "the first value" };
+    await up();
+    settings = { ...settings, source: source(2), secretEnv: { KEY: "the second value" } };
+    for (const name of busy) hosts.faults.set(name, "training");
+    await up();
+    await pass();
+    expect([hosts.calls, outputs.repair?.passes]).toEqual([[], {}]);
+    hosts.faults.clear();
+    expect(await pass()).toContain("h5");
+  });
+
+  it("neither counts, extends nor repeats a pending switch", async () => {
+    Object.assign(settings, { paths: { enabled: true }, fleetSecret: "f".repeat(40) });
+    settings["busyWorkers"] = "drain";
+    await up();
+    settings["source"] = source(2);
+    hosts.faults.set("h5", "training");
+    await up();
+    await stack.preview({ [REPAIR_VARIABLE]: join(folder, "result.json") });
+    expect(readFileSync(join(folder, "result.json"), "utf8")).toContain('"hasWork":false');
+    await pass();
+    const host = hosts.host("h5");
+    expect(hosts.calls).not.toContain("h5 pending");
+    expect([host.pending.isDrained, outputs.repair?.passes]).toEqual([true, {}]);
+    jest.spyOn(Date, "now").mockReturnValue(Date.now() + 13 * 3_600_000);
+    host.lookAtPendingSwitch();
+    await pass();
+    expect(host.pending.facts()).toMatchObject({
+      hasDrainLease: false,
+      pendingSwitch: { state: "expired" },
+    });
+  });
+
   it("keeps the quorum, whatever the settings allow", async () => {
     settings = { ...settings, source: source(2), allowQuorumLoss: true };
     hosts.faults.set("h2", "no SSH");

@@ -48,22 +48,7 @@ export class Search<World, Event extends Labelled> {
   }
 
   private walk(choose: (world: World) => Iterable<Event>): Promise<Failure | undefined> {
-    // Only the date is simulated.
-    jest.useFakeTimers({
-      doNotFake: [
-        "hrtime",
-        "nextTick",
-        "performance",
-        "queueMicrotask",
-        "setImmediate",
-        "clearImmediate",
-        "setInterval",
-        "clearInterval",
-        "setTimeout",
-        "clearTimeout",
-      ],
-      advanceTimers: true,
-    });
+    simulateDate();
     return this.terrain.walk(choose).finally(() => jest.useRealTimers());
   }
 
@@ -118,4 +103,23 @@ export class Search<World, Event extends Labelled> {
       ...lines,
     ].join("\n");
   }
+}
+
+/** Lets a test set the date. Timers stay real. */
+export function simulateDate(): void {
+  jest.useFakeTimers({
+    doNotFake: [
+      "hrtime",
+      "nextTick",
+      "performance",
+      "queueMicrotask",
+      "setImmediate",
+      "clearImmediate",
+      "setInterval",
+      "clearInterval",
+      "setTimeout",
+      "clearTimeout",
+    ],
+    advanceTimers: true,
+  });
 }

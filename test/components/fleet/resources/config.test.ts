@@ -35,6 +35,7 @@ describe("readConfig", () => {
       limit: [],
       maxParallel: 8,
       voterRestarts: "serial",
+      busyWorkers: "defer",
       allowQuorumLoss: false,
       commandRunner: "program",
       showInputs: false,

@@ -9,6 +9,7 @@ function read(values: Record<string, unknown>) {
 
 describe("p2p:rollout", () => {
   afterEach(() => delete process.env["P2P_END_JOBS"]);
+  afterEach(() => delete process.env["P2P_WAIT_FOR_JOBS"]);
 
   it("soaks for a minute, and neither waits for jobs nor ends them", () => {
     expect(read({})).toEqual({
@@ -37,6 +38,11 @@ describe("p2p:rollout", () => {
     expect(read({ rollout: { soakSeconds: 600, canaryCommand: "true" } }).mistakes).toEqual([
       "p2p:rollout.canaryCommandSeconds: expected at most 60 with p2p:healthSeconds 120 and a soak of 600 s, got 120",
     ]);
+  });
+
+  it("waits a day for jobs if this run is asked to", () => {
+    process.env["P2P_WAIT_FOR_JOBS"] = "true";
+    expect(read({ rollout: { drainSeconds: 60 } }).drainSeconds).toBe(86_400);
   });
 
   it("takes endJobs from the environment, and keeps the rest", () => {

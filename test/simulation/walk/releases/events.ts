@@ -16,12 +16,34 @@ export interface Event {
 const change = (label: string, happen: () => unknown): Event => ({ label, happen });
 
 const TROUBLES: Readonly<Record<string, Fault>> = {
-  trains: "training",
   "is busy": "busy",
   dies: "off",
   "cannot fetch": "no fetch",
   "has local work": "local work",
 };
+
+/** Lists the events that concern busy workers and their pending switches. */
+function jobEvents(fleet: ReleasingFleet, workers: readonly string[]): Weighted<Event>[] {
+  const { faults, withoutSsh } = fleet.hosts;
+  const each = (names: readonly string[], words: string, happen: (name: string) => unknown) =>
+    names.map((name) => change(`${name} ${words}`, () => happen(name)));
+  const busy = workers.filter((name) => fleet.hasJob(name));
+  const other = fleet.settings["busyWorkers"] === "drain" ? "defer" : "drain";
+  // The switch and its drain are on the disk. The agent's first look finds no daemon, and the job is lost.
+  const reboot = (name: string): void => {
+    faults.set(name, "stopped");
+    fleet.hosts.host(name).lookAtPendingSwitch();
+    faults.delete(name);
+  };
+  return [
+    [3, each(workers, "trains", (name) => faults.set(name, "training"))],
+    [2, each(workers, "evaluates", (name) => faults.set(name, "evaluation"))],
+    [2, each(busy, "reboots", reboot)],
+    [1, each(busy, "loses SSH", (name) => withoutSsh.add(name))],
+    [1, [change("half a day passes", () => jest.setSystemTime(Date.now() + 12 * 3_600_000))]],
+    [1, [change("toggle busyWorkers", () => (fleet.settings["busyWorkers"] = other))]],
+  ];
+}
 
 export function changes(fleet: ReleasingFleet): Weighted<Event>[] {
   const { faults } = fleet.hosts;
@@ -37,7 +59,8 @@ export function changes(fleet: ReleasingFleet): Weighted<Event>[] {
   const removable = installed.length > 2 ? installed : [];
   const loseLeader = () => faults.set("h1", "off") && (fleet.leader = "h2");
   return [
-    [6, troubles],
+    [5, troubles],
+    ...jobEvents(fleet, installed),
     [2, [...faults.keys()].map((name) => change(`${name} returns`, () => faults.delete(name)))],
     [2, earlier.map((one) => change(`pin ${parseInt(one)}`, () => (fleet.pinned = one)))],
     [3, [change("edit a setting", () => (fleet.variables = { STEP: step }))]],

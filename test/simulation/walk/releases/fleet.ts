@@ -65,6 +65,24 @@ export class ReleasingFleet extends SimulatedStack {
     return this.names.filter((name) => !this.voters.includes(name));
   }
 
+  get drained(): string[] {
+    return this.hosts.all().flatMap(({ name, pending }) => (pending.isDrained ? name : []));
+  }
+
+  hasJob(name: string): boolean {
+    return /training|evaluation/.test(this.hosts.faults.get(name) ?? "");
+  }
+
+  isReachable(name: string): boolean {
+    return this.hosts.faults.get(name) !== "off" && !this.hosts.withoutSsh.has(name);
+  }
+
+  /** Lets time pass without a command. */
+  wait(minutes: number): void {
+    jest.setSystemTime(Date.now() + minutes * 60_000);
+    for (const host of this.hosts.all()) host.lookAtPendingSwitch();
+  }
+
   /** Makes a commit, and pins it. Its ID begins with its number. */
   commit(quality: Quality): string {
     this.pinned = String(this.qualities.size + 1).padEnd(40, "a");

@@ -22,8 +22,7 @@ export class Oracle {
   /** Call this before a run, and the returned function after it. */
   watchUp(up: Up): (result: UpResult) => string[] {
     const { fleet } = this;
-    const answers = (name: string) =>
-      name in fleet.entries && fleet.hosts.faults.get(name) !== "off";
+    const answers = (name: string) => name in fleet.entries && fleet.isReachable(name);
     for (const [commit, hosts] of this.witnesses)
       if (!hosts.some(answers)) this.standings.set(commit, "unknown");
     const mustArrive = this.mustArrive(up);
@@ -73,7 +72,7 @@ export class Oracle {
   }
 
   private isSound(name: string): boolean {
-    return (this.fleet.hosts.faults.get(name) ?? "busy") === "busy";
+    return this.fleet.isReachable(name) && (this.fleet.hosts.faults.get(name) ?? "busy") === "busy";
   }
 
   /** Returns whether the run has to bring the release to every host that has no trouble of its own. */

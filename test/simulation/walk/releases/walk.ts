@@ -4,6 +4,7 @@ import { type Failure, Search } from "../search";
 import { changes, commands, type Event } from "./events";
 import { ReleasingFleet, type Up, type UpResult } from "./fleet";
 import { Oracle } from "./oracle";
+import { Unwatched } from "./unwatched";
 
 /** The fleet has this many runs to become green. */
 const ROUNDS = 5;
@@ -12,18 +13,25 @@ class Walk {
   failure: Failure | undefined;
   private readonly labels: string[] = [];
   private readonly oracle: Oracle;
+  private readonly unwatched: Unwatched;
 
   constructor(private readonly fleet: ReleasingFleet) {
     this.oracle = new Oracle(fleet);
+    this.unwatched = new Unwatched(fleet);
   }
 
   async take({ label, happen, up, rollback }: Event): Promise<void> {
     this.labels.push(label);
     happen?.();
     if (up) await this.up(up);
-    if (!rollback) return;
+    if (rollback) await this.rollBack(rollback);
+    this.check(this.unwatched.wait(), "no command", []);
+  }
+
+  private async rollBack(rollback: NonNullable<Event["rollback"]>): Promise<void> {
     const judge = this.oracle.watchRollback(rollback.names);
     const report = await this.fleet.rollBack(rollback.names);
+    this.unwatched.afterRollback(report);
     const lines = report.hosts.map(({ host, outcome, detail }) => `${host} ${outcome} ${detail}`);
     this.check(judge(report), "rollback", lines);
     const [, advised] = /source\.commit (\w{40})/.exec(report.advice.join()) ?? [];
@@ -34,7 +42,10 @@ class Walk {
   async settle(): Promise<void> {
     const { fleet } = this;
     const { faults } = fleet.hosts;
-    for (const [name, fault] of faults) if (/training|busy/.test(fault)) faults.delete(name);
+    for (const [name, fault] of faults)
+      if (/training|evaluation|busy/.test(fault)) faults.delete(name);
+    this.check(this.unwatched.wait(), "no command", []);
+    fleet.hosts.withoutSsh.clear();
     for (let round = 1; !this.failure; round++) {
       const { recap, lines } = await this.up({});
       if (recap?.light === "green") {
@@ -58,6 +69,7 @@ class Walk {
   private async up(up: Up): Promise<UpResult> {
     const judge = this.oracle.watchUp(up);
     const result = await this.fleet.deploy(up);
+    this.unwatched.afterUp(up, result);
     this.check(judge(result), "up", result.lines);
     return result;
   }
@@ -76,6 +88,7 @@ const search = new Search({
   commands,
   async walk(choose) {
     const fleet = new ReleasingFleet();
+    fleet.settings["busyWorkers"] = "drain";
     await fleet.deploy();
     jest.setSystemTime(Date.now() + 600_000);
     const walk = new Walk(fleet);

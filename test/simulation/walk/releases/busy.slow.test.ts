@@ -1,0 +1,127 @@
+/** What a run leaves to busy workers, and what takes it back. */
+
+import { withoutWaiting } from "../../stack";
+import { simulateDate } from "../search";
+import { ReleasingFleet } from "./fleet";
+import { expectSoundSequence } from "./walk";
+
+withoutWaiting();
+
+it.each([
+  "w1 trains; w2 evaluates; good commit and up; w1 reboots; idle commit and up; w2 returns",
+  "w1 trains; edit a setting; up; w1 loses SSH; roll back; w1 returns",
+  "w1 trains; good commit and up; w1 dies; half a day passes; w1 returns",
+  "w1 trains; good commit and up; pin 1; up killed after 1; w1 returns",
+  "w1 trains; good commit and up killed after 2; up; toggle busyWorkers; up; w1 returns",
+  "w1 trains; good commit and up; w1 loses SSH; lose the leader; up; w1 returns",
+])("finds no fault in: %s", expectSoundSequence);
+
+describe("a fleet with a training on w1 and an evaluation on w2", () => {
+  let fleet: ReleasingFleet;
+  const lacking = () => fleet.names.filter((name) => fleet.commitOn(name) !== fleet.pinned);
+
+  function afterJobs(): string[] {
+    fleet.hosts.faults.clear();
+    fleet.wait(2);
+    expect(fleet.drained).toEqual([]);
+    return lacking();
+  }
+
+  afterEach(() => void jest.useRealTimers());
+  beforeEach(async () => {
+    simulateDate();
+    fleet = new ReleasingFleet();
+    fleet.settings["busyWorkers"] = "drain";
+    await fleet.deploy();
+    fleet.hosts.faults.set("w1", "training").set("w2", "evaluation");
+    fleet.commit("good");
+  });
+
+  it("shows the switches in the plan, drains before the canary, and switches after the jobs", async () => {
+    const plan = (await fleet.preview()).said;
+    expect(plan).toMatch(/w1, w2: new commit 2aaaaaa; restart, once its job has ended/);
+    expect(plan).toMatch(/an evaluation runs here[^]*w1, w2: .*switches by itself/);
+    expect([fleet.hosts.calls, plan.includes("these jobs end")]).toEqual([[], false]);
+    await fleet.deploy();
+    expect(fleet.hosts.calls.slice(0, 2)).toEqual(["w1 pending", "w2 pending"]);
+    fleet.wait(300);
+    expect({ drained: fleet.drained, lacking: lacking() }).toEqual({
+      drained: ["w1", "w2"],
+      lacking: ["w1", "w2"],
+    });
+    expect(afterJobs()).toEqual([]);
+  });
+
+  it("replaces a pending switch with that of a later run", async () => {
+    await fleet.deploy();
+    fleet.commit("good");
+    await fleet.deploy();
+    expect(afterJobs()).toEqual([]);
+  });
+
+  it("arms nothing if the release fails on any host", async () => {
+    fleet.hosts.faults.set("h5", "bad release");
+    const { said } = await fleet.up();
+    expect(said).toContain("will not switch by itself, because the release has failed on h5");
+    expect(fleet.drained).toEqual([]);
+  });
+
+  it("arms despite another host's own trouble", async () => {
+    fleet.hosts.faults.set("h5", "local work");
+    await fleet.deploy();
+    expect(afterJobs()).toEqual(["h5"]);
+  });
+
+  it("drains no voter, lets no evaluation hold one, and prints the command that waits", async () => {
+    fleet.hosts.faults.set("h4", "evaluation").set("h5", "training");
+    const { said } = await fleet.up();
+    expect(said).toContain("npx fleet up --wait-for-jobs --limit h5");
+    expect([fleet.drained, afterJobs()]).toEqual([["w1", "w2"], ["h5"]]);
+  });
+
+  it("ends one evaluation if there is no other canary, and says so in the plan", async () => {
+    fleet.hosts.faults.set("w3", "evaluation");
+    expect((await fleet.preview()).said).toMatch(/ w2: these jobs end: evaluation/);
+    await fleet.deploy();
+    expect([lacking(), afterJobs()]).toEqual([["w1", "w3"], []]);
+  });
+
+  it("arms no untried code while every worker trains", async () => {
+    for (const name of fleet.workers) fleet.hosts.faults.set(name, "training");
+    expect((await fleet.up()).said).toContain("npx fleet up --wait-for-jobs --stack");
+    expect([fleet.drained, afterJobs()]).toEqual([[], fleet.names]);
+  });
+
+  it("lets workers work on until the leader has the code", async () => {
+    await fleet.deploy({ limit: "w*" });
+    expect(afterJobs()).toEqual([...fleet.voters, "w1", "w2"]);
+    await fleet.deploy({ limit: "h*" });
+    expect(afterJobs()).toEqual([]);
+  });
+
+  it("cancels with a rollback, which ends evaluations and names the hosts that it cannot reach", async () => {
+    await fleet.deploy();
+    fleet.hosts.faults.set("w2", "no SSH").set("w3", "evaluation");
+    const { hosts, advice } = await fleet.rollBack();
+    expect(hosts.find(({ host }) => host === "w1")?.detail).toContain("2aaaaaa is cancelled");
+    expect(advice.join()).toContain("may still be pending on w2,");
+    expect(afterJobs()).toEqual(fleet.names);
+  });
+
+  it("only cancels on a named host, which must not go back a second release", async () => {
+    await fleet.up({ P2P_END_JOBS: "true" });
+    const running = fleet.pinned;
+    fleet.hosts.faults.set("w2", "evaluation");
+    fleet.commit("good");
+    await fleet.deploy();
+    await fleet.rollBack(["w2"]);
+    expect([afterJobs(), fleet.commitOn("w2")]).toEqual([["w2"], running]);
+  });
+
+  it("behaves as before without the setting", async () => {
+    delete fleet.settings["busyWorkers"];
+    await fleet.deploy();
+    expect(fleet.hosts.calls.join()).not.toContain("pending");
+    expect(afterJobs()).toEqual(["w1"]);
+  });
+});
