@@ -20,7 +20,7 @@ import { leads } from "../../components/fleet/leader/leadership";
 import { pauseForRollback } from "../repair/pause";
 import { NETWORK } from "../stack/mistakes";
 import { approve, interruptibly } from "./approval";
-import { cancelSwitches, plannedCancel } from "./cancelSwitches";
+import { cancelSwitches, hasPendingSwitch, plannedCancel } from "./cancelSwitches";
 import { HostSelection, partition, type Probes, type Reached, runAgent } from "./hostSelection";
 import { type RestartOptions } from "./options";
 import { restartService } from "./restartService";
@@ -110,13 +110,18 @@ export async function applyChange(
   const probes = options.yes ? surveyed : await surveyWithVoters(selection);
   if (change.phase === "rollback" && selection.settings.repair) await pauseForRollback(selection);
   return interruptibly(INTERRUPT_NOTICE, async (signal) => {
-    const cancelled = (await cancelSwitches(selection, pending)).filter(staysUp);
+    // A colleague's run may have armed further hosts during the question.
+    const late = partition(change.pending ? selection.chosen : [], probes).reached.filter(
+      (one) => hasPendingSwitch(one) && !pending.some(({ host }) => host.name === one.host.name),
+    );
+    const cancelled = (await cancelSwitches(selection, [...pending, ...late])).filter(staysUp);
+    const others = change.others.filter(({ host }) => !cancelled.some((one) => one.host === host));
     const results = await restartAll(selection, probes, change, options, signal);
     const isDeferred = results.some(({ outcome }) => outcome === "deferred");
     return {
       confirmed: true,
       interrupted: signal.aborted,
-      hosts: [...cancelled, ...results, ...change.others],
+      hosts: [...cancelled, ...results, ...others],
       advice: isDeferred
         ? ["`fleet drain` waits for a host's training to finish; --end-jobs ends it instead."]
         : [],

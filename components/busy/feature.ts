@@ -12,7 +12,7 @@ import {
   type RunStart,
 } from "../fleet/resources/feature";
 import { noteOwnWork } from "../fleet/resources/stackRun";
-import { type Task } from "../fleet/resources/task";
+import { isActivated, type Task } from "../fleet/resources/task";
 import { isUnattended } from "../fleet/unattended";
 import { packAgent } from "../host/agent";
 import { isArmed } from "../host/facts/pending";
@@ -85,7 +85,7 @@ class BusyRun implements FeatureRun {
         if (!result || !this.includes(task)) return;
         const isTrusted = distrust === undefined && !end.trials?.needsCanary(task.name);
         const action = afterRollout(task, result, isTrusted, this.rules);
-        const request = action === "arm" && this.armRequest(task);
+        const request = action === "arm" && this.armRequest(task, end);
         if (request && (await this.send(task, request))) return;
         if (action) await this.send(task, { action: "cancel" });
       }),
@@ -101,9 +101,13 @@ class BusyRun implements FeatureRun {
     return matchesLimit(name, this.start.config.limit) && !this.start.partial.leavesOut(name);
   }
 
-  private armRequest({ prepare, activate: { spec }, facts }: Task): ArmRequest | undefined {
+  private armRequest(
+    { prepare, activate: { spec }, facts }: Task,
+    end: RunEnd,
+  ): ArmRequest | undefined {
     const { plan, now } = this.start;
     if (spec.state === "absent" || prepare.spec.state === "absent" || !facts) return undefined;
+    const leader = end.results.get(plan.coordinator ?? "");
     const commit = commitOf(spec.release);
     return {
       action: "arm",
@@ -112,6 +116,7 @@ class BusyRun implements FeatureRun {
       needsCommit: commit !== null && commit !== facts.source?.commit,
       code: codeDigest(prepare.spec),
       leader: plan.coordinator ?? "",
+      isLeaderDone: isActivated(leader) || leader?.activateDecision.kind === "in-order",
       release: facts.release.current,
       runSeconds: Math.max(0, Date.now() - Date.parse(now)) / 1000,
       seconds: PENDING_HOURS * 3600,

@@ -22,6 +22,8 @@ export interface ArmRequest {
   /** The `codeDigest` of what has been prepared. */
   readonly code: string;
   readonly leader: string;
+  /** True if the leader has this run's release, so that its next switch makes this one outdated. */
+  readonly isLeaderDone: boolean;
   /** The release that the host ran at the probe. */
   readonly release: string | null;
   /** The time since the run began. Hosts get durations, because their clocks may be wrong. */

@@ -107,6 +107,7 @@ export class SimulatedHost {
   readonly pending = new PendingSwitch();
   /** A `prepare` that fails, and every switch, discards the staged commit. */
   private isStaged = false;
+  private switchedAt = -Infinity;
   private rolledBackAt = -Infinity;
   lastRun: Facts["lastRun"] = null;
   readonly fetched = new Set<string | null>();
@@ -181,6 +182,7 @@ export class SimulatedHost {
         name: leader.name,
         commit: leader.commit,
         rolledBackAt: leader.rolledBackAt,
+        switchedAt: leader.switchedAt,
       },
     };
   }
@@ -408,6 +410,7 @@ export class SimulatedHost {
   }
 
   private use(spec: ActivatePresent, hasRestarted: boolean): void {
+    if (spec.digest !== this.active?.digest) this.switchedAt = Date.now();
     [this.active, this.commit] = [spec, commitOf(spec.release) ?? this.commit];
     this.secrets = this.secrets.filter(
       (file) => this.wantedSecrets.includes(file) || this.needs(file.path),

@@ -13,7 +13,12 @@ export interface View {
   readonly code: string | undefined;
   readonly isUp: boolean;
   readonly hasJob: boolean;
-  readonly leader?: { name: string; commit: string | null; rolledBackAt: number };
+  readonly leader?: {
+    name: string;
+    commit: string | null;
+    rolledBackAt: number;
+    switchedAt: number;
+  };
 }
 
 export class PendingSwitch {
@@ -66,6 +71,7 @@ function stateOf(armed: ArmRequest & { at: number }, view: View): Fact["state"] 
   if (!view.isUp) return "out-of-service";
   if (!leader) return "leader-silent";
   const wasRolledBack = leader.rolledBackAt >= armed.at - armed.runSeconds * 1000;
+  if (armed.isLeaderDone && leader.switchedAt > armed.at) return "leader-differs";
   if (leader.name !== armed.leader || leader.commit !== armed.commit || wasRolledBack)
     return "leader-differs";
   return view.hasJob ? "job" : "switching";

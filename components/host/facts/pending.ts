@@ -7,7 +7,7 @@ import { count, text } from "../../untrusted";
 const WAITS = {
   job: "when its job has ended, and claims nothing until then",
   report: "after its last job's upload and report",
-  "leader-silent": "once the leader answers",
+  "leader-silent": "once the leader answers and serves claims",
   "leader-differs": "once the leader runs it, and works on until then",
   "out-of-service": "once its daemon runs and fleet drain has ended",
   switching: "now",

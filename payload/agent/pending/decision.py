@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 if TYPE_CHECKING:
@@ -15,6 +16,8 @@ REPORT_SECONDS = 90
 UPLOAD_SECONDS = 630
 # The drain outlasts a restart of the leader, but not a long silence.
 SILENCE_SECONDS = 600
+# The leader's clock and ours may drift apart by this much while a switch waits.
+DRIFT_SECONDS = 5
 # A clock that was set back by more than this can no longer tell when the switch expires.
 CLOCK_SECONDS = 3600
 
@@ -49,9 +52,14 @@ def leader_obstacle(pending: Pending, seen: Observed) -> str | None:
     release = seen.leader.get("release")
     if not isinstance(release, dict) or seen.leader.get("node") != pending["leader"]:
         return "leader-differs"
-    was_rolled_back = release.get("rollbackAgeSeconds", seen.now) <= seen.now - pending["armedAt"]
-    is_same = release.get("commit") == pending["commit"] and not was_rolled_back
-    return None if is_same else "leader-differs"
+    rolled_back_at = seen.now - release.get("rollbackAgeSeconds", math.inf)
+    switched_at = seen.now - release.get("switchAgeSeconds", math.inf)
+    is_superseded = pending["isLeaderDone"] and switched_at > pending["armedAt"] + DRIFT_SECONDS
+    if is_superseded or rolled_back_at >= pending["runBeganAt"]:
+        return "leader-differs"
+    if release.get("isInDoubt"):
+        return "leader-silent"
+    return None if release.get("commit") == pending["commit"] else "leader-differs"
 
 
 def drains(pending: Pending, now: float, is_drained: bool) -> bool:

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import contextlib
 import json
 import os
 import time
 
+from agent.facts import forwarder_status
 from agent.paths import STATE
 from agent.phases import drain
 from agent.release import release
@@ -23,6 +25,9 @@ if TYPE_CHECKING:
         # The run left this release in use, and this commit and venv staged.
         release: str | None
         staged: list[str]
+        # The leader had the run's release already, so any switch there belongs to a later run.
+        isLeaderDone: bool
+        runBeganAt: float
         armedAt: float
         expiresAt: float
         state: str  # components/host/facts/pending.ts lists the states.
@@ -61,6 +66,12 @@ def enter(pending: Pending, state: str, error: str | None = None) -> None:
 def remove() -> None:
     files.remove_tree(FILE)
     files.remove_tree(MARKER)
+
+
+def announce(event: str) -> None:
+    """Leaves the time of a switch or a rollback to the forwarder. The leader's tells workers."""
+    with contextlib.suppress(OSError):
+        files.write(f"{forwarder_status.FOLDER}/last-{event}", b"")
 
 
 def fact() -> dict[str, object] | None:

@@ -72,8 +72,9 @@ def arm(request: dict[str, Any]) -> None:
             "leader": request["leader"],
             "release": release.current(),
             "staged": prepared.staged(),
-            # A rollback of the leader during the run has taken the release back too.
-            "armedAt": now - request["runSeconds"],
+            "isLeaderDone": request["isLeaderDone"],
+            "runBeganAt": now - request["runSeconds"],
+            "armedAt": now,
             "expiresAt": now + request["seconds"],
             "state": "job",
             "since": now,
@@ -116,9 +117,9 @@ def due() -> Pending | None:
 
 
 def observe(pending: Pending) -> decision.Observed:
-    leader, daemon = ping_leader(), running_jobs.find_daemon()
+    now, leader, daemon = time.time(), ping_leader(), running_jobs.find_daemon()
     return decision.Observed(
-        now=time.time(),
+        now=now,
         is_as_armed=is_as_armed(pending),
         is_out_of_service=daemon is None or drain.fact() is not None,
         leader=leader,

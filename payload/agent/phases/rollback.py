@@ -5,12 +5,11 @@ A `target` or `version` dict identifies a release by its `digest`, git `commit` 
 
 from __future__ import annotations
 
-import contextlib
 import os
 
-from agent.facts import forwarder_status
 from agent.journal import Failed, Run
 from agent.paths import VENV
+from agent.pending import record
 from agent.phases import activate, secrets_files
 from agent.python import runtime_switch
 from agent.release import release, running_jobs, switch_steps, switching, versions
@@ -62,15 +61,9 @@ def restore_secrets(version: dict[str, Any]) -> None:
             secrets_files.write({"path": path, "content": text, "digest": digest, "owner": owner})
 
 
-def announce() -> None:
-    """Leaves the time of a rollback to the forwarder. On the leader, it stops pending switches."""
-    with contextlib.suppress(OSError):
-        files.write(forwarder_status.FOLDER + "/rolled-back", b"")
-
-
 def rollback(run: Run, request: dict[str, Any]) -> None:
     run.more["release"] = release.current() or ""
-    announce()
+    record.announce("rollback")
     if not run.step("previous release", check_previous):
         return
     previous, service = versions.must_have_previous(), service_in_use()

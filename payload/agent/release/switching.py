@@ -19,6 +19,7 @@ import time
 
 from agent import state
 from agent.journal import Failed, Held, Run, now
+from agent.pending import record
 from agent.python import runtime_switch
 from agent.release import (
     history,
@@ -186,6 +187,8 @@ def perform(run: Run, switch: dict[str, Any], spec: dict[str, Any], service: Any
         return
     has_passed = try_target(run, switch, spec, service, trial)
     if has_passed and run.step("confirm", versions.confirm, switch):
+        if is_new:
+            record.announce("switch")
         switch_journal.close()
         if verdict:
             verdicts.prove(verdict)

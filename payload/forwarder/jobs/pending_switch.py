@@ -19,6 +19,8 @@ from forwarder.leader.leader_record import read_json
 
 # The agent is started less often while the daemon still waits for a job.
 IDLE_SECONDS, BUSY_SECONDS = 10.0, 45.0
+# Workers do not follow a leader that has refused this many claims in a row.
+MAX_REFUSALS = 3
 # The forwarder's own variables would make the agent's children look like a part of this service.
 ENVIRONMENT = {"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"}
 
@@ -58,17 +60,21 @@ class PendingSwitch:
         return {"node": peer.node.name, "address": peer.node.loopback, "port": peer.node.port}
 
     def for_ping(self) -> dict[str, object]:
-        """Returns the fields to add to the leader's ping response, and none during a switch."""
+        """Returns the fields to add to the leader's ping response."""
         settings = self._fleet.settings
         leads = settings.leader and settings.leader.node == settings.node
         if not (leads and settings.release_file):
             return {}
-        if os.path.exists(f"{self._base}/switch/journal.json"):
-            return {}
-        release: dict[str, object] = {"commit": self._commit_in(settings.release_file)}
-        with contextlib.suppress(OSError):
-            rolled_back = os.stat(f"{self._folder}/rolled-back").st_mtime
-            release["rollbackAgeSeconds"] = time.time() - rolled_back
+        refusals = self._fleet.activity.report()["claims"]["failedInARow"]
+        is_switching = os.path.exists(f"{self._base}/switch/journal.json")
+        release: dict[str, object] = {
+            "commit": self._commit_in(settings.release_file),
+            "isInDoubt": is_switching or refusals >= MAX_REFUSALS,
+        }
+        for event in ("switch", "rollback"):
+            with contextlib.suppress(OSError):
+                at = os.stat(f"{self._folder}/last-{event}").st_mtime
+                release[f"{event}AgeSeconds"] = time.time() - at
         return {"release": release}
 
     def _commit_in(self, path: str) -> str | None:

@@ -106,6 +106,7 @@ class PendingSwitch(Worker):
     def send(self, action, **more):
         request = {"spec": SPEC, "commit": "new", "needsCommit": True, "code": "code"}
         request.update(leader="hub", release="old", runSeconds=100, seconds=7200, action=action)
+        request.update(isLeaderDone=True)
         run = Run("pending", "w1")
         switch.perform(run, {**request, **more})
         return run.error
@@ -149,6 +150,7 @@ class PendingSwitch(Worker):
         wanted = self.leader
         for other in (
             {"release": {"commit": "new", "rollbackAgeSeconds": 50}},
+            {"release": {"commit": "new", "switchAgeSeconds": 50}},
             {"release": {"commit": "old"}},
             {"release": None},
             {"node": "standby"},
@@ -159,9 +161,16 @@ class PendingSwitch(Worker):
         self.assert_waits(10, "report", True)
         self.assertTrue(self.switch_within(10))
 
+    def test_follows_a_leader_that_is_installed_after_the_run(self):
+        self.send("arm", isLeaderDone=False)
+        self.leader["release"]["switchAgeSeconds"] = 1
+        self.assertTrue(self.switch_within(20))
+
     def test_stays_drained_only_over_a_short_silence_of_the_leader(self):
         self.leader = {**self.leader, "daemon": "connection refused"}
-        self.assert_waits(300, "leader-silent", True)
+        self.assert_waits(200, "leader-silent", True)
+        self.leader.update(daemon="up", release={"commit": "new", "isInDoubt": True})
+        self.assert_waits(100, "leader-silent", True)
         self.leader = None
         self.assert_waits(400, "leader-silent", False)
 

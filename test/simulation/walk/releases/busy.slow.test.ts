@@ -59,6 +59,16 @@ describe("a fleet with a training on w1 and an evaluation on w2", () => {
     expect(afterJobs()).toEqual([]);
   });
 
+  it("installs no setting that a later run has reverted without reaching the host", async () => {
+    fleet.variables = { STEP: "1" };
+    await fleet.deploy();
+    fleet.wait(10);
+    fleet.hosts.withoutSsh.add("w1");
+    fleet.variables = {};
+    await fleet.deploy();
+    expect([afterJobs(), fleet.variableOn("w2", "STEP")]).toEqual([["w1"], undefined]);
+  });
+
   it("arms nothing if the release fails on any host", async () => {
     fleet.hosts.faults.set("h5", "bad release");
     const { said } = await fleet.up();
