@@ -50,6 +50,12 @@ config:
     default: serial
     description: >-
       groups: voters restart together while a majority plus one answers, and every node keeps a relay.
+  busyWorkers:
+    type: string
+    default: defer
+    description: >-
+      drain: a worker that trains or evaluates claims nothing new, and switches by itself after its job. An
+      evaluation that a restart ends goes back to the queue.
   commandRunner:
     type: string
     default: program

@@ -22,6 +22,8 @@ export interface Settings {
   readonly maxParallel?: Input<number>;
   /** `groups`: voters restart together while a majority plus one answers, and every node keeps a relay. */
   readonly voterRestarts?: Input<"serial" | "groups">;
+  /** `drain`: a worker that trains or evaluates claims nothing new, and switches by itself after its job. An evaluation that a restart ends goes back to the queue. */
+  readonly busyWorkers?: Input<"defer" | "drain">;
   /** Who runs a host's commands: this program over its own SSH connections, or the `command` plugin. With the plugin, a run cannot wait for training to end, and one lost SSH session fails the whole run. */
   readonly commandRunner?: Input<"program" | "plugin">;
   /** Show the changes of the commands' `stdin` in `pulumi preview --diff`. They are hidden by default, because the plan says what changes. */
@@ -63,7 +65,7 @@ export interface Settings {
     readonly canaryCommandSeconds?: Input<number>;
     /** Do not check that the work goes on with a release. `P2P_SKIP_CHECKS` sets it for one run. */
     readonly skipChecks?: Input<boolean>;
-    /** Time for which a restart waits for training. After that, the host is deferred. */
+    /** Time for which a restart waits for training. After that, the host is deferred. `P2P_WAIT_FOR_JOBS` makes it a day for one run. */
     readonly drainSeconds?: Input<number>;
     /** Time for which `up` waits until the paths, relays and monitors that it has set up carry a request. */
     readonly checkSeconds?: Input<number>;
