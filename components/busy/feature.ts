@@ -16,7 +16,7 @@ import { isActivated, type Task } from "../fleet/resources/task";
 import { isUnattended } from "../fleet/unattended";
 import { packAgent } from "../host/agent";
 import { isArmed } from "../host/facts/pending";
-import { codeDigest } from "../host/prepared";
+import { codeDigest } from "../host/facts/prepared";
 import { stageScript } from "../host/remoteText";
 import { commitOf } from "../host/restart";
 import { releaseChecksFeature } from "../releaseChecks/feature";

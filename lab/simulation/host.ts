@@ -2,7 +2,7 @@
 
 import { inflateSync } from "node:zlib";
 import { type PendingRequest } from "../../components/busy/request";
-import { codeDigest } from "../../components/host/prepared";
+import { codeDigest } from "../../components/host/facts/prepared";
 import { packAgent } from "../../components/host/agent";
 import { shortDigest } from "../../components/host/digest";
 import { type Facts } from "../../components/host/facts";

@@ -49,7 +49,7 @@ export class PendingSwitch {
     const { armed } = this;
     if (!armed || ["expired", "outdated", "failed"].includes(this.state)) return;
     this.state = stateOf(armed, view);
-    if (this.state !== "leader-silent") this.drain(this.state === "job");
+    if (this.state !== "leader-silent") this.drain(["job", "out-of-service"].includes(this.state));
     if (this.state === "switching" && !activate(armed.spec))
       [this.armed, this.state] = [armed, "failed"];
   }

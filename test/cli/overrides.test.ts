@@ -33,7 +33,7 @@ it.each(["up", "preview", "deploy"])("names the overrides in the help of %s", as
       ?.match(/(?<=^ {2})--[a-z-]+/gm)
       ?.join(" "),
   ).toBe(
-    "--chown --claim-hosts --leave-data --allow-cut-off --allow-no-torch --allow-downgrade --allow-quorum-loss --end-jobs --skip-checks --installed",
+    "--chown --claim-hosts --leave-data --allow-cut-off --allow-no-torch --allow-downgrade --allow-quorum-loss --end-jobs --wait-for-jobs --skip-checks --installed",
   );
 });
 

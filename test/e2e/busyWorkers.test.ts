@@ -108,7 +108,10 @@ onLab("p2p:busyWorkers: drain", () => {
     expect(await run(`deploy ${commit("Second")} --yes`)).toMatch(
       /^0: .*to 2 of 4 hosts.*c2, h4: .*switches by itself/,
     );
-    expect(await run("status")).toMatch(/h4: running: evaluation .*switches to \w+ when its job/);
+    expect(await run("status --json")).toMatch(
+      /running: evaluation [^"]*switches to \w+ when its job/,
+    );
+    expect(await run("status --full")).toContain("idle: h5;");
     expect(await Promise.all(BUSY.map(afterJob))).toEqual(["Second", "Second"]);
     expect(JSON.parse(await fleet.on(MAC, "curl -s 127.0.0.1:8770/work/status"))).toMatchObject({
       stats: { total_completed: 2, total_failed: 0 },
@@ -128,7 +131,7 @@ onLab("p2p:busyWorkers: drain", () => {
     expect(await afterJob(EVALUATOR)).toBe("Second");
     expect(await run("rollback --yes")).toMatch(/^0: .*c2.*cancelled/);
     expect(await afterJob(TRAINER)).toBe("Second");
-    expect(await run("status")).not.toContain("switches to");
+    expect(await run("status --json")).not.toContain("switches to");
   });
 
   it("switches after a reboot, and rolls back by itself where the release fails", async () => {
@@ -136,9 +139,10 @@ onLab("p2p:busyWorkers: drain", () => {
     await run(`deploy ${commit("Picky", fails)} --yes`);
     await fleet.lab.restart(EVALUATOR);
     expect(await afterJob(TRAINER)).toBe("Second");
+    // The lost evaluation's claim keeps the next one away, so only the checkout shows the switch.
     const hasSwitched = async () => (await on(EVALUATOR, "git log -1 --format=%s")) === "Picky";
     expect(await until(hasSwitched, 240_000, 2000)).toBe(true);
-    const status = await run("status --full");
+    const status = await run("status --json");
     expect(status).toMatch(/pending switch to \w+ has failed/);
     expect(status).toContain("claims that nobody will report");
   });

@@ -5,7 +5,7 @@ import { isActivated, restarts, type Task, type TaskResult } from "../../fleet/r
 import { TRAINS } from "../../fleet/rollout/holds";
 import { evaluationsOf, trainingOf } from "../../host/facts/jobs";
 import { isArmed } from "../../host/facts/pending";
-import { codeDigest } from "../../host/prepared";
+import { codeDigest } from "../../host/facts/prepared";
 
 export interface Rules {
   /** False if no host may switch by itself, because of the settings or for want of a planned leader. */

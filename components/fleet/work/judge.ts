@@ -4,6 +4,7 @@
  */
 
 import { type Facts } from "../../host/facts";
+import { evaluationsOf } from "../../host/facts/jobs";
 import { type WorkFact } from "../../host/facts/work";
 import { type NoWorkCause, type WorkLimits, type WorkStatus } from "./types";
 
@@ -12,7 +13,7 @@ export const GPU_IDLE_PERCENT = 10;
 /** Jobs on a GPU below this are stalled. */
 export const GPU_STALLED_PERCENT = 5;
 
-type WorkFacts = Pick<Facts, "work" | "drain" | "health">;
+type WorkFacts = Pick<Facts, "work" | "drain" | "health" | "runningJobs">;
 
 /** Returns the limits of the daemon that leads, the lowest if there are several, or undefined if none was reached. */
 export function leaderLimits(all: Iterable<WorkFacts | undefined>): WorkLimits | undefined {
@@ -48,7 +49,10 @@ export function judgeWork(
     ...figures,
     limits,
     causes,
-    idle: jobCount(figures) === 0 && (figures.gpuPercent ?? 0) < GPU_IDLE_PERCENT,
+    idle:
+      jobCount(figures) === 0 &&
+      evaluationsOf(facts).length === 0 &&
+      (figures.gpuPercent ?? 0) < GPU_IDLE_PERCENT,
     excused: facts.drain ? "drained" : isExpected ? null : switchedOff,
   };
 }

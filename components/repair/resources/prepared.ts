@@ -3,7 +3,7 @@
 import { type PlannedCommand } from "../../fleet/resources/p2pHost";
 import { restarts, type Task } from "../../fleet/resources/task";
 import { type Drift } from "../../host/drift";
-import { isPrepared, isSecretInUse } from "../../host/prepared";
+import { isPrepared, isSecretInUse } from "../../host/facts/prepared";
 
 /** Returns the task without the commands that would change nothing. Each would count as a repair, and save the state. */
 export function withoutRepeats(task: Task): Task {

@@ -66,7 +66,8 @@ def drains(pending: Pending, now: float, is_drained: bool) -> bool:
     """Tells whether the host keeps new jobs away in its present state."""
     if pending["state"] == "leader-silent":
         return is_drained and now - pending["since"] < SILENCE_SECONDS
-    return pending["state"] in ("job", "report")
+    # A daemon that comes back, as after a reboot, must not claim before the next look.
+    return pending["state"] in ("job", "report", "out-of-service")
 
 
 def is_due(pending: Pending, seen: Observed) -> bool:

@@ -13,7 +13,7 @@ if TYPE_CHECKING:
 
 
 def digest_of(spec: dict[str, Any]) -> str:
-    """Identifies the code of a spec, like `codeDigest` in components/host/prepared.ts."""
+    """Identifies the code of a spec, like `codeDigest` in components/host/facts/prepared.ts."""
     return str(files.digest_of([(spec["source"] or {}).get("commit"), spec["python"]]))
 
 

@@ -176,10 +176,10 @@ class PendingSwitch(Worker):
 
     def test_leaves_a_stopped_or_drained_daemon_alone(self):
         self.table = []
-        self.assert_waits(100, "out-of-service", False)
+        self.assert_waits(100, "out-of-service", True)
         self.table = [DAEMON]
         files.write(drain.OPERATOR_FILE, b"{}")
-        self.assert_waits(100, "out-of-service", False)
+        self.assert_waits(100, "out-of-service", True)
         self.send("cancel")
         self.assertEqual(os.listdir(drain.FOLDER), ["operator.json"])
 

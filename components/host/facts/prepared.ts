@@ -1,11 +1,11 @@
 /** Recognizes drift that only a restart removes, because an earlier run has prepared the host for it. */
 
-import { compareVenv } from "./compareJobs";
-import { shortDigest } from "./digest";
-import { type Drift } from "./drift";
-import { type Facts } from "./facts";
-import { CLUSTER_TOKEN, SECRET_ENV } from "./names";
-import { type PreparePresent } from "./spec";
+import { compareVenv } from "../compareJobs";
+import { shortDigest } from "../digest";
+import { type Drift } from "../drift";
+import { type Facts } from "./index";
+import { CLUSTER_TOKEN, SECRET_ENV } from "../names";
+import { type PreparePresent } from "../spec";
 
 /** Identifies the commit, interpreter and packages, like `digest_of` in payload/agent/release/prepared.py. */
 export const codeDigest = ({ source, python }: PreparePresent): string =>
