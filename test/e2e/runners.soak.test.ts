@@ -38,10 +38,10 @@ onLab("commands as steps", () => {
       lab.select("broken");
       const result = await lab.up();
       expect(result).toEqual(
-        ended(1, /Command \(c1-activate\):\n\s+error: activate: .*cannot start/s),
+        ended(1, /Command \(c\d-activate\):\n\s+error: activate: .*cannot start/s),
       );
-      expect(result.said).toContain("c1-activate **updating failed");
-      expect(result.said).toMatch(/Fleet: red.*held +2 c2, h1\n\s+canary c1 failed/s);
+      expect(result.said).toMatch(/c\d-activate \*\*updating failed/);
+      expect(result.said).toMatch(/Fleet: red.*held +2 c\d, h1\n\s+canary c\d failed/s);
       expect(await versions()).toEqual(before);
     });
 

@@ -31,6 +31,7 @@ function neededBy(source: string): string[] {
   return [
     ...calls.map(([, feature]) => feature),
     ...(source.includes("instanceof Pass") ? ["repairFeature"] : []),
+    ...(source.includes("whyDistrusted(") ? ["releaseChecksFeature"] : []),
     ...(source.includes("feature.expiries") ? withExpiries : [])
       .flatMap(featuresIn)
       .map(({ name }) => name),
