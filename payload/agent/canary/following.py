@@ -36,11 +36,11 @@ class Following:
         self.is_learning = False
         # Says what the daemon did instead of following.
         self.finding: str | None = None
-        self._has_led = False
+        self._led_at: float | None = None
 
     def add(self, sample: Sample, comparison: Comparison) -> None:
         comparison.add(sample if sample.why_unobserved else self._checked(sample))
-        if self.finding and not self._has_led and not self._has_led_throughout:
+        if self.finding and self._led_at is None and not self._has_led_throughout:
             comparison.excuse_claims(LEADER_CHANGED)
             self.finding = None
 
@@ -51,22 +51,31 @@ class Following:
         if self._planned not in sample.reachable:
             self._has_led_throughout, self._leader_uptime = False, 0.0
             return sample
-        if sample.is_drained or sample.leader in (self._planned, self._before):
+        if sample.is_drained:
             return sample
+        if sample.leader not in (self._planned, self._before):
+            sample = self._astray(sample)
+        # A second leader gives itself jobs, which outlast its role, and it may depose the first.
+        # So nothing that it says of itself counts until it claims again.
+        has_led = self._led_at is not None and all(at < self._led_at for at in sample.claims)
+        if has_led and self._leader_uptime >= ROLE_SECONDS:
+            return sample._replace(why_no_claims=None, why_busy=None)
+        return sample
+
+    def _astray(self, sample: Sample) -> Sample:
         uptime, leads = self._ask_leader()
         # A busy leader answers late. If it has restarted, its next answer shows that.
         if uptime is not None:
             self._has_led_throughout &= leads and uptime >= self._leader_uptime
             self._leader_uptime = uptime
         if sample.leader == self._node and self._leader_uptime >= ROLE_SECONDS:
-            # A second leader gives itself jobs, and may depose the first. Neither excuses it.
-            self.finding, self._has_led = "took itself for the leader", True
-            return sample._replace(why_no_claims=None, why_busy=None)
+            self.finding, self._led_at = "took itself for the leader", sample.at
+            return sample
         if not self._has_led_throughout or self._leader_uptime < ESTABLISHED_SECONDS:
             return sample
         self.is_learning = self._learns_until is None or sample.at < self._learns_until
         if self.is_learning:
             return sample
-        if not self._has_led:
+        if self._led_at is None:
             self.finding = f"followed {sample.leader}" if sample.leader else "knew no leader"
         return sample._replace(why_no_claims=None)

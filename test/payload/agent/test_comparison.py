@@ -121,6 +121,7 @@ class OwnExcuses(unittest.TestCase):
         # The real daemon gives such a role up, knows no leader, follows, and takes it again.
         names = ["w1"] * 5 + [None] * 5 + ["h1"] * 20
         self.assertIn("took itself", follow(lambda now: names[now % 30]))
+        self.assertIn("took itself", follow(lambda now: names[now % 30], why_busy="training"))
 
     def test_leading_counts_if_it_is_planned_or_was_so_before(self):
         self.assertIsNone(follow("w1", planned="w1"))
