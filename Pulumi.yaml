@@ -118,6 +118,8 @@ config:
       {repository, commit} that the hosts' checkouts are converged to; local changes are never overwritten.
   daemonPaths:
     type: array
+    items:
+      type: string
     default: []
     description: >-
       A commit that changes none of these paths restarts no daemon. A later entry with ! leaves a path out.

@@ -9,6 +9,7 @@ import { table } from "./markdown";
 /** The used part of a JSON schema; `unset` is our own. */
 interface Documented {
   readonly type?: string;
+  readonly items?: Documented;
   readonly anyOf?: readonly Documented[];
   readonly properties?: Readonly<Record<string, Documented>>;
   readonly required?: readonly string[];
@@ -94,6 +95,7 @@ export function withConfigSection(project: string): string {
     if (description.value.length > 85) description.type = "BLOCK_FOLDED";
     section.setIn(["config", name], {
       ...(type === undefined ? {} : { type }),
+      ...(one.items && { items: { type: typeOf(one.items) } }),
       default: one.default ?? (type === "object" ? {} : ""),
       description,
     });

@@ -36,7 +36,7 @@ async function change(file: string, paths = PATHS) {
 
 it.each([
   ["README.md", true],
-  ["ai-service/docs/a.md", true],
+  ["ai-service/docs/a.txt", true],
   ["ai-service-old/a.py", true],
   ["ai-service/docs.py", false],
   ["ai-service/data/ü \t.json", false],

@@ -94,6 +94,7 @@ describe("readConfig", () => {
       copies: {},
       proxy: null,
       noProxy: [],
+      daemonPaths: [],
     };
     expect(read({})).toEqual(defaults);
     const empty = { controller: "", limit: "", packageIndex: "", aptMirror: "", firewall: "" };
