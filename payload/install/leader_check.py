@@ -6,7 +6,7 @@ forwarder. No worker can try that part of a release. A run does this in componen
 from __future__ import annotations
 
 import time
-from typing import Any
+from typing import TypedDict
 
 from node_folder import InstallError
 
@@ -19,17 +19,25 @@ POLL_SECONDS = 2
 NO_CAPACITY = 429
 
 
+class Claims(TypedDict, total=False):
+    failedInARow: int
+    lastStatus: int | None
+    lastAgeSeconds: float | None
+    servedAgeSeconds: float | None
+
+
 def is_within(age: float | None, seconds: float) -> bool:
     return age is not None and age <= seconds
 
 
-def read_claims() -> dict[str, Any]:
-    return dict(forwarder_status.summary().get("activity", {}).get("claims", {}))
+def read_claims() -> Claims:
+    claims: Claims = forwarder_status.summary().get("activity", {}).get("claims", {})
+    return claims
 
 
-def keeps_failing(claims: dict[str, Any]) -> bool:
+def keeps_failing(claims: Claims) -> bool:
     is_recent = is_within(claims.get("lastAgeSeconds"), RECENT_SECONDS)
-    return is_recent and bool(claims["failedInARow"] >= FAILURES_IN_A_ROW)
+    return is_recent and claims["failedInARow"] >= FAILURES_IN_A_ROW
 
 
 class LeaderCheck:

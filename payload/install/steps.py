@@ -11,7 +11,7 @@ import io
 import json
 import os
 import subprocess
-from typing import Any, Iterable
+from typing import Any, Iterable, TypedDict
 
 import launchd
 import mac_checks
@@ -117,9 +117,16 @@ def prepare(folder: NodeFolder, programs: dict[str, str]) -> dict[str, Any]:
     return dict(journal.brief(run.verdict(), journal.MOST_OF_VERDICT))
 
 
-def daemon_fact(folder: NodeFolder) -> dict[str, Any]:
+class DaemonFact(TypedDict, total=False):
+    pid: int | None
+    startedAt: float | None
+
+
+def daemon_fact(folder: NodeFolder) -> DaemonFact:
     with contextlib.redirect_stdout(io.StringIO()):
-        return services.of(folder.prepare["manager"], folder.prepare["startScript"]).fact() or {}
+        service = services.of(folder.prepare["manager"], folder.prepare["startScript"])
+        fact: DaemonFact | None = service.fact()
+    return fact or {}
 
 
 def stale_inventory_keys(folder: NodeFolder) -> list[str]:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, NamedTuple, TypedDict
 
 if TYPE_CHECKING:
     from agent.pending.record import Pending
@@ -22,6 +22,19 @@ DRIFT_SECONDS = 5
 CLOCK_SECONDS = 3600
 
 
+class LeaderRelease(TypedDict, total=False):
+    commit: str | None
+    switchAgeSeconds: float
+    rollbackAgeSeconds: float
+    isInDoubt: bool
+
+
+class Ping(TypedDict, total=False):
+    node: str
+    daemon: str
+    release: LeaderRelease | None
+
+
 class Observed(NamedTuple):
     now: float
     # The release in use, the staged code and the secret files are as the run has left them.
@@ -29,7 +42,7 @@ class Observed(NamedTuple):
     # An operator has drained the host, or its daemon does not run.
     is_out_of_service: bool
     # This is the leader's answer to a ping, or None if it gave none.
-    leader: dict[str, Any] | None
+    leader: Ping | None
     has_job: bool
     awaits_report: bool
     is_transferring: bool

@@ -12,7 +12,7 @@ import json
 import subprocess
 import sys
 import time
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, TypedDict, cast
 
 from agent import state
 from agent.facts import forwarder_status
@@ -30,8 +30,23 @@ if TYPE_CHECKING:
 PING_SECONDS = 15
 
 
-def perform(run: Run, request: dict[str, Any]) -> None:
-    """Runs the phase `pending`. components/busy/request.ts describes the requests."""
+class Request(TypedDict, total=False):
+    """components/busy/request.ts describes the fields."""
+
+    action: str
+    spec: dict[str, Any]
+    commit: str | None
+    code: str
+    leader: str
+    release: str | None
+    needsCommit: bool
+    isLeaderDone: bool
+    runSeconds: float
+    seconds: float
+
+
+def perform(run: Run, request: Request) -> None:
+    """Runs the phase `pending`."""
     actions = {"look": look, "hold": hold, "arm": lambda: arm(request), "cancel": cancel}
     action = request.get("action", "look")
     if action not in actions:
@@ -50,7 +65,7 @@ def cancel() -> None:
     drain.end_lease()
 
 
-def arm(request: dict[str, Any]) -> None:
+def arm(request: Request) -> None:
     if not claims.are_tracked() or "claims" not in forwarder_status.summary():
         raise Failed("its forwarder does not answer, or is outdated")
     if release.current() != request["release"]:
@@ -62,7 +77,7 @@ def arm(request: dict[str, Any]) -> None:
         raise Failed(f"it has failed during the run: {last['error']}")
     if any(prepared.staged()) and (prepared.fact() or {}).get("digest") != request["code"]:
         raise Failed("other code has been prepared there")
-    if request["needsCommit"] and not next_source.is_ready(request["commit"]):
+    if request["needsCommit"] and not next_source.is_ready(request["commit"] or ""):
         raise Failed("the commit is not prepared there")
     record.save(
         {
@@ -140,11 +155,11 @@ def is_as_armed(pending: Pending) -> bool:
     )
 
 
-def ping_leader() -> dict[str, Any] | None:
+def ping_leader() -> decision.Ping | None:
     try:
         leader = forwarder_status.summary()["leader"]
         status, body = http_get.get(leader["address"], leader["port"], "/.p2p/ping", PING_SECONDS)
-        return dict(json.loads(body)) if status == 200 else None
+        return cast(decision.Ping, dict(json.loads(body))) if status == 200 else None
     except (KeyError, OSError, TypeError, ValueError):
         return None
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TypedDict
 
 from agent.journal import Run
 from agent.network import proxy
@@ -10,10 +10,25 @@ from agent.source import daemon_code, git, source
 from agent.system import logins
 
 
-def fetch(run: Run, request: dict[str, Any]) -> None:
+class Source(TypedDict):
+    repository: str
+    commit: str
+    path: str
+    owner: str
+
+
+class Request(TypedDict):
+    """Lists the fields that this phase reads. The proxy's settings come with them."""
+
+    source: Source
+    logins: list[dict[str, str]]
+    daemonPaths: list[str]
+
+
+def fetch(run: Run, request: Request) -> None:
     spec = request["source"]
     logins.use(request["logins"])
-    proxy.use_for_downloads(request)
+    proxy.use_for_downloads(dict(request))
     repository, commit = git.at(spec["path"], spec["owner"]), spec["commit"]
     if run.step("source", source.fetch, repository, spec["repository"], commit, repository.head()):
         entries = daemon_code.entries_of(repository, commit)

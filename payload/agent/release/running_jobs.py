@@ -23,7 +23,19 @@ from agent.system import inspection
 # Importing `typing` would slow down every status query.
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from typing import Any
+    from typing import Any, TypedDict
+
+    class Times(TypedDict):
+        startedAt: str
+        ageSeconds: int
+
+    class Job(Times):
+        pid: int
+        kind: str | None
+        program: str
+        accounted: bool
+        endsWithDaemon: bool
+
 
 DAEMON = "p2p_orchestrator"
 DRAIN_OWNER = "restart"
@@ -95,14 +107,14 @@ def daemons_among(programs: dict[int, list[str]]) -> set[int]:
     return {pid for pid, names in programs.items() if DAEMON in map(stem_of, names)}
 
 
-def times_of(started: float) -> dict[str, object]:
+def times_of(started: float) -> Times:
     return {
         "startedAt": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(started)),
         "ageSeconds": max(0, int(time.time() - started)),
     }
 
 
-def job_of(pid: int, names: list[str], daemons: set[int]) -> dict[str, Any] | None:
+def job_of(pid: int, names: list[str], daemons: set[int]) -> Job | None:
     if not any(kind_of(name, True) for name in names) or is_in_container(pid):
         return None
     # A user-defined service is not a job: it never ends, so a restart cannot wait for it.
@@ -124,14 +136,14 @@ def job_of(pid: int, names: list[str], daemons: set[int]) -> dict[str, Any] | No
     }
 
 
-def fact() -> list[dict[str, Any]]:
+def fact() -> list[Job]:
     """Lists the running jobs without their workers: training first, then by start time."""
     programs = {pid: programs_of(argv) for pid, argv in inspection.processes()}
     daemons = daemons_among(programs)
     found = (job_of(pid, names, daemons) for pid, names in programs.items())
     jobs = {job["pid"]: job for job in found if job}
 
-    def is_worker(job: dict[str, Any]) -> bool:
+    def is_worker(job: Job) -> bool:
         parent = jobs.get(inspection.stat_of(job["pid"])[0])
         return parent is not None and parent["kind"] == job["kind"]
 
@@ -140,7 +152,7 @@ def fact() -> list[dict[str, Any]]:
     return main_jobs[:MAX_JOBS]
 
 
-def training() -> list[dict[str, Any]]:
+def training() -> list[Job]:
     """Returns the training jobs that a restart of the daemon would kill."""
     return [job for job in fact() if job["kind"] == "training" and job["endsWithDaemon"]]
 
@@ -163,7 +175,7 @@ def claimed_job() -> claims.Claim | None:
     return claim if is_new or is_transferring() else None
 
 
-def as_job(claim: claims.Claim) -> dict[str, Any]:
+def as_job(claim: claims.Claim) -> Job:
     return {
         "pid": (find_daemon() or (0, 0))[1],
         "kind": claim["kind"],
@@ -174,13 +186,13 @@ def as_job(claim: claims.Claim) -> dict[str, Any]:
     }
 
 
-def with_evaluation() -> list[dict[str, Any]]:
+def with_evaluation() -> list[Job]:
     claim = claimed_job()
     evaluations = [as_job(claim)] if claim and claim["kind"] == "evaluation" else []
     return [*evaluations, *fact()][:MAX_JOBS]
 
 
-def long_jobs(spec: dict[str, Any]) -> list[dict[str, Any]]:
+def long_jobs(spec: dict[str, Any]) -> list[Job]:
     """Returns the jobs that defer a restart: training, and with `keepsClaims` any claimed job."""
     claim = claimed_job() if spec.get("keepsClaims") else None
     return training() or ([as_job(claim)] if claim else [])
@@ -213,7 +225,7 @@ def was_just_deferred() -> bool:
     return 0 <= since < REPORT_SECONDS
 
 
-def wait_for_jobs(spec: dict[str, Any]) -> list[dict[str, Any]]:
+def wait_for_jobs(spec: dict[str, Any]) -> list[Job]:
     """Waits for long jobs and their uploads. Returns those still running after `drainSeconds`."""
     seconds = spec.get("drainSeconds") or 0
     last_seen = last_busy = began = time.monotonic()

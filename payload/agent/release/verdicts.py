@@ -11,7 +11,17 @@ from agent.journal import Run, say
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from typing import Any
+    from typing import TypedDict
+
+    class Verdict(TypedDict, total=False):
+        """Lists the fields that the agent uses. It passes the others on unchanged."""
+
+        serial: int
+        state: str
+        checks: list[str]
+        hosts: list[str]
+        soakSeconds: int
+
 
 MAX_VERDICTS = 8
 # Each of these steps makes one check. The step `comparison` names the checks that have failed.
@@ -20,7 +30,7 @@ CHECK_OF_STEP = {"service health": "health", "soak": "health", "canary command":
 HOST_STEPS = ("stop", "files", "restart", "removal")
 
 
-def keep(verdicts: list[dict[str, Any]]) -> None:
+def keep(verdicts: list[Verdict]) -> None:
     known = state.load().get("verdicts", [])
     added = [one for one in verdicts if one not in known]
     if not added:
@@ -32,9 +42,12 @@ def keep(verdicts: list[dict[str, Any]]) -> None:
         say("the verdict could not be recorded:", error)
 
 
-def prove(trial: dict[str, Any]) -> None:
-    of_rejection = ("checks", "hosts", "soakSeconds")
-    keep([{**{key: trial[key] for key in trial if key not in of_rejection}, "state": "proven"}])
+def prove(trial: Verdict) -> None:
+    proof: Verdict = {**trial, "state": "proven"}
+    proof.pop("checks", None)
+    proof.pop("hosts", None)
+    proof.pop("soakSeconds", None)
+    keep([proof])
 
 
 def failed_checks(run: Run, was_running: bool) -> set[str]:
@@ -49,11 +62,11 @@ def failed_checks(run: Run, was_running: bool) -> set[str]:
     return found or ({"services"} if is_service else set())
 
 
-def reject(run: Run, trial: dict[str, Any], was_running: bool, is_latecomer: bool = False) -> None:
+def reject(run: Run, trial: Verdict, was_running: bool, is_latecomer: bool = False) -> None:
     """
     Records a failed trial, unless that says nothing about the code. A daemon that was down before
     counts only once the old release has started again, and a latecomer's health does not count.
     """
     if found := failed_checks(run, was_running) - ({"health"} if is_latecomer else set()):
         run.more["failedChecks"] = sorted({*found, *trial["checks"]})
-        keep([dict(trial, state="rejected", checks=run.more["failedChecks"])])
+        keep([{**trial, "state": "rejected", "checks": run.more["failedChecks"]}])

@@ -19,7 +19,16 @@ from agent.takeover import competitors, loop_jobs, old_jobs, old_lines, old_prog
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from typing import Any
+    from typing import Any, TypedDict
+
+    class Program(TypedDict, total=False):
+        kind: str
+        id: str
+        role: str
+        variables: dict[str, str]
+        stop: list[str]
+        startedAt: int  # Only a loop that runs has this.
+
 
 # components/host/notes/loop.ts has the same pattern.
 LOOP = r"(?<![\w.-])(master_loop\.py|scripts\.master_loop)(?![\w.-])"
@@ -70,7 +79,7 @@ def may_start(line: str) -> bool:
     return old_lines.is_code(line) and not is_mention and "--status" not in line
 
 
-def entry(kind: str, name: str, role: str, text: str, stop: list[str]) -> dict[str, Any]:
+def entry(kind: str, name: str, role: str, text: str, stop: list[str]) -> Program:
     """Describes a program, with its variables that match RESTART_WORDS. `stop` ends it."""
     settings = re.findall(SETTING, text)
     known = {key: value for key, value in settings if any(word in key for word in RESTART_WORDS)}
@@ -82,9 +91,9 @@ def ending_unit(unit: str, owner: str = "") -> list[str]:
     return [shlex.join(["sudo", "systemctl", *manager, "disable", "--now", unit])]
 
 
-def running(jobs: loop_jobs.Jobs | None = None) -> list[dict[str, Any]]:
+def running(jobs: loop_jobs.Jobs | None = None) -> list[Program]:
     """Returns the processes. Those of `jobs` end with their job, and so need no command."""
-    found = []
+    found: list[Program] = []
     roles = {pid: role for pid, argv in inspection.processes() if (role := role_of(argv))}
     for pid, role in roles.items():
         # Skip the loops that p2p-fleet runs as services, and those of containers on this host.
@@ -112,7 +121,7 @@ def code_of(text: str) -> str:
     return "\n".join(filter(may_start, text.split("\n"))) if role_in(text) else ""
 
 
-def starter(kind: str, path: str, jobs: loop_jobs.Jobs) -> dict[str, Any] | None:
+def starter(kind: str, path: str, jobs: loop_jobs.Jobs) -> Program | None:
     """Describes a file of STARTERS, if it would start one of the programs."""
     code = code_of(competitors.readable_text(path))
     command = code_of(loop_jobs.command_of(path)) if kind == "launchd" else ""
@@ -128,7 +137,7 @@ def starter(kind: str, path: str, jobs: loop_jobs.Jobs) -> dict[str, Any] | None
     return entry(kind, path, role, code, [])
 
 
-def configured(jobs: loop_jobs.Jobs | None = None) -> list[dict[str, Any]]:
+def configured(jobs: loop_jobs.Jobs | None = None) -> list[Program]:
     jobs, found = jobs or loop_jobs.Jobs(), []
     for kind, patterns in STARTERS.items():
         paths = {path for pattern in patterns for path in files.matching(pattern)}
@@ -139,7 +148,7 @@ def configured(jobs: loop_jobs.Jobs | None = None) -> list[dict[str, Any]]:
     return [one for one in found if one]
 
 
-def find() -> list[dict[str, Any]]:
+def find() -> list[Program]:
     """Returns what runs a loop now or would start one, in the order in which to end it."""
     jobs = loop_jobs.Jobs()
     programs = [
@@ -152,13 +161,13 @@ def find() -> list[dict[str, Any]]:
     return sorted(found.values(), key=lambda one: list(ROLES).index(one["role"]))
 
 
-def name_of(one: dict[str, Any]) -> str:
+def name_of(one: Program) -> str:
     name = re.sub(r"^.*/|\.plist$", "", one["id"]) if one["kind"] == "launchd" else one["id"]
     role = "" if one["role"] == "loop" else f" (loop {one['role']})"
     return f"{one['kind']} {name}{role}"
 
 
-def describe(others: list[dict[str, Any]]) -> str:
+def describe(others: list[Program]) -> str:
     """Names the programs and says how to end them, like components/host/notes/loop.ts."""
     names = ", ".join(name_of(one) for one in others if one["stop"] or one["kind"] != "process")
     commands = "; ".join(command for one in others for command in one["stop"])
@@ -166,7 +175,7 @@ def describe(others: list[dict[str, Any]]) -> str:
     return f"{names}; stop and disable that, and run this again{advice}"
 
 
-def refuse_second(argv: list[str], others: list[dict[str, Any]]) -> None:
+def refuse_second(argv: list[str], others: list[Program]) -> None:
     """Raises Failed if `argv` would start a training loop while other loops exist."""
     if others and any(map(search, argv)):
         why = describe(others)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Any, Callable
+from typing import Any, Callable, TypedDict, cast
 
 from forwarder.auth.daemon_token import HEADERS
 from forwarder.http.request_server import RequestServer
@@ -12,6 +12,13 @@ from forwarder.routing.own_request import Answer, NoAnswer
 
 # The timeout is long, because the leader's handler may wait for its queue's lock.
 TIMEOUT = 60.0
+
+
+class ClaimedJob(TypedDict, total=False):
+    work_id: str
+    claimed_by: str
+    attempts: int
+    max_attempts: int
 
 
 class LeaderQueue:
@@ -39,11 +46,11 @@ class LeaderQueue:
             raise NoAnswer("it is not in the list of nodes")
         return await own_request.request(server, first, lines, body, TIMEOUT)
 
-    async def running(self, leader: str, lines: list[bytes]) -> list[dict[str, Any]]:
+    async def running(self, leader: str, lines: list[bytes]) -> list[ClaimedJob]:
         """Returns the jobs that nodes have claimed. Raises NoAnswer."""
         queue = await self.send(leader, b"GET /work/status", lines)
         if queue.status != 200 or not isinstance(queue.fields.get("running"), list):
             raise NoAnswer(queue.describe())
         if queue.fields.get("is_leader") is False:
             raise NoAnswer("its daemon does not lead yet")
-        return [job for job in queue.fields["running"] if isinstance(job, dict)]
+        return [cast(ClaimedJob, job) for job in queue.fields["running"] if isinstance(job, dict)]
