@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { deleteEntries } from "../../cli/prune/edit";
 import { FLEET_TYPE, packRecord } from "../../components/fleet/record";
+import { commandsToRun } from "../docs/commandsToRun";
 import { SimulatedStack, withoutWaiting } from "../simulation/stack";
 import { fleet } from "./inProcess";
 
@@ -99,7 +100,9 @@ describe("fleet prune", () => {
   });
 
   it("writes nothing without a confirmation, or without the state", async () => {
-    expect((await prune()).code).toBe(1);
+    for (const words of commandsToRun("fleet", "prune")) {
+      expect((await prune(...words.slice(words.indexOf("prune") + 1))).code).toBe(1);
+    }
     expect((await prune("--dry-run", "--yes")).stdout).toContain("\n-  c2:\n");
     rmSync(join(folder, "prod.json"));
     expect((await prune("--yes")).code).toBe(2);

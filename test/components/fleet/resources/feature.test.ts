@@ -97,7 +97,7 @@ describe("Features", () => {
     expect(given.mock.calls).toEqual([[[run]]]);
   });
 
-  it("lists every needed feature earlier, and the self-managed hosts last", () => {
+  it("lists every needed feature earlier, and the self-managed hosts after all that add to a host", () => {
     const { FEATURES } = jest.requireActual<{ FEATURES: Feature[] }>(
       "../../../../components/program/features",
     );
@@ -105,7 +105,10 @@ describe("Features", () => {
       needs.some((needed) => !FEATURES.slice(0, index).includes(needed)),
     );
     expect(unmet).toEqual([]);
-    expect(FEATURES.at(-1)?.name).toBe("selfManagedFeature");
+    expect(FEATURES.slice(-2).map(({ name }) => name)).toEqual([
+      "selfManagedFeature",
+      "busyFeature",
+    ]);
   });
 
   it("collects the notices of all features", async () => {
