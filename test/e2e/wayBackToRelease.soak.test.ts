@@ -1,115 +1,38 @@
 /** From a release to this version and back, with the release's own code, on hosts with tunnels and a tailnet. */
 
-import { cpSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { projectRoot } from "../../components/projectRoot";
 import { FORMAT, THIS_VERSION, VERSION } from "../../components/version";
-import { cloudflareSettings } from "../../lab/fleet/cloudflare";
-import { labEngine } from "../../lab/fleet/labEngine";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
-import { stackConfig } from "../../lab/fleet/program";
-import { tailnetSettings } from "../../lab/fleet/tailnet";
 import { eventually } from "../eventually";
-import { installPackage } from "../package/installed";
 import { describeUnless } from "../skip";
-import { unpackCommit } from "../history";
 import { LabFleet } from "./labFleet";
+import { HOSTS, INVENTORY, LATER, releasedFleet, SETTINGS } from "./releasedFleet";
 import { smallLab } from "./smallLab";
-import { TailnetLab } from "./tailnetLab";
-import { hasReleased, TeamProject } from "./teamProject";
-import { type CloudflareState } from "./tunnelLab";
-import { COMMIT_ALL, wayBack, writePrograms } from "./wayBack";
+import { hasReleased, type TeamProject } from "./teamProject";
+import { wayBack } from "./wayBack";
 
 /** 0.3.0, which builds with today's dependencies. */
 const RELEASE = "2865fd80";
-const HOSTS = ["h1", "c1"];
-/** Joins the inventory after the state was saved. It never answers, but gets a tunnel. */
-const LATER = "h5";
-const SETTINGS = "Pulumi.prod.yaml";
-const INVENTORY = "distributed_hosts.yaml";
 const MODEL = "models/canonical_hex8_2p.pth";
 
 const why = whyNoLab(machineFacts()) ?? (!hasReleased() && "needs the released commit");
 jest.setTimeout(1_800_000);
 
 describeUnless(why)(`the way back to ${RELEASE}`, () => {
-  const files = mkdtempSync(join(tmpdir(), "way-back-"));
-  const packageIn = (name: string) => join(files, name, "node_modules", "p2p-fleet");
+  const { sh, up, kept, packageIn, started } = releasedFleet(RELEASE);
   let fleet: LabFleet;
   let project: TeamProject;
   let upgraded: string;
 
-  const sh = (line: string) => project.must("sh", "-ec", line);
-  const up = () => sh("npx fleet up --stack prod");
   const inCheckout = (host: string, command: string) =>
     fleet.on(host, `cd ${String(fleet.get(["hosts", host, "ringrift_path"]))}; ${command}`);
   const helpers = () =>
     Promise.all(HOSTS.map((host) => fleet.on(host, "pgrep -c -f '^sleep 98765' || true")));
 
-  /** Everything that the way back has to keep, by its ID. */
-  async function kept() {
-    const url = `${fleet.lab.cloudflare()?.adminUrl}/state`;
-    const state = JSON.parse(await project.must("curl", "-sf", url)) as CloudflareState;
-    const ids = (objects: readonly unknown[]) => objects.map((one) => (one as { id: string }).id);
-    const tailnet = new TailnetLab(fleet);
-    return {
-      tunnels: ids(state.tunnels.filter(({ deletedAt }) => !deletedAt)),
-      records: ids(state.records),
-      access: ids([...state.applications, ...state.policies, ...state.serviceTokens]),
-      policy: (await tailnet.policy()).replace(/.*p2p-fleet: written .*\n/, ""),
-      devices: Object.values(await tailnet.devices())
-        .map(({ id }) => id)
-        .sort(),
-    };
-  }
-
-  async function installRelease(): Promise<void> {
-    const source = join(files, "source");
-    await unpackCommit(RELEASE, source);
-    installPackage(join(files, "old"), source);
-    cpSync(packageIn("project"), packageIn("new"), { recursive: true });
-    await sh(`npm install ${packageIn("old")}`);
-  }
-
-  beforeAll(async () => {
-    const lab = smallLab(files, { hosts: [...HOSTS, LATER], voters: ["h1"], dead: [LATER] });
-    fleet = await LabFleet.up({ ...lab, with: ["tailnet", "cloudflare"] });
-    await fleet.stopQuickly(HOSTS);
-    project = await TeamProject.make(fleet, join(files, "project"));
-    const { directory } = fleet.lab;
-    const [tailnet, cloudflare] = [tailnetSettings(directory), cloudflareSettings(directory)];
-    const path = labEngine(directory).env["PATH"] ?? process.env["PATH"];
-    project.environment = {
-      ...tailnet.env,
-      ...(cloudflare.env as Record<string, string>),
-      PATH: `${writePrograms(join(files, "bin"))}:${path}`,
-      // The only voter has to restart.
-      P2P_ALLOW_QUORUM_LOSS: "true",
-    };
-    await installRelease();
-    const [salt] = /^encryptionsalt: .*\n/m.exec(project.read(SETTINGS)) ?? [];
-    const settings = stackConfig(
-      readFileSync(join(projectRoot(), "Pulumi.lab.yaml"), "utf8"),
-      INVENTORY,
-      {
-        ...tailnet.config,
-        ...cloudflare.config,
-        "p2p:paths": { enabled: true },
-        "p2p:policy": { maxUnreachable: "50%" },
-      },
-    );
-    project.write(SETTINGS, `${salt}${settings}`);
-    for (const name of ["identitySecret", "cloudflareSecret"])
-      await sh(`pulumi config set --secret p2p:${name} planted-${name}-of-the-way-back-test`);
-    project.edit(INVENTORY, ["p2p_discovery", "methods"], ["tailscale", "cloudflare"]);
-    project.edit(INVENTORY, ["hosts", LATER, "p2p_enabled"], false);
-    await up();
-    await sh(`echo state/ >> .gitignore; ${COMMIT_ALL}`);
-  });
-  afterAll(async () => {
-    await (fleet as LabFleet | undefined)?.lab.down();
-    rmSync(files, { recursive: true });
+  beforeAll(() => {
+    ({ fleet, project } = started());
   });
 
   it("begins with a short summary, and an up after which nothing is left to change", async () => {
