@@ -11,7 +11,7 @@ from agent.release import provider_access
 from agent.takeover import old_loops
 
 
-def notes(release: dict[str, Any], user_loops: list[dict[str, Any]]) -> list[str]:
+def notes(release: dict[str, Any], user_loops: list[old_loops.Program]) -> list[str]:
     """Returns a warning for each training loop, and one if the daemon can use a cloud API key."""
     messages = [
         f"the training loop of {loop['kind']} {loop['id']} rents and destroys machines with any"
