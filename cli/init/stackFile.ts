@@ -7,11 +7,11 @@ import { DEFAULT_INVENTORY } from "../inventoryFile";
 const MEANINGS = {
   fleetId: "Keeps this fleet's hosts, tags and DNS names apart from those of your other stacks.",
   source: "The code that every host runs. `npx fleet deploy` changes the commit.",
-  daemonPaths: "A commit that changes none of these paths restarts no daemon.",
   ringrift: "RingRift's defaults: its training loop, and copies of games and models between hosts.",
   onboarding: "`up` restarts the leader when you add a host, so that the host gets training jobs.",
   voterRestarts: "Voters restart together while a majority plus one answers.",
   busyWorkers: "A busy worker finishes its job, and then takes a new release by itself.",
+  daemonPaths: "A commit that changes none of these paths restarts no daemon.",
 };
 
 const OPTIONAL = `  # To set one of these, remove its comment sign. The values are the defaults.

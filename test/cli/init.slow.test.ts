@@ -91,6 +91,7 @@ describe("fleet init", () => {
       "p2p:onboarding": "automatic",
       "p2p:voterRestarts": "groups",
       "p2p:busyWorkers": "drain",
+      "p2p:daemonPaths": ["ai-service", "!ai-service/docs", "!ai-service/tests"],
     });
     const plan = await fleet(["plan", "--json"], "", folder);
     expect(JSON.parse(plan.stdout)).toMatchObject({ ringrift: { loop: true, evaluations: true } });

@@ -28,6 +28,7 @@ const TUNNELS = { cloudflare, cloudflareSecret: TWO_SECRETS[0], clusterToken: TW
 const CHANGES: Record<string, readonly [values: readonly unknown[], needs?: object]> = {
   state: [["present", "absent"]],
   source: [[sourceAt(1), sourceAt(2)]],
+  daemonPaths: [[[], ["ai-service"], ["ai-service", "!ai-service/docs"], undefined]],
   takeover: [[false, true]],
   healthSeconds: [[60, 90]],
   stopSeconds: [[20, 10]],
