@@ -109,7 +109,11 @@ export class Turns {
     const isStaying = host.task.activate.spec.state === "present";
     const verdicts = isStaying ? trials.unsaved : [];
     const options = {
-      ...{ soakSeconds, drainSeconds, endJobs, operator, runStart },
+      soakSeconds,
+      drainSeconds,
+      endJobs,
+      operator,
+      runStart,
       ...(trial && trials.isLatecomer(host.name) && { isLatecomer: true }),
       ...(host.task.finishesJobs && { keepsClaims: !this.lastCanaries.has(host.name) }),
       ...(trial && { trial, checks: checksOf(this.options) }),
