@@ -49,22 +49,25 @@ export interface Machine {
   readonly gpus?: number;
 }
 
-const rawMachine = z.strictObject({
-  kind: z.enum(["systemd", "supervisord", "bare", "mac", "dead"]),
-  tun: z.boolean().default(false),
-  netAdmin: z.boolean().default(false),
-  venv: z.boolean().default(false),
-  modules: z.boolean().default(false),
-  nat: z.boolean().optional(),
-  laptop: z.boolean().optional(),
-  volume: z.union([z.boolean(), z.string().regex(/^[a-z0-9-]+$/)]).optional(),
-  password: z.string().regex(/^.+$/).optional(),
-  archive: z.boolean().optional(),
-  watchdog: z.boolean().optional(),
-}).refine(
-  ({ kind, password, archive, watchdog }) => kind === "mac" || ![password, archive, watchdog].some(Boolean),
-  "password, archive and watchdog are only for the kind mac",
-);
+const rawMachine = z
+  .strictObject({
+    kind: z.enum(["systemd", "supervisord", "bare", "mac", "dead"]),
+    tun: z.boolean().default(false),
+    netAdmin: z.boolean().default(false),
+    venv: z.boolean().default(false),
+    modules: z.boolean().default(false),
+    nat: z.boolean().optional(),
+    laptop: z.boolean().optional(),
+    volume: z.union([z.boolean(), z.string().regex(/^[a-z0-9-]+$/)]).optional(),
+    password: z.string().regex(/^.+$/).optional(),
+    archive: z.boolean().optional(),
+    watchdog: z.boolean().optional(),
+  })
+  .refine(
+    ({ kind, password, archive, watchdog }) =>
+      kind === "mac" || ![password, archive, watchdog].some(Boolean),
+    "password, archive and watchdog are only for the kind mac",
+  );
 
 /** The keys that a host is made from. A mistake in another one is left for the program to report. */
 const NEEDED = /^hosts\..*\.(ssh_host|ssh_user|ringrift_path|p2p_port|is_container|gpu)$/;

@@ -99,7 +99,9 @@ export async function startOldFleet(lab: Lab, progress: Progress): Promise<void>
 
 async function finishMac(lab: Lab, mac: Machine): Promise<void> {
   const { files, commands } = macInUse(mac, pythonOf(lab));
-  const input = [...files.map(writing), `cd ${shellWord(mac.checkout ?? ".")}`, ...commands].join("\n");
+  const input = [...files.map(writing), `cd ${shellWord(mac.checkout ?? ".")}`, ...commands].join(
+    "\n",
+  );
   const { code, stderr } = await lab.ssh(mac.name, "sudo -H bash -e", { input });
   if (code !== 0) throw new LabError("failed", `${mac.name}: cannot set the Mac up. ${stderr}`);
 }

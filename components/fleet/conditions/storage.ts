@@ -39,7 +39,10 @@ export function storageNotices(tasks: Iterable<Host>): Notice[] {
   const found = [...tasks]
     .filter(({ activate }) => activate.spec.state === "present")
     .flatMap(({ name, facts }) =>
-      (facts?.storage ?? []).map((problem) => ({ name, text: `${problem.isArchive ? "cannot reach an archive" : "cannot store files"}: ${explainStorage(problem)}` })),
+      (facts?.storage ?? []).map((problem) => ({
+        name,
+        text: `${problem.isArchive ? "cannot reach an archive" : "cannot store files"}: ${explainStorage(problem)}`,
+      })),
     );
   return groupBy(
     found,

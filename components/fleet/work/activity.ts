@@ -52,7 +52,9 @@ export function describeWitnessedRefusals(
   );
   const asking = reports.filter(({ lastAgeSeconds }) => isRecent(lastAgeSeconds));
   const isServed = reports.some(({ servedAgeSeconds: age }) => (age ?? Infinity) < LEADER_SECONDS);
-  const lasting = asking.find((one) => keepsFailing(one) && (one.failingSeconds ?? 0) >= LEADER_SECONDS);
+  const lasting = asking.find(
+    (one) => keepsFailing(one) && (one.failingSeconds ?? 0) >= LEADER_SECONDS,
+  );
   return lasting && !isServed && asking.every(({ failedInARow }) => failedInARow > 0)
     ? `the leader ${leader} refuses every claim for work (${describeAnswer(lasting)})`
     : undefined;

@@ -66,7 +66,9 @@ export function loopNotes(
 ): Note[] {
   const ours = services.find(({ program }) => isLoop(program.argv));
   // A loop is found both as a process and as the job that starts it. The process has the true variables.
-  const running = ownLoops.filter(({ kind, role = "loop" }) => kind === "process" && role === "loop");
+  const running = ownLoops.filter(
+    ({ kind, role = "loop" }) => kind === "process" && role === "loop",
+  );
   const [names, commands] = [loopNames(ownLoops), endingCommands(ownLoops)];
   if (names.length === 0) return [];
   const [danger] = (running.length > 0 ? running : ownLoops).flatMap(

@@ -43,7 +43,10 @@ tests:
     input_series:
       - { series: 'up{job="node",node="h1",provider="aws",role="voter"}', values: 1x40 }
       - { series: 'up{job="node",node="h2",provider="aws",role="voter"}', values: 1x40 }
-      - { series: 'up{job="node",node="studio",provider="local",role="voter"}', values: 0x10 1x19 0x9 }
+      - {
+          series: 'up{job="node",node="studio",provider="local",role="voter"}',
+          values: 0x10 1x19 0x9,
+        }
       - { series: 'p2p_forwarder_ready{node="h2"}', values: 1x40 }
       - { series: 'p2p_member_up{node="h1",member="studio",role="voter"}', values: 1x30 0x9 }
       - { series: 'p2p_member_leads{node="h1",member="studio",role="voter"}', values: 1x30 0x9 }

@@ -34,7 +34,10 @@ const standby = mapping(
     databases: patterns.meta({ description: "Patterns for further SQLite databases." }),
     files: patterns.meta({ description: "Patterns for further files, without generations." }),
     archives: z
-      .preprocess(orAbsent, z.array(text(/^\//, "an absolute path"), "a list of absolute paths").optional())
+      .preprocess(
+        orAbsent,
+        z.array(text(/^\//, "an absolute path"), "a list of absolute paths").optional(),
+      )
       .meta({
         description: "Folders that need no copy. Runs do not warn of the `storage_paths` in them.",
         unset: "none",
