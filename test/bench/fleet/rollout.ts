@@ -3,9 +3,9 @@
  *
  *   npm run bench -- rollout CHECKOUT
  *
- * CHECKOUT has an earlier release with its node_modules. That release installs the fleet, and deploys once. This version
- * then upgrades the fleet, which must restart no daemon, and deploys with `p2p:voterRestarts: groups`. pyinfra follows on
- * the same hosts, with the voters one at a time and in the same groups. No run has the canary's soak.
+ * CHECKOUT has a release since 0.9.0 with its node_modules. That release installs the fleet, and deploys with the voters in
+ * groups. This version then upgrades the fleet, which must restart no daemon. It deploys in the same groups and with one
+ * voter at a time, and so does pyinfra. No run has the canary's soak.
  */
 
 import { execFileSync } from "node:child_process";
@@ -39,11 +39,14 @@ async function ship(bench: BenchLab, name: string, contender: Contender): Promis
   return seconds;
 }
 
-async function upgrade(bench: BenchLab, cli: string): Promise<void> {
+function setVoterRestarts(bench: BenchLab, value: "groups" | "serial"): void {
   const file = bench.lab.directory.file("project/Pulumi.lab.yaml");
   const settings = parseDocument(readFileSync(file, "utf8"));
-  settings.setIn(["config", "p2p:voterRestarts"], "groups");
+  settings.setIn(["config", "p2p:voterRestarts"], value);
   writeFileSync(file, settings.toString({ lineWidth: 0 }));
+}
+
+async function upgrade(bench: BenchLab, cli: string): Promise<void> {
   const daemons = () => onHosts(bench, bench.names, "systemctl show -p MainPID ringrift-p2p-node");
   const before = await daemons();
   await measure(bench.lab, ours(bench, cli).apply());
@@ -62,16 +65,24 @@ async function compare(checkout: string): Promise<void> {
   try {
     await useRepository(bench);
     await useRealisticDaemon(bench);
+    setVoterRestarts(bench, "groups");
     await measure(bench.lab, ours(bench, cli, { checkout }).apply());
     say("the earlier release has installed the fleet");
     await withLatency(bench.lab, SHAPE.latency, async () => {
       const earlier = await ship(bench, "earlier release", fleetDeploy(bench, cli, checkout));
       await upgrade(bench, cli);
-      const own = await ship(bench, "this version", fleetDeploy(bench, cli));
-      const serial = await ship(bench, "pyinfra", pyinfra(bench, tools));
-      const grouped = await ship(bench, "pyinfra with groups", pyinfra(bench, tools, GROUP));
-      const ratios = [earlier, serial, grouped].map((seconds) => (own / seconds).toFixed(2));
-      say(`this version's time divided by the others': ${ratios.join(", ")}`);
+      const own = await ship(bench, "this version, groups", fleetDeploy(bench, cli));
+      setVoterRestarts(bench, "serial");
+      const ownSerial = await ship(bench, "this version, serial", fleetDeploy(bench, cli));
+      const grouped = await ship(bench, "pyinfra, groups", pyinfra(bench, tools, GROUP));
+      const serial = await ship(bench, "pyinfra, serial", pyinfra(bench, tools));
+      const ratios = {
+        "groups / earlier release": own / earlier,
+        "groups / pyinfra, groups": own / grouped,
+        "groups / pyinfra, serial": own / serial,
+        "serial / pyinfra, serial": ownSerial / serial,
+      };
+      for (const [name, ratio] of Object.entries(ratios)) say(`${name}: ${ratio.toFixed(2)}`);
     });
   } finally {
     await bench.lab.down();
