@@ -42,6 +42,13 @@ describe("the page of the fleet benchmark", () => {
     ]);
   });
 
+  it("draws the previews at the lowest latency that was measured", () => {
+    const far = reportOf("", [{ ...result("pyinfra", [9], { roundTrips: [80] }), latency: 80 }]);
+    expect(far.picture.match(/[\d.]+ s</g)).toEqual(["9.0 s<"]);
+    const both = reportOf(far.page, [result("pyinfra", [2])]);
+    expect(both.picture.match(/[\d.]+ s</g)).toEqual(["2.0 s<"]);
+  });
+
   it("drops the figures of another version", () => {
     const { page } = reportOf("", [result("Ansible", [400])]);
     const older = page.replace(/p2p-fleet [\d.]+ on/, "p2p-fleet 0.1.0 on");

@@ -155,7 +155,7 @@ export function reportOf(
     : "";
   const head = `# Performance
 
-Run times of ${LABEL}, with the Pulumi CLI, beside other tools. \`npm run bench -- fleet\` measures them and writes this page. The picture shows previews without latency.
+Run times of ${LABEL}, with the Pulumi CLI, beside other tools. \`npm run bench -- fleet\` measures them and writes this page. The picture shows previews at the lowest latency.
 
 ![Seconds to check all hosts when there is nothing to change](performance.svg)
 
@@ -171,13 +171,12 @@ Run times of ${LABEL}, with the Pulumi CLI, beside other tools. \`npm run bench 
 - With the quick daemon, both cores are busy nearly all the time. So a run lasts about half as long as the CPU time of the controller and all hosts together, and latency hardly shows. p2p-fleet loses there, because it probes each host twice and checks more.
 - The ratio compares a median with the fastest one of the same scenario and table. The machine's speed varies, so do not compare two tables.${earlier}
 - "CPU per host" includes the login and the host's daemon. Memory is the sum of the controller's processes.${busy}`;
+  const previews = all.filter(
+    ({ scenario, contender }) => scenario === "nothing to change" && !contender.endsWith(EARLIER),
+  );
+  const lowest = Math.min(...previews.map(({ latency }) => latency));
   return {
     page: [head, ...parts, profileOf(profile, results)].join("\n\n"),
-    picture: picture(
-      all.filter(
-        ({ scenario, latency, contender }) =>
-          scenario === "nothing to change" && latency === 0 && !contender.endsWith(EARLIER),
-      ),
-    ),
+    picture: picture(previews.filter(({ latency }) => latency === lowest)),
   };
 }
