@@ -20,7 +20,7 @@ import { TeamProject } from "./teamProject";
 import { type CloudflareState } from "./tunnelLab";
 import { COMMIT_ALL, wayBack, writePrograms } from "./wayBack";
 
-const COMMITS = { "0.7.0": "28d37e62", "0.8.0": "88389df7" };
+const COMMITS = { "0.7.0": "28d37e62", "0.8.0": "88389df7", "0.9.0": "542777d1" };
 const HOSTS = ["h1", "c2", "x1"];
 const SETTINGS = "Pulumi.prod.yaml";
 const INVENTORY = "distributed_hosts.yaml";
@@ -109,7 +109,8 @@ describeUnless(why)("a tailnet of 0.7.0, which has tagged one of the team's devi
   });
 });
 
-describeUnless(why)("a fleet of 0.8.0 with the team's devices, tunnels and a relay", () => {
+/** @param refusal what the release says of a stack that this version has written, if it does not know the format */
+function thereAndBack(release: keyof typeof COMMITS, refusal?: string): void {
   let upgraded: string;
 
   /** Returns what neither direction may change. A new login would give a device another node key. */
@@ -141,7 +142,7 @@ describeUnless(why)("a fleet of 0.8.0 with the team's devices, tunnels and a rel
   }
 
   beforeAll(async () => {
-    await startWith(COMMITS["0.8.0"], ["tailnet", "cloudflare"]);
+    await startWith(COMMITS[release], ["tailnet", "cloudflare"]);
     await joinByHand("h1");
     for (const [host, address] of Object.entries(await tailnet.addresses()))
       project.edit(INVENTORY, ["hosts", host, "tailscale_ip"], address);
@@ -152,7 +153,7 @@ describeUnless(why)("a fleet of 0.8.0 with the team's devices, tunnels and a rel
     configure({ ...config, "p2p:relay": "on" });
     await sh(`pulumi config set --secret p2p:cloudflareSecret ${"c".repeat(64)}`);
     for (let run = 0; run < 2; run++) await up();
-    await expectSettledOn("0.8.0");
+    await expectSettledOn(release);
     await sh(`echo state/ >> .gitignore; ${COMMIT_ALL}`);
   });
   afterAll(takeDown);
@@ -168,13 +169,21 @@ describeUnless(why)("a fleet of 0.8.0 with the team's devices, tunnels and a rel
     expect(await kept()).toEqual(before);
   });
 
-  it("goes back as documented, but not without the import", async () => {
+  it(`goes back as documented${refusal ? ", but not without the import" : ""}`, async () => {
     const before = await kept();
     const [restore = "", install = "", ...rest] = wayBack(upgraded);
     await sh(`${restore}\n${install}`);
-    await expect(sh(rest.at(-1) ?? "")).rejects.toThrow("knows formats up to 6");
+    if (refusal) await expect(sh(rest.at(-1) ?? "")).rejects.toThrow(refusal);
     await sh(rest.join("\n"));
-    await expectSettledOn("0.8.0");
+    await expectSettledOn(release);
     expect(await kept()).toEqual(before);
   });
+}
+
+describeUnless(why)("a fleet of 0.8.0 with the team's devices, tunnels and a relay", () => {
+  thereAndBack("0.8.0", "knows formats up to 6");
+});
+
+describeUnless(why)("a fleet of 0.9.0 with the team's devices, tunnels and a relay", () => {
+  thereAndBack("0.9.0");
 });
