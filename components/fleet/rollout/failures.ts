@@ -29,6 +29,30 @@ export function blameFor({ steps, outcome }: Verdict, worksElsewhere: boolean): 
   return isBack && (worksElsewhere || CHANGES_HOST.includes(step)) ? "probably host" : "change";
 }
 
+/** @param isLatecomer true if most hosts run the canary's code already */
+export function blameForCanary(verdict: Verdict, wasAlive: boolean, isLatecomer: boolean): Blame {
+  if (verdict.failedChecks) return blameFor(verdict, false);
+  const staysDown = !wasAlive && verdict.rollback?.ok === false;
+  return staysDown ? "host" : blameFor(verdict, isLatecomer);
+}
+
+/** Describes the turn of a host that needs no canary. */
+interface Turn {
+  readonly wave: Wave;
+  readonly isVoter: boolean;
+  /** True if another daemon has started with this run's settings. */
+  readonly hasStarted: boolean;
+  readonly getsProvenCode: boolean;
+  /** True if the run replaces a leader that is down. */
+  readonly isFailover: boolean;
+}
+
+export function blameForTurn(verdict: Verdict, turn: Turn): Blame {
+  // Without a leader nobody works, so no worker keeps a dead one from being replaced.
+  const isAlone = turn.hasStarted || turn.getsProvenCode || turn.isFailover;
+  return blameFor(verdict, isAlone && !turn.isVoter && turn.wave !== "services");
+}
+
 export class Failures {
   /** Once this reason is set, every host whose turn has not come is held. */
   stopped: string | undefined;

@@ -7,7 +7,7 @@ import { whyNotStep } from "../../membership/voterStep";
 import { allowed } from "../../report/policy";
 import { hasSameCode } from "../../../host/facts/daemonCode";
 import { bringsNewCode } from "../../../host/restart";
-import { type Blame, blameFor, Failures } from "../failures";
+import { type Blame, blameForCanary, blameForTurn, Failures } from "../failures";
 import { type Trials } from "./trials";
 import { VoterWatch } from "../voterWatch";
 import { type Wave } from "../waves";
@@ -281,20 +281,13 @@ export class Turns {
   private blameOf(host: HostRun, wave: Wave, result: CommandResult): Blame {
     // A lost session says nothing about the release, unless that has brought the machine down.
     if (result.kind !== "verdict") return this.mayLose(host) ? "host" : "change";
-    const { task } = host;
-    const { verdict } = result;
-    const { isAlive, isVoter } = restartOf(task, this.options);
-    if (this.trials.needsCanary(task.name)) {
-      const staysDown = !isAlive && verdict.rollback?.ok === false && !verdict.failedChecks;
-      return staysDown
-        ? "host"
-        : blameFor(verdict, !verdict.failedChecks && this.trials.isLatecomer(task.name));
-    }
-    const getsProvenCode =
-      task.facts !== undefined && bringsNewCode(task.activate.spec, task.facts);
-    // Without a leader nobody works, so no worker keeps a dead one from being replaced.
-    const isAlone = this.hasStarted || getsProvenCode || this.isFailover;
-    return blameFor(verdict, isAlone && !isVoter && wave !== "services");
+    const { name, facts, activate } = host.task;
+    const { isAlive, isVoter } = restartOf(host.task, this.options);
+    if (this.trials.needsCanary(name))
+      return blameForCanary(result.verdict, isAlive, this.trials.isLatecomer(name));
+    const getsProvenCode = facts !== undefined && bringsNewCode(activate.spec, facts);
+    const { hasStarted, isFailover } = this;
+    return blameForTurn(result.verdict, { wave, isVoter, hasStarted, getsProvenCode, isFailover });
   }
 
   /** Lets the next host be the canary, or holds those that wait for one. Hosts that have their code already go on. */
