@@ -104,6 +104,11 @@ export class HostRun {
       this.log("warn", decision.why);
   }
 
+  /** Holds a host that was deferred, so that it does not switch by itself after its job either. */
+  endDeferral(decision: CommandDecision): void {
+    this.result &&= { ...this.result, activate: NOT_RUN, activateDecision: decision };
+  }
+
   /**
    * Runs `activate`, or repeats it if the host was deferred.
    * @param lateRefusal is called when the engine begins the step, which may be long after this call

@@ -16,6 +16,7 @@ import { CODE_REJECTED, ROLLOUT_STOPPED, UNPREPARED, VOTE_NEEDED } from "../hold
 import { hold } from "../../conditions/hold";
 import { type HostRun, LEFT_OUT } from "./hostRun";
 import { runProgress } from "../../resources/progress";
+import { RollbackWatch } from "./rollbackWatch";
 import { canTry, checksOf, restartOf } from "./soak";
 import { withSoakClock } from "./soakClock";
 import { type RolloutOptions } from "./rolloutOptions";
@@ -54,6 +55,7 @@ export class Turns {
   readonly lastCanaries = new Set<string>();
 
   readonly voters: VoterWatch;
+  private readonly rollbacks: RollbackWatch;
   /** True if the run replaces a leader that is down. */
   private readonly isFailover: boolean;
   /** Canaries are counted apart, so that those which were replaced do not count against later hosts. */
@@ -75,6 +77,7 @@ export class Turns {
         ({ handover, activate }) => handover === "to" && activate.decision.kind === "needed",
       ) &&
       !tasks.some(({ handover, isCutOff }) => handover === "from" && !isCutOff);
+    this.rollbacks = new RollbackWatch(tasks, options.probe);
     this.voters = new VoterWatch(
       tasks.filter((task) => task.isVoter && !task.isCutOff),
       { ...options, allowQuorumLoss: options.allowQuorumLoss || this.isFailover },
@@ -83,9 +86,11 @@ export class Turns {
 
   /** Activates one host, or holds it. It does not wait for training unless it was deferred before. */
   async take(host: HostRun, wave: Wave): Promise<ActivationResult> {
+    if (this.drainEnds.has(host.name)) await this.rollbacks.look();
     const refusal = await this.refusal(host, wave);
     if (refusal !== undefined) {
       this.drainEnds.delete(host.name);
+      if (this.rollbacks.foundOn !== undefined) host.endDeferral(refusal);
       await host.postpone(refusal);
       return refusal.kind === "waiting" && refusal.cause === "deferred" ? "deferred" : "held";
     }
@@ -133,6 +138,7 @@ export class Turns {
     if (trial && result.kind === "verdict") trials.conclude(host.name, trial, result.verdict);
     if (turned === "done" && !keepsRunning && isStaying) {
       trials.noteStart(host.name);
+      this.rollbacks.switched.add(host.name);
       this.hasStarted = true;
     }
     if (turned === "failed") await this.recordFailure(host, wave, result);
@@ -202,6 +208,9 @@ export class Turns {
   }
 
   private stopRefusal({ name }: HostRun, wave: Wave): CommandDecision | undefined {
+    const { foundOn } = this.rollbacks;
+    if (foundOn !== undefined)
+      return hold(ROLLOUT_STOPPED, `${foundOn} was rolled back while this run waited`);
     const isHeld = wave !== "paths" || this.trials.needsCanary(name);
     return this.stopped !== undefined && isHeld ? hold(ROLLOUT_STOPPED, this.stopped) : undefined;
   }

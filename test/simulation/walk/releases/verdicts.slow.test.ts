@@ -1,5 +1,6 @@
 /** What proves code, what rejects it, and whom one host's trouble may hold. */
 
+import { setImmediate } from "node:timers/promises";
 import { previewedState, withShownInputs } from "../../../../components/confirmation/shownInputs";
 import { withoutWaiting } from "../../stack";
 import { ReleasingFleet, type Up } from "./fleet";
@@ -181,6 +182,37 @@ describe("a fleet", () => {
       fleet.pinned = second;
       expect(await canaries()).toEqual(["w1"]);
     });
+  });
+
+  it.each([
+    ["h5", "an earlier run"],
+    ["w5", "the same run"],
+  ])("stops waiting for the job on %s after the rollback of %s", async (busy, shippedBy) => {
+    const { hosts } = fleet;
+    fleet.settings["busyWorkers"] = "drain";
+    await fleet.deploy();
+    const commit = fleet.commit("good");
+    hosts.faults.set(busy, "training");
+    const isEarlier = shippedBy === "an earlier run";
+    if (isEarlier) await fleet.deploy();
+    const runPhase = hosts.runPhase.bind(hosts);
+    hosts.runPhase = async (connection, phase, stdin) => {
+      const result = await runPhase(connection, phase, stdin);
+      if (result.kind !== "verdict" || result.verdict.outcome !== "deferred") return result;
+      while (lacking().length > 1) await setImmediate();
+      // The colleague has another shell, without the limit of this run.
+      delete process.env["P2P_LIMIT"];
+      await fleet.rollBack();
+      hosts.faults.delete(busy);
+      return result;
+    };
+    const { said } = await fleet.up({
+      P2P_WAIT_FOR_JOBS: "true",
+      ...(isEarlier && { P2P_LIMIT: busy }),
+    });
+    expect([fleet.hostsOn(commit), fleet.drained]).toEqual([[], []]);
+    expect(said).toContain("was rolled back while this run waited");
+    expect(said).not.toContain("switches by itself");
   });
 
   it("refuses a yes and an approval that are older than a rollback", async () => {
