@@ -3,11 +3,12 @@
 import { failureOf } from "../../fleet/resources/commandResult";
 import { type RunEnd } from "../../fleet/resources/feature";
 import { isActivated, type Task, type TaskResult } from "../../fleet/resources/task";
+import { blameFor } from "../../fleet/rollout/failures";
 import { changedInputs, isStanding } from "../refusal";
 import { type Confirmation, type Inputs, type RepairState, type TimesByHost } from "../state";
 import { countFor, lacksRelease, withinDay } from "./guard";
 
-type End = Pick<RunEnd, "tasks" | "results">;
+type End = Pick<RunEnd, "tasks" | "results" | "trials">;
 
 const endingsOf = (result: TaskResult | undefined) =>
   result ? [result.prepare, result.secrets, result.join, result.activate] : [];
@@ -78,14 +79,20 @@ function checkoutsOf({ tasks }: End, last: Confirmation | null): Confirmation["c
 }
 
 /** A release that has failed is tried nowhere. A first installation may fail for reasons of its own host. */
-function withheldAfter({ tasks, results }: End): Record<string, string> {
+function withheldAfter({ tasks, results, trials }: End): Record<string, string> {
   const hasFailed = ({ name }: Task): boolean =>
     endingsOf(results.get(name)).some((one) => one.kind === "verdict" && failureOf(one));
   const lacking = [...tasks.values()].filter(
     (task) => lacksRelease(task) && !isActivated(results.get(task.name)),
   );
   const failed = [...tasks.values()].filter((task) => lacksRelease(task) && hasFailed(task));
-  const canary = failed.find(({ facts }) => facts?.release.good);
+  // Trouble such as local work in one checkout says nothing against proven code.
+  const failsAlone = ({ name }: Task): boolean =>
+    trials?.verdictFor(name)?.state === "proven" &&
+    endingsOf(results.get(name)).every(
+      (one) => one.kind !== "verdict" || !failureOf(one) || blameFor(one.verdict, false) === "host",
+    );
+  const canary = failed.find((task) => task.facts?.release.good && !failsAlone(task));
   return Object.fromEntries([
     ...(canary ? lacking.map(({ name }) => [name, canary.name] as const) : []),
     ...failed.map(({ name }) => [name, name] as const),

@@ -143,6 +143,14 @@ describe("a pass", () => {
     expect(detailOf("h2")).toContain("its release has failed on h4");
   });
 
+  it("repairs a voter that lacks proven code, although a worker has local work", async () => {
+    hosts.faults.set("h2", "training").set("h5", "local work");
+    settings["source"] = source(2);
+    await up();
+    hosts.faults.set("h2", "stopped");
+    expect(await pass()).toEqual(["h2"]);
+  });
+
   it("ends no training, whatever the settings and variables allow", async () => {
     settings = { ...settings, source: source(2), rollout: { endJobs: true } };
     hosts.faults.set("h5", "no SSH");
