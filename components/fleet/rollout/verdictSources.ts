@@ -4,7 +4,7 @@ import { hasSameCode } from "../../host/facts/daemonCode";
 import { type Facts } from "../../host/facts";
 import { type Check, type CodeVerdict } from "../../host/facts/verdicts";
 import { type VerdictsState } from "../state/verdicts";
-import { type Code, inForce, nextSerial } from "./verdicts";
+import { type Code, inForce, nextSerial, verdictOn } from "./verdicts";
 
 const KEPT_ROLLBACKS = 20;
 
@@ -34,6 +34,7 @@ export function collectVerdicts(
   const probed = hosts.flatMap(({ facts }) => facts ?? []);
   const known = inForce([...last.code, ...recordedOn(probed)]);
   const added = known.length === 0 ? adopted(hosts) : withdrawn(known, last, probed);
+  if (!stored && known.length > 0) added.push(...adoptedAgain(known, hosts));
   const present = rollbacksOn(probed);
   const earlier = last.rollbacks.filter((time) => !present.includes(time)).slice(-KEPT_ROLLBACKS);
   return {
@@ -144,6 +145,16 @@ function adopted(hosts: readonly Witness[]): CodeVerdict[] {
       hosts: failures.map(({ host }) => host).slice(0, 8),
     };
   });
+}
+
+/** Adds what an older version has done after a downgrade, which drops the stack's verdicts but not the hosts'. */
+function adoptedAgain(known: readonly CodeVerdict[], hosts: readonly Witness[]): CodeVerdict[] {
+  // The stack also lacks verdicts if its first run was killed, and a host which that has installed proves nothing.
+  const hasSwitched = ({ release: { previous, rolledBackFrom, failed = [] } }: Facts): boolean =>
+    Boolean(previous ?? rolledBackFrom) || failed.length > 0;
+  return adopted(hosts.filter(({ facts }) => !facts || hasSwitched(facts)))
+    .filter(({ commit, state }) => state === "proven" || !verdictOn({ commit }, known))
+    .map((one) => ({ ...one, serial: nextSerial(known) }));
 }
 
 /** Older versions have recorded the failed step only as the beginning of the history's error. */
