@@ -97,7 +97,7 @@ export function canTry(task: Task, options: RolloutOptions, trials: Trials): boo
     Math.max(soakSeconds, settings.soakSeconds) > 0;
   const canRepeat: Record<Check, boolean> = {
     health: true,
-    services: settings.skipChecks || activate.spec.release.services !== undefined,
+    services: settings.skipChecks || trials.canRetryServices(name),
     claims: isCompared && name !== leader,
     heartbeats: isCompared,
     command: Boolean(settings.canaryCommand),

@@ -45,6 +45,9 @@ function hostOf({ name, facts, prepare, activate }: Task): Host {
   return { ...host, gets: bringsNewCode(activate.spec, facts) ? "new code" : undefined };
 }
 
+const servicesOf = ({ activate: { spec } }: Task): string[] =>
+  spec.state === "present" ? (spec.release.services ?? []).map(({ name }) => name) : [];
+
 export class Trials {
   /** The verdicts as the run has found them. */
   readonly atStart: VerdictsState;
@@ -52,6 +55,8 @@ export class Trials {
   private readonly inherited: readonly CodeVerdict[];
   private readonly hosts: ReadonlyMap<string, Host>;
   private readonly saved: ReadonlySet<string>;
+  /** Has the names of the team's services that each host is to run. */
+  private readonly services: ReadonlyMap<string, readonly string[]>;
   /** These hosts were expected to get new code, and have found none. */
   private readonly unchanged = new Set<string>();
 
@@ -62,6 +67,7 @@ export class Trials {
     const { stored, ofVoters, fleetId } = options;
     const hosts = tasks.map(hostOf);
     this.hosts = new Map(hosts.map((host) => [host.name, host]));
+    this.services = new Map(tasks.map((task) => [task.name, servicesOf(task)]));
     const ours = hosts.filter(({ facts }) => (facts?.fleetId ?? fleetId) === fleetId);
     this.atStart = collectVerdicts(stored, ours);
     this.own = this.atStart.code;
@@ -119,6 +125,13 @@ export class Trials {
   checksToPass(name: string): Check[] {
     const { checks = [] } = this.verdictFor(name) ?? {};
     return checks.filter((check) => !this.options.skipChecks || UNSKIPPABLE.includes(check));
+  }
+
+  /** Returns whether the host has the services of the last canary that rejected its code, or any if that one is gone. */
+  canRetryServices(name: string): boolean {
+    const own = this.services.get(name) ?? [];
+    const failed = this.services.get(this.verdictFor(name)?.hosts?.[0] ?? "") ?? [];
+    return own.length > 0 && failed.every((one) => own.includes(one));
   }
 
   /**

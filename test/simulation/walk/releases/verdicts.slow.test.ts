@@ -59,6 +59,21 @@ describe("a fleet", () => {
     expect([await canaries(), lacking()]).toEqual([[], []]);
   });
 
+  it("lets no other service clear the rejection by a service", async () => {
+    fleet.settings["services"] = {
+      export: { command: ["python", "export.py"], hosts: ["w1"] },
+      tidy: { command: ["python", "tidy.py"], hosts: "all" },
+    };
+    await fleet.deploy();
+    fleet.commit("good");
+    const failure = { step: "service export", error: "it has exited", check: "services" };
+    const w1 = fleet.hosts.host("w1") as unknown as { soak(): unknown };
+    const soak = jest.spyOn(w1, "soak").mockReturnValue(failure);
+    expect([await canaries(), await canaries(), lacking()]).toEqual([["w1"], ["w1"], fleet.names]);
+    soak.mockRestore();
+    expect([await canaries(), lacking()]).toEqual([["w1"], []]);
+  });
+
   it("tries a proven commit afresh with other requirements", async () => {
     fleet.commit("good");
     await fleet.deploy({ limit: "w1" });
