@@ -110,14 +110,17 @@ function adviceOf(deployment: Deployment, ending: Ending, macs: readonly TurnRes
       ...suspended("then"),
     ];
   }
-  const { commits = [], conditions = [], light, next, members } = ending.result;
+  const { commits = [], conditions = [], light, next, members, pendingHosts = [] } = ending.result;
   if (next && light === "red" && conditions.some(({ code }) => code === CLAIMS_REFUSED.code))
     return [`${next.text} ${next.command}`];
   const back = `To go back: npx fleet rollback${stackFlag}`;
   if (macs.some(({ hasSwitched }) => hasSwitched)) return [back];
   if (macs.some(({ outcome }) => outcome === "failed"))
     return [`${file} pins ${commit}. To go on: npx fleet deploy ${commit}${stackFlag}`, back];
-  const isBehind = commits.some((one) => one.commit !== target.commit && !members?.[one.host]);
+  const isBehind = commits.some(
+    (one) =>
+      one.commit !== target.commit && !members?.[one.host] && !pendingHosts.includes(one.host),
+  );
   // `up` does not ask for a Mac's password.
   const holdsMac = macs.some(({ outcome }) => outcome === "held");
   const again = holdsMac ? `npx fleet deploy ${commit}${stackFlag}` : up;

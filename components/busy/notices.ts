@@ -49,7 +49,7 @@ export function busyNotices(hosts: BusyHosts, stack: string, limit: readonly str
     ...about(
       hosts.pending,
       `claims nothing new, and switches by itself once its job has ended and the leader runs this code; this expires after ${PENDING_HOURS} hours`,
-    ),
+    ).map((one) => ({ ...one, pendingHosts: hosts.pending })),
     ...about(hosts.waiting, `will not switch by itself${because}; to wait for its job: ${command}`),
   ];
 }

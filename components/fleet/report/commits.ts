@@ -29,6 +29,8 @@ export interface RunRecap extends Recap {
   readonly members?: Readonly<Record<string, Member>>;
   /** The notices with which `fleet deploy` ends. */
   readonly releaseNotices?: readonly string[];
+  /** These hosts switch by themselves after their jobs. */
+  readonly pendingHosts?: readonly string[];
   /** Says what `up` would do. Only a preview has it. */
   readonly plan?: ChangePlan;
   /** Where the time went. Only an update that had work on a host has it. */

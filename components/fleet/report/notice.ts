@@ -31,6 +31,8 @@ interface Remark {
   readonly wasShown?: boolean;
   /** `fleet deploy` ends with this green notice too. */
   readonly isAboutRelease?: true;
+  /** The notice says that these hosts switch by themselves, so they need no further run. */
+  readonly pendingHosts?: readonly string[];
   /** No run can mend it, so `fleet repair` reports it, also to the chat. */
   readonly isForOperator?: true;
   /** A pass of `fleet repair` reports it also when the run is not red. */

@@ -190,7 +190,8 @@ export async function report(
   const whole = { ...recap, ...planned, wanted, commits, standing, ...(hasChanged && { times }) };
   const releaseNotices = notices.flatMap((one) => (one.isAboutRelease ? one.reason : []));
   const members = end.members?.size ? Object.fromEntries(end.members) : undefined;
-  writeRecap({ ...whole, releaseNotices, members }, outputs, config.scope);
+  const pendingHosts = notices.find((one) => one.pendingHosts)?.pendingHosts;
+  writeRecap({ ...whole, releaseNotices, members, pendingHosts }, outputs, config.scope);
   return outputs;
 }
 
