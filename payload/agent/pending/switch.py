@@ -9,6 +9,7 @@ of its own, checks again, and continues as `activate`. A switch is tried only on
 from __future__ import annotations
 
 import json
+import os
 import subprocess
 import sys
 import time
@@ -103,8 +104,10 @@ def arm(request: Request) -> None:
 def look() -> None:
     if due() is None:
         return
+    # The system's folders may have no Python.
+    path = f"PATH={shell.PATH}:{os.path.dirname(sys.executable)}"
     # The switch and its guard have to outlive the forwarder, whose processes end with it.
-    command = ["/bin/sh", f"{sys.argv[0]}/start.sh", "switch"]
+    command = ["/usr/bin/env", path, "/bin/sh", f"{sys.argv[0]}/start.sh", "switch"]
     if inspection.init() == "systemd":
         shell.must(["systemd-run", "--quiet", "--collect", "--property=KillMode=process", *command])
     else:

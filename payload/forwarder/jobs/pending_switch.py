@@ -9,6 +9,7 @@ import asyncio
 import contextlib
 import glob
 import os
+import sys
 import time
 from subprocess import DEVNULL, PIPE
 from typing import Any
@@ -21,8 +22,7 @@ from forwarder.leader.leader_record import read_json
 IDLE_SECONDS, BUSY_SECONDS = 10.0, 45.0
 # Workers do not follow a leader that has refused this many claims in a row.
 MAX_REFUSALS = 3
-# The forwarder's own variables would make the agent's children look like a part of this service.
-ENVIRONMENT = {"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"}
+SYSTEM_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 
 class PendingSwitch:
@@ -42,10 +42,13 @@ class PendingSwitch:
         if not os.path.exists(f"{self._folder}/drain/{PENDING}"):
             return
         self._looked_at = time.monotonic()
+        # An image's only Python may be conda's. Our other variables stay behind, because they would
+        # make the agent's children look like a part of this service.
+        environment = {"PATH": f"{SYSTEM_PATH}:{os.path.dirname(os.path.realpath(sys.executable))}"}
         # A host has one agent, in a folder that is named by its digest.
         for start in glob.glob(f"{self._base}/agent/{'[0-9a-f]' * 16}/start.sh")[:1]:
             agent = await asyncio.create_subprocess_exec(
-                "sh", start, "pending", stdin=DEVNULL, stdout=PIPE, env=ENVIRONMENT
+                "sh", start, "pending", stdin=DEVNULL, stdout=PIPE, env=environment
             )
             verdict = (await agent.communicate())[0].decode(errors="replace")
             if '"ok":true' not in verdict:

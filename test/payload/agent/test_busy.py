@@ -1,7 +1,11 @@
 """Claimed jobs, the jobs that a stop ends, and the switch that a worker makes by itself."""
 
+import asyncio
 import json
 import os
+import subprocess
+import sys
+import tempfile
 from unittest import mock
 
 import private
@@ -17,6 +21,7 @@ from agent.phases import drain
 from agent.release import claims, ended_jobs, prepared, release, running_jobs
 from agent.source import next_source
 from agent.system import files
+from forwarder.jobs import pending_switch
 
 UPLOAD = (40, 10, ["aws", "s3", "cp"])
 SPEC = {"node": "w1", "digest": "next", "release": {"secrets": {"/secret": "1"}}}
@@ -233,3 +238,33 @@ class PendingSwitch(Worker):
         files.write(record.FILE, b'{"spec": ')
         self.assertIsNone(self.switch_within(1200))
         self.assertFalse(drain.has_lease() or os.path.exists(record.MARKER))
+
+
+class WithoutSystemPython(Worker):
+    """The image's Python has a name of its own here, because this machine's system has python3."""
+
+    def setUp(self):
+        super().setUp()
+        self.base = tempfile.mkdtemp(dir=private.ROOT)
+        self.agent, self.python = f"{self.base}/agent/{'a' * 16}", f"{self.base}/conda/its-python"
+        for path, text in {
+            self.python: f"#!/bin/sh\nprintf $1 > {self.base}/phase",
+            f"{self.agent}/start.sh": "its-python $1",
+            f"{self.base}/paths/drain/pending": "",
+        }.items():
+            os.makedirs(os.path.dirname(path))
+            files.write(path, text.encode(), 0o755)
+
+    def test_the_forwarder_starts_the_agent(self):
+        os.symlink(self.python, f"{self.base}/venv-python")
+        self.patch(sys, "executable", f"{self.base}/venv-python")
+        asyncio.run(pending_switch.PendingSwitch(mock.MagicMock(), f"{self.base}/paths").look())
+        self.assertEqual(files.text_of(f"{self.base}/phase"), "pending")
+
+    def test_the_agent_starts_the_switch(self):
+        self.patch(switch, "sys", mock.Mock(executable=self.python, argv=[self.agent]))
+        self.patch(switch, "subprocess", mock.Mock(Popen=subprocess.call, DEVNULL=None))
+        self.patch(switch, "due", dict)
+        self.patch(switch.inspection, "init", lambda: "none")
+        switch.look()
+        self.assertEqual(files.text_of(f"{self.base}/phase"), "switch")
