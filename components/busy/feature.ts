@@ -83,6 +83,8 @@ class BusyRun implements FeatureRun {
       this.tasks.map(async (task) => {
         const result = end.results.get(task.name);
         if (!result || !this.includes(task)) return;
+        // An activation replaces whatever was pending.
+        if (isActivated(result)) this.failures.delete(task.name);
         const isTrusted = distrust === undefined && !end.trials?.needsCanary(task.name);
         const action = afterRollout(task, result, isTrusted, this.rules);
         const request = action === "arm" && this.armRequest(task, end);
@@ -149,7 +151,10 @@ class BusyRun implements FeatureRun {
       this.withAgent.add(name);
     }
     const stdin = JSON.stringify({ node: name, ...request });
-    return failureOf(await connector.runPhase(connection, "pending", stdin));
+    const result = await connector.runPhase(connection, "pending", stdin);
+    const release = result.kind === "verdict" && request.action !== "arm" && result.verdict.release;
+    const hasSwitched = release && ![facts?.release.good, facts?.release.current].includes(release);
+    return failureOf(result) ?? (hasSwitched ? "it has switched during this run" : undefined);
   }
 
   private noticesAfter({ results }: RunEnd, distrust: string | undefined): Notice[] {

@@ -128,6 +128,22 @@ describe("a fleet with a training on w1 and an evaluation on w2", () => {
     expect([afterJobs(), fleet.commitOn("w2")]).toEqual([["w2"], running]);
   });
 
+  it("says so if a host takes a reverted commit between the probe and the cancellation", async () => {
+    await fleet.deploy();
+    fleet.pinned = fleet.commitOn("w1") ?? "";
+    const runPhase = fleet.hosts.runPhase.bind(fleet.hosts);
+    jest.spyOn(fleet.hosts, "runPhase").mockImplementationOnce((...request) => {
+      fleet.hosts.faults.delete("w1");
+      fleet.wait(1);
+      return runPhase(...request);
+    });
+    const { said } = await fleet.up();
+    expect(lacking()).toEqual(["w1"]);
+    expect(said).toContain("w1: its switch could not be cancelled: it has switched");
+    await fleet.up();
+    expect(lacking()).toEqual([]);
+  });
+
   it("behaves as before without the setting", async () => {
     delete fleet.settings["busyWorkers"];
     await fleet.deploy();
