@@ -83,13 +83,13 @@ class BusyRun implements FeatureRun {
       this.tasks.map(async (task) => {
         const result = end.results.get(task.name);
         if (!result || !this.includes(task)) return;
-        // An activation replaces whatever was pending.
-        if (isActivated(result)) this.failures.delete(task.name);
+        // A failed request is made up for now, unless an activation has replaced what was pending.
+        const isUnsettled = this.failures.delete(task.name) && !isActivated(result);
         const isTrusted = distrust === undefined && !end.trials?.needsCanary(task.name);
         const action = afterRollout(task, result, isTrusted, this.rules);
         const request = action === "arm" && this.armRequest(task, end);
         if (request && (await this.send(task, request))) return;
-        if (action) await this.send(task, { action: "cancel" });
+        if (action || isUnsettled) await this.send(task, { action: "cancel" });
       }),
     );
     this.said = this.noticesAfter(end, distrust);

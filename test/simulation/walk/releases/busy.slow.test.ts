@@ -144,6 +144,19 @@ describe("a fleet with a training on w1 and an evaluation on w2", () => {
     expect(lacking()).toEqual([]);
   });
 
+  it.each([
+    ["cancels", () => (fleet.pinned = fleet.commitOn("w1") ?? ""), "the pending switch is"],
+    ["replaces", () => fleet.commit("good"), "claims nothing new"],
+  ])("%s a switch at the end if the run's first request was lost", async (_, change, text) => {
+    await fleet.deploy();
+    change();
+    jest.spyOn(fleet.hosts, "runPhase").mockResolvedValueOnce({ kind: "lost", why: "no answer" });
+    const { said } = await fleet.up();
+    expect(said).toContain(`w1, w2: ${text}`);
+    expect(said).not.toContain("could not be cancelled");
+    expect(afterJobs()).toEqual([]);
+  });
+
   it("behaves as before without the setting", async () => {
     delete fleet.settings["busyWorkers"];
     await fleet.deploy();
