@@ -26,6 +26,7 @@ from node_folder import InstallError, NodeFolder, refuse
 from agent import journal, main, state, written_by
 from agent.facts import installation, stale_keys
 from agent.paths import AGENT_LOG, BASE
+from agent.python import runtime
 from agent.release import installed_folder, leadership, versions
 from agent.services import services
 from agent.system import files
@@ -135,12 +136,24 @@ def stale_inventory_keys(folder: NodeFolder) -> list[str]:
     return stale_keys.since(started) if started else []
 
 
-def refuse_withdrawn(folder: NodeFolder) -> None:
+def changes_venv(folder: NodeFolder, programs: dict[str, str]) -> bool:
+    python = folder.prepare["python"]
+    if folder.is_mac:
+        python = dict(python, interpreter=programs["python3"], isMac=True)
+    with contextlib.redirect_stdout(io.StringIO()):
+        return bool(runtime.changes(runtime.Wanted(python, folder.prepare["aiServicePath"])))
+
+
+def refuse_withdrawn(folder: NodeFolder, programs: dict[str, str]) -> None:
     """Raises InstallError if the folder would undo this node's rollback."""
     known, commit = versions.fact(), (folder.prepare["source"] or {}).get("commit", "")
     left = known["rolledBackFrom"] or {}
     is_left_commit = commit and commit == left.get("commit") != known["goodCommit"]
-    if is_left_commit or left.get("digest") == folder.activate["digest"]:
+    # Packages are no part of the digest, so after their rollback the good release has it too.
+    is_left_release = left.get("digest") == folder.activate["digest"] and (
+        left["digest"] != state.load()["good"] or changes_venv(folder, programs)
+    )
+    if is_left_commit or is_left_release:
         what = f"the commit {commit[:7]}" if is_left_commit else "the release"
         refuse(
             [
@@ -162,14 +175,14 @@ def operator() -> str:
 
 
 def install(folder: NodeFolder, end_jobs: bool, only_checks: bool, is_forced: bool = False) -> None:
-    if not is_forced:
-        refuse_withdrawn(folder)
     if folder.is_mac:
         # Check first that the daemon's user exists, since old_managers runs Python as that user.
         preflight.check_identity(folder)
         preflight.check_machine(folder)
         print_notes(mac_checks.old_managers(folder))
     programs = check(folder, end_jobs, dry_run=only_checks)
+    if not is_forced:
+        refuse_withdrawn(folder, programs)
     if only_checks:
         print_notes(mac_checks.preview_notes(folder))
         print(f"{folder.node} has passed the checks; nothing was changed")

@@ -243,13 +243,28 @@ shell.become(nobody)"""
             left = {"commit": commit, "digest": digest, "at": "noon"}
             known = {"rolledBackFrom": left, "goodCommit": good}
             with mock.patch.object(steps.versions, "fact", return_value=known):
-                steps.refuse_withdrawn(self.folder)
+                steps.refuse_withdrawn(self.folder, {})
 
         self.folder.prepare["source"], digest = {"commit": "bad"}, self.folder.activate["digest"]
         self.assertRaisesRegex(InstallError, "the commit bad", check, "bad", "other")
         self.assertRaisesRegex(InstallError, "the release", check, "bad", digest, "bad")
         check("worse", "other")
         check("bad", "other", "bad")
+
+    def test_the_old_packages_are_accepted_after_a_rollback_of_new_ones(self):
+        digest, python = self.folder.activate["digest"], sys.executable
+        saved = dict(state.EMPTY, good=digest, searchPath=[str(self.place)])
+        saved["rolledBackFrom"] = {"commit": None, "digest": digest, "at": "noon"}
+        saved["venv"] = {"path": os.path.realpath(python), "version": "3.12"}
+        self.folder.prepare["python"].update(required={}, requirements=None, user=getpass.getuser())
+        programs = {"python3": saved["venv"]["path"]}
+        stubs = {name: mock.Mock() for name in ("preflight", "mac_checks", "print_notes")}
+        on_mac = mock.patch.multiple(steps, check=mock.Mock(return_value=programs), **stubs)
+        with on_mac, mock.patch.object(state, "load", return_value=saved):
+            steps.install(self.folder, end_jobs=False, only_checks=True)
+            self.folder.prepare["python"]["requirements"] = {"list": ["numpy==9"]}
+            with self.assertRaisesRegex(InstallError, "was rolled back"):
+                steps.install(self.folder, end_jobs=False, only_checks=True)
 
 
 SERVING = {"servedAgeSeconds": 1, "lastAgeSeconds": 1, "failedInARow": 0}
