@@ -91,6 +91,9 @@ function sortHosts(selection: HostSelection, probes: Probes, isNamed: boolean) {
   for (const [name, facts] of found) {
     // The release to take back from such a host is the one that it waits for.
     if (isNamed && pending.some(({ host }) => host.name === name)) continue;
+    // In the middle of its switch, a host has the new commit, but `previous` is still two releases back.
+    const { state, digest } = facts.pendingSwitch ?? {};
+    if (state === "switching" && digest !== facts.release.good) continue;
     const move = wanted?.includes(name) ? moveOf(facts) : undefined;
     if (move) moves.set(name, move);
   }

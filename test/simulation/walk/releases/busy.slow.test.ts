@@ -157,6 +157,26 @@ describe("a fleet with a training on w1 and an evaluation on w2", () => {
     expect(afterJobs()).toEqual([]);
   });
 
+  it("takes no host back a second release whose own switch fails during the rollback", async () => {
+    await fleet.up({ P2P_END_JOBS: "true" });
+    const good = fleet.pinned;
+    fleet.hosts.faults.set("w1", "training");
+    const commit = fleet.commit("good");
+    await fleet.deploy();
+    // The probe finds w1 waiting for its new daemon. It has undone the switch when the next command gets its lock.
+    fleet.hosts.faults.clear();
+    fleet.hosts.moreFacts = (_, { pendingSwitch, release, source }) =>
+      pendingSwitch && source
+        ? {
+            pendingSwitch: { ...pendingSwitch, state: "switching" },
+            release: { ...release, current: pendingSwitch.digest, unfinished: true },
+            source: { ...source, commit },
+          }
+        : {};
+    await fleet.rollBack();
+    expect(fleet.hostsOn(good)).toEqual(fleet.names);
+  });
+
   it("behaves as before without the setting", async () => {
     delete fleet.settings["busyWorkers"];
     await fleet.deploy();
