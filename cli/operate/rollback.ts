@@ -49,6 +49,9 @@ export async function rollback(
   const done = report.hosts.flatMap((one) =>
     one.outcome === "done" || "command" in one ? one.host : [],
   );
+  // If jobs defer the whole rollback, only the old pin keeps the next `up` from spreading the commit.
+  if (isOfFleet && !done.some((name) => moves.has(name)))
+    done.push(...report.hosts.flatMap(({ host, outcome }) => (outcome === "deferred" ? host : [])));
   const made = new Map([...moves].filter(([name]) => done.includes(name)));
   const withMoves = report.hosts.map((result) => {
     const move = moves.get(result.host);

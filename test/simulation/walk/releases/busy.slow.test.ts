@@ -177,6 +177,14 @@ describe("a fleet with a training on w1 and an evaluation on w2", () => {
     expect(fleet.hostsOn(good)).toEqual(fleet.names);
   });
 
+  it("asks for the old pin although jobs defer the whole rollback", async () => {
+    await fleet.deploy({ limit: "w*" });
+    fleet.hosts.faults.set("w3", "training");
+    const { advice } = await fleet.rollBack();
+    expect(fleet.hostsOn(fleet.pinned)).toEqual(["w3"]);
+    expect(advice.join()).toContain(`p2p:source.commit ${fleet.commitOn("h1")}`);
+  });
+
   it("behaves as before without the setting", async () => {
     delete fleet.settings["busyWorkers"];
     await fleet.deploy();
