@@ -116,6 +116,16 @@ onLab("a commit with a fault that ends no process", () => {
       /^1: .*Not deployed.*asked for no work/,
     );
     expect(await running()).toEqual(["Good", "Good"]);
+    await claimsAreServed();
+  });
+
+  it("makes a worker follow again when a release that has elected it is rolled back", async () => {
+    fleet.configure("p2p:rollout", { soakSeconds: 1 });
+    await run(`deploy ${commit("Unchecked", ELECTS_ITSELF)} --yes --skip-checks --limit ${WORKER}`);
+    expect(await running()).toEqual(["Good", "Unchecked"]);
+    await run(`rollback ${WORKER} --yes`);
+    expect(await running()).toEqual(["Good", "Good"]);
+    await claimsAreServed();
   });
 
   it("stops at the team's command, which runs as the daemon's user in the new release", async () => {

@@ -10,7 +10,7 @@ import time
 
 from agent.journal import Run
 from agent.python import runtime_switch
-from agent.release import release, running_jobs, switch_journal, switch_steps, versions
+from agent.release import election, release, running_jobs, switch_journal, switch_steps, versions
 from agent.services import team_control
 from agent.source import git
 from agent.takeover import ownership, way_back
@@ -93,6 +93,8 @@ def roll_back(run: Run, switch: dict[str, Any], spec: dict[str, Any], service: A
     digest, began = switch["fallback"]["digest"], time.time()
     is_done = undo(run, switch, service, switch["restarts"])
     is_done = is_done and run.step("rollback health", switch_steps.wait_for_health, service, spec)
+    if is_done and switch["restarts"]:
+        election.reset(digest, spec["health"]["address"], spec["health"]["port"])
     if not is_done:
         # If this host was the leader, another now takes over, so its training loop must stay off.
         team_control.remove_others(run, switch["target"]["digest"])

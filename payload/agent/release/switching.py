@@ -22,6 +22,7 @@ from agent.journal import Failed, Held, Run, now
 from agent.pending import record
 from agent.python import runtime_switch
 from agent.release import (
+    election,
     history,
     installed_folder,
     leadership,
@@ -110,6 +111,8 @@ def run_daemon(run: Run, switch: dict[str, Any], spec: dict[str, Any], service: 
     switch["began"] = now()
     if not run.step("service health", switch_steps.wait_for_health, service, spec):
         return False
+    if switch["action"] == "rollback":
+        election.reset(target["digest"], spec["health"]["address"], spec["health"]["port"])
     running_jobs.restarted()
     return True
 

@@ -27,7 +27,7 @@ from scripts.p2p.renting import run_scaler
 from scripts.p2p.restarters import run_healing, run_recovery, run_unit_restarts
 from scripts.p2p.settings import Settings, state_file
 from scripts.p2p.side_port import start_side_port
-from scripts.p2p.state_file import check_writable, save_state
+from scripts.p2p.state_file import check_writable, save_state, was_forced
 from scripts.p2p.watchdog import notify, start_watchdog
 from scripts.p2p.work import give_selfplay
 from scripts.p2p.work_items import WorkItems, queue_file
@@ -126,6 +126,7 @@ async def run(settings: Settings, guard: Guard) -> None:
     check_writable(state_file(settings))
     reap_orphans()
     members = Members(settings)
+    members.is_forced = was_forced(state_file(settings))
     client = Client(settings)
     relay = RelayQueue(knobs.seconds("RELAY_TTL_SECONDS"))
     leadership = Leadership(settings, members, client)

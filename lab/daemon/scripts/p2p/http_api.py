@@ -15,7 +15,8 @@ from scripts.p2p.manifest import data_manifest
 from scripts.p2p.members import Members
 from scripts.p2p.raft import grant_lock
 from scripts.p2p.relay_queue import QueueFull, RelayQueue
-from scripts.p2p.settings import Settings
+from scripts.p2p.settings import Settings, state_file
+from scripts.p2p.state_file import save_state
 from scripts.p2p.work_queue import WorkQueue
 
 LOG = logging.getLogger("p2p")
@@ -56,6 +57,7 @@ class HttpApi:
                 web.post("/gossip", self._gossip),
                 web.post("/gossip/anti-entropy", self._gossip),
                 web.post("/election/lease", self._lease),
+                web.post("/election/reset", self._reset_election),
                 web.post("/coordinator", self._coordinator),
                 *self._work.routes(),
                 web.post("/raft/lock/{name}", grant_lock),
@@ -151,6 +153,11 @@ class HttpApi:
     async def _lease(self, request: web.Request) -> web.Response:
         status, body = self._grant.ask(await self._body(request))
         return web.json_response(body, status=status)
+
+    async def _reset_election(self, _request: web.Request) -> web.Response:
+        self._members.is_forced = False
+        save_state(state_file(self._settings), self._members)
+        return web.json_response({"status": "reset"})
 
     async def _coordinator(self, request: web.Request) -> web.Response:
         body = await self._body(request)

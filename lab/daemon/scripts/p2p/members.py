@@ -28,6 +28,8 @@ class Members:
         self.peers: dict[str, NodeInfo] = {}
         self.refused_by: set[str] = set()
         self.announced_leader: str | None = None
+        # Is set if an earlier process of this node has elected itself without being eligible.
+        self.is_forced = False
         self.states: dict[str, dict[str, Any]] = {}
         self.running_jobs: Counter[str] = Counter()
         hosts = settings.hosts_at_start
@@ -169,6 +171,8 @@ class Members:
         """
         if self.own.leader_eligible or (self._solo_election and self._solo_election.is_won()):
             return self.own.node_id
+        if self.is_forced:
+            return self.own.node_id
         found = {
             p.node_id for p in self.alive() if p.leader_eligible and not p.nat_blocked
         }
@@ -200,6 +204,10 @@ class Members:
     def is_leader(self) -> bool:
         """Returns whether this node is the leader."""
         return self.leader_id() == self.own.node_id
+
+    def has_forced_itself(self) -> bool:
+        """Returns whether this node leads without the flag, the preference or a Raft group."""
+        return self.is_leader() and not self.own.leader_eligible and not self._solo_election
 
     def describe_self(self) -> dict[str, Any]:
         """Returns this node as its heartbeats carry it."""
