@@ -171,7 +171,10 @@ export function teamTailnetTests({ leader, isShort = false, lab: options }: Walk
     await expectConnected(followers, DAEMON_PORT);
     if (leader === "self-managed") {
       await installLeader();
-      await run("npx fleet up --installed h1");
+      // Without a proxy or a forwarder, c2 has no peer, which counts as a failure after its first minute.
+      reader.configure(["p2p:policy", "maxFailed"], 1);
+      expect(await run("npx fleet up --installed h1")).toMatch(/healthy \d c1, (c2, )?h4/);
+      reader.configure(["p2p:policy", "maxFailed"], 0);
     }
     const steps = nextSteps().flatMap((line) => line.split(" && "));
     const up = steps.pop() ?? "";
