@@ -128,7 +128,7 @@ export class Tutorial {
         encoding: "utf8",
       }).trim();
     git("init", "--quiet", "--initial-branch=main");
-    writeFileSync(join(cwd, "version.txt"), message);
+    writeFileSync(join(cwd, "ai-service", "version.txt"), message);
     git("add", "--all", "--force");
     if (branch !== "main") git("switch", "--quiet", "--create", branch);
     git("commit", "--quiet", "-m", message);
