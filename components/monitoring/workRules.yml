@@ -122,7 +122,11 @@ groups:
         annotations:
           summary: "it claimed the {{ $labels.type }} job {{ $labels.id }} {{ $value | humanizeDuration }} ago, but no process works on it"
       - alert: QueueUnreadable
-        expr: count(p2p_queue_error_info) unless on () p2p_queue_failures_in_a_row
+        # It does not begin without a leader: the error outlasts the inhibition, because the queue is read once a minute.
+        expr: >-
+          count(p2p_queue_error_info) unless on () p2p_queue_failures_in_a_row
+          unless on () (ALERTS{alertname=~"NoLeader|QuorumLost", alertstate="firing"}
+          unless on () ALERTS{alertname="QueueUnreadable", alertstate="firing"})
         for: 15m
         labels: { severity: warning }
         annotations:

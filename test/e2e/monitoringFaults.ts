@@ -4,9 +4,10 @@ export const FOLDER = "/opt/ringrift-p2p/monitoring";
 
 /**
  * Shortens the delays of a monitor until the next `up`. Their order is kept: NodeDown resolves before ProviderDown, and
- * an alert has time to inhibit others.
+ * an alert has time to inhibit others. QueueUnreadable still needs more than one reading of the queue.
  */
 export const HURRY = `
+  sed -i -E '/alert: QueueUnreadable$/,/ for: /s/ for: 15m$/ for: 150s/' ${FOLDER}/rules.yml
   sed -i -E 's/ for: 5m$/ for: 60s/; s/ for: [0-9]+m$/ for: 30s/; s/(keep_firing_for:) 1m$/\\1 15s/; s/(keep_firing_for:) 2m$/\\1 30s/' ${FOLDER}/rules.yml
   sed -i -E 's/starts_total\\[5m\\]/starts_total[1m]/g; s/\\[10m\\]/[1m]/g' ${FOLDER}/rules.yml
   sed -i -E 's/(group_wait:) 5m$/\\1 30s/; s/(group_interval:) 1m$/\\1 10s/' ${FOLDER}/alertmanager.yml

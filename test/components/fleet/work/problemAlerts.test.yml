@@ -89,6 +89,28 @@ tests:
               description: "/work/status: timed out"
               runbook_url: https://example.com/r#queueunreadable
 
+  - name: the time without a leader does not count as an unreadable queue
+    input_series:
+      # The exporter reads the queue once a minute, so its error outlasts the outage.
+      - { series: 'p2p_queue_error_info{node="h1",error="no leader"}', values: 1x21 stale }
+      - { series: 'ALERTS{alertname="NoLeader",alertstate="firing"}', values: _x3 1x17 stale }
+    alert_rule_test:
+      - { eval_time: 21m, alertname: QueueUnreadable, exp_alerts: [] }
+
+  - name: an unreadable queue is not reported as recovered when the quorum is lost
+    input_series:
+      - { series: 'p2p_queue_error_info{node="h1",error="status 500"}', values: 1x30 }
+      - { series: 'ALERTS{alertname="QuorumLost",alertstate="firing"}', values: _x18 1x12 }
+    alert_rule_test:
+      - eval_time: 25m
+        alertname: QueueUnreadable
+        exp_alerts:
+          - exp_labels: { severity: warning }
+            exp_annotations:
+              summary: no monitor can read the leader's queue, so failing jobs go unnoticed
+              description: status 500
+              runbook_url: https://example.com/r#queueunreadable
+
   - name: a daemon that sees no GPU is reported until its restart
     input_series:
       - { series: 'p2p_daemon_sees_gpu{node="v1"}', values: 0x6 1x3 }
