@@ -17,12 +17,12 @@ const hasRelease = ({ facts, activate: { spec } }: Task): boolean =>
 export class RollbackWatch {
   /** Names a host that was rolled back since the run began, once a look has found one. */
   foundOn: string | undefined;
-  /** These hosts have got their release in this run. */
-  readonly switched = new Set<string>();
   private last: { readonly at: number; readonly done: Promise<void> } | undefined;
 
   constructor(
     private readonly tasks: readonly Task[],
+    /** The run adds each host that gets its release. */
+    private readonly switched: ReadonlySet<string>,
     private readonly probe: ProbeAgain,
   ) {}
 

@@ -60,8 +60,8 @@ export class Turns {
   private readonly isFailover: boolean;
   /** Canaries are counted apart, so that those which were replaced do not count against later hosts. */
   private readonly canaries = new Failures();
-  /** True once a daemon has started with this run's settings. */
-  private hasStarted = false;
+  /** The daemons of these hosts have started with this run's release. */
+  private readonly switched = new Set<string>();
   private readonly lost = { voters: 0, workers: 0 };
   /** Says for each host when the wait for its training ends, by `performance.now()`. */
   private readonly drainEnds = new Map<string, number>();
@@ -77,7 +77,7 @@ export class Turns {
         ({ handover, activate }) => handover === "to" && activate.decision.kind === "needed",
       ) &&
       !tasks.some(({ handover, isCutOff }) => handover === "from" && !isCutOff);
-    this.rollbacks = new RollbackWatch(tasks, options.probe);
+    this.rollbacks = new RollbackWatch(tasks, this.switched, options.probe);
     this.voters = new VoterWatch(
       tasks.filter((task) => task.isVoter && !task.isCutOff),
       { ...options, allowQuorumLoss: options.allowQuorumLoss || this.isFailover },
@@ -138,8 +138,7 @@ export class Turns {
     if (trial && result.kind === "verdict") trials.conclude(host.name, trial, result.verdict);
     if (turned === "done" && !keepsRunning && isStaying) {
       trials.noteStart(host.name);
-      this.rollbacks.switched.add(host.name);
-      this.hasStarted = true;
+      this.switched.add(host.name);
     }
     if (turned === "failed") await this.recordFailure(host, wave, result);
     if (turned === "deferred" && !this.drainEnds.has(host.name)) this.beginDrain(host);
@@ -295,7 +294,8 @@ export class Turns {
     if (this.trials.needsCanary(name))
       return blameForCanary(result.verdict, isAlive, this.trials.isLatecomer(name));
     const getsProvenCode = facts !== undefined && bringsNewCode(activate.spec, facts);
-    const { hasStarted, isFailover } = this;
+    const hasStarted = this.switched.size > 0;
+    const { isFailover } = this;
     return blameForTurn(result.verdict, { wave, isVoter, hasStarted, getsProvenCode, isFailover });
   }
 
