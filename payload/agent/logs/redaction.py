@@ -64,11 +64,14 @@ def url_parts(secret: str) -> set[str]:
 
 def redact(text: str, secrets: list[str]) -> str:
     lines = {line.strip() for value in secrets for line in value.splitlines()}
-    lines |= {part for line in lines for part in url_parts(line)}
+    # PATTERNS find the secrets of other URLs by "/webhook" and "://", so no part may mask those.
+    parts = {part for line in lines for part in url_parts(line)} - {"/webhook", "/webhooks"} - lines
+    lines |= parts
     # An exception prints a value with its special characters escaped.
     forms = lines | {repr(line)[1:-1] for line in lines}
     for form in sorted(forms, key=len, reverse=True):
-        text = text.replace(form, MASK) if len(form) >= MIN_SECRET_LENGTH else text
+        if len(form) >= MIN_SECRET_LENGTH and form in text:
+            text = re.sub(("(?<!:/)" if form in parts else "") + re.escape(form), MASK, text)
     text = journal.without_logins(text)
     for pattern in PATTERNS:
         text = re.sub(pattern, r"\1" + MASK, text)

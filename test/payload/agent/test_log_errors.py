@@ -188,6 +188,17 @@ class Secrets(InFolder):
             text = redaction.redact(f"url {printed} failed", redaction.secrets_of(self.release))
             self.assertRegex(text, r"^url (\[secret\][/?]*)+ failed$")
 
+    def test_a_known_path_does_not_expose_the_secret_of_another_url(self):
+        for path, text in {
+            "/api": "https://api.example.com/a?sig=hush",
+            "/token": "https://token:hush@example.com/a.git",
+            "/hook": "https://hooks.slack.com/services/T0/B0/hush",
+            "/webhook": "https://example.com/api/webhooks/1/hush",
+        }.items():
+            with self.subTest(path):
+                self.assertNotIn("hush", redaction.redact(text, []))
+                self.assertNotIn("hush", redaction.redact(text, ["https://example.org" + path]))
+
     def test_an_error_stays_readable(self):
         for text in ("KeyError: 'board'", "cannot get token: name 'plan' is not defined"):
             self.assertEqual(redaction.redact(text, []), text)
