@@ -39,21 +39,22 @@ OTHER_SETTINGS = "its settings changed too"
 NO_FORWARDER = "only a forwarder counts them (p2p:paths)"
 
 
-def take_baseline(sample: Sample) -> Baseline:
+def take_baseline(sample: Sample) -> tuple[Baseline, str | None]:
     """
-    Measures and saves the baseline: the running daemon's request intervals. A daemon that a
-    rollback has just restarted may have sent too few requests, so its missing intervals are taken
+    Measures and saves the baseline: the running daemon's request intervals, and its leader. A
+    daemon that a rollback has just restarted may show neither yet, so what is missing is taken
     from the saved baseline. Otherwise a fix that is just as bad would pass.
     """
-    saved = state.load()
+    saved, leader = state.load(), sample.leader
     baseline, last = baseline_of(sample), saved.get("baseline") or {}
     # `confirmed` identifies the last successful switch of releases; a rollback leaves it unchanged.
     is_retry = last.get("of") == saved.get("confirmed", "") and sample.uptime < YOUNG_SECONDS
     if is_retry and 0 <= time.time() - last["at"] < BASELINE_TTL_SECONDS:
         baseline = Baseline(*(new or old for new, old in zip(baseline, last["intervals"])))
+        leader = leader or last.get("leader")
     record = {"of": saved.get("confirmed", ""), "at": time.time(), "intervals": baseline}
-    state.update(baseline=record)
-    return baseline
+    state.update(baseline={**record, "leader": leader})
+    return baseline, leader
 
 
 def settings_of(content: Release) -> object:
@@ -100,8 +101,7 @@ class Trial:
         self._leader_before: str | None = None
         started = (service.fact() or {}).get("startedAt")
         if self._checks and self._seconds and started:
-            sample = self._observer().sample()
-            self._baseline, self._leader_before = take_baseline(sample), sample.leader
+            self._baseline, self._leader_before = take_baseline(self._observer().sample())
             self._excuses = other_changes(before, after, started)
 
     def _observer(self) -> Observer:

@@ -71,3 +71,33 @@ class SecondTrial(unittest.TestCase):
     def test_needs_claims_that_go_on(self):
         self.assertEqual(self.soak(["claims"], range(30, 100, 10)), (None, None))
         self.assertEqual(self.soak(["claims"], [30])[1], ["claims"])
+
+
+class TrialAfterRollback(unittest.TestCase):
+    def failed_checks(self, old):
+        """Tries code that never learns of the leader. `old` is the sample before the switch."""
+        lost = {"why_no_claims": "it knew no leader", "reachable": frozenset(["h1"])}
+        samples = [Sample(now, now, (), tuple(range(1, now, 15)), **lost) for now in range(100)]
+        observer, run = mock.Mock(sample=iter([old, *samples]).__next__), Run("activate", "w1")
+        spec = {"node": "w1", "soakSeconds": 100, "health": {"address": "", "port": 0}}
+        spec["checks"] = {"extraSeconds": 0, "leader": {"node": "h1"}}
+        with mock.patch.multiple(
+            trial,
+            Observer=lambda *_: observer,
+            ask_leader=lambda _: (600, True),
+            other_changes=lambda *_: trial.Excuses(),
+            soak=mock.Mock(watch=lambda *given: [given[-1]() for _ in samples] and None),
+            time=mock.Mock(monotonic=lambda: 0, time=lambda: 0),
+            forwarder_status=mock.Mock(),
+            new_errors=mock.Mock(),
+        ):
+            trial.Trial({}, {}, spec, mock.Mock(fact=lambda: {"startedAt": 1})).passes(run)
+        return run.more.get("failedChecks")
+
+    def test_a_fix_has_to_follow_the_leader_that_the_restarted_daemon_has_yet_to_find(self):
+        self.addCleanup(state.update, baseline=None)
+        settled = Sample(600, 600, (580, 590), leader="h1")
+        self.assertEqual(self.failed_checks(settled), ["claims"])
+        self.assertEqual(self.failed_checks(Sample(20, 20)), ["claims"])
+        self.assertEqual(self.failed_checks(Sample(0, why_unobserved="too slow")), ["claims"])
+        self.assertIsNone(self.failed_checks(settled._replace(leader=None)))
