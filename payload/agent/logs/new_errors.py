@@ -58,8 +58,7 @@ def load() -> Record | None:
 
 def releases() -> list[str]:
     """Returns the releases that have run here, the newest first."""
-    entries = (one for one in history.fact() if not (one.get("leadershipOnly") or "sameAs" in one))
-    return [one["at"] for one in entries if one.get("outcome") == "ok"]
+    return [one["at"] for one in history.fact() if history.is_release(one)]
 
 
 def updated(record: Record | None, signatures: list[str], known: list[str]) -> Record:

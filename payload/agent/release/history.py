@@ -11,7 +11,7 @@ from agent.system import files
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from typing import Any
+    from typing import Any, Mapping
 
 FILE = STATE + "/history.json"
 # The history is kept short, because every status query returns all of it.
@@ -25,6 +25,11 @@ def fact() -> list[dict[str, Any]]:
     except (OSError, ValueError):
         return []
     return entries[:MAX_ENTRIES] if isinstance(entries, list) else []
+
+
+def is_release(entry: Mapping[str, object]) -> bool:
+    """Tells whether an entry has given the daemon other code or settings."""
+    return entry.get("outcome") == "ok" and not (entry.get("leadershipOnly") or "sameAs" in entry)
 
 
 def add(switch: dict[str, Any], outcome: str, error: str | None = None) -> None:
@@ -46,7 +51,11 @@ def add(switch: dict[str, Any], outcome: str, error: str | None = None) -> None:
         # Limit the leader changes, so that they do not evict the release that a rollback needs.
         moves = [one for one in entries if one.get("leadershipOnly")]
         entries = [one for one in entries if not any(one is old for old in moves[MAX_MOVES - 1 :])]
+    entries.insert(0, entry)
+    # Keep the running release, however many entries follow it: new errors are attributed to it.
+    if not any(map(is_release, entries[:MAX_ENTRIES])) and is_release(entries[-1]):
+        del entries[-2]
     try:
-        files.write(FILE, json.dumps([entry, *entries][:MAX_ENTRIES]).encode(), 0o600)
+        files.write(FILE, json.dumps(entries[:MAX_ENTRIES]).encode(), 0o600)
     except OSError as failure:
         say("the release could not be recorded:", failure)

@@ -69,3 +69,17 @@ class Moves(unittest.TestCase):
             history.add(dict(switch, leadershipOnly=number > 0), "ok")
         digests = [entry["digest"] for entry in history.fact()]
         self.assertEqual(digests, ["d19", "d18", "d17", "d16", "d0"])
+
+    def test_nor_do_many_commits_outside_the_daemon_or_failed_attempts(self):
+        state.update()
+        for more, outcome in (({"sameAs": "c"}, "ok"), ({}, "failed")):
+            files.remove_tree(history.FILE)
+            for number in range(20):
+                target = {"digest": f"d{number}", "commit": None}
+                switch = {"target": target, "action": "up", "operator": None, "run": None}
+                if number < 2:
+                    history.add(switch, "ok")
+                else:
+                    history.add({**switch, **more}, outcome)
+            digests = [entry["digest"] for entry in history.fact()]
+            self.assertEqual(digests, [f"d{number}" for number in (*range(19, 10, -1), 1)])
