@@ -37,6 +37,7 @@ def open_log():
 # Passwords that this run was given. Shorter ones would match ordinary words.
 secrets = []
 SHORTEST_SECRET = 6
+LOGIN = r'(https?://|://(?=[^\s/"@]*:))[^\s/?#"<>]+(?=@)'
 
 
 def without_logins(text: str) -> str:
@@ -44,7 +45,7 @@ def without_logins(text: str) -> str:
     if "@" not in text or "://" not in text:
         return text
     import re
-    return re.sub(r'(https?://|://(?=[^\s/"@]*:))[^\s/?#"<>]+@', r"\1****@", text)
+    return re.sub(LOGIN, r"\1****", text)
 
 
 def masked(text: str) -> str:

@@ -20,6 +20,7 @@ MIN_TOKEN_LENGTH = 10
 SECRET_NAMES = (*daemon_env.SECRET_WORDS, "WEBHOOK", "DSN")
 # These patterns find secrets by their shape. Group 1 is kept, and the rest of the match is masked.
 PATTERNS = (
+    journal.LOGIN,
     r"(?i)(\b(?:bearer|basic) )[\w.~+/=-]{8,}",
     r"""(?i)((?:key|token|secret|pass(?:word|wd|phrase)?|credentials?|auth)["']?(?:=|: ?| = ))"""
     # The lookahead spares error messages such as "cannot get token: no module named x".
@@ -62,17 +63,28 @@ def url_parts(secret: str) -> set[str]:
     return parts | decoded | {quote(part, "/:@!$&()*+;=", errors="replace") for part in decoded}
 
 
+def spans_of_patterns(text: str) -> list[tuple[int, int]]:
+    return [(one.end(1), one.end()) for pattern in PATTERNS for one in re.finditer(pattern, text)]
+
+
+def masked(text: str, spans: list[tuple[int, int]]) -> str:
+    """Replaces each span with MASK. Spans that overlap share one mask."""
+    pieces, position = [], 0
+    for start, end in sorted(spans):
+        if start >= position:
+            pieces += [text[position:start], MASK]
+        position = max(position, end)
+    return "".join(pieces) + text[position:]
+
+
 def redact(text: str, secrets: list[str]) -> str:
     lines = {line.strip() for value in secrets for line in value.splitlines()}
-    # PATTERNS find the secrets of other URLs by "/webhook" and "://", so no part may mask those.
-    parts = {part for line in lines for part in url_parts(line)} - {"/webhook", "/webhooks"} - lines
-    lines |= parts
+    lines |= {part for line in lines for part in url_parts(line)}
     # An exception prints a value with its special characters escaped.
     forms = lines | {repr(line)[1:-1] for line in lines}
-    for form in sorted(forms, key=len, reverse=True):
-        if len(form) >= MIN_SECRET_LENGTH and form in text:
-            text = re.sub(("(?<!:/)" if form in parts else "") + re.escape(form), MASK, text)
-    text = journal.without_logins(text)
-    for pattern in PATTERNS:
-        text = re.sub(pattern, r"\1" + MASK, text)
-    return text
+    present = [form for form in forms if len(form) >= MIN_SECRET_LENGTH and form in text]
+    known = [one.span() for form in present for one in re.finditer(re.escape(form), text)]
+    # Search the original text, because a mask may hide the words by which a pattern finds a secret.
+    text = masked(text, known + spans_of_patterns(text))
+    # Search again, because a space within a known secret has ended the first match too early.
+    return masked(text, spans_of_patterns(text))

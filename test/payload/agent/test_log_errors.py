@@ -194,10 +194,27 @@ class Secrets(InFolder):
             "/token": "https://token:hush@example.com/a.git",
             "/hook": "https://hooks.slack.com/services/T0/B0/hush",
             "/webhook": "https://example.com/api/webhooks/1/hush",
+            "/web": "https://example.com/api/webhooks/1/hush",
+            "/secret": "GET /secret=hush",
         }.items():
             with self.subTest(path):
                 self.assertNotIn("hush", redaction.redact(text, []))
                 self.assertNotIn("hush", redaction.redact(text, ["https://example.org" + path]))
+
+    def test_a_known_secret_does_not_expose_another_one(self):
+        for known, text in {
+            "password": "connect(password='hush')",
+            "https": "https://hush@example.com/a.git",
+            "slack": "https://hooks.slack.com/services/T0/B0/hush",
+            "a1B2": "a1B2hushc3D4e5F6g7H8i9",
+            "two words": "https://example.com/a?name=two words&sig=hush",
+        }.items():
+            with self.subTest(known):
+                self.assertNotIn("hush", redaction.redact(text, [known]))
+
+    def test_secrets_that_overlap_get_one_mask(self):
+        text = redaction.redact("got one-two-three, twice", ["one-two", "two-three"])
+        self.assertEqual(text, "got [secret], twice")
 
     def test_an_error_stays_readable(self):
         for text in ("KeyError: 'board'", "cannot get token: name 'plan' is not defined"):
