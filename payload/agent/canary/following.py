@@ -15,6 +15,8 @@ LEARN_SECONDS = 40
 ROLE_SECONDS = 60
 # A daemon is expected to know a leader that has run for this long.
 ESTABLISHED_SECONDS = 120
+# A good daemon may take the role itself after it has had no leader for this long.
+LEADERLESS_SECONDS = 60
 LEADER_CHANGED = "the leader did not lead throughout"
 
 
@@ -37,6 +39,7 @@ class Following:
         # Says what the daemon did instead of following.
         self.finding: str | None = None
         self._led_at: float | None = None
+        self._has_taken_role = False
 
     def add(self, sample: Sample, comparison: Comparison) -> None:
         comparison.add(sample if sample.why_unobserved else self._checked(sample))
@@ -50,8 +53,12 @@ class Following:
         self.is_learning = False
         if self._planned not in sample.reachable:
             self._has_led_throughout, self._leader_uptime = False, 0.0
-            return sample
-        if sample.is_drained:
+        if sample.leader == self._node and not self._has_taken_role:
+            self._has_taken_role = True
+            # Such an election is no fault of the release, so it counts like one before the switch.
+            if sample.uptime >= LEADERLESS_SECONDS and not self._has_led_throughout:
+                self._before = self._node
+        if self._planned not in sample.reachable or sample.is_drained:
             return sample
         if sample.leader not in (self._planned, self._before):
             sample = self._astray(sample)

@@ -127,6 +127,23 @@ class OwnExcuses(unittest.TestCase):
         self.assertIsNone(follow("w1", planned="w1"))
         self.assertIsNone(follow("w1", before="w1"))
 
+    def test_leading_counts_after_a_minute_without_the_planned_leader(self):
+        # A good daemon may then take the role, and keep it or its jobs after the leader's return.
+        def elected(now):
+            return "w1" if now >= 62 else None
+
+        for back in (58, 66):
+            reachable = [frozenset(["h1"] * (now >= back)) for now in range(106)].__getitem__
+            self.assertIsNone(follow(elected, reachable=reachable, why_busy="a job"))
+        self.assertIsNone(follow(elected, uptime=lambda now: now))
+
+    def test_leading_sooner_or_beside_a_steady_leader_is_none(self):
+        def back_at_66(now):
+            return frozenset(["h1"] * (now >= 66))
+
+        self.assertIn("took itself", follow("w1", reachable=back_at_66))
+        self.assertIn("took itself", follow(lambda now: "w1" if now >= 62 else "h1"))
+
     def test_knowing_no_leader_or_a_wrong_one_is_none(self):
         self.assertIn("knew no leader", follow(None))
         self.assertIn("followed gone", follow("gone"))
