@@ -13,6 +13,8 @@ from agent.release.content import Release
 from agent.system import files
 
 MASK = "[secret]"
+# This noncharacter replaces each character of a secret, so that positions in the text stay valid.
+BLANK = "\uffff"
 # Shorter secrets are not masked, because they would match ordinary words.
 MIN_SECRET_LENGTH = 4
 # The last segment of a secret URL's path is taken for a token from this length on.
@@ -63,28 +65,28 @@ def url_parts(secret: str) -> set[str]:
     return parts | decoded | {quote(part, "/:@!$&()*+;=", errors="replace") for part in decoded}
 
 
-def spans_of_patterns(text: str) -> list[tuple[int, int]]:
-    return [(one.end(1), one.end()) for pattern in PATTERNS for one in re.finditer(pattern, text)]
+def merged(*versions: str) -> str:
+    """Returns the text with every blank that one of its versions has."""
+    return "".join(BLANK if BLANK in column else column[0] for column in zip(*versions))
 
 
-def masked(text: str, spans: list[tuple[int, int]]) -> str:
-    """Replaces each span with MASK. Spans that overlap share one mask."""
-    pieces, position = [], 0
-    for start, end in sorted(spans):
-        if start >= position:
-            pieces += [text[position:start], MASK]
-        position = max(position, end)
-    return "".join(pieces) + text[position:]
-
-
-def redact(text: str, secrets: list[str]) -> str:
+def blank_known(text: str, secrets: list[str]) -> str:
     lines = {line.strip() for value in secrets for line in value.splitlines()}
     lines |= {part for line in lines for part in url_parts(line)}
     # An exception prints a value with its special characters escaped.
     forms = lines | {repr(line)[1:-1] for line in lines}
     present = [form for form in forms if len(form) >= MIN_SECRET_LENGTH and form in text]
-    known = [one.span() for form in present for one in re.finditer(re.escape(form), text)]
-    # Search the original text, because a mask may hide the words by which a pattern finds a secret.
-    text = masked(text, known + spans_of_patterns(text))
-    # Search again, because a space within a known secret has ended the first match too early.
-    return masked(text, spans_of_patterns(text))
+    return merged(text, *(text.replace(form, BLANK * len(form)) for form in present))
+
+
+def blank_patterns(text: str) -> str:
+    for pattern in PATTERNS:
+        text = re.sub(pattern, lambda found: found[1].ljust(len(found[0]), BLANK), text)
+    return text
+
+
+def redact(text: str, secrets: list[str]) -> str:
+    # A known secret may contain the word by which a pattern finds another, or a space at which the
+    # pattern would stop. So patterns search the text both with and without the known secrets.
+    blanked = merged(blank_patterns(text), blank_patterns(blank_known(text, secrets)))
+    return re.sub(BLANK + "+", MASK, blanked)

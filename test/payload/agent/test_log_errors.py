@@ -216,6 +216,14 @@ class Secrets(InFolder):
         text = redaction.redact("got one-two-three, twice", ["one-two", "two-three"])
         self.assertEqual(text, "got [secret], twice")
 
+    def test_the_text_after_a_secret_stays(self):
+        for text, expected in {
+            "https://access-token:hush@example.com/a: 403": "https://[secret]@example.com/a: 403",
+            'connect(password="hush").execute()': "connect(password=[secret]).execute()",
+        }.items():
+            for known in ([], ["hush"]):
+                self.assertEqual(redaction.redact(text, known), expected)
+
     def test_an_error_stays_readable(self):
         for text in ("KeyError: 'board'", "cannot get token: name 'plan' is not defined"):
             self.assertEqual(redaction.redact(text, []), text)
