@@ -33,7 +33,8 @@ class Following:
         self._node, self._planned, self._before = node, planned, before
         self._ask_leader = ask_leader
         self._leader_uptime = 0.0
-        self._has_led_throughout = True
+        # The planned leader was last found unreachable, restarted or without its role at this time.
+        self._away_at: float | None = None
         self._learns_until: float | None = None
         self.is_learning = False
         # Says what the daemon did instead of following.
@@ -43,7 +44,7 @@ class Following:
 
     def add(self, sample: Sample, comparison: Comparison) -> None:
         comparison.add(sample if sample.why_unobserved else self._checked(sample))
-        if self.finding and self._led_at is None and not self._has_led_throughout:
+        if self.finding and self._led_at is None and self._away_at is not None:
             comparison.excuse_claims(LEADER_CHANGED)
             self.finding = None
 
@@ -51,15 +52,19 @@ class Following:
         if self._learns_until is None and sample.heartbeats:
             self._learns_until = sample.heartbeats[0] + LEARN_SECONDS
         self.is_learning = False
-        if self._planned not in sample.reachable:
-            self._has_led_throughout, self._leader_uptime = False, 0.0
+        is_reachable = self._planned in sample.reachable
+        if not is_reachable:
+            self._away_at, self._leader_uptime = sample.at, 0.0
+        # Decide this before asking the planned leader, which the daemon may just have deposed.
         if sample.leader == self._node and not self._has_taken_role:
             self._has_taken_role = True
-            # Such an election is no fault of the release, so it counts like one before the switch.
-            if sample.uptime >= LEADERLESS_SECONDS and not self._has_led_throughout:
+            if self._may_be_elected(sample):
+                # Treat the daemon as if it had led before the release.
                 self._before = self._node
-        if self._planned not in sample.reachable or sample.is_drained:
+        if not is_reachable or sample.is_drained:
             return sample
+        if sample.leader != self._planned:
+            self._watch_leader(sample.at)
         if sample.leader not in (self._planned, self._before):
             sample = self._astray(sample)
         # A second leader gives itself jobs, which outlast its role, and it may depose the first.
@@ -69,16 +74,24 @@ class Following:
             return sample._replace(why_no_claims=None, why_busy=None)
         return sample
 
-    def _astray(self, sample: Sample) -> Sample:
+    def _may_be_elected(self, sample: Sample) -> bool:
+        """Tells whether a good daemon could have been without a leader for long enough."""
+        was_away = self._away_at is not None and sample.at - self._away_at < ESTABLISHED_SECONDS
+        return was_away and sample.uptime >= LEADERLESS_SECONDS
+
+    def _watch_leader(self, now: float) -> None:
         uptime, leads = self._ask_leader()
         # A busy leader answers late. If it has restarted, its next answer shows that.
         if uptime is not None:
-            self._has_led_throughout &= leads and uptime >= self._leader_uptime
+            if not leads or uptime < self._leader_uptime:
+                self._away_at = now
             self._leader_uptime = uptime
+
+    def _astray(self, sample: Sample) -> Sample:
         if sample.leader == self._node and self._leader_uptime >= ROLE_SECONDS:
             self.finding, self._led_at = "took itself for the leader", sample.at
             return sample
-        if not self._has_led_throughout or self._leader_uptime < ESTABLISHED_SECONDS:
+        if self._away_at is not None or self._leader_uptime < ESTABLISHED_SECONDS:
             return sample
         self.is_learning = self._learns_until is None or sample.at < self._learns_until
         if self.is_learning:

@@ -100,12 +100,13 @@ class StalledRelease(unittest.TestCase):
 
 
 def follow(leader, before="h1", planned="h1", uptime=lambda now: 600 + now, **given):
-    """Samples the worker w1 for 105 s. The planned leader takes its role 50 s after its start."""
+    """Samples the worker w1. The planned leader takes its role 50 s after its start."""
     comparison, now = Comparison(USUAL, 0, Excuses()), 0
     following = Following("w1", planned, before, lambda: (uptime(now), (uptime(now) or 0) > 50))
     claims, heartbeats = given.pop("claims", ()), given.pop("heartbeats", HEARTBEATS)
+    seconds = given.pop("seconds", 105)
     given = {"leader": leader, "reachable": frozenset(["h1"]), "last_claim": "no-job", **given}
-    for now in range(106):
+    for now in range(seconds + 1):
         values = {key: one(now) if callable(one) else one for key, one in given.items()}
         sent = [tuple(at for at in times if at <= now) for times in (claims, heartbeats)]
         why = None if values["leader"] == "h1" else "its own word"
@@ -135,7 +136,8 @@ class OwnExcuses(unittest.TestCase):
         for back in (58, 66):
             reachable = [frozenset(["h1"] * (now >= back)) for now in range(106)].__getitem__
             self.assertIsNone(follow(elected, reachable=reachable, why_busy="a job"))
-        self.assertIsNone(follow(elected, uptime=lambda now: now))
+        for before in ("h1", None):
+            self.assertIsNone(follow(elected, before, uptime=lambda now: now))
 
     def test_leading_sooner_or_beside_a_steady_leader_is_none(self):
         def back_at_66(now):
@@ -143,6 +145,15 @@ class OwnExcuses(unittest.TestCase):
 
         self.assertIn("took itself", follow("w1", reachable=back_at_66))
         self.assertIn("took itself", follow(lambda now: "w1" if now >= 62 else "h1"))
+
+    def test_leading_long_after_a_gap_in_the_contact_is_none(self):
+        found = follow(
+            lambda now: "w1" if now >= 200 else "h1",
+            reachable=lambda now: frozenset(["h1"] * (now != 4)),
+            claims=range(34, 200, 10),
+            seconds=300,
+        )
+        self.assertIn("took itself", found)
 
     def test_knowing_no_leader_or_a_wrong_one_is_none(self):
         self.assertIn("knew no leader", follow(None))
