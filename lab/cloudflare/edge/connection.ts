@@ -47,7 +47,11 @@ export class Connection {
 
   /** Opens a stream. A failure shows as its `close` event. */
   open(headers: OutgoingHttpHeaders, hasBody = true): ClientHttp2Stream {
-    return this.session.request(headers, { endStream: !hasBody }).on("error", () => undefined);
+    const stream = this.session.request(headers, { endStream: !hasBody });
+    // Node ends the writing side when the connector resets a stream. One more write would be an
+    // error, after which the stream emits neither `end` nor `close`.
+    stream.on("pipe", (source) => stream.once("aborted", () => source.unpipe(stream)));
+    return stream.on("error", () => undefined);
   }
 
   configure({ version, config }: TunnelConfiguration): void {

@@ -131,11 +131,13 @@ describeUnless(whyNoCloudflared())("cloudflared at the lab's edge", () => {
     const { token: given } = await lab.tunnel("early", origin.port);
     await (await lab.connector(given)).ready();
     // The visitor's system takes the whole smaller one, so the next request uses the same connection.
-    for (const mebibytes of [1, 8]) {
+    // It is repeated, because only some answers arrive together with the reset of their stream.
+    for (const mebibytes of [...Array<number>(40).fill(1), 8]) {
       const large = Buffer.alloc(mebibytes * 1024 * 1024);
       const { status, body } = await lab.get("early", "/", { method: "POST" }, large);
       expect([status, body]).toEqual([413, "too much"]);
-      expect((await lab.get("early")).status).toBe(413);
+      const next = await lab.get("early", "/", { signal: AbortSignal.timeout(60_000) });
+      expect(next.status).toBe(413);
     }
   });
 
