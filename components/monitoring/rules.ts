@@ -81,6 +81,7 @@ function fillIn(text: string, options: RulesOptions): string {
     OTHER: other ?? "",
     READY: forwarded ? `(sum(p2p_forwarder_ready{node="${self}"}) or vector(0))` : "1",
     LEADER: leader ?? "",
+    LEADERLESS: 'ALERTS{alertname=~"NoLeader|QuorumLost", alertstate="firing"}',
     // Without voters, any node may be elected.
     ELIGIBLE: voters.declared.length > 0 ? 'role!="worker"' : 'job="node"',
     VOTERS: String(voters.declared.length),

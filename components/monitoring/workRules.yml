@@ -123,10 +123,10 @@ groups:
           summary: "it claimed the {{ $labels.type }} job {{ $labels.id }} {{ $value | humanizeDuration }} ago, but no process works on it"
       - alert: QueueUnreadable
         # It does not begin without a leader: the error outlasts the inhibition, because the queue is read once a minute.
+        # An alert that has fired within the last hour is exempt, or one failed scrape would report a recovery.
         expr: >-
           count(p2p_queue_error_info) unless on () p2p_queue_failures_in_a_row
-          unless on () (ALERTS{alertname=~"NoLeader|QuorumLost", alertstate="firing"}
-          unless on () ALERTS{alertname="QueueUnreadable", alertstate="firing"})
+          unless on () (@LEADERLESS@ unless on () last_over_time(ALERTS{alertname="QueueUnreadable", alertstate="firing"}[1h]))
         for: 15m
         labels: { severity: warning }
         annotations:
@@ -146,7 +146,12 @@ groups:
           description: "@SERVICE_ERROR@"
       - alert: CopyFails
         # The host counts a source only after three intervals, and at least ten minutes.
-        expr: p2p_copy_failing_sources > 0 or p2p_copier_running == 0
+        # It does not begin without a leader: the failure lasts until the next try, and so outlasts the inhibition.
+        # An alert that has fired lately is exempt, as with QueueUnreadable.
+        expr: >-
+          p2p_copier_running == 0
+          or (p2p_copy_failing_sources > 0 unless on () @LEADERLESS@)
+          or (p2p_copy_failing_sources > 0 and on (node, rule) last_over_time(ALERTS{alertname="CopyFails", alertstate="firing"}[1h]))
         for: 3m
         labels: { severity: warning, scope: node }
         annotations:
@@ -175,7 +180,10 @@ groups:
           summary: "files that have vanished from the leader, and that the standby keeps: {{ $value }}"
           description: "@DELETED_FILES@"
       - alert: ResultNotDelivered
-        expr: p2p_results_kept > 0
+        # It does not begin without a leader: results take time to deliver, and so outlast the inhibition.
+        expr: >-
+          (p2p_results_kept > 0 unless on () @LEADERLESS@)
+          or (p2p_results_kept > 0 and on (node, state) last_over_time(ALERTS{alertname="ResultNotDelivered", alertstate="firing"}[1h]))
         # Longer than a restart of the leader.
         for: 15m
         labels: { severity: warning, scope: node }

@@ -111,6 +111,50 @@ tests:
               description: status 500
               runbook_url: https://example.com/r#queueunreadable
 
+  - name: copies and results have time to catch up when a leader returns
+    input_series:
+      - { series: 'p2p_forwarder_ready{node="h2"}', values: 1x50 }
+      - { series: 'up{job="node",node="h1"}', values: 1x50 }
+      - { series: 'up{job="node",node="h2"}', values: 1x50 }
+      - { series: 'p2p_daemon_answers{node="h1",role="voter"}', values: 1x50 }
+      - { series: 'p2p_daemon_answers{node="h2",role="voter"}', values: 1x50 }
+      - { series: 'p2p_daemon_answers{node="h3",role="voter"}', values: 1x50 }
+      - { series: 'p2p_daemon_is_leader{node="h1",role="voter"}', values: 0x29 1x20 }
+      - { series: 'p2p_copy_failing_sources{node="v1",rule="models"}', values: 0x9 1x22 0x20 }
+      - { series: 'p2p_results_kept{node="v1",state="waiting"}', values: 1x32 0x20 }
+      - { series: 'p2p_copy_failing_sources{node="v2",rule="models"}', values: 0x9 1x40 }
+      - { series: 'p2p_results_kept{node="v2",state="waiting"}', values: 1x50 }
+    alert_rule_test:
+      - { eval_time: 32m, alertname: CopyFails, exp_alerts: [] }
+      - { eval_time: 32m, alertname: ResultNotDelivered, exp_alerts: [] }
+      - eval_time: 35m
+        alertname: CopyFails
+        exp_alerts: &copyOfV2
+          - exp_labels: { node: v2, rule: models, severity: warning, scope: node }
+            exp_annotations:
+              summary: the copy models keeps failing
+              description: ""
+              runbook_url: https://example.com/r#copyfails
+      - eval_time: 47m
+        alertname: ResultNotDelivered
+        exp_alerts: &resultOfV2
+          - exp_labels: { node: v2, state: waiting, severity: warning, scope: node }
+            exp_annotations:
+              summary: "results that wait for the leader: 1"
+              runbook_url: https://example.com/r#resultnotdelivered
+
+  - name: a failing copy and a waiting result are not reported as recovered when the quorum is lost
+    input_series:
+      - { series: 'ALERTS{alertname="QuorumLost",alertstate="firing"}', values: _x18 1x22 }
+      - { series: 'p2p_copy_failing_sources{node="v1",rule="models"}', values: 0x19 1x20 }
+      - { series: 'p2p_results_kept{node="v1",state="waiting"}', values: 0x19 1x20 }
+      # One scrape of this node fails meanwhile.
+      - { series: 'p2p_copy_failing_sources{node="v2",rule="models"}', values: 1x20 stale 1x19 }
+      - { series: 'p2p_results_kept{node="v2",state="waiting"}', values: 1x20 stale 1x19 }
+    alert_rule_test:
+      - { eval_time: 38m, alertname: CopyFails, exp_alerts: *copyOfV2 }
+      - { eval_time: 38m, alertname: ResultNotDelivered, exp_alerts: *resultOfV2 }
+
   - name: a daemon that sees no GPU is reported until its restart
     input_series:
       - { series: 'p2p_daemon_sees_gpu{node="v1"}', values: 0x6 1x3 }
