@@ -36,11 +36,14 @@ export function restartsDaemon(spec: ActivateSpec, facts: Facts): boolean {
     !switchesCode(spec.release, facts) &&
     release.runs !== false &&
     !runsOnEdits(spec.release, facts);
-  const starts = [release.starts, release.startsWithoutLeader];
-  const wanted = hasSameCode(facts)
-    ? withCommit(spec.release, release.goodCommit ?? "")
-    : spec.release;
-  return !isUp || !isAsInstalled || !starts.includes(startDigest(wanted));
+  return !isUp || !isAsInstalled || startsOtherwise(spec.release, facts);
+}
+
+/** Returns whether the release starts the daemon otherwise than the one in use does. */
+export function startsOtherwise(wanted: Release, facts: Facts): boolean {
+  const { starts, startsWithoutLeader, goodCommit } = facts.release;
+  const compared = hasSameCode(facts) ? withCommit(wanted, goodCommit ?? "") : wanted;
+  return ![starts, startsWithoutLeader].includes(startDigest(compared));
 }
 
 export function withCommit({ launch, ...release }: Release, commit: string): Release {

@@ -3,6 +3,7 @@
  * `activate` carry no secret, because a person reads their difference in a preview.
  */
 
+import { type Deploy } from "./facts/deploys";
 import { type CodeVerdict } from "./facts/verdicts";
 import { type ProxyRequest, type ProxySpec } from "./proxy";
 
@@ -363,16 +364,18 @@ export interface ActivatePresent {
   readonly endJobs?: boolean;
   /** Who started the run, for the host's record of releases. @default unknown */
   readonly operator?: string;
-  /** The start of the run on the controller's clock, by which `fleet rollback` finds the newest release. @default unknown */
+  /** The start of the run on the controller's clock, for that record too. @default unknown */
   readonly runStart?: string;
+  /** The host records this deploy once it has its release. @default none */
+  readonly deploy?: Deploy;
 }
 
 /** The phases `rollback` and `restart` get this as their input. */
 export type RestartRequest = Pick<
   ActivatePresent,
-  "node" | "health" | "operator" | "drainSeconds" | "endJobs" | "keepsClaims"
+  "node" | "health" | "operator" | "drainSeconds" | "endJobs" | "keepsClaims" | "deploy"
 > & {
-  /** A rollback of the whole fleet has its start here, which is the same on all hosts. */
+  /** A rollback of the whole fleet has its ID here, which is the same on all hosts. */
   readonly ofFleet?: string;
 };
 

@@ -250,6 +250,7 @@ function releaseFacts(host: SimulatedHost, around: Surroundings): object {
     teamServices: Object.fromEntries(services),
     runningJobs: host.jobs,
     prepared: host.staged,
+    tracksJobs: host.tracksJobs,
     ...host.pending.facts(),
     ...daemonFacts(host, sound, around),
   };

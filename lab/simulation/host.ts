@@ -152,9 +152,11 @@ export class SimulatedHost {
 
   get jobs(): RunningJob[] {
     if (this.fault === "training") return [TRAINING];
-    return this.fault === "evaluation" && this.text(SETTINGS)?.includes("tracksJobs")
-      ? [EVALUATION]
-      : [];
+    return this.fault === "evaluation" && this.tracksJobs ? [EVALUATION] : [];
+  }
+
+  get tracksJobs(): boolean {
+    return this.text(SETTINGS)?.includes("tracksJobs") ?? false;
   }
 
   /** Says what `prepare` has left ready for the next restart. */
@@ -166,8 +168,17 @@ export class SimulatedHost {
 
   /** Does what the forwarder has the agent do at intervals. */
   lookAtPendingSwitch(): void {
-    if (this.fault !== "off")
-      this.pending.look(this.view, (spec) => this.activate(spec)["ok"] === true);
+    if (this.fault === "off") return;
+    this.pending.look(this.view, (request) => {
+      const answer =
+        "returnsTo" in request ? this.rollBack(request.spec) : this.activate(request.spec);
+      return answer["ok"] === true;
+    });
+  }
+
+  /** Returns whether the checkout has the commit of the last `prepare`, or that is still staged. */
+  private get isPrepared(): boolean {
+    return this.isStaged || (this.prepared?.source?.commit ?? this.commit) === this.commit;
   }
 
   private get view(): View {
@@ -175,12 +186,14 @@ export class SimulatedHost {
     const leader = this.world.all?.().find((one) => one.name === planned?.node && one.answers);
     return {
       release: this.active?.digest ?? null,
-      code: this.prepared && codeDigest(this.prepared),
+      previous: this.active && this.releases.facts(this.active).previous?.digest,
+      code: this.prepared && this.isPrepared ? codeDigest(this.prepared) : undefined,
       isUp: this.answers,
       hasJob: this.jobs.length > 0,
       leader: leader && {
         name: leader.name,
         commit: leader.commit,
+        deploy: leader.releases.deploy,
         rolledBackAt: leader.rolledBackAt,
         switchedAt: leader.switchedAt,
       },
@@ -268,14 +281,22 @@ export class SimulatedHost {
   }
 
   private setPending(request: PendingRequest): Answer {
-    const refusal = this.pending.receive(request, this.view);
-    return refusal === undefined ? { ok: true, release: this.active?.digest } : failed(refusal);
+    const isOutdated = request.action === "arm" && !this.tracksJobs;
+    const refusal = isOutdated
+      ? "its forwarder is outdated"
+      : this.pending.receive(request, this.view);
+    if (refusal !== undefined) return failed(refusal);
+    this.releases.record(request.action === "arm" ? request.spec.deploy : request.deploy);
+    return { ok: true, release: this.active?.digest };
   }
 
-  private prepare(spec: PrepareSpec): Answer {
+  private prepare(given: PrepareSpec & { readonly keepsStaged?: boolean }): Answer {
+    const wasStaged = this.isStaged;
     this.isStaged = false;
     this.lacksDataGuard = false;
-    if (spec.state === "absent") return { ok: true };
+    if (given.state === "absent") return { ok: true };
+    const { source = null, python = given.python } = this.prepared ?? {};
+    const spec = given.keepsStaged ? { ...given, source, python } : given;
     const wanted = spec.source?.commit ?? null;
     const fetched = this.fetch(wanted);
     if (!fetched["ok"]) return fetched;
@@ -285,7 +306,7 @@ export class SimulatedHost {
     const lacking = spec.files.find((file) => "staged" in file && !this.contents.has(file.digest));
     if (lacking) return failed(`${lacking.path} was not staged`);
     const before = this.prepared;
-    [this.prepared, this.isStaged] = [spec, true];
+    [this.prepared, this.isStaged] = [spec, wasStaged || !given.keepsStaged];
     // An existing checkout moves only when the daemon restarts.
     this.commit ??= wanted;
     if (spec.dropsSecrets) this.secrets = [];
@@ -360,12 +381,16 @@ export class SimulatedHost {
     return { ok: true, steps: [SERVICE_RESTART], ...(soaks && { soaked: spec.soakSeconds }) };
   }
 
-  private rollBack({ endJobs, ofFleet }: RestartRequest): Answer {
+  private rollBack({ endJobs, ofFleet, deploy }: Partial<RestartRequest>): Answer {
     const { active, releases } = this;
     this.rolledBackAt = Date.now();
+    releases.record(deploy);
+    if (releases.previous && this.fault === "training" && !endJobs) {
+      this.pending.remove();
+      return { ok: true, outcome: "deferred" };
+    }
     this.setPending({ action: "cancel" });
     if (!active || !releases.previous) return failed("there is no previous healthy release");
-    if (this.fault === "training" && !endJobs) return { ok: true, outcome: "deferred" };
     const target = withLeadership(releases.previous, active);
     const obstacle = this.obstacleTo(commitOf(target.release));
     if (obstacle !== undefined) return heldBySource(obstacle);

@@ -2,6 +2,7 @@
 
 import { sha256 } from "../../components/host/digest";
 import { type Facts } from "../../components/host/facts";
+import { type Deploy } from "../../components/host/facts/deploys";
 import { type HistoryEntry } from "../../components/host/facts/history";
 import { type CodeVerdict } from "../../components/host/facts/verdicts";
 import { NODE_CONF, VENV_PYTHON } from "../../components/host/names";
@@ -51,6 +52,11 @@ export class Releases {
   /** The newest entry comes first. */
   history: HistoryEntry[] = [];
   verdicts: CodeVerdict[] = [];
+  /** The oldest entry comes first. */
+  deploys: Deploy[] = [];
+  /** The IDs of the deploys that have brought the release in use, and the previous one. */
+  deploy: string | null = null;
+  previousDeploy: string | null = null;
   private failed: NonNullable<Facts["release"]["failed"]> = [];
   private rolledBackFrom: Facts["release"]["rolledBackFrom"] = null;
 
@@ -62,14 +68,19 @@ export class Releases {
     if (before?.digest === digest) return;
     const leadershipOnly = before && withLeadership(before, spec).digest === digest;
     this.log(spec, { outcome: "ok", sameAs, ...(leadershipOnly && { leadershipOnly }) });
-    if (!before || leadershipOnly || sameAs) return;
+    if (before && !leadershipOnly) this.record(spec.deploy);
+    if (leadershipOnly || sameAs) return;
+    const id = spec.deploy?.to.id ?? null;
+    [this.deploy, this.previousDeploy] = [id === this.deploy ? null : id, this.deploy];
+    if (!before) return;
     const hasSameToken = requiredToken(before.release) === requiredToken(spec.release);
     [this.previous, this.rolledBackFrom] = [hasSameToken ? before : undefined, null];
   }
 
   confirmRollback(spec: ActivatePresent, left: ActivatePresent, ofFleet: string | undefined): void {
-    this.previous = undefined;
-    this.rolledBackFrom = { ...versionOf(left), at: new Date().toISOString(), ofFleet };
+    const { deploy } = this;
+    [this.previous, this.deploy] = [undefined, this.previousDeploy];
+    this.rolledBackFrom = { ...versionOf(left), at: new Date().toISOString(), ofFleet, deploy };
     this.log(spec, { action: "rollback", outcome: "ok", run: null });
   }
 
@@ -84,16 +95,27 @@ export class Releases {
     this.log(spec, { outcome: before ? "rolled-back" : "failed", ...more });
   }
 
+  record(deploy: Deploy | undefined): void {
+    const all = [...this.deploys, ...(deploy ? [deploy] : [])].sort(
+      (a, b) => a.id.localeCompare(b.id) || a.revision - b.revision,
+    );
+    this.deploys = [...new Map(all.map((one) => [one.id, one])).values()].slice(-10);
+  }
+
   keep(verdicts: readonly CodeVerdict[]): void {
     const all = new Map([...verdicts, ...this.verdicts].map((one) => [JSON.stringify(one), one]));
     this.verdicts = [...all.values()].sort((a, b) => b.serial - a.serial).slice(0, 8);
   }
 
   facts(active: ActivatePresent): Partial<Facts["release"]> {
-    const { failed, rolledBackFrom, verdicts } = this;
+    const { failed, rolledBackFrom, verdicts, deploy, deploys } = this;
     const previous = this.previous && versionOf(withLeadership(this.previous, active));
     return {
-      previous: previous ? { ...previous, at: null, otherPackages: false } : null,
+      previous: previous
+        ? { ...previous, at: null, otherPackages: false, deploy: this.previousDeploy }
+        : null,
+      deploy,
+      deploys,
       failed,
       rolledBackFrom,
       verdicts,

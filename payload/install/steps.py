@@ -195,6 +195,7 @@ def install(folder: NodeFolder, end_jobs: bool, only_checks: bool, is_forced: bo
     report(run_agent(folder, "secrets", folder.secrets()))
     old_pid, run_start = daemon_fact(folder).get("pid"), folder.manifest.get("runStart")
     options = {"endJobs": end_jobs, "operator": operator(), "runStart": run_start}
+    options["deploy"] = folder.manifest.get("deploy")
     if unknown := new_hosts.unknown_to_leader(folder):
         print_notes([f"the leader has to restart, to give work to {', '.join(unknown)}"])
         options["restart"] = True

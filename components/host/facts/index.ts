@@ -27,6 +27,7 @@ import { pendingSwitchFact } from "./pending";
 import { firewall, ownTailscaledFact, pathsFact, sshSessionFact, tailnetFact } from "./network";
 import { alteration, fileFact, service, support, tool } from "./service";
 import { count, lines, list, record, text } from "../../untrusted";
+import { deployIdFact, deploysFact } from "./deploys";
 import { verdictsFact } from "./verdicts";
 import { installedFact } from "./installed";
 
@@ -160,7 +161,9 @@ export const factsSchema = z.object({
      * `fleet rollback` returns to this release. `at` is when it was replaced; `otherPackages` means that it has its own
      * venv.
      */
-    previous: version.extend({ at: text(40).nullable(), otherPackages: z.boolean() }).nullish(),
+    previous: version
+      .extend({ at: text(40).nullable(), otherPackages: z.boolean(), deploy: deployIdFact })
+      .nullish(),
     /** `fleet rollback` has left this release. It is remembered until the next one. */
     rolledBackFrom: version
       .extend({
@@ -168,8 +171,11 @@ export const factsSchema = z.object({
         /** Identifies a rollback for which no hosts were named. */
         ofFleet: text(40).optional(),
         otherPackages: z.boolean().optional(),
+        deploy: deployIdFact,
       })
       .nullish(),
+    deploy: deployIdFact,
+    deploys: deploysFact,
     verdicts: verdictsFact,
     /** Releases that failed here and were not healthy since, with their commit if that was new. */
     failed: list(version, 8).optional(),
@@ -254,6 +260,8 @@ export const factsSchema = z.object({
   pendingSwitch: pendingSwitchFact,
   /** A run or a pending switch keeps new jobs away from the host. */
   hasDrainLease: z.boolean().optional(),
+  /** It has a forwarder and `p2p:busyWorkers: drain`, and so can switch by itself. */
+  tracksJobs: z.boolean().optional(),
   /** Says what `prepare` has left ready for `activate`, and for which `codeDigest`. */
   prepared: z.object({ digest: text(64), hasCommit: z.boolean(), hasVenv: z.boolean() }).nullish(),
   gpu: gpuFact,

@@ -9,6 +9,8 @@ const WAITS = {
   report: "after its last job's upload and report",
   "leader-silent": "once the leader answers and serves claims",
   "leader-differs": "once the leader runs it, and works on until then",
+  "leader-awaited": "once the leader is installed, and claims nothing for a while after its job",
+  "run-awaited": "by a run, and claims nothing until then",
   "out-of-service": "once its daemon runs and fleet drain has ended",
   switching: "now",
 } as const;
@@ -25,6 +27,10 @@ const pendingSwitch = z.object({
   /** The release's digest. */
   digest: text(64),
   commit: text(64).nullable(),
+  /** The ID of the deploy that has brought the release. Older versions have not recorded it. */
+  deploy: text(40).optional(),
+  /** `fleet rollback` has left it. The host returns to its previous release, or waits for a run. */
+  isRollback: z.boolean().optional(),
   /** The release's `codeDigest`. */
   code: text(64),
   state: z.enum(Object.keys({ ...WAITS, ...ENDINGS }) as State[]),
@@ -44,7 +50,7 @@ export const isArmed = (pending: PendingSwitch | null | undefined): boolean =>
   !!pending && !isEnding(pending.state);
 
 export const targetOf = ({ commit, digest }: PendingSwitch): string =>
-  commit === null ? `release ${digest}` : commit.slice(0, 7);
+  commit?.slice(0, 7) ?? (digest === "" ? "an earlier release" : `release ${digest}`);
 
 /** Says what waits on a host, or returns an empty text. */
 export function pendingRemark(facts: {
@@ -52,7 +58,7 @@ export function pendingRemark(facts: {
   readonly hasDrainLease?: boolean;
 }): string {
   if (facts.pendingSwitch) return describePending(facts.pendingSwitch);
-  return facts.hasDrainLease ? "a run has drained it, for at most 20 minutes" : "";
+  return facts.hasDrainLease ? "a command has drained it, for at most 20 minutes" : "";
 }
 
 export function describePending(pending: PendingSwitch): string {

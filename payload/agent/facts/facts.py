@@ -12,7 +12,7 @@ from agent.paths import BASE, LOG_DIR, MARK, PYTHON, SERVICE, START_SCRIPTS, UNI
 from agent.pending import record as pending_switch
 from agent.phases import drain, stage
 from agent.python import guards, root_python, runtime, venv
-from agent.release import built_on, ended_jobs, health, history, prepared, provider_access, release, running_jobs, upkeep, versions
+from agent.release import built_on, claims, ended_jobs, health, history, prepared, provider_access, release, running_jobs, upkeep, versions
 from agent.services import handover, linger, program_text, service_systemd, services, support, team_services
 from agent.services.service_own import OPEN
 from agent.source import doubled, git_damage
@@ -256,6 +256,7 @@ def collect(request, modules, packed):
     guarded(facts, "runningJobs", running_jobs.with_evaluation)
     guarded(facts, "leftClaims", ended_jobs.left_claims)
     guarded(facts, "hasDrainLease", drain.has_lease)
+    guarded(facts, "tracksJobs", claims.are_tracked)
     if facts["elevated"]:
         guarded(facts, "pendingSwitch", pending_switch.fact)
         guarded(facts, "prepared", prepared.fact)

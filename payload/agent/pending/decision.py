@@ -24,6 +24,7 @@ CLOCK_SECONDS = 3600
 
 class LeaderRelease(TypedDict, total=False):
     commit: str | None
+    deploy: str  # This is the ID of the deploy that has brought it.
     switchAgeSeconds: float
     rollbackAgeSeconds: float
     isInDoubt: bool
@@ -53,34 +54,70 @@ def state_of(pending: Pending, seen: Observed) -> str:
         return "expired"
     if not seen.is_as_armed:
         return "outdated"
+    if pending["returnsTo"] == "":
+        return "run-awaited"
     if seen.is_out_of_service:
         return "out-of-service"
     return leader_obstacle(pending, seen) or ("job" if seen.has_job else "report")
 
 
+def leader_release(pending: Pending, seen: Observed) -> LeaderRelease | None:
+    release = seen.leader.get("release") if seen.leader else None
+    is_planned = seen.leader is not None and seen.leader.get("node") == pending["leader"]
+    return release if is_planned and isinstance(release, dict) else None
+
+
+def has_later_deploy(pending: Pending, release: LeaderRelease) -> bool:
+    return bool(pending["lastDeploy"]) and release.get("deploy", "") > (pending["lastDeploy"] or "")
+
+
+def has_same_deploy(pending: Pending, release: LeaderRelease) -> bool:
+    return pending["deploy"] is not None and release.get("deploy") == pending["deploy"]
+
+
+def is_superseded(pending: Pending, release: LeaderRelease, now: float) -> bool:
+    """Tells whether the fleet wants something else by now. Only the leader can tell a host that."""
+    rolled_back_at = now - release.get("rollbackAgeSeconds", math.inf)
+    switched_at = now - release.get("switchAgeSeconds", math.inf)
+    is_rolled_back = rolled_back_at >= pending["runBeganAt"]
+    if has_same_deploy(pending, release):
+        # A rollback to this release has ended with a switch. One away from it is yet to finish.
+        return is_rolled_back and rolled_back_at > switched_at
+    # Older leaders name no deploy, and the last one need not have changed the leader.
+    has_switched = pending["isLeaderDone"] and switched_at > pending["armedAt"] + DRIFT_SECONDS
+    return has_later_deploy(pending, release) or is_rolled_back or has_switched
+
+
 def leader_obstacle(pending: Pending, seen: Observed) -> str | None:
-    """Checks the leader, whose release is all that tells an unreachable host of a rollback."""
+    release = leader_release(pending, seen)
+    if pending["isWayBack"]:
+        return "leader-differs" if release and has_later_deploy(pending, release) else None
     if seen.leader is None or seen.leader.get("daemon") != "up":
         return "leader-silent"
-    release = seen.leader.get("release")
-    if not isinstance(release, dict) or seen.leader.get("node") != pending["leader"]:
-        return "leader-differs"
-    rolled_back_at = seen.now - release.get("rollbackAgeSeconds", math.inf)
-    switched_at = seen.now - release.get("switchAgeSeconds", math.inf)
-    is_superseded = pending["isLeaderDone"] and switched_at > pending["armedAt"] + DRIFT_SECONDS
-    if is_superseded or rolled_back_at >= pending["runBeganAt"]:
+    if release is None or is_superseded(pending, release, seen.now):
         return "leader-differs"
     if release.get("isInDoubt"):
         return "leader-silent"
-    return None if release.get("commit") == pending["commit"] else "leader-differs"
+    has_code = release.get("commit") in (pending["commit"], *pending["sameAs"])
+    return None if has_code or has_same_deploy(pending, release) else "leader-differs"
 
 
-def drains(pending: Pending, now: float, is_drained: bool) -> bool:
+def awaits_installation(pending: Pending, seen: Observed) -> bool:
+    """Tells whether the host still waits for a leader that a person has to install."""
+    release = leader_release(pending, seen)
+    if release is None or pending["isWayBack"] or is_superseded(pending, release, seen.now):
+        return False
+    return seen.now - (pending["idleAt"] or seen.now) < pending["leaderSeconds"]
+
+
+def drains(pending: Pending, seen: Observed, is_drained: bool) -> bool:
     """Tells whether the host keeps new jobs away in its present state."""
     if pending["state"] == "leader-silent":
-        return is_drained and now - pending["since"] < SILENCE_SECONDS
+        return is_drained and seen.now - pending["since"] < SILENCE_SECONDS
+    if pending["state"] == "leader-differs":
+        return awaits_installation(pending, seen)
     # A daemon that comes back, as after a reboot, must not claim before the next look.
-    return pending["state"] in ("job", "report", "out-of-service")
+    return pending["state"] in ("job", "report", "out-of-service", "run-awaited")
 
 
 def is_due(pending: Pending, seen: Observed) -> bool:

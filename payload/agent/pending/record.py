@@ -18,8 +18,21 @@ if TYPE_CHECKING:
     from typing import Any, TypedDict
 
     class Pending(TypedDict):
-        spec: dict[str, Any]  # This is the input of `activate`.
+        # This is the input of `activate`, or of `rollback` if the next key is set.
+        spec: dict[str, Any]
+        # A rollback returns to this release. It is empty if the host needs a run instead.
+        returnsTo: str | None
         commit: str | None
+        # These commits are the same code for the daemon.
+        sameAs: list[str]
+        # These are the IDs of the deploy that has the release, and of the fleet's last one.
+        deploy: str | None
+        lastDeploy: str | None
+        # The fleet has been rolled back to the release, so the leader need not have it.
+        isWayBack: bool
+        # The host stays idle this long for a leader that has to be installed, from that time on.
+        leaderSeconds: float
+        idleAt: float | None
         code: str  # This digest also covers the interpreter and the requirements.
         leader: str
         # The run left this release in use, and this commit and venv staged.
@@ -39,14 +52,30 @@ FILE = STATE + "/pending-switch.json"
 # While this file exists, the forwarder starts the agent at intervals.
 MARKER = drain.FOLDER + "/pending"
 ENDED = ("expired", "outdated", "failed")
+# A switch that an older agent has armed lacks these keys.
+DEFAULTS: dict[str, object] = {
+    "returnsTo": None,
+    "sameAs": [],
+    "deploy": None,
+    "lastDeploy": None,
+    "isWayBack": False,
+    "leaderSeconds": 0,
+    "idleAt": None,
+}
 
 
 def load() -> Pending | None:
     try:
         pending: Pending = json.loads(files.text_of(FILE))
-        return pending if pending["spec"]["digest"] else None
+        pending = {**DEFAULTS, **pending}  # type: ignore[typeddict-item]
+        # An older agent ignores a rollback's record, because that has no digest in its `spec`.
+        return pending if is_rollback(pending) or pending["spec"]["digest"] else None
     except (KeyError, TypeError, ValueError):
         return None
+
+
+def is_rollback(pending: Pending) -> bool:
+    return pending["returnsTo"] is not None
 
 
 def save(pending: Pending) -> None:
@@ -68,10 +97,10 @@ def remove() -> None:
     files.remove_tree(MARKER)
 
 
-def announce(event: str) -> None:
+def announce(event: str, deploy: str = "") -> None:
     """Leaves the time of a switch or a rollback to the forwarder. The leader's tells workers."""
     with contextlib.suppress(OSError):
-        files.write(f"{forwarder_status.FOLDER}/last-{event}", b"")
+        files.write(f"{forwarder_status.FOLDER}/last-{event}", deploy.encode())
 
 
 def fact() -> dict[str, object] | None:
@@ -83,8 +112,13 @@ def fact() -> dict[str, object] | None:
         return None
     if state not in ENDED and (left <= 0 or not os.path.exists(MARKER)):
         state = "expired" if left <= 0 else "outdated"
+    # This state is not stored, because older controllers would not understand it.
+    if state == "leader-differs" and pending["leaderSeconds"] and drain.has_lease():
+        state = "leader-awaited"
     return {
-        "digest": pending["spec"]["digest"],
+        "digest": pending["spec"].get("digest") or pending["returnsTo"],
+        **({"isRollback": True} if is_rollback(pending) else {}),
+        **({"deploy": pending["deploy"]} if pending["deploy"] else {}),
         "commit": pending["commit"],
         "code": pending["code"],
         "state": state,

@@ -3,7 +3,7 @@ Runs the phases of a pending switch, each under the host's lock.
 
 A run arms or cancels the switch with the phase `pending`. The forwarder starts the same phase
 without an action, to check whether the switch is due. If so, the phase `switch` starts in a process
-of its own, checks again, and continues as `activate`. A switch is tried only once.
+of its own, checks again, and continues as `activate` or `rollback`. A switch is tried only once.
 """
 
 from __future__ import annotations
@@ -21,12 +21,13 @@ from agent.journal import Failed, Run
 from agent.network import http_get
 from agent.pending import decision, record
 from agent.phases import drain
-from agent.release import claims, prepared, release, running_jobs
+from agent.release import claims, deploys, prepared, release, running_jobs, versions
 from agent.source import next_source
 from agent.system import files, inspection, machine, shell
 
 if TYPE_CHECKING:
     from agent.pending.record import Pending
+    from agent.release.deploys import Deploy
 
 PING_SECONDS = 15
 
@@ -35,8 +36,13 @@ class Request(TypedDict, total=False):
     """components/busy/request.ts describes the fields."""
 
     action: str
+    deploy: Deploy
     spec: dict[str, Any]
+    returnsTo: str
     commit: str | None
+    sameAs: list[str]
+    leaderSeconds: float
+    hasOwnLeader: bool
     code: str
     leader: str
     release: str | None
@@ -48,55 +54,92 @@ class Request(TypedDict, total=False):
 
 def perform(run: Run, request: Request) -> None:
     """Runs the phase `pending`."""
-    actions = {"look": look, "hold": hold, "arm": lambda: arm(request), "cancel": cancel}
+    actions = {
+        "look": look,
+        "hold": lambda: hold(request),
+        "release": lambda: end_hold(request.get("deploy")),
+        "arm": lambda: arm(request),
+        "cancel": cancel,
+    }
     action = request.get("action", "look")
     if action not in actions:
         raise Failed(f"unknown action {action!r}")
     run.more["release"] = release.current() or ""
-    run.step("pending switch", actions[action])
+    if run.step("pending switch", actions[action]):
+        deploys.keep(request.get("deploy"))
 
 
-def hold() -> None:
-    record.remove()
-    drain.renew_lease()
+def hold(request: Request) -> None:
+    last = record.load()
+    if last is None or last["state"] in record.ENDED:
+        record.remove()
+    drain.hold(request.get("seconds", drain.LEASE_SECONDS))
+
+
+def end_hold(rollback: Deploy | None) -> None:
+    """`rollback` is given if the fleet has just gone back to the release of the pending switch."""
+    if rollback and (pending := record.load()):
+        pending.update({"isWayBack": True, "lastDeploy": rollback["id"]})
+        record.save(pending)
+    drain.end_hold()
+    due()
+    if not os.path.exists(record.MARKER):
+        drain.end_lease()
 
 
 def cancel() -> None:
     record.remove()
+    drain.end_hold()
     drain.end_lease()
 
 
-def arm(request: Request) -> None:
-    if not claims.are_tracked() or "claims" not in forwarder_status.summary():
-        raise Failed("its forwarder does not answer, or is outdated")
-    if release.current() != request["release"]:
-        if release.current() == request["spec"]["digest"]:
-            return
-        raise Failed("its release has changed during the run")
-    last, now = record.load(), time.time()
+def check_prepared(request: Request) -> None:
+    last = record.load()
     if last and last["state"] == "failed":
         raise Failed(f"it has failed during the run: {last['error']}")
     if any(prepared.staged()) and (prepared.fact() or {}).get("digest") != request["code"]:
         raise Failed("other code has been prepared there")
     if request["needsCommit"] and not next_source.is_ready(request["commit"] or ""):
         raise Failed("the commit is not prepared there")
+
+
+def arm(request: Request) -> None:
+    if not claims.are_tracked() or "claims" not in forwarder_status.summary():
+        raise Failed("its forwarder does not answer, or is outdated")
+    is_rollback = "returnsTo" in request
+    if release.current() != request["release"]:
+        if release.current() == (request.get("returnsTo") or request["spec"].get("digest")):
+            return cancel()
+        raise Failed("its release has changed during the run")
+    if not is_rollback:
+        check_prepared(request)
+    deploy, now = request["spec"].get("deploy"), time.time()
     record.save(
         {
             "spec": request["spec"],
+            "returnsTo": request.get("returnsTo"),
             "commit": request["commit"],
-            "code": request["code"],
+            "sameAs": request.get("sameAs", []),
+            "deploy": deploy and deploy["to"]["id"],
+            "lastDeploy": deploy["id"] if deploy and request.get("hasOwnLeader", True) else None,
+            "isWayBack": is_rollback or bool(deploy and deploy["action"] == "rollback"),
+            "code": request.get("code", ""),
             "leader": request["leader"],
+            "leaderSeconds": request.get("leaderSeconds", 0),
+            "idleAt": None,
             "release": release.current(),
             "staged": prepared.staged(),
-            "isLeaderDone": request["isLeaderDone"],
-            "runBeganAt": now - request["runSeconds"],
+            "isLeaderDone": request.get("isLeaderDone", False),
+            "runBeganAt": now - request.get("runSeconds", 0),
             "armedAt": now,
             "expiresAt": now + request["seconds"],
-            "state": "job",
+            "state": "run-awaited" if request.get("returnsTo") == "" else "job",
             "since": now,
             "error": None,
         }
     )
+    deploys.keep(deploy)
+    drain.end_hold()
     drain.renew_lease(now + request["seconds"])
     files.write(record.MARKER, b"")
 
@@ -126,7 +169,10 @@ def due() -> Pending | None:
     elif pending["state"] not in record.ENDED:
         seen = observe(pending)
         record.enter(pending, decision.state_of(pending, seen))
-        if decision.drains(pending, seen.now, drain.has_lease()):
+        if pending["leaderSeconds"] and not pending["idleAt"] and not seen.has_job:
+            pending["idleAt"] = seen.now
+            record.save(pending)
+        if decision.drains(pending, seen, drain.has_lease()):
             drain.renew_lease(pending["expiresAt"])
         else:
             drain.end_lease()
@@ -148,14 +194,15 @@ def observe(pending: Pending) -> decision.Observed:
 
 
 def is_as_armed(pending: Pending) -> bool:
-    """Tells whether `activate` would install just what was confirmed, whatever has run since."""
-    spec, secrets = pending["spec"], state.load()["secrets"]
-    return (
-        claims.are_tracked()
-        and (release.current(), prepared.staged()) == (pending["release"], pending["staged"])
-        and spec["release"]["secrets"].keys() <= secrets.keys()
-        and not machine.is_copy(spec["node"])
-    )
+    """Tells whether the switch would install just what was confirmed, whatever has run since."""
+    spec = pending["spec"]
+    if release.current() != pending["release"] or machine.is_copy(spec["node"]):
+        return False
+    if record.is_rollback(pending):
+        previous = versions.fact()["previous"] or {}
+        return claims.are_tracked() and pending["returnsTo"] in ("", previous.get("digest"))
+    has_secrets = spec["release"]["secrets"].keys() <= state.load()["secrets"].keys()
+    return claims.are_tracked() and has_secrets and prepared.staged() == pending["staged"]
 
 
 def ping_leader() -> decision.Ping | None:
@@ -168,13 +215,14 @@ def ping_leader() -> decision.Ping | None:
 
 
 def begin(run: Run) -> dict[str, Any] | None:
-    """Turns the phase `switch` into `activate`, and returns its input, if the switch is due."""
+    """Turns the phase `switch` into the one that is due, if any, and returns its input."""
     pending = due()
     if pending is None:
         return None
     record.enter(pending, "switching")
-    run.phase, run.node = "activate", pending["spec"]["node"]
-    return pending["spec"]
+    run.phase = "rollback" if record.is_rollback(pending) else "activate"
+    run.node = pending["spec"]["node"]
+    return {**pending["spec"], "isPending": True}
 
 
 def settle(run: Run, is_unattended: bool) -> None:
@@ -186,5 +234,9 @@ def settle(run: Run, is_unattended: bool) -> None:
         # If only a service has failed, the host has kept the new release.
         pending["release"] = release.current()
         record.enter(pending, "failed", run.error)
-    elif run.outcome != "deferred" or run.phase == "rollback":
+    elif is_unattended or (run.outcome == "deferred" and run.phase == "rollback"):
+        # A command that holds the host decides at its end what comes next.
+        record.remove()
+        drain.end_lease()
+    elif run.outcome != "deferred":
         cancel()

@@ -155,7 +155,7 @@ def activate(run, spec):
             if not check_port(run, spec, service):
                 return
         # The new daemon has to claim, above all on the canary.
-        drain.end_lease()
+        drain.end_for_switch(spec)
         began = time.time()
         switching.perform(run, switch, spec, service)
         restore_watch.note(run, began)

@@ -4,7 +4,8 @@ in a folder. The forwarder, the proxy for the daemon's traffic, reads the folder
 
 An operator's drain is a file that stays until `fleet drain --end`. The agent's own drain before a
 restart is a file lock, so it is released even if the agent crashes. The drain of a deferred worker
-is a lease, which ends by itself unless the agent renews it.
+is a lease, which ends by itself unless the agent renews it. A command may hold the lease for a
+time, so that the end of a pending switch does not end it.
 """
 
 from __future__ import annotations
@@ -24,6 +25,8 @@ OPERATOR_FILE = FOLDER + "/operator.json"
 # The modification time of this file says when the lease ends. A lease outlasts any one command.
 LEASE = FOLDER + "/lease"
 LEASE_SECONDS = 1200
+# The lease lasts at least until the modification time of this file.
+HOLD = FOLDER + "/hold"
 
 _locks: dict[str, int] = {}
 
@@ -50,23 +53,51 @@ def end(owner: str) -> None:
         files.remove_tree(f"{FOLDER}/{owner}.lock")
 
 
-def renew_lease(latest: float = float("inf")) -> None:
-    if not os.path.exists(LEASE):
+def _end_of(path: str) -> float:
+    try:
+        return os.stat(path).st_mtime
+    except OSError:
+        return 0
+
+
+def _set_end(path: str, until: float) -> None:
+    if until <= time.time():
+        files.remove_tree(path)
+        return
+    if not os.path.exists(path):
         files.make_dirs(FOLDER)
-        files.write(LEASE, b"")
-    until = min(latest, time.time() + LEASE_SECONDS)
-    os.utime(LEASE, (until, until))
+        files.write(path, b"")
+    os.utime(path, (until, until))
+
+
+def renew_lease(latest: float = float("inf")) -> None:
+    _set_end(LEASE, max(_end_of(HOLD), min(latest, time.time() + LEASE_SECONDS)))
 
 
 def end_lease() -> None:
-    files.remove_tree(LEASE)
+    renew_lease(0)
 
 
 def has_lease() -> bool:
-    try:
-        return os.stat(LEASE).st_mtime > time.time()
-    except OSError:
-        return False
+    return _end_of(LEASE) > time.time()
+
+
+def hold(seconds: float) -> None:
+    until = time.time() + min(seconds, LEASE_SECONDS)
+    _set_end(HOLD, until)
+    _set_end(LEASE, max(until, _end_of(LEASE)))
+
+
+def end_hold() -> None:
+    """The lease stays until its own end, or until `end_lease`."""
+    files.remove_tree(HOLD)
+
+
+def end_for_switch(request: dict[str, object]) -> None:
+    """Lets the next daemon claim. After a pending switch, a command may still want it idle."""
+    if not request.get("isPending"):
+        end_hold()
+    end_lease()
 
 
 def fact() -> dict[str, str | None] | None:

@@ -37,7 +37,8 @@ def prepare(run, spec):
             run.step("passwords", logins.scrub, spec)
         converge(run, spec)
         proxy.explain(run, way_out)
-        prepared.record(None if run.error else code)
+        if not spec.get("keepsStaged"):
+            prepared.record(None if run.error else code)
     finally:
         logins.forget()
 
@@ -47,6 +48,23 @@ def own_supervisor(python: dict, mirror: "str | None") -> "tuple | None":
     if result and os.path.exists(service_own.START):
         service_own.Own().update_starter()
     return result
+
+
+def stage_code(run: Run, spec: dict) -> bool:
+    """Fetches the commit, and builds its venv. Returns False if there is no venv."""
+    python, mirror = spec["python"], spec["aptMirror"]
+    next_source.discard()
+    repository = git_damage.checkout_of(spec["aiServicePath"], python["user"])
+    if git_damage.find(repository):
+        run.step("git refs", git_damage.repair, repository)
+    if spec["source"] and not run.step("source", source.converge, spec["source"], mirror, "file" in python.get("requirements", {}), run.note):
+        next_source.discard()
+    run.step("lingering", linger.converge, python["user"])
+    if not runtime_build.converge(run, python, spec["aiServicePath"], mirror, venv_works):
+        return False
+    if spec["source"] and not any(step["name"] in ("venv", "new venv") and "error" in step for step in run.steps):
+        next_source.mark_ready(spec["source"]["commit"])
+    return True
 
 
 def converge(run: Run, spec: dict) -> None:
@@ -61,17 +79,9 @@ def converge(run: Run, spec: dict) -> None:
     run.step("ssh host keys", host_keys.keep, spec["node"])
     host_keys.warn(run)
     python, mirror = spec["python"], spec["aptMirror"]
-    next_source.discard()
-    repository = git_damage.checkout_of(spec["aiServicePath"], python["user"])
-    if git_damage.find(repository):
-        run.step("git refs", git_damage.repair, repository)
-    if spec["source"] and not run.step("source", source.converge, spec["source"], mirror, "file" in python.get("requirements", {}), run.note):
-        next_source.discard()
-    run.step("lingering", linger.converge, python["user"])
-    if not runtime_build.converge(run, python, spec["aiServicePath"], mirror, venv_works):
+    # A pending switch needs the commit and the venv that an earlier run has staged.
+    if not spec.get("keepsStaged") and not stage_code(run, spec):
         return
-    if spec["source"] and not any(step["name"] in ("venv", "new venv") and "error" in step for step in run.steps):
-        next_source.mark_ready(spec["source"]["commit"])
     if root_python.is_missing(python) and not run.step("root's venv", own_supervisor, python, mirror):
         return
     # A daemon that is to be replaced has noticed nothing so far.

@@ -10,9 +10,9 @@ import os
 from agent.journal import Failed, Run
 from agent.paths import VENV
 from agent.pending import record
-from agent.phases import activate, secrets_files
+from agent.phases import activate, drain, secrets_files
 from agent.python import runtime_switch
-from agent.release import release, running_jobs, switch_steps, switching, versions
+from agent.release import deploys, release, running_jobs, switch_steps, switching, versions
 from agent.services import services, team_control
 from agent.system import files
 
@@ -64,6 +64,7 @@ def restore_secrets(version: dict[str, Any]) -> None:
 def rollback(run: Run, request: dict[str, Any]) -> None:
     run.more["release"] = release.current() or ""
     record.announce("rollback")
+    deploys.keep(request.get("deploy"))
     if not run.step("previous release", check_previous):
         return
     previous, service = versions.must_have_previous(), service_in_use()
@@ -79,6 +80,7 @@ def rollback(run: Run, request: dict[str, Any]) -> None:
         if activate.may_switch(run, switch, request, service) and run.step(
             "secret files", restore_secrets, target
         ):
+            drain.end_for_switch(request)
             switching.perform(run, switch, request, service)
     finally:
         activate.end_drain(run)

@@ -9,7 +9,7 @@ The `switch` dictionary, which the journal stores for crash recovery, has these 
 - `before` and `leadershipOnly`: set if the fleet's leader changes (see versions.with_fallback).
 - `takesOver` and `oldDaemon`: set if a daemon that predates p2p-fleet is replaced.
 - `sameAs`: the old commit, if only files that the daemon does not use change (daemon_code.py).
-- `ofFleet`: identifies a rollback of the whole fleet.
+- `ofFleet`: identifies a rollback of the whole fleet. `deploy`: the deploy that the run is part of.
 - `id`, `action`, `operator`, `run` and `began`: identify the switch in the state and the history.
 """
 
@@ -22,6 +22,7 @@ from agent.journal import Failed, Held, Run, now
 from agent.pending import record
 from agent.python import runtime_switch
 from agent.release import (
+    deploys,
     election,
     history,
     installed_folder,
@@ -181,6 +182,8 @@ def perform(run: Run, switch: dict[str, Any], spec: dict[str, Any], service: Any
     # Only services that run now are required, so a broken one cannot block a release.
     is_undoable = can_roll_back and switch["action"] == "up"
     switch = dict(switch, services=team_services.running() if is_undoable else [])
+    switch["deploy"] = spec.get("deploy")
+    is_deploy = is_undoable and state.load()["good"] and not switch.get("leadershipOnly")
     trial = observe_old(switch, spec, service)
     verdicts.keep(spec.get("verdicts", []))
     verdict = spec.get("trial") if switch["restarts"] and switch_steps.is_code_new(switch) else None
@@ -190,8 +193,10 @@ def perform(run: Run, switch: dict[str, Any], spec: dict[str, Any], service: Any
         return
     has_passed = try_target(run, switch, spec, service, trial)
     if has_passed and run.step("confirm", versions.confirm, switch):
+        if is_deploy:
+            deploys.keep(switch["deploy"])
         if is_new:
-            record.announce("switch")
+            record.announce("switch", versions.deploy_in_use() or "")
         switch_journal.close()
         if verdict:
             verdicts.prove(verdict)

@@ -6,7 +6,8 @@ checkout) and the ID of a `venv` (None for the one in use). A `switch` dict desc
 deployment: `target` is the version to install, and `fallback` the version to restore on failure.
 
 The agent's state file keeps the result. `good` is the digest of the last healthy release.
-`previous` is the healthy version before that one, to which an operator can roll back.
+`previous` is the healthy version before that one, to which an operator can roll back. `deploy` is
+the ID of the deploy that has brought a version (see deploys.py).
 
 A release also says which host leads the fleet. A change of leader therefore changes the digest, but
 it does not count as a new version, and a rollback does not undo it (see leadership.py).
@@ -20,7 +21,7 @@ import os
 from agent import state
 from agent.journal import Failed, now
 from agent.paths import BASE, SECRET_ENV, STATE, SWITCH_JOURNAL
-from agent.release import leadership, release
+from agent.release import deploys, leadership, release
 from agent.system import files
 
 TYPE_CHECKING = False
@@ -136,13 +137,21 @@ def only_runner_differs(old: str, new: str) -> bool:
     return old != new and release.gives_its_name(old) and without_runner(old) == without_runner(new)
 
 
+def deploy_in_use() -> str | None:
+    """Returns the ID of the deploy that has brought `good`, unless an older agent has done that."""
+    saved = state.load()
+    return saved.get("deploy") if saved.get("deployOf") == saved.get("confirmed") else None
+
+
 def confirm(switch: dict[str, Any]) -> None:
     """Records the switch's target as healthy and updates `previous`, in one atomic write."""
     target, fallback, saved = switch["target"], switch["fallback"], state.load()
+    deploy = old_deploy = deploy_in_use()
     is_same_code = dict(fallback, digest=target["digest"]) == target
     if switch["action"] == "rollback":
         abandoned = {"digest": fallback["digest"], "commit": fallback["commit"], "at": now()}
         more = {"ofFleet": switch.get("ofFleet"), "otherPackages": bool(target["venv"])}
+        more["deploy"], deploy = old_deploy, (previous() or {}).get("deploy")
         abandoned.update({key: value for key, value in more.items() if value})
         reason = f"this host was rolled back to it at {abandoned['at']}"
         saved.update(previous=None, whyNoPrevious=reason, rolledBackFrom=abandoned)
@@ -153,6 +162,7 @@ def confirm(switch: dict[str, Any]) -> None:
     ):
         saved = replace_good(saved, switch.get("before", fallback["digest"]), target["digest"])
     elif fallback != target:
+        deploy = deploys.id_after(switch.get("deploy"), old_deploy)
         fallback = dict(fallback, digest=switch.get("before", fallback["digest"]))
         saved.update(previous=None, whyNoPrevious=FIRST_RELEASE, rolledBackFrom=None)
         if release.token_of(fallback["digest"]) != release.token_of(target["digest"]):
@@ -161,7 +171,11 @@ def confirm(switch: dict[str, Any]) -> None:
             saved.update(whyNoPrevious=SECRET_WITHDRAWN)
         elif fallback["digest"] == saved["good"]:
             back_up_secrets(secrets_of(fallback) - secrets_of(target))
-            saved.update(previous=dict(fallback, at=now(), replacedBy=target["digest"]))
+            replaced = {"at": now(), "replacedBy": target["digest"], "deploy": old_deploy}
+            saved.update(previous={**fallback, **replaced})
+    elif not saved["good"]:
+        deploy = deploys.id_after(switch.get("deploy"), None)
+    saved.update(deploy=deploy, deployOf=switch["id"])
     failed = [
         one
         for one in saved.get("failed", [])
@@ -221,7 +235,10 @@ def fact() -> dict[str, Any]:
             "commit": record["commit"],
             "at": record["at"],
             "otherPackages": record["venv"] is not None,
+            "deploy": record.get("deploy"),
         },
+        "deploy": deploy_in_use(),
+        "deploys": saved.get("deploys", []),
         "rolledBackFrom": saved.get("rolledBackFrom"),
         "failed": saved.get("failed", []),
         "verdicts": saved.get("verdicts", []),

@@ -78,6 +78,9 @@ class PendingSwitch:
             with contextlib.suppress(OSError):
                 at = os.stat(f"{self._folder}/last-{event}").st_mtime
                 release[f"{event}AgeSeconds"] = time.time() - at
+        with contextlib.suppress(OSError, ValueError), open(f"{self._folder}/last-switch") as file:
+            if deploy := file.read(64):
+                release["deploy"] = deploy
         return {"release": release}
 
     def _commit_in(self, path: str) -> str | None:

@@ -18,7 +18,7 @@ from agent.journal import Run
 from agent.paths import NEXT_SOURCE, NEXT_VENV, VENV_RECORD
 from agent.pending import record, switch
 from agent.phases import drain
-from agent.release import claims, ended_jobs, prepared, release, running_jobs
+from agent.release import claims, ended_jobs, prepared, release, running_jobs, versions
 from agent.source import next_source
 from agent.system import files
 from forwarder.jobs import pending_switch
@@ -93,7 +93,7 @@ class ClaimedJobs(Worker):
         self.assertEqual(ended_jobs.left_claims(), [{"workId": "t", "kind": "training"}])
 
 
-class PendingSwitch(Worker):
+class Armed(Worker):
     def setUp(self):
         super().setUp()
         self.current = "old"
@@ -129,6 +129,8 @@ class PendingSwitch(Worker):
         self.assertIsNone(self.switch_within(seconds))
         self.assertEqual((record.fact()["state"], drain.has_lease()), (expected, is_drained))
 
+
+class PendingSwitch(Armed):
     def test_waits_for_the_job_its_upload_and_its_report(self):
         self.table, self.claims = [DAEMON, TRAINING], [claim("t", "training")]
         self.assert_waits(3000, "job", True)
@@ -197,6 +199,7 @@ class PendingSwitch(Worker):
         self.assertFalse(self.may_restart(keepsClaims=True) or drain.has_lease())
 
     def test_a_drain_ends_if_nothing_renews_it(self):
+        self.send("cancel")
         self.send("hold")
         self.assertTrue(drain.has_lease())
         self.assertIsNone(self.switch_within(1200))
@@ -238,6 +241,125 @@ class PendingSwitch(Worker):
         files.write(record.FILE, b'{"spec": ')
         self.assertIsNone(self.switch_within(1200))
         self.assertFalse(drain.has_lease() or os.path.exists(record.MARKER))
+
+
+def deploy(day, to=None):
+    action = "rollback" if to else "up"
+    return {"id": f"day {day}", "action": action, "revision": 0, "to": {"id": f"day {to or day}"}}
+
+
+class WantedRelease(Armed):
+    """The switch belongs to the deploy of day 2."""
+
+    def setUp(self):
+        super().setUp()
+        self.arm()
+
+    def arm(self, **more):
+        self.assertIsNone(self.send("arm", **{"spec": {**SPEC, "deploy": deploy(2)}, **more}))
+
+    def arm_way_back(self, returns_to="older"):
+        self.patch(versions, "fact", lambda: {"previous": {"digest": "older"}})
+        self.arm(spec={"node": "w1", "deploy": deploy(3, to=1)}, returnsTo=returns_to)
+
+    def test_records_its_deploy(self):
+        self.assertEqual(state.load()["deploys"], [deploy(2)])
+
+    def test_follows_a_leader_with_the_same_code_under_another_commit(self):
+        self.arm(sameAs=["readme"])
+        self.leader["release"] = {"commit": "readme"}
+        self.assertTrue(self.switch_within(20))
+
+    def test_follows_a_leader_that_has_moved_on_within_the_deploy(self):
+        self.clock += 100
+        self.leader["release"] = {"commit": "readme", "deploy": "day 2", "switchAgeSeconds": 1}
+        self.assertTrue(self.switch_within(20))
+
+    def test_follows_a_leader_that_was_rolled_back_to_the_deploy(self):
+        self.leader["release"].update(deploy="day 2", rollbackAgeSeconds=30, switchAgeSeconds=1)
+        self.assertTrue(self.switch_within(20))
+
+    def test_does_not_follow_a_leader_whose_rollback_is_deferred(self):
+        self.leader["release"].update(deploy="day 2", rollbackAgeSeconds=1, switchAgeSeconds=30)
+        self.assert_waits(100, "leader-differs", False)
+
+    def test_learns_of_later_settings_from_a_leader_that_was_installed_late(self):
+        self.arm(isLeaderDone=False, leaderSeconds=3600)
+        self.leader["release"]["deploy"] = "day 3"
+        self.assert_waits(100, "leader-differs", False)
+        self.arm(isLeaderDone=False, hasOwnLeader=False)
+        self.assertTrue(self.switch_within(20))
+
+    def test_stays_drained_for_the_stated_time_after_its_job(self):
+        self.arm(isLeaderDone=False, leaderSeconds=600)
+        self.leader["release"] = {"commit": "old", "deploy": "day 1"}
+        self.table = [DAEMON, TRAINING]
+        self.assert_waits(3000, "leader-awaited", True)
+        self.assertEqual(json.loads(files.text_of(record.FILE))["state"], "leader-differs")
+        self.table = [DAEMON]
+        self.assert_waits(590, "leader-awaited", True)
+        self.assert_waits(30, "leader-differs", False)
+        self.table = [DAEMON, TRAINING]
+        self.assert_waits(100, "leader-differs", False)
+        self.leader["release"] = {"commit": "new", "deploy": "day 2"}
+        self.assert_waits(10, "job", True)
+
+    def test_a_switch_of_an_older_agent_still_happens(self):
+        stored = json.loads(files.text_of(record.FILE))
+        older = {key: value for key, value in stored.items() if key not in record.DEFAULTS}
+        files.write(record.FILE, json.dumps(older).encode())
+        self.leader["release"]["deploy"] = "day 2"
+        self.assertEqual(self.switch_within(20).phase, "activate")
+
+    def test_a_rollback_to_its_release_frees_it_from_the_leader(self):
+        self.leader["release"] = {"commit": "bad", "rollbackAgeSeconds": 1}
+        self.assert_waits(100, "leader-differs", False)
+        self.send("release", deploy=deploy(4, to=2))
+        self.assertEqual(self.switch_within(20).phase, "activate")
+
+    def test_goes_back_after_its_job_without_the_leader(self):
+        self.arm_way_back()
+        self.table, self.leader = [DAEMON, TRAINING], None
+        self.assert_waits(3000, "job", True)
+        self.table = [DAEMON]
+        self.assertEqual(self.switch_within(20).phase, "rollback")
+
+    def test_does_not_go_back_after_a_later_deploy_or_to_another_release(self):
+        self.arm_way_back()
+        self.leader["release"]["deploy"] = "day 4"
+        self.assert_waits(100, "leader-differs", False)
+        self.arm_way_back("oldest")
+        self.assert_waits(100, "outdated", False)
+
+    def test_without_a_release_to_return_to_it_is_drained_until_it_expires(self):
+        self.arm_way_back("")
+        self.assert_waits(7190, "run-awaited", True)
+        self.assert_waits(100, "expired", False)
+
+    def test_a_hold_outlasts_the_switch_and_lapses(self):
+        self.send("hold", seconds=180)
+        run = Run("switch", "")
+        self.clock += 10
+        switch.begin(run)
+        self.clock += 10
+        drain.end_for_switch(switch.begin(run))
+        switch.settle(run, True)
+        self.assertEqual((record.fact(), drain.has_lease()), (None, True))
+        self.clock += 160
+        self.assertFalse(drain.has_lease())
+
+    def test_the_end_of_a_hold_leaves_only_the_drain_of_the_switch(self):
+        self.table = [DAEMON, TRAINING]
+        for leader_commit, is_drained in (("new", True), ("old", False)):
+            self.leader["release"] = {"commit": leader_commit}
+            self.send("hold")
+            self.send("release")
+            self.assertEqual(drain.has_lease(), is_drained)
+
+    def test_a_run_that_switches_the_host_ends_the_hold(self):
+        self.send("hold")
+        drain.end_for_switch(SPEC)
+        self.assertFalse(drain.has_lease())
 
 
 class WithoutSystemPython(Worker):

@@ -1,0 +1,43 @@
+/** Describes the fleet's deploys and rollbacks, as each host records them (payload/agent/release/deploys.py). */
+
+import * as z from "zod";
+import { count, list, text } from "../../untrusted";
+
+/** Names a release of the whole fleet. Each host has a digest of its own for it. */
+export interface Wanted {
+  /** The ID of the deploy that has brought it. It is empty if no deploy has, or none is known. */
+  readonly id: string;
+  /** This is null without `p2p:source`. */
+  readonly commit: string | null;
+}
+
+export interface Deploy {
+  /** The start of its first run, in ISO 8601. It is later than every earlier ID, whatever the clocks say. */
+  readonly id: string;
+  readonly action: "up" | "rollback";
+  readonly operator: string | null;
+  readonly from: Wanted;
+  readonly to: Wanted;
+  /** Counts the commits that have followed without changing the daemon's code. `to` has the last of them. */
+  readonly revision: number;
+  /** A digest of the releases that all hosts were to get, or null if that is not known. */
+  readonly digest: string | null;
+}
+
+const wanted = z.object({ id: text(40), commit: text(64).nullable() });
+
+const deploy: z.ZodType<Deploy> = z.object({
+  id: z.iso.datetime({ precision: 3 }),
+  action: z.enum(["up", "rollback"]),
+  operator: text(128).nullable(),
+  from: wanted,
+  to: wanted,
+  revision: count,
+  digest: text(64).nullable(),
+});
+
+/** The oldest comes first. A damaged record does not hide the host's other facts. */
+export const deploysFact = list(deploy, 10).catch([]).optional();
+
+/** Says which deploy has brought a release. Older versions have not recorded that. */
+export const deployIdFact = text(40).nullish();
