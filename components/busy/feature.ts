@@ -1,8 +1,8 @@
 /** `p2p:busyWorkers`: a worker that a job defers is drained, and switches by itself when the job has ended. */
 
 import * as pulumi from "@pulumi/pulumi";
+import { isDeployed } from "../fleet/deploys/resources";
 import { matchesLimit } from "../fleet/limit";
-import { operatorName } from "../fleet/operator";
 import { type Notice } from "../fleet/report/notice";
 import { failureOf } from "../fleet/resources/commandResult";
 import {
@@ -12,23 +12,25 @@ import {
   type RunStart,
 } from "../fleet/resources/feature";
 import { noteOwnWork } from "../fleet/resources/stackRun";
-import { isActivated, type Task } from "../fleet/resources/task";
+import { isActivated, type Task, type TaskResult } from "../fleet/resources/task";
 import { isUnattended } from "../fleet/unattended";
 import { packAgent } from "../host/agent";
 import { isArmed } from "../host/facts/pending";
-import { codeDigest } from "../host/facts/prepared";
 import { stageScript } from "../host/remoteText";
-import { commitOf } from "../host/restart";
 import { releaseChecksFeature } from "../releaseChecks/feature";
 import { whyDowngrade } from "../version";
+import { type Awaited, awaitedBy } from "./awaited";
 import { busyNotices } from "./notices";
-import { type ArmRequest, PENDING_HOURS, type PendingRequest } from "./request";
+import { awaitRun, type PendingRequest } from "./request";
+import { armRequest, leaderStateOf } from "./resources/arming";
 import {
-  afterRollout,
   beforeRollout,
+  hasStagedSwitch,
+  isLeftByPass,
   maySwitchAlone,
   type Rules,
   waitsForJob,
+  workerAfter,
 } from "./resources/decision";
 import { whyDistrusted } from "./resources/trust";
 
@@ -42,8 +44,8 @@ busyFeature.needs = [releaseChecksFeature];
 class BusyRun implements FeatureRun {
   private readonly rules: Rules;
   private tasks: readonly Task[] = [];
-  /** These hosts have an armed switch at present. */
-  private readonly armed = new Set<string>();
+  /** Says what each host waits for after the run. */
+  private readonly awaited = new Map<string, Awaited>();
   private readonly withAgent = new Set<string>();
   private readonly failures = new Map<string, string>();
   private said: Notice[] = [];
@@ -66,33 +68,85 @@ class BusyRun implements FeatureRun {
     );
     await Promise.all(
       this.tasks.map(async (task) => {
-        if (isArmed(task.facts?.pendingSwitch)) this.armed.add(task.name);
         const action = this.includes(task) && beforeRollout(task, this.rules);
         if (action) await this.send(task, { action });
       }),
     );
     return tasks.map((task) =>
-      maySwitchAlone(task, this.rules) ? { ...task, finishesJobs: true } : task,
+      maySwitchAlone(task, this.rules)
+        ? { ...task, finishesJobs: true, hasStagedSwitch: hasStagedSwitch(task) }
+        : task,
     );
   }
 
   async finish(end: RunEnd): Promise<void> {
     const checks = this.checks.flatMap((run) => run.notices?.() ?? []);
     const distrust = whyDistrusted(end, this.start.plan.coordinator, checks);
+    const isTaken = !!end.wish && isDeployed(end.wish, end.tasks.values(), end.results);
     await Promise.all(
       this.tasks.map(async (task) => {
         const result = end.results.get(task.name);
         if (!result || !this.includes(task)) return;
         // A failed request is made up for now, unless an activation has replaced what was pending.
-        const isUnsettled = this.failures.delete(task.name) && !isActivated(result);
+        const isUnsettled = this.failures.delete(task.name);
+        if (isActivated(result) && !(isUnsettled && task.keepsRunning)) return;
         const isTrusted = distrust === undefined && !end.trials?.needsCanary(task.name);
-        const action = afterRollout(task, result, isTrusted, this.rules);
-        const request = action === "arm" && this.armRequest(task, end);
-        if (request && (await this.send(task, request))) return;
-        if (action || isUnsettled) await this.send(task, { action: "cancel" });
+        const awaited = this.decide(task, result, end, { isTrusted, isTaken });
+        await this.apply(task, result, end, awaited, isUnsettled);
       }),
     );
     this.said = this.noticesAfter(end, distrust);
+  }
+
+  /**
+   * Returns what a host waits for.
+   * @param release says whether hosts may take the run's release by themselves, and whether any has taken it
+   */
+  private decide(
+    task: Task,
+    result: TaskResult,
+    { wish }: RunEnd,
+    release: { readonly isTrusted: boolean; readonly isTaken: boolean },
+  ): Awaited {
+    const { rules } = this;
+    if (!maySwitchAlone(task, rules)) return "nothing";
+    const { isTrusted, isTaken } = release;
+    const isLeft = isLeftByPass(task, rules);
+    const worker = workerAfter(task, result, isTrusted && !isLeft, wish?.earlier);
+    if (isLeft && worker.pending?.isRollback) return "earlier switch";
+    // An attempt that no host has taken leaves the last release wanted.
+    const earlier = isTaken ? undefined : wish?.earlier.last?.to;
+    const own = wish?.deploy?.to ?? { id: "", commit: this.start.config.source?.commit ?? null };
+    const wanted = isTrusted && (isTaken || worker.isReady) ? own : earlier;
+    return awaitedBy({ ...worker, runsWithdrawn: worker.runsWithdrawn && !rules.isPass }, wanted);
+  }
+
+  private async apply(
+    task: Task,
+    result: TaskResult,
+    end: RunEnd,
+    awaited: Awaited,
+    isUnsettled: boolean,
+  ): Promise<void> {
+    const { name, facts } = task;
+    const before = beforeRollout(task, this.rules);
+    const release = facts?.release.current ?? null;
+    const leader = this.start.plan.coordinator;
+    const request =
+      awaited === "wanted release"
+        ? armRequest(task, this.start, end)
+        : awaited === "run" && awaitRun({ node: name, release, leader }, end.wish?.earlier.last);
+    const isKept = awaited === "earlier switch";
+    if (isKept && before === "hold") await this.send(task, { action: "release" });
+    if (isKept || (request && (await this.send(task, request))))
+      return void this.awaited.set(name, awaited);
+    // An agent that defers its restart drains the host.
+    const hasDeferred =
+      this.rules.isOn && result.activate.kind === "verdict" && waitsForJob(result);
+    const isArmedStill = before === undefined && isArmed(facts?.pendingSwitch);
+    if (isUnsettled || request || before === "hold" || hasDeferred || isArmedStill)
+      await this.send(task, { action: "cancel" });
+    this.awaited.set(name, "nothing");
   }
 
   notices(): readonly Notice[] {
@@ -103,40 +157,14 @@ class BusyRun implements FeatureRun {
     return matchesLimit(name, this.start.config.limit) && !this.start.partial.leavesOut(name);
   }
 
-  private armRequest(
-    { prepare, activate: { spec }, facts }: Task,
-    end: RunEnd,
-  ): ArmRequest | undefined {
-    const { plan, now } = this.start;
-    if (spec.state === "absent" || prepare.spec.state === "absent" || !facts) return undefined;
-    const leader = end.results.get(plan.coordinator ?? "");
-    const commit = commitOf(spec.release);
-    return {
-      action: "arm",
-      spec: { ...spec, keepsClaims: true, operator: operatorName(), runStart: now },
-      commit,
-      needsCommit: commit !== null && commit !== facts.source?.commit,
-      code: codeDigest(prepare.spec),
-      leader: plan.coordinator ?? "",
-      isLeaderDone: isActivated(leader) || leader?.activateDecision.kind === "in-order",
-      release: facts.release.current,
-      runSeconds: Math.max(0, Date.now() - Date.parse(now)) / 1000,
-      seconds: PENDING_HOURS * 3600,
-    };
-  }
-
   /** Sends a request, and returns whether it was carried out. A preview assumes that it would be. */
   private async send(task: Task, request: PendingRequest): Promise<boolean> {
-    const { name } = task;
-    const [arms, wasArmed] = [request.action === "arm", this.armed.has(name)];
+    const [arms, wasArmed] = [request.action === "arm", isArmed(task.facts?.pendingSwitch)];
     if (wasArmed) noteOwnWork();
     const failure = pulumi.runtime.isDryRun() ? undefined : await this.deliver(task, request);
-    if (failure === undefined) this.armed[arms ? "add" : "delete"](name);
-    else if (arms || wasArmed)
-      this.failures.set(
-        name,
-        `its switch could not be ${arms ? "armed" : "cancelled"}: ${failure}`,
-      );
+    const what = arms ? "armed" : request.action === "cancel" ? "cancelled" : "checked";
+    if (failure !== undefined && (arms || wasArmed) && !this.failures.has(task.name))
+      this.failures.set(task.name, `its switch could not be ${what}: ${failure}`);
     return failure === undefined;
   }
 
@@ -152,22 +180,39 @@ class BusyRun implements FeatureRun {
     }
     const stdin = JSON.stringify({ node: name, ...request });
     const result = await connector.runPhase(connection, "pending", stdin);
-    const release = result.kind === "verdict" && request.action !== "arm" && result.verdict.release;
+    const release =
+      result.kind === "verdict" && request.action === "cancel" && result.verdict.release;
     const hasSwitched = release && ![facts?.release.good, facts?.release.current].includes(release);
     return failureOf(result) ?? (hasSwitched ? "it has switched during this run" : undefined);
   }
 
-  private noticesAfter({ results }: RunEnd, distrust: string | undefined): Notice[] {
-    const { config } = this.start;
-    const deferred = [...results].flatMap(([name, one]) => (waitsForJob(one) ? name : [])).sort();
-    const pending = deferred.filter((name) => this.armed.has(name) && !this.failures.has(name));
-    const cancelled = this.tasks.flatMap(({ name, facts }) =>
-      isArmed(facts?.pendingSwitch) && !this.armed.has(name) ? name : [],
-    );
+  private noticesAfter(end: RunEnd, distrust: string | undefined): Notice[] {
+    const { config, plan } = this.start;
+    const awaiting = (what: Awaited): Task[] =>
+      this.tasks.filter(({ name }) => this.awaited.get(name) === what && !this.failures.has(name));
+    const namesOf = (tasks: readonly Task[]): string[] => tasks.map(({ name }) => name).sort();
+    const kept = awaiting("earlier switch");
+    const pending = namesOf(awaiting("wanted release"));
+    const deferred = [...end.results].flatMap(([name, one]) => (waitsForJob(one) ? name : []));
+    const isSettled = (name: string): boolean =>
+      (this.awaited.get(name) ?? "nothing") !== "nothing";
     // The plugin runs each command once, and so cannot wait.
     const canWait = config.busyWorkers === "drain" && config.commandRunner === "program";
-    const waiting = canWait ? deferred.filter((name) => !pending.includes(name)) : [];
-    const hosts = { pending, cancelled, waiting, distrust, failures: this.failures };
+    const waiting = canWait ? deferred.filter((name) => !isSettled(name)).sort() : [];
+    const hosts = {
+      pending,
+      kept: new Map(
+        kept.flatMap(({ name, facts }) =>
+          facts?.pendingSwitch ? [[name, facts.pendingSwitch]] : [],
+        ),
+      ),
+      withdrawn: namesOf(awaiting("run")),
+      cancelled: namesOf(awaiting("nothing").filter(({ facts }) => isArmed(facts?.pendingSwitch))),
+      waiting,
+      leader: { name: plan.coordinator ?? "", state: leaderStateOf(this.start, end) },
+      distrust,
+      failures: this.failures,
+    };
     return busyNotices(hosts, pulumi.getStack(), pending.length > 0 ? waiting : config.limit);
   }
 }

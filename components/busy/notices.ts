@@ -3,9 +3,11 @@
 import { shellWord } from "../../hosts/finding";
 import { condition } from "../fleet/conditions/catalogue";
 import { flagOf, WAIT_FOR_JOBS } from "../fleet/overrides";
+import { groupBy } from "../fleet/report/groupBy";
 import { hostList } from "../fleet/report/hostList";
 import { type Notice, notice } from "../fleet/report/notice";
-import { PENDING_HOURS } from "./request";
+import { type PendingSwitch, targetOf } from "../host/facts/pending";
+import { LEADER_MINUTES, PENDING_HOURS } from "./request";
 
 const SWITCH_UNSETTLED = condition({
   code: "switch-unsettled",
@@ -19,7 +21,12 @@ const SHOWN_HOSTS = 6;
 export interface BusyHosts {
   /** These hosts switch by themselves. */
   readonly pending: readonly string[];
+  /** These hosts keep the switch that an earlier command has armed. */
+  readonly kept: ReadonlyMap<string, PendingSwitch>;
+  /** These hosts are drained, because they run a withdrawn release. */
+  readonly withdrawn: readonly string[];
   readonly cancelled: readonly string[];
+  readonly leader: { readonly name: string; readonly state: "ready" | "awaited" | "behind" };
   /** These hosts wait for a job, and need another run. */
   readonly waiting: readonly string[];
   /** Says why no host may take this release by itself. */
@@ -38,6 +45,7 @@ export function busyNotices(hosts: BusyHosts, stack: string, limit: readonly str
             light: "green",
             reason: `${hostList(names, SHOWN_HOSTS)}: ${text}`,
             isAboutRelease: true,
+            isAboutSwitch: true,
           },
         ];
   const limitFlag = limit.length > 0 ? ` --limit ${shellWord(limit.join())}` : "";
@@ -48,8 +56,33 @@ export function busyNotices(hosts: BusyHosts, stack: string, limit: readonly str
     ...about(hosts.cancelled, "the pending switch is cancelled"),
     ...about(
       hosts.pending,
-      `claims nothing new, and switches by itself once its job has ended and the leader runs this code; this expires after ${PENDING_HOURS} hours`,
+      `${describeWait(hosts.leader)}; this expires after ${PENDING_HOURS} hours`,
     ).map((one) => ({ ...one, pendingHosts: hosts.pending })),
-    ...about(hosts.waiting, `will not switch by itself${because}; to wait for its job: ${command}`),
+    ...groupBy(
+      [...hosts.kept],
+      ([, pending]) => targetOf(pending),
+      ([[, pending]], alike) =>
+        about(
+          alike.map(([name]) => name).sort(),
+          `keeps its pending switch to ${targetOf(pending)}`,
+        ),
+    ).flat(),
+    ...about(
+      hosts.withdrawn,
+      `runs a withdrawn release, and claims nothing until a run replaces that, for at most ${PENDING_HOURS} hours`,
+    ),
+    ...about(
+      hosts.waiting,
+      `will not switch by itself${because}; to wait for its job: ${command}`,
+    ).map((one) => ({ ...one, needsPin: true as const })),
   ];
+}
+
+function describeWait({ name, state }: BusyHosts["leader"]): string {
+  if (state === "behind")
+    return `works on with its old code until the leader ${name} runs the new one, and then switches by itself after its job`;
+  const switches = "claims nothing new, and switches by itself once its job has ended";
+  return state === "ready"
+    ? switches
+    : `${switches} and ${name} runs this code; after its job it waits ${LEADER_MINUTES} minutes for that installation, and then works on with its old code`;
 }

@@ -12,7 +12,8 @@ import { writtenBySchema } from "../version";
 import { INSTALLED_VARIABLE } from "../fleet/overrides";
 import { describeWitnessedRefusals } from "../fleet/work/activity";
 import { CLAIMS_REFUSED } from "../fleet/work/conditions";
-import { renderFolder } from "./resources/folder";
+import { isDeployed } from "../fleet/deploys/resources";
+import { renderFolder, withDeploy } from "./resources/folder";
 import { awaitingFolders } from "./resources/handover";
 import { contextOf } from "./resources/folderContext";
 import { withInstaller } from "./resources/macTask";
@@ -111,12 +112,15 @@ export const selfManagedFeature: Feature = (start): Promise<FeatureRun> => {
         (reason): Notice => notice(MEMBER_OUTDATED, reason),
       ),
     ],
-    outputs(_end, common) {
+    outputs({ wish, tasks, results }, common) {
       const withFolder = Object.entries(common.hosts).map(([name, host]) => {
         const folder = members.get(name)?.folder;
         return [name, folder ? { ...host, folder } : host] as const;
       });
-      const packed = [...folders].map(([name, folder]) => [name, packFolder(folder)] as const);
+      const deploy = wish && isDeployed(wish, tasks.values(), results) ? wish.deploy : undefined;
+      const packed = [...folders].map(
+        ([name, folder]) => [name, packFolder(withDeploy(folder, deploy))] as const,
+      );
       return Promise.resolve({
         hosts: Object.fromEntries(withFolder),
         nodeFolders: pulumi.secret(Object.fromEntries(packed)),

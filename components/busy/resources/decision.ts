@@ -1,11 +1,12 @@
-/** Decides which workers are drained during a run, and which are left with a pending switch. Pure. */
+/** Decides which workers are drained during a run, and describes them for `awaitedBy` at its end. Pure. */
 
+import { type Deploys } from "../../fleet/deploys/deploys";
 import { failureOf } from "../../fleet/resources/commandResult";
-import { isActivated, restarts, type Task, type TaskResult } from "../../fleet/resources/task";
+import { restarts, type Task, type TaskResult } from "../../fleet/resources/task";
 import { TRAINS } from "../../fleet/rollout/holds";
-import { evaluationsOf, trainingOf } from "../../host/facts/jobs";
 import { isArmed } from "../../host/facts/pending";
 import { codeDigest } from "../../host/facts/prepared";
+import { type BusyWorker } from "../awaited";
 
 export interface Rules {
   /** False if no host may switch by itself, because of the settings or for want of a planned leader. */
@@ -34,14 +35,29 @@ function hasSameSwitch({ prepare, activate, facts }: Task): boolean {
   return isSame && activate.decision.kind !== "in-order";
 }
 
-/** Returns the request that a host gets before the rollout, so that no outdated switch begins during it. */
+/** Returns whether the host has an armed switch whose code this run's `prepare` would replace. */
+export function hasStagedSwitch({ prepare: { spec }, facts }: Task): boolean {
+  const pending = facts?.pendingSwitch;
+  if (!pending || !isArmed(pending) || pending.isRollback || spec.state === "absent") return false;
+  return pending.code !== codeDigest(spec);
+}
+
+/** Returns whether the host's daemon is as this run wants it, or needs no restart for that. */
+const needsNoRestart = ({ activate, keepsRunning }: Task): boolean =>
+  activate.decision.kind === "in-order" || keepsRunning === true;
+
+/** Returns whether a pass of `fleet repair` leaves the host's switch as it is, armed or ended. */
+export const isLeftByPass = (task: Task, { isPass }: Rules): boolean =>
+  isPass && (hasSameSwitch(task) || !!task.facts?.pendingSwitch?.isRollback);
+
+/** Returns the request that a host gets before the rollout, so that it begins no job on a release that it is leaving. */
 export function beforeRollout(task: Task, rules: Rules): "hold" | "cancel" | undefined {
   const { facts } = task;
-  if (maySwitchAlone(task, rules)) {
-    if (hasSameSwitch(task) && (rules.isPass || isArmed(facts?.pendingSwitch))) return undefined;
-    if (restarts(task) && [...trainingOf(facts), ...evaluationsOf(facts)].length > 0) return "hold";
-  }
-  return facts?.pendingSwitch || facts?.hasDrainLease ? "cancel" : undefined;
+  if (isLeftByPass(task, rules)) return undefined;
+  if (!maySwitchAlone(task, rules) || needsNoRestart(task))
+    return facts?.pendingSwitch || (facts?.hasDrainLease && !restarts(task)) ? "cancel" : undefined;
+  const isDrained = hasSameSwitch(task) && isArmed(facts?.pendingSwitch);
+  return restarts(task) && !isDrained ? "hold" : undefined;
 }
 
 /** Returns whether a job, and nothing else, has kept the host from its restart. */
@@ -51,27 +67,24 @@ export function waitsForJob({ activate, activateDecision: decision }: TaskResult
 }
 
 /**
- * Returns the request that a host gets at the end of the run.
- * @param task as `beforeRollout` got it
- * @param isTrusted false if the release has failed somewhere, or still needs a canary
+ * Describes a worker that the run has not activated.
+ * @param isWanted true if the fleet wants this run's release, and hosts may take it by themselves
  */
-export function afterRollout(
+export function workerAfter(
   task: Task,
   result: TaskResult,
-  isTrusted: boolean,
-  rules: Rules,
-): "arm" | "cancel" | undefined {
-  if (isActivated(result)) return undefined;
-  const [before, wasArmed] = [beforeRollout(task, rules), isArmed(task.facts?.pendingSwitch)];
-  const isRepeat = rules.isPass && hasSameSwitch(task);
-  if (isRepeat && !wasArmed) return undefined;
-  if (isTrusted && maySwitchAlone(task, rules)) {
-    if (isRepeat) return undefined;
-    if (waitsForJob(result) && isPrepared(task, result)) return "arm";
-  }
-  // An agent that defers its restart drains the host.
-  const hasDeferred = rules.isOn && result.activate.kind === "verdict" && waitsForJob(result);
-  return before === "hold" || hasDeferred || (wasArmed && !before) ? "cancel" : undefined;
+  isWanted: boolean,
+  deploys: Deploys | undefined,
+): BusyWorker {
+  // The agent removes a pending switch whenever it tries another release.
+  const hasTried = result.activate.kind === "verdict" && !waitsForJob(result);
+  const hasLostCode = hasTried || (hasStagedSwitch(task) && !result.keepsStaged);
+  return {
+    runsWanted: needsNoRestart(task),
+    runsWithdrawn: deploys?.isWithdrawn(deploys.releaseOn(task.name)) ?? false,
+    isReady: isWanted && waitsForJob(result) && isPrepared(task, result),
+    pending: hasLostCode ? undefined : task.facts?.pendingSwitch,
+  };
 }
 
 function isPrepared(task: Task, result: TaskResult): boolean {

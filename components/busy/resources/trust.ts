@@ -1,6 +1,7 @@
 /** Decides whether a release is safe enough for hosts to take it while nobody watches. Pure. */
 
 import { type Notice } from "../../fleet/report/notice";
+import { mayBeWorking } from "../../fleet/quorum";
 import { failureOf } from "../../fleet/resources/commandResult";
 import { type RunEnd } from "../../fleet/resources/feature";
 import { isActivated, type Task, type TaskResult } from "../../fleet/resources/task";
@@ -29,11 +30,15 @@ export function whyDistrusted(
 const getsRelease = (result: TaskResult | undefined): boolean =>
   isActivated(result) || isPlanned(result);
 
-/** A first installation, a repair or a host's own trouble says nothing about the release. */
-function hasFailed({ activate: { spec }, facts }: Task, result: TaskResult | undefined): boolean {
+/** A first installation, a repair, a daemon that was down or a host's own trouble says nothing about the release. */
+function hasFailed(task: Task, result: TaskResult | undefined): boolean {
+  const { name, facts, activate } = task;
+  const { spec } = activate;
   if (spec.state === "absent" || !facts?.release.good) return false;
-  const isNew = facts.release.good !== spec.digest || bringsNewCode(spec, facts);
   const answer = result?.activate;
+  const hasStartedAgain = answer?.kind === "verdict" && answer.verdict.rollback?.ok;
+  if (!mayBeWorking(name, facts) && !hasStartedAgain) return false;
+  const isNew = facts.release.good !== spec.digest || bringsNewCode(spec, facts);
   const failsNow =
     answer?.kind === "verdict" &&
     failureOf(answer) !== undefined &&

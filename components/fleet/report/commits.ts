@@ -17,6 +17,14 @@ export interface HostCommit {
   readonly stored?: string;
   /** The probe has found it in the middle of a switch to another release. */
   readonly isSwitching?: true;
+  /** The digest of the release to which the probe has found a switch armed. */
+  readonly awaits?: string;
+  /** The digest of the release that the run has for the host. */
+  readonly release?: string;
+  /** Describes the jobs that defer its restart. */
+  readonly jobs?: string;
+  /** It could try the run's code, which lacks a canary only because such hosts are busy. */
+  readonly isBusyCanary?: true;
 }
 
 /** Adds the plan, the commits and the times to the recap. The stack's outputs lack them, because they differ in every run. */
@@ -29,6 +37,14 @@ export interface RunRecap extends Recap {
   readonly members?: Readonly<Record<string, Member>>;
   /** The notices with which `fleet deploy` ends. */
   readonly releaseNotices?: readonly string[];
+  /** Those of them that say what busy hosts wait for. */
+  readonly switchNotices?: readonly string[];
+  /** Those of them whose advice is wrong once the old commit is pinned again. */
+  readonly noticesForPin?: readonly string[];
+  /** True if a canary has rejected the run's code, now or earlier. */
+  readonly isRejected?: boolean;
+  /** The fleet was rolled back from the run's commit to this one. */
+  readonly withdrawnFor?: string;
   /** These hosts switch by themselves after their jobs. */
   readonly pendingHosts?: readonly string[];
   /** Says what `up` would do. Only a preview has it. */

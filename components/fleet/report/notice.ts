@@ -33,6 +33,10 @@ interface Remark {
   readonly isAboutRelease?: true;
   /** The notice says that these hosts switch by themselves, so they need no further run. */
   readonly pendingHosts?: readonly string[];
+  /** It says what busy hosts wait for, which a later run decides anew. */
+  readonly isAboutSwitch?: true;
+  /** Its advice holds only while the stack's file pins the run's commit. */
+  readonly needsPin?: true;
   /** No run can mend it, so `fleet repair` reports it, also to the chat. */
   readonly isForOperator?: true;
   /** A pass of `fleet repair` reports it also when the run is not red. */

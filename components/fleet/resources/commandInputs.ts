@@ -22,6 +22,7 @@ export type ActivateOptions = Pick<
   | "endJobs"
   | "operator"
   | "runStart"
+  | "deploy"
 >;
 
 /** Returns a command's input as JSON: the desired state first, then why the command runs or waits. */
@@ -44,7 +45,7 @@ export function optionsInInput(options: ActivateOptions, runner: Runner): Activa
   if (runner.commandRunner !== "plugin") return {};
   // A saved plan fixes the input, although somebody else may apply it later.
   return engineCommand().usesPlan
-    ? { ...options, operator: undefined, runStart: undefined }
+    ? { ...options, operator: undefined, runStart: undefined, deploy: undefined }
     : options;
 }
 

@@ -8,6 +8,7 @@ import { planFirewall } from "../../../hosts/plan/firewall";
 import { withRelayModes } from "../../../hosts/relayMode";
 import { type Connector } from "../../host/connector";
 import { reportWaitsTo, withConnectionPool, withSsh } from "../../host/sshConnector";
+import { deployOf } from "../deploys/resources";
 import { operatorName } from "../operator";
 import { isUnattended } from "../unattended";
 import { factsOf } from "../commandDecision";
@@ -74,8 +75,19 @@ async function converge(start: RunStart, all: readonly Feature[]): Promise<Commo
     fleetId: start.plan.fleetId,
     skipChecks: start.config.rollout.skipChecks,
   });
-  const results = await rollOut(tasks, rolloutOptions(start, probedFleet.goals, tasks), trials);
-  const end = { ...endOfRun(start, tasks, results, probedFleet.missing, features.members), trials };
+  const options = rolloutOptions(start, probedFleet.goals, tasks);
+  const wish = deployOf(tasks, {
+    commit: start.config.source?.commit ?? null,
+    now: start.now,
+    operator: options.operator ?? null,
+    voters: start.plan.voters.declared,
+    verdicts: trials.atStart.code,
+    fleetId: start.plan.fleetId,
+  });
+  const deploy = options.runStart === undefined ? undefined : wish.deploy;
+  const results = await rollOut(tasks, { ...options, deploy }, trials);
+  const ended = endOfRun(start, tasks, results, probedFleet.missing, features.members);
+  const end = { ...ended, trials, wish };
   await features.finish(end);
   return report(start, features, end, await checkContact(start, probedFleet, results));
 }

@@ -15,6 +15,7 @@ import { type PreviousRun } from "./previousRun";
 import { type Task, type TaskResult } from "../rollout/resources/rollout";
 import { type Trials } from "../rollout/resources/trials";
 import { type GoalOptions } from "./goals";
+import { type RunDeploy } from "../deploys/resources";
 import { type Member } from "../member";
 
 /** Holds what is known before any host is probed. */
@@ -50,6 +51,8 @@ export interface RunEnd {
   readonly members?: Members;
   /** Says which code is proven or rejected. A preview expects its canary to pass. */
   readonly trials?: Trials;
+  /** Says which deploy the run belongs to. */
+  readonly wish?: RunDeploy;
   /** True while our software may still run on a host that is leaving: until a probe finds nothing there. */
   mayStillRun(node: string): boolean;
 }

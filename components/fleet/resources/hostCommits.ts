@@ -1,7 +1,12 @@
-/** Works out for the recap which commit each host runs, and whether `up` would restart its daemon. Pure. */
+/** Works out what `fleet deploy` reads in the recap, such as the commit that each host runs. Pure. */
 
+import { describeJobs, evaluationsOf, trainingOf } from "../../host/facts/jobs";
+import { isArmed } from "../../host/facts/pending";
+import { LIMITED } from "../conditions/probe";
+import { TRAINS } from "../rollout/holds";
 import { commitOf } from "../../host/restart";
-import { type HostCommit } from "../report/commits";
+import { type HostCommit, type RunRecap } from "../report/commits";
+import { type Notice } from "../report/notice";
 import { type Outcome } from "../report/outcome";
 import { type RunEnd } from "./feature";
 import { isActivated, restarts } from "./task";
@@ -12,10 +17,12 @@ import { type PreviousRun } from "./previousRun";
  * @param previousHosts the hosts in the last run's outputs
  */
 export function hostCommits(
-  { tasks, results }: RunEnd,
+  end: RunEnd,
   outcomes: readonly Outcome[],
   previousHosts: PreviousRun["hosts"],
 ): HostCommit[] {
+  const { tasks, results } = end;
+  const canaries = busyCanaries(end, outcomes);
   return outcomes.flatMap(({ host, kind }): HostCommit | [] => {
     const task = tasks.get(host);
     if (!task || task.skipped !== undefined || task.activate.spec.state === "absent") return [];
@@ -26,6 +33,7 @@ export function hostCommits(
     const wasActivated = isActivated(results.get(host));
     if (wasActivated && wantedCommit !== null) return { host, commit: wantedCommit, daemon: null };
     const commit = wasActivated ? null : (facts.release.goodCommit ?? null);
+    const jobs = [...trainingOf(facts), ...evaluationsOf(facts)];
     const daemonAction = facts.service?.state === "running" ? "restart" : "start";
     return {
       host,
@@ -33,6 +41,44 @@ export function hostCommits(
       daemon: kind === "planned" && restarts(task) ? daemonAction : null,
       ...(facts.source && facts.source.commit !== commit && { checkout: facts.source.commit }),
       ...(facts.release.unfinished && { isSwitching: true }),
+      ...(isArmed(facts.pendingSwitch) && { awaits: facts.pendingSwitch?.digest }),
+      release: task.activate.spec.digest,
+      ...(jobs.length > 0 && { jobs: describeJobs(jobs) }),
+      ...(canaries.includes(host) && { isBusyCanary: true }),
     };
   });
+}
+
+/** Returns the hosts whose jobs have kept the run's code from its trial. Voters count only if no worker could try it. */
+function busyCanaries({ tasks, results, trials }: RunEnd, outcomes: readonly Outcome[]): string[] {
+  const hasTried = [...results.values()].some(
+    ({ activate }) => activate.kind === "verdict" && activate.verdict.failedChecks,
+  );
+  const lacking = outcomes.filter(
+    ({ host, code }) => code !== LIMITED.code && trials?.needsCanary(host) && !hasTried,
+  );
+  const workers = lacking.filter(({ host }) => !tasks.get(host)?.isVoter);
+  return (workers.length > 0 ? workers : lacking).flatMap(({ host, kind, code }) => {
+    const isTraining = trainingOf(tasks.get(host)?.facts).length > 0;
+    return kind === "deferred" && (isTraining || code === TRAINS.code) ? host : [];
+  });
+}
+
+/** Returns what `fleet deploy` needs to know about the run's commit and the self-managed hosts. */
+export function forDeploy(
+  { members, trials, wish }: RunEnd,
+  notices: readonly Notice[],
+  commit: string | null,
+): Partial<RunRecap> {
+  const shown = notices.filter(({ isAboutRelease }) => isAboutRelease);
+  const isWithdrawn = commit !== null && wish?.earlier.isWithdrawn({ id: "", commit });
+  return {
+    members: members?.size ? Object.fromEntries(members) : undefined,
+    releaseNotices: shown.map(({ reason }) => reason),
+    switchNotices: shown.flatMap(({ reason, isAboutSwitch }) => (isAboutSwitch ? reason : [])),
+    noticesForPin: shown.flatMap(({ reason, needsPin }) => (needsPin ? reason : [])),
+    pendingHosts: notices.find((one) => one.pendingHosts)?.pendingHosts,
+    isRejected: trials?.rejection() !== undefined,
+    withdrawnFor: (isWithdrawn && wish?.earlier.last?.to.commit) || undefined,
+  };
 }

@@ -94,9 +94,9 @@ export async function checkContact(
 /** Returns whether a host's connection has failed while the agent was copied, or during a command. */
 function isLost(result: TaskResult | undefined): boolean {
   if (!result) return false;
-  const { activateDecision: decision, ...commands } = result;
+  const { activateDecision: decision, prepare, secrets, join, activate } = result;
   if (decision.kind === "waiting" && decision.cause === "unreachable") return true;
-  return Object.values(commands).some(({ kind }) => kind === "lost");
+  return [prepare, secrets, join, activate].some(({ kind }) => kind === "lost");
 }
 
 /** Returns a function that probes some hosts again during the run, and gives the facts of those that answered. */

@@ -6,7 +6,7 @@ import { type Notice, notice } from "../report/notice";
 import { NOBODY_ASKED, type NoContact } from "../report/noContact";
 import { FATAL_NAME, NO_QUORUM, NO_SINGLE_LEADER } from "../conditions/run";
 import { exposedHosts } from "./exposed";
-import { hostCommits } from "./hostCommits";
+import { forDeploy, hostCommits } from "./hostCommits";
 import { type FleetConfig } from "./config";
 import { findBadCommit, type Trial } from "../report/badCommit";
 import { commitOf } from "../../host/restart";
@@ -188,10 +188,7 @@ export async function report(
   const last = readState(config.scope.lastOutputs, "recap").recap;
   const standing = findStanding(recap, remarks, last);
   const whole = { ...recap, ...planned, wanted, commits, standing, ...(hasChanged && { times }) };
-  const releaseNotices = notices.flatMap((one) => (one.isAboutRelease ? one.reason : []));
-  const members = end.members?.size ? Object.fromEntries(end.members) : undefined;
-  const pendingHosts = notices.find((one) => one.pendingHosts)?.pendingHosts;
-  writeRecap({ ...whole, releaseNotices, members, pendingHosts }, outputs, config.scope);
+  writeRecap({ ...whole, ...forDeploy(end, notices, wanted) }, outputs, config.scope);
   return outputs;
 }
 

@@ -20,10 +20,34 @@ const distinct = <T>(items: readonly T[]): T[] => [...new Set(items)].sort();
 export const runtimesOf = (hosts: readonly Pick<Witness, "code">[]): string[] =>
   distinct(hosts.flatMap(({ code }) => code?.runtime ?? []));
 
+/** Describes a host's last rollback, which may still wait for the end of a job, or for a run. */
+interface Rollback {
+  readonly id: string;
+  readonly from: string | null;
+  readonly to: string | null;
+  readonly isOfFleet: boolean;
+  readonly otherPackages?: boolean;
+}
+
+function rollbacksOf({
+  release: { rolledBackFrom, goodCommit = null, deploys },
+}: Facts): Rollback[] {
+  const last = deploys?.at(-1);
+  const recorded: Rollback[] =
+    last?.action === "rollback"
+      ? [{ id: last.id, from: last.from.commit, to: last.to.commit, isOfFleet: true }]
+      : [];
+  if (!rolledBackFrom) return recorded;
+  const { ofFleet, at, commit: from, otherPackages } = rolledBackFrom;
+  const made = { id: ofFleet ?? at, from, to: goodCommit, isOfFleet: !!ofFleet, otherPackages };
+  return [made, ...recorded];
+}
+
 /** Returns the times by which the hosts' last rollbacks are known. All hosts have the same for one of the fleet. */
 export function rollbacksOn(hosts: Iterable<Facts | undefined>): string[] {
-  const rollbacks = [...hosts].flatMap((facts) => facts?.release.rolledBackFrom ?? []);
-  return distinct(rollbacks.map(({ ofFleet, at }) => ofFleet ?? at));
+  return distinct(
+    [...hosts].flatMap((facts) => (facts ? rollbacksOf(facts) : [])).map(({ id }) => id),
+  );
 }
 
 export function collectVerdicts(
@@ -71,19 +95,17 @@ export function withEqualCommits(
 const recordedOn = (hosts: readonly Facts[]): CodeVerdict[] =>
   hosts.flatMap(({ release }) => release.verdicts ?? []);
 
-/** Returns whether `fleet rollback` has taken the host off this code, and not only off some settings. */
-function hasLeft(verdict: CodeVerdict, known: readonly CodeVerdict[], { release }: Facts): boolean {
-  const left = release.rolledBackFrom;
-  if (left?.commit !== verdict.commit) return false;
+/** Returns whether the rollback takes a host off this code, and not only off some settings. */
+function leaves(verdict: CodeVerdict, known: readonly CodeVerdict[], rollback: Rollback): boolean {
+  const { from, to, otherPackages } = rollback;
+  if (from !== verdict.commit) return false;
   const isEqual = known.some(
-    (one) => one.commit === release.goodCommit && one.content && one.content === verdict.content,
+    (one) => one.commit === to && one.content && one.content === verdict.content,
   );
-  if (left.commit !== (release.goodCommit ?? null) && !isEqual) return true;
+  if (from !== to && !isEqual) return true;
   // The sources have stayed, so the host has left the packages that were proven last with them.
-  const [newest, before] = known.filter(
-    (one) => one.commit === left.commit && one.state === "proven",
-  );
-  return left.otherPackages === true && before !== undefined && verdict === newest;
+  const [newest, before] = known.filter((one) => one.commit === from && one.state === "proven");
+  return otherPackages === true && before !== undefined && verdict === newest;
 }
 
 /** Makes proven code untried after a rollback of the fleet, or of at least half of the hosts that ran it. */
@@ -94,15 +116,17 @@ function withdrawn(
 ): CodeVerdict[] {
   return known.flatMap((verdict): CodeVerdict[] => {
     if (verdict.state !== "proven") return [];
-    const left = hosts.filter((facts) => hasLeft(verdict, known, facts));
+    const leaving = (facts: Facts) =>
+      rollbacksOf(facts).filter((one) => leaves(verdict, known, one));
+    const left = hosts.filter((facts) => leaving(facts).length > 0);
     const recent = left.filter((one) =>
-      rollbacksOn([one]).some((at) => !last.rollbacks.includes(at)),
+      leaving(one).some(({ id }) => !last.rollbacks.includes(id)),
     );
     if (recent.length === 0) return [];
     const staying = hosts.filter(
       (one) => !left.includes(one) && (one.release.goodCommit ?? null) === verdict.commit,
     );
-    const isOfFleet = recent.some(({ release }) => release.rolledBackFrom?.ofFleet);
+    const isOfFleet = recent.flatMap(leaving).some((one) => one.isOfFleet);
     // A killed run may have proven the code again since. That verdict is on other hosts, and has a higher serial.
     const serial = nextSerial([...last.code, ...recordedOn(recent)]);
     return isOfFleet || left.length >= staying.length

@@ -5,7 +5,8 @@ import { type DeployHostPlan } from "../../../hosts/plan/types";
 import { type HostGoal } from "../../fleet/resources/goals";
 import { THIS_VERSION } from "../../version";
 import { packAgent } from "../../host/agent";
-import { sha256, shortDigest } from "../../host/digest";
+import { canonicalJson, sha256, shortDigest } from "../../host/digest";
+import { type Deploy } from "../../host/facts/deploys";
 import { LAUNCHD_LABEL, SERVICE, supportName } from "../../host/names";
 import { installCommands, phaseText } from "../../host/remoteText";
 import { listPythonFiles, readSource } from "../../host/sources";
@@ -63,7 +64,7 @@ export function renderFolder(
     activate,
     secrets,
     ...context,
-    // A rollback takes back what one run has shipped, so an installation counts for the run that made its folder.
+    // An installation counts for the run that has made its folder.
     runStart: firstMade?.(digest),
     commands: { ...installCommands(), rollback: phaseText("rollback") },
     checksums: Object.fromEntries(
@@ -73,6 +74,16 @@ export function renderFolder(
   // It has checksums of the secrets.
   files[MANIFEST] = { text: `${JSON.stringify(manifest, null, 2)}\n`, mode: "0600" };
   return { digest, files };
+}
+
+/** Names the deploy that the installer records. That is known only after the rollout, and is no part of the digest. */
+export function withDeploy(folder: NodeFolder, deploy: Deploy | undefined): NodeFolder {
+  const file = folder.files[MANIFEST];
+  if (!deploy || !file) return folder;
+  // The keys are sorted, so that the next run makes the same text from the hosts' records.
+  const added = { deploy: JSON.parse(canonicalJson(deploy)) as unknown };
+  const text = `${JSON.stringify({ ...(JSON.parse(file.text) as object), ...added }, null, 2)}\n`;
+  return { ...folder, files: { ...folder.files, [MANIFEST]: { ...file, text } } };
 }
 
 /** Returns the names and texts of the units, programs or launchd jobs. */

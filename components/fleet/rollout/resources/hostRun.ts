@@ -28,7 +28,10 @@ export class HostRun {
   /** These commands have to succeed before the daemon is restarted. */
   private earlier: Promise<Preparation> | undefined;
 
-  /** Registers every command but `activate`, unless the host's daemon is replaced: that one notices nothing before its turn. */
+  /**
+   * Registers every command but `activate`. They wait for the host's turn if its daemon is replaced, which has to notice
+   * nothing before, or if they would cost it a pending switch.
+   */
   constructor(
     readonly task: Task,
     parent: HostParent,
@@ -38,7 +41,7 @@ export class HostRun {
     const args = { connection, runner: runnerOf(task, runner), replacesInputs, enclosed };
     this.host = new P2pHost(name, args, { parent });
     for (const warning of task.warnings) this.log("warn", warning);
-    if (!isReplaced(task.facts)) this.earlier = this.prepare(task);
+    if (!isReplaced(task.facts) && !task.hasStagedSwitch) this.earlier = this.prepare(task);
   }
 
   /** True once the commands before `activate` are registered. */
@@ -50,13 +53,13 @@ export class HostRun {
     return (this.earlier ??= this.prepare(this.task));
   }
 
-  private prepare(task: Task): Promise<Preparation> {
+  private prepare(task: Task, keepsStaged = false): Promise<Preparation> {
     const { host, runner } = this;
     const guarded = mayCutOff(task.prepare.spec);
     const confirm = (result: CommandResult) =>
       confirmReachable(runner.connector, task, result, guarded);
     const before = Promise.all([
-      host.prepare(task.prepare, confirm, task.logins),
+      host.prepare(task.prepare, confirm, task.logins, keepsStaged),
       task.secrets ? host.secrets(task.secrets, confirm) : NOT_RUN,
       task.join ? host.join(task.join, task.join.key) : NOT_RUN,
     ]).then(([prepare, secrets, join]) => ({ prepare, secrets, join }));
@@ -126,9 +129,9 @@ export class HostRun {
     options?: ActivateOptions,
     lateRefusal?: LateRefusal,
   ): Promise<TaskResult> {
-    this.earlier ??= this.prepare(
-      decision.kind === "waiting" ? holdTask(this.task, decision) : this.task,
-    );
+    const isHeld = decision.kind === "waiting";
+    const keepsStaged = isHeld && !this.hasBegun && this.task.hasStagedSwitch === true;
+    this.earlier ??= this.prepare(isHeld ? holdTask(this.task, decision) : this.task, keepsStaged);
     let decided = decision;
     const whyNot = async (): Promise<string | undefined> => {
       decided = (await lateRefusal?.()) ?? decision;
@@ -144,6 +147,7 @@ export class HostRun {
       ...(await this.before),
       activate,
       activateDecision: isLeftOut ? LEFT_OUT : decided,
+      ...(keepsStaged && { keepsStaged }),
     };
     return this.result;
   }

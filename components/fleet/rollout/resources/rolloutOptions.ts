@@ -32,6 +32,8 @@ export interface RolloutOptions extends VoterWatchOptions, Runner {
   readonly operator?: string;
   /** When the run started, in ISO 8601. @default unknown */
   readonly runStart?: string;
+  /** Hosts record this deploy with their release. @default none */
+  readonly deploy?: ActivatePresent["deploy"];
   /** @default the newest */
   readonly stateFormat?: StateFormat;
   /**

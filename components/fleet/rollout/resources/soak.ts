@@ -11,6 +11,7 @@ import { type Restart } from "../waves";
 import { type RolloutOptions } from "./rolloutOptions";
 import { type Task } from "../../resources/task";
 import { asksForWork } from "../../work/activity";
+import { isDeferredAtOnce } from "./runningWork";
 import { type Trials } from "./trials";
 import { FORWARDER_SERVICE } from "../../../host/forwarderNames";
 import { type Check } from "../../../host/facts/verdicts";
@@ -57,7 +58,7 @@ export function canaryHosts(
         facts?.paths?.activity?.lastClaim !== "refused" &&
         !facts?.staleKeys?.afterPrepare.some((key) => key.startsWith(`hosts.${name}.`)),
       isOrdered,
-      obstacle: obstacleOf(task, options.limit ?? []),
+      obstacle: obstacleOf(task, options),
     };
   });
 }
@@ -73,9 +74,13 @@ export function checksOf({ settings, leaderAt }: RolloutOptions): ActivatePresen
   };
 }
 
-function obstacleOf({ name, activate }: Task, limit: readonly string[]): CanaryHost["obstacle"] {
+function obstacleOf(task: Task, { limit = [], settings }: RolloutOptions): CanaryHost["obstacle"] {
+  const { name, activate, facts, hasStagedSwitch } = task;
   if (!matchesLimit(name, limit)) return { cause: "limited", why: "outside p2p:limit" };
-  return activate.decision.kind === "waiting" ? activate.decision : undefined;
+  if (activate.decision.kind === "waiting") return activate.decision;
+  // Its turn would cost it the pending switch, and prove nothing.
+  const staysBusy = hasStagedSwitch && isDeferredAtOnce(facts, settings);
+  return staysBusy ? { cause: "deferred", why: "it trains" } : undefined;
 }
 
 function isTroubled({ facts }: Task): boolean {

@@ -94,7 +94,7 @@ export class Turns {
       await host.postpone(refusal);
       return refusal.kind === "waiting" && refusal.cause === "deferred" ? "deferred" : "held";
     }
-    const { settings, operator, runStart } = this.options;
+    const { settings, operator, runStart, deploy } = this.options;
     const { trials } = this;
     const trial = trials.needsCanary(host.name)
       ? trials.trialOn(host.name, settings.soakSeconds)
@@ -119,6 +119,7 @@ export class Turns {
       endJobs,
       operator,
       runStart,
+      ...(deploy && isStaying && { deploy }),
       ...(trial && trials.isLatecomer(host.name) && { isLatecomer: true }),
       ...(host.task.finishesJobs && { keepsClaims: !this.lastCanaries.has(host.name) }),
       ...(trial && { trial, checks: checksOf(this.options) }),

@@ -57,7 +57,9 @@ export class Waves {
   async run(): Promise<void> {
     await this.changeTogether();
     await this.endKills();
-    const early = this.ordinary((name) => !this.trials.needsCanary(name));
+    const early = this.ordinary(
+      (name) => !this.trials.needsCanary(name) && !this.isNewWorker(name),
+    );
     await Promise.all([
       this.scheduler.wave("starting", early.starting, Infinity),
       this.withoutRestart(early.running),
@@ -77,6 +79,13 @@ export class Waves {
     await this.restartLeader();
     const returning = pendingOf(this.hosts).filter((host) => returnsAsLeader(host, this.options));
     await inTurn(returning, this.turns);
+  }
+
+  /** Returns whether a worker would begin on code that a canary has yet to try. It starts after that trial. */
+  private isNewWorker(name: string): boolean {
+    const { task } = this.acting.get(name) as HostRun;
+    const isFirst = task.facts?.release.good === null && !restartOf(task, this.options).isVoter;
+    return isFirst && this.candidates.some((one) => one.isUnproven && !one.obstacle);
   }
 
   /** Replaces an old leader that kills daemons, before the other hosts get new ones. */

@@ -43,8 +43,18 @@ export class Oracle {
   watchRollback(names: readonly string[]): (report: Report) => string[] {
     const { fleet } = this;
     const before = new Map(fleet.names.map((name) => [name, fleet.commitOn(name) ?? ""]));
-    return ({ hosts }) => {
-      const moved = fleet.names.filter((name) => before.get(name) !== (fleet.commitOn(name) ?? ""));
+    return ({ hosts, advice }) => {
+      // A rollback of the fleet also withdraws the code of hosts that can only go back later.
+      const told = hosts.filter(({ detail }) => /goes back by itself|needs a run/.test(detail));
+      const target = /source\.commit (\w{40})/.exec(advice.join())?.[1];
+      const leavesLater = (name: string) =>
+        names.length === 0 &&
+        told.some(({ host }) => host === name) &&
+        target !== undefined &&
+        before.get(name) !== target;
+      const moved = fleet.names.filter(
+        (name) => before.get(name) !== (fleet.commitOn(name) ?? "") || leavesLater(name),
+      );
       for (const commit of new Set(moved.map((name) => before.get(name) ?? ""))) {
         if (this.standings.get(commit) !== "proven") continue;
         // Rolling a few hosts back says nothing about code that the voters go on running.
@@ -56,7 +66,11 @@ export class Oracle {
           moved.filter((name) => before.get(name) === commit),
         );
       }
-      const held = hosts.filter(({ host, outcome }) => outcome === "held" && this.isSound(host));
+      const hasRun = (host: string) =>
+        advice.some((line) => line.startsWith("To finish the rollback") && line.includes(host));
+      const held = hosts.filter(
+        ({ host, outcome }) => outcome === "held" && this.isSound(host) && !hasRun(host),
+      );
       return held.map(({ host, detail }) => `the way back is closed: ${host}: ${detail}`);
     };
   }
