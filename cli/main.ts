@@ -60,7 +60,7 @@ export function fleetCommand(): Command {
       ),
     )
     .addCommand(withOverrideOptions(deployCommand()).summary("Ship a branch, a tag or a commit."))
-    .addCommand(rollbackCommand().summary("Return hosts to their previous healthy release."))
+    .addCommand(rollbackCommand().summary("Take the last deploy back."))
     .commandsGroup("Work on hosts:")
     .addCommand(sshCommand().summary("Log in to a host."))
     .addCommand(execCommand().summary("Run a command on many hosts."))

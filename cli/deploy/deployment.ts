@@ -2,7 +2,7 @@
 
 import { matchesLimit } from "../../components/fleet/limit";
 import { type PlanEntry } from "../../components/fleet/plan/types";
-import { type RunRecap } from "../../components/fleet/report/commits";
+import { type HostCommit, type RunRecap } from "../../components/fleet/report/commits";
 import { type TurnResult } from "../mac/turn";
 import { type Target } from "./repository";
 
@@ -19,6 +19,12 @@ export interface Deployment {
   readonly leaving?: readonly string[];
   /** The entries of the plan that the user has seen. @default none */
   readonly shown?: readonly PlanEntry[];
+  /** The hosts as the plan's probe has found them. @default none */
+  readonly found?: readonly HostCommit[];
+  /** These Macs need their password for this deploy. @default none */
+  readonly lockedMacs?: readonly string[];
+  /** True if the user has given `--yes`. @default false */
+  readonly hasYes?: boolean;
   readonly hasRepair: boolean;
   /** Other stacks take their commit from this one (`p2p:shard`). */
   readonly hasOtherStacks: boolean;
@@ -35,6 +41,8 @@ export type Ending =
       readonly result: RunRecap | undefined;
       /** Why the old pin is not confirmed: a sentence, or the hosts that an `up` would change. null if it is. */
       readonly unconfirmed: string | readonly string[] | null;
+      /** The fleet runs this commit, if it was rolled back from the old pin. */
+      readonly wanted?: string;
     };
 
 /** Returns the recap as it is after the Macs' turns, with the self-managed hosts among the commits. */
@@ -66,23 +74,35 @@ export function hostsOn(commit: string, recap: RunRecap | undefined): string[] {
   return (recap?.commits ?? []).filter((one) => one.commit === commit).map(({ host }) => host);
 }
 
+/** Returns the hosts whose jobs alone keep the commit from its trial. */
+export const busyCanaries = (hosts: readonly HostCommit[] = []): string[] =>
+  hosts.flatMap(({ host, isBusyCanary }) => (isBusyCanary ? host : []));
+
 /**
  * Returns the hosts on which an `up` with the old pin would do more than confirm it, and which therefore need the user's
- * consent. After `fleet rollback`, for example, the old pin is the commit that was taken back.
+ * consent. A switch that was armed before the deploy has had that consent.
  * @param preview of all hosts, with the old pin
  */
 export function unaskedChanges(
-  { pinned, limit, shown = [] }: Deployment,
+  { pinned, limit, shown = [], found = [] }: Deployment,
   preview: RunRecap,
 ): string[] {
-  const moved = (preview.commits ?? []).flatMap(({ host, commit, daemon }) =>
-    daemon === "restart" || (daemon === "start" && commit !== pinned) ? [host] : [],
+  const { commits = [] } = preview;
+  const moved = commits.flatMap(({ host, commit, daemon, awaits }) =>
+    daemon === "restart" || (daemon === "start" && commit !== pinned) || awaits !== undefined
+      ? [host]
+      : [],
   );
   const planned = preview.groups.flatMap(({ kind, hosts }) => (kind === "planned" ? hosts : []));
   const outside = planned.filter((host) => !matchesLimit(host, limit ?? []));
-  return [
-    ...new Set([...moved, ...outside, ...hostsWithUnapprovedDisruption(shown, preview)]),
-  ].sort();
+  const wasArmed = (host: string): boolean =>
+    commits.some(
+      ({ host: name, release }) =>
+        name === host &&
+        found.some((one) => one.host === host && release && one.awaits === release),
+    );
+  const changed = [...moved, ...outside, ...hostsWithUnapprovedDisruption(shown, preview)];
+  return [...new Set(changed)].filter((host) => !wasArmed(host)).sort();
 }
 
 /**

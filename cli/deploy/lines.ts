@@ -1,4 +1,4 @@
-/** Renders the names of commits, and the problems of a run, for `fleet deploy`. Pure. */
+/** Renders the names of commits, and the problems of a run, for `fleet deploy`. */
 
 import { groupBy } from "../../components/fleet/report/groupBy";
 import { hostList } from "../../components/fleet/report/hostList";
@@ -24,3 +24,6 @@ export function problemsOf({ groups }: Recap): string[] {
     },
   );
 }
+
+/** Prints a line of progress on standard error. */
+export const tell = (text: string): void => void process.stderr.write(`${text}\n`);

@@ -3,7 +3,9 @@
 import { withOverrides, withFlags } from "../../components/fleet/overrides";
 import { hostList } from "../../components/fleet/report/hostList";
 import { describeTimes } from "../../components/fleet/report/progress";
-import { type Deployment, type Ending, hostsOn } from "./deployment";
+import { isCommitId } from "../operate/rollbackPlan";
+import { busyCanaries, type Deployment, type Ending, hostsOn } from "./deployment";
+import { waitCommands } from "./waitText";
 import { problemsOf, short, titleOf } from "./lines";
 import { clip, wrap } from "../../components/columns";
 import { lightOf } from "../../components/fleet/plan/outlook";
@@ -34,9 +36,9 @@ export function renderEnding(
   ];
   const rows = [...head, ...advice].reduce((sum, line) => sum + Math.ceil(line.length / width), 0);
   const problems = fit(recap ? problemsOf(recap) : [], Math.max(2, MOST_ROWS - rows), width);
-  const notes = (recap?.releaseNotices ?? []).flatMap((text) =>
-    wrap(`Note: ${text}`, width, "", "  "),
-  );
+  const notes = (recap?.releaseNotices ?? [])
+    .filter((text) => ending.pin === "new" || !recap?.noticesForPin?.includes(text))
+    .flatMap((text) => wrap(`Note: ${text}`, width, "", "  "));
   return `${[...head, ...problems, ...notes, ...advice].join("\n")}\n`;
 }
 
@@ -48,13 +50,33 @@ function macLines({ host, outcome, detail, command }: TurnResult): string[] {
   ];
 }
 
-function headline({ target }: Deployment, ending: Ending): string {
+/** Says what the hosts do that were at work when the run ended. */
+function describeUnfinished({ target, found = [] }: Deployment, active: readonly string[]): string {
   const title = titleOf(target);
-  if (ending.pin === "undecided")
-    return ending.switching?.length
-      ? `The run has not finished. These hosts were switching to ${title}, and finish by themselves: ${ending.switching.join(", ")}. Others may run it already.`
-      : `The run has not finished. Some hosts may run ${title}.`;
-  const count = hostsOn(target.commit, ending.result).length;
+  const waiting = active.filter((name) => found.some(({ host, jobs }) => host === name && jobs));
+  const switching = active.filter((name) => !waiting.includes(name));
+  return [
+    "The run has not finished.",
+    switching.length > 0 &&
+      `These hosts were switching to ${title}, and finish by themselves: ${switching.join(", ")}.`,
+    waiting.length > 0 &&
+      `These keep their release, unless their job has ended by now or does within a minute: ${waiting.join(", ")}.`,
+    active.length > 0 ? "Others may run it already." : `Some hosts may run ${title}.`,
+    found.some(({ jobs }) => jobs) &&
+      "The run has armed no switch, and its drains end within 20 minutes.",
+  ]
+    .filter(Boolean)
+    .join(" ");
+}
+
+function headline(deployment: Deployment, ending: Ending): string {
+  const { target } = deployment;
+  const title = titleOf(target);
+  if (ending.pin === "undecided") return describeUnfinished(deployment, ending.switching ?? []);
+  const running = hostsOn(target.commit, ending.result);
+  const count = running.length;
+  if (count > 0 && ending.result?.isRejected)
+    return `Not deployed: a canary has rejected ${title}. It still runs on ${hostList(running, 6)}.`;
   if (count === 0)
     return `Not deployed: no host runs ${title}.${ending.result ? "" : " The run has ended early; see above."}`;
   const all = ending.result?.commits?.length ?? count;
@@ -97,22 +119,28 @@ function adviceOf(deployment: Deployment, ending: Ending, macs: readonly TurnRes
       ...when(isNew, `To go back: npx fleet deploy ${short(pinned)}${stackFlag}`),
       ...suspended("one of these has run", isNew),
     ];
+  const wait = busyCanaries(ending.result?.commits).length > 0 ? waitCommands(deployment) : [];
   if (ending.pin === "old") {
     const { unconfirmed } = ending;
     const back = `${file} pins ${short(pinned)} again`;
     if (unconfirmed === null)
-      return [`${back}${hasRepair && ending.result ? ", and fleet repair goes on" : ""}.`];
+      return [`${back}${hasRepair && ending.result ? ", and fleet repair goes on" : ""}.`, ...wait];
     const why =
       typeof unconfirmed === "string" ? unconfirmed : `it would change ${hostList(unconfirmed, 2)}`;
     return [
       `${back}. That is not applied, because ${why}.`,
-      `To see the changes and apply them: ${up}`,
+      ending.wanted && isCommitId(ending.wanted)
+        ? `To pin the commit that it has gone back to: npx fleet deploy ${ending.wanted}${stackFlag}`
+        : `To see the changes and apply them: ${up}`,
+      ...wait,
       ...suspended("then"),
     ];
   }
   const { commits = [], conditions = [], light, next, members, pendingHosts = [] } = ending.result;
   if (next && light === "red" && conditions.some(({ code }) => code === CLAIMS_REFUSED.code))
     return [`${next.text} ${next.command}`];
+  if (ending.result.isRejected)
+    return [`${file} pins rejected code. To replace it: npx fleet deploy COMMIT${stackFlag}`];
   const back = `To go back: npx fleet rollback${stackFlag}`;
   if (macs.some(({ hasSwitched }) => hasSwitched)) return [back];
   if (macs.some(({ outcome }) => outcome === "failed"))
@@ -125,7 +153,7 @@ function adviceOf(deployment: Deployment, ending: Ending, macs: readonly TurnRes
   const holdsMac = macs.some(({ outcome }) => outcome === "held");
   const again = holdsMac ? `npx fleet deploy ${commit}${stackFlag}` : up;
   return [
-    ...when(isBehind || holdsMac, `To update the other hosts: ${again}`),
+    ...(wait.length > 0 ? wait : when(isBehind || holdsMac, `To update the other hosts: ${again}`)),
     ...when(hasOtherStacks, "The fleet's other stacks get the commit with their next up."),
     ...when(isNew, `Commit and push ${file}, or an up from another checkout takes ${commit} back.`),
     ...(limit

@@ -1,5 +1,7 @@
 /** Says what the stack and the other hosts know of the code in a Mac's folder. Pure. */
 
+import { Deploys } from "../../components/fleet/deploys/deploys";
+import { isArmed } from "../../components/host/facts/pending";
 import { codeOf, verdictOn } from "../../components/fleet/rollout/verdicts";
 import { collectVerdicts } from "../../components/fleet/rollout/verdictSources";
 import { readState } from "../../components/fleet/state/read";
@@ -13,7 +15,7 @@ export interface Evidence {
   readonly folder: NodeFolder;
   /** The outputs of the stack's last run. */
   readonly outputs: object;
-  readonly plan: Pick<FleetPlan, "hosts">;
+  readonly plan: Pick<FleetPlan, "hosts" | "voters">;
   readonly facts: FleetFacts;
 }
 
@@ -45,9 +47,23 @@ export function whyTakenBack(evidence: Evidence): string | undefined {
   const left = [...evidence.facts].find(
     ([, { release }]) => release.rolledBackFrom?.commit === commit && release.goodCommit !== commit,
   );
-  return (
-    left && `its folder has the commit ${commit.slice(0, 7)}, from which ${left[0]} was rolled back`
-  );
+  // Jobs may have kept every host from going back so far.
+  const who = left?.[0] ?? (deploysOf(evidence).isWithdrawn({ id: "", commit }) && "the fleet");
+  return who
+    ? `its folder has the commit ${commit.slice(0, 7)}, from which ${who} was rolled back`
+    : undefined;
+}
+
+const deploysOf = ({ facts, plan }: Evidence): Deploys => new Deploys(facts, plan.voters.declared);
+
+/** Returns the hosts that have other code than the folder, and no pending switch. Those rolled back by name stay back. */
+export function hostsLeftBehind(evidence: Evidence): string[] {
+  const [deploys, commit] = [deploysOf(evidence), specOf(evidence.folder).source?.commit ?? null];
+  return [...evidence.facts].flatMap(([name, { release, pendingSwitch }]) => {
+    const isBack = release.rolledBackFrom && !release.rolledBackFrom.ofFleet;
+    const hasCode = deploys.isSameCode(release.goodCommit ?? null, commit);
+    return hasCode || isBack || isArmed(pendingSwitch) ? [] : name;
+  });
 }
 
 /** Returns why a deploy must not install the folder, or undefined. */

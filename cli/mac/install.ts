@@ -1,6 +1,8 @@
 /** Runs `fleet install`. */
 
 import { factsOf } from "../../components/fleet/commandDecision";
+import { hostList } from "../../components/fleet/report/hostList";
+import { shellWord } from "../../hosts/finding";
 import { type Connector } from "../../components/host/connector";
 import { withSsh } from "../../components/host/sshConnector";
 import { lockedFacts } from "../../components/host/sudoPassword";
@@ -13,7 +15,7 @@ import { INTERRUPTED, tell } from "../operate/results";
 import { findTarget, type InventoryOptions, type Target } from "../remote/target";
 import { readOutputs } from "../stack/outputs";
 import { UsageError } from "../usageError";
-import { whyTakenBack } from "./code";
+import { hostsLeftBehind, whyTakenBack } from "./code";
 import { rollBackMac } from "./rollback";
 import { factsIn, surveyAll } from "./turn";
 import { NOT_UNLOCKED, unlock } from "./unlock";
@@ -59,7 +61,19 @@ export async function install(name: string, options: InstallOptions): Promise<nu
   }
   const given = { check, uninstall, force, "end-jobs": endJobs, "allow-downgrade": allowDowngrade };
   const flags = Object.entries(given).flatMap(([flag, isSet]) => (isSet ? [`--${flag}`] : []));
-  return withRoot(target, (asRoot) => sendFolder(asRoot, target, folder, flags));
+  const code = await withRoot(target, (asRoot) => sendFolder(asRoot, target, folder, flags));
+  const behind =
+    code === 0 && facts
+      ? hostsLeftBehind({ folder, outputs, plan: selection.plan, facts }).filter(
+          (one) => one !== name,
+        )
+      : [];
+  const flag = options.stack === undefined ? "" : ` --stack ${shellWord(options.stack)}`;
+  if (behind.length > 0)
+    process.stdout.write(
+      `${hostList(behind, 6)}: works on with other code, and will not switch by itself. To update: npx fleet up${flag}\n`,
+    );
+  return code;
 }
 
 /** Runs the installer, prints what it has said, and returns the exit code of `fleet install`. */
@@ -97,12 +111,7 @@ async function rollBack(name: string, options: InstallOptions): Promise<number> 
     return NO_LOGIN;
   }
   return withRoot(host, async (asRoot) => {
-    const { outcome, detail } = await rollBackMac(
-      selection,
-      { host, facts },
-      asRoot,
-      options.endJobs,
-    );
+    const { outcome, detail } = await rollBackMac(selection, { host, facts }, asRoot, options);
     tell(name, detail);
     return outcome === "done" ? 0 : 1;
   });

@@ -1,13 +1,14 @@
 /** Rolls back the Macs whose sudo needs a password. Their turn comes after that of all other hosts. */
 
-import { operatorName } from "../../components/fleet/operator";
 import { type Connector } from "../../components/host/connector";
-import { reachableFromItself } from "../../components/host/render";
+import { type Deploy } from "../../components/host/facts/deploys";
 import { lockedFacts } from "../../components/host/sudoPassword";
 import { type HostSelection, type Probes, type Reached, runAgent } from "../operate/hostSelection";
 import { type RestartOptions } from "../operate/options";
 import { type HostResult, type Report, resultOf, tell } from "../operate/results";
-import { describeMove, type Move } from "../operate/rollbackPlan";
+import { restartRequest } from "../operate/restart";
+import { describeMove } from "../operate/rollbackPlan";
+import { type Step } from "../operate/rollbackSteps";
 import { installCommandLine, NEEDS_PASSWORD, releaseOn, takeTurn, type TurnResult } from "./turn";
 
 /** Returns the chosen Macs that need a password and have a release, with the facts that a probe gets without root. */
@@ -18,32 +19,29 @@ export function lockedMacs({ chosen }: HostSelection, probes: Probes): Reached[]
   });
 }
 
-/**
- * Returns a Mac's row in the plan, or undefined if it is left out.
- * @param wanted the hosts that run the release which is taken back
- */
-export function planForMac(
-  { host: { name }, facts }: Reached,
-  move: Move | undefined,
-  wanted: readonly string[] = [],
-): HostResult | undefined {
+/** Returns a Mac's row in the plan. */
+export function planForMac({ host: { name: host }, facts }: Reached, step: Step): HostResult {
+  if (step.kind === "stay") return { host, outcome: "unchanged", detail: step.why };
   // If a version before 0.10.0 has installed it, only root can read which release it had before.
-  const isUnknown = !facts.history?.length && wanted.includes(name);
-  if (!move && !isUnknown) return undefined;
-  const way = move ? describeMove(move) : "to its previous release";
-  return { host: name, outcome: "planned", detail: `${way}; last, because ${NEEDS_PASSWORD}` };
+  const isUnknown = !facts.history?.length;
+  if (step.kind === "return" || isUnknown) {
+    const way = step.kind === "return" ? describeMove(step.move) : "to its previous release";
+    return { host, outcome: "planned", detail: `${way}; last, because ${NEEDS_PASSWORD}` };
+  }
+  return step.kind === "run"
+    ? { host, outcome: "held", detail: "it does not have the earlier release, and needs a deploy" }
+    : { host, outcome: "failed", detail: step.why };
 }
 
+/** @param deploy the rollback of the whole fleet that this one belongs to */
 export async function rollBackMac(
-  { settings }: HostSelection,
+  selection: HostSelection,
   { host, facts }: Reached,
   asRoot: Connector,
-  endJobs = false,
+  { endJobs = false, deploy }: { readonly endJobs?: boolean; readonly deploy?: Deploy },
 ): Promise<HostResult> {
   tell(host.name, "rolling back");
-  const address = reachableFromItself(host.listen);
-  const health = { address, port: host.port, deadlineSeconds: settings.healthSeconds };
-  const request = { health, operator: operatorName(), endJobs };
+  const request = { ...restartRequest(selection, host, deploy), endJobs };
   return resultOf(
     host.name,
     await runAgent(host, facts, "rollback", request, asRoot),
@@ -56,6 +54,7 @@ export async function withMacsRolledBack(
   selection: HostSelection,
   macs: readonly Reached[],
   report: Report,
+  deploy: Deploy | undefined,
   options: RestartOptions,
 ): Promise<Report> {
   if (!report.confirmed) return report;
@@ -70,7 +69,7 @@ export async function withMacsRolledBack(
       const command = installCommandLine(row.host, flags, options);
       const act = async (asRoot: Connector): Promise<HostResult> =>
         (await releaseOn(mac.host))?.current === mac.facts.release.current
-          ? rollBackMac(selection, mac, asRoot, options.endJobs)
+          ? rollBackMac(selection, mac, asRoot, { endJobs: options.endJobs, deploy })
           : {
               ...row,
               outcome: "held",

@@ -1,6 +1,6 @@
 /** `fleet restart`, `fleet rollback` and `fleet drain` make changes on hosts that need no Pulumi run. */
 
-import { Command } from "commander";
+import { Command, Option } from "commander";
 import { splitPatterns } from "../../components/fleet/limit";
 import { notes } from "../helpText";
 import { applyLimit, limitOption } from "../limitOption";
@@ -41,13 +41,21 @@ export function restartCommand(): Command {
 
 export function rollbackCommand(): Command {
   return withCommonOptions(new Command("rollback"))
-    .description("Return hosts to their previous healthy release: code, packages and settings.")
-    .argument("[hosts...]", `${HOSTS} (default: the hosts that run the newest release)`)
+    .description(
+      "Take the last deploy back, or return hosts to their previous release: code, packages and settings.",
+    )
+    .argument("[hosts...]", `${HOSTS} (default: the hosts of the last deploy)`)
     .option("--end-jobs", END_JOBS)
     .option("--write", "put the old commit back into the stack's file without asking")
+    .addOption(
+      new Option("--deploy", "also deploy the old commit to hosts that lack it; implies --write")
+        .implies({ write: true })
+        .conflicts(["json", "file"]),
+    )
     .addHelpText(
       "after",
       notes(
+        "Hosts that still have the earlier release return at once; the others need a run, which a terminal offers. With p2p:busyWorkers: drain, a worker that trains goes back after its job. Repeating the command finishes the same rollback.",
         "The next `up` undoes the rollback, unless the stack's settings agree with it. On a terminal, the command offers to put the old commit back into the stack's file; --yes alone edits nothing.",
         WAVES,
         EXIT_CODES,
@@ -57,6 +65,8 @@ export function rollbackCommand(): Command {
     .action(async (hosts: string[], options: RollbackOptions) => {
       if (hosts.length > 0 && options.limit !== undefined)
         throw new UsageError("--limit narrows the default hosts: omit it, or the hosts' names");
+      if (hosts.length > 0 && options.deploy)
+        throw new UsageError("--deploy finishes the rollback of a deploy: omit the hosts' names");
       applyLimit(options);
       const { rollback } = await import("./rollback");
       await withOpenLogins(() => rollback(patternsOf(hosts), options));

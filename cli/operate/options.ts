@@ -16,4 +16,6 @@ export interface RestartOptions extends OperateOptions {
 
 export interface RollbackOptions extends RestartOptions {
   readonly write?: boolean;
+  /** Gives the release by a run to hosts that lack it. */
+  readonly deploy?: boolean;
 }

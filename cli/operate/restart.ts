@@ -20,7 +20,6 @@ import { leads } from "../../components/fleet/leader/leadership";
 import { pauseForRollback } from "../repair/pause";
 import { NETWORK } from "../stack/mistakes";
 import { approve, interruptibly } from "./approval";
-import { cancelSwitches, hasPendingSwitch, plannedCancel } from "./cancelSwitches";
 import { HostSelection, partition, type Probes, type Reached, runAgent } from "./hostSelection";
 import { type RestartOptions } from "./options";
 import { restartService } from "./restartService";
@@ -33,6 +32,8 @@ import {
   tell,
 } from "./results";
 import { groupingOf, orderOf, runWaves, type TurnResult } from "./waves";
+import { type Deploy } from "../../components/host/facts/deploys";
+import { type DeployHostPlan } from "../../hosts/plan/types";
 import { selfManagedVoters } from "../../hosts/plan/selfManaged";
 
 /** A change that restarts the daemon. */
@@ -41,12 +42,16 @@ export interface Change {
   readonly hosts: readonly Reached[];
   /** Chosen hosts that are left out, and why. */
   readonly others: readonly HostResult[];
-  /** The pending switches of these hosts are cancelled first. @default none */
-  readonly pending?: readonly Reached[];
-  /** Identifies a rollback for which no hosts were named. */
-  readonly ofFleet?: string;
+  /** The hosts record this rollback of the whole fleet. */
+  readonly deploy?: Deploy;
+  /** Does further work before and after the restarts, and returns the results of all hosts that it has changed. */
+  readonly around?: (
+    probes: Probes,
+    restart: (except: readonly string[]) => Promise<HostResult[]>,
+    signal: AbortSignal,
+  ) => Promise<HostResult[]>;
   /** Says what changes on a host besides the restart, or returns an empty text. */
-  readonly describe: (facts: Facts) => string;
+  readonly describe: (one: Reached) => string;
 }
 
 const WORDS = {
@@ -80,12 +85,12 @@ export async function restart(patterns: readonly string[], options: RestartOptio
   printReport(await applyChange(selection, probes, change, options), options);
 }
 
-/** Probes the chosen hosts, and all voters if one of them is chosen. */
+/** Probes the hosts, and all voters if one of them is among those. */
 export function surveyWithVoters(
   selection: HostSelection,
   more?: Partial<FactsRequest>,
+  names: readonly string[] = selection.chosen.map(({ name }) => name),
 ): Promise<Probes> {
-  const names = selection.chosen.map(({ name }) => name);
   const { declared, effective } = selection.plan.voters;
   return selection.survey(
     names.some((name) => declared.includes(name)) ? [...names, ...effective] : names,
@@ -100,28 +105,24 @@ export async function applyChange(
   change: Change,
   options: RestartOptions,
 ): Promise<Report> {
-  const { pending = [] } = change;
-  const staysUp = ({ host }: HostResult) => !change.hosts.some((one) => one.host.name === host);
-  const cancels = pending.map(plannedCancel).filter(staysUp);
-  const plan = [...cancels, ...planOf(selection, surveyed, change, options), ...change.others];
+  const plan = [...planOf(selection, surveyed, change, options), ...change.others];
   if (!(await approve(WORDS[change.phase].verb, plan, options)))
     return { confirmed: false, interrupted: false, hosts: plan, advice: [] };
   // The question may have been open for long, and a voter that was down may be up again.
   const probes = options.yes ? surveyed : await surveyWithVoters(selection);
   if (change.phase === "rollback" && selection.settings.repair) await pauseForRollback(selection);
   return interruptibly(INTERRUPT_NOTICE, async (signal) => {
-    // A colleague's run may have armed further hosts during the question.
-    const late = partition(change.pending ? selection.chosen : [], probes).reached.filter(
-      (one) => hasPendingSwitch(one) && !pending.some(({ host }) => host.name === one.host.name),
-    );
-    const cancelled = (await cancelSwitches(selection, [...pending, ...late])).filter(staysUp);
-    const others = change.others.filter(({ host }) => !cancelled.some((one) => one.host === host));
-    const results = await restartAll(selection, probes, change, options, signal);
-    const isDeferred = results.some(({ outcome }) => outcome === "deferred");
+    const restart = (except: readonly string[]): Promise<HostResult[]> => {
+      const hosts = change.hosts.filter(({ host }) => !except.includes(host.name));
+      return restartAll(selection, probes, { ...change, hosts }, options, signal);
+    };
+    const results = await (change.around?.(probes, restart, signal) ?? restart([]));
+    const others = change.others.filter(({ host }) => !results.some((one) => one.host === host));
+    const isDeferred = results.some(({ outcome, isArmed }) => outcome === "deferred" && !isArmed);
     return {
       confirmed: true,
       interrupted: signal.aborted,
-      hosts: [...cancelled, ...results, ...others],
+      hosts: [...results, ...others],
       advice: isDeferred
         ? ["`fleet drain` waits for a host's training to finish; --end-jobs ends it instead."]
         : [],
@@ -152,13 +153,14 @@ function planOf(
   };
   const order = [...starting, ...worker.slice(0, 1), ...voter, ...worker.slice(1)];
   const sorted = [...hosts].sort((a, b) => order.indexOf(a.host.name) - order.indexOf(b.host.name));
-  return sorted.map(({ host: { name }, facts }) => {
+  return sorted.map(({ host, facts }) => {
+    const { name } = host;
     const refusal = voter.includes(name) ? whyNotDown(name, votes) : undefined;
     const role = voters.declared.includes(name) ? "voter" : "worker";
     const remarks = [
       leads(name, facts) ? "leader" : role,
       starting.includes(name) ? "its daemon is down" : "",
-      describe(facts),
+      describe({ host, facts }),
       jobsRemark(facts, endJobs, waitsForEvaluation(name, phase, plan)),
       refusal === undefined
         ? ""
@@ -189,7 +191,7 @@ function jobsRemark(facts: Facts, endJobs: boolean, keepsClaims: boolean): strin
 async function restartAll(
   selection: HostSelection,
   probes: Probes,
-  { phase, hosts, ofFleet }: Change,
+  { phase, hosts, deploy }: Change,
   { endJobs = false }: RestartOptions,
   signal: AbortSignal,
 ): Promise<HostResult[]> {
@@ -199,20 +201,14 @@ async function restartAll(
     probes,
   );
   const connector = sshConnector(settings.probeParallel);
-  const operator = operatorName();
   const act = async (name: string): Promise<TurnResult> => {
     const { host, facts } = reached.find((one) => one.host.name === name) as Reached;
     const planned = hosts.find((one) => one.host.name === name);
     if (facts.release.current !== planned?.facts.release.current)
       return { host: name, outcome: "held", detail: "its release has changed since the plan" };
     tell(name, WORDS[phase].doing);
-    const health = {
-      address: reachableFromItself(host.listen),
-      port: host.port,
-      deadlineSeconds: settings.healthSeconds,
-    };
     const keepsClaims = waitsForEvaluation(name, phase, plan);
-    const request: RestartRequest = { node: name, health, operator, endJobs, keepsClaims, ofFleet };
+    const request = { ...restartRequest(selection, host, deploy), endJobs, keepsClaims };
     const result = await runAgent(host, facts, phase, request, connector);
     const ended = resultOf(name, result, WORDS[phase].done);
     if (ended.outcome !== "failed") return ended;
@@ -244,6 +240,17 @@ async function restartAll(
   });
   await connector.close();
   return [...results, ...unusable];
+}
+
+/** @param deploy the rollback of the whole fleet that the restart belongs to */
+export function restartRequest(
+  { settings }: HostSelection,
+  { name, listen, port }: DeployHostPlan,
+  deploy?: Deploy,
+): RestartRequest {
+  const address = reachableFromItself(listen);
+  const health = { address, port, deadlineSeconds: settings.healthSeconds };
+  return { node: name, health, operator: operatorName(), deploy, ofFleet: deploy?.id };
 }
 
 /** Every host has been healthy on its previous release, so a worker that cannot go back is probably at fault itself. */

@@ -26,6 +26,8 @@ export interface HostResult {
   readonly host: string;
   readonly outcome: Outcome;
   readonly detail: string;
+  /** A deferred host goes back by itself after its job. */
+  readonly isArmed?: true;
 }
 
 export interface Report<T extends HostResult = HostResult> {

@@ -1,14 +1,10 @@
-/** Decides which hosts a rollback concerns, and how the stack's settings have to change after it. Pure. */
+/** Describes a host's way back, and how the stack's settings have to change after it. Pure. */
 
+import { type HostRecord } from "../../components/fleet/deploys/hostRecord";
 import { groupBy } from "../../components/fleet/report/groupBy";
 import { hostList } from "../../components/fleet/report/hostList";
 import { shortCommit } from "../../components/fleet/report/versions";
-import { verdictOn } from "../../components/fleet/rollout/verdicts";
-import { type Facts } from "../../components/host/facts";
-import { type HistoryEntry } from "../../components/host/facts/history";
 import { shellWord } from "../../hosts/finding";
-
-type HostFacts = Pick<Facts, "release" | "source" | "history">;
 
 export interface ReleaseName {
   readonly release: string;
@@ -23,7 +19,7 @@ export interface Move {
 }
 
 /** Returns what a rollback of this host would do, or undefined if it has no previous release. */
-export function moveOf({ release, source }: HostFacts): Move | undefined {
+export function moveOf({ release, source }: HostRecord): Move | undefined {
   const { current, previous } = release;
   if (current === null || !previous) return undefined;
   const commit = source?.commit ?? null;
@@ -43,88 +39,6 @@ export function describeMove({ from, to, otherPackages }: Move): string {
   return `to the ${what} of release ${to.release}`;
 }
 
-/**
- * Returns the hosts that run the newest release that `up` tried on any host. Others never got it, or have left it
- * already, and must not go one further back.
- * Every host has its own digest for a release. So a host counts if it got its release in the same run, or, where that
- * run shipped a commit, if it came to the same commit in an earlier run.
- * @returns undefined if no host has a record of its releases
- */
-export function onNewestRelease(hosts: ReadonlyMap<string, HostFacts>): string[] | undefined {
-  const attempts = [...hosts.values()].flatMap((facts) =>
-    (facts.history ?? []).flatMap((entry) =>
-      entry.action === "up" && entry.outcome !== "deferred" && !entry.leadershipOnly
-        ? [{ entry, facts }]
-        : [],
-    ),
-  );
-  const newest = attempts
-    .map(({ entry }) => entry)
-    .sort((one, other) => timeOf(one) - timeOf(other))
-    .at(-1);
-  if (newest === undefined) return undefined;
-  const ofNewest = attempts.filter(({ entry }) => runOf(entry) === runOf(newest));
-  const shipped = ofNewest.flatMap(({ entry, facts }) => {
-    const isInUse = entry.digest === releaseInUse(facts);
-    const before = isInUse ? facts.release.previous?.commit : facts.source?.commit;
-    return entry.commit && before && entry.commit !== before ? [entry.commit] : [];
-  });
-  // A host that has missed a commit outside `p2p:daemonPaths` runs the same code as those that have got it.
-  for (const commit of shipped)
-    for (const { entry } of attempts)
-      if (entry.commit === commit && entry.sameAs && !shipped.includes(entry.sameAs))
-        shipped.push(entry.sameAs);
-  const runsNewest = (facts: HostFacts): boolean => {
-    const { previous } = facts.release;
-    const commit = facts.source?.commit ?? "";
-    return (
-      (shipped.includes(commit) && previous?.commit !== commit) ||
-      ofNewest.some(
-        ({ entry, facts: its }) =>
-          its === facts && entry.outcome === "ok" && entry.digest === releaseInUse(facts),
-      )
-    );
-  };
-  return [...hosts].flatMap(([name, facts]) => (runsNewest(facts) ? [name] : []));
-}
-
-/**
- * Returns the hosts that would go back to rejected code while most go back to another commit. A host that was added
- * during a trial has such a previous release.
- */
-export function boundForRejected(
-  moves: ReadonlyMap<string, Move>,
-  hosts: Iterable<HostFacts>,
-): string[] {
-  const verdicts = [...hosts].flatMap(({ release }) => release.verdicts ?? []);
-  const bound = [...moves].filter(
-    ([, move]) => changesCommit(move) && verdictOn(move.to, verdicts)?.state === "rejected",
-  );
-  return bound.length * 2 < moves.size ? bound.map(([name]) => name) : [];
-}
-
-function runOf({ run, at }: HistoryEntry): string {
-  return run ?? at;
-}
-
-/**
- * Returns the run's start on the controller's clock, since hosts' clocks differ. With only a nonce, it takes the host's
- * time.
- */
-function timeOf({ run, at }: HistoryEntry): number {
-  return Date.parse(run?.includes("T") ? run : at) || 0;
-}
-
-/**
- * Returns the digest with which the host's release was installed. Each later move of the leader has given it another.
- */
-function releaseInUse({ release, history = [] }: HostFacts): string | null {
-  const installed = history.filter(({ outcome }) => outcome === "ok");
-  const [last] = installed;
-  if (!last?.leadershipOnly || last.digest !== release.current) return release.current;
-  return installed.find(({ leadershipOnly }) => !leadershipOnly)?.digest ?? null;
-}
-
 export interface StackState {
   /** As given with `--stack`. */
   readonly stack: string | undefined;
@@ -132,17 +46,20 @@ export interface StackState {
   readonly commit: string | null;
   /** True if `p2p:requirements` names a file of the repository, which goes back with the commit. @default false */
   readonly hasRequirementsFile?: boolean;
+  /** A rollback of a deploy has one commit for all hosts. @default each host's own */
+  readonly target?: string;
+  /** True if the deploy has left the daemon's code as it was. @default false */
+  readonly isOfSettings?: boolean;
 }
 
 const SHOWN_HOSTS = 6;
 
-/**
- * Returns whether a rollback goes to another commit with a valid ID. The ID comes from a host, and ends up in the
- * stack's file, or in a command that the operator pastes.
- */
-function changesCommit({ from, to }: Move): boolean {
-  return to.commit !== from.commit && /^[0-9a-f]{40}$/.test(to.commit ?? "");
-}
+/** A commit comes from a host, and ends up in the stack's file, or in a command that the operator pastes. */
+export const isCommitId = (commit: string | null): commit is string =>
+  /^[0-9a-f]{40}$/.test(commit ?? "");
+
+const changesCommit = ({ from, to }: Move): boolean =>
+  to.commit !== from.commit && isCommitId(to.commit);
 
 /** Returns the commit that the hosts went back to; undefined if there is none, or more than one. */
 export function commitAfter(moves: readonly Move[]): string | undefined {
@@ -152,7 +69,7 @@ export function commitAfter(moves: readonly Move[]): string | undefined {
 
 /** Says which commands would take the hosts back, after a rollback that has found nothing to do. */
 export function adviceWithoutMove(
-  hosts: ReadonlyMap<string, HostFacts>,
+  hosts: ReadonlyMap<string, HostRecord>,
   { stack, file }: { readonly stack?: string; readonly file?: string },
 ): string[] {
   const stackFlag = stack === undefined ? "" : ` --stack ${stack}`;
@@ -180,7 +97,7 @@ export function adviceWithoutMove(
  * @param moves those of the hosts that were rolled back
  */
 export function adviceAfter(moves: ReadonlyMap<string, Move>, state: StackState): string[] {
-  if (moves.size === 0) return [];
+  if (moves.size === 0 && state.target === undefined) return [];
   const flag = state.stack === undefined ? "" : ` --stack ${state.stack}`;
   const all = [...moves];
   const names = (some: typeof all) =>
@@ -188,12 +105,14 @@ export function adviceAfter(moves: ReadonlyMap<string, Move>, state: StackState)
       some.map(([name]) => name),
       SHOWN_HOSTS,
     );
-  const moved = all.filter(([, move]) => changesCommit(move));
-  const commits = groupBy(
-    moved,
-    ([, { to }]) => to.commit ?? "",
-    ([[, { to }]], members) => ({ commit: to.commit, hosts: names([...members]) }),
-  );
+  const moved = all.filter(([, move]) => changesCommit(move) && !state.isOfSettings);
+  const commits = state.target
+    ? [{ commit: state.target, hosts: "" }]
+    : groupBy(
+        moved,
+        ([, { to }]) => to.commit ?? "",
+        ([[, { to }]], members) => ({ commit: to.commit, hosts: names([...members]) }),
+      );
   const setCommit = commits
     .filter(({ commit }) => commits.length > 1 || commit !== state.commit)
     .map(({ commit, hosts }) => {

@@ -10,7 +10,7 @@ import { limitOption } from "../limitOption";
 import { type StatusOptions } from "./run";
 
 interface Options extends StatusOptions {
-  readonly history?: string;
+  readonly history?: string | true;
   readonly days: string;
 }
 
@@ -29,7 +29,10 @@ export function statusCommand(): Command {
     .addOption(stackOption())
     .option("--parallel <n>", "scripts at the same time", "64")
     .addOption(probeSecondsOption())
-    .option("--history <host>", "that host's last releases, and its past states from the monitors")
+    .option(
+      "--history [host]",
+      "the fleet's last deploys; or that host's releases, and its past states from the monitors",
+    )
     .option("--days <n>", "of --history", "1")
     .addHelpText(
       "after",
@@ -43,13 +46,18 @@ export function statusCommand(): Command {
     .action(async (given: string | undefined, options: Options) => {
       const { json = false, history } = options;
       if (history !== undefined) {
-        if (options.limit) throw new UsageError("--history shows one host: leave out --limit");
+        if (options.limit)
+          throw new UsageError("--history shows one host or the fleet: leave out --limit");
         if (options.strict)
           throw new UsageError("--strict judges the present: leave out --history");
-        const { showHistory } = await import("./history");
         const days = positive("--days", options.days);
         const { stack } = options;
         const file = given === undefined ? {} : { file: given };
+        if (history === true) {
+          const { showDeploys } = await import("./deploys");
+          return showDeploys({ ...file, stack, json, controller: options.controller });
+        }
+        const { showHistory } = await import("./history");
         return showHistory(history, { ...file, ...(stack ? { stack } : {}), days, json });
       }
       const { runStatus } = await import("./run");

@@ -219,15 +219,35 @@ describe("fleet rollback", () => {
     );
   });
 
-  it("names the command that goes back if the newest release has started nowhere", async () => {
+  it("takes the last deploy back, also if a later attempt has started nowhere", async () => {
     const at = "2026-01-03T00:00:00Z";
     const failed = { ...entry("d".repeat(40), at), outcome: "rolled-back" as const };
     hosts.change("w2", { history: [failed] });
     const { stdout } = await fleet("rollback", "--yes", "--stack", "prod");
-    expect(hosts.calls).toEqual([]);
+    expect(hosts.calls).toEqual(["w1 rollback", "v2 rollback"]);
+    expect(stdout).toContain("the fleet goes from commit ccccccc to commit bbbbbbb.\n");
+  });
+
+  it("names the commands that go back if no host knows of a deploy", async () => {
+    for (const name of NAMES) hosts.change(name, { history: [] });
+    const { code, stdout } = await fleet("rollback", "--yes", "--stack", "prod");
+    expect([code, hosts.calls]).toEqual([1, []]);
     expect(stdout).toContain(
       "from commit ccccccc to bbbbbbb: npx fleet rollback v2 w1 --stack prod\n",
     );
+  });
+
+  it("has its deploys listed by fleet status --history, the newest first", async () => {
+    const { code, stdout } = await fleet("status", "--history", "--stack", "prod");
+    expect([code, stdout]).toEqual([
+      0,
+      `TIME                  ACTION  FROM     TO       CHANGES  OPERATOR  STATE
+2026-01-02 00:00 UTC  up      bbbbbbb  ccccccc  code     ada       wanted
+2026-01-01 00:00 UTC  up      aaaaaaa  bbbbbbb  code     ada       replaced
+`,
+    ]);
+    const listed = await fleet("status", "--history", "--json");
+    expect(JSON.parse(listed.stdout)).toMatchObject([{ from: OLD, to: BAD }, { to: OLD }]);
   });
 
   it("keeps to --limit, which names no empty list and goes without names", async () => {

@@ -1,10 +1,9 @@
 /** The decisions of `fleet rollback`, `restart` and `drain`. */
 
-import { adviceAfter, type Move, onNewestRelease } from "../../cli/operate/rollbackPlan";
+import { adviceAfter, type Move } from "../../cli/operate/rollbackPlan";
 import { waitForJobs } from "../../cli/operate/waitForJobs";
 import { runWaves, type WaveOptions } from "../../cli/operate/waves";
 import { withReleases } from "../../cli/status/history";
-import { type Facts } from "../../components/host/facts";
 import { type HistoryEntry } from "../../components/host/facts/history";
 import { type RunningJob } from "../../components/host/facts/jobs";
 import { type ProbeResult } from "../../components/host/probe/types";
@@ -23,63 +22,6 @@ const up = (
   action: "up",
   outcome,
   error: null,
-});
-
-const move = (run: number): HistoryEntry => ({ ...up(run, ""), leadershipOnly: true });
-
-/** A host after these runs, the newest first. */
-function after(...history: HistoryEntry[]): Facts {
-  const installed = history.filter(({ outcome }) => outcome === "ok");
-  const [now, before] = installed.filter(({ leadershipOnly }) => !leadershipOnly);
-  const previous = before && now?.action === "up" ? { ...before, otherPackages: false } : null;
-  const facts = healthy("h");
-  return {
-    ...facts,
-    release: { ...facts.release, current: installed[0]?.digest ?? null, previous },
-    source: { commit: now?.commit ?? "", dirty: false },
-    history,
-  };
-}
-
-describe("a rollback without hosts", () => {
-  const BEFORE = [up(2, OLD), up(1, OLDER)];
-  const back: HistoryEntry = {
-    ...up(2, OLD),
-    at: "2026-01-09T00:00:00Z",
-    run: null,
-    action: "rollback",
-  };
-
-  const byNonce = (run: number, commit: string) => ({ ...up(run, commit), run: `${9 - run}00` });
-  const clockAhead = { ...up(3, OLD), at: "2027-01-01T00:00:00Z" };
-
-  it.each<[string, HistoryEntry[], HistoryEntry[], string[]]>([
-    ["leaves a held host alone", [up(3, BAD)], [], ["a"]],
-    ["leaves a deferred host alone", [up(3, BAD)], [up(3, BAD, "deferred")], ["a"]],
-    ["does nothing after a canary that went back by itself", [up(3, BAD, "rolled-back")], [], []],
-    ["does nothing the second time", [back, up(3, BAD)], [], []],
-    ["continues one that was interrupted", [back, up(3, BAD)], [up(3, BAD)], ["b"]],
-    ["takes a commit back that came in two runs", [up(3, BAD)], [up(4, BAD)], ["a", "b"]],
-    ["takes it back where it failed only later", [up(3, BAD)], [up(4, BAD, "rolled-back")], ["a"]],
-    ["takes settings back only where they arrived", [up(3, OLD)], [], ["a"]],
-    ["looks past moves of the leader", [move(5), move(4), up(3, BAD)], [move(5)], ["a"]],
-    ["does nothing the second time, also after a move", [move(5), back, up(3, BAD)], [move(5)], []],
-    ["takes back the last run alone", [up(4, BAD), up(3, BAD)], [up(3, BAD)], ["a"]],
-    ["is not misled by a host's clock", [up(4, OLD)], [clockAhead], ["a"]],
-    ["orders no runs by their nonces", [byNonce(4, OLD)], [byNonce(3, OLD)], ["a"]],
-    ["finds the hosts of a run by its nonce", [byNonce(3, OLD)], [byNonce(3, OLD)], ["a", "b"]],
-    ["prefers a later run to one with a nonce", [up(4, OLD)], [byNonce(3, OLD)], ["a"]],
-  ])("%s", (_, a, b, expected) => {
-    const hosts = new Map([
-      ["a", after(...a, ...BEFORE)],
-      ["b", after(...b, ...BEFORE)],
-    ]);
-    expect(onNewestRelease(hosts)).toEqual(expected);
-  });
-
-  it("does not guess without records", () => {
-    expect(onNewestRelease(new Map([["a", healthy("a")]]))).toBeUndefined();
-  });
 });
 
 describe("the advice after a rollback", () => {

@@ -3,6 +3,7 @@
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { projectRoot } from "../../components/projectRoot";
 import { until } from "../../lab/fleet/until";
 import { Repository } from "../cli/deploy/repository";
@@ -123,6 +124,35 @@ onLab("p2p:busyWorkers: drain", () => {
     expect(await run(`restart ${EVALUATOR} --yes`)).toMatch(/^3: .*deferred/);
     expect(await run(`restart ${EVALUATOR} --yes --end-jobs`)).toMatch(/^0: /);
     expect(await nextJob(EVALUATOR)).toBe("Second");
+  });
+
+  it("waits for a Mac with a password, keeps the switch over a rejection, and goes back", async () => {
+    const asRoot = (script: string) => fleet.lab.inside(MAC, ["sh", "-c", script]);
+    const sudoers = (rule: string) => `echo 'team ALL=(ALL) ${rule}' > /etc/sudoers.d/90-team`;
+    const follow = async (said: string, lead: string): Promise<void> => {
+      const [, words = "none"] = new RegExp(`${lead} ${MAC}: npx fleet (.*? lab)`).exec(said) ?? [];
+      expect(await fleet.commandWith("sesame\n", ...words.split(" "))).toMatchObject({ code: 0 });
+    };
+    await asRoot(`echo team:sesame | chpasswd; ${sudoers("ALL")}`);
+    const deployed = await run(`deploy ${commit("Third")} --yes`);
+    expect(deployed).toMatch(/^0: .*c2, h4: claims nothing new.*60 minutes/);
+
+    const crashing = commit("Crashing", "raise SystemExit(1)");
+    expect(await run(`deploy ${crashing} --yes`)).toMatch(/^1: .*Not deployed.*pins \w+ again\. /);
+    repository.git("revert", "--no-edit", "HEAD");
+    await on(TRAINER, "touch data/end");
+    await sleep(60_000);
+    expect(await on(TRAINER, "cat data/begun || :")).toBe("");
+    await follow(deployed, "To install");
+    expect(await nextJob(TRAINER)).toBe("Third");
+
+    const back = await run("rollback --yes --write");
+    expect(back).toMatch(/^3: .*c2 deferred .*goes back by itself after its job/);
+    await follow(back, "To roll back");
+    expect(await Promise.all(BUSY.map(afterJob))).toEqual(["Second", "Second"]);
+    expect(await run("status --history")).toMatch(/^0: .* rollback .* wanted .* up .* withdrawn/);
+    await asRoot(sudoers("NOPASSWD: ALL"));
+    expect(await run("up --yes --skip-preview")).toMatch(/^0: .*Fleet: green/);
   });
 
   it("takes no release that was rolled back, even on a host that the rollback leaves out", async () => {

@@ -297,6 +297,9 @@ for (const [title, start, obstacle] of [
       const { previous, verdicts } = (await factsOfWorker()).release;
       expect(previous?.commit).toBe(world.commits.first);
       expect(verdicts?.[0]).toMatchObject({ commit, state: "proven" });
+      const { deploy, deploys = [] } = (await factsOfWorker()).release;
+      const from = { commit: world.commits.first };
+      expect(deploys.at(-1)).toMatchObject({ action: "up", from, to: { id: deploy, commit } });
     });
 
     it("keep their daemon and their previous release for a commit outside its paths", async () => {
@@ -310,6 +313,8 @@ for (const [title, start, obstacle] of [
         source: { commit },
         release: { runs: true, previous: { commit: world.commits.first } },
       });
+      const { deploy, deploys = [] } = (await factsOfWorker()).release;
+      expect(deploys.at(-1)).toMatchObject({ revision: 1, to: { id: deploy, commit } });
       expect(await up()).toEqual([]);
     });
 
@@ -336,11 +341,14 @@ for (const [title, start, obstacle] of [
         verdict: { steps: expect.arrayContaining([held]) },
       });
       await world.setLocalWork("h2", false);
+      const before = (await factsOfWorker()).release;
+      expect(before.deploys?.at(-1)?.to.commit).toBe(world.commits.text);
       await rollBack();
       expect((await factsOfWorker()).release).toMatchObject({
+        deploy: before.previous?.deploy,
         goodCommit: pin("first"),
         previous: null,
-        rolledBackFrom: { commit: world.commits.text, ofFleet: "now" },
+        rolledBackFrom: { commit: world.commits.text, ofFleet: "now", deploy: before.deploy },
       });
       delete world.stack.settings["limit"];
     });

@@ -1,0 +1,114 @@
+/** Previews a deployment, and prints its plan. */
+
+import { matchesLimit, uselessPatterns } from "../../components/fleet/limit";
+import { noticeLines, outlookLines } from "../../components/fleet/plan/outlook";
+import { planLines } from "../../components/fleet/plan/text";
+import { type RunRecap } from "../../components/fleet/report/commits";
+import { wantsDetails } from "../../components/fleet/report/recapFile";
+import { suggestFrom } from "../../hosts/suggestions";
+import { hostNames } from "../completion/hostNames";
+import { interruptibly } from "../operate/approval";
+import { INTERRUPTED } from "../operate/results";
+import { tableWidth } from "../terminal";
+import { UsageError } from "../usageError";
+import { type Deployment } from "./deployment";
+import { preview } from "./engine";
+import { historyLines, mayTakeBack, type Replaced, runningCommits } from "./history";
+import { tell } from "./lines";
+import { type Compare } from "./repository";
+import { type SourcePin, withCommit } from "./sourcePin";
+
+interface PlanRequest {
+  readonly stack: string;
+  readonly pin: SourcePin;
+  readonly compare: Compare;
+  /** This is true if the user has named a ref. */
+  readonly isNamed: boolean;
+}
+
+/**
+ * Previews the deployment, and prints its plan.
+ * @returns the deployment with what the plan adds, or an exit code if there is no plan
+ * @throws UsageError if it would take commits back although the user has named no ref
+ */
+export async function showPlan(
+  { stack, pin, compare, isNamed }: PlanRequest,
+  deployment: Deployment,
+): Promise<Deployment | number> {
+  const { target, stackFlag, limit } = deployment;
+  tell(`Previewing ${target.commit.slice(0, 7)} on the hosts...`);
+  const previewed = await interruptibly("interrupted; nothing was changed", async (signal) => {
+    const result = await preview(stack, pin.file, withCommit(pin, target.commit));
+    return signal.aborted ? INTERRUPTED : result;
+  });
+  if (typeof previewed === "number") return previewed;
+  if (previewed === undefined) {
+    checkLimit(stack, limit ?? []);
+    tell("fleet: the preview has failed; nothing was changed");
+    return 1;
+  }
+  if (previewed.wanted !== target.commit)
+    throw new UsageError(
+      `the program does not take its commit from p2p:source in ${pin.file}; nothing was changed`,
+      "pass Fleet.stackSettings() to the fleet: docs/reference/component.md",
+    );
+  const replaced: Replaced[] = [];
+  for (const running of runningCommits(deployment, previewed))
+    replaced.push({ ...running, between: await compare(running.commit) });
+  process.stderr.write(previewed.warnings);
+  process.stdout.write(planText(deployment, previewed, replaced));
+  // Somebody may have shipped a branch on purpose.
+  if (!isNamed && replaced.some(mayTakeBack)) {
+    const name = target.name ?? target.commit;
+    const limitFlag = limit ? ` --limit '${limit.join()}'` : "";
+    throw new UsageError(
+      `the head of ${name} does not descend from every commit that the hosts run, so it would take changes back; nothing was changed`,
+      `to ship it all the same: npx fleet deploy ${name}${limitFlag}${stackFlag}`,
+    );
+  }
+  const { plan, commits: found } = previewed;
+  const lockedMacs = macsToInstall(previewed, limit);
+  return { ...deployment, leaving: plan?.leaving, shown: plan?.entries, found, lockedMacs };
+}
+
+function macsToInstall({ members = {} }: RunRecap, limit: Deployment["limit"]): string[] {
+  return Object.entries(members).flatMap(([name, { needsPassword, advice }]) =>
+    needsPassword && advice && matchesLimit(name, limit ?? []) ? name : [],
+  );
+}
+
+function planText(
+  { target, hasRepair, limit, stackFlag }: Deployment,
+  recap: RunRecap,
+  replaced: readonly Replaced[],
+): string {
+  const width = tableWidth();
+  const lines = [
+    ...(recap.plan ? planLines(recap.plan, width, wantsDetails()) : []),
+    ...historyLines(target, replaced, width),
+    ...macsToInstall(recap, limit).map(
+      (name) => `${name} is installed last, which needs the password of its sudo.`,
+    ),
+    ...outlookLines(recap, width),
+    ...noticeLines(recap, width, `npx fleet outputs${stackFlag}`),
+    ...(hasRepair && limit
+      ? ["With a limit, a new pin suspends fleet repair and failover until a run on all hosts."]
+      : []),
+  ];
+  return `${lines.join("\n")}\n`;
+}
+
+/**
+ * Explains a failed preview by a limit that matches no host. It is not checked earlier, because a team's program may
+ * have another inventory than the stack's file names.
+ * @throws UsageError
+ */
+function checkLimit(stack: string, limit: readonly string[]): void {
+  const [first] = limit;
+  const names = first === undefined ? [] : hostNames(["--stack", stack]);
+  if (names.length === 0 || uselessPatterns(limit, names).length < limit.length) return;
+  throw new UsageError(
+    "--limit matches no host; nothing was changed",
+    suggestFrom(names)(first ?? "").hint,
+  );
+}

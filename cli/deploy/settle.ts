@@ -1,0 +1,85 @@
+/** Decides which commit stays pinned after the run of `fleet deploy`, and confirms the old one if that changes nothing. */
+
+import { type RunRecap } from "../../components/fleet/report/commits";
+import { type ProgramRun } from "../recapLast";
+import { type Deployment, type Ending, hostsOn, unaskedChanges } from "./deployment";
+import { type Edits } from "./edits";
+import { preview, up } from "./engine";
+import { short, tell } from "./lines";
+import { readPin, withCommit, writeCommit } from "./sourcePin";
+
+export interface Settling {
+  readonly stack: string;
+  readonly deployment: Deployment;
+  readonly signal: AbortSignal;
+  readonly edits: Edits;
+}
+
+/** Puts the old pin back if the new commit was rejected, or no host runs it. */
+export async function settle(
+  settling: Settling,
+  { result: recap, interrupted = [] }: ProgramRun,
+): Promise<Ending> {
+  const { stack, deployment, signal } = settling;
+  const { target, pinned } = deployment;
+  const isAborted = (): boolean => signal.aborted;
+  const activating = interrupted.filter(({ phase }) => phase === "activate");
+  if (isAborted()) return { pin: "undecided", switching: activating.map(({ host }) => host) };
+  if (target.commit === pinned) return recap ? { pin: "new", result: recap } : { pin: "undecided" };
+  if (recap && !recap.isRejected && hostsOn(target.commit, recap).length > 0)
+    return { pin: "new", result: recap };
+
+  tell(`Checking whether a host runs ${short(target.commit)}...`);
+  // Only a run on all hosts confirms.
+  delete process.env["P2P_LIMIT"];
+  // Pulumi may have written the file too.
+  const pin = readPin(stack);
+  const now = await preview(stack, pin.file, withCommit(pin, pinned));
+  if (isAborted() || !(now ?? recap)) return { pin: "undecided" };
+  const arrived = recap?.isRejected ? undefined : lateArrival(target.commit, recap, now);
+  if (arrived) return arrived;
+  writeCommit(pin, pinned);
+  // A run that has not finished has confirmed nothing.
+  return recap
+    ? confirmOldPin(settling, recap, now)
+    : { pin: "old", result: recap, unconfirmed: null };
+}
+
+/** Returns the ending if the preview has found the commit on a host after all. One whose session was lost finishes by itself. */
+function lateArrival(
+  commit: string,
+  recap: RunRecap | undefined,
+  now: RunRecap | undefined,
+): Ending | undefined {
+  const switching = (now?.commits ?? []).flatMap((one) =>
+    one.isSwitching && (!recap || one.checkout === commit) ? one.host : [],
+  );
+  if (switching.length > 0) return { pin: "undecided", switching };
+  if (hostsOn(commit, now).length === 0) return undefined;
+  if (!recap) return { pin: "undecided" };
+  const members = (recap.commits ?? []).filter(({ host }) => recap.members?.[host]);
+  return { pin: "new", result: { ...recap, commits: [...(now?.commits ?? []), ...members] } };
+}
+
+/** The run has confirmed the new pin for `fleet repair`, so another `up` has to confirm the old one. */
+async function confirmOldPin(
+  { stack, deployment, signal, edits }: Settling,
+  recap: RunRecap,
+  previewed: RunRecap | undefined,
+): Promise<Ending> {
+  const ending = { pin: "old", result: recap } as const;
+  if (!previewed) return { ...ending, unconfirmed: "its preview has failed" };
+  const { withdrawnFor: wanted } = previewed;
+  if (wanted) return { ...ending, unconfirmed: "the fleet was rolled back from it", wanted };
+  const changed = unaskedChanges(deployment, previewed);
+  if (changed.length > 0) return { ...ending, unconfirmed: changed };
+  const edited = edits();
+  if (edited.length > 0)
+    return { ...ending, unconfirmed: `${edited.join(", ")} changed meanwhile` };
+  tell(`Confirming ${short(deployment.pinned)} again...`);
+  const { result } = await up(stack, `fleet deploy: back to ${short(deployment.pinned)}`);
+  if (!result || signal.aborted) return { ...ending, unconfirmed: "its up has not finished" };
+  const kept = (recap.releaseNotices ?? []).filter((one) => !recap.switchNotices?.includes(one));
+  const releaseNotices = [...kept, ...(result.switchNotices ?? [])];
+  return { pin: "old", result: { ...recap, releaseNotices }, unconfirmed: null };
+}

@@ -1,0 +1,137 @@
+/** Drains the busy hosts that could be the canary, and waits until one is free. The stack is not locked meanwhile. */
+
+import { setTimeout as sleep } from "node:timers/promises";
+import { describeAge } from "../../components/age";
+import { type PendingRequest } from "../../components/busy/request";
+import { hostList } from "../../components/fleet/report/hostList";
+import { isRecent, isSinceStart } from "../../components/fleet/work/activity";
+import { type Facts } from "../../components/host/facts";
+import { evaluationsOf, trainingOf } from "../../components/host/facts/jobs";
+import { sshConnector } from "../../components/host/sshConnector";
+import { interruptibly } from "../operate/approval";
+import { HostSelection, partition, type Reached, runAgent } from "../operate/hostSelection";
+import { INTERRUPTED } from "../operate/results";
+import { NETWORK } from "../stack/mistakes";
+import { type Deployment } from "./deployment";
+import { tell } from "./lines";
+import { waitCommands } from "./waitText";
+
+const POLL_SECONDS = 15;
+/** A drain is renewed after a third of this time, so it lapses soon after a command that was killed. */
+const DRAIN_SECONDS = 180;
+/** The last renewal has to last until the run has probed the fleet. */
+const HANDOVER_SECONDS = 600;
+/** A claimed training may fetch its data for this long before its process starts. */
+const FETCH_SECONDS = 600;
+const MAX_SECONDS = 86_400;
+/** The wait ends after this many probes in a row that no host has answered. */
+const MAX_MISSES = 20;
+
+/** Runs the work once one of the hosts is free, and ends the drains in any case. */
+export async function withFreeCanary<T>(
+  names: readonly string[],
+  stack: string,
+  deployment: Deployment,
+  work: () => Promise<T>,
+): Promise<T | { readonly code: number }> {
+  const selection = HostSelection.open(names, { stack }, NETWORK);
+  if (!selection) return { code: 1 };
+  const wait = new Wait(selection);
+  try {
+    const notice = "ending the drains; every host keeps its release and its pending switch";
+    const ending = await interruptibly(notice, (signal) => wait.forFreeHost(signal));
+    if (ending === "free") return await work();
+    const why = {
+      interrupted: "",
+      silent: ", because no host answers",
+      late: ", because no job has ended in a day",
+    };
+    tell(`fleet: nothing was deployed${why[ending]}`);
+    process.stdout.write(`${waitCommands(deployment)[0]}\n`);
+    return { code: ending === "interrupted" ? INTERRUPTED : 1 };
+  } finally {
+    await wait.end();
+  }
+}
+
+class Wait {
+  /** Says for each drained host when its drain was last renewed. */
+  private readonly drained = new Map<string, { readonly one: Reached; readonly at: number }>();
+  /** Says since when a host has had no job. */
+  private readonly idleSince = new Map<string, number>();
+
+  constructor(private readonly selection: HostSelection) {}
+
+  async forFreeHost(signal: AbortSignal): Promise<"free" | "interrupted" | "silent" | "late"> {
+    const { selection } = this;
+    const names = selection.chosen.map(({ name }) => name);
+    const began = Date.now();
+    for (let round = 0, misses = 0; !signal.aborted; round++) {
+      const { reached } = partition(selection.chosen, await selection.probe(names));
+      // A host that was not drained at the probe may have claimed a job since.
+      const free = reached.find((one) => this.drained.has(one.host.name) && this.isFree(one));
+      await this.drain(reached, free ? HANDOVER_SECONDS : DRAIN_SECONDS);
+      if (free && !signal.aborted) return (tell(`${free.host.name} is free.`), "free");
+      misses = reached.length > 0 ? 0 : misses + 1;
+      const seconds = (Date.now() - began) / 1000;
+      if (misses >= MAX_MISSES) return "silent";
+      if (seconds > MAX_SECONDS) return "late";
+      if (round % (process.stderr.isTTY ? 20 : 1) === 0)
+        tell(`Waiting for a job to end on ${hostList(names, 6)} (${describeAge(seconds)})...`);
+      // It rejects only when it is aborted.
+      await sleep(POLL_SECONDS * 1000, undefined, { signal }).catch(() => undefined);
+    }
+    return "interrupted";
+  }
+
+  async end(): Promise<void> {
+    const hosts = [...this.drained.values()].map(({ one }) => one);
+    const ended = await this.send(hosts, { action: "release" });
+    const left = hosts.filter((one) => !ended.includes(one)).map(({ host }) => host.name);
+    if (left.length > 0)
+      tell(`${hostList(left, 6)}: the drain could not be ended, and lapses within ten minutes`);
+  }
+
+  private isFree({ host, facts }: Reached): boolean {
+    if (isOccupied(facts)) return (this.idleSince.delete(host.name), false);
+    const since = this.idleSince.get(host.name) ?? Date.now();
+    this.idleSince.set(host.name, since);
+    return showsIdleRhythm(facts) || Date.now() - since >= FETCH_SECONDS * 1000;
+  }
+
+  private async drain(hosts: readonly Reached[], seconds: number): Promise<void> {
+    const isDue = ({ host }: Reached): boolean =>
+      seconds > DRAIN_SECONDS ||
+      Date.now() - (this.drained.get(host.name)?.at ?? 0) >= (DRAIN_SECONDS * 1000) / 3;
+    for (const one of await this.send(hosts.filter(isDue), { action: "hold", seconds }))
+      this.drained.set(one.host.name, { one, at: Date.now() });
+  }
+
+  /** Returns the hosts that have carried the request out. */
+  private async send(hosts: readonly Reached[], request: PendingRequest): Promise<Reached[]> {
+    if (hosts.length === 0) return [];
+    const connector = sshConnector(this.selection.settings.probeParallel);
+    const results = await Promise.all(
+      hosts.map(({ host, facts }) => runAgent(host, facts, "pending", request, connector)),
+    ).finally(() => connector.close());
+    return hosts.filter((_, index) => {
+      const result = results[index];
+      return result?.kind === "verdict" && result.verdict.ok;
+    });
+  }
+}
+
+/** A host whose job has ended makes its pending switch first, so that a rejection leaves it on the wanted release. */
+function isOccupied(facts: Facts): boolean {
+  const isSwitching = ["job", "report", "switching"].includes(facts.pendingSwitch?.state ?? "");
+  const jobs = [...trainingOf(facts), ...evaluationsOf(facts)];
+  return jobs.length > 0 || isSwitching || facts.release.unfinished === true;
+}
+
+/** Returns whether the daemon has asked for work twice in a row, which the soak compares with. Only a forwarder counts that. */
+function showsIdleRhythm(facts: Facts): boolean {
+  const activity = facts.paths?.activity;
+  if (!activity) return true;
+  const recent = activity.claimsSent.filter((age) => isRecent(age) && isSinceStart(age, facts));
+  return recent.length > 1 && activity.lastClaim !== "job";
+}

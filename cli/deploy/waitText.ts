@@ -1,0 +1,48 @@
+/** Words what `fleet deploy` says while every host that could be the canary is busy. Pure. */
+
+import { clip, wrap } from "../../components/columns";
+import { flagOf, WAIT_FOR_JOBS, withOverrides } from "../../components/fleet/overrides";
+import { hostList } from "../../components/fleet/report/hostList";
+import { singleLine } from "../../components/untrusted";
+import { shellWord } from "../../hosts/finding";
+import { type Deployment } from "./deployment";
+import { short } from "./lines";
+
+const SHOWN_HOSTS = 12;
+
+/** Lists the busy hosts with the ages of their jobs, and says what the wait means. */
+export function busyLines(
+  { target, found = [], lockedMacs = [] }: Deployment,
+  width: number,
+): string[] {
+  const busy = found.filter(({ isBusyCanary }) => isBusyCanary);
+  const more = busy.length - SHOWN_HOSTS;
+  const password =
+    lockedMacs.length > 0
+      ? ` The password of ${hostList(lockedMacs, 3)} is needed after that.`
+      : "";
+  return [
+    `No host is free to try ${short(target.commit)} first:`,
+    ...busy
+      .slice(0, SHOWN_HOSTS)
+      .map(({ host, jobs = "a job" }) => clip(`  ${host}: ${singleLine(jobs)}`, width)),
+    ...(more > 0 ? [`  and ${more} more`] : []),
+    ...wrap(
+      `A wait drains them, and makes the first free one the canary. The stack is not locked meanwhile.${password}`,
+      width,
+      "",
+      "",
+    ),
+  ];
+}
+
+/** Returns the commands that ship the commit although the hosts are busy. */
+export function waitCommands({ target, limit, stackFlag, hasYes }: Deployment): string[] {
+  const rest = `${limit ? ` --limit ${shellWord(limit.join())}` : ""}${stackFlag}${hasYes ? " --yes" : ""}`;
+  const command = (flag: string) =>
+    withOverrides(`npx fleet deploy ${target.commit} ${flag}${rest}`);
+  return [
+    `To ship it once the first job has ended: ${command("--wait-for-canary")}`,
+    `To wait for every job, with the stack locked: ${command(flagOf(WAIT_FOR_JOBS))}`,
+  ];
+}
