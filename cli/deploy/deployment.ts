@@ -74,6 +74,10 @@ export function hostsOn(commit: string, recap: RunRecap | undefined): string[] {
   return (recap?.commits ?? []).filter((one) => one.commit === commit).map(({ host }) => host);
 }
 
+/** Returns whether the commit was not rejected, and runs on some host, or will after a job. */
+export const hasArrived = (commit: string, recap: RunRecap | undefined): boolean =>
+  !recap?.isRejected && hostsOn(commit, recap).length + (recap?.pendingHosts?.length ?? 0) > 0;
+
 /** Returns the hosts whose jobs alone keep the commit from its trial. */
 export const busyCanaries = (hosts: readonly HostCommit[] = []): string[] =>
   hosts.flatMap(({ host, isBusyCanary }) => (isBusyCanary ? host : []));

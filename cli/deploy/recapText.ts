@@ -4,7 +4,7 @@ import { withOverrides, withFlags } from "../../components/fleet/overrides";
 import { hostList } from "../../components/fleet/report/hostList";
 import { describeTimes } from "../../components/fleet/report/progress";
 import { isCommitId } from "../operate/rollbackPlan";
-import { busyCanaries, type Deployment, type Ending, hostsOn } from "./deployment";
+import { busyCanaries, type Deployment, type Ending, hasArrived, hostsOn } from "./deployment";
 import { waitCommands } from "./waitText";
 import { problemsOf, short, titleOf } from "./lines";
 import { clip, wrap } from "../../components/columns";
@@ -77,6 +77,8 @@ function headline(deployment: Deployment, ending: Ending): string {
   const count = running.length;
   if (count > 0 && ending.result?.isRejected)
     return `Not deployed: a canary has rejected ${title}. It still runs on ${hostList(running, 6)}.`;
+  if (count === 0 && hasArrived(target.commit, ending.result))
+    return `No host runs ${title} before its job has ended.`;
   if (count === 0)
     return `Not deployed: no host runs ${title}.${ending.result ? "" : " The run has ended early; see above."}`;
   const all = ending.result?.commits?.length ?? count;

@@ -18,7 +18,14 @@ import { stackForPulumi } from "../stack/choice";
 import { loadStackContext } from "../stack/settings";
 import { tableWidth } from "../terminal";
 import { UsageError } from "../usageError";
-import { busyCanaries, type Deployment, type Ending, hostsOn, withMembers } from "./deployment";
+import {
+  busyCanaries,
+  type Deployment,
+  type Ending,
+  hasArrived,
+  hostsOn,
+  withMembers,
+} from "./deployment";
 import { type Edits, watchFiles, watchPreviews } from "./edits";
 import { up } from "./engine";
 import { short, tell } from "./lines";
@@ -155,7 +162,7 @@ function ship(shipment: Shipment, options: DeployOptions): Promise<Deployed> {
     if (signal.aborted || macs.some(({ interrupted }) => interrupted))
       return { code: INTERRUPTED, updated };
     const hasFailed = run.code !== 0 || macs.some(({ outcome }) => outcome === "failed");
-    const isShipped = ending.pin === "new" && updated.length > 0 && !result?.isRejected;
+    const isShipped = ending.pin === "new" && hasArrived(commit, result);
     return { code: isShipped && !hasFailed ? 0 : 1, updated };
   };
   // The second Ctrl-C ends Pulumi at once, and the verdict has to follow that.

@@ -2,7 +2,7 @@
 
 import { type RunRecap } from "../../components/fleet/report/commits";
 import { type ProgramRun } from "../recapLast";
-import { type Deployment, type Ending, hostsOn, unaskedChanges } from "./deployment";
+import { type Deployment, type Ending, hasArrived, hostsOn, unaskedChanges } from "./deployment";
 import { type Edits } from "./edits";
 import { preview, up } from "./engine";
 import { short, tell } from "./lines";
@@ -26,8 +26,7 @@ export async function settle(
   const activating = interrupted.filter(({ phase }) => phase === "activate");
   if (isAborted()) return { pin: "undecided", switching: activating.map(({ host }) => host) };
   if (target.commit === pinned) return recap ? { pin: "new", result: recap } : { pin: "undecided" };
-  if (recap && !recap.isRejected && hostsOn(target.commit, recap).length > 0)
-    return { pin: "new", result: recap };
+  if (recap && hasArrived(target.commit, recap)) return { pin: "new", result: recap };
 
   tell(`Checking whether a host runs ${short(target.commit)}...`);
   // Only a run on all hosts confirms.

@@ -1,7 +1,7 @@
 /** Says what the stack and the other hosts know of the code in a Mac's folder. Pure. */
 
 import { Deploys } from "../../components/fleet/deploys/deploys";
-import { isArmed } from "../../components/host/facts/pending";
+import { awaitsRun, isArmed } from "../../components/host/facts/pending";
 import { codeOf, verdictOn } from "../../components/fleet/rollout/verdicts";
 import { collectVerdicts } from "../../components/fleet/rollout/verdictSources";
 import { readState } from "../../components/fleet/state/read";
@@ -62,7 +62,8 @@ export function hostsLeftBehind(evidence: Evidence): string[] {
   return [...evidence.facts].flatMap(([name, { release, pendingSwitch }]) => {
     const isBack = release.rolledBackFrom && !release.rolledBackFrom.ofFleet;
     const hasCode = deploys.isSameCode(release.goodCommit ?? null, commit);
-    return hasCode || isBack || isArmed(pendingSwitch) ? [] : name;
+    const switches = isArmed(pendingSwitch) && !awaitsRun(pendingSwitch);
+    return hasCode || isBack || switches ? [] : name;
   });
 }
 

@@ -71,7 +71,7 @@ export async function install(name: string, options: InstallOptions): Promise<nu
   const flag = options.stack === undefined ? "" : ` --stack ${shellWord(options.stack)}`;
   if (behind.length > 0)
     process.stdout.write(
-      `${hostList(behind, 6)}: works on with other code, and will not switch by itself. To update: npx fleet up${flag}\n`,
+      `${hostList(behind, 6)}: runs other code, and will not switch by itself. To update: npx fleet up${flag}\n`,
     );
   return code;
 }

@@ -47,9 +47,11 @@ export function stepInRollback(
   const [move, previous] = [moveOf(facts), previousOf(facts)];
   const hasCode =
     deploys.isSameCode(previous.commit, to.commit) || (!!to.id && previous.id === to.id);
-  // The target's code may have been withdrawn together with other settings, but a host would not have left it then.
   const hasWithdrawnSettings = deploys.isWithdrawn({ ...previous, commit: null });
-  if (!move || !hasCode || hasWithdrawnSettings) return { kind: "run" };
+  if (!move || !hasCode || hasWithdrawnSettings) {
+    const isOnItsWay = !pendingSwitch?.isRollback && keepsSwitch(facts, rollback);
+    return isOnItsWay ? { kind: "stay", why: "a run has prepared its way back" } : { kind: "run" };
+  }
   return { kind: "return", move, isOutdated: deploys.hasMissed(name, to, previous) };
 }
 

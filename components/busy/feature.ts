@@ -15,7 +15,7 @@ import { noteOwnWork } from "../fleet/resources/stackRun";
 import { isActivated, type Task, type TaskResult } from "../fleet/resources/task";
 import { isUnattended } from "../fleet/unattended";
 import { packAgent } from "../host/agent";
-import { isArmed } from "../host/facts/pending";
+import { awaitsRun, isArmed } from "../host/facts/pending";
 import { stageScript } from "../host/remoteText";
 import { releaseChecksFeature } from "../releaseChecks/feature";
 import { whyDowngrade } from "../version";
@@ -191,7 +191,8 @@ class BusyRun implements FeatureRun {
     const awaiting = (what: Awaited): Task[] =>
       this.tasks.filter(({ name }) => this.awaited.get(name) === what && !this.failures.has(name));
     const namesOf = (tasks: readonly Task[]): string[] => tasks.map(({ name }) => name).sort();
-    const kept = awaiting("earlier switch");
+    const earlier = awaiting("earlier switch");
+    const kept = earlier.filter(({ facts }) => !awaitsRun(facts?.pendingSwitch));
     const pending = namesOf(awaiting("wanted release"));
     const deferred = [...end.results].flatMap(([name, one]) => (waitsForJob(one) ? name : []));
     const isSettled = (name: string): boolean =>
@@ -206,7 +207,7 @@ class BusyRun implements FeatureRun {
           facts?.pendingSwitch ? [[name, facts.pendingSwitch]] : [],
         ),
       ),
-      withdrawn: namesOf(awaiting("run")),
+      withdrawn: namesOf([...awaiting("run"), ...earlier.filter((task) => !kept.includes(task))]),
       cancelled: namesOf(awaiting("nothing").filter(({ facts }) => isArmed(facts?.pendingSwitch))),
       waiting,
       leader: { name: plan.coordinator ?? "", state: leaderStateOf(this.start, end) },

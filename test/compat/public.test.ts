@@ -9,10 +9,12 @@ import { type Surface, surfaceFile } from "./surface";
 
 const now = publicSurface(projectRoot());
 
-/** `-s, --stack <name>` as `-s <>` and `--stack <>`: each flag, and whether it takes a value. */
+/** `-s, --stack <name>` as `-s <>` and `--stack <>`: each flag, and whether it takes a value. An optional value may be given. */
 function spellings(flags: string): string[] {
-  const value = /<.*>$/.test(flags) ? " <>" : /\[.*\]$/.test(flags) ? " []" : "";
-  return [...flags.matchAll(/(?:^|\s)(--?[\w-]+)/g)].map(([, flag]) => `${flag}${value}`);
+  const values = /<.*>$/.test(flags) ? [" <>"] : /\[.*\]$/.test(flags) ? [" []", " <>"] : [""];
+  return [...flags.matchAll(/(?:^|\s)(--?[\w-]+)/g)].flatMap(([, flag]) =>
+    values.map((value) => `${flag}${value}`),
+  );
 }
 
 /** An argument may get another name or become optional, and optional ones may follow. */

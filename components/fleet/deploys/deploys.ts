@@ -157,10 +157,10 @@ export class Deploys {
     const { last } = this;
     if (last?.action !== "up") return;
     const left = [...this.hosts].flatMap(([name, { release }]) => {
-      const { rolledBackFrom: from, deploys = [] } = release;
+      const { rolledBackFrom: from } = release;
       const change = this.changes.find(({ host, isUndone }) => host === name && isUndone);
       const id = from?.deploy ?? change?.id ?? "";
-      const isLater = id >= last.id || deploys.some((one) => one.id === last.id);
+      const isLater = id >= last.id;
       return from && isLater && this.isConcerned({ id, commit: from.commit }, last) ? from : [];
     });
     const staying = [...this.hosts].filter(([name, { release }]) =>

@@ -80,7 +80,7 @@ function getsNewSettings(task: Task, deploys: Deploys, wanted: Wanted): boolean 
   const isOther = facts.release.good !== activate.spec.digest;
   const hasOtherSettings =
     startsOtherwise(activate.spec.release, facts) || changesServices(activate.spec, facts);
-  return isOther ? hasOtherSettings : bringsNewCode(activate.spec, facts);
+  return (isOther && hasOtherSettings) || bringsNewCode(activate.spec, facts);
 }
 
 /** A commit that leaves the daemon's code as it is belongs to the deploy before it. */

@@ -49,6 +49,10 @@ const isEnding = (state: State): state is keyof typeof ENDINGS => state in ENDIN
 export const isArmed = (pending: PendingSwitch | null | undefined): boolean =>
   !!pending && !isEnding(pending.state);
 
+/** Returns whether the host is only drained, and has nothing to switch to. */
+export const awaitsRun = (pending: PendingSwitch | null | undefined): boolean =>
+  pending?.state === "run-awaited";
+
 export const targetOf = ({ commit, digest }: PendingSwitch): string =>
   commit?.slice(0, 7) ?? (digest === "" ? "an earlier release" : `release ${digest}`);
 

@@ -130,9 +130,10 @@ describe("new code", () => {
     expect((await ship(voters())).order).toEqual(["v2 soaks", "v3", "v1"]);
   });
 
-  it("is no reason for a first installation to wait", async () => {
-    const fresh = host("w0", { isDown: true, release: { current: null, good: null } });
-    expect((await ship([fresh, host("w1")])).order).toEqual(["w0", "w1 soaks"]);
+  it("is tried before a new worker starts on it, which needs no canary if there is none", async () => {
+    const fresh = () => host("w0", { isDown: true, release: { current: null, good: null } });
+    expect((await ship([fresh(), host("w1")])).order).toEqual(["w1 soaks", "w0"]);
+    expect((await ship([fresh()])).order).toEqual(["w0"]);
   });
 
   it("needs no soak if a host ran it before the fleet had verdicts", async () => {
