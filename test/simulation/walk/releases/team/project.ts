@@ -1,0 +1,132 @@
+/** The team's project folder. It runs command lines through the real CLI, with the simulated stack in place of Pulumi. */
+
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import * as pulumi from "@pulumi/pulumi";
+import { parse, stringify } from "yaml";
+import { recapLast } from "../../../../../cli/recapLast";
+import { UsageError } from "../../../../../cli/usageError";
+import { readRefusal } from "../../../../../components/confirmation/shownInputs";
+import { fleet as runFleet } from "../../../../cli/inProcess";
+import { type Activation } from "../fleet";
+import { type TeamFleet, type Version } from "./fleet";
+import { PASSWORD } from "./mac";
+import { RUN_BEGINS } from "./screen";
+import { type Outside, standIn } from "./standIns";
+
+/** Pulumi's mocks give every stack this name. */
+const STACK_FILE = "Pulumi.stack.yaml";
+const RETRY = { up: "npx fleet up", outputs: "npx fleet outputs" };
+
+/** Describes one `pulumi up`. */
+export interface Run {
+  readonly asked: Version;
+  readonly activations: readonly Activation[];
+}
+
+export interface Ended {
+  readonly code: number;
+  readonly text: string;
+  readonly runs: readonly Run[];
+}
+
+export class Project {
+  private readonly folder = mkdtempSync(join(tmpdir(), "walk-"));
+  private readonly file = join(this.folder, STACK_FILE);
+  private outputs: unknown = {};
+  private runs: Run[] = [];
+
+  constructor(private readonly fleet: TeamFleet) {
+    writeFileSync(join(this.folder, "Pulumi.yaml"), "name: project\nruntime: nodejs\n");
+    this.pin = { commit: fleet.commits.head, step: "0" };
+    standIn({
+      hosts: fleet.hosts,
+      commits: fleet.commits,
+      password: PASSWORD,
+      launchProgram: this.launchProgram,
+      runPulumi: (args) => this.runPulumi(args),
+      sleep: (milliseconds) => fleet.pause(milliseconds),
+    });
+  }
+
+  /** This is what the stack's file asks for. */
+  get pin(): Version {
+    return versionIn(this.file);
+  }
+
+  set pin({ commit, step }: Version) {
+    const settings = {
+      ...this.fleet.settings,
+      fleetSecret: { secure: "unread" },
+      source: { repository: "file:///repo", commit },
+      env: { STEP: step },
+    };
+    const config = Object.entries(settings).map(([key, value]) => [`p2p:${key}`, value] as const);
+    writeFileSync(this.file, stringify({ config: Object.fromEntries(config) }));
+  }
+
+  /** Runs `npx fleet` with these words. */
+  async run(words: readonly string[]): Promise<Ended> {
+    writeFileSync(join(this.folder, "distributed_hosts.yaml"), this.fleet.inventoryText());
+    this.runs = [];
+    this.fleet.beginCommand();
+    // Every command is a new process.
+    Object.defineProperty(performance, "timeOrigin", { value: Date.now(), configurable: true });
+    const { code, stdout, stderr } = await runFleet(words, "", this.folder, {
+      HOME: this.folder,
+    }).finally(() => Reflect.deleteProperty(performance, "timeOrigin"));
+    return { code: code ?? 1, text: stdout + stderr, runs: this.runs };
+  }
+
+  remove(): void {
+    rmSync(this.folder, { recursive: true });
+  }
+
+  private readonly launchProgram: Outside["launchProgram"] = async (verb, args, options) => {
+    const copy = args.find((_, index) => args[index - 1] === "--config-file");
+    const run = await recapLast([verb, ...args], RETRY, async (_, variables) => {
+      // The program is a process of its own, so its variables end with it.
+      const { env } = process;
+      process.env = { ...env, ...variables };
+      try {
+        return await this.runProgram(verb, versionIn(copy ?? this.file));
+      } catch (error) {
+        if (!pulumi.RunError.isInstance(error)) throw error;
+        process.stderr.write(`error: ${error.message}\n`);
+        return 1;
+      } finally {
+        process.env = env;
+      }
+    });
+    if (readRefusal()) return { code: run.code || 1, recap: "" };
+    if (options?.showsRecap !== false) process.stdout.write(run.recap);
+    return run;
+  };
+
+  /** Returns Pulumi's exit code. */
+  private async runProgram(verb: "up" | "preview", asked: Version): Promise<number> {
+    const { fleet } = this;
+    [fleet.pinned, fleet.variables] = [asked.commit, { STEP: asked.step }];
+    // Workers go on asking for work while Pulumi starts.
+    if (fleet.jobs.length > 0) fleet.wait(0.25);
+    if (verb === "preview") return fleet.preview().then(() => 0);
+    process.stdout.write(`${RUN_BEGINS}\n`);
+    const { activations, recap } = await fleet.deploy();
+    this.runs.push({ asked, activations });
+    this.outputs = await new Promise((resolve) => pulumi.output(fleet.outputs).apply(resolve));
+    return recap?.light === "red" ? 1 : 0;
+  }
+
+  private runPulumi(args: readonly string[]): string {
+    if (args.join(" ").startsWith("stack output --json")) return JSON.stringify(this.outputs);
+    throw new UsageError(`pulumi ${args.join(" ")} is not simulated`);
+  }
+}
+
+function versionIn(file: string): Version {
+  const { config } = parse(readFileSync(file, "utf8")) as {
+    config: { "p2p:source": { commit: string }; "p2p:env": { STEP: string } };
+  };
+  return { commit: config["p2p:source"].commit, step: config["p2p:env"].STEP };
+}
