@@ -1,0 +1,67 @@
+/** Fixed days of the team. The oracle judges every step, and each day ends with the workers' next jobs on one commit. */
+
+import { expectSoundSequence } from "./walk";
+
+/** After this, all hosts run commit 2, except w1 and w2, which still train on commit 1. */
+const DEPLOYED = "w3 rests; deploy good; install the Mac";
+
+function days(
+  cases: readonly (readonly [title: string, commit: number, sequence: string])[],
+): void {
+  it.each(cases)("%s", async (_, commit, sequence) => {
+    const lastJobs = await expectSoundSequence(sequence);
+    expect(lastJobs).toMatchObject({ w1: commit, w2: commit, w3: commit });
+  });
+}
+
+describe("a deploy", () =>
+  days([
+    ["arrives although every worker trains", 2, "deploy good"],
+    ["is rejected although every worker trains", 1, "deploy crashing"],
+    ["does not stay pinned for a new rental's sake", 1, "w3 rests; rent w4; deploy idle"],
+    [
+      "reaches the trainers although a rental never starts",
+      2,
+      "rent w4; up; w4 never starts; w3 rests; deploy good",
+    ],
+  ]));
+
+describe("a trainer's switch", () =>
+  days([
+    ["waits for the Mac's installation", 2, "w3 rests; deploy good; w1 finishes"],
+    [
+      "follows a Mac that is installed after hours",
+      2,
+      "w3 rests; deploy good; w1 finishes; two hours pass; install the Mac",
+    ],
+    [
+      "to new settings does not wait for a README",
+      2,
+      "deploy README; edit a setting and up; w1 finishes",
+    ],
+    ["outlasts a commit to the README", 3, `${DEPLOYED}; deploy README; w1 finishes`],
+    ["outlasts its own rejection as the canary", 2, "deploy good; deploy crashing"],
+    ["outlasts a rejected deploy", 2, `${DEPLOYED}; deploy crashing and stop; w1 finishes`],
+  ]));
+
+describe("a rollback", () =>
+  days([
+    ["takes a trainer back after its job", 1, `${DEPLOYED}; w1 finishes; roll back`],
+    [
+      "pins the commit that a trainer has skipped",
+      2,
+      `${DEPLOYED}; deploy good; install the Mac; w1 finishes; roll back`,
+    ],
+    [
+      "leads the Mac and the trainers to a commit that they never had",
+      2,
+      "w1 rests; deploy good; pin good and up; roll back",
+    ],
+    ["takes back the deploy before a rejected fix", 1, `${DEPLOYED}; deploy idle; up; roll back`],
+    ["takes back the deploy before a first installation", 1, `${DEPLOYED}; rent w4; up; roll back`],
+    [
+      "goes no further when it is repeated",
+      1,
+      `${DEPLOYED}; w1 finishes; w2 finishes; roll back; install the Mac; up; w1 finishes; roll back`,
+    ],
+  ]));
