@@ -21,6 +21,8 @@ export interface Deployment {
   readonly shown?: readonly PlanEntry[];
   /** The hosts as the plan's probe has found them. @default none */
   readonly found?: readonly HostCommit[];
+  /** The deploy has to wait until one of these hosts is free. @default none */
+  readonly awaited?: readonly string[];
   /** These Macs need their password for this deploy. @default none */
   readonly lockedMacs?: readonly string[];
   /** True if the user has given `--yes`. @default false */

@@ -5,18 +5,20 @@ import { noticeLines, outlookLines } from "../../components/fleet/plan/outlook";
 import { planLines } from "../../components/fleet/plan/text";
 import { type RunRecap } from "../../components/fleet/report/commits";
 import { wantsDetails } from "../../components/fleet/report/recapFile";
+import { FREE_CANARY_VARIABLE } from "../../components/fleet/rollout/freeCanary";
 import { suggestFrom } from "../../hosts/suggestions";
 import { hostNames } from "../completion/hostNames";
 import { interruptibly } from "../operate/approval";
 import { INTERRUPTED } from "../operate/results";
 import { tableWidth } from "../terminal";
 import { UsageError } from "../usageError";
-import { type Deployment } from "./deployment";
+import { busyCanaries, type Deployment } from "./deployment";
 import { preview } from "./engine";
 import { historyLines, mayTakeBack, type Replaced, runningCommits } from "./history";
 import { tell } from "./lines";
 import { type Compare } from "./repository";
 import { type SourcePin, withCommit } from "./sourcePin";
+import { busyLines } from "./waitText";
 
 interface PlanRequest {
   readonly stack: string;
@@ -24,6 +26,8 @@ interface PlanRequest {
   readonly compare: Compare;
   /** This is true if the user has named a ref. */
   readonly isNamed: boolean;
+  /** False if the run itself is to wait for jobs, and so finds its canary. */
+  readonly mayWait: boolean;
 }
 
 /**
@@ -32,15 +36,20 @@ interface PlanRequest {
  * @throws UsageError if it would take commits back although the user has named no ref
  */
 export async function showPlan(
-  { stack, pin, compare, isNamed }: PlanRequest,
+  { stack, pin, compare, isNamed, mayWait }: PlanRequest,
   deployment: Deployment,
 ): Promise<Deployment | number> {
   const { target, stackFlag, limit } = deployment;
   tell(`Previewing ${target.commit.slice(0, 7)} on the hosts...`);
-  const previewed = await interruptibly("interrupted; nothing was changed", async (signal) => {
-    const result = await preview(stack, pin.file, withCommit(pin, target.commit));
-    return signal.aborted ? INTERRUPTED : result;
-  });
+  const previewOnce = () =>
+    interruptibly("interrupted; nothing was changed", async (signal) => {
+      const result = await preview(stack, pin.file, withCommit(pin, target.commit));
+      return signal.aborted ? INTERRUPTED : result;
+    });
+  const first = await previewOnce();
+  if (typeof first === "number") return first;
+  const awaited = mayWait ? busyCanaries(first?.commits) : [];
+  const previewed = awaited[0] === undefined ? first : await asIfFree(awaited[0], previewOnce);
   if (typeof previewed === "number") return previewed;
   if (previewed === undefined) {
     checkLimit(stack, limit ?? []);
@@ -66,9 +75,18 @@ export async function showPlan(
       `to ship it all the same: npx fleet deploy ${name}${limitFlag}${stackFlag}`,
     );
   }
-  const { plan, commits: found } = previewed;
+  const { leaving, entries: shown } = previewed.plan ?? {};
   const lockedMacs = macsToInstall(previewed, limit);
-  return { ...deployment, leaving: plan?.leaving, shown: plan?.entries, found, lockedMacs };
+  const planned = { ...deployment, leaving, shown, found: first?.commits, awaited, lockedMacs };
+  if (awaited.length > 0) process.stdout.write(`${busyLines(planned, tableWidth()).join("\n")}\n`);
+  return planned;
+}
+
+/** The plan has to show what the user confirms, which is the run after the wait. */
+async function asIfFree<T>(host: string, previewOnce: () => Promise<T>): Promise<T> {
+  tell(`Every worker is busy. Previewing again, as if ${host} were free...`);
+  process.env[FREE_CANARY_VARIABLE] = host;
+  return previewOnce().finally(() => delete process.env[FREE_CANARY_VARIABLE]);
 }
 
 function macsToInstall({ members = {} }: RunRecap, limit: Deployment["limit"]): string[] {

@@ -18,14 +18,7 @@ import { stackForPulumi } from "../stack/choice";
 import { loadStackContext } from "../stack/settings";
 import { tableWidth } from "../terminal";
 import { UsageError } from "../usageError";
-import {
-  busyCanaries,
-  type Deployment,
-  type Ending,
-  hasArrived,
-  hostsOn,
-  withMembers,
-} from "./deployment";
+import { type Deployment, type Ending, hasArrived, hostsOn, withMembers } from "./deployment";
 import { type Edits, watchFiles, watchPreviews } from "./edits";
 import { up } from "./engine";
 import { short, tell } from "./lines";
@@ -34,8 +27,8 @@ import { renderEnding } from "./recapText";
 import { withTarget } from "./repository";
 import { settle } from "./settle";
 import { readPin, repositoryOf, writeCommit } from "./sourcePin";
-import { withFreeCanary } from "./waitForCanary";
-import { busyLines, waitCommands } from "./waitText";
+import { afterWaitForCanary } from "./waitForCanary";
+import { waitCommands } from "./waitText";
 
 export interface DeployOptions extends LimitOptions {
   readonly stack?: string;
@@ -84,16 +77,13 @@ async function planAndShip(ref: string | undefined, options: DeployOptions): Pro
     hasRepair: settings.repair !== null,
     hasOtherStacks: settings.shard !== null,
   };
+  const mayWait = options.waitForCanary === true || settings.rollout.drainSeconds === 0;
   const address = await repositoryOf(stack);
   const deployment = await withTarget(address, ref, (target, compare) =>
-    showPlan({ stack, pin, compare, isNamed: ref !== undefined }, { ...given, target }),
+    showPlan({ stack, pin, compare, isNamed: ref !== undefined, mayWait }, { ...given, target }),
   );
   if (typeof deployment === "number") return { code: deployment };
-  // A run that has been told to wait for jobs finds its canary by itself.
-  const mayWait = options.waitForCanary === true || settings.rollout.drainSeconds === 0;
-  const awaited = mayWait ? busyCanaries(deployment.found) : [];
-  if (awaited.length > 0)
-    process.stdout.write(`${busyLines(deployment, tableWidth()).join("\n")}\n`);
+  const { awaited = [] } = deployment;
   if (options.dryRun) return { code: 0 };
   if (!(await isApproved(deployment, awaited.length > 0, options))) return { code: 1 };
 
@@ -105,7 +95,7 @@ async function planAndShip(ref: string | undefined, options: DeployOptions): Pro
   };
   const run = () => unlessEdited(() => ship({ stack, deployment, settings, edits }, options));
   if (awaited.length === 0) return run();
-  return unlessEdited(() => withFreeCanary(awaited, stack, deployment, run));
+  return unlessEdited(() => afterWaitForCanary(awaited, stack, deployment, run));
 }
 
 /** @param needsWait true if every host that could be the canary is busy */

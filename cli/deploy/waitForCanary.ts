@@ -28,7 +28,7 @@ const MAX_SECONDS = 86_400;
 const MAX_MISSES = 20;
 
 /** Runs the work once one of the hosts is free, and ends the drains in any case. */
-export async function withFreeCanary<T>(
+export async function afterWaitForCanary<T>(
   names: readonly string[],
   stack: string,
   deployment: Deployment,

@@ -28,7 +28,7 @@ export function busyLines(
       .map(({ host, jobs = "a job" }) => clip(`  ${host}: ${singleLine(jobs)}`, width)),
     ...(more > 0 ? [`  and ${more} more`] : []),
     ...wrap(
-      `A wait drains them, and makes the first free one the canary. The stack is not locked meanwhile.${password}`,
+      `The plan is that of the run after a wait. It drains them, and makes the first free one the canary, here ${busy[0]?.host}. The stack is not locked meanwhile.${password}`,
       width,
       "",
       "",

@@ -68,13 +68,15 @@ export async function install(name: string, options: InstallOptions): Promise<nu
           (one) => one !== name,
         )
       : [];
-  const flag = options.stack === undefined ? "" : ` --stack ${shellWord(options.stack)}`;
   if (behind.length > 0)
     process.stdout.write(
-      `${hostList(behind, 6)}: runs other code, and will not switch by itself. To update: npx fleet up${flag}\n`,
+      `${hostList(behind, 6)}: runs other code, and will not switch by itself. To update: ${upCommand(options)}\n`,
     );
   return code;
 }
+
+const upCommand = ({ stack }: InstallOptions): string =>
+  `npx fleet up${stack === undefined ? "" : ` --stack ${shellWord(stack)}`}`;
 
 /** Runs the installer, prints what it has said, and returns the exit code of `fleet install`. */
 export async function sendFolder(
@@ -113,6 +115,10 @@ async function rollBack(name: string, options: InstallOptions): Promise<number> 
   return withRoot(host, async (asRoot) => {
     const { outcome, detail } = await rollBackMac(selection, { host, facts }, asRoot, options);
     tell(name, detail);
+    if (outcome === "done")
+      process.stdout.write(
+        `Its folder in the stack is unchanged. Once the stack's settings agree with the rollback: ${upCommand(options)}\n`,
+      );
     return outcome === "done" ? 0 : 1;
   });
 }

@@ -59,7 +59,7 @@ export async function endRollback(
       isOfSettings,
     }),
     ...(runs ? [] : adviceForRun(lacking, isOfSettings ? undefined : target, options)),
-    ...(report.confirmed ? adviceForRest(ended, report, lacking, options) : []),
+    ...(isFinal ? adviceForRest(ended, report, lacking, options) : []),
   ];
   if (options.json) {
     const deploy = plan.rollback && { from: plan.rollback.from, to: plan.rollback.to };
@@ -104,7 +104,6 @@ function targetOf(
 function hostsForRun({ plan, cancelled }: Ended): string[] {
   const needsRun = (name: string, step: Step): boolean =>
     step.kind === "run" ||
-    (step.kind === "return" && step.isOutdated === true) ||
     (step.kind === "stay" && step.isBehind === true && cancelled.includes(name));
   return [...plan.steps].flatMap(([name, step]) => (needsRun(name, step) ? name : [])).sort();
 }
@@ -135,11 +134,14 @@ function adviceForRest(
   options: RollbackOptions,
 ): string[] {
   if (!plan.rollback) return [];
-  const rest = hosts.filter((one) => !lacking.includes(one.host) && !("command" in one));
-  const open = rest.filter((one) => !one.isArmed && !["done", "unchanged"].includes(one.outcome));
+  const rest = hosts.filter((one) => !lacking.includes(one.host));
+  const isOnItsWay = (one: HostResult): boolean => one.isArmed === true || "command" in one;
+  const open = rest.filter(
+    (one) => !isOnItsWay(one) && !["done", "unchanged"].includes(one.outcome),
+  );
   const behind = rest.filter(({ host }) => {
     const step = plan.steps.get(host);
-    return step?.kind === "stay" && step.isBehind;
+    return step && "isBehind" in step && step.isBehind;
   });
   const { limit } = selection.settings;
   const flags =
@@ -151,7 +153,7 @@ function adviceForRest(
       : [`${words} ${hostList(some.map(({ host }) => host).sort(), SHOWN_HOSTS)}: ${command}`];
   return [
     ...line(open, "To try again later on", `npx fleet rollback${flags}${file}`),
-    ...line(behind, "To update the older code on", `npx fleet up${flags}`),
+    ...line(behind, "To update what is older still on", `npx fleet up${flags}`),
   ];
 }
 

@@ -11,16 +11,16 @@ import { singleLine } from "../../components/untrusted";
 import { type Move, moveOf } from "./rollbackPlan";
 
 export type Step =
-  /** The host returns to its previous release. If that has missed settings since, a run has to follow. */
-  | { readonly kind: "return"; readonly move: Move; readonly isOutdated?: boolean }
+  /** The host returns to its previous release. If that `isBehind`, it may lack the latest settings. */
+  | { readonly kind: "return"; readonly move: Move; readonly isBehind?: boolean }
   /** It runs what is taken back, and lacks the release to return to. */
   | { readonly kind: "run" }
-  /** It keeps its release. One that `isBehind` runs neither that which is taken back nor the one before. */
+  /** It keeps its release. If that `isBehind`, its code is older than the target's, or its settings may be. */
   | { readonly kind: "stay"; readonly why: string; readonly isBehind?: boolean }
   | { readonly kind: "refuse"; readonly why: string };
 
 const NO_PREVIOUS = "it has no previous healthy release";
-const ROLLED_BACK: Step = { kind: "stay", why: "it was rolled back already" };
+const ROLLED_BACK = { kind: "stay", why: "it was rolled back already" } as const;
 
 const previousOf = ({ release: { previous } }: Facts): Wanted => ({
   id: previous?.deploy ?? "",
@@ -40,8 +40,9 @@ export function stepInRollback(
     return { kind: "stay", why: "it is going back by itself now" };
   const running = deploys.releaseOn(name);
   if (!deploys.isConcerned(running, rollback) && !deploys.isWithdrawn(running)) {
-    if (release.rolledBackFrom && !release.previous) return ROLLED_BACK;
-    const isBehind = !deploys.isSameCode(running.commit, to.commit);
+    const isBehind =
+      !deploys.isSameCode(running.commit, to.commit) || deploys.mayLackSettings(running, to);
+    if (release.rolledBackFrom && !release.previous) return { ...ROLLED_BACK, isBehind };
     return { kind: "stay", why: "it does not run the newest release", isBehind };
   }
   const [move, previous] = [moveOf(facts), previousOf(facts)];
@@ -52,7 +53,7 @@ export function stepInRollback(
     const isOnItsWay = !pendingSwitch?.isRollback && keepsSwitch(facts, rollback);
     return isOnItsWay ? { kind: "stay", why: "a run has prepared its way back" } : { kind: "run" };
   }
-  return { kind: "return", move, isOutdated: deploys.hasMissed(name, to, previous) };
+  return { kind: "return", move, isBehind: deploys.mayLackSettings(previous, to) };
 }
 
 /** Returns the step of a host that the operator has named. */

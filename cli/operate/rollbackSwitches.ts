@@ -172,7 +172,7 @@ const switchOf = ({ facts: { pendingSwitch } }: Reached): string =>
   `its pending switch${pendingSwitch ? ` to ${targetOf(pendingSwitch)}` : ""}`;
 
 const worksOn = (step: Step | undefined): string =>
-  step?.kind === "stay" && step.isBehind ? "; it works on with older code until a run" : "";
+  step?.kind === "stay" && step.isBehind ? "; it works on with an older release until a run" : "";
 
 async function send(
   { host, facts }: Reached,

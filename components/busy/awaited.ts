@@ -8,8 +8,10 @@ export interface BusyWorker {
   readonly runsWithdrawn: boolean;
   /** True if only a job keeps it from the wanted release, which it has ready: prepared, or as its previous one. */
   readonly isReady: boolean;
-  /** The switch that an earlier command has left, if the host still has the code for it. */
+  /** The switch that an earlier command has left. */
   readonly pending: PendingSwitch | null | undefined;
+  /** True if the host no longer has the code for that switch, as after a turn as the canary. @default false */
+  readonly hasLostCode?: boolean;
 }
 
 export type Awaited =
@@ -18,15 +20,16 @@ export type Awaited =
   /** It is drained, and switches to the wanted release after its job. */
   | "wanted release"
   | "earlier switch"
-  /** It is drained, because it runs withdrawn code or settings, and has nothing to switch to. */
+  /** It is drained, because it has to leave its release, and has nothing to switch to. */
   | "run";
 
 /** @param wanted the newest release that was asked for, is proven and was not taken back; undefined if there is none */
 export function awaitedBy(worker: BusyWorker, wanted: Wanted | undefined): Awaited {
-  const { runsWanted, runsWithdrawn, isReady, pending } = worker;
+  const { runsWanted, runsWithdrawn, isReady, pending, hasLostCode } = worker;
   if (runsWanted) return "nothing";
   if (wanted && isReady) return "wanted release";
-  if (pending && isArmed(pending) && leadsTo(pending, wanted)) return "earlier switch";
+  if (pending && isArmed(pending) && leadsTo(pending, wanted))
+    return hasLostCode ? "run" : "earlier switch";
   return runsWithdrawn ? "run" : "nothing";
 }
 

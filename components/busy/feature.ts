@@ -207,7 +207,7 @@ class BusyRun implements FeatureRun {
           facts?.pendingSwitch ? [[name, facts.pendingSwitch]] : [],
         ),
       ),
-      withdrawn: namesOf([...awaiting("run"), ...earlier.filter((task) => !kept.includes(task))]),
+      needRun: namesOf([...awaiting("run"), ...earlier.filter((task) => !kept.includes(task))]),
       cancelled: namesOf(awaiting("nothing").filter(({ facts }) => isArmed(facts?.pendingSwitch))),
       waiting,
       leader: { name: plan.coordinator ?? "", state: leaderStateOf(this.start, end) },

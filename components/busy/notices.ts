@@ -23,8 +23,8 @@ export interface BusyHosts {
   readonly pending: readonly string[];
   /** These hosts keep the switch that an earlier command has armed. */
   readonly kept: ReadonlyMap<string, PendingSwitch>;
-  /** These hosts are drained, because they run a withdrawn release. */
-  readonly withdrawn: readonly string[];
+  /** These hosts are drained, until another run gives them the wanted release. */
+  readonly needRun: readonly string[];
   readonly cancelled: readonly string[];
   readonly leader: { readonly name: string; readonly state: "ready" | "awaited" | "behind" };
   /** These hosts wait for a job, and need another run. */
@@ -68,8 +68,8 @@ export function busyNotices(hosts: BusyHosts, stack: string, limit: readonly str
         ),
     ).flat(),
     ...about(
-      hosts.withdrawn,
-      `runs a withdrawn release, and claims nothing until a run replaces that, for at most ${PENDING_HOURS} hours`,
+      hosts.needRun,
+      `claims nothing new until a run gives it the fleet's release, for at most ${PENDING_HOURS} hours`,
     ),
     ...about(
       hosts.waiting,

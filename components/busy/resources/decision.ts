@@ -83,7 +83,8 @@ export function workerAfter(
     runsWanted: needsNoRestart(task),
     runsWithdrawn: deploys?.isWithdrawn(deploys.releaseOn(task.name)) ?? false,
     isReady: isWanted && waitsForJob(result) && isPrepared(task, result),
-    pending: hasLostCode ? undefined : task.facts?.pendingSwitch,
+    pending: task.facts?.pendingSwitch,
+    hasLostCode,
   };
 }
 

@@ -102,9 +102,15 @@ export class Deploys {
   }
 
   /** Returns whether a host was told of the release, and has not got it. */
-  hasMissed(name: string, { id }: Wanted, running = this.releaseOn(name)): boolean {
+  hasMissed(name: string, { id }: Wanted): boolean {
     const told = this.hosts.get(name)?.release.deploys ?? [];
-    return running.id < id && told.some((one) => one.id === id);
+    return this.releaseOn(name).id < id && told.some((one) => one.id === id);
+  }
+
+  /** Returns whether a release is older than the settings of the wanted one. Those need not have concerned its host. */
+  mayLackSettings(release: Wanted, wanted: Wanted): boolean {
+    const brought = this.all.find(({ id }) => id === wanted.id);
+    return brought !== undefined && !this.changesCode(brought) && release.id < wanted.id;
   }
 
   /**

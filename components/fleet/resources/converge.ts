@@ -21,6 +21,7 @@ import { runProgress } from "./progress";
 import { guardHeldHosts, hasWork, stageAll } from "./stage";
 import { resultsWithoutProbe } from "./withoutProbe";
 import { type PartialRun } from "./partialRun";
+import { withFreeCanary } from "../rollout/freeCanary";
 import { relaySetsOf } from "../rollout/groups";
 import { rollOut, type RolloutOptions, type Task } from "../rollout/resources/rollout";
 import { keepRunningWork } from "../rollout/resources/runningWork";
@@ -135,7 +136,7 @@ async function probeFleetForGoals(start: RunStart, features: Features): Promise<
   const settled = settleToken(revised, probes, plan, finalOptions);
   const seconds = ((Date.now() - began) / 1000).toFixed(1);
   void pulumi.log.info(`probed ${probes.size} hosts in ${seconds} s`);
-  return { ...settled, probes };
+  return { ...settled, probes: pulumi.runtime.isDryRun() ? withFreeCanary(probes) : probes };
 }
 
 /** Compares each host with its goal to get its task. An update also copies the agent to the hosts that have work. */

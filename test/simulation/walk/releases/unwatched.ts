@@ -31,7 +31,7 @@ export class Unwatched {
       const isReplaced = recap && (!isOn || (isTaken && !isKept) || this.runsOn(name) === wish);
       const wishes = new Map(isReplaced ? [] : confirmed.get(name));
       confirmed.set(name, recap && isOn && !hasFailed ? wishes.set(wish, Date.now()) : wishes);
-      if (lines.join().includes("runs a withdrawn release")) this.awaitsRun.set(name, Date.now());
+      if (lines.join().includes("until a run gives it")) this.awaitsRun.set(name, Date.now());
       else if (recap && !isKept) this.awaitsRun.delete(name);
     }
   }

@@ -8,7 +8,7 @@ const HOSTS = `${HOST}(?:, ${HOST})*`;
 const OUTCOME = "failed|unreachable|held|deferred";
 
 const PROMISE = "claims nothing new";
-const STAYS = /^(failed|unreachable)|will not switch by itself|works on with older code/;
+const STAYS = /^(failed|unreachable)|will not switch by itself|works on with an older release/;
 
 /** Each of these matches some hosts, and what is said of them. A later one says more than an earlier one. */
 const RECAP_LINE = new RegExp(
