@@ -4,12 +4,15 @@ claims (requests to the fleet's leader for a job) and heartbeats to its peers.
 
 `baseline_of` measures the old daemon's intervals. `Comparison` then receives samples of the new
 daemon during the soak (the observation period), and fails it if either request stays missing
-without a legitimate reason, such as a running job. Times are seconds on a monotonic clock.
+without an excuse (excuses.py), or if it leaves its leader (following.py).
+Times are seconds on a monotonic clock.
 """
 
 from __future__ import annotations
 
 from typing import NamedTuple
+
+from agent.canary.excuses import CLAIMS, FOLLOWING, HEARTBEATS, Excuses, Sample, excuse_for
 
 CLAIM_SECONDS = 10.0
 HEARTBEAT_SECONDS = 15.0
@@ -22,28 +25,10 @@ SLACK_SECONDS = 5
 BURST_SECONDS = 12
 # The daemon backs off for a while from peers that it could not reach.
 BACKOFF_SECONDS = 60
+# A longer pause between two claims was a job, or a busy machine.
+MAX_INTERVAL_SECONDS = 600
 TOO_SHORT = "the soak was too short"
-
-
-class Sample(NamedTuple):
-    """Records the daemon's requests since its start, and any reason why it may be sending none."""
-
-    at: float
-    uptime: float = 0
-    claims: tuple[float, ...] = ()
-    heartbeats: tuple[float, ...] = ()
-    # The last claim's outcome is `job`, `no-job`, `refused` or `unanswered`.
-    last_claim: str | None = None
-    why_unobserved: str | None = None
-    why_busy: str | None = None
-    why_no_claims: str | None = None
-    is_isolated: bool = False
-    # The daemon is connecting to an unresponsive address, which delays its heartbeats.
-    is_dialling: bool = False
-    is_drained: bool = False
-    # The daemon names this leader, and its forwarder reaches the daemons of these nodes.
-    leader: str | None = None
-    reachable: frozenset[str] = frozenset()
+NO_BASELINE = "none were counted before the switch"
 
 
 class Baseline(NamedTuple):
@@ -53,25 +38,27 @@ class Baseline(NamedTuple):
     heartbeats: float | None = None
 
 
-class Excuses(NamedTuple):
-    """Holds reasons, valid for the whole soak, why the new daemon need not send a request."""
-
-    claims: str | None = None
-    heartbeats: str | None = None
-
-
 def _gaps(times: tuple[float, ...]) -> list[float]:
     return sorted(later - earlier for earlier, later in zip(times, times[1:]))
+
+
+def idle_interval(sample: Sample) -> float:
+    """Returns the time between an idle daemon's claims. Only two gaps that agree are a rhythm."""
+    pairs = zip(sample.claims, sample.claims[1:])
+    gaps = sorted(later - earlier for earlier, later in pairs if earlier not in sample.job_claims)
+    is_rhythm = len(gaps) > 1 and gaps[1] - gaps[0] < SLACK_SECONDS
+    # An older forwarder does not say which claims got a job.
+    is_idle = sample.last_claim != "job" or bool(sample.job_claims)
+    if is_rhythm and is_idle and gaps[0] <= MAX_INTERVAL_SECONDS:
+        return max(CLAIM_SECONDS, gaps[0])
+    return CLAIM_SECONDS
 
 
 def baseline_of(sample: Sample) -> Baseline:
     """Measures the old daemon's intervals. Requests that it no longer sends are not required."""
     claims = heartbeats = None
-    if len(sample.claims) > 1 and sample.last_claim != "refused":
-        # A long gap usually means that a job ran. Trust it only if the two shortest gaps agree.
-        shortest = _gaps(sample.claims)[:2]
-        is_regular = sample.last_claim != "job" and shortest[-1] - shortest[0] < SLACK_SECONDS
-        interval = max(CLAIM_SECONDS, shortest[0]) if is_regular else CLAIM_SECONDS
+    if sample.claims and sample.last_claim != "refused":
+        interval = idle_interval(sample)
         is_recent = sample.at - sample.claims[-1] < MISSED_INTERVALS * interval
         claims = interval if is_recent or sample.why_busy or sample.last_claim == "job" else None
     if sample.heartbeats and sample.heartbeats[-1] - sample.heartbeats[0] >= BURST_SECONDS:
@@ -83,17 +70,14 @@ def baseline_of(sample: Sample) -> Baseline:
 
 
 class Silence:
-    """
-    Measures for how long one kind of request has been missing without a legitimate reason. An
-    `excuse` is a reason that holds for the whole soak; an `explanation` holds for one sample.
-    """
+    """Measures for how long one kind of request has been missing without an excuse."""
 
-    def __init__(self, interval: float, began: float, excuse: str | None) -> None:
+    def __init__(self, interval: float, began: float) -> None:
         self.interval = interval
         self.last_request: float | None = None
-        self.explanation = excuse
+        self.explanation: str | None = None
         self.seconds = self.longest = 0.0
-        self._silent_since, self._excuse = began, excuse
+        self._silent_since = began
         self._unexplained_at: float | None = None
         self.awaits_first = False
 
@@ -105,8 +89,8 @@ class Silence:
         if requests and (self.last_request is None or requests[-1] > self.last_request + 1):
             self.last_request = self._silent_since = requests[-1]
             self.longest = 0.0
-        if self._excuse or explanation:
-            self.explanation = self._excuse or explanation
+        if explanation:
+            self.explanation = explanation
             self.ignore_until(now)
         else:
             self._unexplained_at = now
@@ -133,12 +117,15 @@ class Comparison:
     """Tracks the new daemon's claims and heartbeats, and compares them with the baseline."""
 
     def __init__(self, baseline: Baseline, began: float, excuses: Excuses) -> None:
-        def silence(known: float | None, usual: float, excuse: str | None) -> Silence:
-            unknown = "none were counted before the switch"
-            return Silence(known or usual, began, excuse if known else unknown)
-
-        self._claims = silence(baseline.claims, CLAIM_SECONDS, excuses.claims)
-        self._heartbeats = silence(baseline.heartbeats, HEARTBEAT_SECONDS, excuses.heartbeats)
+        self._excuses = Excuses(
+            excuses.claims if baseline.claims else NO_BASELINE,
+            excuses.heartbeats if baseline.heartbeats else NO_BASELINE,
+        )
+        self._claims = Silence(baseline.claims or CLAIM_SECONDS, began)
+        self._heartbeats = Silence(baseline.heartbeats or HEARTBEAT_SECONDS, began)
+        # following.py sets these: what the daemon did instead, or why that cannot be judged.
+        self.astray: str | None = None
+        self.why_not_following: str | None = None
         self._heartbeat_interval = self._heartbeats.interval
         self._began = began
         self._first_heartbeat: float | None = None
@@ -148,48 +135,41 @@ class Comparison:
         self._add_heartbeats(sample)
         self._add_claims(sample)
 
+    def excuse_for(self, check: str, sample: Sample) -> str | None:
+        return excuse_for(check, sample, self._excuses)
+
     def _add_heartbeats(self, sample: Sample) -> None:
-        silence, why = self._heartbeats, sample.why_unobserved
+        silence = self._heartbeats
         if sample.heartbeats and self._first_heartbeat is None:
             self._first_heartbeat = sample.heartbeats[0]
         # The first heartbeat is due right after the start, however long the baseline's interval is.
         has_begun = self._first_heartbeat is not None
         silence.interval = self._heartbeat_interval if has_begun else HEARTBEAT_SECONDS
-        if sample.is_isolated:
-            why = "no voter could be reached"
-        elif has_begun and sample.is_dialling:
-            why = "the daemon may have waited for an address that does not answer"
-        silence.update(sample.at, sample.heartbeats, why)
+        silence.update(sample.at, sample.heartbeats, self.excuse_for(HEARTBEATS, sample))
         if sample.is_isolated:
             silence.ignore_until(sample.at + BACKOFF_SECONDS)
 
     def _add_claims(self, sample: Sample) -> None:
         silence = self._claims
-        why = sample.why_unobserved or sample.why_no_claims or sample.why_busy
         if sample.claims:
             self._claim_was_served |= sample.last_claim in ("job", "no-job")
-            if sample.last_claim == "job":
-                why = "it had a job"
-            elif sample.last_claim != "no-job":
-                why = why or "the leader did not serve them"
         elif silence.last_request is None:
             # The daemon starts its loops with its first heartbeat, which is late on a busy machine.
             start = self._began if self._first_heartbeat is None else self._first_heartbeat
             silence.ignore_until(start + WARM_UP_INTERVALS * silence.interval)
-        silence.update(sample.at, sample.claims, why)
-
-    def excuse_claims(self, why: str) -> None:
-        """Explains afterwards why claims have been missing so far."""
-        self._claims.longest, self._claims.explanation = 0.0, why
+        silence.update(sample.at, sample.claims, self.excuse_for(CLAIMS, sample))
 
     def is_undecided(self) -> bool:
         """Tells whether a request is due, so that watching for longer would show more."""
         return any(one.is_overdue() or one.awaits_first for one in (self._claims, self._heartbeats))
 
     def stopped(self) -> list[str]:
-        """Returns the kinds of request that the daemon has stopped sending."""
-        silences = {"claims": self._claims, "heartbeats": self._heartbeats}
-        return [name for name, silence in silences.items() if silence.has_stopped()]
+        """Returns the failed checks. Following counts among claims, for older versions' sake."""
+        failed = {
+            CLAIMS: self._claims.has_stopped() or self.astray is not None,
+            HEARTBEATS: self._heartbeats.has_stopped(),
+        }
+        return [name for name, has_failed in failed.items() if has_failed]
 
     def failure(self) -> str | None:
         """Says what the daemon has stopped doing, or returns None without clear evidence."""
@@ -201,17 +181,19 @@ class Comparison:
             )
             if silence.has_stopped()
         ]
-        return f"the daemon answers, but {' and '.join(stopped)}" if stopped else None
+        faults = [self.astray, *stopped] if self.astray else stopped
+        return f"the daemon answers, but {' and '.join(faults)}" if faults else None
 
     def not_shown(self) -> dict[str, str]:
-        """Explains, for each kind of request that could not be verified, why not."""
+        """Explains, for each check that could not be verified, why not."""
         first, last = self._first_heartbeat, self._heartbeats.last_request
         recurs = first is not None and last is not None and last - first >= BURST_SECONDS
-        return {
+        gaps = {
             name: silence.explanation or TOO_SHORT
             for name, silence, was_seen in (
-                ("claims", self._claims, self._claim_was_served),
-                ("heartbeats", self._heartbeats, recurs),
+                (CLAIMS, self._claims, self._claim_was_served),
+                (HEARTBEATS, self._heartbeats, recurs),
             )
             if not was_seen or silence.is_overdue()
         }
+        return {**gaps, FOLLOWING: self.why_not_following} if self.why_not_following else gaps

@@ -1,27 +1,32 @@
 """
-Keeps a release from supplying its own excuse. A daemon that leads, or that knows no leader, asks
-for no work. That must not explain missing claims if the new release is the cause.
+Checks that the canary follows the planned leader. A daemon that leads, or knows no leader, asks for
+no work, which excuses its claims. Here only the leader's own absence excuses that.
 """
 
 from __future__ import annotations
 
 from typing import Callable
 
-from agent.canary.comparison import Comparison, Sample
+from agent.canary.comparison import Comparison
+from agent.canary.excuses import FOLLOWING, Sample
 
 # A good daemon follows the leader within this time after its first heartbeat.
 LEARN_SECONDS = 40
+# After that, it fails if it has been without the leader for this long when the soak ends.
+ASTRAY_SECONDS = 30
 # A leader may take this long after its start to take its role.
 ROLE_SECONDS = 60
 # A daemon is expected to know a leader that has run for this long.
 ESTABLISHED_SECONDS = 120
 # A good daemon may take the role itself after it has had no leader for this long.
 LEADERLESS_SECONDS = 60
-LEADER_CHANGED = "the leader did not lead throughout"
+# The daemon has to lead in this many samples. It may give the role up between them.
+LEADING_SAMPLES = 2
+LEADER_AWAY = "the leader did not lead throughout"
 
 
 class Following:
-    """Passes samples on to a comparison, without the excuses that the planned leader disproves."""
+    """Passes samples on to a comparison, and tells that whether the daemon has left its leader."""
 
     def __init__(
         self,
@@ -30,49 +35,55 @@ class Following:
         before: str | None,
         ask_leader: Callable[[], tuple[float | None, bool]],
     ) -> None:
+        """`before` is the leader that the old daemon named. The new one may name it too."""
         self._node, self._planned, self._before = node, planned, before
         self._ask_leader = ask_leader
         self._leader_uptime = 0.0
         # The planned leader was last found unreachable, restarted or without its role at this time.
         self._away_at: float | None = None
         self._learns_until: float | None = None
-        self.is_learning = False
+        self._astray_since: float | None = None
+        # This is None until the daemon leads, and then says whether a good one might have.
+        self._was_elected: bool | None = None
+        self._leading_samples = 0
+        # True while watching for longer would show more.
+        self.is_undecided = False
         # Says what the daemon did instead of following.
         self.finding: str | None = None
-        self._led_at: float | None = None
-        self._has_taken_role = False
+
+    @property
+    def has_led(self) -> bool:
+        """Tells whether the daemon has made itself a second leader, which nothing can undo."""
+        return self._leading_samples >= LEADING_SAMPLES
 
     def add(self, sample: Sample, comparison: Comparison) -> None:
-        comparison.add(sample if sample.why_unobserved else self._checked(sample))
-        if self.finding and self._led_at is None and self._away_at is not None:
-            comparison.excuse_claims(LEADER_CHANGED)
-            self.finding = None
+        comparison.add(sample)
+        if self.has_led or comparison.excuse_for(FOLLOWING, sample):
+            return
+        self._note_leader(sample)
+        if sample.leader in (self._planned, self._before):
+            self._astray_since, self.finding, excuse = None, None, None
+        else:
+            sample = sample._replace(why_leader_away=self._why_away(sample))
+            excuse = comparison.excuse_for(FOLLOWING, sample)
+            self.finding = None if excuse else self._judge(sample)
+        self.is_undecided = self._astray_since is not None and not (excuse or self.finding)
+        comparison.astray = self.finding
+        # An election stays unexplained, also if the daemon has given the role up since.
+        comparison.why_not_following = LEADER_AWAY if self._was_elected else excuse
 
-    def _checked(self, sample: Sample) -> Sample:
+    def _note_leader(self, sample: Sample) -> None:
         if self._learns_until is None and sample.heartbeats:
             self._learns_until = sample.heartbeats[0] + LEARN_SECONDS
-        self.is_learning = False
         is_reachable = self._planned in sample.reachable
         if not is_reachable:
             self._away_at, self._leader_uptime = sample.at, 0.0
         # Decide this before asking the planned leader, which the daemon may just have deposed.
-        if sample.leader == self._node and not self._has_taken_role:
-            self._has_taken_role = True
-            if self._may_be_elected(sample):
-                # Treat the daemon as if it had led before the release.
-                self._before = self._node
-        if not is_reachable or sample.is_drained:
-            return sample
-        if sample.leader != self._planned:
+        is_new_leader = sample.leader == self._node not in (self._planned, self._before)
+        if is_new_leader and self._was_elected is None:
+            self._was_elected = self._may_be_elected(sample)
+        if is_reachable and sample.leader != self._planned:
             self._watch_leader(sample.at)
-        if sample.leader not in (self._planned, self._before):
-            sample = self._astray(sample)
-        # A second leader gives itself jobs, which outlast its role, and it may depose the first.
-        # So nothing that it says of itself counts until it claims again.
-        has_led = self._led_at is not None and all(at < self._led_at for at in sample.claims)
-        if has_led and self._leader_uptime >= ROLE_SECONDS:
-            return sample._replace(why_no_claims=None, why_busy=None)
-        return sample
 
     def _may_be_elected(self, sample: Sample) -> bool:
         """Tells whether a good daemon could have been without a leader for long enough."""
@@ -87,15 +98,20 @@ class Following:
                 self._away_at = now
             self._leader_uptime = uptime
 
-    def _astray(self, sample: Sample) -> Sample:
-        if sample.leader == self._node and self._leader_uptime >= ROLE_SECONDS:
-            self.finding, self._led_at = "took itself for the leader", sample.at
-            return sample
-        if self._away_at is not None or self._leader_uptime < ESTABLISHED_SECONDS:
-            return sample
-        self.is_learning = self._learns_until is None or sample.at < self._learns_until
-        if self.is_learning:
-            return sample
-        if self._led_at is None:
-            self.finding = f"followed {sample.leader}" if sample.leader else "knew no leader"
-        return sample._replace(why_no_claims=None)
+    def _why_away(self, sample: Sample) -> str | None:
+        if sample.leader == self._node:
+            is_away = self._was_elected or self._leader_uptime < ROLE_SECONDS
+        else:
+            is_away = self._away_at is not None or self._leader_uptime < ESTABLISHED_SECONDS
+        return LEADER_AWAY if is_away else None
+
+    def _judge(self, sample: Sample) -> str | None:
+        """Returns the finding about a daemon that has no excuse, or None if it is too early."""
+        if self._astray_since is None:
+            self._astray_since = sample.at
+        if sample.leader == self._node:
+            self._leading_samples += 1
+            return f"took itself for the leader beside {self._planned}" if self.has_led else None
+        if sample.at - max(self._astray_since, self._learns_until or sample.at) < ASTRAY_SECONDS:
+            return None
+        return f"followed {sample.leader}" if sample.leader else "knew no leader"

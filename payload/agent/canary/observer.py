@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import time
 
-from agent.canary.comparison import Sample
+from agent.canary.excuses import Sample
 from agent.canary.request import Leader
 from agent.facts import forwarder_status
 from agent.macos import IS_MAC
@@ -89,20 +89,20 @@ class Observer:
         reachable = {name for name, peer in watched if peer["active"] and peer["daemon"] == "up"}
 
         def times(key: str) -> tuple[float, ...]:
-            return tuple(now - age for age in activity[key] if now - age >= started)
+            return tuple(now - age for age in activity.get(key, []) if now - age >= started)
 
         return Sample(
             at=now,
             uptime=uptime,
             claims=times("claimsSent"),
             heartbeats=times("heartbeatsSent"),
+            job_claims=times("jobClaims"),
             last_claim=activity["lastClaim"],
             why_unobserved=None if summary["pid"] == self._forwarder else "its forwarder restarted",
             why_busy=why_busy(report, self._has_gpu),
             why_no_claims=why_no_claims(report, summary["drained"], reachable),
             is_isolated=not reachable,
             is_dialling=is_dialling(self._port),
-            is_drained=summary["drained"],
             leader=health.text(report.get("leader_id")) or None,
             reachable=frozenset(reachable),
         )

@@ -19,7 +19,7 @@ def watch(
 ) -> None:
     """
     Raises Failed unless the daemon keeps its PID for `seconds` and then passes a health check.
-    `sample` is called periodically, and returns by how many seconds to extend the test.
+    `sample` is called periodically, and returns by how many seconds to extend or shorten the test.
     """
     check = spec["health"]
     pid, began = (service.fact() or {}).get("pid"), time.monotonic()

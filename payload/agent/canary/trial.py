@@ -17,10 +17,9 @@ from agent.canary.comparison import (
     HEARTBEAT_SECONDS,
     Baseline,
     Comparison,
-    Excuses,
-    Sample,
     baseline_of,
 )
+from agent.canary.excuses import CLAIMS, FOLLOWING, Excuses, Sample
 from agent.canary.following import Following
 from agent.canary.observer import Observer, ask_leader
 from agent.canary.request import Request
@@ -107,9 +106,12 @@ class Trial:
     def _observer(self) -> Observer:
         return Observer(self._spec["health"]["address"], self._spec["health"]["port"])
 
-    def _following(self) -> Following | None:
+    def _following(self, baseline: Baseline) -> Following | None:
+        """An old daemon that neither followed nor claimed may have stored an election already."""
         leader = (self._checks or {}).get("leader")
-        if leader is None:
+        if leader is None or leader["node"] == self._spec["node"]:
+            return None
+        if not baseline.claims and self._leader_before != leader["node"]:
             return None
         node, before = self._spec["node"], self._leader_before
         return Following(node, leader["node"], before, lambda: ask_leader(leader))
@@ -136,26 +138,30 @@ class Trial:
         observer = self._observer()
         baseline, excuses = insist_on(self._failed_before, self._baseline, self._excuses)
         comparison = Comparison(baseline, time.monotonic(), excuses)
-        following = self._following() if baseline.claims and not excuses.claims else None
+        following = self._following(baseline)
 
         def sample() -> float:
             if following:
                 following.add(observer.sample(), comparison)
             else:
                 comparison.add(observer.sample())
-            is_learning = following is not None and following.is_learning
-            return extra_seconds if comparison.is_undecided() or is_learning else 0
+            if following and following.has_led:
+                # The soak ends at once, because a second leader does harm while it runs.
+                return -self._seconds
+            is_due = comparison.is_undecided() or (following and following.is_undecided)
+            return extra_seconds if is_due else 0
 
         def judge() -> None:
             if failure := comparison.failure():
                 run.more["failedChecks"] = comparison.stopped()
-                finding = following.finding if following else None
-                raise Failed(f"{failure}; it {finding}" if finding else failure)
+                raise Failed(failure)
             not_shown = comparison.not_shown()
-            for kind in sorted(not_shown.keys() & self._failed_before):
+            due = {*self._failed_before, *([FOLLOWING] if CLAIMS in self._failed_before else [])}
+            for kind in sorted(not_shown.keys() & due):
+                what = "it follows the leader" if kind == FOLLOWING else f"its {kind} go on"
                 raise Failed(
-                    f"inconclusive: this code was rejected, and has not shown that its {kind} "
-                    f"go on: {not_shown[kind]}"
+                    f"inconclusive: this code was rejected, and has not shown that {what}: "
+                    f"{not_shown[kind]}"
                 )
             if not_shown:
                 run.more["notShown"] = not_shown

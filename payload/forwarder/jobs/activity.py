@@ -76,6 +76,8 @@ class Activity:
 
     def __init__(self) -> None:
         self._claims_sent: deque[float] = deque(maxlen=KEPT_ROUNDS)
+        # These are the rounds of claims that got a job, except the last round.
+        self._job_claims: deque[float] = deque(maxlen=KEPT_ROUNDS)
         self._heartbeats_sent: deque[float] = deque(maxlen=KEPT_ROUNDS)
         self._claim_answers, self._start_answers = Answers(), Answers()
         # These show a refusing leader that nobody can log in to.
@@ -90,6 +92,8 @@ class Activity:
         if route in HEARTBEATS:
             _add_round(self._heartbeats_sent)
         elif route in CLAIMS and not is_for_peer(exchange.request, peers):
+            if self._claims_sent and self._last_claim_outcome() == "job":
+                self._job_claims.append(self._claims_sent[-1])
             _add_round(self._claims_sent)
             exchange.answer_start = bytearray()
             if is_to_leader:
@@ -124,8 +128,10 @@ class Activity:
 
     def report(self) -> dict[str, object]:
         """Returns the counts. The lists have the ages of the last rounds, the oldest first."""
+        claims = {one: _age(one) for one in self._claims_sent}
         return {
-            "claimsSent": [_age(one) for one in self._claims_sent],
+            "claimsSent": list(claims.values()),
+            "jobClaims": [age for one, age in claims.items() if one in self._job_claims],
             "heartbeatsSent": [_age(one) for one in self._heartbeats_sent],
             "lastClaim": self._last_claim_outcome(),
             "claims": self._claim_answers.report(),

@@ -5,7 +5,8 @@ import unittest
 import private  # noqa: F401
 
 # isort: split
-from agent.canary.comparison import Baseline, Comparison, Excuses, Sample, baseline_of
+from agent.canary.comparison import Baseline, Comparison, baseline_of
+from agent.canary.excuses import EXCUSES, Excuses, Sample
 from agent.canary.following import Following
 
 USUAL = Baseline(10, 15)
@@ -100,12 +101,12 @@ class StalledRelease(unittest.TestCase):
 
 
 def follow(leader, before="h1", planned="h1", uptime=lambda now: 600 + now, **given):
-    """Samples the worker w1. The planned leader takes its role 50 s after its start."""
+    """Samples w1, whose queue is full. The planned leader takes its role 50 s after its start."""
     comparison, now = Comparison(USUAL, 0, Excuses()), 0
     following = Following("w1", planned, before, lambda: (uptime(now), (uptime(now) or 0) > 50))
     claims, heartbeats = given.pop("claims", ()), given.pop("heartbeats", HEARTBEATS)
     seconds = given.pop("seconds", 105)
-    given = {"leader": leader, "reachable": frozenset(["h1"]), "last_claim": "no-job", **given}
+    given = {"leader": leader, "reachable": frozenset(["h1"]), "last_claim": "job", **given}
     for now in range(seconds + 1):
         values = {key: one(now) if callable(one) else one for key, one in given.items()}
         sent = [tuple(at for at in times if at <= now) for times in (claims, heartbeats)]
@@ -117,6 +118,13 @@ def follow(leader, before="h1", planned="h1", uptime=lambda now: 600 + now, **gi
 class OwnExcuses(unittest.TestCase):
     def test_leading_is_none_even_with_jobs_of_its_own(self):
         self.assertIn("took itself for the leader", follow("w1", why_busy="a job"))
+
+    def test_leading_is_none_after_a_claim_that_got_a_job(self):
+        found = follow(lambda now: "w1" if now > 31 else "h1", claims=[31], seconds=33)
+        self.assertIn("took itself for the leader", found)
+
+    def test_one_sample_in_which_it_leads_is_no_evidence(self):
+        self.assertIsNone(follow(lambda now: "w1" if now == 3 else "h1", claims=[31]))
 
     def test_leading_for_seconds_at_a_time_is_none(self):
         # The real daemon gives such a role up, knows no leader, follows, and takes it again.
@@ -160,9 +168,8 @@ class OwnExcuses(unittest.TestCase):
         self.assertIn("followed gone", follow("gone"))
         self.assertIn("knew no leader", follow(None, uptime=lambda now: 600 if now % 9 else None))
 
-    def test_knowing_no_leader_counts_if_it_knew_none_before_or_has_another_reason(self):
-        for given in ({"before": None}, {"why_busy": "a job"}, {"is_drained": True}):
-            self.assertIsNone(follow(None, **given))
+    def test_knowing_no_leader_counts_if_it_knew_none_before(self):
+        self.assertIsNone(follow(None, before=None))
 
     def test_a_good_daemon_has_time_to_learn(self):
         self.assertIsNone(follow(lambda now: "h1" if now > 90 else None, claims=[100]))
@@ -170,9 +177,58 @@ class OwnExcuses(unittest.TestCase):
 
     def test_a_leader_that_is_new_or_restarts_explains_it(self):
         self.assertIsNone(follow(None, uptime=lambda now: 20 + now))
-        self.assertIsNone(follow("w1", uptime=lambda now: now - 20 if now > 20 else 600))
+        self.assertIsNone(follow("w1", uptime=lambda now: max(0, now - 50)))
         self.assertIsNone(follow(None, uptime=lambda now: now - 90 if now > 90 else 600))
         self.assertIsNone(follow(None, reachable=lambda now: frozenset(["h1"] * (now != 5))))
+
+
+class EveryPair(unittest.TestCase):
+    """Each fault meets each excuse, and passes only with those that are listed for it."""
+
+    FAULTS = {
+        "claims": {"claims": (31,)},
+        "heartbeats": {"heartbeats": (1, 4)},
+        "leads": {"leader": "w1"},
+        "knows no leader": {"leader": None},
+    }
+    CIRCUMSTANCES = {
+        "other claims": ({"lasting": Excuses(claims="an edit")}, ["claims"]),
+        "other heartbeats": ({"lasting": Excuses(heartbeats="an edit")}, ["heartbeats"]),
+        "job": ({"last_claim": "job"}, ["claims"]),
+        "isolated": ({"is_isolated": True}, ["heartbeats"]),
+        "dialling": ({"is_dialling": True}, ["heartbeats"]),
+        "unobserved": ({"why_unobserved": "slow"}, list(FAULTS)),
+        "drained or leaderless": ({"why_no_claims": "it is drained"}, ["claims"]),
+        "busy": ({"why_busy": "its GPU was busy"}, ["claims"]),
+        "refused": ({"last_claim": "refused"}, ["claims"]),
+        "leader away": ({"reachable": frozenset(["h2"])}, ["leads", "knows no leader"]),
+    }
+
+    def judge(self, lasting=None, claims=CLAIMS, heartbeats=HEARTBEATS, **given):
+        comparison = Comparison(USUAL, 0, lasting or Excuses())
+        following = Following("w1", "h1", "h1", lambda: (9000, True))
+        given = {"leader": "h1", "reachable": frozenset(["h1"]), "last_claim": "no-job", **given}
+        for now in range(0, 106, 2):
+            sent = [tuple(at for at in times if at <= now) for times in (claims, heartbeats)]
+            following.add(Sample(now, now, *sent, **given), comparison)
+        return comparison
+
+    def test_all_excuses_are_tried(self):
+        self.assertEqual(list(self.CIRCUMSTANCES), list(EXCUSES))
+
+    def test_an_excuse_covers_only_its_own_check(self):
+        for name, (circumstance, excused) in self.CIRCUMSTANCES.items():
+            self.assertIsNone(self.judge(**circumstance).failure(), name)
+            for fault, shown in self.FAULTS.items():
+                with self.subTest(excuse=name, fault=fault):
+                    comparison = self.judge(**circumstance, **shown)
+                    self.assertEqual(comparison.failure() is None, fault in excused)
+
+    def test_an_election_while_the_leader_is_away_is_inconclusive(self):
+        comparison = self.judge(leader="w1", reachable=frozenset(["h2"]))
+        self.assertEqual(
+            comparison.not_shown(), {"following": "the leader did not lead throughout"}
+        )
 
 
 class Baselines(unittest.TestCase):
@@ -190,6 +246,20 @@ class Baselines(unittest.TestCase):
     def test_tell_long_jobs_from_a_long_interval(self):
         self.assertEqual(self.of(705, (100, 400, 700), last_claim="job")[0], 10)
         self.assertEqual(self.of(705, (100, 400, 700), last_claim="no-job")[0], 300)
+
+    def test_take_no_single_gap_and_no_job_for_a_rhythm(self):
+        for claims, jobs in (
+            ((30, 345), ()),
+            ((100, 400, 700), (100, 400)),
+            ((0, 7200, 14400), ()),
+        ):
+            found = self.of(claims[-1] + 5, claims, last_claim="no-job", job_claims=jobs)
+            self.assertEqual(found[0], 10)
+        slow = self.of(9000, (100, 130, 160), last_claim="job", job_claims=(70,))
+        self.assertEqual(slow[0], 30)
+
+    def test_expect_claims_of_a_daemon_whose_first_one_got_a_job(self):
+        self.assertEqual(self.of(9000, (31,), last_claim="job")[0], 10)
 
     def test_outlast_a_job(self):
         self.assertEqual(self.of(400, why_busy="busy")[0], 10)
