@@ -11,6 +11,7 @@ import { clip, wrap } from "../../components/columns";
 import { lightOf } from "../../components/fleet/plan/outlook";
 import { counted } from "../../components/fleet/plan/text";
 import { type Recap } from "../../components/fleet/report/report";
+import { SPLITS_FLEET } from "../../components/fleet/rollout/holds";
 import { CLAIMS_REFUSED } from "../../components/fleet/work/conditions";
 import { type TurnResult } from "../mac/turn";
 
@@ -29,10 +30,16 @@ export function renderEnding(
     // The rows are needed for the problems of a fleet that is not green.
     ...(recap?.times && recap.light === "green" ? [`Time: ${describeTimes(recap.times)}`] : []),
   ].map((line) => clip(line, width));
-  const head = [headline(deployment, ending), ...departures(deployment, recap), ...facts];
+  const wayBack = ending.pin === "new" ? wayBackOf(ending.result) : [];
+  const head = [
+    ...wayBack,
+    headline(deployment, ending),
+    ...departures(deployment, recap),
+    ...facts,
+  ];
   const advice = [
     ...(ending.pin === "new" ? macs.flatMap(macLines) : []),
-    ...adviceOf(deployment, ending, macs),
+    ...(wayBack.length > 0 ? [] : adviceOf(deployment, ending, macs)),
   ];
   const rows = [...head, ...advice].reduce((sum, line) => sum + Math.ceil(line.length / width), 0);
   const problems = fit(recap ? problemsOf(recap) : [], Math.max(2, MOST_ROWS - rows), width);
@@ -40,6 +47,14 @@ export function renderEnding(
     .filter((text) => ending.pin === "new" || !recap?.noticesForPin?.includes(text))
     .flatMap((text) => wrap(`Note: ${text}`, width, "", "  "));
   return `${[...head, ...problems, ...notes, ...advice].join("\n")}\n`;
+}
+
+/** Returns the way back if the commit has proved bad after the canary. */
+function wayBackOf({ light, next, conditions = [] }: Recap): string[] {
+  const isBad = conditions.some(({ code }) =>
+    [CLAIMS_REFUSED.code, SPLITS_FLEET.code].includes(code),
+  );
+  return next && light === "red" && isBad ? [`${next.text} ${next.command}`] : [];
 }
 
 function macLines({ host, outcome, detail, command }: TurnResult): string[] {
@@ -138,9 +153,7 @@ function adviceOf(deployment: Deployment, ending: Ending, macs: readonly TurnRes
       ...suspended("then"),
     ];
   }
-  const { commits = [], conditions = [], light, next, members, pendingHosts = [] } = ending.result;
-  if (next && light === "red" && conditions.some(({ code }) => code === CLAIMS_REFUSED.code))
-    return [`${next.text} ${next.command}`];
+  const { commits = [], members, pendingHosts = [] } = ending.result;
   if (ending.result.isRejected)
     return [`${file} pins rejected code. To replace it: npx fleet deploy COMMIT${stackFlag}`];
   const back = `To go back: npx fleet rollback${stackFlag}`;

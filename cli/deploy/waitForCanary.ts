@@ -4,7 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { describeAge } from "../../components/age";
 import { type PendingRequest } from "../../components/busy/request";
 import { hostList } from "../../components/fleet/report/hostList";
-import { isRecent, isSinceStart } from "../../components/fleet/work/activity";
+import { hasIdleRhythm } from "../../components/fleet/work/activity";
 import { type Facts } from "../../components/host/facts";
 import { evaluationsOf, trainingOf } from "../../components/host/facts/jobs";
 import { sshConnector } from "../../components/host/sshConnector";
@@ -96,7 +96,10 @@ class Wait {
     if (isOccupied(facts)) return (this.idleSince.delete(host.name), false);
     const since = this.idleSince.get(host.name) ?? Date.now();
     this.idleSince.set(host.name, since);
-    return showsIdleRhythm(facts) || Date.now() - since >= FETCH_SECONDS * 1000;
+    // Only a forwarder counts claims.
+    return (
+      !facts.paths?.activity || hasIdleRhythm(facts) || Date.now() - since >= FETCH_SECONDS * 1000
+    );
   }
 
   private async drain(hosts: readonly Reached[], seconds: number): Promise<void> {
@@ -126,12 +129,4 @@ function isOccupied(facts: Facts): boolean {
   const isSwitching = ["job", "report", "switching"].includes(facts.pendingSwitch?.state ?? "");
   const jobs = [...trainingOf(facts), ...evaluationsOf(facts)];
   return jobs.length > 0 || isSwitching || facts.release.unfinished === true;
-}
-
-/** Returns whether the daemon has asked for work twice in a row, which the soak compares with. Only a forwarder counts that. */
-function showsIdleRhythm(facts: Facts): boolean {
-  const activity = facts.paths?.activity;
-  if (!activity) return true;
-  const recent = activity.claimsSent.filter((age) => isRecent(age) && isSinceStart(age, facts));
-  return recent.length > 1 && activity.lastClaim !== "job";
 }

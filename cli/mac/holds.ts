@@ -15,6 +15,7 @@ export const FLEET_HOLDS: readonly string[] = [
   "partial-run",
   "pulumi-failed",
   "rollout-stopped",
+  "splits-fleet",
   "voters-unsafe",
   "would-cut-off",
 ];

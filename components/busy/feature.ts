@@ -105,7 +105,7 @@ class BusyRun implements FeatureRun {
   private decide(
     task: Task,
     result: TaskResult,
-    { wish }: RunEnd,
+    { wish, watch }: RunEnd,
     release: { readonly isTrusted: boolean; readonly isTaken: boolean },
   ): Awaited {
     const { rules } = this;
@@ -114,8 +114,12 @@ class BusyRun implements FeatureRun {
     const isLeft = isLeftByPass(task, rules);
     const worker = workerAfter(task, result, isTrusted && !isLeft, wish?.earlier);
     if (isLeft && worker.pending?.isRollback) return "earlier switch";
-    // An attempt that no host has taken leaves the last release wanted.
-    const earlier = isTaken ? undefined : wish?.earlier.last?.to;
+    // After an attempt that no host has taken, or that has proved bad, the release before is the newest proven one.
+    const earlier = watch?.finding
+      ? wish?.deploy?.from
+      : isTaken
+        ? undefined
+        : wish?.earlier.last?.to;
     const own = wish?.deploy?.to ?? { id: "", commit: this.start.config.source?.commit ?? null };
     const wanted = isTrusted && (isTaken || worker.isReady) ? own : earlier;
     return awaitedBy({ ...worker, runsWithdrawn: worker.runsWithdrawn && !rules.isPass }, wanted);
@@ -198,7 +202,9 @@ class BusyRun implements FeatureRun {
     const isSettled = (name: string): boolean =>
       (this.awaited.get(name) ?? "nothing") !== "nothing";
     // The plugin runs each command once, and so cannot wait.
-    const canWait = config.busyWorkers === "drain" && config.commandRunner === "program";
+    const mayWait = config.busyWorkers === "drain" && config.commandRunner === "program";
+    // Nobody is to wait for code that has proved bad.
+    const canWait = mayWait && !end.watch?.finding;
     const waiting = canWait ? deferred.filter((name) => !isSettled(name)).sort() : [];
     const hosts = {
       pending,

@@ -73,8 +73,8 @@ export const verdictSchema = z
     daemonCode: text(16).nullish(),
     /** Seconds for which new code was watched and stayed healthy; absent where it was not watched. */
     soaked: z.number().optional(),
-    /** Maps `claims` and `heartbeats` to the reason for which the soak has not shown that they go on. */
-    notShown: record(text(120), 2).optional(),
+    /** Maps `claims`, `heartbeats` and `following` to the reason for which the soak has not shown that they go on. */
+    notShown: record(text(120), 3).optional(),
     /** The canary has rejected its code. These checks have failed, now or in an earlier trial. */
     failedChecks: list(check, 8).optional(),
     newErrors: newErrorsFact,

@@ -22,6 +22,7 @@ import {
   newestErrors,
   rejectionNotice,
   remark,
+  splitNotices,
   wayBackFor,
 } from "./notices";
 
@@ -30,7 +31,10 @@ const SKIPPED = "the checks of the release are skipped: nothing shows that the w
 export const releaseChecksFeature: Feature = (start) => {
   let notices: Notice[] = [];
   return Promise.resolve({
-    finish: async (end) => void (notices = [...(await check(start, end)), ...rejections(end)]),
+    finish: async (end) => {
+      const checked = await check(start, end);
+      notices = [...(await lateNotices(end)), ...checked, ...rejections(end)];
+    },
     notices: () => notices,
     outputs: (end) => Promise.resolve({ verdicts: verdictsAfter(end) }),
   });
@@ -70,6 +74,16 @@ async function check(start: RunStart, end: RunEnd): Promise<Notice[]> {
   ];
 }
 
+/** Takes the last look at the hosts with new code, and reports what any look has found. */
+async function lateNotices({ watch, tasks }: RunEnd): Promise<Notice[]> {
+  await watch?.look({ isLast: true });
+  const { kind, host = "" } = watch?.finding ?? {};
+  const before = tasks.get(host)?.facts;
+  if (kind !== "leads" || !before) return [];
+  const after = (await watch?.probe([host]))?.get(host);
+  return splitNotices(host, wayBackFor(before, after, pulumi.getStack()));
+}
+
 /** Judges a leader that gets no new code, so that repeating a red run does not end green. */
 function unwatchedLeader(name: string, end: RunEnd, hasShipped: boolean): Notice[] {
   if (end.members?.has(name) && hasShipped)
@@ -94,12 +108,15 @@ function mayStillAsk({ activate, facts }: Task, result: TaskResult | undefined):
 async function checkLeader(
   { name, facts: before, target }: Task,
   { config, connector }: RunStart,
-  { tasks, results }: RunEnd,
+  { tasks, results, watch }: RunEnd,
 ): Promise<{ notices: Notice[]; after?: Facts }> {
   if (!before || !target) return { notices: [] };
   const options = { longest: config.probeSeconds * 1000 };
-  const probe = async (one: ProbeTarget) =>
-    factsOf((await connector.probe([one], options)).get(name));
+  const probe = async (one: ProbeTarget) => {
+    const facts = factsOf((await connector.probe([one], options)).get(name));
+    watch?.observe(new Map([[name, facts]]));
+    return facts;
+  };
   const isAsking = (task: Task): boolean =>
     task.name !== name && mayStillAsk(task, results.get(task.name));
   runProgress.begin("leader");
@@ -110,11 +127,14 @@ async function checkLeader(
     sleep: (seconds) => sleep(seconds * 1000),
     now: () => performance.now() / 1000,
   });
+  if (result.kind === "refuses") watch?.noteRefusals();
   runProgress.begin("checks");
   const request = { ...target.request, newErrors: true };
   const after = await probe(withoutGpuCheck({ ...target, request }));
   const wayBack = wayBackFor(before, after, pulumi.getStack());
-  const notices = leaderNotices(name, result, wayBack);
+  const isSeen = watch?.finding?.kind === "refuses" && result.kind !== "refuses";
+  const why = "has refused every claim for work";
+  const notices = leaderNotices(name, isSeen ? { kind: "refuses", why } : result, wayBack);
   if (config.paths) return { notices, after };
   // The short ending of `fleet deploy` has the canary's notice about missing forwarders already.
   return { notices: notices.map((one) => ({ ...one, isAboutRelease: undefined })), after };

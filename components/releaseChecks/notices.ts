@@ -4,6 +4,7 @@ import { shellWord } from "../../hosts/finding";
 import { withOverrides } from "../fleet/overrides";
 import { groupBy } from "../fleet/report/groupBy";
 import { type Notice, notice } from "../fleet/report/notice";
+import { SPLITS_FLEET } from "../fleet/rollout/holds";
 import { CLAIMS_REFUSED } from "../fleet/work/conditions";
 import { type Facts } from "../host/facts";
 import { releasesIn } from "../host/facts/history";
@@ -30,18 +31,20 @@ export function errorNotices(errors: ReadonlyMap<string, readonly NewError[]>): 
 
 /** Returns the notices for a host's verdict. Only a canary's has any. */
 export function canaryNotices(host: string, { notShown = {} }: Verdict): Notice[] {
+  const { following, ...requests } = notShown;
   const gaps = groupBy(
-    Object.entries(notShown),
+    Object.entries(requests),
     ([, why]) => why,
     ([[, why]], alike) => `that its ${alike.map(([kind]) => kind).join(" and ")} go on: ${why}`,
   );
+  if (following !== undefined) gaps.push(`that it follows the leader: ${following}`);
   return gaps.map((gap) => remark(`inconclusive: the canary ${host} has not shown ${gap}`));
 }
 
 const TO_PASS: Readonly<Record<Check, string>> = {
   health: "stays healthy",
   services: "runs your services",
-  claims: "asks for work",
+  claims: "follows the leader and asks for work",
   heartbeats: "sends heartbeats",
   command: "passes canaryCommand",
 };
@@ -80,6 +83,13 @@ export function leaderNotices(host: string, result: LeaderResult, wayBack: strin
         { light: "green", reason: "The leader hands out no work. To go back:", command: wayBack },
       ];
   }
+}
+
+export function splitNotices(host: string, wayBack: string): Notice[] {
+  return [
+    notice(SPLITS_FLEET, `with the new release, ${host} has made itself a second leader`),
+    { light: "green", reason: "The release splits the fleet. To go back:", command: wayBack },
+  ];
 }
 
 /** Returns the way back. A host keeps no previous release after a change of the token, for example. */

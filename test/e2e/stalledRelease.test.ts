@@ -19,6 +19,12 @@ const SECRET = "planted-in-the-environment";
 type Edit = readonly [file: string, from: string | RegExp, to: string];
 const ASKS_FOR_NOTHING: Edit = ["worker.py", "if leader is None or not kinds:", "if True:"];
 const ELECTS_ITSELF: Edit = ["members.py", "if self.own.leader_eligible or", "if True or"];
+/** The worker takes the role as soon as a claim has got a job. */
+const ELECTS_ITSELF_WITH_A_JOB: Edit = [
+  "worker.py",
+  "        running.add(job)",
+  "        members.is_forced = True\n$&",
+];
 const REFUSES: Edit = [
   "work_queue.py",
   /(def _claim[^]*?)not self._members.is_leader\(\)/,
@@ -60,8 +66,10 @@ onLab("a commit with a fault that ends no process", () => {
   const running = () =>
     Promise.all([MAC, WORKER].map((host) => fleet.on(host, "git -C ringrift log -1 --format=%s")));
 
-  /** Waits until the leader's own log shows that it has served more claims. */
+  /** Fills the queue with jobs that end at once, and waits until the leader's own log shows more served claims. */
   async function claimsAreServed(): Promise<void> {
+    const add = `curl -sf -o /dev/null 127.0.0.1:8770/work/add -d '{"work_type": "tournament"}'`;
+    await fleet.on(MAC, `for i in $(seq 100); do ${add}; done; true`);
     const served = async () =>
       Number(
         await fleet.on(MAC, "cat ringrift/ai-service/logs/*.log | grep 'work/claim.* 200' | wc -l"),
@@ -110,10 +118,10 @@ onLab("a commit with a fault that ends no process", () => {
     expect(await running()).toEqual(["Good", "Good"]);
   });
 
-  it("stops at the canary if the worker elects itself", async () => {
+  it("stops at the canary if the worker elects itself, although it has got a job", async () => {
     await claimsAreServed();
-    expect(await deploy("Electing", ELECTS_ITSELF)).toMatch(
-      /^1: .*Not deployed.*asked for no work/,
+    expect(await deploy("Electing", ELECTS_ITSELF_WITH_A_JOB)).toMatch(
+      /^1: .*Not deployed.*took itself for the leader/,
     );
     expect(await running()).toEqual(["Good", "Good"]);
     await claimsAreServed();

@@ -44,6 +44,20 @@ describe("a deploy", () => {
     expect(said).not.toContain("inconclusive");
   });
 
+  it.each<[string, (facts: Facts) => Partial<Facts>]>([
+    ["follows the leader", ({ health }) => ({ health: { ...health!, leaderId: "h2" } })],
+    [
+      "has claimed twice since its job",
+      ({ paths }) => ({
+        paths: { ...paths!, activity: { ...paths!.activity!, claimsSent: [900, 1] } },
+      }),
+    ],
+  ])("prefers a canary that %s", async (_, change) => {
+    stack.hosts.moreFacts = (name, facts) => (name === "h4" && facts.health ? change(facts) : {});
+    await stack.up();
+    expect(stack.hosts.started[0]).toBe("h5");
+  });
+
   it("stops an idle commit at the canary, unless the checks are skipped", async () => {
     stack.hosts.idleCommits.add(sourceAt(2).commit);
     const { recap } = await stack.up();
@@ -81,6 +95,7 @@ describe("a deploy", () => {
     const { recap } = await stack.up();
     expect([recap.light, recap.conditions?.[0]?.code]).toEqual(["red", "claims-refused"]);
     expect(recap.next?.command).toBe("npx fleet rollback --stack test");
+    expect(stack.outputs.verdicts?.code[0]?.state).toBe("untried");
     expect((await stack.up()).recap.light).toBe("yellow");
     stack.settings["source"] = sourceAt(3);
     expect((await stack.up()).recap.light).toBe("green");

@@ -15,12 +15,13 @@ import { bringsNewCode, commitOf, hasFailedBefore } from "../../host/restart";
  * @param checks what the checks of the release have reported
  */
 export function whyDistrusted(
-  { tasks, results }: RunEnd,
+  { tasks, results, watch }: RunEnd,
   leaderName: string | null,
   checks: readonly Notice[],
 ): string | undefined {
   const failed = [...tasks.values()].find((task) => hasFailed(task, results.get(task.name)));
   if (failed) return `the release has failed on ${failed.name}`;
+  if (watch?.finding?.kind === "leads") return "the release splits the fleet";
   if (checks.some(({ code }) => code === CLAIMS_REFUSED.code)) return "the leader refuses claims";
   const leader = tasks.get(leaderName ?? "");
   const isBehind = leader && !getsRelease(results.get(leader.name)) && lacksOnlyPackages(leader);

@@ -80,6 +80,12 @@ export function leads(node: string, facts: Facts | undefined): boolean {
   return reportOf(node, facts)?.leads ?? false;
 }
 
+/** Returns the leader that the node's daemon names, unless it leads itself. */
+export function follows(node: string, facts: Facts | undefined): string | null {
+  const report = reportOf(node, facts);
+  return report && !report.leads ? report.follows : null;
+}
+
 /**
  * Returns true for a node that could not be asked, while a daemon names it as its leader and has just heard from it.
  */

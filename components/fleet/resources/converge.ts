@@ -24,6 +24,7 @@ import { type PartialRun } from "./partialRun";
 import { withFreeCanary } from "../rollout/freeCanary";
 import { relaySetsOf } from "../rollout/groups";
 import { rollOut, type RolloutOptions, type Task } from "../rollout/resources/rollout";
+import { ReleaseWatch } from "../rollout/resources/releaseWatch";
 import { keepRunningWork } from "../rollout/resources/runningWork";
 import { withWantedCode } from "../rollout/resources/sameCode";
 import { Trials } from "../rollout/resources/trials";
@@ -86,11 +87,25 @@ async function converge(start: RunStart, all: readonly Feature[]): Promise<Commo
     fleetId: start.plan.fleetId,
   });
   const deploy = options.runStart === undefined ? undefined : wish.deploy;
-  const results = await rollOut(tasks, { ...options, deploy }, trials);
+  const watch = watchOf(start, tasks, trials, options.probe);
+  const probe = watch?.probe ?? options.probe;
+  const results = await rollOut(tasks, { ...options, deploy, watch, probe }, trials);
   const ended = endOfRun(start, tasks, results, probedFleet.missing, features.members);
-  const end = { ...ended, trials, wish };
+  const end = { ...ended, trials, wish, watch };
   await features.finish(end);
   return report(start, features, end, await checkContact(start, probedFleet, results));
+}
+
+/** A preview has nothing to watch, and without a planned leader any host may lead. */
+function watchOf(
+  { config, plan }: RunStart,
+  tasks: readonly Task[],
+  trials: Trials,
+  probe: RolloutOptions["probe"],
+): ReleaseWatch | undefined {
+  if (pulumi.runtime.isDryRun() || config.rollout.skipChecks || plan.coordinator === null)
+    return undefined;
+  return new ReleaseWatch(tasks, plan.coordinator, trials, probe);
 }
 
 /** Collects the options from which the goals of all hosts are made. */

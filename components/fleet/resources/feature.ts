@@ -13,6 +13,7 @@ import { type FleetOutputs } from "./outputs";
 import { type PartialRun } from "./partialRun";
 import { type PreviousRun } from "./previousRun";
 import { type Task, type TaskResult } from "../rollout/resources/rollout";
+import { type ReleaseWatch } from "../rollout/resources/releaseWatch";
 import { type Trials } from "../rollout/resources/trials";
 import { type GoalOptions } from "./goals";
 import { type RunDeploy } from "../deploys/resources";
@@ -51,6 +52,8 @@ export interface RunEnd {
   readonly members?: Members;
   /** Says which code is proven or rejected. A preview expects its canary to pass. */
   readonly trials?: Trials;
+  /** Has what the hosts have shown of new code after the canary. */
+  readonly watch?: ReleaseWatch;
   /** Says which deploy the run belongs to. */
   readonly wish?: RunDeploy;
   /** True while our software may still run on a host that is leaving: until a probe finds nothing there. */

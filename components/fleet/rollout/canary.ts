@@ -20,6 +20,12 @@ export interface CanaryHost {
   readonly isTraining: boolean;
   /** True if the leader answers its claims and its entry is unchanged, so that the soak can compare. @default false */
   readonly hasBaseline?: boolean;
+  /** True if it follows the planned leader, so that the soak can see it leave. @default false */
+  readonly followsLeader?: boolean;
+  /** True if it has claimed twice in a row without a job between. @default false */
+  readonly hasRhythm?: boolean;
+  /** True if a trial there would cost it a pending switch. @default false */
+  readonly hasSwitch?: boolean;
   /** True if a move of the leader or a change of voters fixes the host's place in the run. */
   readonly isOrdered: boolean;
   /** Says why the host cannot be restarted in this run. It is undefined if it can. */
@@ -62,19 +68,22 @@ export function chooseCanary(hosts: readonly CanaryHost[], hasOtherWorkers = fal
 
 /**
  * Sorts hosts by how well they can try a release. Those without training or trouble come first, then one that a failed
- * release has left down, where another failure costs nothing, and then those that can show whether the work goes on.
+ * release has left down, where another failure costs nothing, and then those that can show the most.
  * One host's failure may be its own, so the next run takes another. After two, further hosts are spared.
  */
 export function byPreference(hosts: readonly CanaryHost[]): CanaryHost[] {
   const isConfirmed = hosts.filter(({ hasFailed }) => hasFailed).length > 1;
-  const drawbacks = ({ isTraining, isTroubled, hasFailed, hasBaseline, isAlive }: CanaryHost) =>
+  const drawbacks = (host: CanaryHost) =>
     [
-      isTraining,
-      isTroubled,
-      isAlive || !hasFailed,
-      !hasBaseline,
-      !isAlive,
-      hasFailed !== isConfirmed,
+      host.isTraining,
+      host.isTroubled,
+      host.isAlive || !host.hasFailed,
+      !host.hasBaseline,
+      !host.followsLeader,
+      host.hasSwitch,
+      !host.isAlive,
+      host.hasFailed !== isConfirmed,
+      !host.hasRhythm,
     ]
       .map((applies) => (applies ? "1" : "0"))
       .join("");

@@ -69,3 +69,10 @@ export const VOTE_NEEDED = condition({
   remedy:
     "bring back or replace the voter that is down, or accept the interruption with --allow-quorum-loss",
 });
+
+export const SPLITS_FLEET = condition({
+  code: "splits-fleet",
+  light: "red",
+  text: "A host that followed the leader has got new code, and leads too.",
+  remedy: "go back with fleet rollback",
+});

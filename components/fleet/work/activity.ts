@@ -28,6 +28,13 @@ export function asksForWork(facts: Facts | undefined): boolean {
   return !facts?.drain && ages.length > 1 && isRecent(ages.at(-1));
 }
 
+/** Returns whether the daemon has just asked for work twice, and got none. The soak compares with that rhythm. */
+export function hasIdleRhythm(facts: Facts | undefined): boolean {
+  const { claimsSent = [], lastClaim } = facts?.paths?.activity ?? {};
+  const recent = claimsSent.filter((age) => isRecent(age) && isSinceStart(age, facts));
+  return recent.length > 1 && lastClaim !== "job";
+}
+
 export const keepsFailing = ({ failedInARow, lastAgeSeconds }: Answers): boolean =>
   failedInARow >= FAILURES_IN_A_ROW && isRecent(lastAgeSeconds);
 

@@ -5,6 +5,7 @@ import { type GroupOptions } from "../groups";
 import { type VoterWatchOptions } from "../voterWatch";
 import { type Runner } from "../../resources/hostCommands";
 import { type StateFormat } from "../../resources/previousRun";
+import { type ReleaseWatch } from "./releaseWatch";
 import { type Scope } from "../../resources/scope";
 
 export interface RolloutOptions extends VoterWatchOptions, Runner {
@@ -32,6 +33,8 @@ export interface RolloutOptions extends VoterWatchOptions, Runner {
   readonly operator?: string;
   /** When the run started, in ISO 8601. @default unknown */
   readonly runStart?: string;
+  /** Stops the rollout if the new code proves bad after the canary. @default nobody looks */
+  readonly watch?: ReleaseWatch;
   /** Hosts record this deploy with their release. @default none */
   readonly deploy?: ActivatePresent["deploy"];
   /** @default the newest */

@@ -2,7 +2,7 @@
 
 import { evaluationsOf, trainingOf } from "../../../host/facts/jobs";
 import { hasFailedBefore } from "../../../host/restart";
-import { leads } from "../../leader/leadership";
+import { follows, leads } from "../../leader/leadership";
 import { type CanaryHost } from "../canary";
 import { matchesLimit } from "../../limit";
 import { formerId } from "../../../host/oldDaemon";
@@ -10,7 +10,7 @@ import { mayBeWorking } from "../../quorum";
 import { type Restart } from "../waves";
 import { type RolloutOptions } from "./rolloutOptions";
 import { type Task } from "../../resources/task";
-import { asksForWork } from "../../work/activity";
+import { asksForWork, hasIdleRhythm } from "../../work/activity";
 import { isDeferredAtOnce } from "./runningWork";
 import { type Trials } from "./trials";
 import { FORWARDER_SERVICE } from "../../../host/forwarderNames";
@@ -57,6 +57,9 @@ export function canaryHosts(
         asksForWork(facts) &&
         facts?.paths?.activity?.lastClaim !== "refused" &&
         !facts?.staleKeys?.afterPrepare.some((key) => key.startsWith(`hosts.${name}.`)),
+      followsLeader: !!facts?.paths && follows(name, facts) === options.leader,
+      hasRhythm: hasIdleRhythm(facts),
+      hasSwitch: task.hasStagedSwitch,
       isOrdered,
       obstacle: obstacleOf(task, options),
     };

@@ -168,6 +168,17 @@ export class Trials {
     else this.add({ commit, ...(content && { content }), runtimes, serial, state: "proven" });
   }
 
+  /** Makes the code that this host has got untried again, for every interpreter that its verdict covers. */
+  doubt(name: string): void {
+    const verdict = this.verdictFor(name);
+    if (verdict?.state === "proven")
+      this.add({
+        ...verdict,
+        state: "untried",
+        serial: nextSerial([...this.own, ...this.inherited]),
+      });
+  }
+
   /** Records a new fleet's first code as proven once a host runs it: it is the way back from all later code. */
   noteStart(name: string): void {
     const code = this.hosts.get(name)?.code;

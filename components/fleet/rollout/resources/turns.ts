@@ -90,11 +90,11 @@ export class Turns {
     const refusal = await this.refusal(host, wave);
     if (refusal !== undefined) {
       this.drainEnds.delete(host.name);
-      if (this.rollbacks.foundOn !== undefined) host.endDeferral(refusal);
+      if (this.rollbacks.foundOn ?? this.options.watch?.finding) host.endDeferral(refusal);
       await host.postpone(refusal);
       return refusal.kind === "waiting" && refusal.cause === "deferred" ? "deferred" : "held";
     }
-    const { settings, operator, runStart, deploy } = this.options;
+    const { settings, operator, runStart, deploy, watch } = this.options;
     const { trials } = this;
     const trial = trials.needsCanary(host.name)
       ? trials.trialOn(host.name, settings.soakSeconds)
@@ -109,7 +109,7 @@ export class Turns {
     // The step may wait in the engine's queue, while a voter goes down or another host fails.
     const lateRefusal = async (): Promise<CommandDecision | undefined> =>
       this.stopRefusal(host, wave) ??
-      (performance.now() - checked > QUORUM_CHECK_MS ? this.quorumRefusal(host, wave) : undefined);
+      (performance.now() - checked > QUORUM_CHECK_MS ? this.checkHosts(host, wave) : undefined);
     const { facts, keepsRunning } = host.task;
     const isStaying = host.task.activate.spec.state === "present";
     const verdicts = isStaying ? trials.unsaved : [];
@@ -126,6 +126,7 @@ export class Turns {
       ...(keepsRunning && facts && hasSameCode(facts) && { expectsSameCode: true }),
       ...(verdicts.length > 0 && { verdicts }),
     };
+    watch?.beginTurn(host.task);
     const result = await runProgress.during(
       { host: host.name, wave: WAVES[wave], what: drainSeconds > 0 ? "training to end" : soak },
       withSoakClock(
@@ -135,8 +136,9 @@ export class Turns {
         host.activate(options, lateRefusal),
       ),
     );
-    const turned = await this.judge(host, wave, result);
     if (trial && result.kind === "verdict") trials.conclude(host.name, trial, result.verdict);
+    watch?.endTurn(host.task, isActivated(host.result));
+    const turned = await this.judge(host, wave, result);
     if (turned === "done" && !keepsRunning && isStaying) {
       trials.noteStart(host.name);
       this.switched.add(host.name);
@@ -172,6 +174,9 @@ export class Turns {
   }
 
   private get stopped(): string | undefined {
+    const { kind, host } = this.options.watch?.finding ?? {};
+    const what = kind === "leads" ? "has made itself a second leader" : "refuses every claim";
+    if (host !== undefined) this.failures.stopped ??= `with the new code, ${host} ${what}`;
     return this.failures.stopped;
   }
 
@@ -204,7 +209,14 @@ export class Turns {
         this.loseCanary(host, wave, this.mayLose(host) ? "host" : "probably host");
       return hold(UNPREPARED, unprepared.why);
     }
-    return this.canaryRefusal(host) ?? this.quorumRefusal(host, wave);
+    return this.canaryRefusal(host) ?? this.checkHosts(host, wave);
+  }
+
+  /** Checks the quorum, and the hosts that have the new code. Both at once take no longer than one. */
+  private async checkHosts(host: HostRun, wave: Wave): Promise<CommandDecision | undefined> {
+    const look = host.task.keepsRunning ? undefined : this.options.watch?.look();
+    const [refusal] = await Promise.all([this.quorumRefusal(host, wave), look]);
+    return this.stopRefusal(host, wave) ?? refusal;
   }
 
   private stopRefusal({ name }: HostRun, wave: Wave): CommandDecision | undefined {

@@ -138,7 +138,8 @@ export class Waves {
   private firstWorkers(): string[] {
     const { worker } = this.ordinary();
     const staying = this.candidates.filter(({ name }) => worker.includes(name));
-    const preferred = byPreference(staying.map((host) => ({ ...host, hasBaseline: false })));
+    const unseen = { hasBaseline: false, followsLeader: false, hasRhythm: false };
+    const preferred = byPreference(staying.map((host) => ({ ...host, ...unseen })));
     return [...new Set([...preferred.map(({ name }) => name), ...worker])];
   }
 

@@ -1,0 +1,105 @@
+/** A commit that passes the canary, and then makes another host a second leader. */
+
+import { type Deployment } from "../../cli/deploy/deployment";
+import { renderEnding } from "../../cli/deploy/recapText";
+import { type Facts } from "../../components/host/facts";
+import { recapOf } from "../components/fleet/plan/screens";
+import { SimulatedStack, sourceAt, withoutWaiting } from "./stack";
+
+withoutWaiting();
+
+const VOTERS = ["h1", "h2", "h3", "h4", "h5"];
+const TRAINERS = ["w2", "w3"];
+const [OLD, NEW] = [sourceAt(1).commit, sourceAt(2).commit];
+
+let stack: SimulatedStack;
+
+const updated = () => stack.hosts.all().flatMap(({ name, commit }) => (commit === NEW ? name : []));
+const stateOfCode = () => stack.outputs.verdicts?.code.find(({ commit }) => commit === NEW)?.state;
+
+/** Makes a host lead while the condition holds, which by default is that it runs the new commit. */
+function leads(host: string, when = () => updated().includes(host), uptimeSeconds = 5): void {
+  stack.hosts.moreFacts = (name, { health }): Partial<Facts> =>
+    name === host && health && when()
+      ? { health: { ...health, role: "leader", leaderId: host, uptimeSeconds } }
+      : {};
+}
+
+function endJobs(): void {
+  for (const name of TRAINERS) stack.hosts.faults.delete(name);
+  for (const host of stack.hosts.all()) host.lookAtPendingSwitch();
+}
+
+beforeEach(async () => {
+  stack = new SimulatedStack([...VOTERS, "w1", ...TRAINERS], VOTERS);
+  const paths = { paths: { enabled: true }, fleetSecret: "f".repeat(40) };
+  stack.settings = { source: sourceAt(1), busyWorkers: "drain", ...paths };
+  await stack.up();
+  stack.settings["source"] = sourceAt(2);
+  for (const name of TRAINERS) stack.hosts.faults.set(name, "training");
+});
+
+it("begins no further host, arms nobody, and makes the code untried", async () => {
+  leads("h2");
+  const { recap, said } = await stack.up();
+  endJobs();
+  expect([recap.light, updated(), stateOfCode()]).toEqual(["red", ["h2", "w1"], "untried"]);
+  expect(recap.next?.command).toBe("npx fleet rollback --stack test");
+  expect(said).toContain("with the new code, h2 has made itself a second leader");
+  expect(said).not.toMatch(/To try again|--wait-for-jobs/);
+});
+
+it("is found at the end, after the leader's own restart", async () => {
+  leads("h2", () => updated().includes("h1"));
+  await stack.up();
+  endJobs();
+  expect([updated(), stateOfCode()]).toEqual([[...VOTERS, "w1"], "untried"]);
+});
+
+it("makes a deploy's ending begin with the way back", async () => {
+  leads("h2");
+  const result = await recapOf(stack, "up");
+  const deployment = { target: { commit: NEW, name: null }, pinned: OLD, stackFlag: "" };
+  const text = renderEnding(deployment as Deployment, { pin: "new", result }, 200);
+  expect(text).toMatch(/^The release splits the fleet. To go back: npx fleet rollback/);
+  expect(text).not.toMatch(/Commit and push|To try again|To update/);
+});
+
+it("ends the wait of a run for the trainers", async () => {
+  leads("h2", () => updated().includes("h5"));
+  const runPhase = stack.hosts.runPhase.bind(stack.hosts);
+  stack.hosts.runPhase = (...request) => {
+    if (updated().includes("h5")) setImmediate(() => stack.hosts.faults.clear());
+    return runPhase(...request);
+  };
+  await stack.up({ P2P_WAIT_FOR_JOBS: "true" });
+  expect(updated().filter((name) => TRAINERS.includes(name))).toEqual([]);
+});
+
+it.each<[string, () => void]>([
+  ["a second leader that was there before", () => leads("h2", () => true)],
+  [
+    "an election while the leader is dead",
+    () =>
+      leads("h2", () => {
+        if (updated().includes("w1")) stack.hosts.faults.set("h1", "off");
+        return updated().includes("h2");
+      }),
+  ],
+  [
+    "an election during a long restart of the leader",
+    () => leads("h2", () => updated().includes("h1"), 300),
+  ],
+])("takes %s for no evidence", async (_, arrange) => {
+  arrange();
+  const { recap } = await stack.up();
+  expect(recap.conditions?.map(({ code }) => code)).not.toContain("splits-fleet");
+  expect(stateOfCode()).toBe("proven");
+  for (const name of TRAINERS) expect(stack.hosts.host(name).pending.isDrained).toBe(true);
+});
+
+it("does not look if the checks are skipped", async () => {
+  leads("h2");
+  await stack.up({ P2P_SKIP_CHECKS: "true" });
+  expect(updated()).toEqual([...VOTERS, "w1"]);
+});
