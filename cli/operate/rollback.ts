@@ -61,8 +61,7 @@ export async function rollback(
   const report = await withMacsRolledBack(selection, macs, ofOthers, plan.recorded, options);
   const advice = [...report.advice, ...unseenSwitches(selection, reached, unusable)];
   const hosts = [...reached, ...macs];
-  const cancelled = reached.flatMap((one) => (switches.losesSwitch(one) ? one.host.name : []));
-  await endRollback({ selection, plan, deploys, hosts, cancelled }, { ...report, advice }, options);
+  await endRollback({ selection, plan, deploys, hosts }, { ...report, advice }, options);
 }
 
 /** Sorts the chosen hosts into Macs that need a password, other hosts that answer, and the results of the rest. */
@@ -93,6 +92,7 @@ function planRollback(
   };
   const isOfFleet = selection.settings.limit.length === 0 || rollback === deploys.last;
   const plan: RollbackPlan = {
+    isNamed,
     rollback,
     recorded: isOfFleet ? rollback : undefined,
     steps: new Map(hosts.map((one) => [one.host.name, stepOf(one)])),

@@ -9,7 +9,6 @@ import { offerPin } from "./offerPin";
 import { type RollbackOptions } from "./options";
 import { exitCodeOf, type HostResult, printReport, type Report } from "./results";
 import { adviceAfter, adviceWithoutMove, commitAfter, isCommitId, type Move } from "./rollbackPlan";
-import { type Step } from "./rollbackSteps";
 import { type RollbackPlan } from "./rollbackSwitches";
 
 export interface Ended {
@@ -17,8 +16,6 @@ export interface Ended {
   readonly plan: RollbackPlan;
   readonly deploys: Deploys;
   readonly hosts: readonly Reached[];
-  /** These hosts lose a pending switch. */
-  readonly cancelled: readonly string[];
 }
 
 const SHOWN_HOSTS = 6;
@@ -41,7 +38,7 @@ export async function endRollback(
   const commit = written?.commit ?? selection.settings.source?.commit ?? null;
   const isOfSettings = plan.rollback && !deploys.changesCode(plan.rollback);
   const hasRequirementsFile = "file" in (selection.settings.requirements ?? {});
-  const lacking = isFinal ? hostsForRun(ended) : [];
+  const lacking = isFinal ? hostsForRun(plan) : [];
   const mayRun = options.deploy ?? (!options.yes && !options.json && canAsk());
   const runs =
     mayRun && lacking.length > 0 && !isOfSettings && target === commit && !report.interrupted;
@@ -92,21 +89,16 @@ function targetOf(
   { plan, selection }: Ended,
   moves: ReadonlyMap<string, Move>,
 ): string | undefined {
-  const { rollback, recorded, steps } = plan;
-  const needsRun = [...steps.values()].some(({ kind }) => kind === "run");
-  if (!rollback || !(recorded ?? (moves.size > 0 || needsRun))) return undefined;
+  const { rollback, recorded } = plan;
+  if (!rollback || !(recorded ?? (moves.size > 0 || hostsForRun(plan).length > 0)))
+    return undefined;
   const { from, to } = rollback;
   const isPinned = selection.settings.source || (from.commit !== null && from.commit !== to.commit);
   return isPinned && isCommitId(to.commit) ? to.commit : undefined;
 }
 
-/** Returns the hosts that get the release only by a run. One that was behind already needs it if its switch is gone. */
-function hostsForRun({ plan, cancelled }: Ended): string[] {
-  const needsRun = (name: string, step: Step): boolean =>
-    step.kind === "run" ||
-    (step.kind === "stay" && step.isBehind === true && cancelled.includes(name));
-  return [...plan.steps].flatMap(([name, step]) => (needsRun(name, step) ? name : [])).sort();
-}
+const hostsForRun = ({ steps }: RollbackPlan): string[] =>
+  [...steps].flatMap(([name, { kind }]) => (kind === "run" ? name : [])).sort();
 
 const stackFlagOf = ({ stack }: RollbackOptions): string =>
   stack === undefined ? "" : ` --stack ${shellWord(stack)}`;
@@ -153,7 +145,7 @@ function adviceForRest(
       : [`${words} ${hostList(some.map(({ host }) => host).sort(), SHOWN_HOSTS)}: ${command}`];
   return [
     ...line(open, "To try again later on", `npx fleet rollback${flags}${file}`),
-    ...line(behind, "To update what is older still on", `npx fleet up${flags}`),
+    ...line(behind, "To bring that release also to", `npx fleet up${flags}`),
   ];
 }
 

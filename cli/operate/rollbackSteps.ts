@@ -13,7 +13,7 @@ import { type Move, moveOf } from "./rollbackPlan";
 export type Step =
   /** The host returns to its previous release. If that `isBehind`, it may lack the latest settings. */
   | { readonly kind: "return"; readonly move: Move; readonly isBehind?: boolean }
-  /** It runs what is taken back, and lacks the release to return to. */
+  /** It runs or awaits what is taken back, and lacks the release to return to. */
   | { readonly kind: "run" }
   /** It keeps its release. If that `isBehind`, its code is older than the target's, or its settings may be. */
   | { readonly kind: "stay"; readonly why: string; readonly isBehind?: boolean }
@@ -40,8 +40,11 @@ export function stepInRollback(
     return { kind: "stay", why: "it is going back by itself now" };
   const running = deploys.releaseOn(name);
   if (!deploys.isConcerned(running, rollback) && !deploys.isWithdrawn(running)) {
-    const isBehind =
-      !deploys.isSameCode(running.commit, to.commit) || deploys.mayLackSettings(running, to);
+    const hasCode = deploys.isSameCode(running.commit, to.commit);
+    const isBehind = !hasCode || deploys.mayLackSettings(running, to);
+    // Its switch to the withdrawn release would also have brought what it lacks of the target.
+    const losesSwitch = isArmed(pendingSwitch) && !keepsSwitch(facts, rollback);
+    if (losesSwitch && (!hasCode || deploys.hasMissed(name, to))) return { kind: "run" };
     if (release.rolledBackFrom && !release.previous) return { ...ROLLED_BACK, isBehind };
     return { kind: "stay", why: "it does not run the newest release", isBehind };
   }

@@ -18,7 +18,8 @@ import { type HostResult, resultOf } from "./results";
 import { keepsSwitch, nameOf, type Step } from "./rollbackSteps";
 
 export interface RollbackPlan {
-  /** This is undefined for named hosts. */
+  readonly isNamed: boolean;
+  /** This is undefined for named hosts, and if there is no deploy to take back. */
   readonly rollback: Deploy | undefined;
   /** The hosts record this. A rollback within a limit is not the fleet's, and has none. */
   readonly recorded: Deploy | undefined;
@@ -41,7 +42,9 @@ export class RollbackSwitches {
   }
 
   losesSwitch({ facts }: Reached): boolean {
-    return isArmed(facts.pendingSwitch) && !keepsSwitch(facts, this.plan.rollback);
+    const { isNamed, rollback } = this.plan;
+    if (!isNamed && !rollback) return false;
+    return isArmed(facts.pendingSwitch) && !keepsSwitch(facts, rollback);
   }
 
   /** Returns the plan's row for a host whose daemon is not restarted. */

@@ -4,10 +4,12 @@ import sys
 import unittest
 from pathlib import Path
 from types import SimpleNamespace
+from unittest import mock
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "payload"))
 
+from forwarder.jobs import activity as counts
 from forwarder.jobs.activity import Activity
 
 
@@ -18,6 +20,18 @@ def fate_after(status, body=b"", is_over=True):
         activity.sending(claim, (), is_to_leader)
         claim.status, claim.answer_start = answer
     return activity.report()["lastClaim"]
+
+
+class JobClaims(unittest.TestCase):
+    def test_are_those_whose_answer_had_a_job(self):
+        activity, request = Activity(), SimpleNamespace(target=b"/work/claim?node_id=a")
+        for now, body in ((10, b'"no_work"'), (20, b'"work"'), (900, b'"no_work"')):
+            with mock.patch.object(counts, "time", SimpleNamespace(monotonic=lambda at=now: at)):
+                claim = SimpleNamespace(request=request)
+                activity.sending(claim, (), True)
+                claim.status, claim.answer_start = 200, body
+                report = activity.report()
+        self.assertEqual((report["claimsSent"], report["jobClaims"]), ([890, 880, 0], [880]))
 
 
 class SecondClaim(unittest.TestCase):

@@ -60,6 +60,11 @@ describe("a rollback", () =>
     ["takes back the deploy before a rejected fix", 1, `${DEPLOYED}; deploy idle; up; roll back`],
     ["takes back the deploy before a first installation", 1, `${DEPLOYED}; rent w4; up; roll back`],
     [
+      "keeps an idle worker drained whose switch it cancels",
+      3,
+      "w2 rests; deploy good; deploy good; deploy good; w3 finishes; roll back with a run; install the Mac",
+    ],
+    [
       "goes no further when it is repeated",
       1,
       `${DEPLOYED}; w1 finishes; w2 finishes; roll back; install the Mac; up; w1 finishes; roll back`,
