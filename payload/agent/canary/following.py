@@ -23,6 +23,7 @@ LEADERLESS_SECONDS = 60
 # The daemon has to lead in this many samples. It may give the role up between them.
 LEADING_SAMPLES = 2
 LEADER_AWAY = "the leader did not lead throughout"
+NO_BASELINE = "the old daemon knew no leader either"
 
 
 class Following:
@@ -45,6 +46,7 @@ class Following:
         self._astray_since: float | None = None
         # This is None until the daemon leads, and then says whether a good one might have.
         self._was_elected: bool | None = None
+        self._has_led_early = False
         self._leading_samples = 0
         # True while watching for longer would show more.
         self.is_undecided = False
@@ -62,7 +64,8 @@ class Following:
             return
         self._note_leader(sample)
         if sample.leader in (self._planned, self._before):
-            self._astray_since, self.finding, excuse = None, None, None
+            self._astray_since, self.finding = None, None
+            excuse = NO_BASELINE if sample.leader is None else None
         else:
             sample = sample._replace(why_leader_away=self._why_away(sample))
             excuse = comparison.excuse_for(FOLLOWING, sample)
@@ -82,6 +85,7 @@ class Following:
         is_new_leader = sample.leader == self._node not in (self._planned, self._before)
         if is_new_leader and self._was_elected is None:
             self._was_elected = self._may_be_elected(sample)
+            self._has_led_early = sample.uptime < LEADERLESS_SECONDS
         if is_reachable and sample.leader != self._planned:
             self._watch_leader(sample.at)
 
@@ -100,7 +104,11 @@ class Following:
 
     def _why_away(self, sample: Sample) -> str | None:
         if sample.leader == self._node:
-            is_away = self._was_elected or self._leader_uptime < ROLE_SECONDS
+            # A leader that is reachable, and only answers late, excuses no claim this early.
+            is_only_slow = self._away_at is None and self._leader_uptime == 0
+            is_starting = self._leader_uptime < ROLE_SECONDS
+            is_excused = is_starting and not (is_only_slow and self._has_led_early)
+            is_away = self._was_elected or is_excused
         else:
             is_away = self._away_at is not None or self._leader_uptime < ESTABLISHED_SECONDS
         return LEADER_AWAY if is_away else None

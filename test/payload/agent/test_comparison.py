@@ -123,6 +123,15 @@ class OwnExcuses(unittest.TestCase):
         found = follow(lambda now: "w1" if now > 31 else "h1", claims=[31], seconds=33)
         self.assertIn("took itself for the leader", found)
 
+    def test_leading_at_once_is_none_although_the_leader_answers_late(self):
+        self.assertIn("took itself for the leader", follow("w1", uptime=lambda now: None))
+
+    def test_knowing_no_leader_like_the_old_daemon_is_inconclusive(self):
+        comparison = Comparison(USUAL, 0, Excuses())
+        following = Following("w1", "h1", None, lambda: (9000, True))
+        following.add(Sample(50, 50, (), (), leader=None, reachable=frozenset(["h1"])), comparison)
+        self.assertEqual(comparison.why_not_following, "the old daemon knew no leader either")
+
     def test_one_sample_in_which_it_leads_is_no_evidence(self):
         self.assertIsNone(follow(lambda now: "w1" if now == 3 else "h1", claims=[31]))
 
