@@ -25,6 +25,8 @@ export interface Deployment {
   readonly awaited?: readonly string[];
   /** These Macs need their password for this deploy. @default none */
   readonly lockedMacs?: readonly string[];
+  /** True if the run belongs to a rollback, and the stack has other settings than that has restored. */
+  readonly hasOtherSettings?: boolean;
   /** True if the user has given `--yes`. @default false */
   readonly hasYes?: boolean;
   readonly hasRepair: boolean;

@@ -28,6 +28,8 @@ interface PlanRequest {
   readonly isNamed: boolean;
   /** False if the run itself is to wait for jobs, and so finds its canary. */
   readonly mayWait: boolean;
+  /** A run has found that only these busy hosts can try the commit. */
+  readonly busy?: readonly string[];
 }
 
 /**
@@ -36,7 +38,7 @@ interface PlanRequest {
  * @throws UsageError if it would take commits back although the user has named no ref
  */
 export async function showPlan(
-  { stack, pin, compare, isNamed, mayWait }: PlanRequest,
+  { stack, pin, compare, isNamed, mayWait, busy }: PlanRequest,
   deployment: Deployment,
 ): Promise<Deployment | number> {
   const { target, stackFlag, limit } = deployment;
@@ -48,7 +50,7 @@ export async function showPlan(
     });
   const first = await previewOnce();
   if (typeof first === "number") return first;
-  const awaited = mayWait ? busyCanaries(first?.commits) : [];
+  const awaited = busy ?? (mayWait ? busyCanaries(first?.commits) : []);
   const previewed = awaited[0] === undefined ? first : await asIfFree(awaited[0], previewOnce);
   if (typeof previewed === "number") return previewed;
   if (previewed === undefined) {
@@ -77,7 +79,8 @@ export async function showPlan(
   }
   const { leaving, entries: shown } = previewed.plan ?? {};
   const lockedMacs = macsToInstall(previewed, limit);
-  const planned = { ...deployment, leaving, shown, found: first?.commits, awaited, lockedMacs };
+  const [found, { hasOtherSettings }] = [first?.commits, previewed];
+  const planned = { ...deployment, leaving, shown, found, awaited, lockedMacs, hasOtherSettings };
   if (awaited.length > 0) process.stdout.write(`${busyLines(planned, tableWidth()).join("\n")}\n`);
   return planned;
 }

@@ -51,8 +51,8 @@ export function renderEnding(
 
 /** Returns the way back if the commit has proved bad after the canary. */
 function wayBackOf({ light, next, conditions = [] }: Recap): string[] {
-  const isBad = conditions.some(({ code }) =>
-    [CLAIMS_REFUSED.code, SPLITS_FLEET.code].includes(code),
+  const isBad = conditions.some(
+    ({ code }) => code === CLAIMS_REFUSED.code || code === SPLITS_FLEET.code,
   );
   return next && light === "red" && isBad ? [`${next.text} ${next.command}`] : [];
 }

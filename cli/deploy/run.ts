@@ -18,7 +18,14 @@ import { stackForPulumi } from "../stack/choice";
 import { loadStackContext } from "../stack/settings";
 import { tableWidth } from "../terminal";
 import { UsageError } from "../usageError";
-import { type Deployment, type Ending, hasArrived, hostsOn, withMembers } from "./deployment";
+import {
+  busyCanaries,
+  type Deployment,
+  type Ending,
+  hasArrived,
+  hostsOn,
+  withMembers,
+} from "./deployment";
 import { type Edits, watchFiles, watchPreviews } from "./edits";
 import { up } from "./engine";
 import { short, tell } from "./lines";
@@ -38,12 +45,18 @@ export interface DeployOptions extends LimitOptions {
   readonly waitForCanary?: boolean;
   /** Leaves the question out like `yes`, but still asks for a Mac's password. */
   readonly isConfirmed?: boolean;
+  /** Makes no run if the stack's settings are not those to which the fleet has just been rolled back. */
+  readonly keepsSettings?: boolean;
 }
 
 export interface Deployed {
   readonly code: number;
   /** The hosts that run the commit in the end. It is undefined if there was no run. */
   readonly updated?: readonly string[];
+  /** Set if no host has got the commit, because those that seemed free have failed, and these were busy. */
+  readonly stillBusy?: { readonly commit: string; readonly hosts: readonly string[] };
+  /** True if `keepsSettings` has prevented the run. */
+  readonly hasOtherSettings?: boolean;
 }
 
 /** Deploys the ref, and returns the exit code. */
@@ -51,14 +64,26 @@ export async function deploy(ref: string | undefined, options: DeployOptions): P
   return (await deployWithResult(ref, options)).code;
 }
 
-export function deployWithResult(
+export async function deployWithResult(
   ref: string | undefined,
   options: DeployOptions,
 ): Promise<Deployed> {
-  return withShownInputs(() => planAndShip(ref, options));
+  const limit = process.env["P2P_LIMIT"];
+  const first = await withShownInputs(() => planAndShip(ref, options));
+  if (!first.stillBusy || !options.waitForCanary) return first;
+  const { commit, hosts } = first.stillBusy;
+  tell("\nNo free host could try it. Planning again, with a wait for a busy one.");
+  // The run that has confirmed the old pin had no limit.
+  if (limit !== undefined) process.env["P2P_LIMIT"] = limit;
+  return withShownInputs(() => planAndShip(commit, options, hosts));
 }
 
-async function planAndShip(ref: string | undefined, options: DeployOptions): Promise<Deployed> {
+/** @param busy the hosts to wait for, whatever the preview finds */
+async function planAndShip(
+  ref: string | undefined,
+  options: DeployOptions,
+  busy?: readonly string[],
+): Promise<Deployed> {
   applyLimit(options);
   if (options.details) process.env[DETAILS_VARIABLE] = "1";
   const stack = options.stack ?? stackForPulumi().name;
@@ -80,11 +105,18 @@ async function planAndShip(ref: string | undefined, options: DeployOptions): Pro
   const mayWait = options.waitForCanary === true || settings.rollout.drainSeconds === 0;
   const address = await repositoryOf(stack);
   const deployment = await withTarget(address, ref, (target, compare) =>
-    showPlan({ stack, pin, compare, isNamed: ref !== undefined, mayWait }, { ...given, target }),
+    showPlan(
+      { stack, pin, compare, isNamed: ref !== undefined, mayWait, busy },
+      { ...given, target },
+    ),
   );
   if (typeof deployment === "number") return { code: deployment };
   const { awaited = [] } = deployment;
   if (options.dryRun) return { code: 0 };
+  if (options.keepsSettings && deployment.hasOtherSettings) {
+    tell("fleet: no run was made, because the stack still has settings that were rolled back");
+    return { code: 1, hasOtherSettings: true };
+  }
   if (!(await isApproved(deployment, awaited.length > 0, options))) return { code: 1 };
 
   const editedInputs = watchPreviews();
@@ -95,7 +127,12 @@ async function planAndShip(ref: string | undefined, options: DeployOptions): Pro
   };
   const run = () => unlessEdited(() => ship({ stack, deployment, settings, edits }, options));
   if (awaited.length === 0) return run();
-  return unlessEdited(() => afterWaitForCanary(awaited, stack, deployment, run));
+  const runOrAdvise = async (): Promise<Deployed> => {
+    const ended = await run();
+    if (!ended.updated) process.stdout.write(`${waitCommands(deployment)[0]}\n`);
+    return ended;
+  };
+  return unlessEdited(() => afterWaitForCanary(awaited, stack, deployment, runOrAdvise));
 }
 
 /** @param needsWait true if every host that could be the canary is busy */
@@ -153,7 +190,9 @@ function ship(shipment: Shipment, options: DeployOptions): Promise<Deployed> {
       return { code: INTERRUPTED, updated };
     const hasFailed = run.code !== 0 || macs.some(({ outcome }) => outcome === "failed");
     const isShipped = ending.pin === "new" && hasArrived(commit, result);
-    return { code: isShipped && !hasFailed ? 0 : 1, updated };
+    const hosts = isShipped ? [] : busyCanaries(result?.commits);
+    const stillBusy = hosts.length > 0 ? { commit, hosts } : undefined;
+    return { code: isShipped && !hasFailed ? 0 : 1, updated, stillBusy };
   };
   // The second Ctrl-C ends Pulumi at once, and the verdict has to follow that.
   const notice =

@@ -18,13 +18,16 @@ export interface Settling {
 /** Puts the old pin back if the new commit was rejected, or no host runs it. */
 export async function settle(
   settling: Settling,
-  { result: recap, interrupted = [] }: ProgramRun,
+  { result: recap, code, interrupted = [] }: ProgramRun,
 ): Promise<Ending> {
   const { stack, deployment, signal } = settling;
   const { target, pinned } = deployment;
   const isAborted = (): boolean => signal.aborted;
   const activating = interrupted.filter(({ phase }) => phase === "activate");
-  if (isAborted()) return { pin: "undecided", switching: activating.map(({ host }) => host) };
+  // A Ctrl-C after the end of the run has interrupted nothing of it.
+  const isFinished = code === 0 && recap !== undefined && hasArrived(target.commit, recap);
+  if (isAborted() && !isFinished)
+    return { pin: "undecided", switching: activating.map(({ host }) => host) };
   if (target.commit === pinned) return recap ? { pin: "new", result: recap } : { pin: "undecided" };
   if (recap && hasArrived(target.commit, recap)) return { pin: "new", result: recap };
 

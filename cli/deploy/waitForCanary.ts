@@ -68,6 +68,9 @@ class Wait {
     const began = Date.now();
     for (let round = 0, misses = 0; !signal.aborted; round++) {
       const { reached } = partition(selection.chosen, await selection.probe(names));
+      // A colleague's run ends the drains that it finds.
+      for (const { host, facts } of reached)
+        if (facts.hasDrainLease === false) this.drained.delete(host.name);
       // A host that was not drained at the probe may have claimed a job since.
       const free = reached.find((one) => this.drained.has(one.host.name) && this.isFree(one));
       await this.drain(reached, free ? HANDOVER_SECONDS : DRAIN_SECONDS);

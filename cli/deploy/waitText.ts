@@ -12,10 +12,10 @@ const SHOWN_HOSTS = 12;
 
 /** Lists the busy hosts with the ages of their jobs, and says what the wait means. */
 export function busyLines(
-  { target, found = [], lockedMacs = [] }: Deployment,
+  { target, found = [], awaited = [], lockedMacs = [] }: Deployment,
   width: number,
 ): string[] {
-  const busy = found.filter(({ isBusyCanary }) => isBusyCanary);
+  const busy = found.filter(({ host }) => awaited.includes(host));
   const more = busy.length - SHOWN_HOSTS;
   const password =
     lockedMacs.length > 0

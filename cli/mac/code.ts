@@ -2,7 +2,7 @@
 
 import { Deploys } from "../../components/fleet/deploys/deploys";
 import { awaitsRun, isArmed } from "../../components/host/facts/pending";
-import { codeOf, verdictOn } from "../../components/fleet/rollout/verdicts";
+import { codeOf, doubted, verdictOn } from "../../components/fleet/rollout/verdicts";
 import { collectVerdicts } from "../../components/fleet/rollout/verdictSources";
 import { readState } from "../../components/fleet/state/read";
 import { type CodeVerdict } from "../../components/host/facts/verdicts";
@@ -23,7 +23,7 @@ const specOf = ({ files }: NodeFolder): PreparePresent =>
   (JSON.parse(files[MANIFEST]?.text ?? "") as { prepare: PreparePresent }).prepare;
 
 /** No canary has the Mac's interpreter, so this is the verdict on its commit and requirements with any host's. */
-function stateOf({ folder, outputs, plan, facts }: Evidence): CodeVerdict["state"] {
+function verdictsOf({ folder, outputs, plan, facts }: Evidence) {
   const spec = specOf(folder);
   const witnesses = [...plan.hosts.values()].flatMap((host) => {
     if (host.action !== "deploy") return [];
@@ -36,8 +36,20 @@ function stateOf({ folder, outputs, plan, facts }: Evidence): CodeVerdict["state
   });
   const known = collectVerdicts(readState(outputs, "verdicts").verdicts, witnesses).code;
   const fitting = witnesses.flatMap(({ code }) => verdictOn(code, known) ?? []);
-  return verdictOn({ commit: spec.source?.commit ?? null }, fitting)?.state ?? "untried";
+  return { known, own: verdictOn({ commit: spec.source?.commit ?? null }, fitting) };
 }
+
+const stateOf = (evidence: Evidence): CodeVerdict["state"] =>
+  verdictsOf(evidence).own?.state ?? "untried";
+
+/** Returns the verdict that makes the folder's code untried after it has failed on this Mac, if it was proven. */
+export function doubtsOf(evidence: Evidence, name: string): CodeVerdict[] {
+  const { known, own } = verdictsOf(evidence);
+  return own?.state === "proven" ? [doubted(own, name, known)] : [];
+}
+
+export const commitIn = (folder: NodeFolder): string | null =>
+  specOf(folder).source?.commit ?? null;
 
 /** Returns why the folder must not be installed even by hand, or undefined. */
 export function whyTakenBack(evidence: Evidence): string | undefined {
@@ -58,7 +70,7 @@ const deploysOf = ({ facts, plan }: Evidence): Deploys => new Deploys(facts, pla
 
 /** Returns the hosts that have other code than the folder, and no pending switch. Those rolled back by name stay back. */
 export function hostsLeftBehind(evidence: Evidence): string[] {
-  const [deploys, commit] = [deploysOf(evidence), specOf(evidence.folder).source?.commit ?? null];
+  const [deploys, commit] = [deploysOf(evidence), commitIn(evidence.folder)];
   return [...evidence.facts].flatMap(([name, { release, pendingSwitch }]) => {
     const isBack = release.rolledBackFrom && !release.rolledBackFrom.ofFleet;
     const hasCode = deploys.isSameCode(release.goodCommit ?? null, commit);

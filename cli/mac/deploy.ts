@@ -9,6 +9,7 @@ import { WAVE_SETTINGS } from "../operate/restart";
 import { readOutputs } from "../stack/outputs";
 import { UsageError } from "../usageError";
 import { whyUnproven } from "./code";
+import { disarmWorkers } from "./disarm";
 import { type FleetFacts, whyRunHolds } from "./holds";
 import { sendFolder } from "./install";
 import { installCommandLine, releaseOn, takeTurn, type TurnResult } from "./turn";
@@ -79,6 +80,7 @@ async function deployTo(
       return { host: name, outcome: "done", detail: "installed" };
     const hasSwitched =
       known?.goodCommit !== wanted && (await releaseOn(host))?.goodCommit === wanted;
+    if (hasSwitched) await disarmWorkers(selection, name, folder, outputs);
     return {
       host: name,
       outcome: "failed",

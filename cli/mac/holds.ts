@@ -27,7 +27,9 @@ export function whyRunHolds(
   limit: readonly string[],
 ): string | undefined {
   if (!matchesLimit(name, limit)) return "it is outside the limit";
-  const held = recap.conditions?.find(({ code }) => FLEET_HOLDS.includes(code));
+  const holds = (recap.conditions ?? []).filter(({ code }) => FLEET_HOLDS.includes(code));
+  // A split also stops the rollout, and is the cause.
+  const held = holds.find(({ code }) => code === "splits-fleet") ?? holds[0];
   if (held) return `the run has ended with ${held.code}: ${held.remedy}`;
   const kinds = recap.groups.map(({ kind }) => kind);
   if (kinds.includes("failed") && !kinds.includes("changed") && !kinds.includes("healthy"))

@@ -15,9 +15,10 @@ import { INTERRUPTED, tell } from "../operate/results";
 import { findTarget, type InventoryOptions, type Target } from "../remote/target";
 import { readOutputs } from "../stack/outputs";
 import { UsageError } from "../usageError";
-import { hostsLeftBehind, whyTakenBack } from "./code";
+import { commitIn, hostsLeftBehind, whyTakenBack } from "./code";
+import { disarmWorkers } from "./disarm";
 import { rollBackMac } from "./rollback";
-import { factsIn, surveyAll } from "./turn";
+import { factsIn, releaseOn, surveyAll } from "./turn";
 import { NOT_UNLOCKED, unlock } from "./unlock";
 
 export interface InstallOptions extends InventoryOptions {
@@ -61,7 +62,12 @@ export async function install(name: string, options: InstallOptions): Promise<nu
   }
   const given = { check, uninstall, force, "end-jobs": endJobs, "allow-downgrade": allowDowngrade };
   const flags = Object.entries(given).flatMap(([flag, isSet]) => (isSet ? [`--${flag}`] : []));
+  const [mac] = selection?.chosen ?? [];
+  const hasCommit = async () => mac && (await releaseOn(mac))?.goodCommit === commitIn(folder);
+  const hadCommit = await hasCommit();
   const code = await withRoot(target, (asRoot) => sendFolder(asRoot, target, folder, flags));
+  if (code === 1 && selection && !hadCommit && (await hasCommit()))
+    await disarmWorkers(selection, name, folder, outputs);
   const behind =
     code === 0 && facts
       ? hostsLeftBehind({ folder, outputs, plan: selection.plan, facts }).filter(

@@ -28,6 +28,8 @@ export interface HostResult {
   readonly detail: string;
   /** A deferred host goes back by itself after its job. */
   readonly isArmed?: true;
+  /** True if it could not go back, and is drained until a run gives it the release. */
+  readonly needsRun?: boolean;
 }
 
 export interface Report<T extends HostResult = HostResult> {

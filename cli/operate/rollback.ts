@@ -1,8 +1,12 @@
 /** `fleet rollback` takes the fleet's last deploy back, or returns named hosts to their previous release. */
 
+import { type Deploys } from "../../components/fleet/deploys/deploys";
 import { operatorName } from "../../components/fleet/operator";
+import { hostList } from "../../components/fleet/report/hostList";
 import { trainingOf } from "../../components/host/facts/jobs";
+import { shellWord } from "../../hosts/finding";
 import { lockedMacs, planForMac, withMacsRolledBack } from "../mac/rollback";
+import { UsageError } from "../usageError";
 import { deploysIn } from "./fleetDeploys";
 import {
   HostSelection,
@@ -15,7 +19,7 @@ import { type RollbackOptions } from "./options";
 import { applyChange, type Change, surveyWithVoters, WAVE_SETTINGS } from "./restart";
 import { type HostResult } from "./results";
 import { endRollback } from "./rollbackEnding";
-import { describeMove, moveOf } from "./rollbackPlan";
+import { describeMove, isCommitId, moveOf } from "./rollbackPlan";
 import {
   describeRollback,
   type Step,
@@ -37,6 +41,7 @@ export async function rollback(
   const probes = await surveyWithVoters(selection, { wayBack: true }, asked);
   const { macs, reached, unusable } = sortHosts(selection, probes, isNamed);
   const { deploys, ...plan } = planRollback(selection, probes, [...reached, ...macs], isNamed);
+  if (plan.rollback) refuseIfLastIsUnseen(selection, deploys, unusable, options);
   if (plan.rollback)
     process[options.json ? "stderr" : "stdout"].write(
       `${describeRollback(plan.rollback, deploys)}\n`,
@@ -98,6 +103,27 @@ function planRollback(
     steps: new Map(hosts.map((one) => [one.host.name, stepOf(one)])),
   };
   return { ...plan, deploys };
+}
+
+/**
+ * A deploy with a limit may be known only to hosts that do not answer. The others would then lose the deploy before it.
+ * @throws UsageError
+ */
+function refuseIfLastIsUnseen(
+  { settings }: HostSelection,
+  deploys: Deploys,
+  unusable: readonly HostResult[],
+  { stack }: RollbackOptions,
+): void {
+  const [pin, { last }] = [settings.source?.commit, deploys];
+  const silent = unusable.flatMap(({ host, outcome }) => (outcome === "unreachable" ? host : []));
+  if (!pin || last?.action !== "up" || !isCommitId(last.to.commit) || silent.length === 0) return;
+  if (deploys.knows(pin)) return;
+  const flag = stack === undefined ? "" : ` --stack ${shellWord(stack)}`;
+  throw new UsageError(
+    `the stack pins ${pin.slice(0, 7)}, which only ${hostList(silent, 6)} may have got, and no answer comes from there; nothing was changed`,
+    `to take that commit back: npx fleet deploy ${last.to.commit}${flag}`,
+  );
 }
 
 function describe({ facts }: Reached, canWait: boolean): string {

@@ -38,7 +38,7 @@ export async function endRollback(
   const commit = written?.commit ?? selection.settings.source?.commit ?? null;
   const isOfSettings = plan.rollback && !deploys.changesCode(plan.rollback);
   const hasRequirementsFile = "file" in (selection.settings.requirements ?? {});
-  const lacking = isFinal ? hostsForRun(plan) : [];
+  const lacking = isFinal ? [...hostsForRun(plan), ...stranded(report)].sort() : [];
   const mayRun = options.deploy ?? (!options.yes && !options.json && canAsk());
   const runs =
     mayRun && lacking.length > 0 && !isOfSettings && target === commit && !report.interrupted;
@@ -100,6 +100,9 @@ function targetOf(
 const hostsForRun = ({ steps }: RollbackPlan): string[] =>
   [...steps].flatMap(([name, { kind }]) => (kind === "run" ? name : [])).sort();
 
+const stranded = ({ hosts }: Report): string[] =>
+  hosts.flatMap(({ host, needsRun }) => (needsRun ? host : []));
+
 const stackFlagOf = ({ stack }: RollbackOptions): string =>
   stack === undefined ? "" : ` --stack ${shellWord(stack)}`;
 
@@ -158,10 +161,11 @@ async function runFor(
 ): Promise<void> {
   const { deployWithResult } = await import("../deploy/run");
   const limit = names.join();
-  const options = { stack, limit, ...(isAsked && (yes ? { yes } : { isConfirmed: true })) };
-  const { code, updated } = await deployWithResult(commit, options);
-  if (code !== 0 && updated === undefined)
-    process.stdout.write(`${adviceForRun(names, commit, { stack }).join("\n")}\n`);
+  const approval = isAsked && (yes ? { yes } : { isConfirmed: true });
+  const options = { stack, limit, keepsSettings: true, ...approval };
+  const { code, updated, hasOtherSettings } = await deployWithResult(commit, options);
+  const advice = adviceForRun(names, hasOtherSettings ? undefined : commit, { stack });
+  if (code !== 0 && updated === undefined) process.stdout.write(`${advice.join("\n")}\n`);
   const outcomes = report.hosts.map((one): HostResult => {
     if (!names.includes(one.host) || updated === undefined) return one;
     return { ...one, outcome: updated.includes(one.host) ? "done" : "deferred" };

@@ -129,17 +129,29 @@ export class RollbackSwitches {
   ): Promise<HostResult> {
     if (!this.leaves(one) || !this.isWorker(one) || result.outcome === "done") return result;
     const step = this.plan.steps.get(one.host.name);
+    const isStranded =
+      step?.kind === "return" &&
+      result.outcome === "failed" &&
+      !!this.plan.rollback &&
+      !isInterrupted;
     const worker = {
       runsWanted: false,
-      runsWithdrawn: step?.kind === "run" && result.outcome === "held",
+      runsWithdrawn: isStranded || (step?.kind === "run" && result.outcome === "held"),
       isReady: result.outcome === "deferred" && !isInterrupted,
       pending: undefined,
     };
     const awaited = awaitedBy(worker, { id: "", commit: null });
     const request =
-      awaited === "nothing" ? { action: "release" as const } : this.wayBack(one, step);
+      awaited === "nothing"
+        ? { action: "release" as const }
+        : this.wayBack(one, isStranded ? undefined : step);
     const ended = await send(one, request, connector);
     if (awaited === "nothing") return result;
+    if (isStranded) {
+      const drained = `; until a run, it claims nothing new, ${DRAINED}`;
+      const detail = result.detail + (ended.outcome === "done" ? drained : "");
+      return { ...result, detail, needsRun: true };
+    }
     if (ended.outcome !== "done")
       return {
         ...ended,

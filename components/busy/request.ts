@@ -1,6 +1,7 @@
 /** Defines the requests of the agent's phase `pending` (payload/agent/pending/switch.py). */
 
 import { type Deploy } from "../host/facts/deploys";
+import { type CodeVerdict } from "../host/facts/verdicts";
 import { type ActivatePresent, type RestartRequest } from "../host/spec";
 
 /** A switch expires after this time. The daemon's longest jobs take eight hours. */
@@ -9,8 +10,12 @@ export const PENDING_HOURS = 12;
 export const LEADER_MINUTES = 60;
 
 export type PendingRequest =
-  /** Removes the pending switch, and ends every drain but an operator's. The host records the deploy. */
-  | { readonly action: "cancel"; readonly deploy?: Deploy }
+  /** Removes the pending switch, and ends every drain but an operator's. The host records what is given. */
+  | {
+      readonly action: "cancel";
+      readonly deploy?: Deploy;
+      readonly verdicts?: readonly CodeVerdict[];
+    }
   /** Drains the host, for 20 minutes at most and by default. An armed switch stays, and may happen meanwhile. */
   | { readonly action: "hold"; readonly seconds?: number; readonly deploy?: Deploy }
   /** Ends the drain of `hold`. After this rollback to its release, a switch no longer waits for the leader. */

@@ -287,6 +287,7 @@ export class SimulatedHost {
       : this.pending.receive(request, this.view);
     if (refusal !== undefined) return failed(refusal);
     this.releases.record(request.action === "arm" ? request.spec.deploy : request.deploy);
+    if (request.action === "cancel") this.releases.keep(request.verdicts ?? []);
     return { ok: true, release: this.active?.digest };
   }
 

@@ -137,6 +137,10 @@ const leaderSeconds = ({ request }: Armed): number =>
 const hasLaterDeploy = ({ lastDeploy }: Armed, leader: Leader): boolean =>
   lastDeploy !== undefined && (leader.deploy ?? "") > lastDeploy;
 
+const isWantedAgain = (armed: Armed, leader: Leader): boolean =>
+  hasLaterDeploy(armed, leader) &&
+  [null, leader.commit].includes(armed.request.spec.deploy?.from.commit ?? null);
+
 const hasSameDeploy = ({ request }: Armed, leader: Leader): boolean =>
   leader.deploy === request.spec.deploy?.to.id;
 
@@ -157,7 +161,7 @@ function awaitsInstallation(armed: Armed, leader: Leader | undefined): boolean {
 function leaderObstacle(armed: Armed, leader: Leader | undefined): Fact["state"] | undefined {
   const { request } = armed;
   if (armed.isWayBack || "returnsTo" in request)
-    return leader?.name === request.leader && hasLaterDeploy(armed, leader)
+    return leader?.name === request.leader && isWantedAgain(armed, leader)
       ? "leader-differs"
       : undefined;
   if (!leader) return "leader-silent";

@@ -49,6 +49,37 @@ it("begins no further host, arms nobody, and makes the code untried", async () =
   expect(said).not.toMatch(/To try again|--wait-for-jobs/);
 });
 
+it("stops later runs and their previews too, while the split lasts", async () => {
+  leads("h2");
+  await stack.up();
+  stack.hosts.faults.delete("w2");
+  expect((await recapOf(stack, "preview")).light).toBe("red");
+  const { recap } = await stack.up();
+  endJobs();
+  expect([recap.next?.command, updated()]).toEqual([
+    "npx fleet rollback --stack test",
+    ["h2", "w1"],
+  ]);
+  stack.settings["source"] = sourceAt(3);
+  leads("h2", () => stack.hosts.host("h2").commit === NEW);
+  expect((await stack.up()).recap.light).toBe("green");
+});
+
+it("is found although one probe of the leader has failed", async () => {
+  let misses = 0;
+  leads("h2");
+  const probe = stack.hosts.probe.bind(stack.hosts);
+  stack.hosts.probe = (targets) => {
+    const isMissed = updated().includes("h2") && misses++ === 0;
+    if (isMissed) stack.hosts.withoutSsh.add("h1");
+    return probe(targets).finally(() => stack.hosts.withoutSsh.clear());
+  };
+  await stack.up();
+  endJobs();
+  expect([misses > 1, stateOfCode()]).toEqual([true, "untried"]);
+  expect(updated().filter((name) => TRAINERS.includes(name))).toEqual([]);
+});
+
 it("is found at the end, after the leader's own restart", async () => {
   leads("h2", () => updated().includes("h1"));
   await stack.up();

@@ -3,7 +3,7 @@
 import { type Deploy, type Wanted } from "../../host/facts/deploys";
 import { type CodeVerdict } from "../../host/facts/verdicts";
 import { groupBy } from "../report/groupBy";
-import { inForce } from "../rollout/verdicts";
+import { inForce, isDoubted } from "../rollout/verdicts";
 import {
   type Change,
   equalCommits,
@@ -95,10 +95,17 @@ export class Deploys {
     );
   }
 
-  /** A commit that is proven with some packages is not rejected for others. */
+  /** Returns whether the commit has failed on a canary, or after it. One that is proven with some packages has not. */
   isRejected(commit: string | null): boolean {
-    const states = this.verdicts.flatMap((one) => (one.commit === commit ? one.state : []));
-    return commit !== null && states.includes("rejected") && !states.includes("proven");
+    const own = this.verdicts.filter((one) => commit !== null && one.commit === commit);
+    const hasFailed = own.some((one) => one.state === "rejected" || isDoubted(one));
+    return hasFailed && !own.some(({ state }) => state === "proven");
+  }
+
+  /** Returns whether the hosts have a record of the commit: it was part of a deploy, or has failed. */
+  knows(commit: string): boolean {
+    const commits = this.all.flatMap(({ from, to }) => [from.commit, to.commit]);
+    return this.isRejected(commit) || commits.some((one) => one && this.isSameCode(commit, one));
   }
 
   /** Returns whether a host was told of the release, and has not got it. */

@@ -7,6 +7,7 @@ import { type Deploy, type Wanted } from "../../host/facts/deploys";
 import { codeDigest } from "../../host/facts/prepared";
 import { type CodeVerdict } from "../../host/facts/verdicts";
 import { bringsNewCode, startsOtherwise } from "../../host/restart";
+import { LIMITED } from "../conditions/probe";
 import { restarts, type Task, type TaskResult, isActivated } from "../resources/task";
 import { isPlanned } from "../rollout/resources/forecast";
 import { Deploys } from "./deploys";
@@ -28,6 +29,8 @@ export interface RunDeploy {
   /** Hosts record this with the run's release. It is undefined if no host has ever had another one. */
   readonly deploy: Deploy | undefined;
   readonly isNew: boolean;
+  /** True if the run finishes a rollback, although hosts outside its limit have gone back to other settings. */
+  readonly hasOtherSettings?: boolean;
 }
 
 export function deployOf(tasks: readonly Task[], run: RunOfDeploy): RunDeploy {
@@ -44,10 +47,13 @@ export function deployOf(tasks: readonly Task[], run: RunOfDeploy): RunDeploy {
   const running = [...hosts].map(([name, facts]) => [name, runningCommit(facts)] as const);
   const from = last?.to ?? { id: "", commit: usualValue(running, voters) ?? null };
   const digest = shortDigest(tasks.map(releaseOf));
+  const changing =
+    digest === last?.digest ? [] : tasks.filter((task) => getsNewSettings(task, earlier, from));
+  const finishesRollback = last?.action === "rollback" && changing.every(isOutsideLimit);
   const isNew =
-    !earlier.isSameCode(commit, from.commit) ||
-    (digest !== last?.digest && tasks.some((task) => getsNewSettings(task, earlier, from)));
-  if (!isNew) return { earlier, isNew, deploy: last && withCommit(last, commit) };
+    !earlier.isSameCode(commit, from.commit) || (changing.length > 0 && !finishesRollback);
+  const hasOtherSettings = changing.length > 0;
+  if (!isNew) return { earlier, isNew, deploy: last && withCommit(last, commit), hasOtherSettings };
   const id = idAfter(last?.id, run.now);
   const to = { id, commit };
   const deploy = {
@@ -61,6 +67,9 @@ export function deployOf(tasks: readonly Task[], run: RunOfDeploy): RunDeploy {
   } as const;
   return { earlier, isNew, deploy };
 }
+
+const isOutsideLimit = ({ activate: { decision } }: Task): boolean =>
+  decision.kind === "waiting" && decision.code === LIMITED.code;
 
 function releaseOf({ name, prepare, activate }: Task): unknown[] {
   if (prepare.spec.state === "absent" || activate.spec.state === "absent") return [];

@@ -45,6 +45,8 @@ export interface RunRecap extends Recap {
   readonly isRejected?: boolean;
   /** The fleet was rolled back from the run's commit to this one. */
   readonly withdrawnFor?: string;
+  /** True if the run finishes a rollback with other settings than that has restored. */
+  readonly hasOtherSettings?: boolean;
   /** These hosts switch by themselves after their jobs. */
   readonly pendingHosts?: readonly string[];
   /** Says what `up` would do. Only a preview has it. */

@@ -96,16 +96,16 @@ async function converge(start: RunStart, all: readonly Feature[]): Promise<Commo
   return report(start, features, end, await checkContact(start, probedFleet, results));
 }
 
-/** A preview has nothing to watch, and without a planned leader any host may lead. */
+/** A preview has only what an earlier run has found, and without a planned leader any host may lead. */
 function watchOf(
   { config, plan }: RunStart,
   tasks: readonly Task[],
   trials: Trials,
   probe: RolloutOptions["probe"],
 ): ReleaseWatch | undefined {
-  if (pulumi.runtime.isDryRun() || config.rollout.skipChecks || plan.coordinator === null)
-    return undefined;
-  return new ReleaseWatch(tasks, plan.coordinator, trials, probe);
+  if (config.rollout.skipChecks || plan.coordinator === null) return undefined;
+  const watch = new ReleaseWatch(tasks, plan.coordinator, trials, probe);
+  return pulumi.runtime.isDryRun() && !watch.finding ? undefined : watch;
 }
 
 /** Collects the options from which the goals of all hosts are made. */

@@ -79,6 +79,7 @@ export function forDeploy(
     noticesForPin: shown.flatMap(({ reason, needsPin }) => (needsPin ? reason : [])),
     pendingHosts: notices.find((one) => one.pendingHosts)?.pendingHosts,
     isRejected: trials?.rejection() !== undefined,
+    hasOtherSettings: wish?.hasOtherSettings || undefined,
     withdrawnFor: (isWithdrawn && wish?.earlier.last?.to.commit) || undefined,
   };
 }

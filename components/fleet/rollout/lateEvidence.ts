@@ -49,14 +49,17 @@ export class LateEvidence {
     const isAway = (name: string) =>
       this.longestAbsence(this.switched.get(name) ?? now, now) >= LEADERLESS_SECONDS;
     const risen = [...found].filter(([name, facts]) => this.hasRisen(name, facts));
-    const excused = risen.filter(
-      ([name, facts]) =>
-        (facts?.health?.uptimeSeconds ?? Infinity) >= LEADERLESS_SECONDS && isAway(name),
+    const mayBeElected = risen.filter(
+      ([, facts]) => (facts?.health?.uptimeSeconds ?? Infinity) >= LEADERLESS_SECONDS,
     );
+    const excused = mayBeElected.filter(([name]) => isAway(name));
     this.noteLeader(found, now);
-    for (const one of risen)
-      if (excused.includes(one) || !this.isLeaderUp) this.elected.add(one[0]);
-      else this.finding ??= { kind: "leads", host: one[0] };
+    for (const one of risen) {
+      if (excused.includes(one) || (!this.isLeaderUp && mayBeElected.includes(one)))
+        this.elected.add(one[0]);
+      // One probe of the leader may have failed, so a later look judges this host.
+      else if (this.isLeaderUp) this.finding ??= { kind: "leads", host: one[0] };
+    }
     if (this.refusesAnew(found.get(this.leader)))
       this.finding ??= { kind: "refuses", host: this.leader };
   }

@@ -42,6 +42,18 @@ export function verdictOn(
 export const nextSerial = (verdicts: readonly CodeVerdict[]): number =>
   verdicts.reduce((highest, { serial }) => Math.max(highest, serial), 0) + 1;
 
+/** Returns the verdict on proven code that has failed later, on this host. It needs a canary again. */
+export function doubted(
+  proof: CodeVerdict,
+  host: string,
+  known: readonly CodeVerdict[],
+): CodeVerdict {
+  return { ...proof, state: "untried", hosts: [host], serial: nextSerial(known) };
+}
+
+export const isDoubted = ({ state, hosts = [] }: CodeVerdict): boolean =>
+  state === "untried" && hosts.length > 0;
+
 /** Returns the verdicts that still decide about some code, the newest first. */
 export function inForce(verdicts: readonly CodeVerdict[]): CodeVerdict[] {
   const distinct = [...new Map(verdicts.map((one) => [canonicalJson(one), one])).values()];

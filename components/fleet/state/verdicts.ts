@@ -11,7 +11,7 @@ const verdict = z.object({
   state: verdictState,
   serial: number.describe("The highest one decides."),
   checks: z.array(check).optional().describe("The checks that have failed."),
-  hosts: texts.optional().describe("The canaries on which they have failed."),
+  hosts: texts.optional().describe("The hosts on which the code has failed."),
   soakSeconds: number.optional(),
 } satisfies Record<keyof CodeVerdict, z.ZodType>);
 

@@ -21,6 +21,7 @@ export interface CodeVerdict {
   readonly serial: number;
   /** A rejection has the checks that failed, the hosts on which they did, and the length of that soak. */
   readonly checks?: readonly Check[];
+  /** Untried code has the host on which it has failed after its canary, if it has. */
   readonly hosts?: readonly string[];
   readonly soakSeconds?: number;
 }

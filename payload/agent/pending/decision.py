@@ -71,6 +71,12 @@ def has_later_deploy(pending: Pending, release: LeaderRelease) -> bool:
     return bool(pending["lastDeploy"]) and release.get("deploy", "") > (pending["lastDeploy"] or "")
 
 
+def is_wanted_again(pending: Pending, release: LeaderRelease) -> bool:
+    """Tells whether a later deploy has the commit that the rollback has taken back."""
+    withdrawn = (pending["spec"].get("deploy") or {}).get("from", {}).get("commit")
+    return has_later_deploy(pending, release) and withdrawn in (None, release.get("commit"))
+
+
 def has_same_deploy(pending: Pending, release: LeaderRelease) -> bool:
     return pending["deploy"] is not None and release.get("deploy") == pending["deploy"]
 
@@ -91,7 +97,7 @@ def is_superseded(pending: Pending, release: LeaderRelease, now: float) -> bool:
 def leader_obstacle(pending: Pending, seen: Observed) -> str | None:
     release = leader_release(pending, seen)
     if pending["isWayBack"]:
-        return "leader-differs" if release and has_later_deploy(pending, release) else None
+        return "leader-differs" if release and is_wanted_again(pending, release) else None
     if seen.leader is None or seen.leader.get("daemon") != "up":
         return "leader-silent"
     if release is None or is_superseded(pending, release, seen.now):

@@ -21,13 +21,14 @@ from agent.journal import Failed, Run
 from agent.network import http_get
 from agent.pending import decision, record
 from agent.phases import drain
-from agent.release import claims, deploys, prepared, release, running_jobs, versions
+from agent.release import claims, deploys, prepared, release, running_jobs, verdicts, versions
 from agent.source import next_source
 from agent.system import files, inspection, machine, shell
 
 if TYPE_CHECKING:
     from agent.pending.record import Pending
     from agent.release.deploys import Deploy
+    from agent.release.verdicts import Verdict
 
 PING_SECONDS = 15
 
@@ -37,6 +38,7 @@ class Request(TypedDict, total=False):
 
     action: str
     deploy: Deploy
+    verdicts: list[Verdict]
     spec: dict[str, Any]
     returnsTo: str
     commit: str | None
@@ -67,6 +69,7 @@ def perform(run: Run, request: Request) -> None:
     run.more["release"] = release.current() or ""
     if run.step("pending switch", actions[action]):
         deploys.keep(request.get("deploy"))
+        verdicts.keep(request.get("verdicts", []))
 
 
 def hold(request: Request) -> None:

@@ -331,6 +331,15 @@ class WantedRelease(Armed):
         self.arm_way_back("oldest")
         self.assert_waits(100, "outdated", False)
 
+    def test_leaves_withdrawn_code_unless_a_later_deploy_has_that_again(self):
+        self.patch(versions, "fact", lambda: {"previous": {"digest": "older"}})
+        rollback = {**deploy(3, to=1), "from": {"id": "day 2", "commit": "bad"}}
+        self.arm(spec={"node": "w1", "deploy": rollback}, returnsTo="older")
+        self.leader["release"].update(deploy="day 4", commit="bad")
+        self.assert_waits(100, "leader-differs", False)
+        self.leader["release"]["commit"] = "fix"
+        self.assertEqual(self.switch_within(200).phase, "rollback")
+
     def test_without_a_release_to_return_to_it_is_drained_until_it_expires(self):
         self.arm_way_back("")
         self.assert_waits(7190, "run-awaited", True)

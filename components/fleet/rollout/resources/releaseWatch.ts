@@ -3,6 +3,7 @@
 import { type Facts } from "../../../host/facts";
 import { type ProbeAgain } from "../../../host/probe/types";
 import { bringsNewCode } from "../../../host/restart";
+import { leads } from "../../leader/leadership";
 import { restarts, type Task } from "../../resources/task";
 import { LateEvidence, type LateFinding } from "../lateEvidence";
 import { type Trials } from "./trials";
@@ -28,6 +29,9 @@ export class ReleaseWatch {
   ) {
     const before = new Map(tasks.map(({ name, facts }) => [name, facts]));
     this.evidence = new LateEvidence(leader, before, seconds());
+    // The split that has stopped an earlier run stops this one too, for as long as it lasts.
+    const host = trials.doubters.find((name) => name !== leader && leads(name, before.get(name)));
+    if (host !== undefined) this.evidence.finding = { kind: "leads", host };
   }
 
   get finding(): LateFinding | undefined {

@@ -7,7 +7,7 @@ import { type Verdict } from "../../../host/verdict";
 import { isAlive } from "../../quorum";
 import { type Task } from "../../resources/task";
 import { type VerdictsState } from "../../state/verdicts";
-import { type Code, codeOf, inForce, nextSerial, verdictOn } from "../verdicts";
+import { type Code, codeOf, doubted, inForce, isDoubted, nextSerial, verdictOn } from "../verdicts";
 import {
   collectVerdicts,
   contentOf,
@@ -82,9 +82,13 @@ export class Trials {
     return { ...this.atStart, code: this.own };
   }
 
-  /** The verdicts that the stack would lack if the run were killed now. */
-  get unsaved(): CodeVerdict[] {
-    return this.own.filter((one) => !this.saved.has(canonicalJson(one))).slice(0, ON_HOSTS);
+  /**
+   * Hosts record these verdicts: those that the stack would lack if the run were killed now, and late failures, to which
+   * no rollback may return.
+   */
+  get forHosts(): CodeVerdict[] {
+    const isNeeded = (one: CodeVerdict) => isDoubted(one) || !this.saved.has(canonicalJson(one));
+    return this.own.filter(isNeeded).slice(0, ON_HOSTS);
   }
 
   /** Returns the verdict on the code that this host is to run. */
@@ -172,11 +176,15 @@ export class Trials {
   doubt(name: string): void {
     const verdict = this.verdictFor(name);
     if (verdict?.state === "proven")
-      this.add({
-        ...verdict,
-        state: "untried",
-        serial: nextSerial([...this.own, ...this.inherited]),
-      });
+      this.add(doubted(verdict, name, [...this.own, ...this.inherited]));
+  }
+
+  /** Returns the hosts that still run code which has failed on them after its canary, if this run would spread it. */
+  get doubters(): string[] {
+    const names = [...this.hosts.keys()].filter((name) => this.needsCanary(name));
+    const verdicts = names.flatMap((name) => this.verdictFor(name) ?? []).filter(isDoubted);
+    const hosts = new Set(verdicts.flatMap(({ hosts = [] }) => hosts));
+    return [...hosts].filter((name) => !this.hosts.get(name)?.gets);
   }
 
   /** Records a new fleet's first code as proven once a host runs it: it is the way back from all later code. */

@@ -112,7 +112,7 @@ export class Turns {
       (performance.now() - checked > QUORUM_CHECK_MS ? this.checkHosts(host, wave) : undefined);
     const { facts, keepsRunning } = host.task;
     const isStaying = host.task.activate.spec.state === "present";
-    const verdicts = isStaying ? trials.unsaved : [];
+    const verdicts = isStaying ? trials.forHosts : [];
     const options = {
       soakSeconds,
       drainSeconds,

@@ -17,6 +17,29 @@ const run = async (line: string) => {
 const pinned = () => parseInt(operator.project.pin.commit);
 const runsOn = (host: string) => parseInt(operator.fleet.commitOn(host) ?? "");
 
+function rest(name: string): void {
+  operator.fleet.resting.add(name);
+  operator.fleet.endJob(name);
+}
+
+/** Runs a command, and then the one that it prints for the Mac. */
+async function runWithMac(line: string) {
+  const ended = await operator.project.run(line.split(" "));
+  const [, forMac] = /npx fleet (install h1.*)/.exec(ended.text) ?? [];
+  if (forMac) await run(forMac.trim());
+  operator.fleet.wait(1);
+  return { ...ended, text: ended.text.replace(/\s+/g, " ") };
+}
+
+/** Ends the workers' jobs, and returns the commits on which their next ones begin. */
+function nextJobsOn(...names: string[]): number[] {
+  const { fleet } = operator;
+  const known = fleet.jobs.length;
+  for (const name of names) fleet.endJob(name);
+  fleet.wait(10);
+  return fleet.jobs.slice(known).map(({ runs }) => parseInt(runs.commit));
+}
+
 /** Gives the command a terminal, and returns the questions that it asks. */
 function answer(...answers: boolean[]): string[] {
   const asked: string[] = [];
@@ -71,6 +94,27 @@ describe("a deploy while every worker trains", () => {
     expect(text).toContain("every host keeps its release");
   });
 
+  it("waits for a trainer after the only idle worker has proved dead", async () => {
+    const { fleet } = operator;
+    rest("w3");
+    fleet.breakHost("w3");
+    const { text } = await run(`deploy ${fleet.push("good")} --yes --wait-for-canary`);
+    expect(text).toContain("Planning again");
+    expect([pinned(), runsOn("h2"), runsOn("w1")]).toEqual([2, 2, 2]);
+  });
+
+  it("drains a worker again whose drain a colleague's run has ended", async () => {
+    const { fleet } = operator;
+    const drained: string[][] = [];
+    jest.spyOn(fleet, "pause").mockImplementation((milliseconds) => {
+      if (milliseconds < 1000) return;
+      if (drained.push(fleet.drained) === 2) process.emit("SIGINT");
+      void fleet.hosts.host("w2").run("pending", { action: "cancel" });
+    });
+    await run(`deploy ${fleet.push("good")} --yes --wait-for-canary`);
+    expect(drained).toEqual([fleet.workers, fleet.workers]);
+  });
+
   it("gives up if no host answers any more", async () => {
     const { fleet } = operator;
     jest.spyOn(fleet, "pause").mockImplementation(() => {
@@ -117,4 +161,93 @@ describe("a rollback past a commit that the trainers have skipped", () => {
     expect([code, runsOn("w3"), pinned()]).toEqual([1, 2, 2]);
     expect(text).toContain("its previous release was withdrawn");
   });
+});
+
+describe("a rollback while w1 and w2 train on the withdrawn commit", () => {
+  beforeEach(async () => {
+    rest("w3");
+    await runWithMac(`deploy ${operator.fleet.push("good")} --yes`);
+    expect(nextJobsOn("w1", "w2")).toEqual([2, 2]);
+  });
+
+  it("still takes back a trainer that the next deploy has not reached", async () => {
+    const { fleet } = operator;
+    await runWithMac("rollback --yes --write");
+    fleet.hosts.withoutSsh.add("w1");
+    await runWithMac(`deploy ${fleet.push("good")} --yes`);
+    expect([runsOn("h1"), ...nextJobsOn("w1")]).toEqual([3, 1]);
+  });
+
+  it("drains a worker that cannot go back, and names the run that helps", async () => {
+    const host = operator.fleet.hosts.host("w2");
+    const [perform, error] = [host.run.bind(host), "its venv was removed"];
+    const steps = [{ name: "previous release", status: "failed", error }];
+    host.run = (phase, request) =>
+      phase === "rollback"
+        ? Promise.resolve({ ok: false, outcome: "failed", error, steps })
+        : perform(phase, request);
+    const { code, text } = await runWithMac("rollback --yes --write");
+    expect([code, ...nextJobsOn("w2")]).toEqual([1]);
+    const [, command = ""] = /npx fleet (deploy 1a{39} --limit w2)/.exec(text) ?? [];
+    await run(`${command} --yes`);
+    expect(nextJobsOn("w2")).toEqual([1]);
+  });
+
+  it("refuses if the only host of the last deploy does not answer", async () => {
+    const { fleet } = operator;
+    await run(`deploy ${fleet.push("good")} --yes --limit w3`);
+    fleet.hosts.withoutSsh.add("w3");
+    const { text } = await run("rollback --yes --write");
+    expect([runsOn("h2"), pinned()]).toEqual([2, 3]);
+    expect(text).toMatch(/only w3 may have got.*npx fleet deploy 2a{39}/);
+  });
+});
+
+it("ships no withdrawn setting in a rollback's run, and keeps that run part of the rollback", async () => {
+  const { fleet, project } = operator;
+  rest("w3");
+  await runWithMac(`deploy ${fleet.push("good")} --yes`);
+  project.pin = { ...project.pin, step: "9" };
+  await runWithMac(`deploy ${fleet.push("good")} --yes`);
+  const { runs, text } = await run("rollback --yes --write --deploy");
+  expect(runs).toEqual([]);
+  expect(text).toContain("To finish the rollback on w1, w2, restore the settings");
+  await run(`deploy ${project.pin.commit} --limit w1,w2 --yes`);
+  expect((await runWithMac("rollback --yes --write")).text).toMatch(/The rollback of .* goes from/);
+  expect(nextJobsOn("w1", "w2")).toEqual([2, 2]);
+});
+
+it("does not roll back to a commit that has split the fleet", async () => {
+  const { fleet } = operator;
+  rest("w3");
+  const [bad, more] = [fleet.push("good"), fleet.hosts.moreFacts];
+  fleet.hosts.moreFacts = (name, facts) => ({
+    ...more?.(name, facts),
+    ...(name === "h2" &&
+      facts.health &&
+      fleet.commitOn(name) === bad && {
+        health: { ...facts.health, role: "leader", leaderId: name, uptimeSeconds: 5 },
+      }),
+  });
+  const { text } = await run(`deploy ${bad} --yes`);
+  expect(text).toContain("held h1: the run has ended with splits-fleet");
+  expect(text).not.toContain("gets the release from its installer");
+  await runWithMac(`deploy ${fleet.push("good")} --yes`);
+  expect((await run("rollback --yes --write")).text).toMatch(/3aaaaaa to commit 1aaaaaa/);
+});
+
+it("disarms the trainers if the Mac fails its check after its switch", async () => {
+  const { fleet, project } = operator;
+  rest("w3");
+  const { text } = await project.run(["deploy", fleet.push("good"), "--yes"]);
+  const runScript = fleet.hosts.run.bind(fleet.hosts);
+  fleet.hosts.run = async (...request) => {
+    const result = await runScript(...request);
+    return result.ok && runsOn("h1") === 2 ? { ...result, code: 1 } : result;
+  };
+  const ended = await run(/npx fleet (install h1.*)/.exec(text)?.[1]?.trim() ?? "");
+  expect([ended.code, runsOn("h1"), ...nextJobsOn("w1", "w2")]).toEqual([1, 2, 1, 1]);
+  expect(ended.text).toContain("w1, w2: the pending switch to this code is cancelled");
+  await run("up --yes --skip-preview");
+  expect(nextJobsOn("w1", "w2")).toEqual([1, 1]);
 });

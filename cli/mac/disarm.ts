@@ -1,0 +1,45 @@
+/** Stops the spread of code that a Mac has switched to, and that has then failed the installer's check. */
+
+import { hostList } from "../../components/fleet/report/hostList";
+import { isArmed } from "../../components/host/facts/pending";
+import { withSsh } from "../../components/host/sshConnector";
+import { type NodeFolder } from "../../components/selfManaged/packedFolder";
+import { type HostSelection, partition, type Reached, runAgent } from "../operate/hostSelection";
+import { tell } from "../operate/results";
+import { commitIn, doubtsOf } from "./code";
+import { factsIn, surveyAll } from "./turn";
+
+/** Cancels the workers' switches to the folder's commit. They and the voters record that it needs a canary again. */
+export async function disarmWorkers(
+  selection: HostSelection,
+  name: string,
+  folder: NodeFolder,
+  outputs: object,
+): Promise<void> {
+  const { plan } = selection;
+  const probes = await surveyAll(selection);
+  const verdicts = doubtsOf({ folder, outputs, plan, facts: factsIn(probes) }, name);
+  const managed = [...plan.hosts.values()].flatMap((host) =>
+    host.action === "deploy" && !host.selfManaged && probes.has(host.name) ? host : [],
+  );
+  const awaitsIt = ({ facts: { pendingSwitch } }: Reached): boolean =>
+    isArmed(pendingSwitch) &&
+    !pendingSwitch?.isRollback &&
+    pendingSwitch?.commit === commitIn(folder);
+  const hosts = partition(managed, probes).reached.filter((one) => awaitsIt(one) || one.host.voter);
+  const results = await withSsh((connector) =>
+    Promise.all(
+      hosts.map(({ host, facts }) =>
+        runAgent(host, facts, "pending", { action: "cancel", verdicts }, connector),
+      ),
+    ),
+  );
+  const isDone = results.map((result) => result.kind === "verdict" && result.verdict.ok);
+  const say = (done: boolean, words: string): void => {
+    const some = hosts.filter((one, index) => awaitsIt(one) && isDone[index] === done);
+    const names = some.map(({ host }) => host.name);
+    if (names.length > 0) tell(hostList(names, 6), `the pending switch to this code ${words}`);
+  };
+  say(true, "is cancelled");
+  say(false, "could not be cancelled; fleet rollback tries again");
+}
