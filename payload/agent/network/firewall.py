@@ -2,10 +2,10 @@
 import errno, fcntl, json, os
 from agent.journal import Failed
 from agent.network import forwarded_ports
-from agent.network.firewall_rules import CHAIN, EARLIER_RESTORE, FOLDER, GUARD, JUMPS, KEPT, OPEN_PORT, OUT, RESTORE, TABLE, TIMER, UNCONFIRMED, clear_text, scripts, this_start
+from agent.network.firewall_rules import CHAIN, EARLIER_RESTORE, FOLDER, GUARD, JUMPS, KEPT, OPEN_PORT, OUT, RESTORE, TABLE, TIMER, UNCONFIRMED, clear_text, scripts
 from agent.paths import STATE
 from agent.services import deadman, handover, services, undo
-from agent.system import contents, files, packages
+from agent.system import contents, files, machine, packages
 from agent.system.packages import which
 from agent.system.shell import must, run as run_program
 from forwarder import atomic
@@ -251,7 +251,7 @@ def apply(run, spec, manager, start_script, mirror):
         deadman.arm(TIMER, text, undo.SECONDS)
         run.more.setdefault("armed", []).append(TIMER)
         # From here on, `watch` restores nothing.
-        files.put(UNCONFIRMED, this_start())
+        files.put(UNCONFIRMED, machine.start_id())
         if before and before["backend"] != kind and os.path.exists(FOLDER + "/clear"):
             must([FOLDER + "/clear"])
         try:

@@ -3,7 +3,6 @@ import json
 from agent.network import builtin_peers
 from agent.paths import BASE, LOG_DIR
 from agent.services import undo
-from agent.system import files
 
 FOLDER = BASE + "/firewall"
 TABLE = "ringrift_p2p"
@@ -24,7 +23,7 @@ RESTORE = """for file in %(folder)s/*; do [ "$file" = %(mark)s ] || [ -e "%(kept
 # A script from before 0.9.0 has this instead. It stays until the rules change, since only a change needs it.
 EARLIER_RESTORE = "rm -rf %s && cp -a %s %s" % (FOLDER, KEPT, FOLDER)
 # A start before the confirmation has ended the timer, so its undo runs now. A container's rules
-# can outlive it in a network that it shares.
+# can outlive it in a network that it shares. `now` has the format of machine.start_id().
 BOOT = """if [ "$1" != now ] && [ -e %(mark)s ]; then
   now=$(cat /proc/sys/kernel/random/boot_id 2>/dev/null; sed 's/.*) //' /proc/1/stat | cut -d ' ' -f 20)
   [ "$now" != "$(cat %(mark)s)" ] || exit 0
@@ -78,15 +77,6 @@ def watch_text(kind: str) -> str:
     """Loads our rules, and again whenever another firewall has removed them."""
     restore = "restore() { %(folder)s/apply; }\nrestore\n"
     return TOP + (restore + WATCH[kind]) % {"folder": FOLDER, "table": TABLE, "chain": CHAIN, "log": LOG_DIR + "/firewall.log"}
-
-
-def this_start():
-    """Identifies this start of the machine or container, in the format of BOOT."""
-    try:
-        kernel = files.text_of("/proc/sys/kernel/random/boot_id")
-    except OSError:
-        kernel = ""
-    return kernel + files.text_of("/proc/1/stat").rpartition(") ")[2].split()[19] + "\n"
 
 
 def nft_rules(spec):

@@ -78,9 +78,9 @@ def parse(text: str) -> dict[str, str]:
     return variables
 
 
-def sources() -> list[dict[str, str]]:
+def sources(pids: list[int]) -> list[dict[str, str]]:
     """Returns every environment found on this host, the most authoritative first."""
-    found = [process_variables(pid) for pid in container_processes()]
+    found = [process_variables(pid) for pid in pids]
     for path in [path for pattern in FILES for path in sorted(files.matching(pattern))]:
         found.append(parse((inspection.quiet_read(path) or b"").decode("utf-8", "replace")))
     return [*found, dict(os.environ), state.load().get("startEnvironment", {})]
@@ -118,9 +118,18 @@ def has_torch(prefix: str) -> bool:
     return any(os.path.exists(f"{site}/{name}") for site in sites for name in ("torch", "torch.py"))
 
 
-def python_in(folders: list[str]) -> str | None:
-    paths = [f"{folder}/python3" for folder in folders]
+def python_in(folders: list[str], name: str = "python3") -> str | None:
+    paths = [f"{folder}/{name}" for folder in folders]
     return next((path for path in paths if os.path.isfile(path) and os.access(path, os.X_OK)), None)
+
+
+def pythons(variables: dict[str, str]) -> list[str]:
+    """Returns the image's `python3`, and its `python` if that is another interpreter."""
+    folders = folders_of(variables.get("PATH", PATH))
+    found = [path for path in (python_in(folders), python_in(folders, "python")) if path]
+    # The folder counts too, because a venv's Python is the same file as its base.
+    distinct = {(os.path.dirname(path), os.path.realpath(path)) for path in found}
+    return found[: len(distinct)]
 
 
 def merge(found: list[dict[str, str]]) -> dict[str, str]:
@@ -140,5 +149,31 @@ def merge(found: list[dict[str, str]]) -> dict[str, str]:
     return merged
 
 
+def libraries_of(variables: dict[str, str]) -> list[str]:
+    return folders_of(variables.get("LD_LIBRARY_PATH", ""))
+
+
+def removed_libraries(pids: list[int]) -> set[str]:
+    """
+    Returns the library folders that the container started with, and that its boot scripts keep from
+    its programs. Vast.ai's do that with the CUDA toolkit, which can hide torch's own libraries.
+    """
+    if not pids:
+        return set()
+    program, start = process_variables(pids[0]), process_variables(pids[-1])
+    # A program that was given a clean environment, as by `service` or sudo, proves nothing.
+    names = set(filter(is_allowed, start)) - {"LD_LIBRARY_PATH"} or start.keys() & {"HOSTNAME"}
+    if not program or (names and names.isdisjoint(program)):
+        return set()
+    return set(libraries_of(start)) - set(libraries_of(program))
+
+
+def without_libraries(variables: dict[str, str], removed: set[str]) -> dict[str, str]:
+    kept = ":".join(folder for folder in libraries_of(variables) if folder not in removed)
+    others = {name: value for name, value in variables.items() if name != "LD_LIBRARY_PATH"}
+    return dict(others, LD_LIBRARY_PATH=kept) if kept else others
+
+
 def environment() -> dict[str, str]:
-    return merge(sources())
+    pids = container_processes()
+    return without_libraries(merge(sources(pids)), removed_libraries(pids))

@@ -97,7 +97,7 @@ def score_changes(facts: dict[str, Any]) -> list[dict[str, str]]:
     pid = (facts["service"] or {}).get("pid")
     if is_overprotected(pid):
         found.append(drift("daemon oom_score_adj", str(oom.JOBS), str(oom.score_of(pid))))
-    return [] if found and state.load().get("oomRefused") == facts["bootId"] else found
+    return [] if found and state.load().get("oomRefused") == machine.start_id() else found
 
 
 def outdated_starters() -> list[str]:
@@ -165,7 +165,7 @@ def repair_scores(run: Run) -> tuple[str, str] | None:
         if pid and is_unprotected(name, pid):
             results.append(oom.set_score(pid, oom.PROTECTED))
     if not all(results):
-        state.update(oomRefused=machine.boot_id())
+        state.update(oomRefused=machine.start_id())
         run.note(OOM_REFUSED_NOTE)
     return ("as inherited", "jobs first") if any(results) else None
 

@@ -18,8 +18,14 @@ def read(path):
 
 
 def boot_id() -> str:
-    """Changes with every start of the kernel; empty where it cannot be read."""
+    """Changes with every start of the kernel, but not of a container; empty where it cannot be read."""
     return str(read(BOOT_ID))
+
+
+def start_id() -> str:
+    """Identifies this start of the machine or container, by the boot ID and the start time of process 1."""
+    began = read("/proc/1/stat").rpartition(") ")[2].split()[19:20]
+    return "".join(line + "\n" for line in [boot_id(), *began] if line)
 
 
 KNOWN = {}
