@@ -17,6 +17,7 @@ from agent import state
 from agent.journal import Failed, Run, warn
 from agent.paths import CURRENT, NEXT_SOURCE, NEXT_VENV, PYTHON, VENV, VENV_RECORD
 from agent.python import (
+    cuda_links,
     distributions,
     downloads,
     imported,
@@ -61,6 +62,7 @@ def converge(
         if not run.step("venv", ensure_venv, wanted, mirror):
             return os.path.exists(PYTHON)
         venv.converge(run, wanted.spec, mirror)
+    run.step("CUDA libraries", cuda_links.converge, VENV, state.load()["searchPath"])
     changes = runtime.changes(wanted)
     if not changes:
         keep_venv(wanted)
@@ -217,7 +219,8 @@ def reusable_record(wanted: runtime.Wanted) -> dict[str, Any] | None:
         )
     except (Failed, ValueError):
         return None
-    if any(record.get(key) != fresh[key] for key in fresh if key != "searchPath"):
+    compared = dict(record, environment=runtime.recorded_variables(wanted, record))
+    if any(compared.get(key) != fresh[key] for key in fresh if key != "searchPath"):
         return None
     modules = next_venv.needed_modules(wanted)
     missing, places, _ = venv.check(next_venv.NEXT_PYTHON, modules, wanted.spec["user"])
@@ -256,6 +259,7 @@ def mark_ready(record: dict[str, Any], user: str) -> None:
     """Marks the next venv as ready for `activate`, unless jobs would lose the GPU with it."""
     if runtime_switch.is_pending():
         os.rename(NEXT_VENV + VENV_RECORD, HELD_RECORD)
+    cuda_links.converge(NEXT_VENV, record["searchPath"])
     torch_gpu.hold_if_lost(record, user)
     os.rename(HELD_RECORD, NEXT_VENV + VENV_RECORD)
 

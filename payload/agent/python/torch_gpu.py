@@ -12,7 +12,7 @@ from agent import state
 from agent.facts import gpu
 from agent.journal import Held
 from agent.paths import NEXT_VENV, STATE, VENV
-from agent.python import distributions, runtime
+from agent.python import cuda_links, distributions, runtime
 from agent.release import daemon_env, release
 from agent.system import files, machine, shell
 
@@ -24,6 +24,10 @@ RECORD = STATE + "/torch.json"
 # Results are cached for the active venv, the newly built one and the previous one.
 CACHE_SIZE = 3
 TIMEOUT_SECONDS = 60
+# These exit codes mean a timeout, as on a cold network volume, and SIGKILL, as without free memory.
+UNFINISHED_CODES = (124, -9)
+# This result says nothing about torch, so it is never cached.
+UNFINISHED = f"its import took over {TIMEOUT_SECONDS} s or was killed"
 MARK = "torch says "
 # A fault with this prefix means that the GPU works, but torch cannot convert NumPy arrays.
 NUMPY = "NumPy"
@@ -72,6 +76,7 @@ class Torch:
 
     def __init__(self, folder: str, record: dict[str, Any], user: str) -> None:
         self.python, self.user, self.record = folder + "/bin/python", user, record
+        self.links = cuda_links.usable(folder)
         self.folders = [place.replace(VENV, folder, 1) for place in record["searchPath"]]
         paths = (f"{place}/torch{end}" for place in self.folders for end in ("/__init__.py", ".py"))
         self.path = next(filter(os.path.exists, paths), None)
@@ -91,7 +96,7 @@ class Torch:
         """Returns the cache key, which stays the same when the venv is activated."""
         info = os.stat(self.path or "/")
         built_from = [self.record.get(name) for name in ("base", "digest", "versions")]
-        stamp = [info.st_size, info.st_mtime_ns]
+        stamp = [info.st_size, info.st_mtime_ns, *self.links]
         # The image's NumPy and the test script can both change while the venv does not.
         test = [ASK, distributions.version(distributions.find(self.folders).get("numpy"))]
         return str(files.digest_of([driver, self.user, self.variables(), built_from, stamp, test]))
@@ -103,17 +108,19 @@ class Torch:
         code, output = shell.run(
             command, timeout=TIMEOUT_SECONDS, user=self.user, env=env, quiet=True
         )
+        if MARK not in output and code in UNFINISHED_CODES:
+            return UNFINISHED
         if MARK not in output:
             return f"its import ended with {code}: {shell.last_words(output)}"[:200]
         answer = json.loads(output.rpartition(MARK)[2].splitlines()[0])
         return " ".join(answer.split())[:200] if answer else None
 
     def recorded(self, driver: str) -> dict[str, Any] | None:
-        """Returns the cached result. A failure expires at a reboot, which may repair the GPU."""
+        """Returns the cached result. A failure expires at a restart, which may repair the GPU."""
         key = self.key(driver)
         found = (one for one in cached_results() if one["key"] == key)
         return next(
-            (one for one in found if not one["fault"] or one["boot"] == machine.boot_id()), None
+            (one for one in found if not one["fault"] or one["boot"] == machine.start_id()), None
         )
 
     def fault(self, driver: str | None, is_fresh: bool = False) -> str | None:
@@ -122,19 +129,23 @@ class Torch:
         if known:
             return str(known["fault"]) if known["fault"] else None
         fault = self.run_test()
-        if driver:
-            answer = {"key": self.key(driver), "fault": fault, "boot": machine.boot_id()}
+        if driver and fault != UNFINISHED:
+            answer = {"key": self.key(driver), "fault": fault, "boot": machine.start_id()}
             others = [one for one in cached_results() if one["key"] != answer["key"]]
             files.write(RECORD, json.dumps([answer, *others][:CACHE_SIZE]).encode(), 0o600)
         return fault
 
     def describe(self, fault: str, driver: str | None) -> str:
         name = " ".join(filter(None, ["torch", self.version()]))
+        if fault == UNFINISHED:
+            return f"{name} could not be checked: {fault}"
         if fault.startswith(NUMPY):
             return f"{name} cannot use {fault}"
         return f"{name} cannot use the GPU{f' (driver {driver})' if driver else ''}: {fault}"
 
     def warning(self, fault: str, driver: str | None) -> str:
+        if fault == UNFINISHED:
+            return f"{self.describe(fault, driver)}; the next up tries again"
         if fault.startswith(NUMPY):
             wanted = "numpy<2" if fault.startswith(NUMPY + " 2.") else "a numpy that fits it"
             return f"{self.describe(fault, driver)}; put {wanted} into p2p:requirements"
@@ -184,12 +195,20 @@ def hold_if_lost(record: dict[str, Any], user: str) -> None:
     fault = None if hangs else new.fault(driver)
     if fault is None:
         return
-    before = severity(old.fault(driver, is_fresh=True))
-    if severity(fault) > before:
+    before = old.fault(driver, is_fresh=True)
+    if before == UNFINISHED:
+        known = old.recorded(driver) if driver else None
+        before = known["fault"] if known else before
+    if before == UNFINISHED and fault != UNFINISHED:
+        unknown = old.warning(UNFINISHED, driver)
+        raise Held(f"in the new venv, {new.describe(fault, driver)}; in the old one, {unknown}")
+    if severity(fault) > severity(before):
         # The active venv does better, so retest the new one in case its fault was temporary.
         fault = new.fault(driver, is_fresh=True)
-    if fault is None or severity(fault) <= before:
+    if fault is None or severity(fault) <= severity(before):
         return
+    if fault == UNFINISHED:
+        raise Held(f"the new venv's {new.warning(fault, driver)}")
     if fault.startswith(NUMPY):
         raise Held(f"training would fail: {new.warning(fault, driver)}")
     cause = new.describe(fault, driver) if new.path else "it has no torch"

@@ -17,8 +17,16 @@ from private import PAYLOAD, ROOT
 from agent import state
 from agent.journal import Run
 from agent.paths import BASE, CURRENT, NEXT_VENV, PYTHON, STATE, VENV
-from agent.python import downloads, runtime, runtime_build, runtime_switch, torch_gpu, venv
-from agent.system import files
+from agent.python import (
+    cuda_links,
+    downloads,
+    runtime,
+    runtime_build,
+    runtime_switch,
+    torch_gpu,
+    venv,
+)
+from agent.system import files, machine
 
 sys.path.append(os.path.join(PAYLOAD, "install"))
 import launchd
@@ -38,11 +46,20 @@ NUMPY = "__version__ = {!r}; ones = lambda count, kind: [1] * count"
 IMPORTS = ROOT + "/imports-of-torch"
 
 
-def wheel(name, version, text):
+# As the real one on a host with a CUDA toolkit, it finds its libraries only beside itself.
+NEEDS_LIBRARIES = """
+import os
+beside = os.path.dirname(__file__) + "/nvidia/%s/lib/lib.so"
+BUILD = " ".join(open(beside % name).read() for name in ("cudnn", "nccl"))
+"""
+
+
+def wheel(name, version, text, needs=(), path=None):
     data, info = io.BytesIO(), f"{name}-{version}.dist-info"
     texts = {
-        f"{name}.py": text,
-        f"{info}/METADATA": f"Metadata-Version: 2.1\nName: {name}\nVersion: {version}\n",
+        path or f"{name}.py": text,
+        f"{info}/METADATA": f"Metadata-Version: 2.1\nName: {name}\nVersion: {version}\n"
+        + "".join(f"Requires-Dist: {one}\n" for one in needs),
         f"{info}/WHEEL": "Wheel-Version: 1.0\nRoot-Is-Purelib: true\nTag: py3-none-any\n",
     }
     texts[f"{info}/RECORD"] = "".join(f"{path},,\n" for path in [*texts, f"{info}/RECORD"])
@@ -118,13 +135,13 @@ class Builds(unittest.TestCase):
     def index(self, folder):
         return {"kind": "index", "url": f"{self.url}/{folder}"}
 
-    def serve(self, folder, name, version, text=""):
+    def serve(self, folder, name, version, text="", *more):
         path = f"/{folder}/{name}-{version}-py3-none-any.whl"
-        self.server.wheels[path] = wheel(name, version, text)
+        self.server.wheels[path] = wheel(name, version, text, *more)
         return path
 
-    def put_into_image(self, name, version, text):
-        zipfile.ZipFile(io.BytesIO(wheel(name, version, text))).extractall(self.site)
+    def put_into_image(self, name, version, text, *more):
+        zipfile.ZipFile(io.BytesIO(wheel(name, version, text, *more))).extractall(self.site)
 
     def prepare(self, *lines):
         self.spec["requirements"] = {"list": lines}
@@ -182,6 +199,122 @@ class Builds(unittest.TestCase):
         self.assertRegex(torch_gpu.fact("root", "570.1")["problem"], said)
         self.serve("a", "torch", "2.9.1", TORCH.format(log=IMPORTS, cuda=None))
         self.assertIn("would lose the GPU", self.prepare("numpy==2.2.6", "torch==2.9.1").error)
+
+    def offer_torches(self):
+        """The image has torch 1. Versions 2 and 4 share its cuDNN, and version 3 shares nothing."""
+        text = NEEDS_LIBRARIES + TORCH.format(log=IMPORTS, cuda="12.8")
+        self.put_into_image("numpy", "1.26.4", NUMPY.format("1.26.4"))
+        for name in "cudnn", "nccl", "unrelated":
+            path = f"nvidia/{name}/lib/lib.so"
+            self.put_into_image(f"nvidia_{name}", "1", f"{name}1", (), path)
+            self.serve("a", f"nvidia_{name}", "2", f"{name}2", (), path)
+        self.put_into_image("torch", "1", text, ["nvidia-cudnn==1", "nvidia-nccl==1"])
+        self.serve("a", "torch", "2", text, ["nvidia-cudnn==1", "nvidia-nccl==2"])
+        self.serve("a", "torch", "3", text, ["nvidia-cudnn==2", "nvidia-nccl==2"])
+        self.serve("a", "torch", "4", text, ["cuda-toolkit[cudnn]", "nvidia-nccl==2"])
+        self.serve("a", "cuda_toolkit", "1", "", ['nvidia-cudnn==1; extra == "cudnn"'])
+
+    def image_files(self):
+        paths = (path for path in Path(self.site).rglob("*") if path.suffix != ".pyc")
+        return {path: path.read_bytes() for path in paths if path.is_file()}
+
+    def test_a_new_torch_finds_the_image_s_libraries_and_leaves_them_alone(self):
+        self.offer_torches()
+        before = self.image_files()
+        self.release("torch==2")
+        self.assertEqual(self.build_of("torch"), "cudnn1 nccl2")
+        self.assertEqual(files.matching(VENV + "/lib/*/site-packages/nvidia/unrelated"), [])
+
+        # pip installs another cuDNN where the link is.
+        self.assertIsNone(self.prepare("torch==3").error)
+        old, new = runtime_switch.plan()
+        for venv_id, build in (new, "cudnn2 nccl2"), (old, "cudnn1 nccl2"):
+            runtime_switch.use(venv_id)
+            self.assertEqual(self.build_of("torch"), build)
+
+        Path(files.matching(VENV + "/lib/*/site-packages/torch-*/METADATA")[0]).write_text("")
+        # The repair of a package as large as torch waits for the next run.
+        with mock.patch.object(runtime_build.venv_damage, "QUICK_RECORD_BYTES", 0):
+            self.assertIn("the next up repairs it", self.prepare("torch==2").notes[0])
+        self.assertEqual(self.build_of("torch"), "cudnn1 nccl2")
+        self.assertEqual(self.prepare("torch==2").steps[0]["after"], "built again")
+        self.assertEqual(self.build_of("torch"), "cudnn1 nccl2")
+        self.assertEqual(self.image_files(), before)
+
+    def test_a_torch_that_an_earlier_version_has_built_gets_its_links_in_place(self):
+        self.offer_torches()
+        before = self.image_files()
+        no_links = mock.patch.object(cuda_links, "converge", return_value=None)
+        with no_links, mock.patch.object(machine, "start_id", machine.boot_id):
+            self.assertIn("would lose the GPU", self.prepare("torch==2").error)
+            with mock.patch.object(torch_gpu, "hold_if_lost"):
+                self.release("torch==2")
+        # Somebody has linked the folder by hand, through which pip would write.
+        site = files.matching(VENV + "/lib/*/site-packages")[0]
+        os.symlink(self.site + "/nvidia/cudnn", site + "/nvidia/cudnn")
+        self.assertEqual(self.prepare("torch==2").notes, [])
+        self.assertFalse(runtime_switch.is_pending())
+        self.assertEqual(self.build_of("torch"), "cudnn1 nccl2")
+
+        state.update(good="digest")
+        os.unlink(site + "/nvidia/cudnn/lib/lib.so")
+        self.assertFalse(torch_gpu.fact("root", "570.1")["isChecked"])
+        self.release("torch==3")
+        self.assertEqual(self.image_files(), before)
+
+    def test_libraries_that_torch_requires_through_the_toolkit_are_linked(self):
+        self.offer_torches()
+        self.release("torch==4")
+        self.assertEqual(self.build_of("torch"), "cudnn1 nccl2")
+
+    def slow_torch(self, folder):
+        """Returns a torch that hangs while a file exists, and that file. `folder` will run it."""
+        cold = Path(BASE, "cold")
+        cold.touch()
+        text = f"import os, time\nwhile os.path.exists({str(cold)!r}): time.sleep(0.1)\n"
+        self.put_into_image("numpy", "1.26.4", NUMPY.format("1.26.4"))
+        run = torch_gpu.shell.run
+
+        def hurry(*words, **options):
+            is_stuck = cold.exists() and words[0][0].startswith(folder + "/")
+            return run(*words, **{**options, "timeout": 0.3} if is_stuck else options)
+
+        patch = mock.patch.object(torch_gpu, "shell", mock.Mock(wraps=torch_gpu.shell, run=hurry))
+        patch.start()
+        self.addCleanup(patch.stop)
+        return text + TORCH.format(log=IMPORTS, cuda="12.8"), cold
+
+    def test_an_import_that_timed_out_is_tried_again_by_the_next_run(self):
+        text, cold = self.slow_torch(VENV)
+        self.put_into_image("torch", "1", text)
+        self.assertRegex(self.prepare().notes[0], "could not be checked: .* next up tries again")
+        state.update(good="digest")
+        self.assertEqual(torch_gpu.fact("root", "570.1"), {"isChecked": False, "problem": None})
+        cold.unlink()
+        self.assertNotIn("cannotTrain", self.prepare().verdict())
+
+    def test_a_new_torch_that_timed_out_is_held_for_one_run(self):
+        text, cold = self.slow_torch(NEXT_VENV)
+        self.put_into_image("torch", "1", TORCH.format(log=IMPORTS, cuda="12.8"))
+        self.serve("a", "torch", "2", text)
+        self.assertIn("torch 2 could not be checked", self.prepare("torch==2").error)
+        cold.unlink()
+        self.release("torch==2")
+
+    def test_an_old_torch_that_timed_out_lets_no_broken_one_through(self):
+        self.put_into_image("torch", "1", self.slow_torch(VENV)[0])
+        self.serve("a", "torch", "2", TORCH.format(log=IMPORTS, cuda=None))
+        self.assertRegex(self.prepare("torch==2").error, "without CUDA; .* 1 could not be checked")
+        self.assertFalse(runtime_switch.is_pending())
+
+    def test_a_fault_is_checked_again_after_a_restart_that_keeps_the_boot_id(self):
+        self.put_into_image("torch", "1", TORCH.format(log=IMPORTS, cuda=None))
+        self.assertTrue(self.prepare().verdict()["cannotTrain"])
+        state.update(good="digest")
+        self.assertTrue(torch_gpu.fact("root", "570.1")["isChecked"])
+        restarted = {machine.BOOT_ID: machine.boot_id(), "/proc/1/stat": "1 (sh) S" + " 77" * 30}
+        with mock.patch.object(machine, "read", restarted.get):
+            self.assertFalse(torch_gpu.fact("root", "570.1")["isChecked"])
 
     def test_a_missing_torch_counts_if_the_checkout_trains_with_it(self):
         self.spec["trains"] = True
