@@ -140,9 +140,21 @@ export async function startHost(lab: LabHandle, machine: Machine): Promise<numbe
     const { stdout } = await run(["tail", "-n", "5", log]);
     throw new LabError("failed", `${name}: did not start\n${stdout}`);
   }
+  if (machine.kind !== "systemd" && machine.kind !== "mac") await shareBootId(lab, machine, leader);
   // A container is not allowed to set its own address.
   if (machine.kind !== "systemd") await setAddress(lab, machine, leader);
   return leader;
+}
+
+/**
+ * Uncovers the kernel's boot ID, which a Docker container shows and so keeps over a restart. systemd-nspawn has mounted
+ * a new one by the time it starts the container's command, and that command waits for its address.
+ */
+async function shareBootId(lab: LabHandle, machine: Machine, leader: number): Promise<void> {
+  const proc = `/proc/${lab.init}/root/proc/${leader}`;
+  const script = `until [ -n "$(cat ${proc}/task/${leader}/children || echo ended)" ]; do sleep 0.02; done
+nsenter --mount=${proc}/ns/mnt --pid=${proc}/ns/pid -- umount /proc/sys/kernel/random/boot_id`;
+  await runChecked(`${machine.name}: boot ID`, ["sh", "-ec", script], { timeout: BUSY });
 }
 
 async function setAddress(lab: LabHandle, machine: Machine, leader: number): Promise<void> {

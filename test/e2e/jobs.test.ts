@@ -142,8 +142,12 @@ onLab("jobs", () => {
     expect(first).toMatchObject({ LD_LIBRARY_PATH: "/opt/lib", CUDA_VISIBLE_DEVICES: "1" });
     expect(first["PATH"]).toContain("/opt/ringrift-p2p/venv/bin:/opt/image/bin:");
     expect(first).not.toHaveProperty("HF_TOKEN");
+    const bootId = () => inside("c2", "cat /proc/sys/kernel/random/boot_id");
+    const before = await bootId();
     await fleet.lab.restart("c2");
     await waitForLogin(fleet.lab, fleet.lab.machine("c2"));
+    // A container of the lab keeps its boot ID, as Docker's do.
+    expect(await bootId()).toBe(before);
     expect(await fleet.restarted("c2", null)).toBe(true);
     expect(await environmentOf("c2")).toEqual(first);
     // supervisord reports the daemon as starting for its first five seconds.
