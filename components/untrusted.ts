@@ -38,9 +38,12 @@ export function singleLine(value: string): string {
 const startOf = (value: string, max: number): string =>
   value.slice(0, max).replace(/[\ud800-\udbff]$/, "");
 
-/** Accepts a text, and makes it one clean line of at most `max` characters. */
+/** Accepts a text, and makes it one clean line of at most `max` characters. One that was cut ends with `…`. */
 export const text = (max: number) =>
-  z.string().transform((value) => startOf(singleLine(value), max));
+  z.string().transform((value) => {
+    const line = singleLine(value);
+    return line.length <= max ? line : `${startOf(line, max - 1)}…`;
+  });
 
 /** Accepts a text like `text`, but keeps its line breaks: for the content of a file, or a diff. */
 export const lines = (max: number) => z.string().transform((value) => startOf(clean(value), max));
@@ -55,8 +58,24 @@ export const list = <T extends z.ZodType>(item: T, max: number) =>
     .transform((items) => items.slice(0, max))
     .pipe(z.array(item));
 
+/** Accepts the name of a node, which has at most 128 characters. */
+export const nodeName = text(128);
+
+/** Accepts any number of nodes' names. Only the limit on the whole output applies, so that no node is dropped. */
+export const nodeNames = z.array(nodeName);
+
+/** Returns the paths of the lists in `raw` of which `list` has kept only the start in `parsed`. */
+export function cutLists(raw: unknown, parsed: unknown, path: readonly string[] = []): string[] {
+  if (!raw || !parsed || typeof raw !== "object" || typeof parsed !== "object") return [];
+  const isList = Array.isArray(raw) && Array.isArray(parsed);
+  if (isList && parsed.length > 0 && parsed.length < raw.length) return [path.join(".")];
+  return Object.entries(parsed).flatMap(([key, item]) =>
+    typeof item === "object" ? cutLists(Reflect.get(raw, key), item, [...path, key]) : [],
+  );
+}
+
 /** Accepts a mapping, and keeps its first `max` entries; keys are cleaned and cut to 300 characters. */
-export const record = <T extends z.ZodType>(value: T, max: number) =>
+export const record = <T extends z.ZodType>(value: T, max = Infinity) =>
   z
     .record(z.string(), z.unknown())
     .transform((entries) =>
@@ -72,7 +91,7 @@ export type Parsed<T> =
   { readonly ok: true; readonly value: T } | { readonly ok: false; readonly error: string };
 
 /** Bytes of output beyond which nothing is parsed. */
-export const OUTPUT_LIMIT = 256 * 1024;
+const OUTPUT_LIMIT = 256 * 1024;
 
 /** How many candidates are parsed; each may be as long as the whole output. */
 const MAX_CANDIDATES = 100;
@@ -81,18 +100,20 @@ const MAX_CANDIDATES = 100;
  * Reads the last object in a host's output that is what the schema describes. Login scripts print before it, and
  * around it: text, JSON, and either without an end of line.
  * @param what the error calls the output: `verdict`, `facts`
+ * @param complete gets the result together with the JSON that it was made from
  */
 export function parseOutput<T extends z.ZodType>(
   what: string,
   schema: T,
   output: string,
+  limit = OUTPUT_LIMIT,
+  complete: (value: z.infer<T>, raw: unknown) => z.infer<T> = (value) => value,
 ): Parsed<z.infer<T>> {
-  if (output.length > OUTPUT_LIMIT)
-    return { ok: false, error: `${what}: more than ${OUTPUT_LIMIT} bytes` };
+  if (output.length > limit) return { ok: false, error: `${what}: more than ${limit} bytes` };
   const failures: string[] = [];
   for (const candidate of objectsIn(output)) {
     const result = parseObject(schema, candidate);
-    if (result.ok) return result;
+    if (result.ok) return { ok: true, value: complete(result.value.parsed, result.value.raw) };
     failures.push(result.error);
     if (failures.length === MAX_CANDIDATES) break;
   }
@@ -110,15 +131,18 @@ function* objectsIn(output: string): Generator<string> {
     for (const { index } of line.matchAll(/^\{|\{"/g)) yield line.slice(index);
 }
 
-function parseObject<T extends z.ZodType>(schema: T, text: string): Parsed<z.infer<T>> {
+function parseObject<T extends z.ZodType>(
+  schema: T,
+  text: string,
+): Parsed<{ parsed: z.infer<T>; raw: unknown }> {
   let value: unknown;
   try {
     value = JSON.parse(text);
   } catch {
-    return { ok: false, error: `not JSON: ${clean(text).slice(0, 200)}` };
+    return { ok: false, error: `not JSON: ${clean(text.slice(0, OUTPUT_LIMIT)).slice(0, 200)}` };
   }
   const result = schema.safeParse(value);
-  if (result.success) return { ok: true, value: result.data };
+  if (result.success) return { ok: true, value: { parsed: result.data, raw: value } };
   const issue = result.error.issues[0];
   return {
     ok: false,

@@ -1,5 +1,5 @@
 import * as z from "zod";
-import { count, list, parseOutput, record, text, type Parsed } from "../untrusted";
+import { count, cutLists, list, parseOutput, record, text, type Parsed } from "../untrusted";
 import { factsSchema, type Facts, tailnetFact } from "./facts";
 import { newErrorsFact } from "./facts/newErrors";
 import { check } from "./facts/verdicts";
@@ -100,7 +100,21 @@ export function parseVerdict(output: string): Parsed<Verdict> {
   return parseOutput("verdict", verdictSchema, output);
 }
 
+/** The agent sends at most 2 MiB (payload/agent/journal.py). The rest is for what login scripts print. */
+const FACTS_LIMIT = 2304 * 1024;
+
+/** The agent sends this in place of facts that are too long. */
+const refusal = z.strictObject({ error: text(300) });
+
+function withCutLists(facts: Facts, raw: unknown): Facts {
+  const cut = cutLists(raw, facts).map((path) => `the end of ${path}`);
+  return cut.length === 0 ? facts : { ...facts, omitted: [...(facts.omitted ?? []), ...cut] };
+}
+
 /** Reads facts from a probe's output; never throws. */
 export function parseFacts(output: string): Parsed<Facts> {
-  return parseOutput("facts", factsSchema, output);
+  const facts = parseOutput("facts", factsSchema, output, FACTS_LIMIT, withCutLists);
+  if (facts.ok) return facts;
+  const refused = parseOutput("facts", refusal, output);
+  return refused.ok ? { ok: false, error: `facts: ${refused.value.error}` } : facts;
 }

@@ -34,7 +34,7 @@ export class NotStarted extends NoAnswer {}
 
 /**
  * @param limit milliseconds without output, within the budget
- * @throws NoAnswer if it does not end in time, cannot be started, is interrupted, or prints more than 512 KiB
+ * @throws NoAnswer if it does not end in time, cannot be started, is interrupted, or prints more than 3 MiB
  */
 export function execute(
   client: Client,
@@ -108,7 +108,7 @@ function collect(
   channel.on("data", (chunk: Buffer) => {
     output.takeStdout(chunk);
     if (output.isTooLong)
-      reject(new NoAnswer(`logged in, but answered with more than ${OUTPUT_BYTES / 1024} KiB`));
+      reject(new NoAnswer(`logged in, but answered with more than ${OUTPUT_BYTES / 2 ** 20} MiB`));
     else if (WRONG_USER.test(output.stdout))
       reject(new NoAnswer(`logged in, but as the wrong user (ssh_user)${output.itSaid}`));
   });

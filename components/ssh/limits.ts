@@ -34,7 +34,7 @@ export const GATEWAY_PAUSE = 150;
 export const RETRY_PAUSE = 700;
 
 /** Limit of output in bytes; the connection to a host that sends more is closed. */
-export const OUTPUT_BYTES = 512 * 1024;
+export const OUTPUT_BYTES = 3 * 1024 * 1024;
 export const ERROR_BYTES = 4 * 1024;
 
 /** Pause before the next attempt if sshd has no free session for a command, and the number of attempts. */

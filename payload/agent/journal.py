@@ -72,6 +72,14 @@ def warn(text: str) -> None:
     warnings.append(text)
 
 
+def clipped(text: str, limit: int) -> str:
+    return text if len(text) <= limit else text[:limit - 1] + "\u2026"
+
+
+# The controller reads no more of a verdict: components/host/verdict.ts.
+MOST_STEPS, MOST_NOTES = 80, 40
+
+
 class Run:
     def __init__(self, phase, node):
         self.phase, self.node = phase, node
@@ -92,9 +100,9 @@ class Run:
             result = action(*args)
             if result is not None:
                 step["status"] = "changed"
-                step["before"], step["after"] = (str(part)[:500] for part in result)
+                step["before"], step["after"] = (clipped(str(part), 500) for part in result)
         except Held as error:
-            step.update(status="held", error=str(error)[:1000])
+            step.update(status="held", error=clipped(str(error), 1000))
         except OutOfTime:
             step.update(status="failed", error="out of time")
             raise
@@ -103,7 +111,7 @@ class Run:
                 import traceback
                 traceback.print_exc()
             text = str(error) if isinstance(error, (Failed, OSError)) else "%s: %s" % (type(error).__name__, error)
-            step.update(status="failed", error=masked(text)[:1000])
+            step.update(status="failed", error=clipped(masked(text), 1000))
         finally:
             step["ms"] = int((time.monotonic() - began) * 1000)
             self.steps.append(step)
@@ -116,27 +124,37 @@ class Run:
 
     def note(self, text, until_secrets: bool = False):
         if text not in self.notes:
-            if until_secrets and len(self.notes) < 40:
+            if until_secrets and len(self.notes) < MOST_NOTES - 1:
                 self.more.setdefault("untilSecrets", []).append(len(self.notes))
-            self.notes.append(text[:400])
+            self.notes.append(clipped(text, 400))
 
     def verdict(self):
         ok = self.error is None
         verdict = {"phase": self.phase, "node": self.node, "ok": ok}
         verdict["outcome"] = self.outcome or ("ok" if ok else "failed")
-        verdict.update(steps=self.steps[:80], notes=self.notes[:40])
+        steps, notes = self.steps, self.notes
+        if len(steps) > MOST_STEPS:
+            steps = [step for step in steps if step["status"] != "ok"]
+        if len(steps) > MOST_STEPS or len(notes) > MOST_NOTES:
+            say("notes:", *notes)
+            notes = notes[:MOST_NOTES - 1] + ["further steps or notes are only in " + AGENT_LOG]
+        verdict.update(steps=steps[:MOST_STEPS], notes=notes)
         verdict.update(self.more)
         if not ok:
-            verdict["error"] = self.error[:1000]
+            verdict["error"] = clipped(self.error, 1000)
         return verdict
 
 
-def shortened(value, limit):
+# The keys of a verdict whose texts are for people. Any other text may be an identifier.
+PROSE = ("error", "notes", "before", "after", "text")
+
+
+def shortened(value, limit: int, key: str = ""):
     if isinstance(value, str):
-        return value if len(value) <= limit else value[:limit - 1] + "\u2026"
+        return clipped(value, limit) if key in PROSE else value
     if isinstance(value, dict):
-        return {key: shortened(item, limit) for key, item in value.items()}
-    return [shortened(item, limit) for item in value] if isinstance(value, list) else value
+        return {name: shortened(item, limit, name) for name, item in value.items()}
+    return [shortened(item, limit, key) for item in value] if isinstance(value, list) else value
 
 
 # Pulumi's state keeps the verdict, and is rewritten as a whole, so verdicts are short. Details are in the host's log.
@@ -172,12 +190,45 @@ def brief(verdict, most):
     return verdict
 
 
-def reply_with(stream, value, most=60000):
-    """One line of at most `most` bytes: the controller's command hangs on lines of 64 KiB or more."""
-    line = one_line(value)
+# Pulumi's command hangs on lines of 64 KiB or more.
+LONGEST_VERDICT = 60000
+
+
+def fitted_verdict(verdict: dict, most: int) -> dict:
+    """Shortens the prose until the verdict has about `most` bytes. Its own error stays long enough to be of use."""
+    fitted = verdict
     for limit in (1000, 300, 100, 40, 12):
-        if len(line) > most:
-            line = one_line(shortened(value, limit))
+        if len(one_line(fitted)) > most:
+            fitted = shortened(verdict, limit)
+            fitted.update(shortened({"error": verdict["error"]}, max(limit, 300)) if "error" in verdict else {})
+    if len(one_line(fitted)) > LONGEST_VERDICT:
+        return {"phase": verdict["phase"], "ok": False, "error": "the verdict has more than %d bytes; see %s" % (LONGEST_VERDICT, AGENT_LOG)}
+    return fitted
+
+
+# Facts do not pass through Pulumi. The controller reads a little more than this: components/host/verdict.ts.
+MOST_OF_FACTS = 2 << 20
+# These parts of the facts are only shown to people. They are left out in this order.
+OPTIONAL_FACTS = ("installed", "work", "unmanaged")
+
+
+def fitted_facts(facts: dict) -> dict:
+    """Returns whole facts, or else leaves out optional parts and names them in `omitted`, or else only an error."""
+    fitted = dict(facts)
+    for name in OPTIONAL_FACTS:
+        if len(one_line(fitted)) <= MOST_OF_FACTS:
+            return fitted
+        if fitted.pop(name, None):
+            fitted["omitted"] = [*fitted.get("omitted", []), name]
+    if len(one_line(fitted)) <= MOST_OF_FACTS:
+        return fitted
+    largest = max(fitted, key=lambda name: len(one_line(fitted[name])))
+    return {"error": "they have more than %d MiB, and their largest part is `%s`" % (MOST_OF_FACTS >> 20, largest)}
+
+
+def reply_with(stream, value, most=LONGEST_VERDICT):
+    """Sends one line: a verdict that should have at most `most` bytes, or a probe's facts."""
+    line = one_line(fitted_verdict(value, most) if "phase" in value else fitted_facts(value))
     try:
         stream.write(line + "\n")
         stream.flush()

@@ -1,32 +1,32 @@
 /** Describes what a host's forwarder and Prometheus report about the requests that they have sent. */
 
 import * as z from "zod";
-import { count, list, record, text } from "../../untrusted";
+import { count, nodeNames, record, text } from "../../untrusted";
 
 /** Describes requests that have not succeeded. `untried` means that none has failed yet either. */
 const attempt = z.object({ state: z.enum(["fails", "untried"]), reason: text(300) });
-const problem = attempt.extend({ peers: list(text(128), 600) });
+const problem = attempt.extend({ peers: nodeNames });
 
 /** The service itself does not answer. */
 const silent = z.object({ silent: attempt });
 
 const forwarder = z.object({
   /** The nodes that the forwarder checks, or null if it checks all. */
-  peers: list(text(128), 64).nullable(),
+  peers: nodeNames.nullable(),
   /** Its host has a public address, so the others' firewalls admit it. */
   hasAddress: z.boolean(),
   /** Counts for each path the nodes that the forwarder has reached over it. */
-  working: record(count, 64),
-  problems: list(problem.extend({ path: text(160) }), 24),
-  /** There are more problems than listed. */
+  working: record(count),
+  problems: z.array(problem.extend({ path: text(160) })),
+  /** There are more problems than listed, which happens only with a forwarder before 0.11.0. */
   isCut: z.boolean(),
   /** Has null for each relay of the fleet that is connected, and the reason for each that is not. */
-  relays: record(text(300).nullable(), 64),
+  relays: record(text(300).nullable()),
 });
 
 const monitor = z.object({
   /** Nodes whose metrics it has not read. */
-  problems: list(problem, 16),
+  problems: z.array(problem),
   alertmanager: attempt.nullable(),
 });
 

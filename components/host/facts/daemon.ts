@@ -1,5 +1,5 @@
 import * as z from "zod";
-import { count, list, record, text } from "../../untrusted";
+import { count, list, nodeNames, record, text } from "../../untrusted";
 
 /** Describes what the daemon reports in `/health`. `daemonStatus` below describes `/status`. */
 export const health = z.object({
@@ -23,15 +23,15 @@ export const daemonStatus = z.object({
   effectiveLeaderId: text(128).nullable().optional(),
   version: text(128).nullable(),
   alivePeers: count.nullable(),
-  voters: list(text(128), 256),
+  voters: nodeNames,
   /** The daemon's count of voters it believes alive. */
   votersAlive: count.nullable(),
   /** The IDs of the other nodes that the daemon believes alive. */
-  alive: list(text(128), 1024),
+  alive: nodeNames,
   /** Seconds since it last exchanged a heartbeat with a voter, or its leader, that it believes alive. */
-  heard: record(z.number().nonnegative(), 256),
+  heard: record(z.number().nonnegative()),
   /** How full the disks of its live peers are, in percent. */
-  disks: record(count, 256).optional(),
+  disks: record(count).optional(),
   error: text(300).nullable(),
 });
 

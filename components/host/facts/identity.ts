@@ -1,7 +1,7 @@
 /** Describes what a forwarder reports about its identity. */
 
 import * as z from "zod";
-import { count, list, text } from "../../untrusted";
+import { count, list, nodeNames, text } from "../../untrusted";
 
 export const identityFact = z.object({
   mode: text(16),
@@ -12,7 +12,7 @@ export const identityFact = z.object({
   /** The serial of the list of nodes that the forwarder uses. */
   serial: count.nullable().default(null),
   /** Peers with which it has used the old protocol lately. */
-  plain: list(text(128), 64).default([]),
+  plain: nodeNames.default([]),
   /** Requests that it refused because of the sender's role. */
   refusals: list(
     z.object({ node: text(128), role: text(16), method: text(16), path: text(200), count }),

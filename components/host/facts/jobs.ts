@@ -21,7 +21,7 @@ const job = z.object({
 export const jobsFact = list(job, 64).optional();
 
 /** Lists the claims that the leader still holds for this host, although no daemon will report their jobs. */
-export const leftClaimsFact = list(z.object({ workId: text(80), kind: text(16) }), 32).optional();
+export const leftClaimsFact = list(z.object({ workId: text(200), kind: text(16) }), 32).optional();
 
 export type RunningJob = z.infer<typeof job>;
 

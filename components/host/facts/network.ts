@@ -2,7 +2,7 @@
 
 import * as z from "zod";
 import { identityFact } from "./identity";
-import { count, lines, list, record, text } from "../../untrusted";
+import { count, lines, list, nodeNames, record, text } from "../../untrusted";
 import { activityFact } from "./activity";
 
 export const firewall = z.object({
@@ -94,13 +94,12 @@ export const pathsFact = z.object({
         .optional()
         .catch(undefined),
     }),
-    64,
   ),
   activity: activityFact,
   /** Nodes without a working path. */
-  cutOff: list(text(128), 1024),
+  cutOff: nodeNames,
   /** The nodes from which this one copies files through a tunnel; absent if there are none. */
-  filesByTunnel: list(text(128), 1024).optional(),
+  filesByTunnel: nodeNames.optional(),
   /** What does not work yet. */
   waiting: list(text(300), 16),
   /** Why its newest settings were refused; the last good ones are in use. */

@@ -1,7 +1,7 @@
 /** Describes what payload/agent/facts/job_queue.py reports. It is also the key `queue` of `fleet status --json`. */
 
 import * as z from "zod";
-import { count, list, text } from "../../untrusted";
+import { count, list, nodeName, text } from "../../untrusted";
 
 const lastError = text(200).nullable().default(null);
 const jobs = count.default(0);
@@ -11,7 +11,7 @@ const counts = { running: jobs, completed: jobs, failed: jobs };
 const typeRow = z.object({ type: text(32), pending: jobs, ...counts, lastError });
 
 const nodeRow = z.object({
-  node: text(64),
+  node: nodeName,
   type: text(32),
   ...counts,
   /** Failures since its last completed job of the type, while another node has completed them. */
@@ -21,9 +21,9 @@ const nodeRow = z.object({
 
 /** One claim stands for all jobs that the node has claimed together with this one. */
 const claim = z.object({
-  node: text(64),
+  node: nodeName,
   type: text(32),
-  id: text(64),
+  id: text(128),
   ageSeconds: count,
   /** False if the daemon itself may be working on it. */
   needsProcess: z.boolean(),
@@ -48,10 +48,11 @@ const summary = z.object({
   lastError,
   types: list(typeRow, 16),
   /** The nodes are sorted with the worst first. */
-  nodes: list(nodeRow, 4000),
+  nodes: z.array(nodeRow),
   nodesOmitted: count,
   /** The claims are sorted with the oldest first. */
-  claims: list(claim, 1000),
+  claims: z.array(claim),
+  claimsOmitted: count.optional(),
 });
 
 export const queueFact = z.union([summary, z.object({ leader: text(128), error: text(200) })]);

@@ -23,7 +23,8 @@ TARGETS = BASE + "/monitoring/nodes.json"
 PROMETHEUS_PORT = 9090
 # Wait this long for the forwarder's pings. The caller polls again if some are still pending.
 PING_SECONDS = 2.0
-MAX_GROUPS, MAX_NODES = 16, 600
+# Beyond this many reasons, the remaining nodes are listed under one.
+MAX_GROUPS, OTHER_REASONS = 16, "various reasons"
 UNREADABLE = (OSError, ValueError, KeyError, TypeError, AttributeError)
 
 
@@ -46,7 +47,7 @@ def forwarder(check: dict[str, Any] | None) -> dict[str, Any] | None:
 
 def ask_forwarder(port: int, check: dict[str, Any] | None) -> dict[str, Any] | None:
     """Returns the forwarder's report, or None if its version has no /check endpoint."""
-    url_path = "/check?run=" + ((check or {}).get("run") or "")
+    url_path = "/check?all=1&run=" + ((check or {}).get("run") or "")
     report = get(port, url_path if check is None else url_path + "&ping=1")
     end = time.monotonic() + PING_SECONDS
     while check is not None and report and report["isPinging"] and time.monotonic() < end:
@@ -71,9 +72,9 @@ def scrapes(wanted: list[str], targets: list[dict[str, Any]]) -> dict[str, Any]:
     nodes = {one["labels"].get("node"): one for one in targets if one["labels"]["job"] == "node"}
     groups: dict[tuple[str, str], list[str]] = {}
     results = [(node, scrape_of(nodes.get(node))) for node in wanted]
-    for node, key in [one for one in results if one[1][0] != "works"][:MAX_NODES]:
-        if key in groups or len(groups) < MAX_GROUPS:
-            groups.setdefault(key, []).append(node)
+    for node, key in [one for one in results if one[1][0] != "works"]:
+        has_room = key in groups or len(groups) < MAX_GROUPS
+        groups.setdefault(key if has_room else (key[0], OTHER_REASONS), []).append(node)
     manager = next((one for one in targets if one["labels"]["job"] == "alertmanager"), None)
     state, reason = scrape_of(manager)
     return {

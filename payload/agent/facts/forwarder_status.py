@@ -33,7 +33,8 @@ def fact():
             watched = {name: {"active": peer["active"], "up": peer["up"], "down": peer["down"], "daemon": peer["daemon"]} for name, peer in told["watched"].items()}
             for name, peer in told["watched"].items():
                 watched[name].update({key: peer[key] for key in ("folder", "standby") if key in peer})
-            waiting = list(told["waiting"]) + sorted("%s: %s" % item for item in told["notListening"].items())[:8]
+            closed = sorted("%s: %s" % item for item in told["notListening"].items())
+            waiting = list(told["waiting"]) + closed[:8] + ["%d more addresses" % (len(closed) - 8)] * (len(closed) > 8)
             troubles = [("%s: %s" % (what, told[key]))[:300] for key, what in TROUBLES if told.get(key)]
             return {
                 "watched": watched, "cutOff": told["cutOff"], "waiting": waiting, "mistake": told["mistake"], "troubles": troubles,
@@ -48,11 +49,11 @@ def fact():
 
 
 def _identity(told: object) -> dict:
-    """The fact `identity`, cut to a size that leaves room for the other facts; empty where the mode is off."""
+    """The fact `identity`, with the most frequent refusals; empty where the mode is off."""
     if not isinstance(told, dict) or told.get("mode") in (None, "off"):
         return {}
     refusals = sorted(told.get("refusals") or [], key=lambda refusal: -refusal["count"])
-    return {"identity": dict(told, plain=(told.get("plain") or [])[:64], refusals=refusals[:16])}
+    return {"identity": dict(told, plain=told.get("plain") or [], refusals=refusals[:16])}
 
 
 def admin_ports():

@@ -2,17 +2,12 @@
 
 from __future__ import annotations
 
-import json
-
 from agent.release import release
 from agent.services import support
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any
-
-# The host's whole report is rejected above 256 KiB, so this part is omitted if it is too long.
-MAX_CHARACTERS = 65536
 
 
 def command_of(program: dict[str, Any]) -> dict[str, Any]:
@@ -35,4 +30,4 @@ def fact() -> dict[str, Any] | None:
     except (AttributeError, KeyError, TypeError):
         # The release is missing or was edited, which other facts report.
         return None
-    return found if len(json.dumps(found)) <= MAX_CHARACTERS else None
+    return found

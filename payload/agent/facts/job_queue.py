@@ -29,11 +29,11 @@ if TYPE_CHECKING:
 WINDOW_SECONDS = 2 * 3600
 # This many jobs are read from the history. It is also the default limit on pending jobs.
 HISTORY_LIMIT = 1000
-MAX_ANSWER_BYTES = 16 << 20
 TIMEOUT_SECONDS = 5
-# These limits keep the summary well below the maximum size of a host's report.
+# These limits hold 1,000 nodes with three types of job each, and fit into a host's report.
 MAX_TYPES, MAX_NODE_ERRORS = 16, 50
-MAX_NODES_BYTES, MAX_CLAIMS_BYTES = 90_000, 50_000
+MAX_NODES_BYTES, MAX_CLAIMS_BYTES = 400_000, 300_000
+MAX_NAME, MAX_TYPE = 128, 32
 FAILED = ("failed", "timeout")
 # Jobs that a worker claims (takes from the queue) within this time are a batch, run in sequence.
 BATCH_SECONDS = 10
@@ -51,9 +51,7 @@ class QueueError(Exception):
 def ask(address: str, port: int, path: str) -> Item:
     route = path.partition("?")[0]
     try:
-        status, data = http_get.get(address, port, path, TIMEOUT_SECONDS, MAX_ANSWER_BYTES)
-        if len(data) >= MAX_ANSWER_BYTES:
-            raise ValueError(f"the answer has more than {MAX_ANSWER_BYTES >> 20} MiB")
+        status, data = http_get.get(address, port, path, TIMEOUT_SECONDS)
         body = json.loads(data.decode("utf-8", "replace")) if status == 200 else None
     except (OSError, ValueError, RecursionError) as error:
         raise QueueError(f"{route}: {str(error) or type(error).__name__}") from error
@@ -68,9 +66,9 @@ def items_in(body: Item, key: str) -> list[Item]:
         raise QueueError(f"the answer has no list `{key}`")
     return [
         {
-            "id": name_of(item.get("work_id"), 64),
-            "type": name_of(item.get("work_type"), 32),
-            "node": name_of(item.get("claimed_by"), 64),
+            "id": name_of(item.get("work_id"), MAX_NAME),
+            "type": name_of(item.get("work_type"), MAX_TYPE),
+            "node": name_of(item.get("claimed_by"), MAX_NAME),
             "status": item.get("status"),
             "error": job_error.shorten(health.text(item.get("error")) or ""),
             **{at: number_of(item.get(f"{at}_at")) for at in ("created", "claimed", "completed")},
@@ -81,8 +79,9 @@ def items_in(body: Item, key: str) -> list[Item]:
 
 
 def name_of(value: object, max_length: int) -> str:
+    """Returns a whole name or UNKNOWN, because a shortened name could be that of another node."""
     is_name = isinstance(value, str) and re.fullmatch(r"[A-Za-z0-9][A-Za-z0-9_.:-]*", value)
-    return str(value)[:max_length] if is_name else UNKNOWN
+    return str(value) if is_name and len(str(value)) <= max_length else UNKNOWN
 
 
 def number_of(value: object) -> float:
@@ -145,7 +144,7 @@ def ask_waiting(address: str, port: int) -> Counter[str]:
         types = mapping_in(ask(address, port, "/work/metrics"), "by_work_type")
     except QueueError:
         return Counter()
-    counts = {name_of(kind, 32): mapping_in(types, kind).get("pending") for kind in types}
+    counts = {name_of(kind, MAX_TYPE): mapping_in(types, kind).get("pending") for kind in types}
     return +Counter({kind: int(number_of(jobs)) for kind, jobs in counts.items()})
 
 
@@ -178,8 +177,8 @@ def summarize(
     trainings = [job for job in (*pending, *running, *ended) if job["type"] == "training"]
     last_queued = max((job["created"] for job in trainings), default=0)
     last_evaluated = last_end([job for job in ended if job["type"] == "gauntlet"], "completed")
-    rows = node_rows(running, recent)
-    nodes = fit_rows(rows, MAX_NODES_BYTES)
+    rows, batches = node_rows(running, recent), claim_rows(running, now)
+    nodes, claims = fit_rows(rows, MAX_NODES_BYTES), fit_rows(batches, MAX_CLAIMS_BYTES)
     return {
         "windowSeconds": window,
         "running": len(running),
@@ -194,7 +193,8 @@ def summarize(
         "types": type_rows(waiting, pending, running, recent),
         "nodes": nodes,
         "nodesOmitted": len(rows) - len(nodes),
-        "claims": fit_rows(claim_rows(running, now), MAX_CLAIMS_BYTES),
+        "claims": claims,
+        "claimsOmitted": len(batches) - len(claims),
     }
 
 

@@ -16,7 +16,6 @@ from agent.system import files
 # The log holds the current `values` by key, and `edits`, a list of (time, replaced values).
 FILE = STATE + "/inventory-edits.json"
 MAX_EDITS = 100
-MAX_KEYS = 32
 # A process's start time is accurate to a second, and the daemon reads its files a little later.
 START_SLACK_SECONDS = 1.5
 
@@ -58,7 +57,7 @@ def since(started: float, wanted: dict[str, str] | None = None) -> list[str]:
     for edited_at, old in reversed(edits):
         if not was_read(edited_at, started):
             running.update(old)
-    return sorted(differences(running, wanted or values))[:MAX_KEYS]
+    return sorted(differences(running, wanted or values))
 
 
 def fact(started: float | None, wanted: dict[str, str] | None) -> dict[str, list[str]] | None:

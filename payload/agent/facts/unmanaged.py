@@ -13,7 +13,7 @@ def find(alive):
     except (OSError, ValueError, KeyError, TypeError):
         # Without path forwarders, no node can join by itself.
         return []
-    names = [name for name in alive if name not in listed][:64]
+    names = [name for name in alive if name not in listed]
     return [{"name": name, "address": at} for name, at in zip(names, addresses(names))]
 
 

@@ -2,9 +2,9 @@
 import os, re, time
 
 LOG = "logs/p2p_orchestrator.log"
-# Idle nodes ask every ten seconds.
-TAIL = 1 << 19
-REFUSED = re.compile(r"(?m)^(\d{4}-\d\d-\d\d \d\d:\d\d:\d\d).* Rejected claim from unknown node: (\S{1,64})$")
+# Idle nodes ask every ten seconds. This holds a refusal for each of 1,000, among the daemon's other lines.
+TAIL = 2 << 20
+REFUSED = re.compile(r"(?m)^(\d{4}-\d\d-\d\d \d\d:\d\d:\d\d).* Rejected claim from unknown node: (\S{1,128})$")
 
 
 def refused(folder, started):
@@ -15,5 +15,5 @@ def refused(folder, started):
             text = stream.read().decode("utf-8", "replace")
     except OSError:
         return []
-    found = {node for at, node in REFUSED.findall(text) if time.mktime(time.strptime(at, "%Y-%m-%d %H:%M:%S")) >= started}
-    return sorted(found)[:64]
+    latest = {node: at for at, node in REFUSED.findall(text)}
+    return sorted(node for node, at in latest.items() if time.mktime(time.strptime(at, "%Y-%m-%d %H:%M:%S")) >= started)

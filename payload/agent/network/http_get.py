@@ -1,28 +1,41 @@
 """A minimal HTTP client. Loading http.client would take a quarter of a probe's processor time."""
 import socket
 
-LARGEST = 1 << 20
+# The daemon's /status has about 2 KB for each peer.
+LARGEST = 16 << 20
+LARGEST_HEAD = 64 << 10
 
 
-def ask(link, lines, body=b"", largest=LARGEST):
+def ask(link, lines, body=b""):
     """(status, body) of an HTTP/1.0 request. @param link a connection, as socket makes it @raises OSError, ValueError"""
     lines = lines + ["Content-Length: %d" % len(body)] * bool(body)
     link.sendall(("\r\n".join(lines) + "\r\n\r\n").encode() + body)
-    answer, part, wanted, data = b"", b"-", largest, b""
-    while part and len(data) < wanted:
+    answer, part = b"", b"-"
+    while part and b"\r\n\r\n" not in answer:
         part = link.recv(1 << 16)
         answer += part
-        if answer[:5] != b"HTTP/"[:len(answer)]:
+        if answer[:5] != b"HTTP/"[:len(answer)] or len(answer) - len(part) > LARGEST_HEAD:
             raise ValueError("the answer is not HTTP")
-        head, ended, data = answer.partition(b"\r\n\r\n")
-        length = length_of(head) if ended else None
-        wanted = largest if length is None else min(length, largest)
+    head, ended, start = answer.partition(b"\r\n\r\n")
     words = head.split(None, 2)
     if len(words) < 2:
         raise ValueError("the answer is not HTTP" if words else "the connection was closed without an answer")
-    if length is not None and len(data) < wanted:
-        raise ValueError("the answer is incomplete")
-    return int(words[1]), data[:wanted]
+    return int(words[1]), read_body(link, start, length_of(head)) if ended else b""
+
+
+def read_body(link, start: bytes, length: "int | None") -> bytes:
+    """Returns the whole body, which begins with `start`, and never a part of it. @raises OSError, ValueError"""
+    data = bytearray(start)
+    while length is None or len(data) < length:
+        if max(len(data), length or 0) > LARGEST:
+            raise ValueError("the answer has more than %d MiB" % (LARGEST >> 20))
+        part = link.recv(1 << 16)
+        if not part and length is None:
+            break
+        if not part:
+            raise ValueError("the answer is incomplete")
+        data += part
+    return bytes(data[:length])
 
 
 def length_of(head):
@@ -48,10 +61,10 @@ def connect(address, port, timeout):
     raise error
 
 
-def get(address, port, path, timeout, largest=LARGEST):
+def get(address, port, path, timeout):
     """(status, body). @raises OSError, ValueError"""
     link = connect(address, port, timeout)
     try:
-        return ask(link, ["GET %s HTTP/1.0" % path, "Host: %s:%d" % ("[%s]" % address if ":" in address else address, port)], largest=largest)
+        return ask(link, ["GET %s HTTP/1.0" % path, "Host: %s:%d" % ("[%s]" % address if ":" in address else address, port)])
     finally:
         link.close()

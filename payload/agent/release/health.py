@@ -52,7 +52,7 @@ def status_fact(address, port, timeout=8, answers=None):
     alive = {name: True for name, peer in peers.items() if isinstance(peer, dict) and peer.get("is_alive")}
     voters = names(said.get("voter_node_ids"))
     ages = {name: number(peers[name].get("seconds_since_heartbeat")) for name in alive if name in voters or name == said.get("leader_id")}
-    disks = {name: number(peers[name].get("disk_percent")) for name in [*ages, *alive][:256]}
+    disks = {name: number(peers[name].get("disk_percent")) for name in alive}
     mine = said.get("self") if isinstance(said.get("self"), dict) else {}
     if answers is not None:
         answers["self"], answers["peers"] = mine, peers

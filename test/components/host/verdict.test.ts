@@ -1,3 +1,5 @@
+import { errorLines, sinceStart } from "../../../cli/status/sinceStart";
+import { notesOf } from "../../../components/fleet/report/warnings";
 import { parseFacts, parseVerdict } from "../../../components/host/verdict";
 import { renderActivate, renderPrepare } from "../../../components/host/render";
 import { factsInOrder } from "../../../lab/simulation/factsInOrder";
@@ -49,7 +51,7 @@ describe("parseVerdict", () => {
     const result = parseVerdict(
       withChange({ error: `\u001b[2Jgone\u0007\u202e${"x".repeat(5000)}` }),
     );
-    expect(result.ok && result.value.error).toBe(`gone${"x".repeat(1196)}`);
+    expect(result.ok && result.value.error).toBe(`gone${"x".repeat(1195)}…`);
   });
 
   it("drops steps beyond a limit, and unknown keys", () => {
@@ -72,7 +74,11 @@ describe("parseVerdict", () => {
 
 describe("parseFacts", () => {
   const options = { inventory: null, clusterToken: null };
-  const facts = factsInOrder(renderPrepare(planOf(), options), renderActivate(planOf(), options));
+  const specs = {
+    prepare: renderPrepare(planOf(), options),
+    activate: renderActivate(planOf(), options),
+  };
+  const facts = factsInOrder(specs.prepare, specs.activate);
 
   it("returns valid facts unchanged", () => {
     expect(parseFacts(JSON.stringify(facts))).toEqual({ ok: true, value: facts });
@@ -82,11 +88,39 @@ describe("parseFacts", () => {
     const many = Object.fromEntries(
       Array.from({ length: 999 }, (_, i) => [`m${i}`, "x".repeat(999)]),
     );
-    const result = parseFacts(JSON.stringify({ ...facts, missing: many }).slice(0, 1 << 20));
-    expect(result).toEqual({ ok: false, error: "facts: more than 262144 bytes" });
+    const result = parseFacts(JSON.stringify({ ...facts, missing: many }).repeat(3));
+    expect(result).toEqual({ ok: false, error: "facts: more than 2359296 bytes" });
     const fewer = Object.fromEntries(Object.entries(many).slice(0, 100));
     const cut = parseFacts(JSON.stringify({ ...facts, missing: fewer }));
     expect(cut.ok && Object.keys(cut.value.missing).length).toBe(64);
-    expect(cut.ok && cut.value.missing["m0"]).toBe("x".repeat(300));
+    expect(cut.ok && cut.value.missing["m0"]).toBe(`${"x".repeat(299)}…`);
+  });
+
+  it("keeps every node of a large fleet", () => {
+    const names = Array.from({ length: 2000 }, (_, index) => `n${index}`.padEnd(100, "x"));
+    const status = {
+      ...facts.status,
+      alive: names,
+      disks: Object.fromEntries(names.map((name) => [name, 80])),
+    };
+    const unmanaged = names.map((name) => ({ name, address: null }));
+    const problem = { state: "fails", reason: "refused", peers: names };
+    const checks = { forwarder: null, monitor: { problems: [problem], alertmanager: null } };
+    const large = { ...facts, status, unmanaged, checks, refusedWork: names, listedNodes: names };
+    expect(parseFacts(JSON.stringify(large))).toEqual({ ok: true, value: large });
+  });
+
+  it("names what the agent has left out, and the lists that it cuts itself", () => {
+    const traces = Array.from({ length: 65 }, (_, index) => `/opt/${index}`);
+    const result = parseFacts(JSON.stringify({ ...facts, traces, omitted: ["work"] }));
+    if (!result.ok) throw new Error(result.error);
+    const said = "its report is too long, and lacks: work, the end of traces";
+    expect(notesOf(specs, result.value)).toContainEqual({ text: said });
+    expect(errorLines(sinceStart(result.value))).toEqual([said]);
+  });
+
+  it("passes on the agent's reason for sending no facts", () => {
+    const error = "they have more than 2 MiB, and their largest part is `status`";
+    expect(parseFacts(JSON.stringify({ error }))).toEqual({ ok: false, error: `facts: ${error}` });
   });
 });

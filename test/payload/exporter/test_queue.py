@@ -146,10 +146,23 @@ class Summary(WithLeader):
         ended += [job("failed", "zz")] * 3 + [job("completed", "v2", age=99)]
         self.serve([], running, ended)
         queue = self.read()
-        self.assertLess(len(json.dumps(queue)), 180_000)
+        self.assertLess(len(json.dumps(queue)), 750_000)
         self.assertEqual(queue["nodes"][0]["node"], "zz")
         self.assertEqual(len(queue["nodes"]) + queue["nodesOmitted"], 2302)
-        self.assertLess(len(queue_watch.samples_of(queue)), 5000)
+        self.assertEqual(len(queue["claims"]) + queue["claimsOmitted"], 2000)
+        self.assertLess(len(queue_watch.samples_of(queue)), 10_000)
+
+    def test_a_thousand_nodes_keep_their_rows_and_their_whole_names(self):
+        names = [f"vast-{index}".rjust(70, "n") for index in range(1000)]
+        kinds = ("training", "selfplay", "gauntlet")
+        self.serve([], [job("claimed", name, kind) for name in names for kind in kinds])
+        queue = self.read()
+        self.assertEqual((len(queue["nodes"]), queue["nodesOmitted"]), (3000, 0))
+        self.assertEqual(sorted(one["node"] for one in queue["claims"]), sorted(names))
+
+    def test_a_name_that_no_node_can_have_is_unknown_and_not_shortened(self):
+        self.serve([], [job("claimed", "n" * 129)])
+        self.assertEqual(self.read()["nodes"][0]["node"], "unknown")
 
     def test_fields_of_any_type_and_texts_of_workers_do_no_harm(self):
         odd = [None, "7", [], {}, True, -1, float("nan"), 10**400, 'a"}\n']

@@ -205,7 +205,7 @@ describe("probeHost, after the login", () => {
     expect(timeless(result)).toEqual({
       class: "degraded",
       facts: null,
-      reason: "logged in, but answered with more than 512 KiB",
+      reason: "logged in, but answered with more than 3 MiB",
     });
   });
 
