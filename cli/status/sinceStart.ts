@@ -1,8 +1,9 @@
-/** Reports the errors that recent releases have brought, and the edits that a daemon has not read. Pure. */
+/** Reports the errors that recent releases have brought, the edits that a daemon has not read, and gaps in the facts. Pure. */
 
 import { type Facts } from "../../components/host/facts";
 import { nameRelease } from "../../components/host/facts/history";
 import { quoteError } from "../../components/host/facts/newErrors";
+import { omittedNotes } from "../../components/host/notes/omitted";
 import { describeKeys } from "../../components/staleKeys/text";
 
 interface LoggedError {
@@ -17,9 +18,10 @@ export interface SinceStart {
   readonly newErrors?: readonly LoggedError[];
   /** The keys of the inventory for which the daemon has an old value. */
   readonly staleKeys?: readonly string[];
+  readonly omitted?: readonly string[];
 }
 
-export function sinceStart({ newErrors = [], staleKeys, history }: Facts): SinceStart {
+export function sinceStart({ newErrors = [], staleKeys, history, omitted }: Facts): SinceStart {
   const errors = newErrors.map(({ text, count, since = "" }) => ({
     text,
     count,
@@ -28,11 +30,14 @@ export function sinceStart({ newErrors = [], staleKeys, history }: Facts): Since
   return {
     ...(errors.length > 0 && { newErrors: errors }),
     ...(staleKeys && staleKeys.now.length > 0 && { staleKeys: staleKeys.now }),
+    ...(omitted && { omitted }),
   };
 }
 
-export const errorLines = ({ newErrors = [] }: SinceStart): string[] =>
-  newErrors.map((error) => `new in the log since ${error.release}, ${quoteError(error)}`);
+export const errorLines = ({ newErrors = [], omitted }: SinceStart): string[] => [
+  ...newErrors.map((error) => `new in the log since ${error.release}, ${quoteError(error)}`),
+  ...omittedNotes(omitted),
+];
 
 export const describeStale = (keys: readonly string[]): string =>
   `the daemon still runs with ${describeKeys(keys)}`;

@@ -17,6 +17,7 @@ import {
   type PreparePresent,
 } from "../../host/spec";
 import { volumeWarnings } from "../../host/notes/volume";
+import { omittedNotes } from "../../host/notes/omitted";
 import { proxyNotes } from "../../host/notes/proxy";
 import { loopNotes } from "../../host/notes/loop";
 import { tailnetNotes } from "../../host/join";
@@ -77,6 +78,7 @@ export function notesOf(specs: HostSpecs, facts: Facts | undefined): Note[] {
     ...(specs.prepare.state === "present" ? diskWarnings(facts) : []),
     ...displacedNotes(facts.transfers.copies),
     ...gpuNotes(facts.gpu),
+    ...omittedNotes(facts.omitted),
     ...proxyNotes(specs.prepare, facts),
     ...[refusalOf(facts)].filter((note) => note !== null),
   ].map((note) => (typeof note === "string" ? { text: note } : note));

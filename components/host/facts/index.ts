@@ -26,7 +26,7 @@ import { jobsFact, leftClaimsFact } from "./jobs";
 import { pendingSwitchFact } from "./pending";
 import { firewall, ownTailscaledFact, pathsFact, sshSessionFact, tailnetFact } from "./network";
 import { alteration, fileFact, service, support, tool } from "./service";
-import { count, lines, list, record, text } from "../../untrusted";
+import { count, lines, list, nodeNames, record, text } from "../../untrusted";
 import { deployIdFact, deploysFact } from "./deploys";
 import { verdictsFact } from "./verdicts";
 import { installedFact } from "./installed";
@@ -184,7 +184,7 @@ export const factsSchema = z.object({
   }),
   installed: installedFact,
   /** Names the nodes in the host's list, if that is not the wanted list. An edited list may hold anything. */
-  listedNodes: list(text(128), 4096).optional().catch(undefined),
+  listedNodes: nodeNames.optional().catch(undefined),
   files: record(fileFact, 64),
   /**
    * Has each secret file's keyed digest as it was given when the file was written, or null if the file has changed
@@ -236,7 +236,7 @@ export const factsSchema = z.object({
   ownLoops: ownLoopsFact,
   /** This is null if the host has no rule of ours, and none is wanted. */
   firewall: firewall.nullable(),
-  listening: list(z.object({ address: text(64), port: count }), 256),
+  listening: z.array(z.object({ address: text(64), port: count })),
   /** Everything of ours on the host, which has to be removed when it leaves. */
   traces: list(text(300), 64),
   /** Says where a container with a persistent volume keeps its SSH host keys, and why they would not be restored. */
@@ -251,7 +251,7 @@ export const factsSchema = z.object({
   history: historyFact,
   newErrors: newErrorsFact,
   /** The inventory's keys for which the daemon has an old value. It is null without a record of what it has read. */
-  staleKeys: z.object({ now: list(text(200), 32), afterPrepare: list(text(200), 32) }).nullish(),
+  staleKeys: z.object({ now: z.array(text(200)), afterPrepare: z.array(text(200)) }).nullish(),
   hang: hangFact,
   upkeep: upkeepFact,
   drain: drainFact,
@@ -285,9 +285,11 @@ export const factsSchema = z.object({
   /** `.env.local` has a key with which the daemon rents machines. */
   hasRentingKey: z.boolean().optional(),
   /** Nodes that get no work from its daemon, which is the leader. */
-  refusedWork: list(text(64), 64).default([]),
+  refusedWork: nodeNames.default([]),
   /** Nodes that its daemon knows and the inventory does not, with their tailnet addresses. */
-  unmanaged: list(z.object({ name: text(128), address: text(64).nullable() }), 64).default([]),
+  unmanaged: z.array(z.object({ name: text(128), address: text(64).nullable() })).default([]),
+  /** Names the parts that were left out for their size. */
+  omitted: list(text(120), 16).optional(),
   error: text(600).nullable(),
 });
 

@@ -57,9 +57,12 @@ def imports(facts, request):
 
 
 def listening(listeners):
-    """Loopback addresses come last: a path forwarder has one for each node, and readers may cut the list."""
-    found = {(address, port) for address, port, _ in listeners}
-    return sorted(found, key=lambda one: (one[0].startswith("127."), one))
+    """A path forwarder has an address in 127.64.0.0/10 for each node, so one of those stands for all on its port."""
+    found = {}
+    for address, port, _ in sorted(listeners):
+        is_node = address.startswith("127.") and 64 <= int(address.split(".")[1]) < 128
+        found.setdefault((is_node or address, port), (address, port))
+    return sorted(found.values(), key=lambda one: (one[0].startswith("127."), one))
 
 
 def traces(node):
