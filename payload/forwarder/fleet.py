@@ -12,7 +12,7 @@ from forwarder.config.secret_files import SecretFiles
 from forwarder.config.settings import Mistake, Node
 from forwarder.config.watch import Watch, stamp
 from forwarder.events import LONGEST, Events, write_whole
-from forwarder.http.connection_limit import ConnectionLimit, room
+from forwarder.http.connection_limit import ConnectionLimit, limits
 from forwarder.http.dial import Dialler, Failed, from_address
 from forwarder.http.http1 import read_response, write_head
 from forwarder.http.wire import Gone, Wire
@@ -138,8 +138,10 @@ class Fleet:
             self.say("%s: %s: %s" % (job.__name__, type(error).__name__, error))
 
     async def _sweep(self):
-        for connections in (self.inbound, self.outbound, self.desk):
+        for kind, connections in (("inbound", self.inbound), ("outbound", self.outbound), ("admin", self.desk)):
             connections.sweep()
+            if news := connections.news():
+                self.events.add("too many connections", reason="%s: %s" % (kind, news))
         if self.settings:
             self.relays.sweep()
         self.events.save()
@@ -239,8 +241,8 @@ class Fleet:
             return
         self.settings, self.digest, self.name = fresh, digest, fresh.node.encode()
         # Without descriptors nobody could be dialled, and the paths would be blamed.
-        most = room(resource.getrlimit(resource.RLIMIT_NOFILE)[0], len(fresh.nodes))
-        self.inbound.most, self.outbound.most = min(most, int(fresh.inboundConnections)), min(most, int(fresh.outboundConnections))
+        descriptors = resource.getrlimit(resource.RLIMIT_NOFILE)[0]
+        self.inbound.most, self.outbound.most = limits(descriptors, len(fresh.nodes), int(fresh.inboundConnections), int(fresh.outboundConnections))
         self._own, self.nodes_text = own, nodes
         self._arrange()
         if old and fresh.identity:

@@ -33,7 +33,8 @@ class Listeners:
             if wanted.get(address) != make:
                 server.close()
                 del self._servers[address]
-        self.unbound = {name: why for name, why in self.unbound.items() if name in map(shown, wanted)}
+        names = set(map(shown, wanted)) if self.unbound else ()
+        self.unbound = {name: why for name, why in self.unbound.items() if name in names}
         for address, make in wanted.items():
             if address not in self._servers:
                 await self._listen(address, make)

@@ -39,7 +39,7 @@ def admit(certificate: Certificate, settings: Any) -> Member | None:
     node = settings.by_fingerprint.get(certificate.fingerprint)
     if node is not None:
         return Member(node.name, node.number, node.listing.role)
-    guest = guest_of(certificate.fields, settings.guests, settings.nodes)
+    guest = guest_of(certificate.fields, settings.guests, settings.nodes, settings.by_number)
     return None if guest is None else Member(guest.name, guest.number, GUEST)
 
 

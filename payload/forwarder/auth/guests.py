@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import hashlib
 import re
-from typing import Any, Mapping, NamedTuple
+from typing import Any, Container, Mapping, NamedTuple
 
 LARGEST_NUMBER = (1 << 22) - 2
 # A certificate's common name has at most 64 characters.
@@ -30,7 +30,9 @@ def dns_name(guest: Guest, generation: int) -> str:
     return f"g{guest.number}.gen{generation}.guest.p2p.internal"
 
 
-def guest_of(peer: Mapping[str, Any] | None, rules: Any, nodes: Mapping[str, Any]) -> Guest | None:
+def guest_of(
+    peer: Mapping[str, Any] | None, rules: Any, names: Container[str], numbers: Container[int]
+) -> Guest | None:
     """
     Returns the guest that a certificate identifies, or None if it is not admitted. `peer` is
     `getpeercert()` of a verified chain. Only the root CA signs issuers, so their names are trusted.
@@ -46,16 +48,18 @@ def guest_of(peer: Mapping[str, Any] | None, rules: Any, nodes: Mapping[str, Any
         return None
     if tuple(peer.get("subjectAltName", ())) != (("DNS", dns_name(guest, generation)),):
         return None
-    return None if why_excluded(guest, rules, nodes) else guest
+    return None if why_excluded(guest, rules, names, numbers) else guest
 
 
-def why_excluded(guest: Guest, rules: Mapping[str, Any], nodes: Mapping[str, Any]) -> str | None:
-    """Returns why no guest may have this name or number; None if one may."""
-    if guest.name in nodes:
+def why_excluded(
+    guest: Guest, rules: Mapping[str, Any], names: Container[str], numbers: Container[int]
+) -> str | None:
+    """Returns why a guest may not join members with these names and numbers; None if it may."""
+    if guest.name in names:
         return f"{guest.name} is in the inventory"
     if guest.number in _listed(rules, "retired"):
         return f"{guest.name} was retired"
-    if any(node.number == guest.number for node in nodes.values()):
+    if guest.number in numbers:
         return f"{guest.name} has a member's number: add it to the inventory with a p2p_number"
     return None
 

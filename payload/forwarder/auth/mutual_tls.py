@@ -32,6 +32,7 @@ ADMITTED = write_head(b"HTTP/1.1 204 No Content", [])
 # A peer that is not ready for mutual TLS gets signed requests for this long.
 FALLBACK_SECONDS = 30.0
 # Unfinished handshakes use memory. At this limit, the busiest caller's oldest one is aborted.
+# A large fleet has two for each node, because all connect at once after a restart of this process.
 MAX_HANDSHAKES = 128
 
 
@@ -174,7 +175,7 @@ class Acceptor:
         fleet = self._fleet
         # Mark the connection as idle, so that it can be evicted until the peer is authenticated.
         fleet.inbound.busy(wire, False)
-        is_full = len(self._unfinished) >= MAX_HANDSHAKES
+        is_full = len(self._unfinished) >= max(MAX_HANDSHAKES, 2 * len(fleet.settings.nodes))
         if is_full and (oldest := first_to_go(list(self._unfinished))):
             del self._unfinished[oldest]
             oldest.abort("too many unfinished handshakes")

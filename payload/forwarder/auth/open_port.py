@@ -19,7 +19,8 @@ class OpenPort:
         base = os.path.dirname(os.path.dirname(settings_file or ""))
         self._path = os.path.join(base, "firewall", "open-port.json")
         self._stamp: object = None
-        self._listed: list[ipaddress.IPv4Network | ipaddress.IPv6Network] = []
+        self._listed: set[ipaddress.IPv4Network | ipaddress.IPv6Network] = set()
+        self._prefixes: set[tuple[int, int]] = set()  # Each is an IP version and a length.
 
     def is_unlisted(self, address: str) -> bool:
         """Tells whether the port is open, and the firewall would otherwise drop this address."""
@@ -27,7 +28,9 @@ class OpenPort:
             return False
         self._read()
         source = ipaddress.ip_address(address.partition("%")[0])
-        return not any(source in network for network in self._listed)
+        lengths = (length for version, length in self._prefixes if version == source.version)
+        around = (ipaddress.ip_network(f"{source}/{length}", False) for length in lengths)
+        return self._listed.isdisjoint(around)
 
     def _read(self) -> None:
         current = stamp(self._path)
@@ -35,11 +38,12 @@ class OpenPort:
             return
         try:
             with open(self._path, encoding="utf-8") as stream:
-                self._listed = [ipaddress.ip_network(one, False) for one in json.load(stream)]
+                self._listed = {ipaddress.ip_network(one, False) for one in json.load(stream)}
+            self._prefixes = {(one.version, one.prefixlen) for one in self._listed}
             self._stamp = current
         except (OSError, ValueError, TypeError):
             # Treat every address as unlisted. Nodes still get in with their certificates.
-            self._listed = []
+            self._listed = set()
 
 
 def caller_of(address: str) -> str:

@@ -23,7 +23,7 @@ from forwarder.events import write_whole
 from forwarder.http.wire import Wire
 
 # A peer is plain for PLAIN_SECONDS after a signed request. At most MAX_PLAIN records are kept.
-PLAIN_SECONDS, MAX_PLAIN = 120.0, 1024
+PLAIN_SECONDS, MAX_PLAIN = 120.0, 4096
 # These errors mean a shortage of resources, not bad files, so the loaded credentials are kept.
 TRANSIENT = (errno.EMFILE, errno.ENFILE, errno.ENOMEM)
 

@@ -1,7 +1,7 @@
 """What the forwarder is told, in three kinds of file: its own settings, the fleet's nodes, and secrets."""
 import json, stat, os
 from forwarder.config import values
-from forwarder.routing.tailnet_devices import place
+from forwarder.routing.tailnet_devices import by_name, place
 from urllib.parse import urlsplit
 from forwarder.config.identity_settings import REQUIRED, Listing, by_fingerprint, read_identity, read_listing, read_serial
 from forwarder.config.values import NAME, WORD, Mistake
@@ -36,6 +36,17 @@ NUMBERS = {
     "outboundConnections": (768, 8, 16384),
     "requestsPerPeer": (64, 1, 4096),
 }
+
+
+def defaults_for(nodes: int) -> "dict[str, float]":
+    """Returns the defaults of NUMBERS that grow with the fleet."""
+    return {
+        # Each peer keeps a connection on each path, and now and then needs a second.
+        "inboundConnections": min(NUMBERS["inboundConnections"][0] + 4 * nodes, 16384),
+        "outboundConnections": min(NUMBERS["outboundConnections"][0] + nodes, 16384),
+        # The daemon sends its heartbeats to one peer after the other, so a round takes longer in a large fleet.
+        "idleSeconds": min(max(NUMBERS["idleSeconds"][0], nodes / 2), 300),
+    }
 
 
 class Way:
@@ -105,8 +116,10 @@ def parse(own, fleet, devices=()):
     result.tracks_jobs = values.flag(own.get("tracksJobs", False), "tracksJobs")
     result.release_file = values.path(own["releaseFile"], "releaseFile") if own.get("releaseFile") else None
     result.token_prefix = values.path(own["tokenPrefix"], "tokenPrefix") if own.get("tokenPrefix") else None
+    nodes = fleet.get("nodes")
+    grown = defaults_for(len(nodes) if isinstance(nodes, dict) else 0)
     for name, (default, least, most) in NUMBERS.items():
-        setattr(result, name, values.number(own.get(name, default), least, most, name))
+        setattr(result, name, values.number(own.get(name, grown.get(name, default)), least, most, name))
     known = {"node", "daemonPort", "inboundHost", "inboundPort", "adminPort", "tailnet", "socks", "secretFile", "identity"}
     known |= {"accessFile", "caFile", "entryPort", "servesEntry", "version", "releaseFile", "tokenPrefix", "tailscaled", "brokersFile", "tracksJobs"} | set(NUMBERS)
     for key in own:
@@ -122,16 +135,16 @@ def parse(own, fleet, devices=()):
     result.serial, result.guests = read_serial(fleet), fleet.get("guests")
     # The list tells a host that has missed the step to `required`.
     result.tls_only = is_required or values.flag(fleet.get("tlsOnly", False), "tlsOnly")
-    nodes = fleet.get("nodes")
     if not isinstance(nodes, dict):
         raise Mistake("the fleet's nodes: `nodes` is missing")
-    result.nodes = {name: _node(name, body, methods, result, devices) for name, body in nodes.items()}
+    named = by_name(devices)
+    result.nodes = {name: _node(name, body, methods, result, named) for name, body in nodes.items()}
     if result.learns and result.entry:
         for node in result.nodes.values():
             if node.watched and not node.ways:
                 # A voter that this host has no way to may be who answers there.
                 node.ways.append(result.entry)
-    numbers = {}
+    numbers = result.by_number = {}
     for node in result.nodes.values():
         other = numbers.setdefault(node.number, node)
         if other is not node:
@@ -152,7 +165,8 @@ def parse(own, fleet, devices=()):
 
 def placed(nodes, devices):
     """Addresses of the nodes that are known by their device: None where tailscaled knows of none."""
-    return {name: place(devices, *node.device) for name, node in nodes.items() if node.device}
+    named = by_name(devices)
+    return {name: place(named.get(node.device[0], ()), *node.device) for name, node in nodes.items() if node.device}
 
 
 def complete(data, learned):
@@ -163,8 +177,8 @@ def complete(data, learned):
     nodes = fleet.get("nodes")
     if not isinstance(nodes, dict):
         return data
-    numbers = [node.get("number") for node in nodes.values() if isinstance(node, dict)]
-    more = {name: node for name, node in learned.items() if name not in nodes and node.get("number") not in numbers}
+    numbers = {str(node.get("number")) for node in nodes.values() if isinstance(node, dict)}
+    more = {name: node for name, node in learned.items() if name not in nodes and str(node.get("number")) not in numbers}
     return json.dumps({**fleet, "nodes": {**nodes, **more}}, sort_keys=True).encode()
 
 
@@ -199,7 +213,7 @@ def access(path):
     return lines
 
 
-def _node(name, body, methods, own, devices):
+def _node(name, body, methods, own, named):
     where = "nodes.%s" % name
     if not NAME.fullmatch(name) or not isinstance(body, dict):
         raise Mistake("%s cannot be read" % where)
@@ -214,7 +228,7 @@ def _node(name, body, methods, own, devices):
         address = body.get(kind)
         if kind == "tailscale" and device:
             # tailscaled follows a host that joins anew; a file may be older.
-            address = place(devices, *device) or address
+            address = place(named.get(device[0], ()), *device) or address
         if address is None:
             continue
         if kind == "relay":

@@ -18,6 +18,13 @@ def room(descriptors, listeners):
     return max(8, (descriptors - listeners - RESERVE) // 4)
 
 
+def limits(descriptors: int, listeners: int, inbound: int, outbound: int) -> "tuple[int, int]":
+    """Lowers the wanted limits to what the descriptors allow. Inbound connections get the room that outbound ones leave."""
+    each = room(descriptors, listeners)
+    outbound = min(outbound, each)
+    return min(inbound, 2 * each - outbound), outbound
+
+
 def first_to_go(wires: "list[Wire]") -> "Wire | None":
     """Returns the oldest wire of the caller that has the most, so that a flood displaces only its own connections."""
     counts = Counter(wire.caller for wire in wires)
@@ -36,6 +43,7 @@ class ConnectionLimit:
         self.others = set()
         self.evicted = self.refused = 0
         self._swept, self._skipped = time.monotonic(), False
+        self._reported, self._next_report = 0, 0.0
 
     def enter(self, wire):
         """False where there is no room: everybody is being served."""
@@ -64,6 +72,14 @@ class ConnectionLimit:
         del self.accepted[wire]
         wire.abort("given up for a newcomer")
         return True
+
+    def news(self) -> "str | None":
+        """Says, at most once a minute, that the limit has cost connections."""
+        lost, now = self.evicted + self.refused, time.monotonic()
+        if lost == self._reported or now < self._next_report:
+            return None
+        self._reported, self._next_report = lost, now + 60
+        return "at most %d may be open; so far %d idle ones were closed, and %d refused" % (self.most, self.evicted, self.refused)
 
     def sweep(self):
         """Drops what is beyond its time. To be called every second."""

@@ -4,21 +4,24 @@ from forwarder.http.wire import Wire
 
 
 class Pool:
-    """`connect(make)` opens a wire. Idle ones are used again for `idle` seconds, the youngest first, while `is_usable`."""
+    """
+    `connect(make)` opens a wire. Idle ones are used again for `idle` seconds, the youngest first, while `is_usable`.
+    The youngest is kept for `youngest_seconds()` if that is longer.
+    """
 
-    def __init__(self, connect, connections, idle=20, most_idle=8, is_usable=lambda wire: True):
+    def __init__(self, connect, connections, idle=20, most_idle=8, is_usable=lambda wire: True, youngest_seconds=lambda: 0):
         self.connect, self.connections, self.idle_seconds, self.most_idle = connect, connections, idle, most_idle
-        self.is_usable = is_usable
+        self.is_usable, self.youngest_seconds = is_usable, youngest_seconds
         self.idle = []
 
     async def take(self, fresh=False):
         """(wire, used before)"""
         while self.idle and not fresh:
-            wire, since = self.idle.pop()
+            wire, _ = self.idle.pop()
             wire.woken = None
             if wire.lost or wire.eof or wire.buffer:
                 wire.abort("closed while idle")
-            elif time.monotonic() - since > self.idle_seconds or not self.is_usable(wire):
+            elif time.monotonic() > wire.deadline or not self.is_usable(wire):
                 wire.close()
             else:
                 wire.deadline = None
@@ -34,7 +37,9 @@ class Pool:
             wire.abort("not needed any more")
             return
         wire.patience = None
-        wire.deadline = time.monotonic() + self.idle_seconds
+        for older, since in self.idle[-1:]:
+            older.deadline = since + self.idle_seconds
+        wire.deadline = time.monotonic() + max(self.idle_seconds, self.youngest_seconds())
         wire.woken = self._woken
         self.idle.append((wire, time.monotonic()))
 

@@ -14,6 +14,7 @@ from forwarder import atomic, disk_thread
 from forwarder.http.exchange import Exchange
 from forwarder.jobs.activity import CLAIMS
 from forwarder.jobs.drain import is_for_peer, join_chunks, route_of
+from forwarder.jobs.result_store import shown_id
 from forwarder.leader.leader_record import read_json
 
 KINDS = {"training": "training", "gauntlet": "evaluation"}
@@ -84,7 +85,7 @@ class Claims:
         return [
             {
                 "key": key_of(claim),
-                "workId": claim.work_id[:80],
+                "workId": shown_id(claim.work_id),
                 "kind": claim.kind,
                 "claimedAt": claim.claimed_at,
                 "beganAt": claim.began_at,

@@ -22,6 +22,11 @@ OWN_JOB_PREFIXES = ("autonomous-", "direct-")
 UNSENT = "the leader has not answered yet"
 
 
+def shown_id(work_id: str) -> str:
+    """Returns a job's ID for a report. It is never shortened, since it is used in commands."""
+    return work_id if len(work_id) <= MAX_TEXT else "unknown"
+
+
 class Result(NamedTuple):
     work_id: str
     model: str | None  # Only a training job has a model path.

@@ -17,7 +17,7 @@ from forwarder import disk_thread
 from forwarder.http.exchange import Exchange
 from forwarder.jobs.drain import JSON, send_whole
 from forwarder.jobs.leader_queue import LeaderQueue
-from forwarder.jobs.result_store import MAX_TEXT, UNSENT, Result, ResultStore, read_report
+from forwarder.jobs.result_store import MAX_TEXT, UNSENT, Result, ResultStore, read_report, shown_id
 from forwarder.routing.own_request import Answer, NoAnswer
 
 COMPLETE = b"/work/complete"
@@ -117,7 +117,7 @@ class Results:
             "refused": refused,
             "newest": [
                 {
-                    "workId": result.work_id[:MAX_TEXT],
+                    "workId": shown_id(result.work_id),
                     "model": result.model,
                     "ageSeconds": max(0, int(time.time() - result.kept_at)),
                     "refused": result.is_refused,

@@ -84,7 +84,7 @@ def check_name(
     if name.lower() in {known.lower() for known in [*policy.inventory, *nodes]}:
         raise JoinRefusedError(409, f"{name} is in the inventory, so only pulumi up sets it up")
     guest = guests.Guest(name, guests.number_of(name))
-    reason = guests.why_excluded(guest, rules, nodes)
+    reason = guests.why_excluded(guest, rules, nodes, {node.number for node in nodes.values()})
     if reason:
         raise JoinRefusedError(403, reason)
     return guest

@@ -11,8 +11,8 @@ from forwarder.relay.stream import DATA, EVERY, OPEN, RESET, pack, unpack
 MAILBOX = b"/.p2p/mailbox"
 # Bytes that wait for one slow node, and for all of them together, beyond which their streams are ended.
 MOST_WAITING, MOST_TOGETHER = 32 << 20, 64 << 20
-# Streams that a node may open in a second, and at once.
-OPENS, BURST = 50, 500
+# Streams that a node may open in a second, and at once: a voter checks its paths to all nodes together.
+OPENS, BURST = 50, 2000
 
 
 def address(peer, frame):
@@ -26,6 +26,8 @@ class Mailbox:
     def __init__(self, channel):
         self.channel, self.since = channel, time.time()
         self.opens = Rate(OPENS, BURST)
+        # The mailboxes that it has exchanged frames with. Only their nodes can be waiting for this one.
+        self.contacts = set()
 
 
 class Hub:
@@ -61,7 +63,7 @@ class Hub:
         self.mailboxes[name] = Mailbox(channel)
         if old is not None:
             old.channel.close("the node has connected anew")
-            self._tell_gone(name, b"the node has connected anew")
+            self._tell_gone(old, name, b"the node has connected anew")
         else:
             self.fleet.events.add("mailbox", peer=name.decode(), reason="connected")
 
@@ -69,7 +71,7 @@ class Hub:
         mailbox = self.mailboxes.get(name)
         if mailbox is not None and mailbox.channel is channel:
             del self.mailboxes[name]
-            self._tell_gone(name, b"the node has left the relay")
+            self._tell_gone(mailbox, name, b"the node has left the relay")
             self.fleet.events.add("mailbox", peer=name.decode(), reason="gone: %s" % channel.reason)
 
     def sweep(self, silence):
@@ -90,6 +92,9 @@ class Hub:
             why = b"the node reads too slowly"
             mailbox.channel.send(pack(RESET, number, count, sender, why))
         else:
+            if own is not None and own is not mailbox:
+                own.contacts.add(mailbox)
+                mailbox.contacts.add(own)
             mailbox.channel.send(frame)
             return
         if kind != RESET and own is not None:
@@ -99,12 +104,13 @@ class Hub:
         length = message[0] + 1 if message else 0
         self.pass_on(sender, message[1:length], message[length:])
 
-    def _tell_gone(self, name, why):
+    def _tell_gone(self, gone, name, why):
         """Whoever waits for an answer of that node waits in vain."""
         frame = pack(RESET, EVERY, 0, name, why)
-        for other, mailbox in list(self.mailboxes.items()):
-            if other != name:
-                mailbox.channel.send(frame)
+        contacts, gone.contacts = gone.contacts, set()
+        for mailbox in contacts:
+            mailbox.contacts.discard(gone)
+            mailbox.channel.send(frame)
 
     def _has_room(self, channel):
         waiting = channel.waiting()

@@ -205,7 +205,7 @@ class Inbound(RequestServer):
         if node is not None:
             return node.loopback
         # Newer than this host's list: its number tells, unless somebody here has that one.
-        if not who.number or who.number > (1 << 22) - 2 or any(node.number == who.number for node in nodes.values()):
+        if not who.number or who.number > (1 << 22) - 2 or who.number in self.fleet.settings.by_number:
             raise Refused("sender", "%s is not known here, and its number is taken" % who.sender, who.key, who.nonce)
         return loopback(who.number)
 

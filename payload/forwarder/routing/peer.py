@@ -15,6 +15,8 @@ MOST_VOTERS = 16
 SUSPICIOUS = 2.0
 # Seconds for which an idle WebSocket is kept: opening one takes two TLS handshakes.
 IDLE_WEBSOCKET = 60.0
+# The daemon sends heartbeats to one peer after the other. This allows for a slow path to each.
+ROUND_SECONDS_PER_NODE = 0.4
 PATH_DOWN = "the path is down"
 
 
@@ -29,10 +31,15 @@ class Route:
         self.signed_until = 0.0
         # A stream over a relay needs no socket, and a relay limits how many may be opened in a second.
         most_idle = {"most_idle": self.fleet.settings.requestsPerPeer} if way.relay else {}
-        self.pool = Pool(self._connect, self.fleet.outbound, is_usable=self._is_usable, **most_idle)
+        self.pool = Pool(self._connect, self.fleet.outbound, is_usable=self._is_usable, youngest_seconds=self._kept_seconds, **most_idle)
         host = "[%s]" % way.host if ":" in way.host else way.host
         default = 443 if way.tls else 80
         self.host_line = b"Host: " + (host if way.port == default else "%s:%d" % (host, way.port)).encode()
+
+    def _kept_seconds(self) -> float:
+        """One connection outlasts a round of the daemon's heartbeats, but not the peer's patience."""
+        settings = self.fleet.settings
+        return min(ROUND_SECONDS_PER_NODE * len(settings.nodes), 0.8 * settings.idleSeconds)
 
     def _connect(self, make):
         seconds = self.fleet.settings.timeoutSeconds

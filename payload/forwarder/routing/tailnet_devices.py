@@ -18,6 +18,15 @@ def place(devices, name, tag):
     return best["address"] if best else None
 
 
+def by_name(devices: list) -> "dict[str, list]":
+    """Groups the devices by each of their names, so that finding a node does not take a search through all."""
+    found = {}
+    for device in devices:
+        for name in set(_names(device)):
+            found.setdefault(name, []).append(device)
+    return found
+
+
 def read(data):
     """Devices in what tailscaled says of itself. @raises ValueError, also where it is in no tailnet now"""
     status = json.loads(data.decode("utf-8"))

@@ -33,10 +33,12 @@ class Turns:
         self._hand_out()
 
     def _hand_out(self) -> None:
-        for turn, node in list(self._waiting.items()):
-            if len(self._holders) >= self._max_turns:
+        while len(self._holders) < self._max_turns:
+            for turn, node in self._waiting.items():
+                if self._holders.count(node) < self._max_per_node:
+                    self._holders.append(node)
+                    turn.set_result(None)
+                    break
+            else:
                 return
-            if self._holders.count(node) < self._max_per_node:
-                del self._waiting[turn]
-                self._holders.append(node)
-                turn.set_result(None)
+            del self._waiting[turn]
