@@ -79,7 +79,7 @@ export const monitoringFeature: Feature = async ({ config, plan }, before = []) 
     secrets,
     rules: rulesOf(name),
     paired,
-    scraped: { monitors: names, watched },
+    scraped: { monitors: names, watched, members: members.length },
   });
   const options = new Map(names.map((name) => [name, optionsOf(name)]));
   const texts = monitors.flatMap((host) => Object.values(monitorTexts(host, optionsOf(host.name))));

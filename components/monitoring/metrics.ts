@@ -131,8 +131,11 @@ function replace(source: string, regex: string, target: string, replacement: str
   return { source_labels: [source], regex, target_label: target, replacement };
 }
 
-/** @param watched number of nodes with `isWatched`: a node reports each path to each of them, and every relay is a path */
-export function sampleLimit(watched: number): number {
+/**
+ * @param watched number of nodes with `isWatched`: a node reports each path to each of them, and every relay is a path
+ * @param members number of nodes with a folder: a voter has four samples for each
+ */
+export function sampleLimit(watched: number, members = 0): number {
   // 16 services and 40 copies take up to 250.
-  return 360 + watched * (watched + 6);
+  return 360 + watched * (watched + 6) + 4 * members;
 }

@@ -33,6 +33,8 @@ export interface ScrapedFleet {
   readonly monitors: readonly string[];
   /** Number of nodes whose paths every node measures. */
   readonly watched: number;
+  /** The number of nodes with a folder, on which the voters report. */
+  readonly members?: number;
 }
 
 export interface Retention {
@@ -50,7 +52,7 @@ export function renderPrometheus(
   host: DeployHostPlan,
   files: PrometheusFiles,
   reach: Reach,
-  { monitors, watched }: ScrapedFleet = { monitors: [host.name], watched: 7 },
+  { monitors, watched, members = 0 }: ScrapedFleet = { monitors: [host.name], watched: 7 },
   retention?: Retention,
 ): string {
   const self = metricsAddress(host, reach);
@@ -71,7 +73,7 @@ export function renderPrometheus(
         job_name: "node",
         ...nodes,
         relabel_configs: [{ action: "drop", ...isMonitor }, instance],
-        ...scrapeLimits(NODE_METRICS, sampleLimit(watched), "256KB"),
+        ...scrapeLimits(NODE_METRICS, sampleLimit(watched, members), `${256 + members}KB`),
       },
       {
         job_name: "monitor",

@@ -7,12 +7,14 @@ standby, the host that keeps a replica of the leader's data, has extra rules for
 from __future__ import annotations
 
 import contextlib
+import heapq
 import os
 import queue
 import random
 import threading
 import time
 import traceback
+from typing import Tuple
 
 from agent.facts import copy_status
 from copies.copy_gpu import GpuWatch
@@ -37,6 +39,8 @@ RETRY_SECONDS, NEW_FAILURE_SECONDS = 3.0, 30
 PERSISTS_INTERVALS, PERSISTS_SECONDS = 3, 600
 STATUS_SECONDS, SHOWN_PROBLEMS = 15, 5
 CONFIG_FILES = ("copies.json", "nodes.json", "state/leader.json", "state/led.json")
+
+Waiting = Tuple[float, int, Job]
 
 
 def sources_of(
@@ -101,7 +105,8 @@ class Schedule:
         self._rules: list[Rule] = []
         self._standby: Standby | None = None  # Only the standby host has these settings.
         self._jobs: dict[tuple[str, str], Job] = {}
-        self._due: dict[Job, float] = {}
+        # Each heap has (due time, ID, job). Jobs with failures wait in the second.
+        self._due: tuple[list[Waiting], list[Waiting]] = ([], [])
         self._running: set[Job] = set()
         self._finished: queue.SimpleQueue[tuple[Job, float]] = queue.SimpleQueue()
         self._idle: dict[str, Failure] = {}  # For each rule without a source node, the reason.
@@ -118,7 +123,7 @@ class Schedule:
                 job, pause = self._finished.get(timeout=self._seconds_until_due())
                 self._running.remove(job)
                 if not job.is_cancelled:
-                    self._due[job] = time.monotonic() + pause
+                    self._enqueue(job, pause)
             if time.monotonic() - written_at < 1:
                 continue
             rules = self._status()
@@ -135,7 +140,7 @@ class Schedule:
     def _seconds_until_due(self) -> float:
         """Returns the seconds until the next job is due: at most 1, to notice new settings."""
         now = time.monotonic()
-        return min([1.0, *(moment - now for moment in self._due.values() if moment > now)])
+        return min([1.0, *(heap[0][0] - now for heap in self._due if heap and heap[0][0] > now)])
 
     def _status(self) -> list[dict[str, object]]:
         return [
@@ -209,25 +214,27 @@ class Schedule:
                     del old[rule.name, name]
                 else:
                     job = self._create_job(rule, Source(self._host, name, peers[name]))
-                    self._due[job] = time.monotonic()
+                    self._enqueue(job, 0)
                 self._jobs[rule.name, name] = job
         for job in old.values():
             job.is_cancelled = True
-            self._due.pop(job, None)
+
+    def _enqueue(self, job: Job, pause: float) -> None:
+        heapq.heappush(self._due[bool(job.failures)], (time.monotonic() + pause, id(job), job))
 
     def _start_due(self) -> None:
         now = time.monotonic()
-        due = [job for job, moment in self._due.items() if moment <= now]
-        for job in sorted(due, key=self._due.__getitem__):
+        while len(self._running) < MAX_RUNNING:
             # Failing sources get at most half of the slots, so that they cannot starve the others.
             failing = sum(bool(one.failures) for one in self._running)
-            if len(self._running) >= MAX_RUNNING:
+            heaps = self._due if failing < MAX_RUNNING // 2 else self._due[:1]
+            ready = [heap for heap in heaps if heap and heap[0][0] <= now]
+            if not ready:
                 return
-            if job.failures and failing >= MAX_RUNNING // 2:
-                continue
-            del self._due[job]
-            self._running.add(job)
-            threading.Thread(target=self._run_job, args=(job,), daemon=True).start()
+            _, _, job = heapq.heappop(min(ready, key=lambda heap: heap[0][0]))
+            if not job.is_cancelled:
+                self._running.add(job)
+                threading.Thread(target=self._run_job, args=(job,), daemon=True).start()
 
     def _run_job(self, job: Job) -> None:
         pause = retry_pause = min(RETRY_SECONDS, job.rule.interval) * random.uniform(0.2, 1)

@@ -76,8 +76,8 @@ def is_for_people(alert: Alert) -> bool:
     return alert["labels"].get("severity") != "none"
 
 
-def group_of(alert: Alert) -> list[str | None]:
-    return [alert["labels"].get(name) for name in GROUP_BY]
+def group_of(alert: Alert) -> tuple[str | None, ...]:
+    return tuple(alert["labels"].get(name) for name in GROUP_BY)
 
 
 def ending_of(alert: Alert, ended: float) -> dict[str, object]:
@@ -110,31 +110,37 @@ class AlertEndings:
         if view is None or view.is_blind:
             self._ended_at = {}
         else:
+            problems = {frozenset(labels.items()) for labels in view.problems}
             self._ended_at = {
                 key: self._ended_at.get(key, now)
                 for key, alert in self._sent.items()
-                if key not in view.alerts and alert["labels"] not in view.problems
+                if key not in view.alerts and frozenset(alert["labels"].items()) not in problems
             }
-            self._resolve([key for key in self._ended_at if self._is_due(key, view, now)], view)
+            self._resolve(self._due(view, now), view)
         if self._saved != set(self._sent):
             atomic.write_json(RECORD, self._sent, 0o600, durable=True)
             self._saved = set(self._sent)
 
-    def _is_due(self, key: str, view: View, now: float) -> bool:
+    def _due(self, view: View, now: float) -> list[str]:
         """
-        Tells whether an alert's ending can be sent. An ending resolves the whole group, so every
+        Returns the alerts whose endings can be sent. An ending resolves the whole group, so every
         sent alert of the group must have ended QUIET_SECONDS ago, or still be firing unmuted.
         """
-        alert = self._sent[key]
-        return not view.silences.intersection(alert["status"]["silencedBy"]) and all(
-            now - self._ended_at.get(other, now) >= QUIET_SECONDS
-            or (other in view.alerts and not is_muted(one))
-            for other, one in self._sent.items()
-            if group_of(one) == group_of(alert)
-        )
+        unsettled = {
+            group_of(alert)
+            for key, alert in self._sent.items()
+            if now - self._ended_at.get(key, now) < QUIET_SECONDS
+            and (key not in view.alerts or is_muted(alert))
+        }
+        return [
+            key
+            for key in self._ended_at
+            if group_of(self._sent[key]) not in unsettled
+            and not view.silences.intersection(self._sent[key]["status"]["silencedBy"])
+        ]
 
     def _resolve(self, keys: list[str], view: View) -> None:
-        open_groups = [group_of(one) for one in view.alerts.values() if not is_muted(one)]
+        open_groups = {group_of(one) for one in view.alerts.values() if not is_muted(one)}
         endings = []
         for key in keys:
             alert = self._sent[key]

@@ -29,14 +29,20 @@ def expiry_of(device: Device) -> int | None:
     return expiry if expiry > 0 else None
 
 
-def find(peers: list[Device], names: list[str]) -> Device:
+def by_name(peers: list[Device]) -> dict[str, Device]:
+    """Indexes the peers by their addresses, and by their short and full MagicDNS names."""
+    found: dict[str, Device] = {}
+    for peer in peers:
+        labels = peer.get("DNSName", "").split(".")
+        names = [".".join(labels[:end]) for end in range(1, len(labels))]
+        for name in [*(peer.get("TailscaleIPs") or []), *names]:
+            found.setdefault(name, peer)
+    return found
+
+
+def find(peers: dict[str, Device], names: list[str]) -> Device:
     """Returns the peer with the first of these addresses or MagicDNS names that any peer has."""
-    for name in names:
-        for peer in peers:
-            addresses = peer.get("TailscaleIPs") or []
-            if name in addresses or peer.get("DNSName", "").startswith(name.lower() + "."):
-                return peer
-    return {}
+    return next((peers[name] for name in map(str.lower, names) if name in peers), {})
 
 
 def look() -> list[tuple[str, dict[str, str], int]]:
@@ -48,7 +54,7 @@ def look() -> list[tuple[str, dict[str, str], int]]:
         status = tailnet.ask("status", "--json", "--peers=" + ("true" if members else "false"))
     except Failed:
         return []
-    peers = list((status.get("Peer") or {}).values())
+    peers = by_name(list((status.get("Peer") or {}).values()))
     own: Device = status.get("Self") or Device()
     keys = [("p2p_secret_expiry_timestamp_seconds", OWN_KEY_LABELS, expiry_of(own))]
     for member, names in members.items():

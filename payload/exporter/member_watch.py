@@ -38,6 +38,7 @@ def look() -> list[tuple[str, dict[str, str], float]]:
     status = health.status_fact(address, int(option(argv, "--port", "8770")))
     if status["error"]:
         return []
+    status["alive"] = set(status["alive"])
     watched = (forwarder_status.fact() or {}).get("watched", {})
     samples: list[tuple[str, dict[str, str], float]] = []
     for name in names:

@@ -227,6 +227,19 @@ class Trainers(Checkout):
                 self.assertEqual(rules_with("exit 9"), ["all", "training"])
 
 
+class ManySources(unittest.TestCase):
+    def test_due_jobs_start_in_order_and_failing_ones_get_half_of_the_slots(self):
+        schedule = Schedule(mock.Mock())
+        jobs = [mock.Mock(failures=index < 500, is_cancelled=index == 500) for index in range(1000)]
+        for index, job in enumerate(jobs):
+            schedule._enqueue(job, index - 2000)
+        schedule._enqueue(mock.Mock(failures=False, is_cancelled=False), 60)
+        with mock.patch("threading.Thread") as thread:
+            schedule._start_due()
+        started = [jobs.index(call[1]["args"][0]) for call in thread.call_args_list]
+        self.assertEqual(started, [*range(8), *range(501, 509)])
+
+
 class Admission(unittest.IsolatedAsyncioTestCase):
     async def test_turns_come_in_order_and_no_node_has_all(self):
         turns = Turns(3, 2)
