@@ -75,7 +75,9 @@ class Trial {
   }
 
   private isAll(names: readonly string[] = []): boolean {
-    return [...names].sort().join() === this.lab.workers.join();
+    // A daemon that is its own seed lists itself too.
+    const workers = names.filter((name) => name !== LEADER);
+    return workers.sort().join() === this.lab.workers.join();
   }
 
   private async giveJobs(): Promise<void> {

@@ -51,7 +51,10 @@ export class LeaderLab {
     writeFileSync(files.inventory, stringify(inventory));
     writeFileSync(files.machines, stringify({ [LEADER]: { kind: "systemd", modules: true } }));
     const workers = Array.from({ length: count }, (_, index) => `vast-${29_000_000 + index}`);
-    return new LeaderLab(await LabFleet.up({ ...files, diskSize: 2048 }), workers, folder);
+    const fleet = await LabFleet.up({ ...files, diskSize: 2048, hasPassphrase: true });
+    // The tests preload a file that a bundle does not have beside it.
+    fleet.environment = { NODE_OPTIONS: "" };
+    return new LeaderLab(fleet, workers, folder);
   }
 
   /** Writes the inventory and the settings. The workers belong to another stack, so no run logs in to them. */
