@@ -210,6 +210,8 @@ export const factsSchema = z.object({
   codeFaults: codeFaultsFact.optional(),
   /** Lists what would keep the wanted commit from being checked out, each with its remedy. */
   obstacles: list(z.object({ text: text(600), isCertain: z.boolean() }), 8).optional(),
+  /** Lists why `prepare` is certain to fail, each with its remedy. The step of a file is its path. */
+  refusals: list(z.object({ step: text(300), text: text(600) }), 8).optional(),
   competitors: list(competitor, 64),
   keptManagers: list(keptManager, 32).optional(),
   oldDaemon: oldDaemon.nullable().default(null),

@@ -248,6 +248,9 @@ def collect(request, modules, packed):
             guarded(facts, "oldEnvironment", lambda: old_environment.fact(facts["oldDaemon"]["pid"], request["python"], request["aiServicePath"]))
     if request.get("takeover"):
         guarded(facts, "holdings", lambda: holdings.fact(request["aiServicePath"], request["user"]))
+    if request["aiServicePath"] and facts["elevated"] and ("python" in request or not facts["release"]["good"]):
+        from agent.facts import refusals
+        guarded(facts, "refusals", lambda: refusals.fact(request, facts))
     guarded(facts, "listening", lambda: [{"address": address, "port": port} for address, port in listening(listeners)])
     guarded(facts, "traces", lambda: traces(request["node"]))
     guarded(facts, "needrestart", needrestart.fact)
