@@ -79,16 +79,16 @@ def read(setting: dict[str, Any] | None, ai_service: str) -> Requirements:
     paths = [f"{folder}/{setting['file']}" for folder in (ai_service, os.path.dirname(ai_service))]
     path = next(filter(os.path.isfile, paths), None)
     if path is None:
-        raise Failed(f"p2p:requirements: there is no file {paths[0]}")
+        raise Failed(f"p2p:requirements: there is no file {paths[0]}; correct that setting")
     return Requirements(path, lines_of(path, ()))
 
 
 def lines_of(path: str, parents: tuple[str, ...]) -> list[str]:
     """Reads a requirements file and its includes, without comments. `parents` detects cycles."""
     if os.path.realpath(path) in parents:
-        raise Failed(f"p2p:requirements: {path} includes itself")
+        raise Failed(f"p2p:requirements: {path} includes itself; remove that line")
     if not os.path.isfile(path):
-        raise Failed(f"p2p:requirements: there is no file {path}")
+        raise Failed(f"p2p:requirements: there is no file {path}; correct the line that names it")
     text = files.text_of(path).lstrip("\ufeff").replace("\r\n", "\n").replace("\t", " ")
     code = "\n".join((" " + line).partition(" #")[0].strip() for line in text.splitlines())
     lines = []

@@ -92,7 +92,11 @@ def inspect_python(wanted: runtime.Wanted) -> dict[str, Any]:
     interpreter = wanted.interpreter
     about: dict[str, Any] | None = venv.ask(interpreter, wanted.spec["user"])
     if not about:
-        raise Failed(f"{interpreter} does not run")
+        fault = "does not run" if os.path.lexists(interpreter) else "does not exist"
+        raise Failed(
+            f"{interpreter} {fault}; let venv_activate in the host's entry name a venv that works, "
+            "or remove that key to use the host's own Python"
+        )
     if runtime.is_too_old(about["version"]):
         raise Failed(
             f"{interpreter} is Python {about['version']}, and the daemon needs 3.10 or newer: "
