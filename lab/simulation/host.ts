@@ -74,6 +74,12 @@ type Request = Readonly<Record<string, unknown>> & {
   readonly enclosed?: Readonly<Record<string, string>>;
 };
 
+/** A failure stays the last run while these phases follow it. */
+const LATER_PHASES: Readonly<Record<string, readonly string[]>> = {
+  prepare: ["secrets", "join", "disarm"],
+  join: ["activate", "disarm"],
+};
+
 const failed = (error: string): Answer => ({ ok: false, error });
 
 const heldBySource = (error: string): Answer => ({
@@ -249,6 +255,8 @@ export class SimulatedHost {
     };
     const answer = await this.perform(phase, spec);
     const { ok, error = null } = answer as { ok: boolean; error?: string };
+    if (this.lastRun?.ok === false && LATER_PHASES[this.lastRun.phase]?.includes(phase))
+      return answer;
     this.lastRun = this.agent === null ? null : { id: "run", phase, at: SOUND_HOST.at, ok, error };
     return answer;
   }

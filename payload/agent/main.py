@@ -10,6 +10,9 @@ from agent.release import built_on, running_jobs
 from agent.services import deadman, undo
 from agent.system import contents, files, machine
 
+# A failure stays the last run while these phases follow it, because they do not mend it.
+LATER_PHASES = {"prepare": ("secrets", "join", "disarm"), "join": ("activate", "disarm")}
+
 
 def run(phase, modules, packed):
     sys.dont_write_bytecode = True
@@ -111,6 +114,13 @@ def perform(doing, request, modules, packed):
                 firewall.confirm()
             # Until the confirmation, a start needs the previous rules.
             files.remove_tree(undo.place(name))
+    record(doing)
+
+
+def record(doing: Run) -> None:
+    last = state.load()["lastRun"]
+    if last and not last.get("ok", True) and doing.phase in LATER_PHASES.get(last["phase"], ()):
+        return
     try:
         state.update(lastRun={"id": doing.id, "phase": doing.phase, "node": doing.node, "at": now(), "ok": doing.error is None, "error": doing.error})
     except OSError as error:

@@ -17,10 +17,10 @@ import preflight
 from node_folder import NodeFolder, refuse
 
 from agent import state
+from agent.facts import refusals
 from agent.journal import Failed
 from agent.network import ports
 from agent.paths import SECRET_ENV, STATE, VENV
-from agent.phases import prepare
 from agent.python import runtime
 from agent.release import health, running_jobs
 from agent.services.service_launchd import Launchd
@@ -105,7 +105,7 @@ def file_problems(folder: NodeFolder) -> Iterator[str]:
             yield f"{path} is not a plain file, and ours would replace it; move it away"
     for path in ("/opt", folder.prepare["aiServicePath"]):
         try:
-            prepare.room(path)
+            refusals.check_room(path)
         except Failed as error:
             yield str(error)
 

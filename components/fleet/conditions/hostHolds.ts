@@ -3,6 +3,7 @@
 import { type Facts } from "../../host/facts";
 import { isOverTailnet, joinHold, type JoinSpec, leavingHold } from "../../host/join";
 import { type ProbeTarget } from "../../host/probe/types";
+import { refusalsOf } from "../../host/refusals";
 import { type ActivateSpec, type PrepareSpec } from "../../host/spec";
 import { whyNoTool } from "../../host/toolSource";
 import { allowsDowngrade, DOWNGRADE_VARIABLE, whyDowngrade } from "../../version";
@@ -25,6 +26,14 @@ const PROGRAM_UNPINNED = condition({
   scope: "host",
   text: "A program has no checksum for the host's processor.",
   remedy: "run fleet pin",
+});
+
+const NOT_INSTALLABLE = condition({
+  code: "not-installable",
+  light: "policy",
+  scope: "host",
+  text: "The host lacks what its first installation needs, such as its venv or free space.",
+  remedy: "do what the reason says, and run up again",
 });
 
 const SSH_OVER_TAILNET = condition({
@@ -70,6 +79,8 @@ export function holdsOf(goal: Goal, facts: Facts, takeover: boolean): Waiting[] 
   const blocked = takeover ? [] : portHolds(facts);
   const noJoin =
     join && joinHold(join, facts, { overTailnet: isOverTailnet(connection, facts), takeover });
+  // A host that runs a release still gets what `prepare` can do, such as the list of nodes. `prepareFailure` foretells that.
+  const refusals = facts.release.good === null ? refusalsOf(prepare, facts) : [];
   return [
     ...holdIf(
       NEWER_VERSION,
@@ -79,6 +90,7 @@ export function holdsOf(goal: Goal, facts: Facts, takeover: boolean): Waiting[] 
     ...holdIf(SSH_OVER_TAILNET, leavingHold(prepare, connection, facts)),
     ...holdIf(STORAGE_FAILS, storageHold(activate, facts)),
     ...(blocked.length > 0 ? blocked : successionHolds(activate, facts)),
+    ...refusals.map((why) => hold(NOT_INSTALLABLE, why)),
     ...holdIf(TAILNET_LOGIN, noJoin && `tailnet: ${noJoin}`),
   ];
 }

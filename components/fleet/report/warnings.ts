@@ -142,7 +142,9 @@ export function joinWarnings(decision: CommandDecision, facts: Facts): string[] 
   const isReported = tailnet !== null && (tailnet.joined || !tailnet.ours);
   const drift = decision.kind === "needed" && isReported ? decision.drift : [];
   return [
-    ...(decision.kind === "waiting" && decision.cause === "held" ? [decision.why] : []),
+    ...(decision.kind === "waiting" && decision.cause === "held" && decision.scope !== "host"
+      ? [decision.why]
+      : []),
     ...drift.map(({ what, want, is }) => `${what}: ${is} → ${want}`),
     ...tailnetNotes(facts),
   ];

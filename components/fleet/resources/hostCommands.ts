@@ -40,6 +40,8 @@ export interface Call {
   readonly extra?: object;
   /** The packed texts whose digests are in `stdin`. They are sent in the same way. */
   readonly enclosed?: Readonly<Record<string, string>>;
+  /** True if the command cannot succeed after a failed `prepare`, and is not tried then. @default false */
+  readonly needsPrepare?: boolean;
   /** Is called when the step begins. If it returns a reason, the command does not run. */
   readonly whyNot?: () => Promise<string | undefined>;
   /**
@@ -58,6 +60,8 @@ export class HostCommands {
   private previous: Promise<CommandResult> = Promise.resolve(NOT_RUN);
   /** Becomes true when a command ends without a result, as after a lost connection. No later command runs then. */
   private isLost = false;
+  /** Becomes true when `prepare` fails. That is the host's one cause, so later failures are not reported. */
+  private isUnprepared = false;
 
   constructor(
     private readonly host: string,
@@ -88,6 +92,7 @@ export class HostCommands {
         ? steps().whileOpen(() => inTurn(() => this.runInStep(step, call, recorded)))
         : inTurn(async () => this.withoutStep(call, await recorded)));
       this.isLost ||= result.kind === "lost";
+      this.isUnprepared ||= call.phase === "prepare" && failureOf(result) !== undefined;
       return result;
     });
     return this.previous;
@@ -95,6 +100,7 @@ export class HostCommands {
 
   /** Sends a command to the host and reports its result. It can also be used after the command's step has ended. */
   async repeat(call: Call): Promise<CommandResult> {
+    if (call.needsPrepare && this.isUnprepared) return NOT_RUN;
     return this.finish(call, await this.send(call));
   }
 
@@ -156,7 +162,7 @@ export class HostCommands {
 
   private report({ row }: Call, result: CommandResult): CommandResult {
     const failure = failureOf(result);
-    if (failure !== undefined) logError(failure, row());
+    if (failure !== undefined && !this.isUnprepared) logError(failure, row());
     if (result.kind === "verdict" && result.verdict.outcome === "blocked")
       void pulumi.log.warn(result.verdict.error ?? "blocked", row());
     return result;

@@ -104,7 +104,9 @@ function outcomeOfTask(
       ...verdicts.flatMap((verdict) => currentNotes(verdict, result)),
     ]),
   ];
-  const failures = results.map(failureOf).filter((failure) => failure !== undefined);
+  // What fails after a failed `prepare` most likely follows from it.
+  const causes = failureOf(result.prepare) === undefined ? results : [result.prepare];
+  const failures = causes.map(failureOf).filter((failure) => failure !== undefined);
   const isHeld = verdicts.some(({ steps }) =>
     steps.some(({ name, status }) => name === START_STEP && status === "held"),
   );
@@ -151,9 +153,18 @@ function outcomeOfTask(
     notes: [
       ...notes,
       ...(task.facts?.obstacles ?? []).map(({ text }) => text),
+      ...retriedFailure(task),
       ...(task.plannedNotes ?? []),
     ],
   };
+}
+
+/** Names a failure that the planned commands meet again, unless its cause is gone. Only trying shows that. */
+export function retriedFailure({ prepare, join, facts }: Task): string[] {
+  const { phase, error } = facts?.lastRun ?? {};
+  const command = phase === "prepare" ? prepare : phase === "join" ? join : undefined;
+  const isRetried = error && command?.decision.kind === "needed" && !facts?.obstacles?.length;
+  return isRetried ? [`up repeats its ${phase}, which failed last time: ${error}`] : [];
 }
 
 /** Describes what a task changes on its host, for the recap's summary. */

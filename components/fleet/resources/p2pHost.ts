@@ -47,6 +47,8 @@ export interface PlannedCommand<Spec> {
   readonly decision: CommandDecision;
   /** Makes `prepare` or `secrets` take turns with those of other hosts. @default all run at once */
   readonly inTurn?: Call["inTurn"];
+  /** True for a `join` whose tailscaled `prepare` has yet to start. @default false */
+  readonly needsPrepare?: boolean;
 }
 
 /** Holds the packed texts that each phase needs on the host, by digest. */
@@ -160,7 +162,7 @@ export class P2pHost {
    * @param key the auth key, or null if none is needed
    */
   join(
-    { spec, decision }: PlannedCommand<JoinSpec>,
+    { spec, decision, needsPrepare }: PlannedCommand<JoinSpec>,
     key: pulumi.Output<string> | null,
   ): Promise<CommandResult> {
     // Pulumi masks every word of a secret input throughout its output, so this input has only a digest and the key.
@@ -168,7 +170,7 @@ export class P2pHost {
       return this.run(this.call("join", JSON.stringify({ waiting: true })), decision);
     const details = joinDetails(spec, nonceOf(decision)).digest;
     const stdin = pulumi.output(key).apply((text) => JSON.stringify({ details, key: text }));
-    return this.run(this.call("join", pulumi.secret(stdin)), decision);
+    return this.run({ ...this.call("join", pulumi.secret(stdin)), needsPrepare }, decision);
   }
 
   /** Switches the release and waits until it is healthy. */

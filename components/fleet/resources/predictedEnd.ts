@@ -4,9 +4,11 @@ import { hasFailedBefore } from "../../host/restart";
 import { judgeLeader, type LeaderVerdict } from "../leader/resources/recap";
 import { hostList } from "../report/hostList";
 import { type Notice, notice } from "../report/notice";
+import { type Outcome } from "../report/outcome";
 import { afterRestart, isPlanned, verdictOf } from "../rollout/resources/forecast";
 import { condition } from "../conditions/catalogue";
 import { type RunEnd, type RunStart } from "./feature";
+import { retriedFailure } from "./outcomes";
 import { type Task } from "./task";
 
 const RELEASE_FAILED_BEFORE = condition({
@@ -14,6 +16,13 @@ const RELEASE_FAILED_BEFORE = condition({
   light: "yellow",
   text: "The wanted release has failed on a host before.",
   remedy: "fix or revert it before you run up",
+});
+
+const STEP_FAILED_BEFORE = condition({
+  code: "step-failed-before",
+  light: "yellow",
+  text: "A preview plans an installation or a tailnet login that failed last time.",
+  remedy: "remove the cause that its note names, or run up if that is gone",
 });
 
 const SHOWN_HOSTS = 3;
@@ -51,4 +60,15 @@ export function retryNotices({ tasks, results, trials }: RunEnd): Notice[] {
   if (hosts.length === 0) return [];
   const reason = `this release has failed on ${hostList(hosts, SHOWN_HOSTS)}; up is red if it fails again`;
   return [notice(RELEASE_FAILED_BEFORE, reason)];
+}
+
+/** Warns if the preview plans a command that has failed in the host's last run. The hosts' notes have the errors. */
+export function repeatNotices({ tasks }: RunEnd, outcomes: readonly Outcome[]): Notice[] {
+  const hosts = outcomes.flatMap(({ host, kind }) => {
+    const task = tasks.get(host);
+    return kind === "planned" && task && retriedFailure(task).length > 0 ? host : [];
+  });
+  if (hosts.length === 0) return [];
+  const reason = `the last up failed on ${hostList(hosts, SHOWN_HOSTS)}, and fails again unless the cause is gone`;
+  return [notice(STEP_FAILED_BEFORE, reason)];
 }

@@ -41,6 +41,7 @@ export function makeTask(
   });
   const { secrets, join } = goal;
   const joining = join && decide((found) => compareJoin(join, found));
+  const needsPrepare = !facts?.tailnet?.backend;
   const beforeHolds: Task = {
     name: goal.name,
     connection: goal.target.connection,
@@ -50,7 +51,9 @@ export function makeTask(
       spec: secrets,
       decision: decide((found) => compareSecrets(secrets, found, tokenOf(goal.activate))),
     },
-    ...(join && joining ? { join: { spec: join, decision: joining, key: null } } : {}),
+    ...(join && joining
+      ? { join: { spec: join, decision: joining, key: null, needsPrepare } }
+      : {}),
     activate: { spec: goal.activate, decision: activate },
     target: goal.target,
     facts,

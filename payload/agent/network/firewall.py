@@ -11,6 +11,7 @@ from agent.system.shell import must, run as run_program
 from forwarder import atomic
 
 NAME = "ringrift-p2p-firewall"
+NO_BACKEND = "neither nftables nor iptables works here; repair one of them, or set this host to off in p2p:firewall.hosts"
 # These may flush all rules when they start, so ours are loaded after them. Later, `watch` restores ours.
 OTHERS = "nftables.service iptables.service ip6tables.service netfilter-persistent.service ufw.service firewalld.service"
 UNIT = """# Managed by p2p-fleet: edits are overwritten by the next run.
@@ -240,7 +241,7 @@ def apply(run, spec, manager, start_script, mirror):
     table = our_table()
     kind, left = ("nft", None) if table else usable(mirror)
     if kind is None:
-        raise Failed("neither nftables nor iptables works here")
+        raise Failed(NO_BACKEND)
     before, now, digest = record(), table or live(kind), files.digest_of(spec)
     same = before and before["backend"] == kind and before["digest"] == digest and before["live"] == now
     result = None

@@ -2,8 +2,8 @@
 import os
 from agent import state, written_by
 from agent.dry_start import programs
-from agent.facts import stale_keys
-from agent.journal import Failed, Run
+from agent.facts import refusals, stale_keys
+from agent.journal import Run
 from agent.network import firewall, proxy, proxy_services, tailnet, transfers
 from agent.paths import BASE
 from agent.phases import secrets_files
@@ -14,16 +14,6 @@ from agent.source import doubled, git_damage, next_source, source
 from agent.system import contents, files, host_keys, logins, machine, needrestart, tools
 from agent.takeover import succession
 from forwarder.transfers import data_marks
-
-
-def room(path):
-    """Fails early with a clear message when the disk is full."""
-    while not os.path.exists(path):
-        path = os.path.dirname(path)
-    disk = os.statvfs(path)
-    free = disk.f_bavail * disk.f_frsize
-    if disk.f_blocks > 0 and 0 <= free < 64 << 20:
-        raise Failed("only %d MiB are free in %s" % (free >> 20, path))
 
 
 def prepare(run, spec):
@@ -68,7 +58,7 @@ def stage_code(run: Run, spec: dict) -> bool:
 
 
 def converge(run: Run, spec: dict) -> None:
-    if not run.step("disk", room, "/opt"):
+    if not run.step("disk", refusals.check_room, "/opt"):
         return
     if not own_identity(run, spec["node"]):
         return
@@ -141,7 +131,7 @@ def own_identity(run, node):
 def put_files(run, spec):
     """Returns the paths of those that were changed."""
     service, touched = spec["aiServicePath"], set()
-    is_there = os.path.isdir(service) or run.step("ai-service", missing_service, service)
+    is_there = os.path.isdir(service) or run.step("ai-service", refusals.check_service, service)
     run.step("previous code", support.keep_previous, spec["services"])
     for one in spec["files"]:
         if is_there or not one["path"].startswith(service + "/"):
@@ -156,7 +146,3 @@ def put_file(file: dict, node: str) -> "tuple | None":
     if "readAtStart" in file:
         stale_keys.record(file["readAtStart"])
     return result
-
-
-def missing_service(path):
-    raise Failed("%s does not exist: p2p:source can bring it, or the inventory names another path" % path)

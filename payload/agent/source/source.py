@@ -1,6 +1,7 @@
 """Fetches the wanted commit; `activate` checks it out. Never overwrites local changes."""
 import os
 from agent import state
+from agent.facts import refusals
 from agent.journal import Failed, Held, say
 from agent.paths import CURRENT
 from agent.release import versions
@@ -23,8 +24,7 @@ def converge(spec, mirror, has_requirements_file=False, note=say):
             obstacles.check(repository, have, wanted, good)
         return None
     if not have:
-        if os.path.isdir(path) and os.listdir(path) and not os.path.isdir(path + "/.git"):
-            raise Held("%s is not empty and not a checkout; move it away, or remove p2p:source" % path)
+        refusals.check_new_checkout(path)
         files.make_dirs(path, spec["owner"])
         repository.init()
     obstacles.hold_for(access.of_git(repository) + access.of_room(repository, []))

@@ -130,6 +130,12 @@ def make_dirs(path, owner="root"):
         atomic.flush_name(path)
 
 
+def check_replaceable(path: str) -> None:
+    """Refuses a link or a folder in the place of one of our files, because it cannot be backed up."""
+    if os.path.lexists(path) and not stat.S_ISREG(os.lstat(path).st_mode) and path not in state.load()["originals"]:
+        raise Failed("%s is not a plain file, and ours would replace it; move it away" % path)
+
+
 def remember(path):
     """Backs up a file that may not be ours, before its first change."""
     memory = state.load()
@@ -137,8 +143,7 @@ def remember(path):
         return
     original = None
     if os.path.lexists(path):
-        if not stat.S_ISREG(os.lstat(path).st_mode):
-            raise Failed("%s is not a plain file, and ours would replace it; move it away" % path)
+        check_replaceable(path)
         if MARK not in text_of(path)[:300]:
             os.makedirs(STATE + "/originals", mode=0o700, exist_ok=True)
             original = "%s/originals/%s" % (STATE, sha(path.encode())[:16])

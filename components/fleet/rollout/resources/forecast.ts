@@ -5,6 +5,7 @@
 
 import { type Facts } from "../../../host/facts";
 import { evaluationsOf, trainingOf } from "../../../host/facts/jobs";
+import { refusalsOf } from "../../../host/refusals";
 import { bringsNewCode } from "../../../host/restart";
 import { type Verdict } from "../../../host/verdict";
 import { isAlive, isWitnessed } from "../../quorum";
@@ -52,14 +53,12 @@ export class Forecast {
 /** Returns the verdict with which `prepare` is certain to fail, or undefined if nothing is known to stop it. */
 export function prepareFailure(task: Task): Verdict | undefined {
   const { prepare, facts } = task;
-  if (
-    prepare.decision.kind !== "needed" ||
-    !prepare.decision.drift.some(({ what }) => what === "source")
-  )
-    return undefined;
-  const certain = (facts?.obstacles ?? []).flatMap(({ text, isCertain }) =>
-    isCertain || facts?.lastRun?.error?.includes(text) ? [text] : [],
+  if (prepare.decision.kind !== "needed") return undefined;
+  const movesCheckout = prepare.decision.drift.some(({ what }) => what === "source");
+  const obstacles = (movesCheckout ? (facts?.obstacles ?? []) : []).flatMap(
+    ({ text, isCertain }) => (isCertain || facts?.lastRun?.error?.includes(text) ? [text] : []),
   );
+  const certain = [...refusalsOf(prepare.spec, facts), ...obstacles];
   if (certain.length === 0) return undefined;
   const error = `would fail: ${certain.join(". ")}`;
   return { ...verdictOf(task, "prepare"), ok: false, outcome: "failed", error };
