@@ -78,6 +78,10 @@ export interface Explanation {
     "manager" | "state" | "detail" | "restarts"
   > | null;
   readonly lastError: string | null;
+  /** The last command of a run on the host, if it has failed. */
+  readonly lastFailure: Pick<NonNullable<Facts["lastRun"]>, "phase" | "at" | "error"> | null;
+  /** Why its first installation would be refused, each with its remedy. */
+  readonly refusals: readonly string[];
   /** Support services that do not run or are not ready, with the reason. */
   readonly failingServices: Readonly<Record<string, string>>;
   /** Paths, relays and monitors that carry no requests to or from it. */
@@ -145,6 +149,8 @@ export function explain(
     login: isDeployed && probe ? loginOf(host, probe) : null,
     service: serviceOf(facts),
     lastError: facts?.lastError ?? null,
+    lastFailure: lastFailureOf(facts),
+    refusals: (facts?.refusals ?? []).map(({ text }) => text),
     failingServices: failingServices(facts),
     failedChecks: (observation.status.failedChecks ?? [])
       .filter(({ hosts }) => hosts.includes(name))
@@ -190,6 +196,11 @@ function serviceOf(facts: Facts | undefined): Explanation["service"] {
   if (!facts?.service) return null;
   const { manager, state, detail, restarts } = facts.service;
   return { manager, state, detail, restarts };
+}
+
+function lastFailureOf(facts: Facts | undefined): Explanation["lastFailure"] {
+  const last = facts?.lastRun;
+  return last && !last.ok ? { phase: last.phase, at: last.at, error: last.error } : null;
 }
 
 function failingServices(facts: Facts | undefined): Record<string, string> {

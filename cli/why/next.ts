@@ -153,6 +153,10 @@ function forUnhealthy(
     case "BLOCKED":
       return step(`${remedy}, then`, commands.up());
     case "NOT STARTED":
+      if (explanation.refusals.length > 0)
+        return step("do what the refusal above says, then", commands.up());
+      if (explanation.lastFailure)
+        return step("remove the cause of the failure above, then", commands.up());
       return step(remedy, commands.up());
     case "CRASHED":
       return explanation.lastError?.includes("ModuleNotFoundError")

@@ -39,6 +39,8 @@ export function renderWhy(explanation: Explanation, next: NextStep, width: numbe
       ...explanation.failedChecks.map((check) => describeCheck(check)),
     ]),
     ["release", describeRelease(explanation)],
+    ["last run", describeFailure(explanation)],
+    ...listed("refused", explanation.refusals),
     ...listed("log", errorLines(status ?? {})),
     ["inventory", status?.staleKeys && describeStale(status.staleKeys)],
     ["leader", leader && `${describeLeadership(leader)}${describeFollowing(explanation)}`],
@@ -133,6 +135,12 @@ function describeRelease({ release }: Explanation): string | null {
   const by = last.operator === null ? "" : ` by ${last.operator}`;
   const error = last.error === null ? "" : `: ${last.error}`;
   return `${running}; last ${actionOf(last)} ${minute(last.at)}${by}, ${last.outcome}${error}`;
+}
+
+/** The row of the release has a failed switch already. */
+function describeFailure({ lastFailure, release }: Explanation): string | null {
+  if (!lastFailure?.error || lastFailure.error === release?.last?.error) return null;
+  return `${lastFailure.phase} failed ${minute(lastFailure.at)}: ${lastFailure.error}`;
 }
 
 function describeFollowing({ host, leader, follows }: Explanation): string {

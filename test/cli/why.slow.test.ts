@@ -159,6 +159,17 @@ Next:  delete old games and checkpoints, or raise RINGRIFT_P2P_DISK_WARNING_THRE
     expect([told.code, told.next.command]).toEqual([code, command]);
   });
 
+  it("says why it is not installed", async () => {
+    const at = "2026-01-02T03:04:05Z";
+    const lastRun = { id: "1", phase: "prepare", at, ok: false, error: "pip: no index" };
+    hosts.change("w1", { ...DOWN, service: null, lastRun });
+    expect(flat((await fleet("why", "w1")).stdout)).toMatch(
+      /last run prepare failed 2026-01-02 03:04 UTC: pip: no index .* Next: remove the cause/,
+    );
+    hosts.change("w1", { ...DOWN, service: null, refusals: [{ step: "venv", text: "no venv" }] });
+    expect(flat((await fleet("why", "w1")).stdout)).toMatch(/refused no venv .* the refusal above/);
+  });
+
   it("names what the leader does to it, and keeps the options for the next command", async () => {
     hosts.change("v1", { refusedWork: ["w1"] });
     expect(await why("w1", "-s", "prod", "--file", "distributed_hosts.yaml")).toMatchObject({
