@@ -12,14 +12,19 @@ const [TYPE_AT, OPTIONS_AT] = [2, 8];
  * These outputs grow with the fleet, or are only for programs. After every `up` the CLI would print them in full; with this option it prints
  * their names only. `pulumi stack output` and StackReferences still return the values. `npm run docs` writes the list.
  */
-const LONG_OUTPUTS = require("../../components/fleet/state/outputLists.json").hidden;
+const { hidden: LONG_OUTPUTS, packed } = require("../../components/fleet/state/outputLists.json");
+
+const isPreview = () => process.env.PULUMI_NODEJS_DRY_RUN === "true";
+
+/** A preview prints only the outputs that change, so it need hide only the longest. The CLI marks those as changed. */
+const hiddenOutputs = () => LONG_OUTPUTS.filter((key) => !isPreview() || packed.includes(key));
 
 /**
  * Returns whether this is a preview whose outputs only a person reads. The CLI marks every hidden output with `~`, changed
  * or not, but leaves out those that are unknown.
  */
 function isPreviewForPerson() {
-  if (process.env.PULUMI_NODEJS_DRY_RUN !== "true") return false;
+  if (!isPreview()) return false;
   try {
     const { bundle } = require("./bundle.js");
     return require(bundle("components/fleet/previewReader.ts")).isForPerson();
@@ -52,7 +57,7 @@ exports.hideLongOutputs = (from) => {
     // If another version of the SDK passes other arguments, everything is printed.
     const isStack = args[TYPE_AT] === STACK_TYPE && args[OPTIONS_AT]?.constructor === Object;
     if (isStack && !(isPreviewForPerson() && leaveLongOutputsUnknown(from, resources)))
-      args[OPTIONS_AT] = { ...args[OPTIONS_AT], hideDiffs: LONG_OUTPUTS };
+      args[OPTIONS_AT] = { ...args[OPTIONS_AT], hideDiffs: hiddenOutputs() };
     return registerResource(...args);
   };
 };

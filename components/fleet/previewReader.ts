@@ -6,7 +6,7 @@ import { ARGUMENTS_VARIABLE, engineAbove } from "./engineCommand";
 import { parseArguments } from "./pulumiArguments";
 
 /** With these options, a policy, a program or a saved plan reads a preview's outputs. */
-const READING = ["policy", "json", "output", "event-log", "expect", "save-plan", "plan", "strict"];
+const READING = ["policy", "json", "output", "event-log", "save-plan", "plan", "strict"];
 
 /** Returns whether only a person reads the outputs of the engine that has this command line. */
 export function isForPerson(

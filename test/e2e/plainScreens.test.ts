@@ -71,6 +71,15 @@ it("says in at most 45 lines that nothing changes, and marks no output", async (
   expect(screen).not.toContain("~");
 });
 
+it("marks nothing in a drift check, and only long outputs where a program may read them", async () => {
+  expect(await stack.screen("preview", "--expect-no-changes")).not.toContain("~");
+  const log = `--event-log=${stack.folder}/events`;
+  stack.environment["PULUMI_DEBUG_COMMANDS"] = "true";
+  const screen = await stack.screen("preview", log);
+  expect(screen).toContain("~ hosts (hidden)");
+  expect(screen).not.toMatch(/peers|~ voters/);
+});
+
 it("prints fewer than 50 lines after the recap", async () => {
   const screen = await stack.screen("up", "--yes", "--skip-preview");
   golden("second-up", screen.slice(screen.lastIndexOf("    Fleet: ")));
@@ -91,4 +100,14 @@ it("adds at most six lines for each updated resource with --diff", async () => {
 it("shows the commands' inputs again with p2p:showInputs", async () => {
   stack.config = { "p2p:env": { THREADS: "8" }, "p2p:showInputs": true };
   expect(await stack.screen("preview", "--diff")).toMatch(/THREADS *: "4" => "8"/);
+});
+
+it("fits 50 lines while a Mac waits for its installation", async () => {
+  stack.config = {};
+  stack.hosts["mac"] = { p2p_managed: false, supervisor: "launchd" };
+  await stack.mustUp();
+  const screen = await stack.screen("preview", "--expect-no-changes");
+  expect(screen).toContain("mac waits for its installation");
+  expect(screen).not.toContain("~");
+  expect(count(screen)).toBeLessThanOrEqual(50);
 });

@@ -99,7 +99,7 @@ it.each([
   ["/bin/pulumi preview --diff -sproj", true],
   ["pulumi preview -rj", false],
   ["pulumi up --policy-pack=policy", false],
-  ["pulumi preview --expect-no-changes", false],
+  ["pulumi preview --expect-no-changes", true],
   ["node deploy.js preview", false],
 ])("knows whether only a person reads the outputs of %s", (line, expected) => {
   const selfHosted = { PULUMI_NODEJS_ORGANIZATION: "organization" };
