@@ -46,6 +46,7 @@ export async function launchProgram(
   const retry = {
     up: ["npx fleet up", ...place.given].join(" "),
     outputs: ["npx fleet outputs", ...place.given].join(" "),
+    trust: ["npx fleet trust --all", ...place.given].join(" "),
   };
   const words = await withCurrentUrns([...place.added, ...args], (...asked) =>
     runPulumi(asked, undefined, "no state"),

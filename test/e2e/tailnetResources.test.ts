@@ -103,7 +103,8 @@ onLab("what a stack makes at Tailscale", () => {
     const preview = both(await stack.pulumi("preview"));
     expect(preview).toContain("searchPaths none → lab.example");
     expect(preview).toContain("split DNS for corp.example, more.example");
-    expect(preview).toMatch(/Outside the hosts:[^]*Acl tailnet-policy: updated\n +acl:/);
+    expect(preview).toMatch(/Outside the hosts:[^]*tailnet policy's text: updated\n +acl:/);
+    expect(preview).toMatch(/come \(\+\)\n +- everybody → everybody: all ports\n/);
     await stack.mustUp();
     expect(await dns()).toEqual(edited);
     expect(await ask("GET", "/acl")).toContain("tcp:8770");

@@ -26,7 +26,8 @@ const OWN_DEVICES = { src: ["autogroup:member"], dst: ["autogroup:self"], ip: ["
 const codes = ({ recap }: SimulatedRun) => (recap.conditions ?? []).map(({ code }) => code);
 const planned = (recap: RunRecap, section: string) =>
   (recap.plan?.entries ?? []).filter((entry) => entry.section === section);
-const losses = (recap: RunRecap) => planned(recap, "outside").flatMap(({ lines = [] }) => lines);
+const losses = (recap: RunRecap) =>
+  planned(recap, "outside").flatMap(({ name, lines = [] }) => (name === "tailnet" ? lines : []));
 const reporting = (changes: Partial<TailnetFact>) => (facts: Facts) => ({
   tailnet: facts.tailnet && { ...facts.tailnet, ...changes },
 });

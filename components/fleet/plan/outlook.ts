@@ -9,7 +9,8 @@ import { type Recap } from "../report/report";
 import { type RetryWith } from "../report/advice";
 import { foldStanding } from "../report/standing";
 import { renderText } from "../report/text";
-import { planLines } from "./text";
+import { counted, planLines } from "./text";
+import { type ChangePlan } from "./types";
 
 /** Hosts with these outcomes need nobody's attention. */
 export const IN_ORDER: readonly OutcomeKind[] = [
@@ -20,6 +21,9 @@ export const IN_ORDER: readonly OutcomeKind[] = [
   "absent",
   "skipped",
 ];
+
+/** No run logs in to hosts with these outcomes. */
+const NOT_DIALLED: readonly OutcomeKind[] = ["skipped", "awaited", "absent"];
 
 /** A preview's colour is a forecast. Scripts read the line with the colour, so this has a line of its own. */
 const AFTER_UP = "Expected after up:";
@@ -43,9 +47,32 @@ export function renderRun(
   retryWith?: RetryWith,
   details = false,
 ): string {
+  if (recap.plan && !details && awaitsTrust(recap.groups))
+    return `${beforeTrust(recap, recap.plan, width, retryWith).join("\n")}\n`;
   const plan = recap.plan ? [...planLines(recap.plan, width, details), AFTER_UP] : [];
   const rest = renderText(details ? recap : besidePlan(recap), width, retryWith, details);
   return [...plan, rest].join("\n");
+}
+
+/** Returns whether no host was dialled, because none has a recorded SSH key. */
+function awaitsTrust(hosts: readonly { readonly kind: OutcomeKind }[]): boolean {
+  const kinds = hosts.map(({ kind }) => kind).filter((kind) => !NOT_DIALLED.includes(kind));
+  return kinds.length > 0 && kinds.every((kind) => kind === "untrusted");
+}
+
+/** Renders a preview that knows nothing of any host as one line. What `up` would do without them stands before it. */
+function beforeTrust(
+  { light, groups }: Recap,
+  plan: ChangePlan,
+  width: number,
+  { trust = "npx fleet trust --all" }: Partial<RetryWith> = {},
+): string[] {
+  const entries = plan.entries.filter(({ section }) => section !== "unprobed");
+  const count = groups.flatMap(({ kind, hosts }) => (kind === "untrusted" ? hosts : [])).length;
+  return [
+    ...(entries.length > 0 ? planLines({ ...plan, entries }, width) : []),
+    `Fleet: ${light} (${counted(count, "untrusted host")}). To record the SSH keys: ${trust}`,
+  ];
 }
 
 /** Returns the recap without what its plan says already, and without the inventory's reasons for skipping hosts. */

@@ -51,7 +51,7 @@ export function stepEntries({ op, urn, before = {}, after = {} }: PlannedStep): 
 
 /** Adds the steps that the fleet's program cannot see, which are those of the team's own resources. */
 export function withOtherSteps(plan: ChangePlan, steps: readonly PlannedStep[]): ChangePlan {
-  const listed = new Set(plan.entries.map(({ name }) => name));
+  const listed = new Set<string | undefined>(plan.coveredSteps);
   const others = steps.flatMap(stepEntries).filter(({ name }) => !listed.has(name));
   return { ...plan, entries: [...plan.entries, ...others] };
 }

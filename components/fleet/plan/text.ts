@@ -14,7 +14,7 @@ const SHOWN_COLUMNS = 400;
 const SHOWN_VARIANTS = 3;
 
 /** These sections name every host, however many there are. */
-const NEVER_SHORTENED: readonly Section[] = ["irreversible", "restarts", "off"];
+const NEVER_SHORTENED: readonly Section[] = ["irreversible", "installs", "restarts", "off"];
 
 export const counted = (count: number, noun: string): string =>
   `${count} ${noun}${count === 1 ? "" : "s"}`;
@@ -28,9 +28,15 @@ function hostsIn({ entries }: ChangePlan, ...sections: Section[]): string[] {
 /** Returns a text such as `3 hosts to change, 1 to leave`, or undefined if nothing changes. */
 export function summarizePlan(plan: ChangePlan): string | undefined {
   const { entries, leaving } = plan;
-  const changing = hostsIn(plan, "irreversible", "members", "restarts", "inPlace", "values").filter(
-    (host) => !leaving.includes(host),
-  );
+  const changing = hostsIn(
+    plan,
+    "irreversible",
+    "members",
+    "installs",
+    "restarts",
+    "inPlace",
+    "values",
+  ).filter((host) => !leaving.includes(host));
   const countIn = (wanted: Section) => entries.filter(({ section }) => section === wanted).length;
   const outside = entries.filter(
     ({ section, hosts }) => section === "outside" || (section === "irreversible" && !hosts.length),
@@ -66,7 +72,12 @@ export function planLines(plan: ChangePlan, width: number, details = false): str
     );
     return [`${SECTIONS[section]}:`, ...blocks.flat()];
   });
-  return [`Plan: ${summarizePlan(plan) ?? "no changes to the fleet"}.`, ...sections];
+  const unprobed = hostsIn(plan, "unprobed").length;
+  const none =
+    unprobed === 0
+      ? "no changes to the fleet"
+      : `no changes, but ${counted(unprobed, "host")} could not be probed`;
+  return [`Plan: ${summarizePlan(plan) ?? none}.`, ...sections];
 }
 
 /** Removes the section of values from a text that contains plans. */

@@ -10,7 +10,7 @@ export interface Change {
   readonly lines?: readonly string[];
 }
 
-/** Has a change with all hosts that get it. A change outside the hosts has none. */
+/** Has a change with all hosts that get it. A change that concerns no particular host has none. */
 export interface Entry extends Change {
   readonly hosts: readonly string[];
 }
@@ -19,6 +19,7 @@ export interface Entry extends Change {
 export const SECTIONS = {
   irreversible: "Cannot be undone",
   members: "Hosts, voters and leader",
+  installs: "First installations",
   restarts: "Restarts",
   inPlace: "Without a restart of the daemon",
   values: "Changed values",
@@ -44,6 +45,8 @@ export interface ChangePlan {
   readonly entries: readonly PlanEntry[];
   /** The recap's notes that the entries make unnecessary. */
   readonly coveredNotes: readonly string[];
+  /** The names of the resources whose steps the entries describe. @default none */
+  readonly coveredSteps?: readonly string[];
   /** Has the inputs' digests if the entries do not show every value. They cover secrets, and must never be shown. */
   readonly unshown?: Readonly<Record<string, string>> | undefined;
 }

@@ -13,6 +13,8 @@ export interface RetryWith {
   readonly up: string;
   /** Prints the stack's outputs; null where there is no such command. */
   readonly outputs: string | null;
+  /** Records the hosts' SSH keys. @default the command for the selected stack */
+  readonly trust?: string;
   /** `up` is Pulumi's own command, which has no `--limit`. */
   readonly isPulumi?: true;
 }

@@ -80,7 +80,10 @@ export function judge(
       const reason = `${parts.join(" and ")}, ${but} p2p:policy allows ${limit || "none"}`;
       (total > limit ? broken : within).push(reason);
     };
-    check(bounds.maxUnreachable, { unreachable: count("unreachable", "untrusted") });
+    check(bounds.maxUnreachable, {
+      unreachable: count("unreachable"),
+      untrusted: count("untrusted"),
+    });
     // A held host did not get its change either, so it counts against the same limit.
     check(bounds.maxFailed, {
       failed: count("failed", "blocked", "isolated"),

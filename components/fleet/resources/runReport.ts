@@ -34,7 +34,7 @@ import { judgeLeader, type LeaderVerdict } from "../leader/resources/recap";
 import { outcomesOf, withMember, standingNotes } from "./outcomes";
 import { type FleetOutputs, planOutputs } from "./outputs";
 import { fatalCommandWarnings } from "../report/fatalCommands";
-import { predictLeader, retryNotices } from "./predictedEnd";
+import { predictLeader, repeatNotices, retryNotices } from "./predictedEnd";
 import { type PreviousRun } from "./previousRun";
 import { runProgress } from "./progress";
 import { storageNotices } from "../conditions/storage";
@@ -46,6 +46,7 @@ import { failRun, logError } from "./stackRun";
 import { makePlan } from "../plan/resources/makePlan";
 import { missingCommitNotices } from "../plan/resources/missingCommit";
 import { announcedChanges, leaveOut, logWarnings } from "../plan/resources/previewLog";
+import { networkEntries } from "../plan/networkSteps";
 import { stepEntries } from "../plan/steps";
 import { type ChangePlan } from "../plan/types";
 import { type HostCommit } from "../report/commits";
@@ -142,7 +143,13 @@ export async function report(
   const judgement = judgeRun(
     outcomes,
     start,
-    [...notices, ...retryNotices(end), ...(await missingCommitNotices(start, end)), ...problems],
+    [
+      ...notices,
+      ...retryNotices(end),
+      ...repeatNotices(end, outcomes),
+      ...(await missingCommitNotices(start, end)),
+      ...problems,
+    ],
     alive,
   );
   const remarks = [
@@ -213,11 +220,10 @@ async function endPreview(
   const steps = (await start.config.scope.plannedSteps?.()) ?? [];
   if (!start.config.probe)
     leaveOut("the hosts", "p2p:probe is off; fleet diff shows what a commit changes there");
-  const outside = [...announcedChanges(), ...steps.flatMap(stepEntries)];
-  const plan = makePlan(start, end, outputs, outside);
+  const plan = makePlan(start, end, outputs, [...announcedChanges(), ...networkEntries(steps)]);
   const values = plan.entries.flatMap(({ name, text }) => (name ? `${name}: ${text}` : []));
   logWarnings(end.outcomes, [...plan.coveredNotes, ...values]);
-  return plan;
+  return { ...plan, coveredSteps: steps.flatMap(stepEntries).flatMap(({ name }) => name ?? []) };
 }
 
 function trialsOf({ tasks, results }: RunEnd): Trial[] {

@@ -64,7 +64,7 @@ async function probeOn(
     if (error instanceof Untrusted)
       return {
         class: "untrusted",
-        reason: `${error.message}; to see it and record it: npx fleet trust ${target.name}`,
+        reason: `${error.message}; to see it and record it: npx fleet trust --all`,
       };
     if (error instanceof DialFailure) {
       const { kind, message: reason, keyFault } = error;

@@ -33,7 +33,7 @@ function rangeText({ protocol, first, last }: PortRange): string {
 }
 
 /** Lists sorted ranges, or the other ports if those are fewer. */
-function portsText(ranges: readonly PortRange[]): string {
+export function portsText(ranges: readonly PortRange[]): string {
   const size = ranges.reduce((sum, { first, last }) => sum + last - first + 1, 0);
   if (size <= LAST_PORT) return ranges.map(rangeText).join(", ");
   const gaps = PROTOCOLS.flatMap((protocol) => {

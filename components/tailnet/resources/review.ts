@@ -1,7 +1,7 @@
 /** Reviews a run's changes to the tailnet before any is made, and puts their losses into the plan. */
 
 import { condition } from "../../fleet/conditions/catalogue";
-import { announce, announceList } from "../../fleet/plan/resources/previewLog";
+import { announce, announceList, planOutside } from "../../fleet/plan/resources/previewLog";
 import { type Notice, notice } from "../../fleet/report/notice";
 import { type RunStart } from "../../fleet/resources/feature";
 import { type Task } from "../../fleet/resources/task";
@@ -16,6 +16,7 @@ import { allPeers, type HostDevices } from "../hostDevices";
 import { PolicyTextError } from "../hujson";
 import { markedFleetPolicy, mergePolicy } from "../mergePolicy";
 import { SSH_PORT } from "../policy";
+import { policyChanges } from "../policyChanges";
 import { withRevocations } from "../revocation";
 import { type TailnetSurvey } from "../survey";
 import { sshConnections, type TailnetTopology } from "./connections";
@@ -80,6 +81,7 @@ export async function reviewChanges(
   const decision =
     why === undefined ? wantedDecision : await heldPolicy(why, live, stayingPeers, review);
 
+  if (decision?.kind === "write" && live !== null) planOutside(policyChanges(live, decision.text));
   announceDevices(guarded, team.hosts, start.plan.fleetId);
   const losses = findLosses({ ...guarded.change, after: policyOf(decision) }, topology.peers);
   if (losses.length > 0) announceList("tailnet", "this access ends", losses.map(lossLine));

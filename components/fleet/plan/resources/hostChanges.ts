@@ -4,6 +4,7 @@ import { type Drift } from "../../../host/drift";
 import { type Facts } from "../../../host/facts";
 import { installedFrom } from "../../../host/facts/installed";
 import { describeJobs, interruptedJobs } from "../../../host/facts/jobs";
+import { needsKey } from "../../../host/join";
 import { bringsNewCode, commitOf, SERVICE_RESTART } from "../../../host/restart";
 import { shownName, teamName } from "../../../host/serviceNames";
 import { type RenderedService } from "../../../host/spec";
@@ -39,11 +40,12 @@ export function plannedPart(task: Task, result: TaskResult): Task {
     runs || !isNeeded(step)
       ? step
       : { ...step, decision: hold(LIMITED, "it is not part of this run") };
+  const mayJoin = result.prepare.kind === "not run" || !task.join?.needsPrepare;
   return {
     ...task,
     prepare: keptIf(result.prepare.kind === "not run", task.prepare),
     secrets: task.secrets && keptIf(result.secrets.kind === "not run", task.secrets),
-    join: task.join && keptIf(result.join.kind === "not run", task.join),
+    join: task.join && keptIf(result.join.kind === "not run" && mayJoin, task.join),
     activate: keptIf(isPlanned(result), task.activate),
   };
 }
@@ -64,16 +66,30 @@ export function hostChanges(task: Task, facts: Facts): HostChanges {
     };
   if (activate.spec.state === "absent" || ![prepare, secrets, join, activate].some(isNeeded))
     return {};
-  const summary = { text: summaryOf(task) };
+  const summaryIn = (section: Section): Change[] =>
+    section === sectionOf(task) ? [{ text: summaryOf(task) }] : [];
   const deleted = driftOf(prepare, secrets, activate)
     .filter((drift) => isDeletion(drift) && !hasSuccessor(drift, task))
     .map(driftChange);
   return {
     irreversible: [...deleted.map((change) => ({ ...change, text: "removed" })), ...jobs],
-    restarts: [...(restarts(task) ? [summary] : []), ...serviceRestarts(task, facts)],
-    inPlace: restarts(task) ? [] : [summary],
+    installs: summaryIn("installs"),
+    restarts: [...summaryIn("restarts"), ...serviceRestarts(task, facts)],
+    inPlace: summaryIn("inPlace"),
     values: changedValues(task, facts),
+    outside: login(task, facts),
   };
+}
+
+/** Returns the section of what happens to the host's daemon. A takeover stops the old one, so it is a restart. */
+export function sectionOf(task: Task): Section {
+  if (!restarts(task)) return "inPlace";
+  return changeOf(task, true).scope === "first" ? "installs" : "restarts";
+}
+
+function login({ join }: Task, facts: Facts): Change[] {
+  if (!join || !isNeeded(join) || !needsKey(join.spec, facts)) return [];
+  return [{ text: `joins the tailnet as ${join.spec.tags.join(", ")}` }];
 }
 
 /**
@@ -155,11 +171,14 @@ function changedValues(task: Task, facts: Facts): Change[] {
   const { prepare, secrets, join, activate } = task;
   const opensPort = ({ what }: Drift): boolean =>
     what === "firewall" && prepare.spec.state === "present" && !!prepare.spec.firewall?.openPort;
+  const isPartOfInstallation = (drift: Drift): boolean =>
+    (NOT_THERE.includes(drift.is) && !opensPort(drift)) ||
+    (drift.what === "tailnet login" && !facts.tailnet);
   const isSaidElsewhere = (drift: Drift): boolean =>
     isDeletion(drift) ||
     [SERVICE_RESTART, "source"].includes(drift.what) ||
     (drift.what === "release" && drift.is === facts.release.current) ||
-    (facts.release.current === null && NOT_THERE.includes(drift.is) && !opensPort(drift));
+    (facts.release.current === null && isPartOfInstallation(drift));
   const shown = (...steps: (PlannedCommand<unknown> | undefined)[]): Drift[] =>
     driftOf(...steps)
       .filter((drift) => !isSaidElsewhere(drift))

@@ -6,10 +6,10 @@ import { type NodeEntry } from "../../nodes/list";
 import { DROPPED, mergeEntries } from "../entries";
 import { type CommonOutputs, type RunEnd, type RunStart } from "../../resources/feature";
 import { type HostOutput } from "../../resources/outputs";
-import { restarts, type Task } from "../../resources/task";
+import { type Task } from "../../resources/task";
 import { jobNotes } from "../../rollout/resources/runningWork";
 import { type ChangePlan, type PlanEntry, type Section } from "../types";
-import { hostChanges, isRemoved, plannedPart, afterTraining } from "./hostChanges";
+import { hostChanges, isRemoved, plannedPart, afterTraining, sectionOf } from "./hostChanges";
 import { unshownInputs } from "./unshownInputs";
 
 /**
@@ -33,12 +33,14 @@ export function makePlan(
   const dropped = droppedHosts(plan, withListed(plan, previous.hosts, seen, config.limit)).filter(
     (name) => !(name in outputs.hosts) && !tasks.some(({ formerName }) => formerName === name),
   );
+  const isGeneral = ({ section, hosts }: PlanEntry) => section === "outside" && hosts.length === 0;
   const entries = [
+    ...outside.filter(isGeneral),
     ...dropped.map((host) => entry("irreversible", host, DROPPED)),
     ...tasks.flatMap((task) => taskEntries(task, start, end)),
     ...revocations(start, outputs),
     ...newFolders(start, outputs),
-    ...outside,
+    ...outside.filter((one) => !isGeneral(one)),
   ];
   const draining = [...end.tasks.values()].filter(({ name }) => waitsForTraining(name, end));
   return {
@@ -73,7 +75,7 @@ function taskEntries(task: Task, { config, previous }: RunStart, end: RunEnd): P
     awaitsTraining || task.activate.decision.kind === "needed"
       ? plannedNotes.filter((note) => !ofJobs.includes(note))
       : [];
-  const section = awaitsTraining || restarts(task) ? "restarts" : "inPlace";
+  const section = awaitsTraining ? "restarts" : sectionOf(task);
   return [
     ...Object.entries(changes).flatMap(([key, found]) =>
       found.map((change) => ({ ...change, section: key as Section, hosts: [name] })),

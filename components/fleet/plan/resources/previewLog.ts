@@ -10,7 +10,7 @@ import { groupBy } from "../../report/groupBy";
 import { hostList } from "../../report/hostList";
 import { type Outcome, type OutcomeKind } from "../../report/outcome";
 import { counted } from "../text";
-import { type PlanEntry } from "../types";
+import { type Change, type PlanEntry } from "../types";
 import { withFlags } from "../../overrides";
 import { isRunByFleet } from "../../report/recapFile";
 
@@ -57,6 +57,12 @@ export function announceList(name: string, text: string, lines: readonly string[
   const log = logs.getStore();
   if (log) log.entries.push({ section: "outside", hosts: [], name, text, lines });
   else void pulumi.log.warn([`${name}: ${text}`, ...lines.map(singleLine)].join("\n  "));
+}
+
+/** Puts changes outside the hosts into a preview's plan. `up` says nothing, because their resources' steps show them. */
+export function planOutside(changes: readonly Change[]): void {
+  for (const change of changes)
+    logs.getStore()?.entries.push({ ...change, section: "outside", hosts: [] });
 }
 
 /** Tells a preview's plan that it could not look at something, so that it does not claim that nothing changes. */

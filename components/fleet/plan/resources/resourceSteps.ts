@@ -39,7 +39,7 @@ export class ResourceSteps {
   };
 
   /**
-   * Returns the steps. Call it when all resources are registered.
+   * Returns the steps, also of resources that stay the same. Call it when all resources are registered.
    * @param state the fleet's resources before this run
    */
   async planned(state: StackState): Promise<PlannedStep[]> {
@@ -47,20 +47,22 @@ export class ResourceSteps {
     const storedPaths = new Set(stored.map(pathInFleet));
     const kept = new Set<string>();
     const steps: PlannedStep[] = [];
-    for (const { resource, opts } of this.registered) {
+    for (const { resource, props, opts } of this.registered) {
       // The URN resolves when the engine has finished the resource's step.
       const urn = String((await resolveInput(resource.urn)).value);
       const aliases = (opts.aliases ?? []).filter((alias) => typeof alias === "string");
       const paths = [urn, ...aliases].map(pathInFleet);
       for (const path of paths) kept.add(path);
       const step = this.begun.get(urn);
+      const after = asJson(props);
       if (!paths.some((path) => storedPaths.has(path)))
-        steps.push({ op: "import" in opts ? "import" : "create", urn });
-      else if (step) steps.push(step.op === "create" ? { op: "replace", urn } : step);
+        steps.push({ op: "import" in opts ? "import" : "create", urn, after });
+      else if (step?.op === "create") steps.push({ op: "replace", urn, before: after, after });
+      else steps.push(step ?? { op: "same", urn, after });
     }
     const deleted = stored.filter((urn) => !kept.has(pathInFleet(urn)));
     const { selection } = engineCommand();
-    return [...deleted.map((urn) => ({ op: "delete", urn })), ...steps]
+    return [...deleted.map((urn) => ({ op: "delete", urn, before: state[urn]?.outputs })), ...steps]
       .filter(({ urn }) => isLeftOutBy(selection, urn) !== true)
       .sort((one, other) => one.urn.localeCompare(other.urn));
   }

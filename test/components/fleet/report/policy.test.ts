@@ -70,7 +70,7 @@ describe("judge", () => {
     expect(judge(outcomes, policy)).toEqual({
       light: "red",
       reasons: [
-        "1 of 1 voter is unreachable, but p2p:policy allows none",
+        "1 of 1 voter is untrusted, but p2p:policy allows none",
         "2 of 3 workers failed and 1 is held, but p2p:policy allows none",
       ],
     });
