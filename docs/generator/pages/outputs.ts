@@ -6,6 +6,8 @@ import { hasTrait, plainOutputs, SECRET_OUTPUTS } from "../../../components/flee
 const $comment = "npm run docs generates this file from components/fleet/state/outputs.ts.";
 const visible = plainOutputs.omit({ deployment: true });
 
+export const STACK_OUTPUTS = Object.keys({ ...visible.shape, ...SECRET_OUTPUTS });
+
 /** Without `--show-secrets`, Pulumi prints a placeholder for each secret. */
 export function stackSchema(): string {
   const secrets = Object.entries(SECRET_OUTPUTS).map(
