@@ -26,6 +26,14 @@ describe("a fleet without a network service", () => {
     );
   });
 
+  it("gets the same line if its leader is a Mac, and the whole recap if the policy tolerates all", async () => {
+    for (const name of ["h1", "w1", "w2"]) stack.edit(name, { ssh_host_key: undefined });
+    stack.edit("h1", { p2p_managed: "installer", supervisor: "launchd" });
+    expect((await screenOf(stack)).match(/^Fleet: .*\n$|^Voters/m)?.[0]).toContain("trust --all");
+    stack.settings["policy"] = { maxUnreachable: "100%" };
+    expect(await screenOf(stack)).toContain("\nVoters: ");
+  });
+
   it("does not call an untrusted host unreachable, or its fleet unchanged", async () => {
     await stack.up();
     stack.edit("w3", { ssh_host_key: undefined });

@@ -4,7 +4,9 @@ import { wrap } from "../../columns";
 import { type RunRecap } from "../report/commits";
 import { foldRecap } from "../report/foldRecap";
 import { hostList } from "../report/hostList";
-import { type OutcomeKind, allReasons } from "../report/outcome";
+import { type Notice } from "../report/notice";
+import { type Outcome, type OutcomeKind, allReasons } from "../report/outcome";
+import { type FleetPolicy, judge } from "../report/policy";
 import { type Recap } from "../report/report";
 import { type RetryWith } from "../report/advice";
 import { foldStanding } from "../report/standing";
@@ -47,17 +49,24 @@ export function renderRun(
   retryWith?: RetryWith,
   details = false,
 ): string {
-  if (recap.plan && !details && awaitsTrust(recap.groups))
+  if (recap.plan?.awaitsTrust && !details)
     return `${beforeTrust(recap, recap.plan, width, retryWith).join("\n")}\n`;
   const plan = recap.plan ? [...planLines(recap.plan, width, details), AFTER_UP] : [];
   const rest = renderText(details ? recap : besidePlan(recap), width, retryWith, details);
   return [...plan, rest].join("\n");
 }
 
-/** Returns whether no host was dialled, because none has a recorded SSH key. */
-function awaitsTrust(hosts: readonly { readonly kind: OutcomeKind }[]): boolean {
-  const kinds = hosts.map(({ kind }) => kind).filter((kind) => !NOT_DIALLED.includes(kind));
-  return kinds.length > 0 && kinds.every((kind) => kind === "untrusted");
+/** Returns whether a run is red only because no host has a recorded SSH key. Its other remarks can wait until they have. */
+export function awaitsTrust(
+  outcomes: readonly Outcome[],
+  policy: FleetPolicy,
+  notices: readonly Notice[],
+): boolean {
+  return (
+    outcomes.every(({ kind }) => kind === "untrusted" || NOT_DIALLED.includes(kind)) &&
+    judge(outcomes, policy).light === "red" &&
+    notices.every(({ light }) => light !== "red")
+  );
 }
 
 /** Renders a preview that knows nothing of any host as one line. What `up` would do without them stands before it. */

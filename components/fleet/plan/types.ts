@@ -47,6 +47,8 @@ export interface ChangePlan {
   readonly coveredNotes: readonly string[];
   /** The names of the resources whose steps the entries describe. @default none */
   readonly coveredSteps?: readonly string[];
+  /** True if nothing can be planned for any host before `fleet trust`. @default false */
+  readonly awaitsTrust?: boolean;
   /** Has the inputs' digests if the entries do not show every value. They cover secrets, and must never be shown. */
   readonly unshown?: Readonly<Record<string, string>> | undefined;
 }

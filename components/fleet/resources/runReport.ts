@@ -47,6 +47,7 @@ import { makePlan } from "../plan/resources/makePlan";
 import { missingCommitNotices } from "../plan/resources/missingCommit";
 import { announcedChanges, leaveOut, logWarnings } from "../plan/resources/previewLog";
 import { networkEntries } from "../plan/networkSteps";
+import { awaitsTrust } from "../plan/outlook";
 import { stepEntries } from "../plan/steps";
 import { type ChangePlan } from "../plan/types";
 import { type HostCommit } from "../report/commits";
@@ -140,18 +141,14 @@ export async function report(
   ];
   const notices = [...features.notices(), ...storageNotices(tasks.values()), ...warnings];
   const alive = config.probe && !noContact ? votersAlive(plan.voters, end) : undefined;
-  const judgement = judgeRun(
-    outcomes,
-    start,
-    [
-      ...notices,
-      ...retryNotices(end),
-      ...repeatNotices(end, outcomes),
-      ...(await missingCommitNotices(start, end)),
-      ...problems,
-    ],
-    alive,
-  );
+  const judged = [
+    ...notices,
+    ...retryNotices(end),
+    ...repeatNotices(end, outcomes),
+    ...(await missingCommitNotices(start, end)),
+    ...problems,
+  ];
+  const judgement = judgeRun(outcomes, start, judged, alive);
   const remarks = [
     ...[...tasks.values()].flatMap(standingNotes),
     ...notices.map((one) => ({ ...one, text: one.reason })),
@@ -191,7 +188,9 @@ export async function report(
     recap,
     report: renderMarkdown(recap),
   });
-  const planned = pulumi.runtime.isDryRun() && { plan: await endPreview(start, end, outputs) };
+  const planned = pulumi.runtime.isDryRun() && {
+    plan: await endPreview(start, end, outputs, judged),
+  };
   const last = readState(config.scope.lastOutputs, "recap").recap;
   const standing = findStanding(recap, remarks, last);
   const whole = { ...recap, ...planned, wanted, commits, standing, ...(hasChanged && { times }) };
@@ -216,6 +215,7 @@ async function endPreview(
   start: RunStart,
   end: FleetEnd,
   outputs: CommonOutputs,
+  notices: readonly Notice[],
 ): Promise<ChangePlan> {
   const steps = (await start.config.scope.plannedSteps?.()) ?? [];
   if (!start.config.probe)
@@ -223,7 +223,11 @@ async function endPreview(
   const plan = makePlan(start, end, outputs, [...announcedChanges(), ...networkEntries(steps)]);
   const values = plan.entries.flatMap(({ name, text }) => (name ? `${name}: ${text}` : []));
   logWarnings(end.outcomes, [...plan.coveredNotes, ...values]);
-  return { ...plan, coveredSteps: steps.flatMap(stepEntries).flatMap(({ name }) => name ?? []) };
+  return {
+    ...plan,
+    coveredSteps: steps.flatMap(stepEntries).flatMap(({ name }) => name ?? []),
+    awaitsTrust: awaitsTrust(end.outcomes, start.config.policy, notices),
+  };
 }
 
 function trialsOf({ tasks, results }: RunEnd): Trial[] {

@@ -121,7 +121,11 @@ TABLE = [
     (Host.use_source, fetch, "not a checkout; move it away"),
     (lambda host: os.unlink(host.top + "/python"), make_venv, "does not exist; let venv_activate"),
     (lambda host: host.use_python("#!/bin/sh\nexit 1"), make_venv, "not run; let venv_activate"),
-    (lambda host: host.use_python(PYTHON_OF_VERSION % "3.8.10"), make_venv, "3.10 or newer: install"),
+    (
+        lambda host: host.use_python(PYTHON_OF_VERSION % "3.8.10"),
+        make_venv,
+        "3.10 or newer: install",
+    ),
     (lambda host: host.require(None), build, "r.txt; correct that setting"),
     (lambda host: host.require("-r other.txt"), build, "other.txt; correct the line"),
     (lambda host: host.require("-r r.txt"), build, "includes itself; remove"),
