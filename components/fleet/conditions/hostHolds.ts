@@ -3,7 +3,7 @@
 import { type Facts } from "../../host/facts";
 import { isOverTailnet, joinHold, type JoinSpec, leavingHold } from "../../host/join";
 import { type ProbeTarget } from "../../host/probe/types";
-import { refusalsOf } from "../../host/refusals";
+import { refusalsOf } from "./refusals";
 import { type ActivateSpec, type PrepareSpec } from "../../host/spec";
 import { whyNoTool } from "../../host/toolSource";
 import { allowsDowngrade, DOWNGRADE_VARIABLE, whyDowngrade } from "../../version";

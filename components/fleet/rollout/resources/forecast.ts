@@ -5,7 +5,7 @@
 
 import { type Facts } from "../../../host/facts";
 import { evaluationsOf, trainingOf } from "../../../host/facts/jobs";
-import { refusalsOf } from "../../../host/refusals";
+import { refusalsOf } from "../../conditions/refusals";
 import { bringsNewCode } from "../../../host/restart";
 import { type Verdict } from "../../../host/verdict";
 import { isAlive, isWitnessed } from "../../quorum";

@@ -1,7 +1,7 @@
 /** Says why a host's `prepare` is certain to fail. payload/agent/facts/refusals.py runs the checks. Pure. */
 
-import { type Facts } from "./facts";
-import { type PrepareSpec } from "./spec";
+import { type Facts } from "../../host/facts";
+import { type PrepareSpec } from "../../host/spec";
 
 /** Returns the reasons, each with its remedy. */
 export function refusalsOf(spec: PrepareSpec, facts: Facts | undefined): string[] {
