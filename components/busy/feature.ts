@@ -148,8 +148,10 @@ class BusyRun implements FeatureRun {
     const hasDeferred =
       this.rules.isOn && result.activate.kind === "verdict" && waitsForJob(result);
     const isArmedStill = before === undefined && isArmed(facts?.pendingSwitch);
+    // A pass keeps the record of a switch that has ended, or the next pass would arm it again.
+    const action = isLeftByPass(task, this.rules) && !isArmedStill ? "release" : "cancel";
     if (isUnsettled || request || before === "hold" || hasDeferred || isArmedStill)
-      await this.send(task, { action: "cancel" });
+      await this.send(task, { action });
     this.awaited.set(name, "nothing");
   }
 
