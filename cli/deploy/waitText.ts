@@ -2,6 +2,7 @@
 
 import { clip, wrap } from "../../components/columns";
 import { flagOf, WAIT_FOR_JOBS, withOverrides } from "../../components/fleet/overrides";
+import { IDLE_GPU } from "../../components/fleet/report/awaitedJobs";
 import { hostList } from "../../components/fleet/report/hostList";
 import { singleLine } from "../../components/untrusted";
 import { shellWord } from "../../hosts/finding";
@@ -25,7 +26,10 @@ export function busyLines(
     `No host is free to try ${short(target.commit)} first:`,
     ...busy
       .slice(0, SHOWN_HOSTS)
-      .map(({ host, jobs = "a job" }) => clip(`  ${host}: ${singleLine(jobs)}`, width)),
+      .flatMap((one) => [
+        clip(`  ${one.host}: ${singleLine(one.jobs ?? "a job")}`, width),
+        ...(one.idleJobCommand ? [`    ${IDLE_GPU}`, `    ${singleLine(one.idleJobCommand)}`] : []),
+      ]),
     ...(more > 0 ? [`  and ${more} more`] : []),
     ...wrap(
       `The plan is that of the run after a wait. It drains them, and makes the first free one the canary, here ${busy[0]?.host}. The stack is not locked meanwhile.${password}`,

@@ -20,7 +20,7 @@ import { stageScript } from "../host/remoteText";
 import { releaseChecksFeature } from "../releaseChecks/feature";
 import { whyDowngrade } from "../version";
 import { type Awaited, awaitedBy } from "./awaited";
-import { busyNotices } from "./notices";
+import { busyNotices, isOverdue } from "./notices";
 import { awaitRun, type PendingRequest } from "./request";
 import { armRequest, leaderStateOf } from "./resources/arming";
 import {
@@ -218,6 +218,9 @@ class BusyRun implements FeatureRun {
       needRun: namesOf([...awaiting("run"), ...earlier.filter((task) => !kept.includes(task))]),
       cancelled: namesOf(awaiting("nothing").filter(({ facts }) => isArmed(facts?.pendingSwitch))),
       waiting,
+      overdue: namesOf(
+        this.tasks.filter(({ name, facts }) => deferred.includes(name) && isOverdue(facts)),
+      ),
       leader: { name: plan.coordinator ?? "", state: leaderStateOf(this.start, end) },
       distrust,
       failures: this.failures,

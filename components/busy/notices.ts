@@ -6,6 +6,8 @@ import { flagOf, WAIT_FOR_JOBS } from "../fleet/overrides";
 import { groupBy } from "../fleet/report/groupBy";
 import { hostList } from "../fleet/report/hostList";
 import { type Notice, notice } from "../fleet/report/notice";
+import { type Facts } from "../host/facts";
+import { evaluationsOf, trainingOf } from "../host/facts/jobs";
 import { type PendingSwitch, targetOf } from "../host/facts/pending";
 import { LEADER_MINUTES, PENDING_HOURS } from "./request";
 
@@ -29,11 +31,18 @@ export interface BusyHosts {
   readonly leader: { readonly name: string; readonly state: "ready" | "awaited" | "behind" };
   /** These hosts wait for a job, and need another run. */
   readonly waiting: readonly string[];
+  /** These hosts wait for a job that is older than `PENDING_HOURS`. */
+  readonly overdue: readonly string[];
   /** Says why no host may take this release by itself. */
   readonly distrust: string | undefined;
   /** Says for each host what could not be done there. */
   readonly failures: ReadonlyMap<string, string>;
 }
+
+export const isOverdue = (facts: Facts | undefined): boolean =>
+  [...trainingOf(facts), ...evaluationsOf(facts)].some(
+    ({ ageSeconds }) => ageSeconds > PENDING_HOURS * 3600,
+  );
 
 /** @param limit the hosts to which the command that waits is limited; none for all */
 export function busyNotices(hosts: BusyHosts, stack: string, limit: readonly string[]): Notice[] {
@@ -75,6 +84,11 @@ export function busyNotices(hosts: BusyHosts, stack: string, limit: readonly str
       hosts.waiting,
       `will not switch by itself${because}; to wait for its job: ${command}`,
     ).map((one) => ({ ...one, needsPin: true as const })),
+    // This has no exact age, so that the next run has the same outputs.
+    ...about(
+      hosts.overdue,
+      `its job has run for more than ${PENDING_HOURS} hours; fleet why shows whether it still uses the GPU`,
+    ),
   ];
 }
 

@@ -10,6 +10,7 @@ import { type FleetPolicy, judge } from "../report/policy";
 import { type Recap } from "../report/report";
 import { type RetryWith } from "../report/advice";
 import { foldStanding } from "../report/standing";
+import { awaitedJobLines } from "../report/awaitedJobs";
 import { renderText } from "../report/text";
 import { counted, planLines } from "./text";
 import { type ChangePlan } from "./types";
@@ -108,6 +109,7 @@ export function outlookLines(recap: Recap, width: number): string[] {
     AFTER_UP,
     ...wrap(`Fleet: ${lightOf(recap)}`, width, "", "  "),
     ...problems.flatMap((line) => wrap(line, width, "  ", "    ")),
+    ...awaitedJobLines(recap, width, "  "),
     ...(isSettled ? [] : wrap(`Leader: ${leader.text}`, width, "", "  ")),
   ];
 }

@@ -23,6 +23,10 @@ export interface HostCommit {
   readonly release?: string;
   /** Describes the jobs that defer its restart. */
   readonly jobs?: string;
+  /** The age of the oldest of them. */
+  readonly jobSeconds?: number;
+  /** This command ends its training. It is given only if the GPU is idle. */
+  readonly idleJobCommand?: string;
   /** It could try the run's code, which lacks a canary only because such hosts are busy. */
   readonly isBusyCanary?: true;
 }

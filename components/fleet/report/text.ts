@@ -3,6 +3,7 @@
 import { clip, columnsOf, wrap } from "../../columns";
 import { singleLine } from "../../untrusted";
 import { describeCheck } from "../checks/text";
+import { awaitedJobLines } from "./awaitedJobs";
 import { type RunRecap } from "./commits";
 import { ALIKE, foldRecap } from "./foldRecap";
 import { groupBy } from "./groupBy";
@@ -55,6 +56,7 @@ export function renderText(
       recap.debts.map(({ hosts, since, why }) => `${named(hosts)} since ${minute(since)}: ${why}`),
       width,
     ),
+    ...awaitedJobLines(whole, width, ""),
     ...section(
       "Caught up",
       recap.paid.map(({ hosts, since }) => `${named(hosts)}, pending since ${minute(since)}`),

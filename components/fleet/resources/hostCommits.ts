@@ -1,5 +1,8 @@
 /** Works out what `fleet deploy` reads in the recap, such as the commit that each host runs. Pure. */
 
+import * as pulumi from "@pulumi/pulumi";
+import { shellWord } from "../../../hosts/finding";
+import { idleTraining, killCommand } from "../work/idleTraining";
 import { describeJobs, evaluationsOf, trainingOf } from "../../host/facts/jobs";
 import { isArmed } from "../../host/facts/pending";
 import { LIMITED } from "../conditions/probe";
@@ -34,6 +37,7 @@ export function hostCommits(
     if (wasActivated && wantedCommit !== null) return { host, commit: wantedCommit, daemon: null };
     const commit = wasActivated ? null : (facts.release.goodCommit ?? null);
     const jobs = [...trainingOf(facts), ...evaluationsOf(facts)];
+    const idle = idleTraining(jobs, facts.gpuPercent);
     const daemonAction = facts.service?.state === "running" ? "restart" : "start";
     return {
       host,
@@ -43,7 +47,13 @@ export function hostCommits(
       ...(facts.release.unfinished && { isSwitching: true }),
       ...(isArmed(facts.pendingSwitch) && { awaits: facts.pendingSwitch?.digest }),
       release: task.activate.spec.digest,
-      ...(jobs.length > 0 && { jobs: describeJobs(jobs) }),
+      ...(jobs.length > 0 && {
+        jobs: describeJobs(jobs),
+        jobSeconds: Math.max(...jobs.map(({ ageSeconds }) => ageSeconds)),
+      }),
+      ...(idle.length > 0 && {
+        idleJobCommand: `npx fleet exec --stack ${shellWord(pulumi.getStack())} ${shellWord(host)} -- ${killCommand(idle)}`,
+      }),
       ...(canaries.includes(host) && { isBusyCanary: true }),
     };
   });

@@ -8,6 +8,7 @@ import { FATAL_NAME, NO_QUORUM, NO_SINGLE_LEADER } from "../conditions/run";
 import { exposedHosts } from "./exposed";
 import { forDeploy, hostCommits } from "./hostCommits";
 import { type FleetConfig } from "./config";
+import { awaitedJobs } from "../report/awaitedJobs";
 import { findBadCommit, type Trial } from "../report/badCommit";
 import { commitOf } from "../../host/restart";
 import { isolatedNodes, withIsolated } from "../report/isolation";
@@ -194,7 +195,13 @@ export async function report(
   const last = readState(config.scope.lastOutputs, "recap").recap;
   const standing = findStanding(recap, remarks, last);
   const whole = { ...recap, ...planned, wanted, commits, standing, ...(hasChanged && { times }) };
-  writeRecap({ ...whole, ...forDeploy(end, notices, wanted) }, outputs, config.scope);
+  const jobs = awaitedJobs(whole).map((parts): Notice => ({
+    light: "green",
+    reason: parts.join(" "),
+    isAboutRelease: true,
+    isAboutSwitch: true,
+  }));
+  writeRecap({ ...whole, ...forDeploy(end, [...notices, ...jobs], wanted) }, outputs, config.scope);
   return outputs;
 }
 

@@ -7,6 +7,9 @@ import { type Deployment } from "../../../cli/deploy/deployment";
 import { renderEnding } from "../../../cli/deploy/recapText";
 import { type RunRecap } from "../../../components/fleet/report/commits";
 import { recapVariable } from "../../../components/fleet/report/recapFile";
+import { renderText } from "../../../components/fleet/report/text";
+import { outlookLines } from "../../../components/fleet/plan/outlook";
+import { TRAINING } from "../../../lab/simulation/host";
 import { withoutWaiting } from "../../simulation/stack";
 import { ReleasingFleet } from "../../simulation/walk/releases/fleet";
 
@@ -30,4 +33,36 @@ it.each([
   const text = renderEnding(deployment, { pin: "new", result }, 200);
   expect(text).toContain("switches by itself");
   expect(text.includes("To update the other hosts")).toBe(isAdvised);
+});
+
+it.each(["drain", "defer"])("shows a training that hangs with busyWorkers: %s", async (mode) => {
+  const [fleet, file] = [new ReleasingFleet(), join(folder, "recap.json")];
+  fleet.settings["busyWorkers"] = mode;
+  await fleet.deploy();
+  const deployment = { pinned: fleet.pinned, target: { commit: fleet.commit("good"), name: null } };
+  fleet.hosts.faults.set("w1", "training");
+  async function upWith(ageSeconds: number, gpuPercent: number) {
+    const job = { ...TRAINING, pid: 812, ageSeconds };
+    fleet.hosts.moreFacts = (name) => (name === "w1" ? { gpuPercent, runningJobs: [job] } : {});
+    await fleet.up({ [recapVariable("up")]: file });
+    const result = JSON.parse(readFileSync(file, "utf8")) as RunRecap;
+    const ending = renderEnding(
+      { ...deployment, stackFlag: "" } as Deployment,
+      { pin: "new", result },
+      300,
+    );
+    const screens = [renderText(result, 300), outlookLines(result, 300).join("\n"), ending];
+    return { screens, stored: JSON.stringify([result.groups, result.notes, result.notices]) };
+  }
+  for (const screen of (await upWith(600, 95)).screens) {
+    expect(screen).toMatch(/w1 waits for training \S+ \(pid 812, 10 min\)\n?/);
+    expect(screen).not.toMatch(/idle;|12 hours; fleet why/);
+  }
+  const [hung, later] = [await upWith(3 * 86_400, 0), await upWith(4 * 86_400, 50)];
+  for (const screen of hung.screens)
+    expect(screen).toMatch(
+      /3 days\); its GPU is idle; .*\s+npx fleet exec --stack \S+ w1 -- kill -9 812/,
+    );
+  expect(hung.stored).toContain("w1: its job has run for more than 12 hours");
+  expect(later.stored).toBe(hung.stored);
 });

@@ -1,0 +1,33 @@
+/** Words the jobs for which a run has deferred hosts. The stack's outputs lack these lines, because ages change. Pure. */
+
+import { wrap } from "../../columns";
+import { type HostCommit, type RunRecap } from "./commits";
+
+const SHOWN_HOSTS = 6;
+
+export const IDLE_GPU = "its GPU is idle; if the job hangs, end it:";
+
+/** Lists the deferred hosts' jobs. Those with an idle GPU come first, and then the oldest. */
+export function awaitedJobs({
+  groups,
+  commits = [],
+}: RunRecap): [text: string, command?: string][] {
+  const deferred = new Set(groups.flatMap(({ kind, hosts }) => (kind === "deferred" ? hosts : [])));
+  const isIdle = (one: HostCommit): number => Number(one.idleJobCommand !== undefined);
+  const all = commits
+    .filter(({ host, jobs }) => jobs !== undefined && deferred.has(host))
+    .sort((a, b) => isIdle(b) - isIdle(a) || (b.jobSeconds ?? 0) - (a.jobSeconds ?? 0))
+    .map(({ host, jobs, idleJobCommand: command }): [string, string?] => {
+      const text = `${host} waits for ${jobs}`;
+      return command === undefined ? [text] : [`${text}; ${IDLE_GPU}`, command];
+    });
+  const more = all.length - SHOWN_HOSTS;
+  return more > 1 ? [...all.slice(0, SHOWN_HOSTS), [`${more} more hosts wait for jobs`]] : all;
+}
+
+/** Renders them. A command has its own line, because one that is wrapped is not safe to paste. */
+export const awaitedJobLines = (recap: RunRecap, width: number, indent: string): string[] =>
+  awaitedJobs(recap).flatMap(([text, command]) => [
+    ...wrap(text, width, indent, `${indent}  `),
+    ...(command === undefined ? [] : [`${indent}  ${command}`]),
+  ]);
