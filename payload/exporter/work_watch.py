@@ -20,7 +20,9 @@ SEARCH_INTERVAL_SECONDS = 60
 
 def samples_of(work: dict[str, Any], is_drained: bool) -> list[tuple[str, dict[str, str], Any]]:
     """Turns the result of `workload.describe` into samples."""
-    limits, takes_work = work["limits"], not (is_drained or drain.has_lease())
+    # A drain excuses only a host without a job, because the job that it waits for may hang.
+    has_job = bool(work["selfplayJobs"] or work["trainingJobs"])
+    limits, takes_work = work["limits"], has_job or not (is_drained or drain.has_lease())
     return [
         ("p2p_jobs", {"kind": "selfplay"}, work["selfplayJobs"]),
         ("p2p_jobs", {"kind": "training"}, work["trainingJobs"]),

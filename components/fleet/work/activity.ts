@@ -74,7 +74,7 @@ function describeFailingStarts(facts: Facts): string | undefined {
   const work = judgeWork(facts, undefined);
   // The daemon declines a job with 500, and answers an exception with 400.
   const mayDecline =
-    starts.lastStatus === 500 && (work?.excused !== null || work.causes.length > 0);
+    starts.lastStatus === 500 && (facts.drain || work?.excused !== null || work.causes.length > 0);
   if (mayDecline || !isSinceStart(starts.lastAgeSeconds, facts)) return undefined;
   const releaseAt = (age: number | null) =>
     releasesIn(facts.history).find(

@@ -53,7 +53,8 @@ export function judgeWork(
       jobCount(figures) === 0 &&
       evaluationsOf(facts).length === 0 &&
       (figures.gpuPercent ?? 0) < GPU_IDLE_PERCENT,
-    excused: facts.drain ? "drained" : isExpected ? null : switchedOff,
+    // A drain excuses only a host without a job, because the job that it waits for may hang.
+    excused: facts.drain && !jobCount(figures) ? "drained" : isExpected ? null : switchedOff,
   };
 }
 
