@@ -18,6 +18,7 @@ import { type Adviser, type Concern } from "./concern";
 import { type FleetStatus, type HostStatus } from "./fleetStatus";
 import { describeRepair, isRepairing, remedyFor, type RepairStatus } from "./lastPass";
 import { followsFromLostContact, NetworkConcerns } from "./networkConcerns";
+import { observedLine } from "./observed";
 import { REMEDIES } from "./problems";
 import { byNumber } from "./providers";
 import { describeRollout } from "./rollout";
@@ -78,6 +79,7 @@ export function remarksOf(status: FleetStatus): string[] {
     ...(isUsual ? [] : [`leader: ${describeLeadership(leader)}`]),
     ...about(exposed, "the daemon listens on all addresses, and no firewall of ours guards it"),
     ...newErrorRemarks(hosts),
+    ...observedRemarks(hosts),
     ...alike(details).map(({ text }) => text),
     ...about(leader?.withoutJobs ?? [], NO_JOBS),
     ...linkNotes(round),
@@ -103,6 +105,12 @@ export function staleConcerns(hosts: readonly HostStatus[], { forHosts }: Advise
 /** Quotes the errors that recent releases have brought, each once for all of its hosts. */
 export function newErrorRemarks(hosts: readonly HostStatus[]): string[] {
   const found = hosts.flatMap((one) => errorLines(one).map((text) => ({ host: one.host, text })));
+  return alike(found).map(({ text }) => text);
+}
+
+/** Says where programs have stalled and what has taken the memory, once for all hosts that are alike. */
+export function observedRemarks(hosts: readonly HostStatus[]): string[] {
+  const found = hosts.flatMap((one) => observedLine(one).map((text) => ({ host: one.host, text })));
   return alike(found).map(({ text }) => text);
 }
 

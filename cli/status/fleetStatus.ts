@@ -46,6 +46,7 @@ import { type WorkStatus } from "../../components/fleet/work/types";
 import { textsOf } from "../../components/host/notes/note";
 import { STATES } from "../../components/fleet/conditions/states";
 import { type RepairStatus } from "./lastPass";
+import { type HostObserved, hostObserved } from "./observed";
 import { type HostRelease, hostRelease, type Rollout } from "./rollout";
 import {
   type FleetRound,
@@ -59,7 +60,7 @@ import { sinceStart, type SinceStart } from "./sinceStart";
 import { selfManagedVoters } from "../../hosts/plan/selfManaged";
 import { sightingOf, statusOf } from "../../components/selfManaged/sighting";
 
-export interface HostStatus extends NodeStatus, HostRound, HostRelease, SinceStart {
+export interface HostStatus extends NodeStatus, HostRound, HostRelease, HostObserved, SinceStart {
   readonly host: string;
   readonly provider: string;
   /** The code of the condition behind its state; left out if it is healthy. */
@@ -256,6 +257,7 @@ function probedStatus(
     ...(gpu ? { gpu } : {}),
     ...(work ? { work } : {}),
     ...(facts ? { ...hostRelease(facts), ...hostRound(facts), ...sinceStart(facts) } : {}),
+    ...(facts && hostObserved(facts)),
     ...(!facts && isWitnessed(name, seen) ? { inMesh: true as const } : {}),
   };
 }
@@ -290,8 +292,9 @@ function selfManagedStatus(
   seen: ReadonlyMap<string, Facts | undefined>,
   probe: ProbeResult | undefined,
 ): HostStatus {
-  // A Mac whose sudo needs a password still shows its disks.
-  const storage = (probe?.class === "degraded" && probe.facts?.storage) || [];
+  // A Mac whose sudo needs a password still shows its disks and the observer's records.
+  const facts = probe?.class === "degraded" ? probe.facts : null;
+  const storage = facts?.storage ?? [];
   const { state, detail } = statusOf(sightingOf(name, seen));
   const status = { host: name, provider, voter, since: null, listens: null, paths: null };
   return {
@@ -299,6 +302,7 @@ function selfManagedStatus(
     state,
     detail: [detail, ...storage.map(describeStorage)].join("; "),
     ...(storage.length > 0 && { storage }),
+    ...(facts && hostObserved(facts)),
     ...standbyRound(findCopy(name, seen)),
     selfManaged: true,
   };

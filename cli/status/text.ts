@@ -18,7 +18,7 @@ import { tunnelRemarks } from "./tunnelRemarks";
 import { singleLine } from "../../components/untrusted";
 import { foldColumns, renderTable } from "../table";
 import { colour } from "../terminal";
-import { newErrorRemarks, staleConcerns } from "./attention";
+import { newErrorRemarks, observedRemarks, staleConcerns } from "./attention";
 import { type Adviser } from "./concern";
 import { type FleetStatus, type HostStatus, type LeaderStatus } from "./fleetStatus";
 import { describeRepair } from "./lastPass";
@@ -83,6 +83,7 @@ export function renderStatus(status: FleetStatus, width: number, adviser?: Advis
     ...labelled("commit", [describeCommits(hosts)].filter(Boolean).map(singleLine), width),
     ...labelled("rollout", status.rollout ? [describeRollout(status.rollout)] : [], width),
     ...labelled("errors", newErrorRemarks(hosts), width),
+    ...labelled("observer", observedRemarks(hosts), width),
     ...(adviser ? staleConcerns(hosts, adviser) : []).flatMap(({ text, next }) => [
       ...labelled("edits", [`${text}; ${next.advice}:`], width),
       `         ${next.command}`,

@@ -2,6 +2,7 @@
 
 import { type NodeState } from "../../components/fleet/report/state";
 import { GPU_REMEDY } from "../../components/host/facts/gpu";
+import { idleTraining, killCommand } from "../../components/fleet/work/idleTraining";
 import { type Problem } from "../../components/fleet/work/types";
 import { type KeyFault } from "../../components/ssh/failure";
 import { shellWord } from "../../hosts/finding";
@@ -93,6 +94,12 @@ export function nextStep(
     return selfManaged
       ? forSilentMember(explanation, commands)
       : forUnhealthy(state, explanation, commands);
+  const idle = idleTraining(explanation.jobs ?? [], explanation.status.work?.gpuPercent);
+  if (idle.length > 0)
+    return step(
+      "its GPU is idle during a training; if that lasts, the job hangs, and this ends it",
+      `${commands.onHost("exec")} -- ${killCommand(idle)}`,
+    );
   const [obstacle] = explanation.obstacles;
   if (obstacle) return forObstacle(obstacle, explanation, commands);
   const [problem] = explanation.problems;
@@ -100,6 +107,10 @@ export function nextStep(
   if (explanation.status.staleKeys) return applyEdit;
   if (explanation.status.newErrors)
     return step("to see whether the new errors matter", commands.onHost("logs"));
+  if (explanation.status.observed?.stalls.length)
+    return selfManaged
+      ? step("it has stalled; to see whether other hosts do too", commands.fleet("status"))
+      : step("to see what it logged around its stalls", commands.onHost("logs"));
   if (selfManaged)
     return step("nothing is known to be wrong; to see the whole fleet", commands.fleet("status"));
   const { work } = explanation.status;

@@ -2,6 +2,11 @@
 
 import { describeCheck } from "../../components/fleet/checks/text";
 import { hostList } from "../../components/fleet/report/hostList";
+import {
+  describeShortage,
+  describeStall,
+  stackLines,
+} from "../../components/fleet/report/observedText";
 import { minute } from "../../components/fleet/report/text";
 import { shortCommit } from "../../components/fleet/report/versions";
 import { actionOf } from "../../components/host/facts/history";
@@ -42,6 +47,7 @@ export function renderWhy(explanation: Explanation, next: NextStep, width: numbe
     ["last run", describeFailure(explanation)],
     ...listed("refused", explanation.refusals),
     ...listed("log", errorLines(status ?? {})),
+    ...observedRows(explanation),
     ["inventory", status?.staleKeys && describeStale(status.staleKeys)],
     ["leader", leader && `${describeLeadership(leader)}${describeFollowing(explanation)}`],
     ...listed("", leader ? stragglers(leader).map(describeStragglers) : []),
@@ -88,9 +94,24 @@ function headline({ host, provider, plan, status, ok, problems }: Explanation): 
   return `${name}: ${paint(status.state)}${since}${status.state === "HEALTHY" ? but : ""}`;
 }
 
-function listed(label: string, lines: readonly string[]): Row[] {
-  const more = lines.length > SHOWN ? [`and ${lines.length - SHOWN} more`] : [];
-  return [...lines.slice(0, SHOWN), ...more].map((line, index) => [index === 0 ? label : "", line]);
+function listed(label: string, lines: readonly string[], shown = SHOWN): Row[] {
+  const more = lines.length > shown ? [`and ${lines.length - shown} more`] : [];
+  return [...lines.slice(0, shown), ...more].map((line, index) => [index === 0 ? label : "", line]);
+}
+
+/** Lists the places of stalls, with the stack of the first, and the memory shortages. */
+function observedRows({ status }: Explanation): Row[] {
+  if (!status?.observed) return [];
+  const { isActive, stalls, shortages } = status.observed;
+  const [first, ...others] = stalls.map((stall) => describeStall(stall, stall.release));
+  const stack = stalls.slice(0, 1).flatMap(stackLines);
+  const none = isActive ? "none in 24 h" : "recorded from the daemon's next start";
+  return [
+    ["stalls", first ?? none],
+    ...stack.map((frame, index): Row => [index === 0 ? "its stack" : "", frame]),
+    ...listed("more stalls", others, 2 * SHOWN),
+    ...listed("memory", shortages.map(describeShortage)),
+  ];
 }
 
 /** Returns the detail of the host's status, without what the rows `login` and `no work` say. */

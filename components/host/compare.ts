@@ -113,6 +113,7 @@ export function comparePrepare(spec: PrepareSpec, facts: Facts): Drift[] {
   if (facts.lacksDataGuard) drift.push({ what: "data guard", want: "installed", is: "missing" });
   if (facts.killGuard === "missing" || facts.killGuard === "outdated")
     drift.push({ what: "kill guard", want: "installed", is: "missing" });
+  if (facts.lacksObserver) drift.push({ what: "observer", want: "installed", is: "missing" });
   if (facts.lacksRootVenv) drift.push({ what: "root's venv", want: "present", is: "absent" });
   if (facts.isCopy)
     drift.push({ what: "identity", want: "its own", is: "copied with another machine's disk" });

@@ -21,6 +21,8 @@ export const NODE_METRICS: Readonly<Record<string, readonly string[]>> = {
   p2p_daemon_is_leader: [],
   p2p_daemon_knows_leader: [],
   p2p_daemon_error_info: ["error", "kind"],
+  p2p_long_stall_seconds: ["program"],
+  p2p_long_stall_info: ["program", "what"],
   // The rules believe only voters and the monitor itself.
   p2p_member_up: ["member"],
   p2p_member_leads: ["member"],

@@ -61,6 +61,7 @@ function lookUp(selector: string, labels: readonly string[], field = 'label "err
 const QUERIES = {
   ERROR: lookUp("p2p_daemon_error_info{node=%q}", ["node"]),
   CHANGES: lookUp("p2p_drift_info{node=%q}", ["node"], 'label "what"'),
+  STALL: lookUp("p2p_long_stall_info{node=%q,program=%q}", ["node", "program"], 'label "what"'),
   GPU: lookUp("p2p_gpu_error_info{node=%q}", ["node"]),
   LIMIT: lookUp("p2p:work_limit{node=%q,cause=%q}", ["node", "cause"], "value"),
   SERVICE_ERROR: lookUp("p2p_team_service_error_info{node=%q,service=%q}", ["node", "service"]),

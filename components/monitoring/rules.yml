@@ -148,6 +148,12 @@ groups:
         annotations:
           summary: the daemon runs but does not answer
           description: "@ERROR@"
+      - alert: LongStall
+        expr: last_over_time(p2p_long_stall_seconds[2m])
+        labels: { severity: warning, scope: node }
+        annotations:
+          summary: 'the {{ if eq $labels.program "loop" }}training loop{{ else }}daemon{{ end }} has stalled for {{ $value | humanizeDuration }}'
+          description: "@STALL@"
       - alert: DaemonNotRunning
         expr: p2p_daemon_running == 0 unless on (node) increase(p2p_daemon_starts_total[5m]) > 2.5
         for: 2m

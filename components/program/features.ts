@@ -18,6 +18,7 @@ import { identityFeature } from "../identity/feature";
 import { jobsFeature } from "../jobs/feature";
 import { limitsFeature } from "../limits/feature";
 import { monitoringFeature } from "../monitoring/feature";
+import { observerFeature } from "../observer/feature";
 import { pathsFeature } from "../paths/feature";
 import { providerAccessFeature } from "../providerAccess/feature";
 import { presetFeature } from "../preset/feature";
@@ -49,6 +50,7 @@ export const FEATURES: readonly Feature[] = [
   identityFeature,
   pathsFeature,
   watchdogFeature,
+  observerFeature,
   leaderFeature,
   // A recap has one next step, and the way back from a bad release is more urgent than a takeover's.
   releaseChecksFeature,

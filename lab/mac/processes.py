@@ -49,6 +49,7 @@ def ps(arguments: list[str]) -> list[str]:
             "pgid": stat[2],
             "uid": status.partition("Uid:")[2].split()[1].replace("4294967294", "-2"),
             "stat": stat[0],
+            "rss": str(int(stat[21]) * os.sysconf("SC_PAGE_SIZE") >> 10),
             "lstart": time.strftime("%c    ", time.localtime(booted + int(stat[19]) // 100)),
             "command": " ".join(words).replace("\n", "\\012"),
         }

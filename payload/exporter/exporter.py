@@ -1,6 +1,6 @@
 """Collects a host's metrics at regular intervals. The path forwarder serves them, or the exporter itself where there is none."""
 import os, shutil, signal, sys, time
-from exporter import alterations, key_watch, member_watch, own_page, repair_watch, round_watch, surroundings
+from exporter import alterations, key_watch, member_watch, own_page, repair_watch, round_watch, stall_watch, surroundings
 from exporter.alert_endings import AlertEndings
 from exporter.daemon_watch import DaemonWatch, option, release
 from exporter.exposition import FACTS, publish, render
@@ -31,7 +31,7 @@ class Exporter:
             [2 * INTERVAL, 0, member_watch.look],
             [INTERVAL, 0, work.look],
             [INTERVAL, 0, QueueWatch(self.daemon).look],
-            [60, 0, repair_watch.look],
+            [60, 0, repair_watch.look], [30, 0, stall_watch.look],
             [30, 0, round_watch.services], [30, 0, round_watch.copies],
         ]
         self.samples = {}

@@ -44,7 +44,14 @@ export class TeamProject {
     // The released version finds its stacks under this name.
     project.edit("Pulumi.yaml", ["name"], "p2p");
     // It knows none of these settings. The tutorial's test runs with them.
-    for (const name of ["ringrift", "onboarding", "voterRestarts", "busyWorkers", "daemonPaths"])
+    for (const name of [
+      "ringrift",
+      "onboarding",
+      "voterRestarts",
+      "busyWorkers",
+      "daemonPaths",
+      "observer",
+    ])
       project.edit(`Pulumi.${STACK}.yaml`, ["config", `p2p:${name}`], undefined);
     mkdirSync(join(folder, "state"));
     await project.must("pulumi", "stack", "init", STACK);

@@ -51,6 +51,7 @@ const PARTS: readonly (readonly [RegExp, string])[] = [
   [/forwarder|ringrift-p2p\/paths\//, "forwarder"],
   [/ringrift-p2p\/monitoring\/|exporter|prometheus|alertmanager/, "monitoring"],
   [/watchdog/, "watchdog"],
+  [/^observer$|ringrift-p2p\/observer\//, "observer"],
   [/transfer|rsync/, "transfers"],
   [/^ssh host keys/, "SSH host keys"],
   [/^(service file|start at boot)|ringrift-p2p\.service/, "service"],

@@ -82,6 +82,11 @@ export function loopNotes(
     "It does not move with the leader",
     "It rents and destroys machines with any provider's command or key that it finds: only a loop in p2p:services runs without them",
     ...(danger ? [`It ${danger}`] : []),
+    ...(ownLoops.some(({ role }) => role === "watchdog")
+      ? [
+          "Unlike its watchdog, p2p-fleet does not restart a hung loop, but reports it with p2p:observer",
+        ]
+      : []),
     ...(commands ? [`To end it, run there: ${commands}`] : []),
   ];
   return [{ text: sentences.join(". "), short: `${sentences[0]}; --details says more` }];

@@ -30,10 +30,16 @@ KILLS_NOTHING = """\
 import asyncio
 assert not asyncio.run(P2PAutoDeployer().run_daemon()), "the leader could kill other daemons"
 """
+KEEPS_LOOP = """\
+import asyncio
+assert asyncio.BaseEventLoop.run_forever.__module__ == "p2p_fleet_observer", "nothing is observed"
+assert asyncio.run(asyncio.sleep(0, True)), "the event loop does not work"
+"""
 # Maps (guard, script) to code that asserts the guard's effect. Other pairs only have to load.
 EFFECTS = {
     ("p2p_fleet_data_guard", "disk_monitor.py"): KEEPS_DATA,
     ("p2p_fleet_kill_guard", "p2p_orchestrator.py"): KILLS_NOTHING,
+    ("p2p_fleet_observer", "p2p_orchestrator.py"): KEEPS_LOOP,
 }
 
 
@@ -45,6 +51,7 @@ def check(module: str, source: str, loader: str) -> None:
     with Trial(f"{module}.py with {module}.pth", user) as trial:
         trial.write(module + ".py", source)
         trial.write(module + ".pth", loader)
+        trial.write("switch", "on\n")
         trial.write("app/coordination/p2p_auto_deployer.py", DEPLOYER)
         for script in ("p2p_orchestrator.py", "disk_monitor.py"):
             text = LOAD.format(script=script) + EFFECTS.get((module, script), "")

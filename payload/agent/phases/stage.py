@@ -13,6 +13,7 @@ exec(zlib.decompressobj().decompress(binascii.a2b_base64(p[:8000])).split(bytes(
 """
 # Probes and releases need the text of these. Without it beside their code, each would unpack all sources.
 READ_AS_TEXT = ("data_guard_hook.py", "descent.py", "kill_guard_hook.py", "mounts.py", "start_check.py")
+READ_AS_TEXT += tuple("observer_%s.py" % part for part in ("files", "memory", "stacks", "stalls", "start"))
 
 
 def starters(modules, packed):

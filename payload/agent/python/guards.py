@@ -1,17 +1,26 @@
 """
 Installs guards into all of the daemon's venvs. A guard is a module, plus a .pth file that loads it
 into certain RingRift scripts. The data guard stops the disk clean-up from deleting the data folder.
-The kill guard stops the leader from killing other hosts' daemons.
+The kill guard stops the leader from killing other hosts' daemons. The observer, which
+records stalls, is loaded in the same way.
 """
 
 from __future__ import annotations
 
 import os
+import re
 
 from agent.dry_start import venv_guards
 from agent.dry_start.trial import Refused
 from agent.journal import Failed
-from agent.paths import BASE, KEPT_VENVS, NEXT_VENV, PREVIOUS_VENV, VENV
+from agent.observer import (
+    observer_files,
+    observer_memory,
+    observer_stacks,
+    observer_stalls,
+    observer_start,
+)
+from agent.paths import BASE, KEPT_VENVS, NEXT_VENV, OBSERVER, PREVIOUS_VENV, VENV
 from agent.python import data_guard_hook, kill_guard_hook
 from agent.system import files
 
@@ -32,16 +41,19 @@ IS_DAEMON_OR_LOOP = (
 
 
 class Guard:
-    def __init__(self, step: str, hook: ModuleType, condition: str, argument: str) -> None:
-        """The .pth file calls `hook.protect(argument)` if `condition` holds. Both are code."""
-        self.step, self._hook = step, hook
+    def __init__(self, step: str, hooks: list[ModuleType], condition: str, argument: str) -> None:
+        """The .pth file calls `protect(argument)` if `condition` holds. Both are code."""
+        self.step, self._hooks = step, hooks
         self.module = "p2p_fleet_" + step.replace(" ", "_")
         self._loader = (
             f"import sys; {condition} and __import__('{self.module}').protect({argument})\n"
         )
 
     def source(self) -> str:
-        return str(vars(self._hook)["__loader__"].get_source(self._hook.__name__))
+        """Joins the hooks into one module, without their imports of each other."""
+        first, *rest = [vars(one)["__loader__"].get_source(one.__name__) for one in self._hooks]
+        imports = r"(?m)^ *from (__future__|agent\.[\w.]+) import [\w, ]+\n"
+        return "\n\n".join([first, *(re.sub(imports, "", text) for text in rest)])
 
     def wanted_files(self, venv: str) -> dict[str, bytes]:
         # The module comes first, so that the loader never runs without it.
@@ -65,7 +77,7 @@ class Guard:
         """Writes the guard into one venv. Raises Failed and OSError."""
         if self.outdated_files(VENV):
             # Smoke-test the guard with its off switch bypassed, in case the user has disabled it.
-            loader = self._loader.replace(KILL_GUARD_SWITCH, os.devnull)
+            loader = self._loader.replace(KILL_GUARD_SWITCH, os.devnull).replace(OBSERVER, ".")
             venv_guards.check(self.module, self.source(), loader)
         for path, data in self.outdated_files(venv).items():
             # Root writes here, so refuse symlinks out of the venv that the daemon's user has made.
@@ -89,9 +101,15 @@ class Guard:
 
 
 # Each clean-up is a new process, so this guard works without a restart of the daemon.
-data_guard = Guard("data guard", data_guard_hook, f"{SCRIPT} == 'disk_monitor.py'", "sys.argv[0]")
-kill_guard = Guard("kill guard", kill_guard_hook, IS_DAEMON_OR_LOOP, repr(KILL_GUARD_SWITCH))
-ALL = (data_guard, kill_guard)
+data_guard = Guard("data guard", [data_guard_hook], f"{SCRIPT} == 'disk_monitor.py'", "sys.argv[0]")
+kill_guard = Guard("kill guard", [kill_guard_hook], IS_DAEMON_OR_LOOP, repr(KILL_GUARD_SWITCH))
+observer = Guard(
+    "observer",
+    [observer_files, observer_stacks, observer_stalls, observer_memory, observer_start],
+    IS_DAEMON_OR_LOOP,
+    repr(OBSERVER),
+)
+ALL = (data_guard, kill_guard, observer)
 
 
 def is_installed(path: str, data: bytes) -> bool:

@@ -136,6 +136,7 @@ describeUnless(Box.obstacle())("a new version of our own files", () => {
         "leader_start.py",
         "watchdog.py",
         "_guard_hook.py",
+        "observer_files.py",
         "forwarder/main.py",
       ].map((file) => comment(file, '"""')),
       comment("service_own.py", "# Two starts"),
@@ -150,6 +151,7 @@ describeUnless(Box.obstacle())("a new version of our own files", () => {
       "ringrift-p2p-node.conf",
       "p2p_fleet_data_guard.pth",
       "p2p_fleet_kill_guard.pth",
+      "p2p_fleet_observer.pth",
     ]);
     expect(
       host.sh(`find ${BASE} -name 'dry-star[t]' -o -name previous.json; ! pgrep -af 'dry-star[t]'`),

@@ -348,6 +348,12 @@ tests:
           series: 'p2p_daemon_error_info{job="node",node="v2",kind="no-answer",error="timed out"}',
           values: 1x60,
         }
+      # Its training loop stalls.
+      - { series: 'p2p_long_stall_seconds{job="node",node="v4",program="loop"}', values: 90x60 }
+      - {
+          series: 'p2p_long_stall_info{node="v4",program="loop",what="scan in a.py"}',
+          values: 1x60,
+        }
       # Nobody has started it.
       - { series: 'p2p_daemon_running{job="node",node="v3"}', values: 0x60 }
       - { series: 'p2p_daemon_starts_total{job="node",node="v3"}', values: 0x60 }
@@ -386,6 +392,16 @@ tests:
                 summary: the daemon runs but does not answer,
                 description: timed out,
                 runbook_url: "https://example.com/r#daemonhung",
+              }
+      - alertname: LongStall
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: { severity: warning, scope: node, job: node, node: v4, program: loop }
+            exp_annotations:
+              {
+                summary: the training loop has stalled for 1m 30s,
+                description: scan in a.py,
+                runbook_url: "https://example.com/r#longstall",
               }
       - alertname: DaemonNotRunning
         eval_time: 10m

@@ -1,5 +1,6 @@
 """What probe and exporter report about a daemon's work."""
 
+import json
 import os
 import subprocess
 import sys
@@ -14,7 +15,7 @@ PAYLOAD = Path(__file__).resolve().parents[3] / "payload"
 sys.path.insert(0, str(PAYLOAD))
 
 from agent.facts import newest, workload
-from exporter import exposition, work_watch
+from exporter import exposition, stall_watch, work_watch
 
 DISK = "RINGRIFT_P2P_DISK_WARNING_THRESHOLD"
 HEALTH = {"selfplay_jobs": 2, "training_jobs": 0, "gpu_percent": 0.0, "disk_percent": 71.5}
@@ -174,6 +175,30 @@ class Figures(InFolder):
             found = workload.describe({"health": said}, {}, {})
             self.assertEqual([found["diskPercent"], found["selfplayJobs"]], [None, None])
 
+    def test_the_drain_of_a_deploy_excuses_only_a_host_without_a_job(self):
+        self.patch(work_watch.drain, "has_lease", lambda: True)
+        for jobs in (0, 1):
+            work = workload.describe({"health": {"training_jobs": jobs}}, {}, {"gpus": 1})
+            text = exposition.render(work_watch.samples_of(work, False))
+            self.assertIn(f'p2p_work_expected{{kind="training"}} {jobs}', text)
+
+    def test_a_long_stall_is_exported_while_it_is_recent(self):
+        self.patch(stall_watch.observed, "OBSERVER", self.folder)
+        place = 'p2p_long_stall_info{program="loop",what="scan in a.py"} 1'
+        stack = [["os.walk", "", 0], ["scan", "a.py", 7]]
+        for seconds, age, cause, is_exported in (
+            (90, 5, "blocked", True),
+            (50, 5, "blocked", False),
+            (90, 1000, "blocked", False),
+            (90, 5, "frozen", False),
+        ):
+            stall = {"at": self.now - age, "seconds": seconds, "cause": cause, "stack": stack}
+            record = {"pid": os.getpid(), "places": [], "current": {**stall, "threadStack": []}}
+            Path(self.folder, "loop.json").write_text(json.dumps(record))
+            text = exposition.render(stall_watch.look())
+            self.assertEqual(place in text, is_exported)
+            self.assertEqual(f'_seconds{{program="loop"}} {seconds}' in text, is_exported)
+
     def test_the_exporter_asks_for_the_status_once_and_notices_a_drain(self):
         self.write("models/best.pth", 60)
         self.patch(work_watch.drain, "OPERATOR_FILE", self.folder + "/drain")
@@ -195,6 +220,8 @@ class Figures(InFolder):
         ):
             self.assertIn(line, text.splitlines())
         self.write("drain")
+        self.assertIn('p2p_work_expected{kind="selfplay"} 1', exposition.render(watch.look()))
+        daemon.answering["health"] = {**HEALTH, "selfplay_jobs": 0}
         self.assertIn('p2p_work_expected{kind="selfplay"} 0', exposition.render(watch.look()))
         self.assertEqual(status.call_count, 1)
         daemon.answering = None

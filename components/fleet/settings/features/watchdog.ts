@@ -1,6 +1,7 @@
-/** `p2p:watchdog` says how long a daemon may hang before its host restarts it. */
+/** `p2p:watchdog` says how long a daemon may hang before its host restarts it, and `p2p:observer` records where. */
 
 import * as z from "zod";
+import { flag } from "../kinds";
 
 const EXPECTED = "off, or a number of seconds from 5 to 86400";
 
@@ -20,5 +21,9 @@ export const watchdogSettings = {
     inputType: 'number | "off" | false',
     description:
       "Seconds after which a host restarts a hung daemon, or `off` ([docs/troubleshoot/hosts.md](docs/troubleshoot/hosts.md#a-hung-daemon)).",
+  }),
+  observer: flag(false).meta({
+    description:
+      "Record where the daemon and the training loop stall, and what uses the memory when it runs short, from each program's next start ([docs/troubleshoot/hosts.md](docs/troubleshoot/hosts.md#stalls-and-memory)).",
   }),
 };

@@ -76,6 +76,7 @@ const CHANGES: Record<string, readonly [values: readonly unknown[], needs?: obje
   repair: [["on", "off"], MONITORS],
   failover: [["off", { fence: true }, "off"], { ...TRANSFERS, standby: "h2", repair: "on" }],
   busyWorkers: [["defer", "drain", "defer"], PATHS],
+  observer: [[false, true, undefined], PATHS],
   onboarding: [["manual", "automatic"], PATHS],
   selfProvisioning: [[{ vast }, { vast, generation: 2 }, undefined], { ...PATHS, relay: "on" }],
   monitoring: [[monitoring, { ...monitoring, retention: { days: 9 } }, undefined], PATHS],

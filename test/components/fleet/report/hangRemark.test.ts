@@ -1,4 +1,5 @@
 import { hangFact } from "../../../../components/host/facts/hang";
+import { observedFact } from "../../../../components/host/facts/observed";
 import { hangRemark } from "../../../../components/fleet/report/hangRemark";
 import { watchdogSettings } from "../../../../components/fleet/settings/features/watchdog";
 
@@ -18,6 +19,19 @@ test("status gives the time and the reason of the last restart", () => {
   expect(remark(restart, { ...restart, starting: true })).toMatch(
     /no answer in the 243 s after its start \(at least 2 times in 24 hours\)$/,
   );
+});
+
+test("the restart names the place at which the daemon was killed, and no earlier one", () => {
+  const withStall = (secondsEarlier: number) => {
+    const at = Date.parse(restart.at) / 1000 - secondsEarlier;
+    const figures = { count: 1, longestSeconds: 240, seconds: 240, percent: 100 };
+    const place = { cause: "blocked", stack: [["scan", "a.py", 7]], thread: "", threadStack: [] };
+    const stall = { program: "daemon", ...figures, ...place, firstAt: at, at, fatalAt: at };
+    const observed = observedFact.parse({ isActive: true, stalls: [stall], shortages: [] });
+    return hangRemark({ at: restart.at, hang: hangFact.parse({ restarts: [restart] }), observed });
+  };
+  expect(withStall(2)).toMatch(/was blocked: scan \(a\.py:7\)$/);
+  expect(withStall(3600)).toMatch(/was blocked: no place was seen$/);
 });
 
 test("old, missing and damaged records give no remark", () => {

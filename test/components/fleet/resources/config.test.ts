@@ -36,6 +36,7 @@ describe("readConfig", () => {
       maxParallel: 8,
       voterRestarts: "serial",
       busyWorkers: "defer",
+      observer: false,
       allowQuorumLoss: false,
       commandRunner: "program",
       showInputs: false,

@@ -1,0 +1,47 @@
+/** Reports what the observer has recorded on a host. Pure. */
+
+import { describeShortage, describeStall } from "../../components/fleet/report/observedText";
+import { type Facts } from "../../components/host/facts";
+import { nameRelease, releasesIn } from "../../components/host/facts/history";
+import { type Shortage, type Stall } from "../../components/host/facts/observed";
+
+const DAY_MS = 24 * 3600 * 1000;
+
+/** This key is part of a host's status. It is left out unless `p2p:observer` is on there. */
+export interface HostObserved {
+  readonly observed?: {
+    readonly isActive: boolean;
+    /** One that lasts comes first, and then the longest. `release` is the one under which its place was first seen. */
+    readonly stalls: readonly (Stall & { readonly release?: string })[];
+    /** The newest comes first. Only those of the last 24 hours have `isRecent`. */
+    readonly shortages: readonly (Shortage & { readonly isRecent: boolean })[];
+  };
+}
+
+export function hostObserved({ observed, history, at: now }: Facts): HostObserved {
+  if (!observed) return {};
+  const stalls = observed.stalls
+    .map((stall) => {
+      const first = releasesIn(history).find(({ at, began = at }) => began <= stall.firstAt);
+      return { ...stall, ...(first && { release: nameRelease(history, first.at) }) };
+    })
+    .sort((a, b) => Number(b.lasts) - Number(a.lasts) || b.longestSeconds - a.longestSeconds);
+  const shortages = observed.shortages.map((one) => ({
+    ...one,
+    isRecent: Date.parse(now) - Date.parse(one.at) < DAY_MS,
+  }));
+  return { observed: { isActive: observed.isActive, stalls, shortages } };
+}
+
+/** Returns one line with the worst stall and the worst recent shortage, or none. */
+export function observedLine({ observed }: HostObserved): string[] {
+  const [stall, ...others] = observed?.stalls ?? [];
+  const recent = observed?.shortages.filter(({ isRecent }) => isRecent) ?? [];
+  const shortage = recent.find(({ outcome }) => !["lasts", "eased"].includes(outcome)) ?? recent[0];
+  const parts = [
+    stall && describeStall(stall, stall.release),
+    others.length > 0 && `fleet why shows ${others.length + 1} places`,
+    shortage && describeShortage(shortage),
+  ].filter(Boolean);
+  return parts.length === 0 ? [] : [parts.join("; ")];
+}

@@ -1,0 +1,95 @@
+/** Stalls and memory shortages in `fleet status` and `fleet why`, against SSH servers in this process. */
+
+import { type FleetStatus } from "../../cli/status/fleetStatus";
+import { type Facts } from "../../components/host/facts";
+import { WORKING } from "../components/fleet/work/cases";
+import { MockFleet } from "./mockFleet";
+
+const hosts = new MockFleet();
+beforeAll(() => hosts.start());
+beforeEach(() => hosts.reset());
+afterAll(() => hosts.close());
+
+const NOW = Date.parse("2026-03-02T12:00:00Z") / 1000;
+const STALL = {
+  program: "daemon",
+  cause: "blocked",
+  count: 14,
+  longestSeconds: 48,
+  percent: 90,
+  firstAt: NOW - 7200,
+  at: NOW - 60,
+  seconds: 5,
+  thread: "",
+  threadStack: [],
+  stack: [
+    ["subprocess.run", "", 0],
+    ["count_jobs", "scripts/p2p/jobs.py", 812],
+    ["handle", "scripts/p2p/api.py", 9],
+  ],
+};
+const SHORTAGE = {
+  at: NOW - 60,
+  percent: 97,
+  totalBytes: 2 ** 36,
+  outcome: "kill",
+  trees: [{ name: "export.py", bytes: 2 ** 35, processes: 3 }],
+};
+const release = (at: string, commit: string) =>
+  ({ at, digest: "d", commit, operator: null, action: "up", outcome: "ok", error: null }) as const;
+
+/** Lets w1 answer as its agent would, before any validation. */
+function record(stalls: unknown[], shortages: unknown[] = []): void {
+  hosts.change("w1", {
+    at: "2026-03-02T12:00:00Z",
+    history: [
+      release("2026-03-02T11:00:00Z", "c".repeat(40)),
+      release("2026-03-02T09:00:00Z", "b023ffc0"),
+    ],
+    observed: { isActive: true, stalls, shortages } as unknown as Facts["observed"],
+  });
+}
+const flat = async (...args: string[]) => (await hosts.run(args)).stdout.replace(/\s+/g, " ");
+
+it("has the worst place in status, and the others and the stack in why", async () => {
+  const starved = { cause: "starved", thread: "sync", threadStack: [["pack", "a.py", 1]] };
+  record(
+    [{ ...STALL, ...starved, program: "loop", count: 1, longestSeconds: 4 }, STALL],
+    [SHORTAGE],
+  );
+  const [status, why] = [await flat("status"), await flat("why", "w1")];
+  for (const screen of [status, why]) {
+    expect(screen).toContain(
+      "stalled 14 times in 24 h, at most 48 s, since commit b023ffc: count_jobs (scripts/p2p/jobs.py:812) in subprocess.run",
+    );
+    expect(screen).toContain(
+      "before a kill for lack of memory; the suspects: export.py 32.0 GiB in 3 processes",
+    );
+  }
+  expect(status).not.toContain("pack");
+  expect(why).toContain("handle (scripts/p2p/api.py:9)");
+  expect(why).toMatch(
+    /training loop stalled once .* starved by the thread sync in pack \(a.py:1\)/,
+  );
+  const { code, stdout } = await hosts.run(["status", "--json"]);
+  const { observed } =
+    (JSON.parse(stdout) as FleetStatus).hosts.find(({ host }) => host === "w1") ?? {};
+  expect([code, observed?.stalls.length, observed?.shortages.length]).toEqual([0, 2, 1]);
+});
+
+it("takes a host's records for text, and ignores damaged ones", async () => {
+  record([{ ...STALL, stack: [["a\u001b[2J\nb", "c.py", 1]] }], [{ ...SHORTAGE, at: 1e18 }]);
+  const { stdout } = await hosts.run(["why", "w1"]);
+  expect(stdout).toContain("a b (c.py:1)");
+  expect(stdout).not.toMatch(/\[2J|suspects/);
+});
+
+it("offers to end a training whose GPU is idle, also on a drained host", async () => {
+  const job = { pid: 812, kind: "training", program: "app.training.train", startedAt: "" } as const;
+  hosts.change("w1", {
+    work: { ...WORKING, trainingJobs: 1, gpuPercent: 0 },
+    drain: { since: "2026-03-02T09:00:00Z", operator: "ops", forwarder: "enforcing" },
+    runningJobs: [{ ...job, ageSeconds: 90_000, accounted: true, endsWithDaemon: true }],
+  });
+  expect(await flat("why", "w1")).toMatch(/GPU unused.* npx fleet exec .*w1 -- kill -9 812/);
+});
