@@ -183,6 +183,12 @@ config:
     default: "240"
     description: >-
       Seconds after which a host restarts a hung daemon, or off (docs/troubleshoot/hosts.md).
+  observer:
+    type: boolean
+    default: false
+    description: >-
+      Record where the daemon and the training loop stall, and what uses the memory when it runs short, from
+      each program's next start (docs/troubleshoot/hosts.md).
   relay:
     default: "off"
     description: >-

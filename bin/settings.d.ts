@@ -262,6 +262,8 @@ export interface Settings {
   }>;
   /** Seconds after which a host restarts a hung daemon, or `off` ([docs/troubleshoot/hosts.md](docs/troubleshoot/hosts.md#a-hung-daemon)). */
   readonly watchdog?: Input<number | "off" | false>;
+  /** Record where the daemon and the training loop stall, and what uses the memory when it runs short, from each program's next start ([docs/troubleshoot/hosts.md](docs/troubleshoot/hosts.md#stalls-and-memory)). */
+  readonly observer?: Input<boolean>;
   /** `open`: nodes behind NAT get their traffic through relay hosts; with `on`, those admit only known addresses ([docs/network/relay.md](docs/network/relay.md)). */
   readonly relay?: Input<
     | "on"

@@ -11,6 +11,7 @@ const MEANINGS = {
   onboarding: "`up` restarts the leader when you add a host, so that the host gets training jobs.",
   voterRestarts: "Voters restart together while a majority plus one answers.",
   busyWorkers: "A busy worker finishes its job, and then takes a new release by itself.",
+  observer: "Hosts record where a program stalls and what takes the memory, for `npx fleet why`.",
   daemonPaths: "A commit that changes none of these paths restarts no daemon.",
 };
 
@@ -56,6 +57,7 @@ export function renderStackFile(
     onboarding: "automatic",
     voterRestarts: "groups",
     busyWorkers: "drain",
+    observer: true,
   };
   return [
     `# Settings of the stack ${stack}. docs/reference/settings.md in node_modules/p2p-fleet lists all of them.`,

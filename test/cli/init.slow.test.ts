@@ -70,7 +70,7 @@ describe("fleet init", () => {
     const settings = read("team/Pulumi.prod.yaml");
     const uncommented = settings.replace(/^ {2}# (p2p:)/gm, "  $1");
     expect(uncommented.match(/^ {2}p2p:/gm)?.length).toBeGreaterThan(5);
-    expect(settings.split("\n").length).toBeLessThan(48);
+    expect(settings.split("\n").length).toBeLessThan(49);
     expect(/^.*p2p:.*/m.exec(settings)?.[0]).toBe("  p2p:ringrift: true");
     for (const text of [settings, uncommented]) {
       writeFileSync(join(folder, "team", "Pulumi.prod.yaml"), text);
@@ -91,6 +91,7 @@ describe("fleet init", () => {
       "p2p:onboarding": "automatic",
       "p2p:voterRestarts": "groups",
       "p2p:busyWorkers": "drain",
+      "p2p:observer": true,
       "p2p:daemonPaths": ["ai-service", "!ai-service/docs", "!ai-service/tests"],
     });
     const plan = await fleet(["plan", "--json"], "", folder);

@@ -21,6 +21,7 @@ import { historyFact } from "./history";
 import { newErrorsFact } from "./newErrors";
 import { upkeepFact } from "./upkeep";
 import { hangFact } from "./hang";
+import { observedFact } from "./observed";
 import { drainFact } from "./drain";
 import { jobsFact, leftClaimsFact } from "./jobs";
 import { pendingSwitchFact } from "./pending";
@@ -255,6 +256,9 @@ export const factsSchema = z.object({
   /** The inventory's keys for which the daemon has an old value. It is null without a record of what it has read. */
   staleKeys: z.object({ now: z.array(text(200)), afterPrepare: z.array(text(200)) }).nullish(),
   hang: hangFact,
+  observed: observedFact,
+  /** One of our venvs lacks this version of the observer. */
+  lacksObserver: z.boolean().optional(),
   upkeep: upkeepFact,
   drain: drainFact,
   runningJobs: jobsFact,
@@ -267,6 +271,8 @@ export const factsSchema = z.object({
   /** Says what `prepare` has left ready for `activate`, and for which `codeDigest`. */
   prepared: z.object({ digest: text(64), hasCommit: z.boolean(), hasVenv: z.boolean() }).nullish(),
   gpu: gpuFact,
+  /** The use of the busiest NVIDIA GPU, as the daemon reports it. */
+  gpuPercent: z.number().nullish(),
   torch: torchFact,
   checks: checksFact,
   work: workFact,

@@ -4,7 +4,7 @@ probe, so modules of the standard library that only changes need are imported wh
 """
 import os, sys, time
 from agent import state, written_by
-from agent.facts import checks, code_faults, cpu_quota, forwarder_status, gpu, hangs, installation, installed, listed_nodes, stale_keys, storage, unmanaged, work, workload
+from agent.facts import checks, code_faults, cpu_quota, forwarder_status, gpu, hangs, installation, installed, listed_nodes, observed, stale_keys, storage, unmanaged, work, workload
 from agent.journal import now
 from agent.macos import IS_MAC
 from agent.network import firewall, ports, proxy_services, tailnet, transfers
@@ -165,6 +165,8 @@ def collect(request, modules, packed):
     guarded(facts, "fleetId", written_by.fleet_id)
     if "check" in request:
         return facts
+    if "work" in request:
+        guarded(facts, "observed", observed.fact)
     folders = storage.Check()
     guarded(facts, "storage", lambda: folders.run(request["aiServicePath"]))
     facts.update(folders.result)
@@ -190,6 +192,8 @@ def collect(request, modules, packed):
             guarded(facts, "service", lambda: dict(facts["service"], edited=release.is_service_edited(service), startedEdited=release.is_started_edited(facts["service"]["startedAt"], service)))
         if facts["port"]:
             answers = ask_daemon(facts, request)
+            if gpus:
+                guarded(facts, "gpuPercent", lambda: workload.describe(answers, {}, request)["gpuPercent"])
             if "work" in request and (facts["health"] or {}).get("nodeId") == request["node"]:
                 guarded(facts, "work", lambda: workload.fact(request, answers, [one["pid"] for one in facts["port"]]))
         # Also of one that runs and does not listen: it may be between two crashes.
@@ -218,6 +222,7 @@ def collect(request, modules, packed):
     guarded(facts, "jobs", lambda: dict(runtime.fact(request), linger=linger.fact(request["user"])))
     guarded(facts, "lacksDataGuard", lambda: bool(guards.data_guard.unguarded_venvs()))
     guarded(facts, "killGuard", lambda: guards.kill_guard_fact(started))
+    guarded(facts, "lacksObserver", lambda: bool(guards.observer.unguarded_venvs()))
     guarded(facts, "lacksRootVenv", lambda: "python" in request and root_python.is_missing(request["python"]))
     guarded(facts, "source", lambda: inspection.commit(request["source"] or request["aiServicePath"], contents.ours(), request["user"]))
     if facts["source"] and "commit" in request and {facts["source"]["commit"], facts["release"].get("goodCommit")} - {None, request["commit"]}:
