@@ -77,12 +77,14 @@ class Usage:
     def __init__(self) -> None:
         import threading
 
-        usage, threads = resource.getrusage(resource.RUSAGE_SELF), threading.enumerate()
+        usage = resource.getrusage(resource.RUSAGE_SELF)
+        # A thread that is just starting has no ID yet, and may get one at any moment.
+        threads = {ident: one for one in threading.enumerate() if (ident := one.ident)}
         self.at, self.cpu = time.monotonic(), usage.ru_utime + usage.ru_stime
         # Waits for swapped pages also count as context switches.
         self.wakeups = usage.ru_nvcsw - 2 * usage.ru_majflt
-        self.names = {one.ident or 0: one.name[:60] for one in threads}
-        self.threads = cpu_by_thread({one.ident or 0: one.native_id for one in threads})
+        self.names = {ident: one.name[:60] for ident, one in threads.items()}
+        self.threads = cpu_by_thread({ident: one.native_id for ident, one in threads.items()})
 
 
 def take_sample(main: int, before: Usage, now: Usage) -> Sample:

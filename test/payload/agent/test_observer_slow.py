@@ -161,7 +161,9 @@ async def work():
     threads = [threading.Thread(target=one) for one in (churn, churn, churn, sample)]
     for one in threads: one.start()
     while threads[-1].is_alive(): await asyncio.sleep(0)
-    assert done.is_set()
+    has_finished = done.is_set()
+    done.set()
+    assert has_finished
 sys.setswitchinterval(1e-4)
 asyncio.run(work())"""
         self.stalls_after("pass", start=start)
