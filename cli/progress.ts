@@ -1,4 +1,4 @@
-/** Shows the progress of probing many hosts, on standard error. */
+/** Shows progress on standard error: a counter while many hosts are probed, and lines where there is no terminal. */
 
 /** After this time the progress is shown. */
 const DELAY_MILLISECONDS = 2000;
@@ -33,4 +33,33 @@ export function probeProgress(
     DELAY_MILLISECONDS,
   );
   return { one: () => undefined, end: () => clearTimeout(timer) };
+}
+
+/** This leaves a margin, so that a busy machine is not silent for more than 30 s either. */
+const LINE_MILLISECONDS = 25_000;
+
+/** Has one entry for each piece of work in progress, with the innermost last. */
+const describers: (() => string | undefined)[] = [];
+
+/**
+ * Prints a line at regular intervals until the work ends. Nested calls share the lines of the outermost one.
+ * @param describe says what the work is doing, if that is known
+ */
+export async function withProgressLines<T>(
+  work: () => Promise<T>,
+  describe: () => string | undefined = () => undefined,
+): Promise<T> {
+  const began = Date.now();
+  const print = (): void => {
+    const seconds = Math.round((Date.now() - began) / 1000);
+    process.stderr.write(`[${seconds} s] ${describers.at(-1)?.() ?? "still working"}\n`);
+  };
+  const timer = describers.length === 0 ? setInterval(print, LINE_MILLISECONDS) : undefined;
+  describers.push(describe);
+  try {
+    return await work();
+  } finally {
+    describers.splice(describers.indexOf(describe), 1);
+    clearInterval(timer);
+  }
 }

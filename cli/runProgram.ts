@@ -8,6 +8,7 @@ import { withFlags } from "../components/fleet/overrides";
 import { engineSettings } from "./engineSettings";
 import { foreground } from "./foreground";
 import { clearPendingCreates } from "./pendingCreates";
+import { withProgressLines } from "./progress";
 import { type ProgramRun, recapLast } from "./recapLast";
 import { stackForPulumi } from "./stack/choice";
 import { choosePulumi, runPulumi } from "./stack/pulumi";
@@ -64,11 +65,19 @@ export async function launchProgram(
       }),
     );
   let interrupted: ProgramRun["interrupted"];
+  // On a terminal of its own, Pulumi shows that it works, and a line of ours could fall into its question.
+  const hasTerminal = !collect && process.stdin.isTTY && process.stdout.isTTY;
+  const lines = hasTerminal ? null : "lines";
   const result = await (verb === "up"
-    ? withProgress(run, showsProgress(args) ? process.stdout : null, (running) => {
+    ? withProgress(run, showsProgress(args) ? process.stdout : lines, (running) => {
         interrupted = running;
       })
-    : run({}));
+    : lines
+      ? withProgressLines(
+          () => run({}),
+          () => "making the plan",
+        )
+      : run({}));
   // The program's error says what has changed, and the recap of the outdated preview would bury that.
   if (readRefusal()) return { code: result.code || 1, recap: "" };
   if (verb === "up" && result.recap !== "") await tidyState(place);

@@ -1,4 +1,4 @@
-/** Shows the progress of `fleet up` in the terminal's last row, while Pulumi draws its table above it. */
+/** Shows the progress of `fleet up` in the terminal's last row, while Pulumi draws its table above it, or else in lines. */
 
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -11,6 +11,7 @@ import {
 import { hasSwitch, parseArguments } from "../components/fleet/pulumiArguments";
 import { type RunningCommand } from "../components/fleet/report/stepNotes";
 import { SIGNALS } from "./foreground";
+import { withProgressLines } from "./progress";
 import { clip } from "../components/columns";
 
 /** Pulumi erases the row when its table grows into it, so the line is drawn again and again. */
@@ -33,16 +34,17 @@ export function showsProgress(
 /**
  * Shows the program's progress while it runs. No terminal mode is changed, so there is nothing to restore after a kill.
  * @param run starts Pulumi with these additional environment variables
- * @param terminal null: nothing is shown
+ * @param display is the terminal, or `lines` for lines on standard error; with null nothing is shown
  * @param onInterrupt gets the commands that are at work at the moment of Ctrl-C, or of another signal
  */
 export async function withProgress<T>(
   run: (environment: Record<string, string>) => Promise<T>,
-  terminal: Terminal | null,
+  display: Terminal | "lines" | null,
   onInterrupt?: (running: readonly RunningCommand[]) => void,
 ): Promise<T> {
   const folder = mkdtempSync(join(tmpdir(), "fleet-progress-"));
   const file = join(folder, "progress.json");
+  const terminal = display === "lines" ? null : display;
   let isShown = false;
   const draw = (text: string): void => {
     if (terminal === null || (text === "" && !isShown)) return;
@@ -51,10 +53,11 @@ export async function withProgress<T>(
     // One write, which saves and restores the cursor, so that it can fall between any two of Pulumi's.
     terminal.write(`\u001b7\u001b[${terminal.rows};1H\u001b[0m${line}\u001b[K\u001b8`);
   };
-  const drawLine = (): void => {
+  const describe = (): string | undefined => {
     const progress = progressIn(file);
-    draw(progress === null ? "" : progressLine(progress));
+    return progress === null ? undefined : progressLine(progress);
   };
+  const drawLine = (): void => draw(describe() ?? "");
   const timer = terminal === null ? undefined : setInterval(drawLine, DRAW_MILLISECONDS);
   const stop = (): void => {
     clearInterval(timer);
@@ -66,7 +69,8 @@ export async function withProgress<T>(
   };
   for (const signal of SIGNALS) process.once(signal, interrupted);
   try {
-    return await run({ [PROGRESS_VARIABLE]: file });
+    const work = () => run({ [PROGRESS_VARIABLE]: file });
+    return await (display === "lines" ? withProgressLines(work, describe) : work());
   } finally {
     for (const signal of SIGNALS) process.off(signal, interrupted);
     stop();

@@ -1,4 +1,5 @@
 import { existsSync, writeFileSync } from "node:fs";
+import { withProgressLines } from "../../cli/progress";
 import { showsProgress, withProgress } from "../../cli/upProgress";
 import { PROGRESS_VARIABLE } from "../../components/fleet/report/progress";
 import { eventually } from "../eventually";
@@ -25,4 +26,31 @@ it("draws in the last row, cut to its width, and leaves nothing behind if the ru
   await expect(withProgress(run, terminal)).rejects.toThrow("lost");
   expect([written[0], written.at(-1)]).toEqual([row("voters: 2 of 5 hos…"), row("")]);
   expect(existsSync(file)).toBe(false);
+});
+
+it("prints one line at least every 30 s without a terminal, also before and after the run", async () => {
+  jest.useFakeTimers();
+  const write = jest.spyOn(process.stderr, "write").mockReturnValue(true);
+  const wait = () => jest.advanceTimersByTimeAsync(30_000);
+  const run = async (environment: Record<string, string>) => {
+    const progress = { wave: "voters", total: 5, done: 2, waits: [] };
+    writeFileSync(environment[PROGRESS_VARIABLE] ?? "", JSON.stringify(progress));
+    await wait();
+  };
+  try {
+    await withProgressLines(async () => {
+      await wait();
+      await withProgress(run, "lines");
+      await wait();
+    });
+    await wait();
+    expect(write.mock.calls.map(([text]) => text)).toEqual([
+      "[25 s] still working\n",
+      "[50 s] voters: 2 of 5 hosts done\n",
+      "[75 s] still working\n",
+    ]);
+  } finally {
+    write.mockRestore();
+    jest.useRealTimers();
+  }
 });
