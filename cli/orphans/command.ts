@@ -2,7 +2,7 @@
 
 import { Command } from "commander";
 import { notes } from "../helpText";
-import { stackForPulumi } from "../stack/choice";
+import { stackForDeleting, stackForPulumi } from "../stack/choice";
 import { MIN_AGE } from "./orphan";
 import { type OrphansOptions } from "./run";
 
@@ -25,6 +25,8 @@ export function orphansCommand(): Command {
     )
     .action(async (options: OrphansOptions) => {
       const { runOrphans } = await import("./run");
-      await runOrphans({ ...options, stack: options.stack ?? stackForPulumi().option });
+      const chosen = () =>
+        options.remove ? stackForDeleting(options.file) : stackForPulumi().option;
+      await runOrphans({ ...options, stack: options.stack ?? chosen() });
     });
 }

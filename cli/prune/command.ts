@@ -18,7 +18,7 @@ export function pruneCommand(): Command {
       notes(
         "An entry stays if a run still has to uninstall its host or revoke its access, or if the rest of the file refers to it. No host is contacted, and no data is deleted.",
         "Give rented machines back first, or fleet sync adds them again. Stop old daemons of your own there too: RingRift takes a node without an entry for a worker.",
-        "Exit codes: 0 done, 1 not confirmed, or the inventory has errors, 2 wrong usage, or the state cannot be read.",
+        "Exit codes: 0 done, 1 not confirmed, or the inventory has errors, 2 wrong usage, or the stack is not certain, or its state cannot be read.",
       ),
     )
     .action(async (options: PruneOptions) => {

@@ -12,6 +12,7 @@ import { canAsk, confirm } from "../confirm";
 import { nextCommand } from "../enable/pin";
 import { planOrErrors, readInventory } from "../inventoryFile";
 import { type InventoryOptions } from "../remote/target";
+import { stackForDeleting } from "../stack/choice";
 import { chooseFleet } from "../stack/fleetOutputs";
 import { siblingOf } from "../stack/name";
 import { loadStackContext, type StackContext } from "../stack/settings";
@@ -32,9 +33,11 @@ const REFERRED_TO = "another part of the file uses the entry's name or anchor";
 const SHOWN_HOSTS = 12;
 
 export async function runPrune(options: PruneOptions): Promise<void> {
-  const context = loadStackContext(options.file, options, ["shard"]);
+  if (options.file === "-")
+    throw new UsageError("--file: the inventory is edited, so a file is needed");
+  const stack = options.stack ?? stackForDeleting(options.file);
+  const context = loadStackContext(options.file, { stack }, ["shard"]);
   const { file } = context;
-  if (file === "-") throw new UsageError("--file: the inventory is edited, so a file is needed");
   const before = readInventory(file);
   const plan = planOrErrors(before, file, context.planOptions)?.plan;
   if (!plan) return;

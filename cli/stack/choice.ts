@@ -13,6 +13,7 @@ import {
   readSettingsBlock,
 } from "../../components/pulumiFiles/projectFile";
 import { selectedStacks } from "./selection";
+import { UsageError } from "../usageError";
 import { commandCache } from "./commandCache";
 
 type Choice = { readonly root: string } & (
@@ -89,13 +90,16 @@ export function stackForInventory(given: string | undefined): StackAndFile {
 function chooseFor(given: string | undefined): StackAndFile {
   const choice = chooseStack(process.cwd());
   if (!choice) return { stack: undefined, file: given };
-  // A folder below the project that has its own inventory does not mean the project's hosts.
-  const hasOwn = choice.root !== process.cwd() && existsSync(DEFAULT_INVENTORY);
-  const file = given ?? (hasOwn ? DEFAULT_INVENTORY : undefined);
+  const file = given ?? ownInventory(choice);
   if (file !== undefined && !belongsTo(choice, file)) return { stack: undefined, file };
   const stack = choice.kind !== "several" && choice.hasFile ? choice.stack : undefined;
   tell(choice, stack === undefined ? "; using the default settings" : "");
   return { stack, file };
+}
+
+/** A folder below the project that has its own inventory does not mean the project's hosts. */
+function ownInventory({ root }: Choice): string | undefined {
+  return root !== process.cwd() && existsSync(DEFAULT_INVENTORY) ? DEFAULT_INVENTORY : undefined;
 }
 
 /** Returns true for standard input, a file in the project's folder, and a stack's inventory anywhere. */
@@ -103,16 +107,44 @@ function belongsTo(choice: Choice, file: string): boolean {
   const path = realPath(file);
   if (file === "-" || [resolve(file), path].some((one) => one.startsWith(join(choice.root, sep))))
     return true;
-  return (choice.kind === "several" ? choice.stacks : [choice.stack]).some((stack) => {
-    try {
-      const { values, unopened } = peekStackFiles(stack);
-      if (unopened && !unopened.knowsInventory) return true;
-      const inventory = values.get("inventory") || DEFAULT_INVENTORY;
-      return realPath(resolve(choice.root, inventory)) === path;
-    } catch {
-      return false;
-    }
-  });
+  const stacks = choice.kind === "several" ? choice.stacks : [choice.stack];
+  return stacks.some((stack) => mayUse(stack, choice.root, file));
+}
+
+/** Returns whether the file is the stack's inventory, or could be. */
+function mayUse(stack: string, root: string, file: string): boolean {
+  try {
+    const { values, unopened } = peekStackFiles(stack);
+    if (unopened && !unopened.knowsInventory) return true;
+    return realPath(resolve(root, values.get("inventory") || DEFAULT_INVENTORY)) === realPath(file);
+  } catch {
+    return false;
+  }
+}
+
+/**
+ * Chooses the stack for a command that deletes something, and names it on standard error.
+ * @param file is the inventory on the command line
+ * @returns undefined if neither this folder nor the file is in a project with stacks
+ * @throws UsageError if it is not certain which stack is meant
+ */
+export function stackForDeleting(file?: string): string | undefined {
+  const choice = chooseStack(process.cwd());
+  const around = file === undefined ? undefined : chooseStack(dirname(resolve(file)));
+  const refusal = (why: string, hint = "name the stack with --stack"): UsageError =>
+    new UsageError(`nothing was deleted, because ${escapeControls(why)}`, escapeControls(hint));
+  if (around && realPath(around.root) !== realPath(choice?.root ?? "/"))
+    throw refusal(`${file} belongs to another project`, `run this in ${around.root}`);
+  if (!choice) return undefined;
+  if (choice.kind === "several")
+    throw refusal(`none of the stacks ${choice.stacks.join(", ")} is selected`);
+  const name = shortName(choice.stack);
+  if (!choice.hasFile) throw refusal(`the selected stack ${name} has no settings file`);
+  const meant = file ?? ownInventory(choice);
+  if (meant !== undefined && !mayUse(choice.stack, choice.root, meant))
+    throw refusal(`${meant} is not the inventory of the stack ${name}`);
+  tell(choice);
+  return choice.stack;
 }
 
 function realPath(path: string): string {

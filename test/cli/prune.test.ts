@@ -109,6 +109,30 @@ describe("fleet prune", () => {
     expect(inventory()).toBe(stack.inventoryText());
   });
 
+  it("refuses where it cannot tell which stack's state counts", async () => {
+    const env = { FLEET_PULUMI: join(folder, "pulumi"), PULUMI_HOME: folder };
+    const refusal = async (cwd: string, ...words: string[]) => {
+      const { code, stderr } = await fleet([...words], "", cwd, env);
+      return code === 2 ? stderr : "";
+    };
+    write("Pulumi.yaml", "name: p2p\nruntime: nodejs\n");
+    write("other.yaml", stack.inventoryText());
+    expect(await refusal(folder, "prune", "-y", "--file", "other.yaml")).toContain(
+      "not the inventory of the stack prod",
+    );
+    const file = join(folder, "distributed_hosts.yaml");
+    expect(await refusal(tmpdir(), "prune", "-y", "--file", file)).toContain("another project");
+    write("Pulumi.stage.yaml", "config: {}\n");
+    for (const words of [
+      ["prune", "--yes"],
+      ["orphans", "--remove"],
+    ])
+      expect(await refusal(folder, ...words)).toContain("none of the stacks prod, stage");
+    expect(inventory()).toBe(stack.inventoryText());
+    rmSync(join(folder, "Pulumi.stage.yaml"));
+    expect((await fleet(["prune", "-y"], "", folder, env)).stdout).toContain("2 entries deleted");
+  });
+
   it("reads the state of every shard, and waits for the deletion of a device", async () => {
     write("Pulumi.prod.yaml", "config:\n  p2p:shard: {stacks: {rentals: c*}}\n");
     const devices = [{ host: "c3", address: "100.64.0.3", owner: "ours", tags: [] }];
