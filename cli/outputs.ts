@@ -107,12 +107,20 @@ export function renderOutputs(outputs: StackOutputs, format: Format, host?: stri
     case "p2p-discovery":
       return toYaml(discoveryYaml(outputs));
     case "recap":
-      return renderText(recapOf(outputs), tableWidth(), undefined, wantsDetails());
+      return renderStored(recapOf(outputs));
     case "report":
       return outputs.report ?? "";
     case "retry":
       return `${recapOf(outputs).retry ?? ""}\n`;
   }
+}
+
+/** Only a run changes the stored recap, although a deferred host can switch without one. */
+function renderStored(recap: Recap): string {
+  const text = renderText(recap, tableWidth(), undefined, wantsDetails());
+  return recap.groups.some(({ kind }) => kind === "deferred")
+    ? `As the last up ended. Deferred hosts may have switched since: npx fleet status\n${text}`
+    : text;
 }
 
 /**

@@ -42,18 +42,25 @@ export function renderReleases(releases: Releases, width: number): string {
   const header = ["TIME", ...(ids ? ["RELEASE"] : []), "COMMIT", "OPERATOR", "OUTCOME"].map(
     (name) => colour.bold(name),
   );
-  const rows = releases.value.map((entry) => {
-    const { at, digest, commit, operator, outcome, error } = entry;
-    const paint =
-      outcome === "ok" ? colour.green : outcome === "deferred" ? colour.yellow : colour.red;
-    const cells = [
-      minute(at),
-      ...(ids ? [digest] : []),
-      shortCommit(commit ?? "-"),
-      operator ?? "-",
-    ].map(oneLine);
-    const why = error === null ? "" : `: ${oneLine(error)}`;
-    return [...cells, `${actionOf(entry)} ${paint(outcome)}${why}`];
-  });
+  // A host that was deferred, and has then made that switch, waits no more.
+  const isOver = ({ outcome, digest }: HistoryEntry, index: number): boolean => {
+    const next = releases.value[index - 1];
+    return outcome === "deferred" && next?.outcome === "ok" && next.digest === digest;
+  };
+  const rows = releases.value
+    .filter((entry, index) => !isOver(entry, index))
+    .map((entry) => {
+      const { at, digest, commit, operator, outcome, error } = entry;
+      const paint =
+        outcome === "ok" ? colour.green : outcome === "deferred" ? colour.yellow : colour.red;
+      const cells = [
+        minute(at),
+        ...(ids ? [digest] : []),
+        shortCommit(commit ?? "-"),
+        operator ?? "-",
+      ].map(oneLine);
+      const why = error === null ? "" : `: ${oneLine(error)}`;
+      return [...cells, `${actionOf(entry)} ${paint(outcome)}${why}`];
+    });
   return `${renderTable([header, ...rows], width)}\n`;
 }

@@ -2,6 +2,8 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "no
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { exitCodeOf, type HostStatus } from "../../cli/status/fleetStatus";
+import { renderReleases } from "../../cli/status/releases";
+import { type HistoryEntry } from "../../components/host/facts/history";
 import { renderPage } from "../../cli/status/page";
 import { byProvider } from "../../cli/status/providers";
 import { withSince } from "../../cli/status/since";
@@ -243,4 +245,21 @@ hosts:
       stderr: "2 errors in -: npx fleet check - lists them\n",
     });
   });
+});
+
+it("lists a release as deferred only until the host has switched to it", () => {
+  const entry = (digest: string, outcome: string) =>
+    ({
+      at: "2026-12-01T09:30:00Z",
+      commit: digest,
+      digest,
+      action: "deploy",
+      outcome,
+      error: null,
+    }) as HistoryEntry;
+  const value = [entry("c", "deferred"), entry("b", "ok"), entry("b", "deferred")];
+  expect(renderReleases({ ok: true, value }, 100).match(/deferred|ok/g)).toEqual([
+    "deferred",
+    "ok",
+  ]);
 });

@@ -64,18 +64,23 @@ const PENDING: readonly OutcomeKind[] = ["unreachable", "untrusted", "deferred"]
 /** The run did not get to these hosts, so one that was deferred still is. */
 const PASSED_OVER: readonly OutcomeKind[] = ["limited", "held"];
 
-/** Returns the pending hosts of this run. Those that were pending already keep `since` from the last run. */
+/**
+ * Returns the pending hosts of this run. Those that were pending already keep `since` from the last run.
+ * @param switched has the hosts that run the wanted release, which a deferred one can have taken by itself
+ */
 export function debtsOf(
   outcomes: readonly Outcome[],
   previous: Readonly<Record<string, Debt>>,
   now: string,
+  switched: readonly string[] = [],
 ): Record<string, Debt> {
   return Object.fromEntries(
     outcomes.flatMap(({ host, kind, detail }): [string, Debt][] => {
       const old = previous[host];
       if (PENDING.includes(kind)) return [[host, { since: old?.since ?? now, why: detail }]];
       if (kind === "unchecked" && old) return [[host, old]];
-      return PASSED_OVER.includes(kind) && old?.why.startsWith(DEFERRED) ? [[host, old]] : [];
+      const stillWaits = PASSED_OVER.includes(kind) && !switched.includes(host);
+      return stillWaits && old?.why.startsWith(DEFERRED) ? [[host, old]] : [];
     }),
   );
 }

@@ -15,6 +15,7 @@ export type { NextStep, Recap, RecapLeader };
 export interface RecapInput extends Pick<
   Recap,
   | "version"
+  | "isUninstall"
   | "leader"
   | "notices"
   | "shortForms"
@@ -111,6 +112,7 @@ export function makeRecap(input: RecapInput): Recap {
     light,
     reasons: noContact ? [describeNoContact(noContact), ...reasons] : reasons,
     ...(conditions.length > 0 && { conditions }),
+    ...(input.isUninstall && { isUninstall: true }),
     voters: {
       declared: declared.length,
       effective: effective.length,
@@ -183,9 +185,15 @@ type Votes = Pick<Recap["voters"], "declared" | "alive" | "quorum" | "noContact"
  * Returns a text such as `3 of 3 are alive, and 1 may fail`. If nobody knows who is alive, it counts those that can
  * vote.
  */
-export function describeVoters({ voters }: { readonly voters: Votes }): string {
+export function describeVoters({
+  voters,
+  isUninstall,
+}: Pick<Recap, "isUninstall"> & { readonly voters: Votes }): string {
   if (voters.noContact) return NOBODY_ASKED;
   const { declared, effective = declared, alive, quorum } = voters;
+  // An uninstall can bring the team's old daemons back, which are then counted.
+  if (isUninstall && (alive ?? quorum) < quorum)
+    return "none are needed, because p2p:state is absent";
   const votes = alive ?? effective;
   const state = alive === undefined ? "can vote" : `${alive === 1 ? "is" : "are"} alive`;
   const unable = alive !== undefined && effective < declared;

@@ -19,17 +19,21 @@ export function votersAlive({ effective }: VoterPlan, end: End): number | undefi
   const { tasks, results, members } = end;
   const states = effective.map((name) => {
     const [task, member] = [tasks.get(name), members?.get(name)];
-    if (task?.activate.spec.state === "absent")
-      return (
-        oldDaemonAnswers(results.get(name)) ??
-        (leavesNoDaemon(task, results.get(name)) ? false : undefined)
-      );
+    if (task?.activate.spec.state === "absent") return runsAfterUninstall(task, results.get(name));
     if (task) return runsAfter(task, results.get(name));
     if (member) return member.outcome.kind === "member";
     const seen = [...tasks.values()].map((other) => witnessed(other.name, other.facts, name));
     return seen.includes(true) || seen.find((one) => one !== undefined);
   });
   return states.includes(undefined) ? undefined : states.filter(Boolean).length;
+}
+
+function runsAfterUninstall(task: Task, result: TaskResult | undefined): boolean | undefined {
+  const answers = oldDaemonAnswers(result);
+  if (answers !== undefined || leavesNoDaemon(task, result)) return answers ?? false;
+  const decision = result?.activateDecision;
+  if (decision?.kind !== "waiting" || decision.cause === "limited") return undefined;
+  return isAlive(task.name, task.facts);
 }
 
 /** Returns whether the host ends up uninstalled, and this run has brought no old daemon back. */

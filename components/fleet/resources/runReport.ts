@@ -124,7 +124,10 @@ export async function report(
 ): Promise<CommonOutputs> {
   const { config, plan, inventory, previous, now } = start;
   const { outcomes, tasks } = end;
-  const debt = debtsOf(outcomes, previous.debt, now);
+  const switched = [...tasks.values()].flatMap(({ name, activate: { spec }, facts }) =>
+    spec.state === "present" && facts?.release.good === spec.digest ? name : [],
+  );
+  const debt = debtsOf(outcomes, previous.debt, now, switched);
   runProgress.begin("checks");
   const failedChecks = await checkFleet(start, end);
   const { leader, reason } = await leaderAfter(start, end, noContact);
@@ -156,6 +159,7 @@ export async function report(
   ];
   const recap = makeRecap({
     version: VERSION,
+    isUninstall: config.state === "absent",
     outcomes,
     debts: debt,
     previous: previous.debt,

@@ -60,6 +60,7 @@ export const recap = z.object({
   light: z.enum(["green", "yellow", "red"]).describe("Yellow problems are within `p2p:policy`."),
   reasons: texts.describe("One for each exceeded limit of `p2p:policy`, or each kind of problem."),
   conditions: conditions.optional().describe("The conditions behind the light."),
+  isUninstall: z.boolean().optional().describe("The run has `p2p:state: absent`."),
   voters,
   leader: leader.nullish().describe("As in `fleet leader --json`; null if no daemon is to run."),
   groups: groups.describe("The hosts by outcome, worst first."),

@@ -295,6 +295,12 @@ To try again:
 });
 
 describe("debtsOf", () => {
+  it("forgets a deferred host that has switched by itself, also if the run leaves it out", () => {
+    const debt = { since: DAY, why: "deferred: training runs here" };
+    const left = ["h1", "h2"].map((host) => ({ host, kind: "limited", detail: "" }) as Outcome);
+    expect(debtsOf(left, { h1: debt, h2: debt }, DAY, ["h1"])).toEqual({ h2: debt });
+  });
+
   it("keeps the date since when a host is pending, and forgets recovered hosts", () => {
     const previous = {
       c: { since: "2026-01-01T00:00:00.000Z", why: "older words" },
