@@ -11,6 +11,7 @@ export const ALLOW_CUT_OFF = "P2P_ALLOW_CUT_OFF";
 /** Ends the reason of a hold that this variable lifts. */
 export const CUT_OFF_OVERRIDE = `${ALLOW_CUT_OFF}=true overrides this for one run`;
 export const ALLOW_NO_TORCH = "P2P_ALLOW_NO_TORCH";
+export const END_JOBS = "P2P_END_JOBS";
 export const WAIT_FOR_JOBS = "P2P_WAIT_FOR_JOBS";
 /** Unlike the others, this variable has a value: the names of nodes. */
 export const INSTALLED_VARIABLE = "P2P_INSTALLED";
@@ -24,7 +25,7 @@ export const OVERRIDES: Readonly<Record<string, string>> = {
   [ALLOW_NO_TORCH]: "take over a host whose new daemon would lack torch",
   [DOWNGRADE_VARIABLE]: "change a stack or hosts that a newer p2p-fleet has written",
   P2P_ALLOW_QUORUM_LOSS: "restart voters even if that breaks the quorum",
-  P2P_END_JOBS: "restart hosts that train, which ends their training",
+  [END_JOBS]: "restart hosts that train, which ends their training",
   [WAIT_FOR_JOBS]: "wait up to a day for the jobs that defer a restart",
   P2P_SKIP_CHECKS: "ship a release without checking that the work goes on",
   [INSTALLED_VARIABLE]: "confirm that these self-managed nodes have installed their folder",

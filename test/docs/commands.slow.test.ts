@@ -109,6 +109,7 @@ const RUN_BY: Readonly<Record<string, { readonly test?: string; readonly why?: s
     ]),
   ),
   "fleet deploy": { test: "test/e2e/deploy.soak.test.ts" },
+  "fleet destroy": { test: "test/cli/destroy.test.ts" },
   "fleet diff": { why: "needs commits: test/simulation/tour.slow.test.ts runs it" },
   "fleet doctor": { test: "test/cli/doctor.slow.test.ts" },
   "fleet ci guard": { why: "needs a forge: test/cli/workflowRun.soak.test.ts runs the workflow" },

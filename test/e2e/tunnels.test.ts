@@ -140,11 +140,28 @@ onLab("tunnels on a lab", () => {
     expect(await isSettled(lab)).toBe(true);
   });
 
-  it("are all deleted when the fleet is removed", async () => {
-    await fleet().pulumi("config", "set", "p2p:state", "absent");
-    await fleet().mustUp();
+  const plainDestroy = async (): Promise<void> => {
+    const { code } = await fleet().pulumi("destroy", "--yes", "--skip-preview");
+    const { tunnels, records } = await lab.names();
+    expect([code === 0, tunnels.length > 0, records]).toEqual([false, true, []]);
+  };
+
+  it("lose their names in a plain pulumi destroy, and get them back from up", async () => {
+    const started = await fleet().startTimes(VOTERS);
+    await plainDestroy();
+    expect(await fleet().mustUp()).toContain("Fleet: green");
+    await answering({ h1: "h1", h2: "h2" });
+    expect(await lab.answers("h1", url("h2"), 3, "none")).toEqual({ "403": 3 });
+    expect(await fleet().startTimes(VOTERS)).toEqual(started);
+  });
+
+  it("are all deleted by fleet destroy, also after a plain one", async () => {
+    await plainDestroy();
+    expect(await fleet().command("destroy", "--yes", "--stack", "lab")).toMatchObject({ code: 0 });
     expect(await lab.names()).toEqual({ tunnels: [], records: [] });
     const { applications, policies, serviceTokens } = await lab.state();
     expect([applications, policies, serviceTokens]).toEqual([[], [], []]);
+    for (const host of VOTERS)
+      expect(await fleet().on(host, "ls /opt | grep -c ringrift-p2p || true")).toBe("0");
   });
 });

@@ -1,0 +1,203 @@
+/** `fleet destroy` with the whole program on simulated hosts. test/e2e/tunnels.test.ts has Pulumi and Cloudflare. */
+
+import { spawnSync } from "node:child_process";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { parse } from "yaml";
+import { foreground } from "../../cli/foreground";
+import { launchProgram } from "../../cli/runProgram";
+import { FLEET_TYPE, packRecord } from "../../components/fleet/record";
+import { type RunRecap } from "../../components/fleet/report/commits";
+import { recapVariable } from "../../components/fleet/report/recapFile";
+import { SUDO_REFUSED } from "../../components/host/sudoPassword";
+import { TRAINING } from "../../lab/simulation/host";
+import { commandsToRun } from "../docs/commandsToRun";
+import { SimulatedStack, withoutWaiting } from "../simulation/stack";
+import { fleet } from "./inProcess";
+
+jest.mock("../../cli/runProgram", () => ({ launchProgram: jest.fn() }));
+jest.mock("../../cli/foreground", () => ({ foreground: jest.fn() }));
+withoutWaiting();
+
+const HOSTS = ["h1", "h2", "h3", "w1"];
+const FILE = "Pulumi.prod.yaml";
+const SETTINGS = "config:\n  # Ours.\n  p2p:stopSeconds: 20\n";
+/** It records each destroy, which fails while the file `busy` exists. */
+const PULUMI = `#!/bin/sh
+[ "$1" = destroy ] || exec cat "$4.json"
+echo "$3" >> destroyed; [ ! -e busy ] && echo '{"deployment":{}}' > "$3.json"
+`;
+
+let folder: string;
+let stack: SimulatedStack;
+/** Is called between the plan and the uninstall. */
+let meanwhile: () => void;
+
+const write = (name: string, text: string) =>
+  writeFileSync(join(folder, name), text, { mode: 0o755 });
+const read = (name: string) => readFileSync(join(folder, name), "utf8");
+const installed = () => HOSTS.filter((name) => stack.hosts.host(name).prepared);
+
+function saveState(name = "prod"): void {
+  const { outputs } = stack;
+  const record = packRecord({ version: 1, prefix: "", hasSelfReference: false, outputs });
+  const resources = [
+    { type: FLEET_TYPE, outputs: record },
+    { type: "cloudflare:index/dnsRecord:DnsRecord", inputs: { name: "h1.example.com" } },
+    { type: "aws:s3/bucket:Bucket" },
+  ];
+  write(`${name}.json`, JSON.stringify({ deployment: { resources } }));
+}
+
+async function destroy(...words: string[]) {
+  write("distributed_hosts.yaml", stack.inventoryText());
+  const env = { FLEET_PULUMI: join(folder, "pulumi"), PULUMI_HOME: folder };
+  return fleet(["destroy", ...words], "", folder, env);
+}
+
+beforeEach(async () => {
+  folder = mkdtempSync(join(tmpdir(), "destroy-"));
+  write("Pulumi.yaml", "name: p2p\nruntime: nodejs\n");
+  write(FILE, SETTINGS);
+  write("pulumi", PULUMI);
+  write("destroyed", "");
+  stack = new SimulatedStack(HOSTS);
+  await stack.up();
+  saveState();
+  meanwhile = () => undefined;
+  jest
+    .mocked(foreground)
+    .mockImplementation(([command = "", ...args]) =>
+      Promise.resolve(spawnSync(command, args).status ?? 1),
+    );
+  jest.mocked(launchProgram).mockImplementation(async (verb, args) => {
+    const file = verb === "up" ? FILE : (args[args.indexOf("--config-file") + 1] ?? "");
+    stack.settings = (
+      parse(readFileSync(file, "utf8")) as { config: typeof stack.settings }
+    ).config;
+    if (verb === "up") meanwhile();
+    await stack[verb]({ [recapVariable(verb)]: "recap.json" });
+    if (verb === "up") saveState();
+    const result = JSON.parse(read("recap.json")) as RunRecap;
+    return { code: result.light === "red" ? 1 : 0, recap: "", result };
+  });
+});
+afterEach(() => rmSync(folder, { recursive: true }));
+
+const expectUnchanged = () =>
+  expect([read(FILE), read("destroyed"), installed()]).toEqual([SETTINGS, "", HOSTS]);
+const train = () =>
+  void (stack.hosts.moreFacts = (name) => (name === "w1" ? { runningJobs: [TRAINING] } : {}));
+
+it("shows what goes and what stays, and changes nothing without a yes", async () => {
+  stack.edit("w1", { status: "stopped" });
+  for (const [, ...words] of commandsToRun("fleet", "destroy")) {
+    const { code, stdout } = await destroy(...words.slice(1));
+    const [goes, stays] = stdout.split("This stays");
+    expect(code).toBe(1);
+    expect(goes).toMatch(/h1, h2, h3: .*1 DNS record, 1 of aws:s3.*h1\.example\.com/s);
+    expect(stays).toMatch(/games and models.*w1 \(status: stopped/s);
+  }
+  expect((await destroy("--dry-run", "--yes")).code).toBe(0);
+  expectUnchanged();
+});
+
+it("takes the three steps, and then has nothing left to do", async () => {
+  const { code, stdout } = await destroy("--yes", "--json");
+  expect([code, installed(), read("destroyed")]).toEqual([0, [], "prod\n"]);
+  expect(JSON.parse(stdout)).toMatchObject({ uninstall: HOSTS, destroyed: true });
+  expect(read(FILE)).toBe(`${SETTINGS}  p2p:state: absent\n`);
+  expect(await destroy()).toMatchObject({ code: 0, stdout: expect.stringMatching(/^Nothing to/) });
+});
+
+it.each([
+  "",
+  "  p2p:busyWorkers: drain\n",
+  "  p2p:rollout: { endJobs: true }\n",
+  "  p2p:rollout: { drainSeconds: 60 }\n",
+])("ends training only with --end-jobs, with the setting %j", async (setting) => {
+  write(FILE, SETTINGS + setting);
+  train();
+  const refused = await destroy("--yes");
+  expect([refused.code, installed(), read(FILE)]).toEqual([1, HOSTS, SETTINGS + setting]);
+  expect(refused.stdout).toMatch(/w1: .*training.*\n {2}npx fleet destroy --wait-for-jobs\n/s);
+  const { code, stdout } = await destroy("--yes", "--end-jobs");
+  expect([code, installed()]).toEqual([0, []]);
+  expect(stdout).toMatch(/w1: these jobs end: training/);
+});
+
+it("uninstalls a host after its job with --wait-for-jobs", async () => {
+  train();
+  meanwhile = () => void (stack.hosts.moreFacts = () => ({}));
+  expect([(await destroy("--yes", "--wait-for-jobs")).code, installed()]).toEqual([0, []]);
+});
+
+it("does not begin while a host is unreachable, unless its machine is gone", async () => {
+  stack.hosts.faults.set("w1", "off");
+  expect((await destroy("--yes")).stdout).toMatch(/w1: .*status: terminated/s);
+  expectUnchanged();
+  stack.edit("w1", { status: "terminated" });
+  expect([(await destroy("--yes")).code, read("destroyed")]).toEqual([0, "prod\n"]);
+});
+
+it("keeps the resources if a host fails after the plan, and goes on from there", async () => {
+  meanwhile = () => void stack.hosts.faults.set("w1", "off");
+  const { code, stderr } = await destroy("--yes");
+  expect([code, installed(), read("destroyed")]).toEqual([1, ["w1"], ""]);
+  expect(stderr).toContain("npx fleet destroy goes on");
+  meanwhile = () => undefined;
+  stack.hosts.faults.delete("w1");
+  expect([(await destroy("--yes")).code, installed()]).toEqual([0, []]);
+});
+
+it("repeats a failed last step although the uninstall has ended the logins", async () => {
+  write("busy", "");
+  expect((await destroy("--yes")).code).toBe(1);
+  rmSync(join(folder, "busy"));
+  for (const name of HOSTS) stack.hosts.faults.set(name, "off");
+  expect([(await destroy("--yes")).code, read("destroyed")]).toEqual([0, "prod\nprod\n"]);
+});
+
+it("uninstalls a Mac with a sudo password first, while the stack has its folder", async () => {
+  stack.edit("h1", { p2p_managed: "installer", supervisor: "launchd" });
+  stack.hosts.moreFacts = (name) => (name === "h1" ? { init: "launchd" } : {});
+  const refusal = {
+    ok: true,
+    milliseconds: 1,
+    stderr: "",
+    code: SUDO_REFUSED,
+    stdout: "",
+  } as const;
+  stack.hosts.run = () => Promise.resolve(refusal);
+  await stack.up();
+  saveState();
+  const run = jest.mocked(foreground);
+  run.mockClear().mockResolvedValueOnce(255);
+  expect((await destroy("--yes")).code).toBe(1);
+  expectUnchanged();
+  expect(run.mock.calls[0]?.[0].slice(2, 5)).toEqual(["install", "h1", "--uninstall"]);
+  run.mockResolvedValueOnce(0);
+  const { code, stdout } = await destroy("--yes");
+  expect([code, read("destroyed")]).toEqual([0, "prod\n"]);
+  expect(stdout).toMatch(/h1: uninstall by its installer.*This stays:(?!.*h1)/s);
+});
+
+it("refuses if it cannot tell the stack, and destroys the voters' stack last", async () => {
+  write("Pulumi.rentals.yaml", "config:\n  p2p:shard: { voters: prod }\n");
+  expect((await destroy("--yes")).stderr).toContain("none of the stacks prod, rentals");
+  write(FILE, `${SETTINGS}  p2p:shard: { stacks: { rentals: w* } }\n`);
+  saveState("rentals");
+  expect(await destroy("--yes", "--stack", "prod")).toMatchObject({
+    code: 2,
+    stderr: expect.stringContaining("npx fleet destroy --stack rentals"),
+  });
+  expect([read("destroyed"), installed()]).toEqual(["", HOSTS]);
+});
+
+it("asks for no quorum in the recap of an uninstall", async () => {
+  stack.settings["state"] = "absent";
+  expect((await stack.preview()).said).toContain("Voters: none are needed");
+  stack.hosts.faults.set("h3", "off");
+  expect((await stack.up()).said).toContain("Voters: none are needed");
+});
