@@ -9,6 +9,7 @@ import { ciCommand } from "./ci/command";
 import { completeCommand, completionCommand } from "./completion/command";
 import { convergeCommand } from "./converge";
 import { deployCommand } from "./deploy/command";
+import { destroyCommand } from "./destroy/command";
 import { doctorCommand } from "./doctor/command";
 import { enableCommand } from "./enable/command";
 import { execCommand } from "./exec";
@@ -23,6 +24,7 @@ import { orphansCommand } from "./orphans/command";
 import { outputsCommand } from "./outputs";
 import { pinCommand } from "./pin/command";
 import { planCommand } from "./plan";
+import { withProgressLines } from "./progress";
 import { pruneCommand } from "./prune/command";
 import { repairCommand } from "./repair/command";
 import { secretsCommand } from "./secrets/command";
@@ -39,6 +41,8 @@ import { diffCommand } from "./diff/command";
 import { clearCommandCaches } from "./stack/commandCache";
 
 const WRONG_USAGE = 2;
+/** These commands can wait for minutes. */
+const LONG = ["deploy", "destroy", "drain", "install", "pin", "restart", "rollback", "upgrade"];
 
 /** Builds the command. The help lists each subcommand under the group above it. */
 export function fleetCommand(): Command {
@@ -89,6 +93,7 @@ export function fleetCommand(): Command {
     .addCommand(
       orphansCommand().summary("List what belongs to no host at Tailscale and Cloudflare."),
     )
+    .addCommand(destroyCommand().summary("Uninstall every host, and delete the stack's resources."))
     .addCommand(completionCommand().summary("Print the completion script for your shell."))
     .addCommand(completeCommand(), { hidden: true })
     .addCommand(labCommand().summary("Run a fleet on this machine."))
@@ -112,7 +117,8 @@ function prepare(command: Command): void {
 export async function main(argv: readonly string[]): Promise<void> {
   clearCommandCaches();
   try {
-    await fleetCommand().parseAsync(argv);
+    const run = () => fleetCommand().parseAsync(argv);
+    await (LONG.includes(argv[2] ?? "") && !process.stderr.isTTY ? withProgressLines(run) : run());
   } catch (error) {
     if (error instanceof CommanderError) {
       // commander has printed its message. Help and version are not errors.
