@@ -16,7 +16,12 @@ export function initCommand(): Command {
     .option("--path <folder>", "their ringrift_path (default: ~/ringrift/ai-service)")
     .option("--repository <url>", "Git repository from which hosts get the daemon's code")
     .option("--commit <name>", "its commit ID, branch or tag (default: HEAD)")
+    .option("--tailnet", "join the hosts to your tailnet")
+    .option("--zone <name>", "give each host a Cloudflare tunnel, and a DNS name in this zone")
+    .option("--account <id>", "the Cloudflare account that has the zone")
+    .option("--mirror <url>", "get tailscale and cloudflared from this mirror (p2p:mirror)")
     .option("--takeover", "write the settings for taking over daemons that run already")
+    .option("--no-takeover", "the hosts of your inventory run no daemon yet")
     .option("--no-install", "do not add the Pulumi SDK where the project lacks it")
     .option(
       "--stack <name>",
@@ -28,7 +33,7 @@ export function initCommand(): Command {
     .addHelpText(
       "after",
       notes(
-        "No host is contacted. Existing files are never changed, except that --takeover sets three settings in the stack's file. Only if p2p-fleet is installed without the Pulumi SDK beside it, as with pnpm, the package manager is run to add that.",
+        "No host is contacted. With --tailnet or --zone, the programs' newest versions are pinned, as by fleet pin. Existing files are never changed, except that --takeover sets three settings in the stack's file, and .npmrc gets the line that npm 12 needs to install p2p-fleet from Git. Only if p2p-fleet is installed without the Pulumi SDK beside it, as with pnpm, the package manager is run to add that.",
         "Beside an existing stack, a new one is a fleet of its own, with its own inventory.",
         "Three of the hosts become voters, or one if there are fewer.",
         "Exit codes: 0 written, 2 wrong usage, or the hosts cannot be imported.",

@@ -10,6 +10,8 @@ export interface Situation {
   readonly install: string | undefined;
   /** `offered` for an inventory whose daemons may run already, and `begun` with --takeover. */
   readonly takeover?: "offered" | "begun";
+  /** The programs whose versions could not be looked up. @default none */
+  readonly unpinned?: readonly string[];
   /** With several stacks, every command names this one. @default false */
   readonly hasOtherStacks?: boolean;
 }
@@ -20,12 +22,14 @@ export function nextCommands({
   stack,
   install,
   takeover,
+  unpinned = [],
   hasOtherStacks,
 }: Situation): string[] {
   const named = hasOtherStacks ? ` --stack ${stack}` : "";
   const [first = "", ...others] = [
     ...(install === undefined ? [] : [install]),
     ...(takeover === "offered" ? [`npx fleet init --takeover --stack ${stack}`] : []),
+    ...(unpinned.length > 0 ? [`npx fleet pin ${unpinned.join(" ")}${named}`] : []),
     secretsCommandLine(stack),
     `npx fleet trust --all${named}`,
     `npx fleet ${takeover === "begun" ? "preview" : "up"}${named}`,

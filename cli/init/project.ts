@@ -19,6 +19,8 @@ export interface NewProject extends Partial<NewFleet> {
   readonly source: Source | undefined;
   /** The value of `p2p:ringrift`. */
   readonly ringrift: unknown;
+  /** The values of `p2p:cloudflare` and `p2p:mirror`. @default none */
+  readonly network?: { readonly cloudflare?: unknown; readonly mirror?: unknown };
   /** Package specifier for npm. */
   readonly dependency: string;
   /** Whether an existing package.json says `"type": "module"`. */
@@ -61,7 +63,10 @@ runtime:
 `,
     ],
     [main, `${PROGRAM}\n`],
-    [stackFile, renderStackFile(stack, { fleetId, source, ringrift }, inventoryFile)],
+    [
+      stackFile,
+      renderStackFile(stack, { fleetId, source, ringrift, ...project.network }, inventoryFile),
+    ],
     [inventoryFile, inventory],
     [".gitignore", "node_modules/\n"],
   ]);

@@ -13,6 +13,8 @@ import { parseYaml } from "../../components/pulumiFiles/projectFile";
 import { UsageError } from "../usageError";
 import { dependencyFor, type Installation, projectAround, whyNotInCi } from "./dependency";
 import { firstInventory, type HostChoice } from "./inventory";
+import { type NetworkOptions, networkSettings, pinPrograms } from "./network";
+import { allowSource, NPMRC } from "./npmrc";
 import { nextCommands, secretsCommandLine } from "./next";
 import {
   addCommand,
@@ -33,7 +35,7 @@ import { findSource } from "./source";
 import { writeTakeoverSettings } from "./takeover";
 import { workflowFor } from "./workflow";
 
-export interface InitOptions extends HostChoice {
+export interface InitOptions extends HostChoice, NetworkOptions {
   readonly from?: string;
   readonly repository?: string;
   readonly commit?: string;
@@ -65,13 +67,14 @@ export async function runInit(given: string, options: InitOptions): Promise<void
   const fleet = newFleet(folder, stack, options.takeover);
   const { inventoryFile } = fleet;
   checkOptions(folder, inventoryFile, options);
+  const network = networkSettings(options);
   const hosts = await firstHosts(folder, inventoryFile, options);
   const inventory = firstInventory(hosts, options);
   const source = findSource(options.repository, options.commit);
   const sdk = sdkVersionOf(ROOT);
   const dependency = specOf(before, PACKAGE) ?? dependencyFor(installation(), folder);
-  const hasInventory = existsSync(join(folder, inventoryFile));
-  const ringrift = presetFor(hasInventory || options.takeover === true);
+  const mayBeRunning = options.takeover ?? existsSync(join(folder, inventoryFile));
+  const ringrift = presetFor(mayBeRunning);
   const project = projectFiles({
     name: newProjectName(folder, stack),
     stack,
@@ -79,6 +82,7 @@ export async function runInit(given: string, options: InitOptions): Promise<void
     inventory: inventory.text,
     source,
     ringrift,
+    network: network.settings,
     dependency,
     isModule: before?.type === "module",
     own: {
@@ -91,13 +95,16 @@ export async function runInit(given: string, options: InitOptions): Promise<void
   const written = [...files]
     .filter(([path, text]) => writeNew(join(folder, path), text))
     .map(([path]) => path);
+  if (managerOf(folder, ROOT) === "npm" && allowSource(folder, dependency)) written.push(NPMRC);
   const missing = completePackages(folder, dependency, sdk, options);
   const notInCi = whyNotInCi(dependency, folder);
   const stackFile = `Pulumi.${basename(stack)}.yaml`;
   const hasNewStack = written.includes(stackFile);
   const settings = options.takeover ? writeTakeoverSettings(join(folder, stackFile)) : [];
   if (options.takeover && !hasNewStack) written.push(stackFile);
-  const takeover = options.takeover ? "begun" : hasInventory && hasNewStack ? "offered" : undefined;
+  const takeover = options.takeover ? "begun" : mayBeRunning && hasNewStack ? "offered" : undefined;
+  const { programs } = network;
+  const isPinned = programs.length === 0 || (await pinPrograms(programs, folder, stack));
   const result: InitResult = {
     folder,
     written,
@@ -106,6 +113,7 @@ export async function runInit(given: string, options: InitOptions): Promise<void
       folder: relative(process.cwd(), folder),
       stack,
       takeover,
+      unpinned: isPinned ? [] : programs,
       hasOtherStacks: fleet.fleetId !== undefined,
       install: missing?.map(shellWord).join(" "),
     }),
@@ -169,8 +177,15 @@ function checkOptions(folder: string, inventoryFile: string, options: InitOption
       "npx fleet enable HOSTS switches hosts on",
     );
   const stackFile = `Pulumi.${basename(stack)}.yaml`;
-  if (repository !== undefined && existsSync(join(folder, stackFile)))
-    throw new UsageError(`${stackFile} exists, and is not changed`, "set p2p:source there");
+  if (!existsSync(join(folder, stackFile))) return;
+  const advice = [
+    repository !== undefined && "set p2p:source there",
+    options.tailnet && "npx fleet pin tailscale turns the tailnet on",
+    options.zone !== undefined && "set p2p:cloudflare there: docs/network/tunnels.md",
+    options.mirror !== undefined && "set p2p:mirror there",
+  ].filter(Boolean);
+  if (advice.length > 0)
+    throw new UsageError(`${stackFile} exists, and is not changed`, advice.join("; "));
 }
 
 /** @throws UsageError for a name that Pulumi would refuse in this project */

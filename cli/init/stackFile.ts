@@ -8,6 +8,8 @@ const MEANINGS = {
   fleetId: "Keeps this fleet's hosts, tags and DNS names apart from those of your other stacks.",
   source: "The code that every host runs. `npx fleet deploy` changes the commit.",
   ringrift: "RingRift's defaults: its training loop, and copies of games and models between hosts.",
+  cloudflare: "Gives every host a tunnel, and a DNS name in this zone.",
+  mirror: "Hosts download tailscale and cloudflared from here.",
   onboarding: "`up` restarts the leader when you add a host, so that the host gets training jobs.",
   voterRestarts: "Voters restart together while a majority plus one answers.",
   busyWorkers: "A busy worker finishes its job, and then takes a new release by itself.",

@@ -14,7 +14,7 @@ export function secretsCommand(): Command {
     .addHelpText(
       "after",
       notes(
-        "A stack that has never run gets p2p:identitySecret, and its path forwarders are turned on. Any other stack gets only the secrets that its settings require.",
+        "A stack that has never run gets p2p:identitySecret, and its path forwarders are turned on. On a terminal, you are also asked for the credentials of Tailscale and Cloudflare that it needs and lacks. Any other stack gets only the secrets that its settings require.",
         "A secret is never replaced or printed, and reaches Pulumi on standard input.",
         "Exit codes: 0 the stack has its random secrets, 2 wrong usage, or an error of Pulumi.",
         "Example: fleet secrets --create-stack",

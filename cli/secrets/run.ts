@@ -5,12 +5,14 @@ import { readFileSync } from "node:fs";
 import * as z from "zod";
 import { settingsOutsideConfig } from "../../components/fleet/settings/outsideConfig";
 import { formatFinding } from "../../hosts/finding";
+import { askPassword, canAsk } from "../confirm";
 import { stackForPulumi } from "../stack/choice";
 import { hasEnvironment, readOwnFiles, requireEnvironment } from "../stack/files";
 import { findStack, listArguments, namesakesOf } from "../stack/name";
 import { parsePulumi } from "../stack/pulumi";
 import { printJson } from "../terminal";
 import { UsageError } from "../usageError";
+import { missingCredentials } from "./credentials";
 import { needsOf } from "./needs";
 import { PulumiSession } from "./session";
 
@@ -59,7 +61,7 @@ export async function runSecrets(options: SecretsOptions): Promise<void> {
   const isKnown = found !== undefined || (hasEnvironment(stack) && !options.dryRun);
   if (!isKnown && hasEnvironment(stack))
     process.stderr.write("warning: secrets in the stack's ESC environment are not counted yet\n");
-  const values = isKnown ? await settingsOf(pulumi, stack) : inFile;
+  const { values, keys } = isKnown ? await settingsOf(pulumi, stack) : { values: inFile, keys: [] };
   const { create, keep, turnsOnPaths } = needsOf(values, !found?.resourceCount);
   for (const name of create) {
     const secret = randomBytes(32).toString("hex");
@@ -74,6 +76,15 @@ export async function runSecrets(options: SecretsOptions): Promise<void> {
       "true",
     ]);
   for (const name of keep) say("kept", `p2p:${name}`);
+  // A stack that has run has its way to log in.
+  const credentials = found?.resourceCount ? [] : missingCredentials(keys, process.env);
+  for (const { key, prompt } of credentials) {
+    const mayAsk = canAsk() && !options.json && !options.dryRun;
+    const value = mayAsk ? await askPassword(`${prompt} (Enter: later): `) : "";
+    if (value === undefined) throw new UsageError(`${key} is not set`, "run this again to go on");
+    if (value.trim() !== "") await change(key, ["config", "set", "--secret", key], value.trim());
+    else say("missing", `${key}; before up: pulumi config set --secret ${key} --stack ${stack}`);
+  }
   if (options.json)
     printJson({
       stack,
@@ -88,19 +99,19 @@ export async function runSecrets(options: SecretsOptions): Promise<void> {
 }
 
 /**
- * Reads the stack's settings.
+ * Reads the stack's `p2p:` settings, and the full names of all its settings.
  * @throws UsageError if an environment cannot be opened: a new secret in the file would replace the one there
  */
 async function settingsOf(
   pulumi: PulumiSession,
   stack: string,
-): Promise<ReadonlyMap<string, string>> {
+): Promise<{ values: ReadonlyMap<string, string>; keys: readonly string[] }> {
   // This also asks for the passphrase, if it is needed.
   const printed = await pulumi.run(["config", "--json", "--stack", stack]);
-  if (hasEnvironment(stack)) return requireEnvironment(stack).values;
-  return new Map(
-    Object.entries(configList.parse(parsePulumi(printed)))
-      .filter(([key]) => key.startsWith("p2p:"))
-      .map(([key, { value }]) => [key.slice("p2p:".length), value]),
-  );
+  if (hasEnvironment(stack)) return { values: requireEnvironment(stack).values, keys: [] };
+  const all = configList.parse(parsePulumi(printed));
+  const own = Object.entries(all)
+    .filter(([key]) => key.startsWith("p2p:"))
+    .map(([key, { value }]) => [key.slice("p2p:".length), value] as const);
+  return { values: new Map(own), keys: Object.keys(all) };
 }

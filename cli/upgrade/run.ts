@@ -4,6 +4,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { isOlder } from "../../components/version";
 import { foreground } from "../foreground";
+import { allowSource, NPMRC } from "../init/npmrc";
 import { stackForPulumi } from "../stack/choice";
 import { UsageError } from "../usageError";
 import { PULUMI_EXIT_CODE } from "../recapLast";
@@ -85,6 +86,8 @@ function trySaving(folder: string, stack: string | undefined): { file: string } 
 /** Installs the package and its SDK, and returns the package manager's exit code. */
 async function install(folder: string, wanted: string): Promise<number> {
   const manager = existsSync(join(folder, "pnpm-lock.yaml")) ? ["pnpm", "add"] : ["npm", "install"];
+  if (manager[0] === "npm" && allowSource(folder, wanted))
+    say(`${NPMRC} now lets npm 12 install from that source; commit it too`);
   const add = (...words: string[]) => foreground([...manager, ...words], { cwd: folder });
   const code = await add(wanted);
   if (code !== 0) return code;

@@ -19,6 +19,7 @@ import { findSource } from "../../cli/init/source";
 import { loadInventory } from "../../hosts/inventory";
 import { dependencies } from "../../package.json";
 import { fleet } from "./inProcess";
+import { Vendors } from "./vendorServer";
 
 const FILES = [
   "package.json",
@@ -55,12 +56,42 @@ describe("fleet init", () => {
     expect(read("Pulumi.prod.yaml") + read("Pulumi.live.yaml")).not.toContain("fleetId");
   });
 
+  it("turns on the tailnet and the tunnels for an inventory of empty hosts", async () => {
+    const vendors = await Vendors.start();
+    const network = ["--zone", "example.com", "--account", "a".repeat(32), "--no-takeover"];
+    const mirror = ["--mirror", vendors.url("github")];
+    writeFileSync(join(folder, "distributed_hosts.yaml"), "hosts: {}\n");
+    // This mirror has no tailscale, so no program is pinned.
+    const { code, stdout } = await init(...network, ...mirror, "--tailnet").finally(() =>
+      vendors.close(),
+    );
+    expect([code, stdout.includes("--takeover")]).toEqual([0, false]);
+    expect(stdout).toContain("  npx fleet pin tailscale cloudflared\n");
+    expect(parse(read("Pulumi.prod.yaml")).config).toMatchObject({
+      "p2p:ringrift": true,
+      "p2p:cloudflare": { zone: "example.com", accountId: "a".repeat(32) },
+    });
+    expect((await init("--tailnet")).stderr).toContain("npx fleet pin tailscale turns");
+  });
+
+  it.each([
+    [["--zone", "example.com"], "both --zone and --account"],
+    [["--zone", "example.com", "--account", "ACCOUNT_ID"], "--account: expected"],
+    [["--zone", "a b", "--account", "a".repeat(32)], "--zone: expected"],
+    [["--mirror", "ftp:x"], "--mirror: expected"],
+  ])("writes nothing with %j", async (words, message) => {
+    expect([(await init(...words)).stderr, readdirSync(folder)]).toEqual([
+      expect.stringContaining(message),
+      [],
+    ]);
+  });
+
   it("writes a project that passes fleet check, with every setting at its default", async () => {
     const { code, stdout, stderr } = await init("team", "--json");
     expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
     expect(JSON.parse(stdout)).toEqual({
       folder: join(folder, "team"),
-      written: FILES,
+      written: [...FILES, ".npmrc"],
       kept: [],
       next: ["cd team && npm install", SECRETS, "npx fleet trust --all", "npx fleet up"],
       identity: [SECRETS],

@@ -4,6 +4,7 @@ import { spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
+import { missingCredentials } from "../../cli/secrets/credentials";
 import { needsOf } from "../../cli/secrets/needs";
 import { pulumiEnv } from "../../lab/fleet/program";
 import { silent } from "../../lab/fleet/progress";
@@ -37,6 +38,16 @@ describe("the secrets that a stack needs", () => {
     expect(needsOf(new Map(Object.entries(values)), isNew)).toMatchObject({ create, turnsOnPaths }),
   );
 });
+
+it.each([
+  [["p2p:tailnet", "p2p:cloudflare"], {}, ["tailscale:apiKey", "cloudflare:apiToken"]],
+  [["p2p:tailnet", "tailscale:baseUrl"], { TAILSCALE_API_KEY: "" }, ["tailscale:apiKey"]],
+  [["p2p:tailnet", "tailscale:oauthClientId"], {}, []],
+  [["p2p:cloudflare"], { CLOUDFLARE_API_TOKEN: "t" }, []],
+  [[], {}, []],
+])("a stack with %j and the variables %j lacks %j", (keys, variables, missing) =>
+  expect(missingCredentials(keys, variables).map(({ key }) => key)).toEqual(missing),
+);
 
 describe("a new project on the real CLI", () => {
   const folder = mkdtempSync(join(tmpdir(), "secrets-"));
