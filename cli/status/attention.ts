@@ -41,6 +41,7 @@ export function concernsOf(status: FleetStatus, adviser: Adviser): Concern[] {
         text,
         details: network.explainedBy(names.filter((name) => offNetwork.has(name))),
         next: forHosts(names),
+        ...(names.length === 1 && { about: names[0] }),
       }),
     );
   const mute = hosts.flatMap(({ host, state, paths }) =>

@@ -3,6 +3,8 @@ import { type NextStep } from "../why/next";
 
 /** Something that needs a person. */
 export interface Concern {
+  /** The host whose whole detail is in the text, if it is about only one. */
+  readonly about?: string | undefined;
   readonly text: string;
   /** What fails because of it. @default nothing */
   readonly details?: readonly string[];

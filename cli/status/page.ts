@@ -15,15 +15,16 @@ import {
 } from "../../components/fleet/work/queueText";
 import { summarizeWork } from "../../components/fleet/work/text";
 import { concernsOf } from "./attention";
-import { type Adviser } from "./concern";
+import { type Adviser, type Concern } from "./concern";
 import { type Column, escape, table, time } from "./html";
-import { type FleetStatus } from "./fleetStatus";
+import { type FleetStatus, type HostStatus } from "./fleetStatus";
 import { describeRepair, isRepairing } from "./lastPass";
 import { hostTable } from "./pageHosts";
 import { STYLE } from "./pageStyle";
 import { copyTable, problemList, queueTables, serviceTable } from "./pageRound";
 import { byProvider, type ProviderStatus, type Trouble } from "./providers";
 import { describeCommits, describeRollout } from "./rollout";
+import { SHOWN_CONCERNS } from "./section";
 
 /** These limit the names in one line, and the problems of one provider. The table of hosts has all of them. */
 const SHOWN_HOSTS = 3;
@@ -70,10 +71,16 @@ ${costCard(cost)}${checksCard(status)}
 ${roundSection(status)}<h2>By provider</h2>
 ${providerTable(status)}
 <h2>Hosts</h2>
-${hostTable(hosts)}
+${hostTable(withoutRepeats(hosts, concerns))}
 ${queueTables(status.queue)}${serviceTable(hosts)}${copyTable(hosts)}</body>
 </html>
 `;
+}
+
+/** Leaves out each detail that the list of problems has already. */
+function withoutRepeats(hosts: readonly HostStatus[], concerns: readonly Concern[]): HostStatus[] {
+  const listed = concerns.slice(0, SHOWN_CONCERNS).flatMap(({ about }) => about ?? []);
+  return hosts.map((one) => (listed.includes(one.host) ? { ...one, detail: "" } : one));
 }
 
 interface Line {
@@ -193,8 +200,7 @@ function troublesCell({ troubles }: ProviderStatus): string {
   return `<ul>${items.map((item) => `<li>${item}</li>`).join("")}</ul>`;
 }
 
-function troubleItem({ state, detail, since, hosts }: Trouble): string {
+function troubleItem({ state, since, hosts }: Trouble): string {
   const when = since === null ? "" : ` since ${time(since)}`;
-  const why = detail === "" ? "" : `: ${escape(detail)}`;
-  return `<b>${escape(hostList(hosts, SHOWN_HOSTS))}</b> <span class="ill">${state}</span>${when}${why}`;
+  return `<b>${escape(hostList(hosts, SHOWN_HOSTS))}</b> <span class="ill">${state}</span>${when}`;
 }

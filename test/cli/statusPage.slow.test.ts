@@ -161,3 +161,10 @@ describeUnless(!CHROMIUM && "there is no Chromium")(
     });
   },
 );
+
+it("gives the cause of a crashed host once", () => {
+  const status = exampleStatus([{ host: "h1", state: "CRASHED", detail: "KeyError: 7" }]);
+  const adviser = { command: () => "", forHosts: () => ({ advice: "", command: "" }) };
+  for (const given of [adviser, undefined])
+    expect(renderPage(status, EXAMPLE_TIME, undefined, given).match(/KeyError/g)).toHaveLength(1);
+});

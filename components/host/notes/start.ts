@@ -16,13 +16,18 @@ export function lacksStartFiles(facts: Pick<Facts, "upkeep" | "lastRun">): boole
   return Boolean(findFile(facts, "gone") ?? (hasFailed && findFile(facts, "changed")));
 }
 
-/** Returns why a running daemon might not come back after a crash. */
+/**
+ * Returns why a daemon might not come back after a crash, or has not. One `up` mends all such causes, so only the
+ * most basic one is named.
+ */
 export function startWarnings({ upkeep, service }: Pick<Facts, "upkeep" | "service">): string[] {
   const changed = findFile({ upkeep }, "gone") ?? findFile({ upkeep }, "changed");
+  const isDown = service?.state === "failed" || service?.state === "restarting";
+  if (changed)
+    return [
+      `${isDown ? "since its last start" : "may not start again"}: ${changed}; up checks that`,
+    ];
+  if (service?.edited) return ["the daemon's service file was changed by hand: run up"];
   const isUnsupervised = service?.alterations.some(({ want }) => want === "supervised");
-  return [
-    ...(isUnsupervised ? ["the daemon has outlived its supervisord: run up"] : []),
-    ...(service?.edited ? ["the daemon's service file was changed by hand: run up"] : []),
-    ...(changed ? [`may not start again: ${changed}; up checks that`] : []),
-  ];
+  return isUnsupervised && !isDown ? ["the daemon has outlived its supervisord: run up"] : [];
 }

@@ -38,3 +38,11 @@ test.each([
   const probes = new Map([["h1", { class: "ready", facts, milliseconds: 1 } as const]]);
   expect(judgeFleet([host], probes, plan).hosts).toMatchObject([{ state }]);
 });
+
+test("a crashed daemon gets one cause, of the several that one up mends", () => {
+  const service = { state: "failed", edited: true, alterations: [{ want: "supervised" }] };
+  const changes = [{ what: "x", want: "", is: "/srv/a.py is gone", startFile: "gone" }];
+  expect(startWarnings({ service, upkeep: { changes } } as unknown as Facts)).toEqual([
+    "since its last start: /srv/a.py is gone; up checks that",
+  ]);
+});
