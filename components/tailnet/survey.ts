@@ -7,7 +7,12 @@ import { type Device, type TailnetApi } from "./api";
 import { TailnetApiError } from "./http";
 import { type LiveDns } from "./dns";
 
-export type ApiResult<T> = { readonly value: T } | { readonly why: string };
+export type ApiResult<T> =
+  | { readonly value: T }
+  | {
+      readonly why: string;
+      /** The API does not accept the credentials. */ readonly isRefused?: true;
+    };
 
 export interface TailnetSurvey {
   /** Text of the policy file. */
@@ -62,7 +67,8 @@ export async function apiResultOf<T>(answer: Promise<T>): Promise<ApiResult<T>> 
   try {
     return { value: await answer };
   } catch (error) {
-    if (error instanceof TailnetApiError) return { why: error.message };
+    if (error instanceof TailnetApiError)
+      return { why: error.message, ...(error.status === 401 && { isRefused: true as const }) };
     throw error;
   }
 }

@@ -43,6 +43,22 @@ describe("a node key that expires", () => {
   });
 });
 
+it("names an expired API key in the recap, and leaves a device to the next run", async () => {
+  const { stack } = tailnet;
+  stack.settings["identitySecret"] = "s".repeat(40);
+  tailnet.manage({ tagHosts: "c4" });
+  await tailnet.up();
+  await tailnet.up();
+  stack.edit("c4", { status: "terminated" });
+  const refusal = new TailnetApiError("the Tailscale API refuses the credentials (401)", 401);
+  for (const call of ["policy", "allDevices", "devices", "allowsKeys"] as const)
+    jest.spyOn(TailnetApi.prototype, call).mockRejectedValue(refusal);
+  const { recap } = await stack.up();
+  expect(recap).toMatchObject({ light: "yellow", reasons: [refusal.message] });
+  expect(recap.notices?.join()).toContain("until a run can delete them: c4");
+  expect(recap.notices?.join()).not.toContain("admin console");
+});
+
 describe("a new generation", () => {
   const selfProvisioning = { vast: { ringrift_path: "/workspace/r/ai-service" }, generation: 0 };
   const keysOf = ({ registered }: SimulatedRun): string[] =>

@@ -75,9 +75,16 @@ export async function settleDevices(
       warn(`tailnet: ${host} has left, but keeps its device: ${fate.why}`);
   const own = remaining.filter(({ owner }) => owner !== "other-stack");
   const strays = start.config.fromVoters ? [] : strayDevices(evidence);
+  // A device that is due and still there waits for the API, so nobody has to delete it by hand.
+  const waiting = start.config.tailnet ? own.filter(isDue) : [];
+  const reason = `these hosts keep their devices until a run can delete them: ${hostsOf(waiting)}`;
+  const staying = own.filter((one) => !waiting.includes(one));
   return {
     records: recordsToKeep(own, evidence),
-    notices: leftOverNotices(own, strays, evidence),
+    notices: [
+      ...(waiting.length > 0 ? [{ light: "green", reason } as const] : []),
+      ...leftOverNotices(staying, strays, evidence),
+    ],
   };
 }
 

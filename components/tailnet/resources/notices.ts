@@ -14,6 +14,7 @@ import { isForeign, machineOf } from "../../host/machine";
 import { lacksProxy } from "../networking";
 import { deployedHosts } from "../tags";
 import { isJoining } from "./joins";
+import { type TailnetSurvey } from "../survey";
 import { type TeamDevices } from "./teamDevices";
 import { tagOf } from "../../../hosts/plan/fleetId";
 
@@ -41,6 +42,24 @@ const LOCKED_OUT = condition({
   remedy:
     "run tailscale lock status on the host, and the command that it prints on a signing device",
 });
+
+const CREDENTIALS_REFUSED = condition({
+  code: "tailnet-credentials",
+  light: "yellow",
+  text: "Tailscale's API refuses the credentials, so no host can join, and none loses its device.",
+  remedy:
+    "pulumi config set --secret tailscale:apiKey (or tailscale:oauthClientSecret) with a new one, and run up",
+});
+
+/** Says that the API could not be read. An outage passes by itself, so it is only a note. */
+export function unreadNotices({ policy, devices, keys }: TailnetSurvey): Notice[] {
+  const failures = [policy, devices, keys].flatMap((result) => ("why" in result ? result : []));
+  const refusal = failures.find(({ isRefused }) => isRefused);
+  if (refusal) return [notice(CREDENTIALS_REFUSED, refusal.why)];
+  return "why" in devices && "why" in policy
+    ? [{ light: "green", reason: `the tailnet was not checked: ${devices.why}` }]
+    : [];
+}
 
 const DEVICE_UNLISTED = condition({
   code: "device-unlisted",

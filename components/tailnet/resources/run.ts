@@ -32,6 +32,7 @@ import { checkMissingCredentials, tailnetApi } from "./settings";
 import { renewalNotices } from "../../renewals/notice";
 import { KeyRevocation } from "./keyRevocation";
 import { nodeKeyNotices } from "./nodeKeys";
+import { unreadNotices } from "./notices";
 import { uninstallNotices } from "./uninstall";
 import { type Notice } from "../../fleet/report/notice";
 import { type RunEnd, type RunStart } from "../../fleet/resources/feature";
@@ -131,6 +132,7 @@ export class TailnetRun {
     ];
     const devices = "value" in survey.devices ? survey.devices.value : [];
     return [
+      ...(this.api ? unreadNotices(survey) : []),
       ...this.revocation.notices,
       ...renewalNotices(keys, start.now),
       ...nodeKeyNotices(start, end, devices, team.hosts),
