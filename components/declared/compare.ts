@@ -162,8 +162,7 @@ function objectEntries(before: Declaration | undefined, after: Declaration): Pla
       ]);
     const changes = propertyChanges(old.properties, now.properties);
     const text = changes.map((change) => `${change.name} ${change.text}`).join("; ");
-    const losesName = changes.some((change) => change.name === "DNS name");
-    return entries(losesName ? "irreversible" : "outside", undefined, [
+    return entries("outside", undefined, [
       text && { name, text, lines: changes.flatMap(({ lines = [] }) => lines) },
     ]);
   });

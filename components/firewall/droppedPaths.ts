@@ -1,7 +1,7 @@
 /** Says which planned paths our own firewall would drop, and what to do about it. Pure. */
 
 import { hostnameOf, pathsTo } from "../../hosts/plan/addresses";
-import { isDropped, type Network, reaches } from "../../hosts/plan/reach";
+import { canDial, isDropped, type Network, reaches } from "../../hosts/plan/reach";
 import { type DeployHostPlan } from "../../hosts/plan/types";
 import { hostList } from "../fleet/report/hostList";
 import { type RelaySettings } from "../fleet/settings/features/relay";
@@ -27,7 +27,10 @@ function isPlanned(from: DeployHostPlan, to: DeployHostPlan, { plan }: Network):
   return address !== undefined && hostnameOf(address) === to.addresses.direct;
 }
 
-/** Returns a warning, or undefined if no path is dropped. A path does not count if an open relay stands in for it. */
+/**
+ * Returns a warning, or undefined if no path is dropped. A path does not count if an open relay stands in for it. In a
+ * fleet that has asked for no relays, the tailnet or a tunnel is enough.
+ */
 export function droppedPathsWarning(
   relay: RelaySettings | null,
   network: Network,
@@ -38,9 +41,10 @@ export function droppedPathsWarning(
   for (const to of nodes) {
     const isBroker = network.broker?.isOnRelays === true && relays.has(to.name);
     const hasStandIn = (from: DeployHostPlan): boolean =>
-      network.requiresCertificates &&
-      to.spareMailboxes === true &&
-      reaches(from, to, network, "tailscale");
+      (relays.size === 0 && to.forwarded && canDial(from, to, network)) ||
+      (network.requiresCertificates &&
+        to.spareMailboxes === true &&
+        reaches(from, to, network, "tailscale"));
     for (const from of to.addresses.direct === null ? [] : nodes) {
       if (!isDropped(from, to, network)) continue;
       if (!isBroker && (!isPlanned(from, to, network) || hasStandIn(from))) continue;

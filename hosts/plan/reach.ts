@@ -43,7 +43,7 @@ export function isDropped(from: DeployHostPlan, to: DeployHostPlan, network: Net
 }
 
 /** Returns whether one host can connect to another without a relay. */
-function canDial(
+export function canDial(
   from: DeployHostPlan,
   to: DeployHostPlan,
   network: Network,

@@ -124,6 +124,13 @@ it.each(["vast", "runpod"])("shows a new rental at %s beside 45 hosts in 25 line
   for (const text of expected) expect(lines.join("\n")).toContain(text);
 });
 
+it("does not call another DNS name irreversible", () => {
+  writeSettings({ "p2p:cloudflare": { ...SETTINGS["p2p:cloudflare"], zone: "example.org" } });
+  const text = diff().join("\n");
+  expect(text).toMatch(/Outside the hosts:.*DNS name .*example\.org/s);
+  expect(text).not.toContain("Cannot be undone");
+});
+
 it("shows nothing for comments, order and a default that is spelled out", () => {
   writeHosts([...HOSTS].reverse(), [...VOTERS].reverse(), "# A comment.\n");
   writeSettings({ "p2p:env": { B: "2", A: "1" }, "p2p:state": "present" });

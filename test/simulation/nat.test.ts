@@ -23,6 +23,13 @@ const openPorts = ({ hosts }: SimulatedStack): string[] =>
     return port ? `${name}:${port}` : [];
   });
 
+it("gives no warning about the firewall if the tailnet carries a fleet without relays", async () => {
+  const stack = team("off");
+  expect((await stack.preview()).said).not.toContain("drops");
+  stack.edit("w1", { tailscale_ip: undefined });
+  expect((await stack.preview()).said).toMatch(/drops direct connections from w1,/);
+});
+
 describe("p2p:relay: open", () => {
   it("is the remedy that a preview gives, and changes no daemon", async () => {
     const stack = team("on");
