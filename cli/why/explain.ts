@@ -102,6 +102,8 @@ export interface Explanation {
   readonly obstacles: readonly Obstacle[];
   /** Its jobs in the leader's queue, by type; null if the queue is unknown. */
   readonly queue: readonly QueueNodeRow[] | null;
+  /** The jobs that the leader counts as the host's, although its daemon runs none. It is left out if there are none. */
+  readonly lostClaims?: readonly string[];
   /** The host's own problems, then those of the whole fleet. They do not count for `ok`. */
   readonly problems: readonly Problem[];
 }
@@ -132,6 +134,13 @@ export function explain(
   const obstacles = status ? obstaclesOf(status, observation) : [];
   const { queue, problems = [] } = observation.status;
   const isDeployed = host.action === "deploy";
+  const claims = queue?.error === null && status?.work?.idle ? queue.claims : [];
+  const lostClaims = [
+    ...new Set([
+      ...(facts?.leftClaims ?? []).map(({ workId }) => workId),
+      ...claims.flatMap(({ node, id }) => (node === name ? id : [])),
+    ]),
+  ];
   return {
     host: name,
     provider: host.provider,
@@ -162,6 +171,7 @@ export function explain(
     jobs: facts?.runningJobs ?? null,
     obstacles,
     queue: queue?.error === null ? queue.nodes.filter(({ node }) => node === name) : null,
+    ...(lostClaims.length > 0 && { lostClaims }),
     problems: [name, null].flatMap((about) => problems.filter((one) => one.host === about)),
   };
 }

@@ -115,6 +115,11 @@ export function nextStep(
     return step("nothing is known to be wrong; to see the whole fleet", commands.fleet("status"));
   const { work } = explanation.status;
   const [leader] = explanation.leader?.leaders ?? [];
+  if (work?.idle && explanation.lostClaims)
+    return step(
+      `the leader still counts the job ${explanation.lostClaims.join(", ")} as this host's, which keeps other jobs for that board away. Unless it starts now, ${REMEDIES["job-abandoned"]}; to see the queue`,
+      commands.fleet("status", "--full"),
+    );
   if (work?.idle && work.excused === null && leader !== undefined)
     return explanation.leaderIsSelfManaged
       ? step(

@@ -134,6 +134,12 @@ Next:  delete old games and checkpoints, or raise RINGRIFT_P2P_DISK_WARNING_THRE
   it.each<[string, Partial<Facts>, number, string]>([
     ["works", { work: WORK }, 0, "npx fleet logs w1 -f"],
     ["is idle", { work: IDLE }, 0, "npx fleet logs v1"],
+    [
+      "has lost a claim",
+      { work: IDLE, leftClaims: [{ workId: "a1", kind: "training" }] },
+      0,
+      "npx fleet status --full",
+    ],
     ["is drained", { work: { ...IDLE, diskPercent: 90 }, drain }, 0, "npx fleet drain w1 --end"],
     [
       "lacks memory",
