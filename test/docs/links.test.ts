@@ -38,8 +38,8 @@ const mistakesIn = (files: readonly string[], find: (file: string) => readonly s
   files.flatMap((file) => find(file).map((mistake) => `${file}: ${mistake}`));
 const broken = (targets: readonly string[]) => targets.filter((one) => !leadsSomewhere(one));
 
-/** The index links each former name to today's page. */
-const [, moved = ""] = read("docs/README.md").split("## Pages that have moved");
+/** This page links each former name to today's page. */
+const moved = read("docs/reference/moved.md");
 const lost = (targets: readonly string[]) =>
   broken(targets).filter((target) => !moved.includes(`[${target.replace("docs/", "")}](`));
 

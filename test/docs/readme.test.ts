@@ -23,6 +23,14 @@ describe("the README", () => {
     }
   });
 
+  it("leads to the peers in at most nine commands", () => {
+    const [, block = ""] =
+      /^```bash\n([^`]*)/m.exec(readme.split("## Your own fleet")[1] ?? "") ?? [];
+    const lines = block.trimEnd().split("\n");
+    expect(lines.length).toBeLessThanOrEqual(9);
+    expect(lines.slice(-3)).toEqual(["pulumi preview", "pulumi up", "pulumi stack output peers"]);
+  });
+
   it("links to each part of the manual", () => {
     const parts = [...readme.matchAll(/^- \[\w+\]\(docs\/README\.md#(\w+)\)/gm)];
     expect(parts.map(([, name]) => name)).toEqual(PARTS);
@@ -40,7 +48,7 @@ describe("the README", () => {
     const speed = readme.split("\n## Speed\n")[1]?.split("\n## ")[0] ?? "";
     const figures = speed.match(/\d+(\.\d s| MB)/g) ?? [];
     const measured = read("docs/reference/performance.md") + read("test/bench/README.md");
-    expect(figures).toHaveLength(10);
+    expect(figures).toHaveLength(8);
     expect(speed).toContain(`Version ${/p2p-fleet ([\d.]+) on/.exec(measured)?.[1]} `);
     expect(figures.filter((figure) => !measured.includes(` ${figure} |`))).toEqual([]);
   });

@@ -8,6 +8,7 @@ import { until } from "../../lab/fleet/until";
 import { installPackage } from "../package/installed";
 import { type LabFleet } from "./labFleet";
 import { linesOf, type Reader } from "./reader";
+import { TailnetLab } from "./tailnetLab";
 import { chapter, HUBS, RENTED, Tutorial } from "./tutorial";
 import { onLab } from "../onLab";
 
@@ -39,7 +40,7 @@ onLab("the tutorial", () => {
     tutorial.useTailnet();
     reader.configure(["p2p:rollout"], { soakSeconds: 2 });
     await reader.paste(...chapter(2));
-    expect(await reader.paste("grep -c 'tailscale_ip: 100' distributed_hosts.yaml")).toBe("3\n");
+    expect(Object.keys(await new TailnetLab(fleet).devices()).sort()).toEqual(HUBS);
   });
 
   it("adds a rented container", async () => {

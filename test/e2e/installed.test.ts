@@ -10,7 +10,6 @@ import { projectRoot } from "../../components/projectRoot";
 import { commandsToRun } from "../docs/commandsToRun";
 import { commandsOfMarkdown } from "../docs/documentedCommands";
 import { installed, installPackage } from "../package/installed";
-import { linesOf } from "./reader";
 import { smallLab } from "./smallLab";
 import { chapter, HUBS, Tutorial } from "./tutorial";
 import { describeUnless } from "../skip";
@@ -163,9 +162,6 @@ describeUnless(why)("fleet lab, installed", () => {
         const { fleet, reader, firstCommit } = tutorial;
         const lines = chapter(1);
         const first = lines.slice(0, 5);
-        expect(
-          linesOf("README.md", "Your own fleet").map((line) => line.replace(/ +#.*/, "")),
-        ).toEqual([linesOf("docs/start/tutorial.md", "Install").at(-1), ...first]);
         await reader.paste(...first);
         expect(await tutorial.commitsOnHosts()).toEqual(HUBS.map(() => firstCommit));
         expect(await fleet.leadership(HUBS)).toEqual({ leaders: ["hub-1"], granted: true });

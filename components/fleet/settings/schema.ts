@@ -100,7 +100,7 @@ export const SETTINGS = z.object({
   }),
   policy: policy.meta({
     description: "How many hosts may be unreachable or failed before the run fails.",
-    unset: `\`${DEFAULT_POLICY.maxUnreachable}\`, \`${DEFAULT_POLICY.maxFailed}\``,
+    unset: `\`{ maxUnreachable: ${DEFAULT_POLICY.maxUnreachable}, maxFailed: ${DEFAULT_POLICY.maxFailed} }\``,
   }),
   healthSeconds: count(120, 800).meta({
     description:
@@ -113,7 +113,7 @@ export const SETTINGS = z.object({
   rollout: rollout.meta({
     description:
       "How a new release is checked, and what happens to running training ([docs/operate/releases.md](docs/operate/releases.md)).",
-    unset: "`60`, `0`, `false`",
+    unset: "`{ soakSeconds: 60, drainSeconds: 0, endJobs: false }`",
   }),
   voterReturnSeconds: count(120, 3600).meta({
     description:

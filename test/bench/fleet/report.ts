@@ -163,7 +163,7 @@ Run times of ${LABEL}, with the Pulumi CLI, beside other tools. \`npm run bench 
 
 - The controller and all lab hosts share one machine, and the hosts run systemd. All tools apply the same configuration, take turns on the same hosts, and check at least 50 at a time. Plain ssh only logs in and runs \`true\`.
 - Real daemons do not use the controller's cores. So the lab's daemons call each other less often, and a run starts when they are idle. The quick daemon stops at once.
-- \`test/bench/README.md\` in the repository describes the realistic daemon, and its rollout to 28 hosts with nine voters.
+- With a daemon that takes 23 s to restart, a deploy to 28 hosts took 180.7 s, and 305.7 s with pyinfra. These are single runs, in which the nine voters restarted three at a time. \`test/bench/README.md\` in the repository has the details.
 - For a new commit, every host fetches from a repository on its own disk. Both tools restart one worker first, then the five voters one at a time and the workers eight at a time. p2p-fleet restarts workers during the voters' turns, and pyinfra after them.
 - pyinfra's script only fetches, checks out, restarts and waits for an answer. It has no probe, no check of the quorum or of running training, and no rollback, and a failed canary does not stop it.
 - The row "p2p-fleet" is Pulumi with the settings of \`fleet up\`, without a preview. \`fleet up --yes\` and \`fleet deploy\` make a preview first. None has the canary's soak, which by default adds 60 s.

@@ -39,7 +39,6 @@ export const tailnet = feature({
   tagHosts: z.preprocess(orAbsent, patterns.optional()).meta({
     description:
       "Host patterns (`lambda-*,h2`). Where you have joined such a host yourself, its device is logged in again with the fleet's tags, which no run can undo.",
-    unset: "none; with `p2p:takeover`, all hosts of a tailnet that was turned on before 0.8.0",
   }),
   policy: mapping({
     manage: flag(true).meta({
