@@ -154,10 +154,10 @@ config:
     default: {}
     description: >-
       Joins every host to a tailnet: docs/network/tailnet.md. Keys: enabled (true), version (required), sha256
-      (required), loginServer (Tailscale's), keyMinutes (30), tagHosts (none; with p2p:takeover, all hosts of
-      a tailnet that was turned on before 0.8.0), policy.manage (true), policy.base (the current policy),
-      policy.existing (refuse), policy.owners ([autogroup:admin]), policy.ssh.from (whom your own rules
-      admit), policy.ssh.users ([autogroup:nonroot, root]), classes (none), dns (not managed).
+      (required), loginServer (Tailscale's), keyMinutes (30), tagHosts (none), policy.manage (true),
+      policy.base (the current policy), policy.existing (refuse), policy.owners ([autogroup:admin]),
+      policy.ssh.from (whom your own rules admit), policy.ssh.users ([autogroup:nonroot, root]), classes
+      (none), dns (not managed).
   cloudflare:
     type: object
     default: {}
