@@ -4,6 +4,7 @@ import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
 import * as z from "zod";
 import { settingsOutsideConfig } from "../../components/fleet/settings/outsideConfig";
+import { parseYaml } from "../../components/pulumiFiles/projectFile";
 import { formatFinding } from "../../hosts/finding";
 import { askPassword, canAsk } from "../confirm";
 import { stackForPulumi } from "../stack/choice";
@@ -61,7 +62,9 @@ export async function runSecrets(options: SecretsOptions): Promise<void> {
   const isKnown = found !== undefined || (hasEnvironment(stack) && !options.dryRun);
   if (!isKnown && hasEnvironment(stack))
     process.stderr.write("warning: secrets in the stack's ESC environment are not counted yet\n");
-  const { values, keys } = isKnown ? await settingsOf(pulumi, stack) : { values: inFile, keys: [] };
+  const { values, keys } = isKnown
+    ? await settingsOf(pulumi, stack)
+    : { values: inFile, keys: Object.keys(parseYaml(file, text)["config"] ?? {}) };
   const { create, keep, turnsOnPaths } = needsOf(values, !found?.resourceCount);
   for (const name of create) {
     const secret = randomBytes(32).toString("hex");

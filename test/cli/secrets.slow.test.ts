@@ -1,7 +1,15 @@
 /** `fleet secrets`, and the settings file of `fleet init` after the real CLI has rewritten it. */
 
 import { spawnSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  appendFileSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { missingCredentials } from "../../cli/secrets/credentials";
@@ -113,6 +121,14 @@ describe("a new project on the real CLI", () => {
     const { stdout } = await fleet(["secrets", "--create-stack", "--json"], "", second, env);
     expect(JSON.parse(stdout)).toMatchObject({ stackCreated: true, created: ["identitySecret"] });
     expect(JSON.parse(pulumi("stack", "ls", "--all", "--json").stdout)).toHaveLength(2);
+  });
+
+  it("is told of the credentials that its network lacks", async () => {
+    const third = join(folder, "third");
+    await fleet(["init", third, "--yes"]);
+    appendFileSync(join(third, "Pulumi.prod.yaml"), "  p2p:tailnet: { version: 1.102.2 }\n");
+    const { stdout } = await fleet(["secrets", "--create-stack"], "", third, env);
+    expect(stdout).toContain("pulumi config set --secret tailscale:apiKey");
   });
 
   it("is warned of a setting that was set without its prefix", async () => {
