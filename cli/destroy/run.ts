@@ -18,7 +18,7 @@ import { writeSetting } from "../pin/edit";
 import { stackForDeleting } from "../stack/choice";
 import { requireEnvironment } from "../stack/files";
 import { recordedOutputs } from "../stack/fleetOutputs";
-import { siblingOf } from "../stack/name";
+import { shortName, siblingOf } from "../stack/name";
 import { choosePulumi } from "../stack/pulumi";
 import { loadStackContext, type StackContext } from "../stack/settings";
 import { exportState, type StackState } from "../stack/state";
@@ -128,7 +128,7 @@ class Destruction {
     if (this.options.dryRun) return { code: 0 };
     const { yes, json } = this.options;
     const asks = !yes && !json && canAsk();
-    if (!(asks ? await confirm(`Destroy the stack ${this.stack}?`) : yes))
+    if (!(asks ? await confirm(`Destroy the stack ${shortName(this.stack)}?`) : yes))
       return this.stop(`nothing was changed${asks ? "" : "; --yes carries out the plan"}`);
 
     // The next step drops the installers' folders from the stack.
@@ -180,7 +180,7 @@ class Destruction {
   }
 
   private get restore(): string {
-    return `pulumi config set p2p:state present --stack ${this.stack} && npx fleet up${this.stackFlag}`;
+    return `pulumi config set p2p:state present --stack ${shortName(this.stack)} && npx fleet up${this.stackFlag}`;
   }
 
   private unfinished(): Ending {
