@@ -253,7 +253,8 @@ it("lists a release as deferred only until the host has switched to it", () => {
       at: "2026-12-01T09:30:00Z",
       commit: digest,
       digest,
-      action: "deploy",
+      action: "up",
+      operator: null,
       outcome,
       error: null,
     }) as HistoryEntry;
