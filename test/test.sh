@@ -90,5 +90,5 @@ for step in $steps; do
   fi
 done
 [ "$steps" = unit ] || node test/count.js --slowest "${results[@]}"
-node test/count.js "${results[@]}" .cache/results/python-*.json || status=1
+node test/count.js "${results[@]}" || status=1
 exit "$status"

@@ -12,6 +12,7 @@ import { runnerProgram } from "../../components/host/renderTeamServices";
 import { sshProgram } from "../../components/transfers/part";
 import { watchdogProgram } from "../../components/watchdog/part";
 import { importableModules } from "./modules";
+import { declarePythonTests } from "./unittest";
 
 const PAYLOAD = join(__dirname, "../../payload");
 
@@ -141,10 +142,6 @@ for guard in guards.ALL: guard.source()
 print(len(asked) > 0, *asked.difference(READ_AS_TEXT))`;
     expect(python(["-Bc", script], PAYLOAD)).toEqual({ status: 0, stdout: "True\n", stderr: "" });
   });
-
-  it("pass the watchdog's own tests", () => {
-    const done = python(["-B", "-m", "unittest", "discover"], join(__dirname, "watchdog"));
-    expect(done.stderr).toMatch(/\nOK\n$/);
-    expect(done.status).toBe(0);
-  });
 });
+
+describe("the watchdog's modules", () => declarePythonTests("watchdog"));

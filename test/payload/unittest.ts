@@ -1,33 +1,39 @@
-/** Runs a folder of Python tests from a test of jest. */
+/** Makes a test of jest from each Python test of a folder. */
 
 import { spawnSync } from "node:child_process";
-import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { readdirSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { itUnless } from "../skip";
 
-const RESULTS = join(__dirname, "..", "..", ".cache", "results");
+export interface PythonResult {
+  readonly failures: readonly string[];
+  readonly skipped?: string;
+}
 
 /**
- * Expects the tests of a folder below this one to pass, and records the skipped ones for test/count.js.
+ * Runs the tests of a folder in one process, and returns their results by name.
  * @param tier the slow tests are in files that end with `_slow.py`
  */
-export function expectPythonTestsToPass(folder: string, tier: "unit" | "slow" = "unit"): void {
-  const options = { cwd: join(__dirname, folder), encoding: "utf8" } as const;
-  const files = readdirSync(options.cwd).filter(
-    (name) => /^test_.*\.py$/.test(name) && name.endsWith("_slow.py") === (tier === "slow"),
-  );
-  const { status, stderr } = spawnSync(
+export function runPythonTests(folder: string, tier = "unit"): Record<string, PythonResult> {
+  const cwd = resolve(__dirname, folder);
+  const modules = readdirSync(cwd)
+    .filter((name) => /^test_.*\.py$/.test(name) && name.endsWith("_slow.py") === (tier === "slow"))
+    .map((name) => name.slice(0, -".py".length));
+  const { status, stderr, output } = spawnSync(
     "python3",
-    ["-B", "-m", "unittest", "-v", ...files.sort()],
-    options,
+    ["-B", join(__dirname, "list_results.py"), ...modules.sort()],
+    { cwd, encoding: "utf8", stdio: ["ignore", "ignore", "pipe", "pipe"], maxBuffer: Infinity },
   );
-  const skipped = [...stderr.matchAll(/^(.*) \.\.\. skipped ['"](.*)['"]$/gm)];
-  const assertionResults = skipped.map(([, name, reason]) => ({
-    status: "pending",
-    fullName: `${name} (skipped here: ${reason})`,
-  }));
-  const result = { testResults: [{ name: `${options.cwd} (${tier})`, assertionResults }] };
-  mkdirSync(RESULTS, { recursive: true });
-  writeFileSync(join(RESULTS, `python-${folder}-${tier}.json`), JSON.stringify(result));
-  expect(stderr.replace(/^.* \.\.\. ok\n/gm, "")).toMatch(/\nRan [1-9].*\n\nOK( .*)?\n$/);
-  expect(status).toBe(0);
+  const results = JSON.parse(output[3] || "{}") as Record<string, PythonResult>;
+  if (status !== 0 || Object.keys(results).length === 0)
+    throw new Error(`The Python tests in ${cwd} gave no results:\n${stderr}`);
+  return results;
+}
+
+/** Declares the tests of a folder below this one. They run at once, because only that tells which are skipped. */
+export function declarePythonTests(folder: string, tier?: "slow"): void {
+  for (const [name, { failures, skipped }] of Object.entries(runPythonTests(folder, tier)))
+    itUnless(failures.length === 0 && (skipped ?? null))(name, () => {
+      if (failures.length > 0) throw new Error(failures.join("\n"));
+    });
 }

@@ -1,4 +1,3 @@
-import { expectPythonTestsToPass } from "../../payload/unittest";
+import { declarePythonTests } from "../../payload/unittest";
 
-it("keeps the last copy through a month of mishaps", () =>
-  expectPythonTestsToPass("copies", "slow"));
+describe("the last copy in a month of mishaps", () => declarePythonTests("copies", "slow"));

@@ -1,5 +1,5 @@
-import { expectPythonTestsToPass } from "../../payload/unittest";
+import { declarePythonTests } from "../../payload/unittest";
 
 describe("the copier's modules", () => {
-  it("pass their own tests", () => expectPythonTestsToPass("copies"));
+  declarePythonTests("copies");
 });

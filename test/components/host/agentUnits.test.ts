@@ -13,11 +13,12 @@ import { factsRequest } from "../../../components/host/compare";
 import { renderAbsent } from "../../../components/host/render";
 import { elevated, startFile } from "../../../components/host/shell";
 import { listPythonFiles, readSource } from "../../../components/host/sources";
-import { expectPythonTestsToPass } from "../../payload/unittest";
+import { declarePythonTests } from "../../payload/unittest";
 import { itUnless, NEEDS_LINUX } from "../../skip";
 
 describe("the agent's modules", () => {
-  itUnless(NEEDS_LINUX)("pass their own tests", () => expectPythonTestsToPass("agent"));
+  if (NEEDS_LINUX) itUnless(NEEDS_LINUX)("pass their own tests", () => declarePythonTests("agent"));
+  else declarePythonTests("agent");
 
   it("are all packed", () => {
     const packed = packPython("agent.boot").map(([path]) => path);

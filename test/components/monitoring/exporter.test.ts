@@ -4,7 +4,7 @@ import fc from "fast-check";
 import { pathsOf } from "../../../components/paths/health";
 import { exporterProgram } from "../../../components/monitoring/exporter";
 import { type Facts } from "../../../components/host/facts";
-import { expectPythonTestsToPass } from "../../payload/unittest";
+import { declarePythonTests } from "../../payload/unittest";
 
 const folder = join(__dirname, "../../payload/exporter");
 
@@ -13,7 +13,7 @@ function python(args: readonly string[], input = "") {
 }
 
 describe("the exporter's modules", () => {
-  it("pass their own tests", () => expectPythonTestsToPass("exporter"));
+  declarePythonTests("exporter");
 
   it("load as one file", () => {
     // Without the last line, which would start to inspect this machine.

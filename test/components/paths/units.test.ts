@@ -1,5 +1,5 @@
-import { expectPythonTestsToPass } from "../../payload/unittest";
+import { declarePythonTests } from "../../payload/unittest";
 
 describe("the forwarder's modules", () => {
-  it("pass their own tests", () => expectPythonTestsToPass("forwarder"));
+  declarePythonTests("forwarder");
 });
