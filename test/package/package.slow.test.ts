@@ -64,6 +64,18 @@ describe("the installed package", () => {
     expect(files).toEqual(expect.arrayContaining(["bin/program.d.ts", "bin/settings.d.ts"]));
   });
 
+  it("lists its bundled libraries with their versions and licences", () => {
+    const read = (...path: string[]) => JSON.parse(readFileSync(join(...path), "utf8"));
+    const { components } = read(folder, "node_modules/p2p-fleet/dist/bundle/bom.cdx.json");
+    const { devDependencies } = read(root, "package.json");
+    for (const name of ["commander", "ky", "@peculiar/x509"])
+      expect(components).toContainEqual(
+        expect.objectContaining({ name, version: devDependencies[name] }),
+      );
+    for (const { name, licenses } of components)
+      expect([name, licenses]).toEqual([name, [{ expression: expect.stringMatching(/\w/) }]]);
+  });
+
   it("has every file that its pages link to", () => {
     const links = files
       .filter((path) => path.endsWith(".md"))
