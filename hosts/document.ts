@@ -55,83 +55,89 @@ export interface ParsedText {
  * and any line endings. Whatever PyYAML rejects is an error here too. Errors are returned, never thrown.
  */
 export function parseInventory(text: string): ParsedText {
-  let lineCounter = new LineCounter();
-  const lineAndColumn = (offset: number): { line: number; column: number } => {
-    const { line, col } = lineCounter.linePos(offset);
-    return { line: Math.max(1, line), column: Math.max(1, col) };
-  };
-  const refuse = (report: TextReport): ParsedText => ({
-    document: undefined,
-    reports: [report],
-    lineAndColumn,
-  });
-
   if (Buffer.byteLength(text) > MAX_BYTES) {
-    return refuse({
-      code: "file-too-large",
-      offset: 0,
-      message: `the file has more than ${MAX_BYTES} bytes`,
-    });
+    const message = `the file has more than ${MAX_BYTES} bytes`;
+    return located(refused({ code: "file-too-large", offset: 0, message }), new LineCounter());
   }
   const clean = normalizeLineBreaks(text.startsWith("\ufeff") ? text.slice(1) : text);
-  const control = CONTROL.exec(clean);
-  if (control) {
-    lineCounter = countLines(clean);
-    return refuse({
-      code: "yaml-syntax",
-      offset: control.index,
-      message: `a control character (${quote(control[0])}) is here, and the daemon cannot read a file with one`,
-      hint: 'delete it, or write it as an escape in double quotes, such as "\\u0007"',
-    });
-  }
+  const control = findControlCharacter(clean);
+  if (control) return located(refused(control), countLines(clean));
+  const lines = new LineCounter();
   let parsed: Document.Parsed;
   try {
-    parsed = withoutStackTraces(() => parseDocument(clean, lineCounter));
+    parsed = withoutStackTraces(() => parseDocument(clean, lines));
   } catch (error) {
-    if (error instanceof TooComplex) {
-      lineCounter = countLines(clean);
-      return refuse({ code: "file-too-complex", offset: error.offset, message: error.message });
-    }
-    const message = oneLine(error instanceof Error ? error.message : String(error));
-    return refuse({ code: "yaml-syntax", offset: 0, message: `not readable as YAML: ${message}` });
+    return located(refused(whyUnparsed(error)), countLines(clean));
   }
-  const reports: TextReport[] = parsed.warnings
-    .filter(({ code }) => code !== "TAG_RESOLVE_FAILED")
-    .slice(0, MAX_WARNINGS)
-    .map((warning) => ({
-      code: "yaml-warning",
-      offset: warning.pos[0],
-      message: oneLine(warning.message),
-    }));
+  return located(readDocument(parsed, clean), lines);
+}
+
+type Contents = Omit<ParsedText, "lineAndColumn">;
+
+const refused = (report: TextReport): Contents => ({ document: undefined, reports: [report] });
+
+function located(contents: Contents, lines: LineCounter): ParsedText {
+  const lineAndColumn = (offset: number): { line: number; column: number } => {
+    const { line, col } = lines.linePos(offset);
+    return { line: Math.max(1, line), column: Math.max(1, col) };
+  };
+  return { ...contents, lineAndColumn };
+}
+
+function findControlCharacter(text: string): TextReport | undefined {
+  const control = CONTROL.exec(text);
+  if (!control) return undefined;
+  return {
+    code: "yaml-syntax",
+    offset: control.index,
+    message: `a control character (${quote(control[0])}) is here, and the daemon cannot read a file with one`,
+    hint: 'delete it, or write it as an escape in double quotes, such as "\\u0007"',
+  };
+}
+
+function whyUnparsed(error: unknown): TextReport {
+  if (error instanceof TooComplex)
+    return { code: "file-too-complex", offset: error.offset, message: error.message };
+  const message = oneLine(error instanceof Error ? error.message : String(error));
+  return { code: "yaml-syntax", offset: 0, message: `not readable as YAML: ${message}` };
+}
+
+/** Turns the parser's tree into values, unless it has an error. */
+function readDocument(parsed: Document.Parsed, text: string): Contents {
   const tooDeep = parsed.errors.find(({ message }) => STACK_OVERFLOW.test(message));
-  if (tooDeep)
-    return refuse({
-      code: "file-too-complex",
-      offset: tooDeep.pos[0],
-      message: "nested or repeated too deeply to be read",
-    });
-  const tab = findTab(clean);
+  if (tooDeep) {
+    const message = "nested or repeated too deeply to be read";
+    return refused({ code: "file-too-complex", offset: tooDeep.pos[0], message });
+  }
+  const warnings = warningsOf(parsed);
+  const tab = findTab(text);
   if (parsed.errors.length > 0 || tab) {
-    const isBeforeTab = (offset: number) => tab === undefined || offset < tab.offset;
-    const errors = parsed.errors.filter(({ pos }) => isBeforeTab(pos[0]));
-    const syntaxReports = errors.length > 0 ? explainErrors(clean, errors) : [];
-    reports.push(...syntaxReports, ...(tab ? [tab] : []));
-    return { document: undefined, reports, lineAndColumn };
+    const errors = parsed.errors.filter(({ pos }) => !tab || pos[0] < tab.offset);
+    const explained = errors.length > 0 ? explainErrors(text, errors) : [];
+    return { document: undefined, reports: [...warnings, ...explained, ...(tab ? [tab] : [])] };
   }
   const reader = new Reader();
   try {
     const root = reader.read(parsed.contents);
-    reports.push(...reader.reports);
-    const { quotedBooleans, readings } = reader;
-    const document =
-      reader.reports.length > 0
-        ? undefined
-        : { root, quotedBooleans, readings, offsetOf: createOffsetLookup(parsed.contents) };
-    return { document, reports, lineAndColumn };
+    const { quotedBooleans, readings, reports } = reader;
+    if (reports.length > 0) return { document: undefined, reports: [...warnings, ...reports] };
+    const offsetOf = createOffsetLookup(parsed.contents);
+    return { document: { root, quotedBooleans, readings, offsetOf }, reports: warnings };
   } catch (error) {
     if (!(error instanceof TooComplex)) throw error;
-    return refuse({ code: "file-too-complex", offset: error.offset, message: error.message });
+    return refused(whyUnparsed(error));
   }
+}
+
+function warningsOf({ warnings }: Document.Parsed): TextReport[] {
+  return warnings
+    .filter(({ code }) => code !== "TAG_RESOLVE_FAILED")
+    .slice(0, MAX_WARNINGS)
+    .map(({ pos, message }) => ({
+      code: "yaml-warning",
+      offset: pos[0],
+      message: oneLine(message),
+    }));
 }
 
 /** Works like `parseDocument` of the `yaml` library, but enforces the limits of limits.ts while it parses. */

@@ -31,10 +31,8 @@ export interface Context {
   readonly ignored: Set<string>;
 }
 
-export function importAnsibleHost(
-  name: string,
-  { hosts, localUser, ignored }: Context,
-): ImportedHost {
+export function importAnsibleHost(name: string, context: Context): ImportedHost {
+  const { hosts, ignored } = context;
   const variables = hosts.get(name) ?? {};
   for (const key of Object.keys(variables)) if (!KNOWN.has(key)) ignored.add(key);
   const textOf = (keys: readonly string[]): string | undefined => {
@@ -46,6 +44,31 @@ export function importAnsibleHost(
     return undefined;
   };
 
+  const { login, proxySource } = readLogin(textOf, ignored);
+  const connection = textOf(["ansible_connection"]) ?? "ssh";
+  const isLocal = /^(ansible\.builtin\.)?local$/.test(connection);
+  if (!isLocal && !SSH_CONNECTION.test(connection))
+    ignored.add(`the connection of ${name} (${connection})`);
+  const address = textOf(KEYS.host) ?? (isLocal ? "localhost" : name);
+  const jump = jumpFor(name, login, proxySource, context);
+  return importedHost(
+    name,
+    {
+      host: login.hostname?.replaceAll("%h", address) ?? address,
+      port: login.port,
+      user: login.user,
+      key: login.keys[0],
+      jump,
+    },
+    ignored,
+  );
+}
+
+/** Collects the login from variables and SSH arguments. `proxySource` is the variable that names the jump host. */
+function readLogin(
+  textOf: (keys: readonly string[]) => string | undefined,
+  ignored: Set<string>,
+): { login: Login; proxySource: string } {
   const login: Login = { keys: [] };
   let proxySource = "";
   const applyArguments = (variable: string): void => {
@@ -66,32 +89,25 @@ export function importAnsibleHost(
   applyArguments("ansible_ssh_common_args");
   applyArguments("ansible_ssh_extra_args");
   for (const remark of keysLeftOut(login)) ignored.add(remark);
+  return { login, proxySource };
+}
 
-  const connection = textOf(["ansible_connection"]) ?? "ssh";
-  const isLocal = /^(ansible\.builtin\.)?local$/.test(connection);
-  if (!isLocal && !SSH_CONNECTION.test(connection))
-    ignored.add(`the connection of ${name} (${connection})`);
-  const address = textOf(KEYS.host) ?? (isLocal ? "localhost" : name);
-
-  const written = jumpOf(login.proxy);
+/** Returns the host's `ssh_jump`, or undefined if it has none that an inventory can express. */
+function jumpFor(
+  name: string,
+  login: Login,
+  proxySource: string,
+  { hosts, localUser, ignored }: Context,
+): string | undefined {
+  const jump = jumpOf(login.proxy);
+  if (jump === undefined) return undefined;
   // The arguments of a group also reach the jump host itself, which would be a loop in the inventory.
-  const isInvalid = written && (formatJump(written) === name || formatJump(written).includes("%"));
-  const jump = isInvalid ? null : written;
-  if (jump === null) ignored.add(`the jump host of ${name} (${proxySource})`);
-  if (jump?.key !== undefined && jump.key !== login.keys[0])
+  if (jump === null || formatJump(jump) === name || formatJump(jump).includes("%")) {
+    ignored.add(`the jump host of ${name} (${proxySource})`);
+    return undefined;
+  }
+  if (jump.key !== undefined && jump.key !== login.keys[0])
     ignored.add(`the key for the jump host of ${name}`);
-  const isListed = jump && hosts.has(jump.host) && jump.port === undefined;
-  return importedHost(
-    name,
-    {
-      host: login.hostname?.replaceAll("%h", address) ?? address,
-      port: login.port,
-      user: login.user,
-      key: login.keys[0],
-      jump: jump
-        ? formatJump({ ...jump, user: jump.user ?? (isListed ? undefined : localUser) })
-        : undefined,
-    },
-    ignored,
-  );
+  const isListed = hosts.has(jump.host) && jump.port === undefined;
+  return formatJump({ ...jump, user: jump.user ?? (isListed ? undefined : localUser) });
 }

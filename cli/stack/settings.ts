@@ -90,20 +90,7 @@ export function loadStackContext(
 ): StackContext {
   const { stack, file: given } =
     named === undefined ? stackForInventory(inventory) : { stack: named, file: inventory };
-  if (stack === undefined) {
-    const { settings } = readSettings({ names: [], get: () => undefined });
-    return {
-      stack,
-      file: given ?? DEFAULT_INVENTORY,
-      planOptions: controller === undefined ? {} : { controller },
-      settings,
-      policy: settings.policy,
-      probeSeconds: settings.probeSeconds,
-      monitors: [],
-      guardedNames: () => [],
-      reportFaults: () => false,
-    };
-  }
+  if (stack === undefined) return withoutStack(given, controller);
   const refusals: Mistake[] = [];
   const refuse: Refuse = (key, message) => refusals.push(mistakeOf(message, key));
   const { file, folder, values, encrypted, imported, variables, unopened } = readStackFiles(
@@ -160,19 +147,47 @@ export function loadStackContext(
     reportFaults: (plan, withFindings = true) => {
       if (withFindings)
         for (const finding of findings) process.stderr.write(`${formatFinding(finding)}\n`);
-      const stray = plan && strayNames(settings, plan);
-      const faults = plan ? shardFaults(plan, settings, name) : [];
-      // Names and patterns are readable, unless the whole mapping was encrypted as one value.
-      const secrets = values.get("secretEnv");
-      const defaults = presetVariables(settings.presetOrigins);
-      const env =
-        plan && secrets?.startsWith("{") ? checkSecretEnv(secrets, plan, defaults) : undefined;
-      const refused = [...missing, ...(env?.mistakes ?? [])];
-      const notes = [...inClear, ...(stray?.mistakes ?? []), ...faults, ...(env?.warnings ?? [])];
-      for (const text of [...refused, ...notes]) process.stderr.write(`${inFile(text)}\n`);
-      return refused.length > 0 || stray?.matchesNone === true;
+      const ofPlan = plan && faultsWithPlan(plan, settings, name, values.get("secretEnv"));
+      const refused = [...missing, ...(ofPlan?.refused ?? [])];
+      for (const text of [...refused, ...inClear, ...(ofPlan?.notes ?? [])])
+        process.stderr.write(`${inFile(text)}\n`);
+      return refused.length > 0 || ofPlan?.matchesNone === true;
     },
     ...(settings.shard ? { divide: (plan) => divisionOf(plan, settings, name) } : {}),
+  };
+}
+
+/** Returns the default settings, for a command that has only an inventory. */
+function withoutStack(file: string | undefined, controller: string | undefined): StackContext {
+  const { settings } = readSettings({ names: [], get: () => undefined });
+  return {
+    stack: undefined,
+    file: file ?? DEFAULT_INVENTORY,
+    planOptions: controller === undefined ? {} : { controller },
+    settings,
+    policy: settings.policy,
+    probeSeconds: settings.probeSeconds,
+    monitors: [],
+    guardedNames: () => [],
+    reportFaults: () => false,
+  };
+}
+
+/** Finds the mistakes in the settings that show only beside the plan, such as the name of a host that is not there. */
+function faultsWithPlan(
+  plan: FleetPlan,
+  settings: FleetSettings,
+  stack: string,
+  secretEnv: string | undefined,
+): { refused: readonly string[]; notes: string[]; matchesNone: boolean } {
+  const stray = strayNames(settings, plan);
+  const defaults = presetVariables(settings.presetOrigins);
+  // Names and patterns are readable, unless the whole mapping was encrypted as one value.
+  const env = secretEnv?.startsWith("{") ? checkSecretEnv(secretEnv, plan, defaults) : undefined;
+  return {
+    refused: env?.mistakes ?? [],
+    notes: [...stray.mistakes, ...shardFaults(plan, settings, stack), ...(env?.warnings ?? [])],
+    matchesNone: stray.matchesNone,
   };
 }
 

@@ -60,78 +60,114 @@ export function decideInstances(
   provider: ProviderName,
   fleet: CheckedInventory,
   list: InstanceList,
-  { today, unlisted, enable, currency: given, standby, providerKeys }: DecisionOptions,
+  options: DecisionOptions,
 ): InstanceDecision {
   const { title, idKey } = PROVIDERS[provider];
   const { matched, missing, unknown, unclaimed } = matchInstances(provider, fleet, list.instances);
-  const mark = (host: Host, status: MarkedStatus) => markHost(host, status, title, today);
-  const currency = currencyOfList(provider, [...matched.keys()], given);
-  const changes: HostChange[] = [];
-  const remarks = unknown.map(
-    ({ name }) =>
-      `${name}: no machine of the list has its address${idKey ? `; add ${idKey} to its entry` : ""}`,
-  );
-  const change = (host: Host, reason: string, values: HostChange["values"]) => {
-    if (Object.keys(values).length > 0) changes.push({ host: host.name, reason, values });
-  };
-  for (const [host, instance] of matched) {
-    const isNamed = idKey === null || host.instanceIds[idKey] !== undefined;
-    const id = isNamed ? {} : { [idKey]: instance.id };
-    const { reason, values } = judge(host, instance, mark);
-    const price = priceValues(provider, instance, currency, host.price);
-    const scope = scopeValues(instance, host.providerScope);
-    const listed = host.hasGpuKey ? {} : gpuValues(instance);
-    // With the key it would count as a trainer, which cannot be the standby.
-    const isSpared = "gpu" in listed && host.name === standby && host.trainingEnabled !== false;
-    if (isSpared) remarks.push(`${host.name}: ${STANDBY_HAS_GPU}`);
-    const gpu = isSpared ? {} : listed;
-    const hasValues = Object.keys(values).length > 0;
-    const reasons = [
-      ...(hasValues ? [reason] : []),
-      ...(hasValues || isNamed ? [] : [`it is ${title}'s ${instance.id}`]),
-      ...Object.values(scope).map((value) => `it is in ${value}`),
-      ...(PRICE_KEY in price ? [`its hourly price is ${price[PRICE_KEY]}`] : []),
-      ...Object.values(gpu).map((value) => `its GPU is ${value}`),
-    ];
-    change(host, reasons.join(", "), { ...values, ...id, ...scope, ...price, ...gpu });
-    remarks.push(...remarksOn(host, instance, title));
-  }
-  const isCovered = (host: Host): boolean =>
-    matched.size > 0 && (!LIST_FORMATS[provider].scope || coversHost(list.instances, host));
-  const isGone = (host: Host): boolean =>
-    list.isComplete && (unlisted === undefined ? isCovered(host) : unlisted === "mark");
-  for (const host of missing.filter(isGone))
-    change(host, `${title} does not list it any more`, { ...mark(host, "terminated") });
+  const currency = currencyOfList(provider, [...matched.keys()], options.currency);
+  const sync = { ...options, provider, currency };
+  const updates = [...matched].map(([host, instance]) => updateHost(host, instance, sync));
+  const gone = missing.filter((host) => isGone(host, list, matched.size > 0, sync));
   const running = unclaimed.filter(({ state }) => state === "up");
-  // The name that such a machine uses when it joins by itself.
-  const idOf = ({ id, name }: Instance): string => (idKey === null && name) || id;
-  const nameOf = (instance: Instance): string => `${provider}-${idOf(instance)}`;
-  const entryOf = (instance: Instance): HostEntry => ({
+  const added = running.filter(hasAddress).map((instance) => newHost(instance, fleet, sync));
+  const notAdded = running.filter((one) => !hasAddress(one)).map((one) => nameOf(one, provider));
+  const notCompared = [...matched].flatMap(([host, instance]) =>
+    instance.state === "up" && !hasAddress(instance) && needsAddress(host) ? [host.name] : [],
+  );
+  const changes = [
+    ...updates.map(({ change }) => change),
+    ...gone.map((host) => markGone(host, sync)),
+  ];
+  const addId = idKey ? `; add ${idKey} to its entry` : "";
+  return {
+    changes: changes.filter(({ values }) => Object.keys(values).length > 0),
+    added: new Map(added),
+    unlisted: missing
+      .filter((host) => isInUse(host) && !gone.includes(host))
+      .map(({ name }) => name),
+    withoutAddress: [...notCompared, ...notAdded],
+    remarks: [
+      ...unknown.map(({ name }) => `${name}: no machine of the list has its address${addId}`),
+      ...updates.flatMap(({ remarks }) => remarks),
+      ...notCompared.map((name) => `${name}: runs, but the list has no SSH address to compare`),
+      ...notAdded.map(
+        (name) => `${name}: runs at ${title}, but is not added: the list has no SSH address`,
+      ),
+    ],
+  };
+}
+
+interface Sync extends Omit<DecisionOptions, "currency"> {
+  readonly provider: ProviderName;
+  readonly currency: ReturnType<typeof currencyOfList>;
+}
+
+/** Brings a host's entry in line with its machine in the list. */
+function updateHost(
+  host: Host,
+  instance: Instance,
+  { provider, currency, today, standby }: Sync,
+): { change: HostChange; remarks: string[] } {
+  const { title, idKey } = PROVIDERS[provider];
+  const isNamed = idKey === null || host.instanceIds[idKey] !== undefined;
+  const id = isNamed ? {} : { [idKey]: instance.id };
+  const { reason, values } = judge(host, instance, (status) =>
+    markHost(host, status, title, today),
+  );
+  const price = priceValues(provider, instance, currency, host.price);
+  const scope = scopeValues(instance, host.providerScope);
+  const listed = host.hasGpuKey ? {} : gpuValues(instance);
+  // With the key it would count as a trainer, which cannot be the standby.
+  const isSpared = "gpu" in listed && host.name === standby && host.trainingEnabled !== false;
+  const gpu = isSpared ? {} : listed;
+  const hasValues = Object.keys(values).length > 0;
+  const reasons = [
+    ...(hasValues ? [reason] : []),
+    ...(hasValues || isNamed ? [] : [`it is ${title}'s ${instance.id}`]),
+    ...Object.values(scope).map((value) => `it is in ${value}`),
+    ...(PRICE_KEY in price ? [`its hourly price is ${price[PRICE_KEY]}`] : []),
+    ...Object.values(gpu).map((value) => `its GPU is ${value}`),
+  ];
+  const all = { ...values, ...id, ...scope, ...price, ...gpu };
+  return {
+    change: { host: host.name, reason: reasons.join(", "), values: all },
+    remarks: [
+      ...(isSpared ? [`${host.name}: ${STANDBY_HAS_GPU}`] : []),
+      ...remarksOn(host, instance, title),
+    ],
+  };
+}
+
+/** Returns whether a host that the list lacks counts as terminated. */
+function isGone(host: Host, list: InstanceList, hasOurs: boolean, sync: Sync): boolean {
+  if (!list.isComplete) return false;
+  if (sync.unlisted !== undefined) return sync.unlisted === "mark";
+  return hasOurs && (!LIST_FORMATS[sync.provider].scope || coversHost(list.instances, host));
+}
+
+function markGone(host: Host, { provider, today }: Sync): HostChange {
+  const { title } = PROVIDERS[provider];
+  const values = { ...markHost(host, "terminated", title, today) };
+  return { host: host.name, reason: `${title} does not list it any more`, values };
+}
+
+function newHost(
+  instance: Instance,
+  fleet: CheckedInventory,
+  { provider, currency, enable, providerKeys }: Sync,
+): [name: string, entry: HostEntry] {
+  const entry = {
     ...newEntry(provider, fleet, instance, enable, providerKeys),
     ...scopeValues(instance),
     ...priceValues(provider, instance, currency),
     ...gpuValues(instance),
-  });
-  const added = running
-    .filter(hasAddress)
-    .map((instance) => [nameOf(instance), entryOf(instance)] as const);
-  const notAdded = running.filter((instance) => !hasAddress(instance)).map(nameOf);
-  const notCompared = [...matched].flatMap(([host, instance]) =>
-    instance.state === "up" && !hasAddress(instance) && needsAddress(host) ? [host.name] : [],
-  );
-  remarks.push(
-    ...notCompared.map((name) => `${name}: runs, but the list has no SSH address to compare`),
-    ...notAdded.map(
-      (name) => `${name}: runs at ${title}, but is not added: the list has no SSH address`,
-    ),
-  );
-  return {
-    changes,
-    added: new Map(added),
-    unlisted: missing.filter((host) => isInUse(host) && !isGone(host)).map(({ name }) => name),
-    withoutAddress: [...notCompared, ...notAdded],
-    remarks,
   };
+  return [nameOf(instance, provider), entry];
+}
+
+/** Returns the name that such a machine uses when it joins by itself. */
+function nameOf({ id, name }: Instance, provider: ProviderName): string {
+  return `${provider}-${(PROVIDERS[provider].idKey === null && name) || id}`;
 }
 
 const isInUse = ({ status }: Host): boolean => status.kind === "active";
@@ -143,11 +179,11 @@ const needsAddress = (host: Host): boolean =>
 function judge(
   host: Host,
   instance: Instance,
-  mark: (host: Host, status: MarkedStatus) => StatusValues,
+  mark: (status: MarkedStatus) => StatusValues,
 ): Pick<HostChange, "reason" | "values"> {
   const { state, word } = instance;
-  if (state === "stopped") return { reason: `it is ${word}`, values: { ...mark(host, "stopped") } };
-  if (state === "gone") return { reason: `it is ${word}`, values: { ...mark(host, "terminated") } };
+  if (state === "stopped") return { reason: `it is ${word}`, values: { ...mark("stopped") } };
+  if (state === "gone") return { reason: `it is ${word}`, values: { ...mark("terminated") } };
   if (state !== "up") return { reason: "", values: {} };
   const moved = movedTo(host, instance);
   const back = unmarkHost(host);

@@ -1,6 +1,7 @@
 /** Updates the inventory from a provider's list of machines. */
 
 import { readFileSync } from "node:fs";
+import { type CheckedInventory } from "../../hosts/checkedInventory";
 import { decodeForeignText } from "../../hosts/encoding";
 import { escapeControls } from "../../hosts/finding";
 import { loadInventory } from "../../hosts/inventory";
@@ -18,7 +19,7 @@ import { textDiff } from "../../components/diff";
 import { replaceFile } from "../trust/replaceFile";
 import { type Pinned } from "../trust/run";
 import { UsageError } from "../usageError";
-import { decideInstances } from "./decideInstances";
+import { decideInstances, type InstanceDecision } from "./decideInstances";
 import { editEntries } from "./editEntries";
 import { enableNew } from "./enableNew";
 import { fetchPages } from "./fetchPages";
@@ -43,16 +44,10 @@ export async function runSyncProvider(
   provider: ProviderName,
   options: SyncProviderOptions,
 ): Promise<void> {
-  const { stack, from, write = false, dryRun = false, enable = false, unlisted } = options;
+  const { stack, from, write = false, enable = false, unlisted } = options;
   const { file, planOptions, reportFaults, settings } = loadStackContext(options.file, { stack });
-  if (write && dryRun) throw new UsageError("--write and --dry-run exclude each other");
-  if (options.yes && !(write && enable)) throw new UsageError("--yes needs --write and --enable");
-  if (file === "-" && write) throw new UsageError("--write: a file is needed");
-  if (file === "-" && from === "-")
-    throw new UsageError("--file and --from cannot both be standard input");
-  const currency = options.currency?.toUpperCase();
-  if (currency !== undefined && !isCurrency(currency))
-    throw new UsageError(`--currency: expected a code such as EUR or USD, got ${currency}`);
+  refuseConflicts(file, options);
+  const currency = currencyOf(options);
   const text = readInventory(file);
   const planned = planOrErrors(text, file, planOptions);
   if (!planned) return;
@@ -68,31 +63,16 @@ export async function runSyncProvider(
     standby: settings.standby?.host,
     providerKeys: settings.selfProvisioning,
   });
-  const { text: edited, refused } = editEntries(text, decided.changes);
-  const moved = decided.changes
-    .filter(({ host, values }) => "ssh_host" in values && !refused.includes(host))
-    .map(({ host }) => [host, planned.fleet.hosts.get(host)?.ssh.host ?? ""] as const);
-  const remarks = [...decided.remarks, ...leftAtFormerAddresses(edited, moved)];
-  const extended = addHosts(edited, decided.added);
-  const enabled =
-    onboards && extended !== undefined
-      ? enableNew(extended, provider, decided.added, planOptions)
-      : undefined;
-  const leftOff = [...(enabled?.refused ?? [])];
-  remarks.push(
-    ...leftOff.map(([name, why]) => escapeControls(`${name}: stays switched off: ${why}`)),
+  const onboarding = onboards ? { provider, planOptions } : undefined;
+  const { after, decision, refused, isExtended, leftOff } = applyDecision(
+    text,
+    planned.fleet,
+    decided,
+    onboarding,
   );
-  const decision = { ...decided, added: enabled?.added ?? decided.added, remarks };
-  const after = enabled?.text ?? extended ?? edited;
   const isWritten = write && after !== text;
   if (isWritten) replaceFile(file, text, after);
-  const outcome = {
-    refused,
-    isWritten,
-    isExtended: extended !== undefined,
-    isFetched: from === undefined,
-    onboards,
-  };
+  const outcome = { refused, isWritten, isExtended, isFetched: from === undefined, onboards };
   if (!options.json) {
     process.stdout.write(textDiff(file, text, after));
     process.stderr.write(report(file, provider, decision, list, outcome));
@@ -110,9 +90,61 @@ export async function runSyncProvider(
     });
   const isUnsure =
     !isConclusive(decision, list) || (decision.unlisted.length > 0 && unlisted !== "keep");
-  const isOpen = refused.length > 0 || !outcome.isExtended || (after !== text && !isWritten);
+  const isOpen = refused.length > 0 || !isExtended || (after !== text && !isWritten);
   const isUnready = leftOff.length > 0 || trust?.isComplete === false;
   process.exitCode = isOpen || isUnsure || isUnready ? 1 : 0;
+}
+
+function refuseConflicts(
+  file: string,
+  { write, dryRun, yes, enable, from }: SyncProviderOptions,
+): void {
+  if (write && dryRun) throw new UsageError("--write and --dry-run exclude each other");
+  if (yes && !(write && enable)) throw new UsageError("--yes needs --write and --enable");
+  if (file === "-" && write) throw new UsageError("--write: a file is needed");
+  if (file === "-" && from === "-")
+    throw new UsageError("--file and --from cannot both be standard input");
+}
+
+function currencyOf(options: SyncProviderOptions): string | undefined {
+  const currency = options.currency?.toUpperCase();
+  if (currency !== undefined && !isCurrency(currency))
+    throw new UsageError(`--currency: expected a code such as EUR or USD, got ${currency}`);
+  return currency;
+}
+
+/**
+ * Edits the inventory's text, and adds to the decision what could not be done.
+ * @param onboarding is given if new hosts are enabled where the plan allows it
+ */
+function applyDecision(
+  text: string,
+  fleet: CheckedInventory,
+  decided: InstanceDecision,
+  onboarding: { readonly provider: ProviderName; readonly planOptions: PlanOptions } | undefined,
+) {
+  const { text: edited, refused } = editEntries(text, decided.changes);
+  const moved = decided.changes
+    .filter(({ host, values }) => "ssh_host" in values && !refused.includes(host))
+    .map(({ host }) => [host, fleet.hosts.get(host)?.ssh.host ?? ""] as const);
+  const extended = addHosts(edited, decided.added);
+  const enabled =
+    onboarding && extended !== undefined
+      ? enableNew(extended, onboarding.provider, decided.added, onboarding.planOptions)
+      : undefined;
+  const leftOff = [...(enabled?.refused ?? [])];
+  const remarks = [
+    ...decided.remarks,
+    ...leftAtFormerAddresses(edited, moved),
+    ...leftOff.map(([name, why]) => escapeControls(`${name}: stays switched off: ${why}`)),
+  ];
+  return {
+    after: enabled?.text ?? extended ?? edited,
+    decision: { ...decided, added: enabled?.added ?? decided.added, remarks },
+    refused,
+    isExtended: extended !== undefined,
+    leftOff,
+  };
 }
 
 /**

@@ -2,8 +2,10 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { hasFolder, hostsWithFolder } from "../../hosts/plan/selfManaged";
+import { type DeployHostPlan } from "../../hosts/plan/types";
+import { type Facts } from "../host/facts";
 import { type Notice, notice } from "../fleet/report/notice";
-import { type Feature, type FeatureRun } from "../fleet/resources/feature";
+import { type Feature, type FeatureRun, type RunStart } from "../fleet/resources/feature";
 import { type GoalOptions, presentGoal } from "../fleet/resources/goals";
 import { wasDeployed } from "../fleet/membership/dropped";
 import { fatalCommandWarnings } from "../fleet/report/fatalCommands";
@@ -25,23 +27,20 @@ import { type NodeFolder, packFolder } from "./packedFolder";
 import { assumedMachine, macPart } from "./part";
 import { sightingOf } from "./sighting";
 
+type Goal = ReturnType<typeof presentGoal>;
+
 /** The folders of these versions install no data guard. */
 const BEFORE_DATA_GUARD = /^0\.[0-5]\./;
 
 export const selfManagedFeature: Feature = (start): Promise<FeatureRun> => {
-  const { config, plan, shardPlan, previous, now } = start;
+  const { config, plan, shardPlan } = start;
   const hosts = config.state === "present" ? hostsWithFolder(shardPlan) : [];
   const withInstallers = (tasks: readonly Task[]) =>
     Promise.resolve(tasks.map((task) => withInstaller(task, start)));
   if (hosts.length === 0) return Promise.resolve({ register: withInstallers });
-  const confirmed = splitPatterns(process.env[INSTALLED_VARIABLE] ?? "");
   const { paths } = config;
-  const isPreview = pulumi.runtime.isDryRun();
   const folders = new Map<string, NodeFolder>();
   const members = new Map<string, Member>();
-  const lastVersion = writtenBySchema.safeParse(config.scope.lastOutputs["writtenBy"]).data
-    ?.version;
-  const predatesGuard = !lastVersion || BEFORE_DATA_GUARD.test(lastVersion);
   let latest: GoalOptions;
   let refusals: string | undefined;
   const warnings: string[] = [];
@@ -54,48 +53,13 @@ export const selfManagedFeature: Feature = (start): Promise<FeatureRun> => {
     extend: (options) => (latest = options),
     members(seen) {
       warnings.length = 0;
-      const probed = [...seen.values()].flatMap((facts) => facts ?? []);
       for (const host of hosts) {
-        const { name } = host;
-        const hasDevice = Boolean(previous.devices[name]);
-        const machine = assumedMachine(host, previous.machines[name], hasDevice);
-        const goal = presentGoal(host, latest, machine);
-        const last = previous.hosts[name]?.folder;
-        const firstMade = (digest: string) =>
-          last?.digest === digest ? last.since : isPreview ? undefined : now;
-        const folder = renderFolder(
-          host,
-          goal,
-          config,
-          contextOf(host, start),
-          host.selfManaged && firstMade,
-        );
-        folders.set(name, folder);
+        const goal = assumedGoal(host, latest, start);
+        const folder = makeFolder(host, goal, start);
+        folders.set(host.name, folder);
         if (!host.selfManaged) continue;
-        if (goal.waits !== undefined)
-          warnings.push(`the folder of ${name} lacks its ${goal.waits.detail}`);
-        warnings.push(...fatalCommandWarnings([goal]));
-        const member = judgeMember({
-          name,
-          digest: folder.digest,
-          sighting: sightingOf(name, seen),
-          isForwarded: paths !== null,
-          last,
-          wasSeen: wasDeployed(previous.hosts[name]),
-          now,
-          needsPassword: host.byInstaller,
-          isConfirmed: confirmed.includes(name),
-          isFirstForwarded:
-            paths !== null && probed.length > 0 && !probed.some((facts) => facts.paths),
-          isPreview,
-        });
-        members.set(name, {
-          ...member,
-          needsPassword: host.byInstaller,
-          lacks: goal.waits?.detail,
-        });
-        if (predatesGuard && previous.hosts[name]?.folder)
-          warnings.push(`until ${name} is installed again, ${NO_DATA_GUARD}`);
+        members.set(host.name, judgeBySightings(host, goal, folder, seen, start));
+        warnings.push(...folderWarnings(goal, start));
       }
       // A leader whose folder is out of date has that notice, and its installer checks the claims.
       const leader = plan.coordinator ?? "";
@@ -128,3 +92,55 @@ export const selfManagedFeature: Feature = (start): Promise<FeatureRun> => {
     },
   });
 };
+
+/** Returns the goal of a host that may not have been probed, from what earlier runs know of its machine. */
+function assumedGoal(host: DeployHostPlan, options: GoalOptions, { previous }: RunStart): Goal {
+  const hasDevice = Boolean(previous.devices[host.name]);
+  const machine = assumedMachine(host, previous.machines[host.name], hasDevice);
+  return presentGoal(host, options, machine);
+}
+
+function makeFolder(host: DeployHostPlan, goal: Goal, start: RunStart): NodeFolder {
+  const last = start.previous.hosts[host.name]?.folder;
+  const now = pulumi.runtime.isDryRun() ? undefined : start.now;
+  const firstMade = (digest: string) => (last?.digest === digest ? last.since : now);
+  const context = contextOf(host, start);
+  return renderFolder(host, goal, start.config, context, host.selfManaged && firstMade);
+}
+
+/** Judges a self-managed node by what the probed hosts say of it. */
+function judgeBySightings(
+  { name, byInstaller }: DeployHostPlan,
+  goal: Goal,
+  { digest }: NodeFolder,
+  seen: ReadonlyMap<string, Facts | undefined>,
+  { config, previous, now }: RunStart,
+): Member {
+  const probed = [...seen.values()].flatMap((facts) => facts ?? []);
+  const isForwarded = config.paths !== null;
+  const member = judgeMember({
+    name,
+    digest,
+    sighting: sightingOf(name, seen),
+    isForwarded,
+    last: previous.hosts[name]?.folder,
+    wasSeen: wasDeployed(previous.hosts[name]),
+    now,
+    needsPassword: byInstaller,
+    isConfirmed: splitPatterns(process.env[INSTALLED_VARIABLE] ?? "").includes(name),
+    isFirstForwarded: isForwarded && probed.length > 0 && !probed.some((facts) => facts.paths),
+    isPreview: pulumi.runtime.isDryRun(),
+  });
+  return { ...member, needsPassword: byInstaller, lacks: goal.waits?.detail };
+}
+
+function folderWarnings(goal: Goal, { config, previous }: RunStart): string[] {
+  const { name, waits } = goal;
+  const version = writtenBySchema.safeParse(config.scope.lastOutputs["writtenBy"]).data?.version;
+  const lacksGuard = (!version || BEFORE_DATA_GUARD.test(version)) && previous.hosts[name]?.folder;
+  return [
+    ...(waits ? [`the folder of ${name} lacks its ${waits.detail}`] : []),
+    ...fatalCommandWarnings([goal]),
+    ...(lacksGuard ? [`until ${name} is installed again, ${NO_DATA_GUARD}`] : []),
+  ];
+}

@@ -169,7 +169,9 @@ async function makeTasks(
     const decided = goals.map((goal) =>
       makeTask(goal, found.get(goal.name) ?? NOT_PROBED, config, config.scope.nonce, atOnce),
     );
-    return holdIfFleetWouldSplit(onOwnMachines(skipUninstalled(decided, start), plan), partial);
+    const installed = skipUninstalled(decided, start);
+    const onePerMachine = onOwnMachines(installed, plan);
+    return holdIfFleetWouldSplit(onePerMachine, partial);
   };
   const probes = await withWantedCode(probedFleet.probes, start, () =>
     decide(probedFleet, probedFleet.probes),

@@ -101,38 +101,56 @@ export function correctedGoal(
  */
 export function presentGoal(
   planned: DeployHostPlan,
-  {
-    config,
-    inventory,
-    readAtStart,
-    token,
-    requiredToken: requiredOf,
-    parts: partsOf,
-    staged,
-    correctPlan,
-    join: joinOf,
-    waits: whyWaiting,
-    firewall,
-    proxy,
-    machines,
-  }: GoalOptions,
-  facts: (Machine & Partial<Pick<Facts, "secrets" | "release">>) | undefined = machines?.[
+  options: GoalOptions,
+  facts: (Machine & Partial<Pick<Facts, "secrets" | "release">>) | undefined = options.machines?.[
     planned.name
   ],
 ): HostGoal {
+  const { config, machines } = options;
   const machine = planned.byInstaller ? MAC : facts && machineOf(facts, machines?.[planned.name]);
-  const host = correctPlan?.(planned, machine) ?? planned;
-  const join = planned.byInstaller ? undefined : joinOf?.(host);
-  const parts = partsOf?.(host, machine) ?? [];
-  const required = requiredOf?.(host.name) ?? null;
-  const render = {
+  const host = options.correctPlan?.(planned, machine) ?? planned;
+  const join = planned.byInstaller ? undefined : options.join?.(host);
+  const render = renderOptionsOf(host, machine, options);
+  const rendered = renderSecrets(host, options.token, render.parts);
+  const secrets = rendered.files.length === 0 ? undefined : rendered;
+  // Without a secrets phase, `prepare` has to remove secret files of an earlier run.
+  const dropsSecrets = !secrets && Object.keys(facts?.secrets ?? {}).length > 0;
+  const prepare = {
+    ...renderPrepare(host, render),
+    ...(config.fleetId !== undefined && { fleetId: config.fleetId }),
+    ...(dropsSecrets ? { dropsSecrets: true } : {}),
+  };
+  const activate = renderActivate(host, render);
+  const request = {
+    ...factsRequest(prepare, activate, secrets ?? null),
+    ...hostQuestions(host, planned, options),
+  };
+  const waits = options.waits?.(host.name);
+  return {
+    name: host.name,
+    target: { name: host.name, connection: host.connection, request },
+    isVoter: host.voter,
+    contents: contentsOf(host, prepare.files, options),
+    prepare,
+    activate,
+    secrets,
+    ...(join ? { join } : {}),
+    ...(waits === undefined ? {} : { waits }),
+  };
+}
+
+function renderOptionsOf(host: DeployHostPlan, machine: Machine | undefined, options: GoalOptions) {
+  const { config } = options;
+  const parts = options.parts?.(host, machine) ?? [];
+  const token = options.requiredToken?.(host.name) ?? null;
+  return {
     init: machine?.init ?? null,
-    inventory,
-    readAtStart: readAtStart?.(host.name),
+    inventory: options.inventory,
+    readAtStart: options.readAtStart?.(host.name),
     parts,
-    firewall: firewall?.(host) ?? null,
+    firewall: options.firewall?.(host) ?? null,
     peerAddress: (node: string) => host.peerAddresses[host.peers.indexOf(node)] ?? null,
-    clusterToken: required === null ? null : { digest: required, required: true },
+    clusterToken: token === null ? null : { digest: token, required: true },
     index: config.packageIndex,
     requirements: config.requirements,
     aptMirror: config.aptMirror,
@@ -142,37 +160,28 @@ export function presentGoal(
     deadlineSeconds: config.healthSeconds,
     stopSeconds: config.stopSeconds,
   };
-  const rendered = renderSecrets(host, token, parts);
-  // Without a secrets phase, `prepare` has to remove secret files of an earlier run.
-  const dropsSecrets = rendered.files.length === 0 && Object.keys(facts?.secrets ?? {}).length > 0;
-  const prepare = {
-    ...renderPrepare(host, render),
-    ...(config.fleetId !== undefined && { fleetId: config.fleetId }),
-    ...(dropsSecrets ? { dropsSecrets: true } : {}),
-  };
-  const activate = renderActivate(host, render);
-  const secrets = rendered.files.length === 0 ? undefined : rendered;
-  const request = {
-    ...factsRequest(prepare, activate, secrets ?? null),
-    tailnet: joinOf !== undefined || host.addresses.tailscale !== null,
+}
+
+/** Returns what the probe asks beside the specs: about the tailnet, the GPUs and the proxy. */
+function hostQuestions(host: DeployHostPlan, planned: DeployHostPlan, options: GoalOptions) {
+  return {
+    tailnet: options.join !== undefined || host.addresses.tailscale !== null,
     ...(planned.addresses.tailscale !== null && { tailnetAddress: planned.addresses.tailscale }),
     ...(host.gpus ? { gpus: host.gpus } : {}),
-    proxy: proxy?.(host),
+    proxy: options.proxy?.(host),
   };
-  const target = { name: host.name, connection: host.connection, request };
+}
+
+/** Returns the texts of the host's staged files, by digest. */
+function contentsOf(
+  host: DeployHostPlan,
+  files: readonly ManagedFile[],
+  { staged, inventory }: GoalOptions,
+): Map<string, string> {
   const texts = new Map(staged ?? []);
   for (const text of [inventory, renderVoterFile(host)])
     if (text !== null) texts.set(sha256(text), text);
-  const contents = new Map(prepare.files.flatMap((file) => stagedContent(file, texts)));
-  const waits = whyWaiting?.(host.name);
-  const goals = {
-    prepare,
-    activate,
-    secrets,
-    ...(join ? { join } : {}),
-    ...(waits === undefined ? {} : { waits }),
-  };
-  return { name: host.name, target, isVoter: host.voter, contents, ...goals };
+  return new Map(files.flatMap((file) => stagedContent(file, texts)));
 }
 
 function stagedContent(file: ManagedFile, texts: ReadonlyMap<string, string>): [string, string][] {

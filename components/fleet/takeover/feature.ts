@@ -51,35 +51,21 @@ export const takeoverFeature: Feature = (start) => {
       const tasks = withoutCutOff(markKillers(given), start).map((task) =>
         endsStage ? withoutLogins(task, start) : task,
       );
-      const cause = isUnattended() ? undefined : whyNoSpareVote(tasks, start, endsStage);
-      const voters = tasks.filter(
-        (task) => task.isVoter && restarts(task) && (endsStage || task.facts?.oldDaemon),
-      );
-      if (cause === undefined || voters.length === 0) return Promise.resolve(tasks);
-      const interruptsQuorum = "for the takeover";
-      const reason = `${cause}, there is no quorum while a voter restarts ${interruptsQuorum}`;
-      notices.push({ light: "green", reason });
-      return Promise.resolve(
-        tasks.map((task) => (voters.includes(task) ? { ...task, interruptsQuorum } : task)),
-      );
+      const allowed = allowQuorumGap(tasks, start, endsStage);
+      notices.push(...allowed.notices);
+      return Promise.resolve(allowed.tasks);
     },
     finish(end) {
       if (endsStage && hasLeaderRestarted(start, end)) hasLogins = false;
       const stack = stackName();
       const step = nextStep(start, end, stack, heard.now);
-      const leader = isStage || carriesTransfers(config) ? start.plan.coordinator : null;
       if (!isStage) loops = loopsWithLogins(end, last.loopsWithLogins ?? {}, isEnding);
       const ofLoops = loopKillNotices(end, isStage && config.takeover ? "all" : loops);
       notices.push(
         ...killNotices(start, end, hasLogins, (hosts) => upCommand(start, hosts, stack, true)),
         ...ofLoops,
         ...heardNotices(heard.now, start),
-        ...newIdNotices(end),
-        ...waitingManagerNotices(end),
-        ...keptManagerNotices(end),
-        ...lostVariableNotices(end),
-        ...(leader === null ? [] : newerModelNotices(end, leader)),
-        ...wayBackNotices(end),
+        ...changeNotices(start, end),
       );
       if (step) notices.push({ light: "green", reason: step.text, command: step.command });
       if (isEnding && !hasLogins && config.takeover && config.state === "present") {
@@ -100,6 +86,38 @@ export const takeoverFeature: Feature = (start) => {
       }),
   });
 };
+
+/** Lets voters restart without a spare vote where none could ever come, and says so. */
+function allowQuorumGap(
+  tasks: readonly Task[],
+  start: RunStart,
+  endsStage: boolean,
+): { tasks: readonly Task[]; notices: Notice[] } {
+  const cause = isUnattended() ? undefined : whyNoSpareVote(tasks, start, endsStage);
+  const voters = tasks.filter(
+    (task) => task.isVoter && restarts(task) && (endsStage || task.facts?.oldDaemon),
+  );
+  if (cause === undefined || voters.length === 0) return { tasks, notices: [] };
+  const interruptsQuorum = "for the takeover";
+  const reason = `${cause}, there is no quorum while a voter restarts ${interruptsQuorum}`;
+  return {
+    tasks: tasks.map((task) => (voters.includes(task) ? { ...task, interruptsQuorum } : task)),
+    notices: [{ light: "green", reason }],
+  };
+}
+
+/** Says what the takeover changes for the daemons that it replaces, and how to go back. */
+function changeNotices({ config, plan }: RunStart, end: RunEnd): Notice[] {
+  const movesModels = config.inventoryCopy === "whole" || carriesTransfers(config);
+  return [
+    ...newIdNotices(end),
+    ...waitingManagerNotices(end),
+    ...keptManagerNotices(end),
+    ...lostVariableNotices(end),
+    ...(movesModels && plan.coordinator !== null ? newerModelNotices(end, plan.coordinator) : []),
+    ...wayBackNotices(end),
+  ];
+}
 
 /** Returns why waiting for a spare vote would never end, or undefined if it may. */
 function whyNoSpareVote(

@@ -5,7 +5,6 @@
 import { type CommandResult, failureOf } from "../../resources/commandResult";
 import { whyNotStep } from "../../membership/voterStep";
 import { allowed } from "../../report/policy";
-import { hasSameCode } from "../../../host/facts/daemonCode";
 import { bringsNewCode } from "../../../host/restart";
 import { type Blame, blameForCanary, blameForTurn, Failures } from "../failures";
 import { type Trials } from "./trials";
@@ -17,7 +16,8 @@ import { hold } from "../../conditions/hold";
 import { type HostRun, LEFT_OUT } from "./hostRun";
 import { runProgress } from "../../resources/progress";
 import { RollbackWatch } from "./rollbackWatch";
-import { canTry, checksOf, restartOf } from "./soak";
+import { activateOptions } from "./activateOptions";
+import { canTry, restartOf } from "./soak";
 import { withSoakClock } from "./soakClock";
 import { type RolloutOptions } from "./rolloutOptions";
 import { isActivated, type Task } from "../../resources/task";
@@ -88,65 +88,59 @@ export class Turns {
   async take(host: HostRun, wave: Wave): Promise<ActivationResult> {
     if (this.drainEnds.has(host.name)) await this.rollbacks.look();
     const refusal = await this.refusal(host, wave);
-    if (refusal !== undefined) {
-      this.drainEnds.delete(host.name);
-      if (this.rollbacks.foundOn ?? this.options.watch?.finding) host.endDeferral(refusal);
-      await host.postpone(refusal);
-      return refusal.kind === "waiting" && refusal.cause === "deferred" ? "deferred" : "held";
-    }
-    const { settings, operator, runStart, deploy, watch } = this.options;
-    const { trials } = this;
-    const trial = trials.needsCanary(host.name)
-      ? trials.trialOn(host.name, settings.soakSeconds)
+    if (refusal !== undefined) return this.turnAway(host, refusal);
+    const result = await this.activate(host, wave);
+    const turned = await this.judge(host, wave, result);
+    if (turned === "done") this.noteSwitch(host);
+    if (turned === "failed") await this.recordFailure(host, wave, result);
+    if (turned === "deferred" && !this.drainEnds.has(host.name)) this.beginDrain(host);
+    if (!this.isDraining(host)) runProgress.finish(host.name);
+    return turned;
+  }
+
+  private async turnAway(host: HostRun, refusal: CommandDecision): Promise<ActivationResult> {
+    this.drainEnds.delete(host.name);
+    if (this.rollbacks.foundOn ?? this.options.watch?.finding) host.endDeferral(refusal);
+    await host.postpone(refusal);
+    return refusal.kind === "waiting" && refusal.cause === "deferred" ? "deferred" : "held";
+  }
+
+  /** Runs the host's command, as a canary if its code is unproven, and records what that has shown. */
+  private async activate(host: HostRun, wave: Wave): Promise<CommandResult> {
+    const { name, task } = host;
+    const { settings, probe, watch } = this.options;
+    const trial = this.trials.needsCanary(name)
+      ? this.trials.trialOn(name, settings.soakSeconds)
       : undefined;
     const soakSeconds = trial?.soakSeconds ?? 0;
     if (soakSeconds > 0 && !host.result)
       host.log("info", `canary: the new release has to stay healthy here for ${soakSeconds} s`);
     const drainSeconds = Math.min(SLICE_SECONDS, this.drainLeft(host));
-    const { endJobs } = settings;
+    const turn = { trial, drainSeconds, isLastCanary: this.lastCanaries.has(name) };
+    const options = activateOptions(task, turn, this.options, this.trials);
     const soak = soakSeconds > 0 ? `${soakSeconds} s of health` : "a healthy daemon";
+    watch?.beginTurn(task);
+    const result = await runProgress.during(
+      { host: name, wave: WAVES[wave], what: drainSeconds > 0 ? "training to end" : soak },
+      withSoakClock(task, soakSeconds, probe, host.activate(options, this.lateRefusal(host, wave))),
+    );
+    if (trial && result.kind === "verdict") this.trials.conclude(name, trial, result.verdict);
+    watch?.endTurn(task, isActivated(host.result));
+    return result;
+  }
+
+  /** Returns a last check, because the step may wait in the engine's queue while a voter goes down or a host fails. */
+  private lateRefusal(host: HostRun, wave: Wave): () => Promise<CommandDecision | undefined> {
     const checked = performance.now();
-    // The step may wait in the engine's queue, while a voter goes down or another host fails.
-    const lateRefusal = async (): Promise<CommandDecision | undefined> =>
+    return async () =>
       this.stopRefusal(host, wave) ??
       (performance.now() - checked > QUORUM_CHECK_MS ? this.checkHosts(host, wave) : undefined);
-    const { facts, keepsRunning } = host.task;
-    const isStaying = host.task.activate.spec.state === "present";
-    const verdicts = isStaying ? trials.forHosts : [];
-    const options = {
-      soakSeconds,
-      drainSeconds,
-      endJobs,
-      operator,
-      runStart,
-      ...(deploy && isStaying && { deploy }),
-      ...(trial && trials.isLatecomer(host.name) && { isLatecomer: true }),
-      ...(host.task.finishesJobs && { keepsClaims: !this.lastCanaries.has(host.name) }),
-      ...(trial && { trial, checks: checksOf(this.options) }),
-      ...(keepsRunning && facts && hasSameCode(facts) && { expectsSameCode: true }),
-      ...(verdicts.length > 0 && { verdicts }),
-    };
-    watch?.beginTurn(host.task);
-    const result = await runProgress.during(
-      { host: host.name, wave: WAVES[wave], what: drainSeconds > 0 ? "training to end" : soak },
-      withSoakClock(
-        host.task,
-        soakSeconds,
-        this.options.probe,
-        host.activate(options, lateRefusal),
-      ),
-    );
-    if (trial && result.kind === "verdict") trials.conclude(host.name, trial, result.verdict);
-    watch?.endTurn(host.task, isActivated(host.result));
-    const turned = await this.judge(host, wave, result);
-    if (turned === "done" && !keepsRunning && isStaying) {
-      trials.noteStart(host.name);
-      this.switched.add(host.name);
-    }
-    if (turned === "failed") await this.recordFailure(host, wave, result);
-    if (turned === "deferred" && !this.drainEnds.has(host.name)) this.beginDrain(host);
-    if (!this.isDraining(host)) runProgress.finish(host.name);
-    return turned;
+  }
+
+  private noteSwitch({ name, task }: HostRun): void {
+    if (task.keepsRunning || task.activate.spec.state !== "present") return;
+    this.trials.noteStart(name);
+    this.switched.add(name);
   }
 
   /** Returns the wave of a host that has no special place in the run. */

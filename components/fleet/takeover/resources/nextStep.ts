@@ -38,51 +38,78 @@ export function nextStep(
     isStage(config) ? (facts?.oldDaemon ?? facts?.competitors[0]) : awaitsTakeover(facts),
   );
   const option = `--stack ${shellWord(stack)}`;
-  const up = (hosts: readonly Task[]) => upCommand(start, hosts, stack);
-
-  if (old.length > 0 && !config.takeover) {
-    const isNew = tasks.every(({ facts }) => !facts?.release.good);
-    const command = isNew ? "npx fleet init --takeover" : "pulumi config set p2p:takeover true";
-    return {
-      text: "Next, allow the takeover of the old daemons:",
-      command: `${command} ${option}`,
-    };
-  }
-  const hasFailed = [...end.results.values()].some(
-    ({ prepare, activate }) => failureOf(prepare) ?? failureOf(activate),
-  );
-  const next = hasFailed ? "Mend what has failed. Then" : "Next,";
-  const danger = tasks.some(isAtRisk)
-    ? "would kill the new ones"
-    : config.paths && "cannot reach a daemon behind a forwarder";
+  if (old.length > 0 && !config.takeover) return allowTakeover(tasks, option);
+  const danger = dangerOfOldLeader(tasks, start);
   const leader = danger && unprobedOldLeader(start, end);
   if (danger && leader) return unprobedLeaderStep(start, leader, option, danger);
   const hasOurs = left.length < tasks.length || tasks.some(({ facts }) => facts?.release.good);
   const first = hasOurs ? undefined : firstWorker(old);
-  if (first) {
-    const leaders = isAtRisk(first) ? oldLeaderFirst(old) : [];
-    const [what, hosts] =
-      leaders.length > 0
-        ? ["the leader, which would kill a worker's new daemon", leaders]
-        : ["one worker", [first]];
-    return {
-      text: `${next} take over ${what}${chownRemark(hosts)}:`,
-      command: upCommand(start, hosts, stack, true),
-    };
+  if (first) return takeOverFirstHost(first, old, start, end, stack);
+  if (old.length > 0) return takeOverTheRest(old, start, end, stack);
+  if (left.some(hasForeignFiles)) {
+    const command = upCommand(start, left, stack);
+    return { text: "To give the daemons' files to their new users:", command };
   }
-  if (old.length > 0) {
-    const names = hostList(
-      old.map(({ name }) => name),
-      SHOWN_HOSTS,
-    );
-    return {
-      text: `${next} take over ${names}. A host that trains is left for a later run${chownRemark(old)}:`,
-      command: up(old),
-    };
-  }
-  if (left.some(hasForeignFiles))
-    return { text: "To give the daemons' files to their new users:", command: up(left) };
-  if (!isStage(config) || !hasOurs) return undefined;
+  return isStage(config) && hasOurs ? turnOnForwarders(start, end, option, heard) : undefined;
+}
+
+function allowTakeover(tasks: readonly Task[], option: string): NextStep {
+  const isNew = tasks.every(({ facts }) => !facts?.release.good);
+  const command = isNew ? "npx fleet init --takeover" : "pulumi config set p2p:takeover true";
+  return { text: "Next, allow the takeover of the old daemons:", command: `${command} ${option}` };
+}
+
+/** Says why an old leader has to be replaced before other hosts, if it has to. */
+function dangerOfOldLeader(tasks: readonly Task[], { config }: RunStart): string | undefined {
+  if (tasks.some(isAtRisk)) return "would kill the new ones";
+  return config.paths ? "cannot reach a daemon behind a forwarder" : undefined;
+}
+
+function openingWords({ results }: RunEnd): string {
+  const hasFailed = [...results.values()].some(
+    ({ prepare, activate }) => failureOf(prepare) ?? failureOf(activate),
+  );
+  return hasFailed ? "Mend what has failed. Then" : "Next,";
+}
+
+function takeOverFirstHost(
+  worker: Task,
+  old: readonly Task[],
+  start: RunStart,
+  end: RunEnd,
+  stack: string,
+): NextStep {
+  const leaders = isAtRisk(worker) ? oldLeaderFirst(old) : [];
+  const [what, hosts] =
+    leaders.length > 0
+      ? ["the leader, which would kill a worker's new daemon", leaders]
+      : ["one worker", [worker]];
+  return {
+    text: `${openingWords(end)} take over ${what}${chownRemark(hosts)}:`,
+    command: upCommand(start, hosts, stack, true),
+  };
+}
+
+function takeOverTheRest(
+  old: readonly Task[],
+  start: RunStart,
+  end: RunEnd,
+  stack: string,
+): NextStep {
+  const names = old.map(({ name }) => name);
+  return {
+    text: `${openingWords(end)} take over ${hostList(names, SHOWN_HOSTS)}. A host that trains is left for a later run${chownRemark(old)}:`,
+    command: upCommand(start, old, stack),
+  };
+}
+
+/** Returns the last step, and warns of the hosts that it would cut off. */
+function turnOnForwarders(
+  start: RunStart,
+  end: RunEnd,
+  option: string,
+  heard: readonly HeardDaemon[],
+): NextStep {
   const kept = toKeep(heard);
   const waits =
     kept.length > 0 ? ` The next step is held while nodes hear ${oldDaemonsOf(kept)}.` : "";
