@@ -3,13 +3,13 @@
 import { type Path, type Report } from "./finding";
 import { isManaged, toHost } from "./checkedInventory";
 import { didYouMean, type FindNear } from "./suggestions";
-import { skipReason } from "./plan/action";
+import { skipKindOf } from "./plan/action";
 import { HOST_SCHEMA, type HostKey, type HostValues } from "./schema";
 
 type Mapping = Readonly<Record<string, unknown>>;
 
 /**
- * These keys decide whether a host is deployed (see `skipReason`), so misspelling one can be an error. `p2p_managed` is
+ * These keys decide whether a host is deployed (see `skipKindOf`), so misspelling one can be an error. `p2p_managed` is
  * left out, because an inventory may use `managed` for a purpose of its own.
  */
 const ACTION_KEYS: ReadonlySet<string> = new Set<HostKey>([
@@ -108,6 +108,6 @@ function changesTreatment(name: string, values: HostValues, key: string, value: 
 
 function treatmentOf(name: string, values: HostValues): string {
   const host = toHost(name, values);
-  if (skipReason(host, name) === undefined) return "deployed";
+  if (skipKindOf(host, name) === undefined) return "deployed";
   return host.status.word === "retired" && isManaged(host) ? "taken down" : "left alone";
 }

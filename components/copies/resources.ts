@@ -135,7 +135,7 @@ export async function aboutCopies({ tasks }: RunEnd, start: RunStart): Promise<N
   const reports = hosts.flatMap(({ name: host }) => {
     const { facts = asked.get(host), prepare } = tasks.get(host) ?? {};
     const drift = prepare?.decision.kind === "needed" ? prepare.decision.drift : [];
-    const getsNewRules = drift.some(({ what }) => what === RULES);
+    const getsNewRules = drift.some(({ name }) => name === RULES);
     return (facts?.transfers.copies?.rules ?? []).map((rule) => ({ ...rule, host, getsNewRules }));
   });
   return troubleNotices(

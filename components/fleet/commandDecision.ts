@@ -1,7 +1,7 @@
 /** Decides whether a command has work to do on a host. The probe decides this, not Pulumi's state. */
 
 import { groupBy } from "./report/groupBy";
-import { type Drift } from "../host/compare";
+import { type Drift, type DriftText } from "../host/drift";
 import { type Facts } from "../host/facts";
 import { findStorageProblem } from "../host/facts/storage";
 import { type ProbeResult } from "../host/probe/types";
@@ -97,7 +97,7 @@ const MAX_STORED_LENGTH = 200;
  * `absent`
  */
 export function describeDrift(
-  drift: readonly Drift[],
+  drift: readonly DriftText[],
   isStored = false,
 ): Record<string, string | string[]> {
   let left = isStored ? MAX_STORED_LENGTH : MAX_DETAIL_LENGTH;

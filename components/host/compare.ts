@@ -4,14 +4,21 @@ import { compareServices } from "./compareServices";
 import { canonicalJson, sha256 } from "./digest";
 import { compareDoubled, compareTransfers } from "./compareData";
 import {
-  asDrift,
   compareFirewall,
   compareSupport,
   compareTools,
   compareUnit,
   compareVersion,
 } from "./compareParts";
-import { type Drift } from "./drift";
+import {
+  damaged,
+  differs,
+  type Drift,
+  type DriftSubject,
+  missing,
+  reported,
+  unwanted,
+} from "./drift";
 import { type Facts, type FileFact } from "./facts";
 import { lineDiff } from "../diff";
 import { clusterTokenPath, VENV_PYTHON } from "./names";
@@ -22,6 +29,7 @@ import {
   type ActivateSpec,
   type FactsRequest,
   type ManagedFile,
+  type PreparePresent,
   type PrepareSpec,
   type SecretFile,
   type SecretsSpec,
@@ -97,59 +105,99 @@ export function factsRequest(
   };
 }
 
+const OTHER: DriftSubject = { kind: "other" };
+const PYTHON: DriftSubject = { kind: "python" };
+const RELEASE: DriftSubject = { kind: "release" };
+const DAEMON: DriftSubject = { kind: "daemon" };
+const DAEMON_SERVICE: DriftSubject = { kind: "daemon-service" };
+
 /** Returns the drift of what `prepare` manages. It is empty if `prepare` has nothing to do. */
 export function comparePrepare(spec: PrepareSpec, facts: Facts): Drift[] {
   if (spec.state === "absent") return compareAbsent(facts);
-  const drift: Drift[] = [];
-  if (facts.python === null) {
-    return [{ what: "python3", want: "installed", is: "missing" }];
-  }
-  if ((facts.fleetId ?? undefined) !== spec.fleetId)
-    drift.push({ what: "fleet ID", want: spec.fleetId ?? "none", is: facts.fleetId ?? "none" });
-  if (facts.runner !== VENV_PYTHON) {
-    const is = facts.oldEnvironment?.interpreter ?? facts.runner ?? "none";
-    drift.push({ what: "interpreter", want: VENV_PYTHON, is });
-  }
-  if (facts.lacksDataGuard) drift.push({ what: "data guard", want: "installed", is: "missing" });
-  if (facts.killGuard === "missing" || facts.killGuard === "outdated")
-    drift.push({ what: "kill guard", want: "installed", is: "missing" });
-  if (facts.lacksObserver) drift.push({ what: "observer", want: "installed", is: "missing" });
-  if (facts.lacksRootVenv) drift.push({ what: "root's venv", want: "present", is: "absent" });
-  if (facts.isCopy)
-    drift.push({ what: "identity", want: "its own", is: "copied with another machine's disk" });
-  if (facts.needrestart) drift.push(asDrift(facts.needrestart));
-  const { hostKeys } = facts;
-  if (hostKeys !== null && hostKeys.fault !== null)
-    drift.push({ what: "ssh host keys", want: `kept in ${hostKeys.folder}`, is: hostKeys.fault });
-  for (const module of Object.keys(spec.python.required)) {
-    const error = facts.missing[module];
-    if (error !== undefined) drift.push({ what: `import ${module}`, want: "works", is: error });
-  }
-  drift.push(...compareVenv(facts), ...compareTorch(facts), ...compareLinger(facts));
-  drift.push(...compareSwitch(facts), ...compareFiles(spec.files, facts));
-  drift.push(
+  if (facts.python === null) return [missing(PYTHON, "python3", "installed", "missing")];
+  return [
+    ...compareOwner(spec, facts),
+    ...compareInterpreter(facts),
+    ...compareMachine(facts),
+    ...compareImports(spec, facts),
+    ...compareVenv(facts),
+    ...compareTorch(facts),
+    ...compareLinger(facts),
+    ...compareSwitch(facts),
+    ...spec.files.flatMap((file) => compareFile(file, facts)),
     ...compareVersion(facts),
     ...compareDoubled(spec, facts),
     ...compareTransfers(spec, facts),
     ...compareLeaving(spec, facts),
     ...compareTools(spec, facts),
     ...compareSupport(spec, facts),
-    ...(facts.proxy?.changes ?? []).map(asDrift),
+    ...compareProxy(facts),
     ...compareFirewall(spec, facts),
-    ...(facts.upkeep?.changes ?? []).map(({ what, want, is }) => ({ what, want, is })),
+    ...compareUpkeep(facts),
     ...(spec.dropsSecrets ? leftoverSecrets([], facts) : []),
-  );
-  if (spec.source && facts.source?.commit !== spec.source.commit) {
-    const obstacles = (facts.obstacles ?? []).map(({ text }) => text);
-    const remarks = [...(facts.source?.dirty ? [LOCAL_CHANGES] : []), ...obstacles];
-    drift.push({
-      what: "source",
-      want: spec.source.commit,
-      is: facts.source ? facts.source.commit : "no checkout",
-      ...(remarks.length > 0 ? { detail: remarks.join("\n") } : {}),
-    });
+    ...compareCheckout(spec, facts),
+  ];
+}
+
+function compareOwner({ fleetId }: PreparePresent, facts: Facts): Drift[] {
+  if ((facts.fleetId ?? undefined) === fleetId) return [];
+  const [want, is] = [fleetId ?? "none", facts.fleetId ?? "none"];
+  return [(facts.fleetId ? differs : missing)(OTHER, "fleet ID", want, is)];
+}
+
+function compareInterpreter(facts: Facts): Drift[] {
+  const drift: Drift[] = [];
+  if (facts.runner !== VENV_PYTHON) {
+    const found = facts.oldEnvironment?.interpreter ?? facts.runner;
+    drift.push((found ? differs : missing)(PYTHON, "interpreter", VENV_PYTHON, found ?? "none"));
+  }
+  if (facts.lacksDataGuard) drift.push(missing(OTHER, "data guard", "installed", "missing"));
+  if (facts.killGuard === "missing" || facts.killGuard === "outdated")
+    drift.push(missing(OTHER, "kill guard", "installed", "missing"));
+  if (facts.lacksObserver)
+    drift.push(missing({ kind: "other", name: "observer" }, "observer", "installed", "missing"));
+  if (facts.lacksRootVenv) drift.push(missing(PYTHON, "root's venv", "present"));
+  return drift;
+}
+
+function compareMachine({ isCopy, needrestart, hostKeys }: Facts): Drift[] {
+  const drift: Drift[] = [];
+  if (isCopy)
+    drift.push(differs(OTHER, "identity", "its own", "copied with another machine's disk"));
+  if (needrestart) drift.push(reported(OTHER, needrestart));
+  if (hostKeys !== null && hostKeys.fault !== null) {
+    const want = `kept in ${hostKeys.folder}`;
+    drift.push(differs({ kind: "host-keys" }, "ssh host keys", want, hostKeys.fault));
   }
   return drift;
+}
+
+function compareImports({ python }: PreparePresent, facts: Facts): Drift[] {
+  return Object.keys(python.required).flatMap((module) => {
+    const error = facts.missing[module];
+    return error === undefined ? [] : differs(PYTHON, `import ${module}`, "works", error);
+  });
+}
+
+function compareProxy({ proxy }: Facts): Drift[] {
+  return (proxy?.changes ?? []).map((change) => reported(OTHER, change));
+}
+
+function compareUpkeep({ upkeep }: Facts): Drift[] {
+  return (upkeep?.changes ?? []).map(({ part, name, ...change }) => {
+    const kind = part === "sources" ? "sources" : part === "packages" ? "python" : "other";
+    return reported({ kind, ...(name && { name }), isDamage: part !== undefined }, change);
+  });
+}
+
+function compareCheckout({ source }: PreparePresent, facts: Facts): Drift[] {
+  if (!source || facts.source?.commit === source.commit) return [];
+  const is = facts.source?.commit ?? "no checkout";
+  const obstacles = (facts.obstacles ?? []).map(({ text }) => text);
+  const detail = [...(facts.source?.dirty ? [LOCAL_CHANGES] : []), ...obstacles].join("\n");
+  return [
+    { ...differs({ kind: "commit" }, "source", source.commit, is), ...(detail && { detail }) },
+  ];
 }
 
 /**
@@ -157,48 +205,62 @@ export function comparePrepare(spec: PrepareSpec, facts: Facts): Drift[] {
  */
 export function compareActivate(spec: ActivateSpec, facts: Facts): Drift[] {
   if (spec.state === "absent") return compareAbsent(facts);
-  const { release } = spec;
-  const drift: Drift[] = [];
-  if (facts.release.current !== spec.digest) {
-    drift.push({ what: "release", want: spec.digest, is: facts.release.current ?? "none" });
-  } else if (!facts.release.intact) {
-    drift.push({
-      what: "release",
-      want: spec.digest,
-      is: "its files were changed",
-      ...edits(spec, facts),
-    });
-  } else if (facts.release.runs === false) {
-    drift.push({ what: "process", want: spec.digest, is: "started from another release" });
+  return [
+    ...compareRelease(spec, facts),
+    ...compareServiceFile(spec, facts),
+    ...spec.release.files.flatMap((file) => compareFile(file, facts)),
+    ...compareMovedCheckout(spec, facts),
+    ...compareSwitch(facts),
+    ...compareVenv(facts),
+    ...compareDaemon(spec.node, facts),
+    ...compareServices(spec.release, facts),
+    ...(facts.oldDaemon ? [] : comparePlace(spec, facts)),
+    ...(spec.takeover ? compareCompetitors(facts) : []),
+    ...(spec.takeover && facts.oldDaemon ? compareOldDaemon(spec, facts.oldDaemon) : []),
+  ];
+}
+
+function compareRelease(spec: ActivatePresent, facts: Facts): Drift[] {
+  const { current, intact, runs } = facts.release;
+  if (current === null) return [missing(RELEASE, "release", spec.digest, "none")];
+  if (current !== spec.digest) return [differs(RELEASE, "release", spec.digest, current)];
+  if (!intact) {
+    const drift = damaged(RELEASE, "release", spec.digest, "its files were changed");
+    return [{ ...drift, ...edits(spec, facts) }];
   }
-  const service = { path: "service", digest: sha256(release.service), mode: "0644", owner: "root" };
-  const files = compareFiles([{ ...service, text: release.service }, ...release.files], facts);
-  // The path of the service's text depends on the host, so facts report it under this name.
-  const renamed = (what: string): string => what.replace(/^service(?= mode$|$)/, "service file");
-  drift.push(...files.map((item) => ({ ...item, what: renamed(item.what) })));
-  // A new commit is a new release, which is listed already; a missing checkout is made by `prepare`.
+  return runs === false
+    ? [differs(DAEMON, "process", spec.digest, "started from another release")]
+    : [];
+}
+
+/** The path of the service's text depends on the host, so facts report it under the name `service`. */
+function compareServiceFile(
+  { release: { service: text } }: ActivatePresent,
+  facts: Facts,
+): Drift[] {
+  const file = { path: "service", digest: sha256(text), mode: "0644", owner: "root", text };
+  return compareFile(file, facts, DAEMON_SERVICE, "service file");
+}
+
+/** A new commit is a new release, which is listed already; a missing checkout is made by `prepare`. */
+function compareMovedCheckout({ release, digest }: ActivatePresent, facts: Facts): Drift[] {
   const [want, is] = [commitOf(release), facts.source?.commit];
-  if (facts.release.current === spec.digest && want && is && want !== is)
-    drift.push({ what: "source", want, is });
-  drift.push(...compareSwitch(facts));
-  drift.push(...compareVenv(facts));
-  drift.push(...compareDaemon(spec.node, facts), ...compareServices(release, facts));
-  if (!facts.oldDaemon) drift.push(...comparePlace(spec, facts));
-  if (spec.takeover) {
-    for (const { kind, id, dependents } of facts.competitors) {
-      const want = dependents?.length
-        ? `disabled, without stopping ${dependents.join(", ")}`
-        : "disabled";
-      drift.push({ what: `${kind} ${id}`, want, is: "competes for the daemon" });
-    }
-    if (facts.oldDaemon) drift.push(...compareOldDaemon(spec, facts.oldDaemon));
-  }
-  return drift;
+  const hasMoved = facts.release.current === digest && want && is && want !== is;
+  return hasMoved ? [differs({ kind: "commit" }, "source", want, is)] : [];
+}
+
+function compareCompetitors({ competitors }: Facts): Drift[] {
+  return competitors.map(({ kind, id, dependents }) => {
+    const want = dependents?.length
+      ? `disabled, without stopping ${dependents.join(", ")}`
+      : "disabled";
+    return differs({ kind: "other", name: id }, `${kind} ${id}`, want, "competes for the daemon");
+  });
 }
 
 /** Reports an unfinished switch as drift, because it may still be undone, and then has to be prepared again. */
 function compareSwitch({ release }: Facts): Drift[] {
-  return release.unfinished ? [{ what: "switch", want: "finished", is: "unfinished" }] : [];
+  return release.unfinished ? [differs(DAEMON, "switch", "finished", "unfinished")] : [];
 }
 
 /** Describes the manual edits of a release's files. */
@@ -231,22 +293,20 @@ export function compareSecrets(
 
 function leftoverSecrets(wanted: readonly string[], facts: Facts): Drift[] {
   const rest = Object.keys(facts.secrets).filter((path) => !wanted.includes(path));
-  return rest.map((what): Drift => ({ what, want: "absent", is: "present" }));
+  return rest.map((name) => unwanted({ kind: "secret", name }, name));
 }
 
-function compareSecret(file: SecretFile, facts: Facts): Drift[] {
-  const found = facts.secrets[file.path];
-  if (found === undefined) return [{ what: file.path, want: "present", is: "absent" }];
-  if (found.digest !== file.digest) {
-    return [{ what: file.path, want: "current", is: found.digest === null ? "edited" : "older" }];
-  }
-  const want = `0600 ${file.owner}`;
-  const is = `${found.mode} ${found.owner}`;
-  return want === is ? [] : [{ what: `${file.path} mode`, want, is }];
+function compareSecret({ path, digest, owner }: SecretFile, facts: Facts): Drift[] {
+  const [secret, found] = [{ kind: "secret", name: path } as const, facts.secrets[path]];
+  if (found === undefined) return [missing(secret, path, "present")];
+  if (found.digest === null) return [damaged(secret, path, "current", "edited")];
+  if (found.digest !== digest) return [differs(secret, path, "current", "older")];
+  const [want, is] = [`0600 ${owner}`, `${found.mode} ${found.owner}`];
+  return want === is ? [] : [differs(secret, `${path} mode`, want, is)];
 }
 
 function compareAbsent(facts: Facts): Drift[] {
-  return facts.traces.map((path) => ({ what: path, want: "absent", is: "present" }));
+  return facts.traces.map((name) => unwanted({ kind: "file", name }, name));
 }
 
 /** Returns whether we must not overwrite a file, because it is not ours, or was edited since we wrote it. */
@@ -255,21 +315,24 @@ export function isYielded(file: ManagedFile, found: FileFact | undefined): boole
   return found.digest === null || found.digest !== found.madeFrom;
 }
 
-function compareFiles(files: readonly ManagedFile[], facts: Facts): Drift[] {
-  return files.flatMap((file): Drift[] => {
-    const found = facts.files[file.path];
-    if (found === undefined) return [{ what: file.path, want: "present", is: "absent" }];
-    if (isYielded(file, found)) return [];
-    if (found.kind !== "file") return [{ what: file.path, want: "a file", is: `a ${found.kind}` }];
-    const drift: Drift[] = [];
-    if (found.digest !== file.digest) {
-      drift.push({ what: file.path, want: file.digest.slice(0, 12), ...difference(file, found) });
-    }
-    const want = `${file.mode} ${file.owner}`;
-    const is = `${found.mode} ${found.owner}`;
-    if (want !== is) drift.push({ what: `${file.path} mode`, want, is });
-    return drift;
-  });
+function compareFile(
+  file: ManagedFile,
+  facts: Facts,
+  subject: DriftSubject = { kind: "file", name: file.path },
+  what = file.path,
+): Drift[] {
+  const found = facts.files[file.path];
+  if (found === undefined) return [missing(subject, what, "present")];
+  if (isYielded(file, found)) return [];
+  if (found.kind !== "file") return [differs(subject, what, "a file", `a ${found.kind}`)];
+  const drift: Drift[] = [];
+  if (found.digest !== file.digest) {
+    const { is, ...edited } = difference(file, found);
+    drift.push({ ...differs(subject, what, file.digest.slice(0, 12), is), ...edited });
+  }
+  const [want, is] = [`${file.mode} ${file.owner}`, `${found.mode} ${found.owner}`];
+  if (want !== is) drift.push(differs(subject, `${what} mode`, want, is));
+  return drift;
 }
 
 function difference(file: ManagedFile, found: FileFact): Pick<Drift, "is" | "detail"> {
@@ -290,42 +353,32 @@ export function compareDaemon(node: string, facts: Facts): Drift[] {
   return [...compareService(facts), ...compareHealth(node, facts)];
 }
 
-function compareService(facts: Facts): Drift[] {
-  const { service } = facts;
-  if (service === null) return [{ what: "service", want: "running", is: "absent" }];
+function compareService({ service, lastError }: Facts): Drift[] {
+  if (service === null) return [missing(DAEMON, "service", "running")];
   const drift: Drift[] = [];
   if (service.state !== "running") {
-    const why = facts.lastError ?? service.detail;
-    drift.push({
-      what: "service",
-      want: "running",
-      is: `${service.state}${why ? `: ${why}` : ""}`,
-    });
+    const why = lastError ?? service.detail;
+    drift.push(damaged(DAEMON, "service", "running", `${service.state}${why ? `: ${why}` : ""}`));
   }
   // Without a start script there is nothing to repair: the report has a note instead of drift.
   if (service.enabled === false && service.boot !== null) {
-    drift.push({ what: "start at boot", want: "enabled", is: `not enabled in ${service.boot}` });
+    const is = `not enabled in ${service.boot}`;
+    drift.push(damaged(DAEMON_SERVICE, "start at boot", "enabled", is));
   }
-  drift.push(...compareUnit("service file", service));
-  return drift;
+  return [...drift, ...compareUnit(DAEMON_SERVICE, "service file", service)];
 }
 
 function compareHealth(node: string, facts: Facts): Drift[] {
   const foreign = facts.port.find((owner) => !owner.ours);
-  if (foreign) {
-    return [{ what: "port", want: "ours", is: `blocked by ${foreign.name}` }];
-  }
+  if (foreign) return [differs(DAEMON, "port", "ours", `blocked by ${foreign.name}`)];
   if (facts.service?.state !== "running") return [];
   const { health, status } = facts;
-  if (health === null || health.status !== 200) {
-    return [{ what: "/health", want: "200", is: health?.error ?? `status ${health?.status ?? 0}` }];
-  }
+  if (health === null || health.status !== 200)
+    return [differs(DAEMON, "/health", "200", health?.error ?? `status ${health?.status ?? 0}`)];
   // `healthy: false` means busy (disk, memory, load), so only identity counts.
-  if (health.nodeId !== node) {
-    return [{ what: "/health node_id", want: node, is: health.nodeId ?? "none" }];
-  }
-  if (status !== null && status.nodeId !== node) {
-    return [{ what: "/status node_id", want: node, is: status.error ?? status.nodeId ?? "none" }];
-  }
+  if (health.nodeId !== node)
+    return [differs(DAEMON, "/health node_id", node, health.nodeId ?? "none")];
+  if (status !== null && status.nodeId !== node)
+    return [differs(DAEMON, "/status node_id", node, status.error ?? status.nodeId ?? "none")];
   return [];
 }

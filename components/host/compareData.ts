@@ -1,7 +1,6 @@
 /** Finds the drift of what moves games and models: the doubled `ai-service` folder, and transfers. */
 
-import { asDrift } from "./compareParts";
-import { type Drift } from "./drift";
+import { damaged, differs, type Drift, missing, reported } from "./drift";
 import { type Facts } from "./facts";
 import { type PreparePresent } from "./spec";
 
@@ -9,23 +8,22 @@ export function compareDoubled({ aiServicePath }: PreparePresent, { doubled }: F
   if (doubled === null) return [];
   const folder = `${aiServicePath}/ai-service`;
   const want = "links to the true folders";
-  if (doubled.files === 0) return [{ what: folder, want, is: "not linked" }];
+  if (doubled.files === 0) return [damaged({ kind: "other" }, folder, want, "not linked")];
   const files = doubled.files === 1 ? "1 file" : `${doubled.files} files`;
-  return [{ what: `${folder} (${files} to move)`, want, is: `${files} that the sync misses` }];
+  const data = { kind: "misplaced-data", files: doubled.files } as const;
+  return [differs(data, `${folder} (${files} to move)`, want, `${files} that the sync misses`)];
 }
 
 export function compareTransfers(spec: PreparePresent, { transfers: found }: Facts): Drift[] {
+  const transfers = { kind: "transfers" } as const;
   if (spec.transfers === undefined)
-    return found.access === "absent" ? [] : [{ what: "transfers", want: "off", is: "on" }];
-  const access = {
-    what: "transfers",
-    want: `other nodes may read ${spec.transfers.folders.join(" and ")}`,
-    is: found.access === "absent" ? "off" : "other folders",
-  };
+    return found.access === "absent" ? [] : [differs(transfers, "transfers", "off", "on")];
+  const want = `other nodes may read ${spec.transfers.folders.join(" and ")}`;
+  const is = found.access === "absent" ? "off" : "other folders";
   return [
-    ...(found.access === "current" ? [] : [access]),
-    ...(found.rsync ? [] : [{ what: "rsync", want: "installed", is: "missing" }]),
-    ...(found.inbox ? [] : [{ what: spec.transfers.inbox, want: "a folder", is: "absent" }]),
-    ...(found.guard ? [asDrift(found.guard)] : []),
+    ...(found.access === "current" ? [] : [differs(transfers, "transfers", want, is)]),
+    ...(found.rsync ? [] : [missing(transfers, "rsync", "installed", "missing")]),
+    ...(found.inbox ? [] : [missing(transfers, spec.transfers.inbox, "a folder")]),
+    ...(found.guard ? [reported(transfers, found.guard)] : []),
   ];
 }

@@ -2,7 +2,7 @@
 
 import { isTailnetIPv4, isTailnetIPv6 } from "../../hosts/fields";
 import { type Connection } from "../../hosts/plan/types";
-import { type Drift } from "./drift";
+import { differs, type Drift } from "./drift";
 import { type Facts } from "./facts";
 import { TAILSCALED } from "./names";
 import { type PrepareSpec } from "./spec";
@@ -27,11 +27,8 @@ const LOGGED_OUT: readonly string[] = ["NeedsLogin", "NoState"];
 
 /** Returns the drift of `join`. It is empty if the device is in the tailnet with the wanted settings. */
 export function compareJoin(spec: JoinSpec, { tailnet }: Facts): Drift[] {
-  const drift = (what: string, want: string, is: string): Drift => ({
-    what: `tailnet ${what}`,
-    want,
-    is,
-  });
+  const drift = (what: string, want: string, is: string): Drift =>
+    differs({ kind: "tailnet" }, `tailnet ${what}`, want, is);
   if (!tailnet) return [drift("login", "joined", "no tailscale")];
   if (tailnet.backend === null) {
     // `prepare` repairs its services; the login can be checked once tailscaled answers again.
@@ -96,7 +93,7 @@ export function compareLeaving(spec: PrepareSpec, facts: Facts): Drift[] {
   const { tailnet } = facts;
   if (!tailnet || spec.state === "absent" || !isLeaving(spec, facts)) return [];
   const is = `joined as ${tailnet.name ?? tailnet.nodeId ?? "a device"}`;
-  return [{ what: "tailnet login", want: "none", is }];
+  return [differs({ kind: "tailnet" }, "tailnet login", "none", is)];
 }
 
 /** Returns whether the run's SSH session uses the tailnet. The spelling of `ssh_host` decides only if the host cannot tell. */
@@ -120,15 +117,17 @@ export function restartWarnings(
   connection: Connection,
   facts: Facts,
 ): string[] {
-  const isStarted = drift.some(({ what }) => RESTARTING.test(what));
+  const isStarted = drift.some(restartsTailscaled);
   if (!isStarted || !isOverTailnet(connection, facts)) return [];
   return [
     "its tailscaled restarts, and the host is reached through it. If no new connection succeeds, the host restores the old one after 2 minutes, and the next run continues",
   ];
 }
 
-/** Matches the drift of `prepare` that restarts tailscaled. */
-const RESTARTING = /^(tailscaled?|service tailscaled.*)$/;
+function restartsTailscaled({ kind, name = "" }: Drift): boolean {
+  if (kind === "tool") return ["tailscale", TAILSCALED].includes(name);
+  return kind === "support-service" && name === TAILSCALED;
+}
 
 /** Returns why a host that is reached over the tailnet cannot be changed: it has to leave it, or needs a new device. */
 export function leavingHold(

@@ -1,6 +1,6 @@
 /** Compares a daemon that others have set up with ours, to show what a takeover changes. */
 
-import { type Drift } from "./drift";
+import { differs, type Drift } from "./drift";
 import { type Facts, type OldDaemon } from "./facts";
 import { type ActivatePresent } from "./spec";
 
@@ -14,13 +14,28 @@ export function formerId(node: string, facts: Facts | undefined): string | undef
 export function comparePlace({ release }: ActivatePresent, { succession }: Facts): Drift[] {
   if (!succession) return [];
   return [
-    { what: "daemon user", want: release.user, is: succession.user },
-    { what: "daemon folder", want: release.launch.workingDirectory, is: succession.folder },
-  ].filter(({ want, is }) => want !== is);
+    { name: "user", want: release.user, is: succession.user },
+    { name: "folder", want: release.launch.workingDirectory, is: succession.folder },
+  ]
+    .filter(({ want, is }) => want !== is)
+    .map(settingDrift);
+}
+
+interface DaemonSetting {
+  readonly name: string;
+  readonly want: string;
+  readonly is: string;
+}
+
+const settingDrift = ({ name, want, is }: DaemonSetting): Drift =>
+  differs({ kind: "other" }, `daemon ${name}`, want, is);
+
+export function compareOldDaemon(spec: ActivatePresent, old: OldDaemon): Drift[] {
+  return changedSettings(spec, old).map(settingDrift);
 }
 
 /** Returns the settings that differ. Those that the old daemon was started without are not compared. */
-export function compareOldDaemon({ release }: ActivatePresent, old: OldDaemon): Drift[] {
+function changedSettings({ release }: ActivatePresent, old: OldDaemon): DaemonSetting[] {
   const { argv, environment, workingDirectory } = release.launch;
   const theirs = { user: old.user, folder: old.folder, ...old.told };
   const ours: Readonly<Record<string, string>> = {
@@ -29,16 +44,16 @@ export function compareOldDaemon({ release }: ActivatePresent, old: OldDaemon): 
     ...environment,
     ...Object.fromEntries(argv.map((word, index) => [word, argv[index + 1] ?? ""])),
   };
-  return Object.entries(theirs).flatMap(([what, is]) => {
-    const want = ours[what] ?? "not set";
-    return plain(want) === plain(is) ? [] : [{ what: `daemon ${what}`, want, is }];
+  return Object.entries(theirs).flatMap(([name, is]) => {
+    const want = ours[name] ?? "not set";
+    return plain(want) === plain(is) ? [] : [{ name, want, is }];
   });
 }
 
 /** Returns the note about a daemon that we may not take over. */
 export function oldDaemonNote(spec: ActivatePresent, old: OldDaemon): string {
-  const changes = compareOldDaemon(spec, old).map(
-    ({ what, want, is }) => `${what.replace("daemon ", "")} becomes ${want} (now ${is})`,
+  const changes = changedSettings(spec, old).map(
+    ({ name, want, is }) => `${name} becomes ${want} (now ${is})`,
   );
   return [
     `${old.manager ?? "another manager"} runs the daemon; p2p:takeover: true puts our service in its place, with one restart`,

@@ -3,11 +3,16 @@
 import { compareVenv } from "./compareJobs";
 import { hasSameCode } from "./facts/daemonCode";
 import { sha256, shortDigest } from "./digest";
+import { differs, type Drift } from "./drift";
 import { type Facts } from "./facts";
 import { type ActivateSpec, type Release } from "./spec";
 
 /** Previews and recaps call a restart by this name, and so does the agent's step. */
 export const SERVICE_RESTART = "service restart";
+
+/** Returns the drift which says that the run restarts the daemon. */
+export const restartDrift = (why: string): Drift =>
+  differs({ kind: "restart" }, SERVICE_RESTART, "none", why);
 
 /** This flag matters only while the daemon starts, so adding it needs no restart. */
 const NEWER_FLAG = "--ignore-supervisor";
@@ -54,8 +59,7 @@ export function withCommit({ launch, ...release }: Release, commit: string): Rel
 /** Returns whether the daemon may have been started from an edited unit. Later edits are undone without a restart. */
 function runsOnEdits(wanted: Release, { service, files }: Facts): boolean {
   if (!service) return false;
-  // A daemon that has outlived its supervisord.
-  if (service.alterations.some(({ what }) => what === "process")) return true;
+  if (service.alterations.some(({ fault }) => fault === "unsupervised")) return true;
   const isEdited =
     service.alterations.length > 0 || files["service"]?.digest !== sha256(wanted.service);
   return isEdited && service.startedEdited !== false;

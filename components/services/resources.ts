@@ -4,10 +4,8 @@ import { groupBy } from "../fleet/report/groupBy";
 import { hostList } from "../fleet/report/hostList";
 import { type Notice, notice } from "../fleet/report/notice";
 import { type Task } from "../fleet/resources/task";
-import { compareInstalled } from "../host/compareParts";
-import { serviceLabel } from "../host/compareServices";
+import { isInstalledAs } from "../host/compareParts";
 import { type TeamServiceFact } from "../host/facts/teamServices";
-import { SERVICE_RESTART } from "../host/restart";
 import { teamName } from "../host/serviceNames";
 import { SERVICE_DOWN } from "../fleet/work/conditions";
 
@@ -27,18 +25,17 @@ function supervisedServices({ activate: { spec }, facts }: Task): Supervised[] {
     const found = facts.teamServices?.[name];
     if (!found?.installed || !["crashed", "stopped"].includes(found.condition)) return [];
     if (["stopped", "failed"].includes(found.installed.state)) return [];
-    const isIntact = compareInstalled(name, service, found.installed, facts).length === 0;
-    return isIntact ? [{ ...found, name }] : [];
+    return isInstalledAs(service, found.installed, facts) ? [{ ...found, name }] : [];
   });
 }
 
 /** Takes these services out of a pass's work. A restart would only erase their exits, and count as a repair. */
 export function leaveToSupervisors(task: Task): Task {
   const { decision } = task.activate;
-  const labels = supervisedServices(task).map(({ name }) => serviceLabel(name));
-  if (decision.kind !== "needed" || labels.length === 0) return task;
-  const hasOtherWork = decision.drift.some(
-    ({ what }) => ![...labels, SERVICE_RESTART].includes(what),
+  const names = supervisedServices(task).map(({ name }) => name);
+  if (decision.kind !== "needed" || names.length === 0) return task;
+  const hasOtherWork = decision.drift.some(({ kind, name = "" }) =>
+    kind === "team-service" ? !names.includes(name) : kind !== "restart",
   );
   return hasOtherWork
     ? task

@@ -3,17 +3,15 @@
 import { type CheckedInventory, type Host, isLoopback, isManaged } from "../checkedInventory";
 import { quote } from "../finding";
 import { deadWord, isGoneWord } from "../status";
-import { type Action, type HostPlan } from "./types";
+import { type Action, type HostPlan, type SkipKind } from "./types";
 
 export interface Decision {
   readonly action: Action;
+  /** Set for a skipped host. */
+  readonly skipKind?: SkipKind;
+  /** The same for people, and also for hosts that are deployed or refused. */
   readonly reason: string;
 }
-
-/** A host at localhost is skipped with this reason, unless Pulumi runs on that very host. */
-export const ON_LOCALHOST = "localhost: only from that machine itself (p2p:controller)";
-/** Begins a reason that names the host's status, such as `status: retired`. */
-const STATUS_PREFIX = "status: ";
 
 /**
  * Decides what to do with one host.
@@ -28,23 +26,34 @@ export function decideAction(
   if (errors) return { action: "refused", reason: errors.join("; ") };
   const host = fleet.hosts.get(name);
   if (!host) return { action: "refused", reason: "not a mapping of keys" };
-  const reason = skipReason(host, controller);
-  return reason === undefined
+  const skipKind = skipKindOf(host, controller);
+  return skipKind === undefined
     ? { action: "deploy", reason: deployReason(host) }
-    : { action: "skip", reason };
+    : { action: "skip", skipKind, reason: SKIP_REASONS[skipKind](host) };
 }
 
 /** Returns why the file excludes the host, if it does; the status takes precedence. */
-export function skipReason(host: Host, controller: string | undefined): string | undefined {
-  if (host.status.kind !== "active") return STATUS_PREFIX + host.status.word;
-  if (host.p2pEnabled === undefined) return "p2p_enabled is not set";
-  if (!host.p2pEnabled) return withNote("p2p_enabled: false", host);
-  if (host.role === "proxy") return "role: proxy";
-  if (host.ringriftPath === undefined) return "no ringrift_path: no checkout to run";
+export function skipKindOf(host: Host, controller: string | undefined): SkipKind | undefined {
+  if (host.status.kind !== "active") return isGoneWord(host.status.word) ? "gone" : "inactive";
+  if (!host.p2pEnabled) return "not-enabled";
+  if (host.role === "proxy") return "proxy";
+  if (host.ringriftPath === undefined) return "no-checkout";
   if (isLoopback(host.ssh.host) && host.name !== controller && host.p2pManaged !== false)
-    return ON_LOCALHOST;
+    return "on-localhost";
   return undefined;
 }
+
+const statusText = ({ status }: Host): string => `status: ${status.word}`;
+
+const SKIP_REASONS: Record<SkipKind, (host: Host) => string> = {
+  gone: statusText,
+  inactive: statusText,
+  "not-enabled": (host) =>
+    host.p2pEnabled === undefined ? "p2p_enabled is not set" : withNote("p2p_enabled: false", host),
+  proxy: () => "role: proxy",
+  "no-checkout": () => "no ringrift_path: no checkout to run",
+  "on-localhost": () => "localhost: only from that machine itself (p2p:controller)",
+};
 
 /**
  * Returns whether a host has left the fleet: it is not in the file, or its status says so, even in an entry that has an
@@ -55,14 +64,11 @@ export function isGone(host: HostPlan | undefined): boolean {
   if (host === undefined) return true;
   if (host.action === "deploy") return false;
   if (host.action === "refused") return host.markedGone === true;
-  return (
-    host.leaving ||
-    (host.reason.startsWith(STATUS_PREFIX) && isGoneWord(host.reason.slice(STATUS_PREFIX.length)))
-  );
+  return host.leaving || host.skipKind === "gone";
 }
 
 function deployReason(host: Host): string {
-  if (isManaged(host)) return withNote(STATUS_PREFIX + host.status.word, host);
+  if (isManaged(host)) return withNote(statusText(host), host);
   const why = host.p2pManaged === false ? "p2p_managed: false" : "macOS";
   return withNote(`${why}: its team installs it`, host);
 }

@@ -183,6 +183,7 @@ function planHost(name: string, decision: Decision, context: Context): HostPlan 
     ...base,
     action: decision.action === "refused" ? "refused" : "skip",
     number,
+    ...(decision.skipKind && { skipKind: decision.skipKind }),
     leaving: isLeaving,
     ...(isMarkedGone ? { markedGone: true as const } : {}),
     connection: isLeaving && host && isManaged(host) ? planConnection(host, context.fleet) : null,
@@ -197,32 +198,15 @@ function planDeployment(
   const { fleet, voters, relayNames, pathsByNode } = context;
   const { addresses, planned } = pathsByNode.of(host.name);
   const loopback = loopbackAddress(base.number);
-  const relayed = isRelayed(host);
-  const methods = pathsByNode.methods(host);
-  const transport = planPath(host, { addresses, planned }, methods, context.isRelayOn);
-  const needsMailbox = relayed || transport.kind === "relay";
-  const mailboxes =
-    context.isRelayOn && needsMailbox && methods.includes("relay")
-      ? mailboxesOf(host, context)
-      : [];
-  const caller = { addresses: context.avoidsTailnet ? NO_ADDRESSES : addresses, port: host.port };
+  const isVoter = context.effectiveVoters.has(host.name);
+  const reachable = reachablePeers(host, context);
+  const { transport, ...relaying } = planRelaying(host, reachable, context);
   const isForwarded = context.inboundPort !== null;
   const networkPort = context.inboundPort ?? host.port;
   // Userspace networking delivers to 127.0.0.1; a container's other addresses belong to its provider's network.
   const listen = host.isContainer || isForwarded ? "127.0.0.1" : "0.0.0.0";
   const entryOnly = pathsByNode.isEntryOnly(host, context.votersAndRelays);
-  const addressOf = (peer: string): string | null => {
-    const other = fleet.hosts.get(peer);
-    if (!other) return null;
-    if (isForwarded) return hostPort(loopbackOf(other), other.port);
-    const theirs = pathsByNode.of(peer).addresses;
-    return peerAddress(caller, { addresses: theirs, port: other.port }, context.daemonMethods);
-  };
-  const reachablePeers = context.votersAndRelays.flatMap((peer) => {
-    const address = peer === host.name ? null : addressOf(peer);
-    return address === null ? [] : [{ peer, address }];
-  });
-  const peers = reachablePeers.map(({ peer }) => peer);
+  const peers = reachable.map(({ peer }) => peer);
   const result = {
     ...base,
     action: "deploy" as const,
@@ -251,52 +235,27 @@ function planDeployment(
     planned,
     entryOnly,
     peers,
-    peerAddresses: [
-      ...reachablePeers.map(({ address }) => address),
-      ...(entryOnly ? [ENTRY_PEER] : []),
-    ],
-    // The daemon's built-in relay mode uses these. That mode is off if the node's forwarder does the relaying.
-    relayAddresses:
-      relayed && mailboxes.length === 0
-        ? reachablePeers.filter(({ peer }) => relayNames.has(peer)).map(({ address }) => address)
-        : [],
+    peerAddresses: [...reachable.map(({ address }) => address), ...(entryOnly ? [ENTRY_PEER] : [])],
+    relayAddresses: relaying.relayAddresses,
     seeds: peers.length > 0 ? peers : [host.name],
-    relay: relayed,
+    relay: isRelayed(host),
     relayReason: relayReason(host),
-    relays: relayed ? relayOrder(host, context.relays) : [],
-    mailboxes,
+    relays: relaying.relays,
+    mailboxes: relaying.mailboxes,
     relayHub: relayNames.has(host.name),
-    voter: context.effectiveVoters.has(host.name),
-    voterHosts: tableOf(
-      reachablePeers
-        .filter(({ peer }) => context.effectiveVoters.has(peer))
-        .map(({ peer, address }) => [peer, hostnameOf(address)]),
-    ),
+    voter: isVoter,
+    voterHosts: voterHostsOf(reachable, context),
     coordinator: context.leader === host.name,
-    authKey: {
-      class: `${host.provider}-nodes`,
-      tags: [
-        providerTag(host.provider, context.fleetId),
-        ...(context.effectiveVoters.has(host.name) ? [voterTag(context.fleetId)] : []),
-      ].sort(),
-    },
+    authKey: authKeyOf(host, isVoter, context),
   };
-  const { leader } = context;
-  const leaderAddress =
-    leader === host.name
-      ? hostPort(loopback, host.port)
-      : leader === null
-        ? null
-        : addressOf(leader);
-  const variables = Object.entries({
+  const environment = sortedByName({
     ...context.env,
     ...host.environment,
     ...environmentOf(result, voters),
   });
-  const environment = Object.fromEntries(variables.sort(([a], [b]) => (a < b ? -1 : 1)));
   return {
     ...result,
-    nodeConf: nodeConfOf(result, voters, leaderAddress === null ? "" : urlOf(leaderAddress)),
+    nodeConf: nodeConfOf(result, voters, leaderUrl(host, loopback, context)),
     environment,
     trains: trainsOnGpu(host, result.coordinator, environment),
     ...jobSwitchesOf(host),
@@ -304,6 +263,80 @@ function planDeployment(
     ...(host.proxy === undefined ? {} : { proxy: host.proxy }),
     ...((host.keyGeneration ?? 1) > 1 ? { keyGeneration: host.keyGeneration } : {}),
   };
+}
+
+interface ReachablePeer {
+  readonly peer: string;
+  readonly address: string;
+}
+
+/** Returns the voters and relays that the host's daemon can dial. */
+function reachablePeers(host: Host, context: Context): ReachablePeer[] {
+  return context.votersAndRelays.flatMap((peer) => {
+    const address = peer === host.name ? null : addressOf(peer, host, context);
+    return address === null ? [] : [{ peer, address }];
+  });
+}
+
+/** Returns the address that the caller's daemon dials for a peer, or null if it has none. */
+function addressOf(peer: string, caller: Host, context: Context): string | null {
+  const { fleet, pathsByNode, avoidsTailnet, inboundPort, daemonMethods } = context;
+  const other = fleet.hosts.get(peer);
+  if (!other) return null;
+  if (inboundPort !== null) return hostPort(loopbackOf(other), other.port);
+  const own = avoidsTailnet ? NO_ADDRESSES : pathsByNode.of(caller.name).addresses;
+  return peerAddress(
+    { addresses: own, port: caller.port },
+    { addresses: pathsByNode.of(peer).addresses, port: other.port },
+    daemonMethods,
+  );
+}
+
+/** Decides how others reach the host, and through which relays if they cannot dial it. */
+function planRelaying(
+  host: Host,
+  reachable: readonly ReachablePeer[],
+  context: Context,
+): Pick<DeployHostPlan, "transport" | "mailboxes" | "relays" | "relayAddresses"> {
+  const { pathsByNode, isRelayOn, relayNames } = context;
+  const [methods, relayed] = [pathsByNode.methods(host), isRelayed(host)];
+  const transport = planPath(host, pathsByNode.of(host.name), methods, isRelayOn);
+  const needsMailbox = relayed || transport.kind === "relay";
+  const mailboxes =
+    isRelayOn && needsMailbox && methods.includes("relay") ? mailboxesOf(host, context) : [];
+  // The daemon's built-in relay mode is off if the node's forwarder does the relaying.
+  const builtIn = relayed && mailboxes.length === 0 ? reachable : [];
+  return {
+    transport,
+    mailboxes,
+    relays: relayed ? relayOrder(host, context.relays) : [],
+    relayAddresses: builtIn
+      .filter(({ peer }) => relayNames.has(peer))
+      .map(({ address }) => address),
+  };
+}
+
+function voterHostsOf(reachable: readonly ReachablePeer[], { effectiveVoters }: Context) {
+  const voters = reachable.filter(({ peer }) => effectiveVoters.has(peer));
+  return tableOf(voters.map(({ peer, address }) => [peer, hostnameOf(address)]));
+}
+
+function authKeyOf({ provider }: Host, isVoter: boolean, { fleetId }: Context) {
+  const tags = [providerTag(provider, fleetId), ...(isVoter ? [voterTag(fleetId)] : [])];
+  return { class: `${provider}-nodes`, tags: tags.sort() };
+}
+
+/** Returns an empty text if there is no leader, or the host cannot dial it. */
+function leaderUrl(host: Host, loopback: string, context: Context): string {
+  const { leader } = context;
+  if (leader === null) return "";
+  const address =
+    leader === host.name ? hostPort(loopback, host.port) : addressOf(leader, host, context);
+  return address === null ? "" : urlOf(address);
+}
+
+function sortedByName(variables: Record<string, string>): Record<string, string> {
+  return Object.fromEntries(Object.entries(variables).sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
 /**

@@ -78,8 +78,14 @@ export interface AuthKeyClass {
   readonly tags: readonly string[];
 }
 
+/** `gone` and `inactive` come from the status. A host `on-localhost` is deployed only from that machine itself. */
+export type SkipKind =
+  "gone" | "inactive" | "not-enabled" | "proxy" | "no-checkout" | "on-localhost";
+
 interface HostPlanBase {
   readonly name: string;
+  /** Set for a skipped host. Decisions read this; `reason` is for people. */
+  readonly skipKind?: SkipKind;
   readonly reason: string;
   readonly provider: string;
   /** Stable number of the node, 1 to 4194302; null for a refused host. */

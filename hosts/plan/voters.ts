@@ -3,7 +3,7 @@
  */
 
 import { type CheckedInventory } from "../checkedInventory";
-import { type Decision, ON_LOCALHOST } from "./action";
+import { type Decision } from "./action";
 import { type VoterPlan } from "./types";
 
 /** Returns how many votes make a majority. We cannot ask the daemon, because its `voter_quorum_ok` is always true. */
@@ -20,8 +20,8 @@ export function declaredVoters(fleet: Pick<CheckedInventory, "voters" | "hosts">
 }
 
 /** Returns whether a voter was rejected only because the other nodes have no address for it. */
-export function isUnroutable({ action, reason }: Decision): boolean {
-  return action === "deploy" || reason === ON_LOCALHOST;
+export function isUnroutable({ action, skipKind }: Decision): boolean {
+  return action === "deploy" || skipKind === "on-localhost";
 }
 
 /** Returns why a declared voter cannot vote; undefined if it can. */

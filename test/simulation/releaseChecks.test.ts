@@ -67,7 +67,14 @@ describe("a deploy", () => {
   });
 
   it("avoids a canary whose venv needs a repair", async () => {
-    const changes = [{ what: "venv", want: "intact", is: "damaged: a.py is empty or cut short" }];
+    const changes = [
+      {
+        what: "venv",
+        want: "intact",
+        is: "damaged: a.py is empty or cut short",
+        fault: "damaged" as const,
+      },
+    ];
     stack.hosts.moreFacts = (name, { jobs }) =>
       name === "h4" ? { jobs: { ...jobs, changes } } : {};
     await stack.up();

@@ -133,7 +133,7 @@ const stays = ({ activate }: Task): boolean => activate.spec.state === "present"
 function changesSetup({ prepare, secrets, join }: Task): boolean {
   return [prepare, secrets, join].some(
     (step) =>
-      step?.decision.kind === "needed" && step.decision.drift.some(({ what }) => what !== "source"),
+      step?.decision.kind === "needed" && step.decision.drift.some(({ kind }) => kind !== "commit"),
   );
 }
 
@@ -144,7 +144,7 @@ function repairsNetwork({ prepare: { decision }, secrets, join }: Task): boolean
   if (secrets?.decision.kind === "needed" || join?.decision.kind === "needed") return true;
   return (
     decision.kind === "needed" &&
-    decision.drift.some(({ what }) => /^(service |firewall)/.test(what))
+    decision.drift.some(({ kind }) => kind === "support-service" || kind === "firewall")
   );
 }
 

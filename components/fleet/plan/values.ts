@@ -1,6 +1,6 @@
 /** Finds the values that change on a host, from what the host reports. Pure. */
 
-import { type Drift } from "../../host/drift";
+import { type DriftText } from "../../host/drift";
 import { type Installed } from "../../host/facts/installed";
 import { shownName } from "../../host/serviceNames";
 import { shownLine, shownValue } from "./hideSecrets";
@@ -84,7 +84,7 @@ function literal(name: string, value: string | undefined): string {
 const DIGEST = /^(?:older: |edited: )?[0-9a-f]{12,}$/;
 
 /** Turns a difference that the probe has found into a change. */
-export function driftChange({ what, is, want, detail }: Drift): Change {
+export function driftChange({ what, is, want, detail }: DriftText): Change {
   const wanted = DIGEST.test(want) ? "as configured" : shownValue(what, want);
   const isRewritten =
     (DIGEST.test(is) && DIGEST.test(want)) || (is === "edited" && want === "present");

@@ -1,11 +1,10 @@
 /** Describes what a run changes on a host, in the user's terms. Pure. */
 
-import { type Drift } from "../../host/drift";
-import { SERVICE_RESTART } from "../../host/restart";
+import { type DriftKind, type DriftSubject } from "../../host/drift";
 
 export interface HostChange {
   /** Differences that the probe found, but for those of secret files. */
-  readonly drift: readonly Drift[];
+  readonly drift: readonly DriftSubject[];
   readonly hasSecrets: boolean;
   /** `first`: no release of ours was there; `takeover`: another manager ran the daemon; `removal`: the host leaves. */
   readonly scope: "first" | "takeover" | "removal" | "update";
@@ -31,50 +30,58 @@ const VERBS = {
   restart: ["restart", "restarted"],
 } as const;
 
-const SETTINGS = "settings";
 const PACKAGES = "packages";
-/** This drift names files of the checkout that differ from those that the daemon last started on. */
-const SOURCES = "sources and their imports";
 
-/** Says which part of a host a difference belongs to. The first match counts. */
-const PARTS: readonly (readonly [RegExp, string])[] = [
-  [/^p2p:services|service-runner/, "services"],
-  [/^p2p-fleet version/, "version record"],
+/** Names the part of a host that drift of these kinds belongs to. Null marks what has a clause of its own. */
+const PART_OF_KIND: Partial<Record<DriftKind, string | null>> = {
+  commit: null,
+  sources: null,
+  daemon: null,
+  restart: null,
+  venv: null,
+  "misplaced-data": null,
+  python: PACKAGES,
+  release: "settings",
+  "daemon-service": "service",
+  "team-service": "services",
+  firewall: "firewall",
+  tailnet: "tailnet",
+  transfers: "transfers",
+  "host-keys": "SSH host keys",
+  version: "version record",
+};
+
+/** Names the part for a file's path, or a program's or service's name. The first match counts. */
+const PART_OF_NAME: readonly (readonly [RegExp, string])[] = [
+  [/service-runner/, "services"],
   [/\/no-providers\//, "providers' commands"],
-  [/^firewall/, "firewall"],
   [/distributed_hosts\.yaml|\/paths\/nodes\.json|\/monitoring\/nodes\.json/, "node list"],
-  [/^(python3|interpreter|import |venv|root's venv)/, PACKAGES],
-  [/^tailnet|tailscale/, "tailnet"],
+  [/tailscale/, "tailnet"],
   [/cloudflared/, "tunnel"],
-  [/^service relay-|ringrift-p2p\/relay\/|nats|redis|rabbitmq/, "relay"],
+  [/^relay-|ringrift-p2p\/relay\/|nats|redis|rabbitmq/, "relay"],
   [/copier|\/paths\/copies\.json/, "copies"],
   [/forwarder|ringrift-p2p\/paths\//, "forwarder"],
   [/ringrift-p2p\/monitoring\/|exporter|prometheus|alertmanager/, "monitoring"],
   [/watchdog/, "watchdog"],
   [/^observer$|ringrift-p2p\/observer\//, "observer"],
   [/transfer|rsync/, "transfers"],
-  [/^ssh host keys/, "SSH host keys"],
-  [/^(service file|start at boot)|ringrift-p2p\.service/, "service"],
-  [/^release$|node\.conf/, SETTINGS],
+  [/ringrift-p2p\.service/, "service"],
+  [/node\.conf/, "settings"],
 ];
-/** Matches the drift which says that the daemon or its commit changes. That is reported by itself. */
-const DAEMON = new RegExp(
-  `^(${SERVICE_RESTART}|service|process|switch|source|${SOURCES}|port|/health.*|/status.*)$`,
-);
-/** Matches the drift that moves the user's own data, which is named in every scope. */
-const MOVE = / \((\d+ files?) to move\)$/;
-/**
- * Matches the drift that is damage. `edited: DIGEST` is none: a file without a record of its origin gets it whenever
- * its contents differ.
- */
-const DAMAGE = /edited(?!:)|changed|overrides|^(crashed|failed|stopped|restarting|not )/;
+
+function partOf({ kind, name = "" }: DriftSubject): string | null {
+  const part = PART_OF_KIND[kind];
+  if (part !== undefined) return part;
+  return PART_OF_NAME.find(([pattern]) => pattern.test(name))?.[1] ?? "other files";
+}
 
 /** Returns a text such as `new commit 1a2b3c4; firewall updated; restarted`. */
 export function summarizeChange(change: HostChange, tense: "planned" | "done"): string {
   const verb = (name: keyof typeof VERBS): string => VERBS[name][tense === "planned" ? 0 : 1];
-  const moves = change.drift.flatMap(({ what }) => {
-    const [, files] = MOVE.exec(what) ?? [];
-    if (files === undefined) return [];
+  // The user's own data is named in every scope.
+  const moves = change.drift.flatMap(({ files: count }) => {
+    if (count === undefined) return [];
+    const files = count === 1 ? "1 file" : `${count} files`;
     return `${tense === "planned" ? `move ${files}` : `${files} moved`} out of ai-service/ai-service`;
   });
   if (change.scope !== "update") return [verb(change.scope), ...moves].join("; ");
@@ -84,7 +91,7 @@ export function summarizeChange(change: HostChange, tense: "planned" | "done"): 
     return [tense === "planned" ? `${verb(name)} ${and(parts)}` : `${and(parts)} ${verb(name)}`];
   };
   const hasOtherSources =
-    change.commit === null && change.drift.some(({ what }) => what === SOURCES);
+    change.commit === null && change.drift.some(({ kind }) => kind === "sources");
   const clauses = [
     ...(change.formerName === undefined ? [] : [`${verb("rename")} from ${change.formerName}`]),
     ...(change.commit === null ? [] : [`new commit ${change.commit.slice(0, 7)}`]),
@@ -100,13 +107,12 @@ export function summarizeChange(change: HostChange, tense: "planned" | "done"): 
 function partsOf({ drift, commit, hasPackages, hasSecrets }: HostChange) {
   const updated = new Set([...(hasPackages ? [PACKAGES] : []), ...(hasSecrets ? ["secrets"] : [])]);
   const repaired = new Set<string>();
-  for (const { what, is } of drift.filter(
-    (item) => !DAEMON.test(item.what) && !MOVE.test(item.what),
-  )) {
-    const [, part = "other files"] = PARTS.find(([pattern]) => pattern.test(what)) ?? [];
-    if (DAMAGE.test(is)) repaired.add(part);
+  for (const one of drift) {
+    const part = partOf(one);
+    if (part === null) continue;
+    if (one.isDamage) repaired.add(part);
     // A new commit is always a new release.
-    else if (what !== "release" || commit === null) updated.add(part);
+    else if (one.kind !== "release" || commit === null) updated.add(part);
   }
   // A new service file also differs from the one on the host.
   return { updated: [...updated], repaired: [...repaired].filter((part) => !updated.has(part)) };

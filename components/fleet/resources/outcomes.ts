@@ -176,18 +176,17 @@ export function changeOf(task: Task, restarts: boolean): HostChange {
     (one) => one ?? [],
   );
   const hasWantedCommit = hostCommits.length > 0 && hostCommits.every((one) => one === wanted);
-  const packages = new Set(facts ? compareVenv(facts).map(({ what }) => what) : []);
   const drift = [prepare, join, activate].flatMap((step) =>
     step?.decision.kind === "needed" ? step.decision.drift : [],
   );
   const daemon = facts?.service?.state === "running" ? "restart" : "start";
   return {
-    drift: drift.filter(({ what }) => !packages.has(what)),
+    drift,
     hasSecrets: secrets?.decision.kind === "needed",
     scope: scopeOf(task),
     formerName: task.formerName,
     commit: hasWantedCommit ? null : wanted,
-    hasPackages: packages.size > 0,
+    hasPackages: facts !== undefined && compareVenv(facts).length > 0,
     daemon: restarts ? daemon : null,
   };
 }

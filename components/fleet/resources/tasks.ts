@@ -4,7 +4,7 @@ import { matchesLimit } from "../limit";
 import { decideWork, factsOf, type CommandDecision } from "../commandDecision";
 import { compareActivate, comparePrepare, compareSecrets, type Drift } from "../../host/compare";
 import { FORWARDER_SERVICE } from "../../host/forwarderNames";
-import { restartsDaemon, SERVICE_RESTART } from "../../host/restart";
+import { restartsDaemon, restartDrift } from "../../host/restart";
 import { type Facts } from "../../host/facts";
 import { requiredToken } from "../../host/render";
 import { type ActivateSpec } from "../../host/spec";
@@ -37,7 +37,7 @@ export function makeTask(
   const keepsRunning = facts !== undefined && !restartsDaemon(goal.activate, facts);
   const activate = decide((found) => {
     const drift = compareActivate(goal.activate, found);
-    return drift.length === 0 || keepsRunning ? drift : [...drift, ...restartDrift(goal, found)];
+    return drift.length === 0 || keepsRunning ? drift : [...drift, ...neededRestart(goal, found)];
   });
   const { secrets, join } = goal;
   const joining = join && decide((found) => compareJoin(join, found));
@@ -77,9 +77,9 @@ export function makeTask(
 }
 
 /** Returns the restart of a running daemon as drift. A daemon that is down has drift of its own. */
-function restartDrift({ activate }: HostGoal, { service }: Facts): Drift[] {
+function neededRestart({ activate }: HostGoal, { service }: Facts): Drift[] {
   return activate.state === "present" && service?.state === "running"
-    ? [{ what: SERVICE_RESTART, want: "none", is: "needed" }]
+    ? [restartDrift("needed")]
     : [];
 }
 

@@ -1,6 +1,5 @@
 /** Recognizes drift that only a restart removes, because an earlier run has prepared the host for it. */
 
-import { compareVenv } from "../compareJobs";
 import { shortDigest } from "../digest";
 import { type Drift } from "../drift";
 import { type Facts } from "./index";
@@ -12,13 +11,12 @@ export const codeDigest = ({ source, python }: PreparePresent): string =>
   shortDigest([source?.commit ?? null, python]);
 
 /** Returns whether the commit or the venv that this drift asks for lies ready beside the one in use. */
-export function isPrepared({ what }: Drift, spec: PreparePresent, facts: Facts): boolean {
+export function isPrepared({ kind }: Drift, spec: PreparePresent, facts: Facts): boolean {
   const { prepared } = facts;
   if (prepared?.digest !== codeDigest(spec)) return false;
-  if (what === "source") return prepared.hasCommit;
-  return prepared.hasVenv && compareVenv(facts).some((drift) => drift.what === what);
+  return kind === "commit" ? prepared.hasCommit : kind === "venv" && prepared.hasVenv;
 }
 
 /** Returns whether this is a former secret, which the agent keeps until the daemon has restarted without it. */
-export const isSecretInUse = ({ what, want }: Drift): boolean =>
-  want === "absent" && [SECRET_ENV, CLUSTER_TOKEN].some((prefix) => what.startsWith(prefix));
+export const isSecretInUse = ({ name = "", presence }: Drift): boolean =>
+  presence === "unwanted" && [SECRET_ENV, CLUSTER_TOKEN].some((prefix) => name.startsWith(prefix));

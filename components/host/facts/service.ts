@@ -22,6 +22,8 @@ export const alteration = z.object({
   want: text(64),
   is: text(64),
   detail: lines(16384).optional(),
+  /** Set where a decision depends on it. A daemon is `unsupervised` if it has outlived its supervisord. */
+  fault: z.enum(["missing", "unwanted", "damaged", "unsupervised"]).optional(),
 });
 
 /** Describes what the service manager reports about a service. */

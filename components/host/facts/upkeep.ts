@@ -11,6 +11,10 @@ export const upkeepFact = z
         what: text(300),
         want: text(300),
         is: text(300),
+        /** The file or service that it is about. */
+        name: text(300).optional(),
+        /** Set if it is about files that the daemon starts from. */
+        part: z.enum(["packages", "sources"]).optional(),
         /** What has happened to a file that the next start needs. */
         startFile: z.enum(["changed", "gone"]).optional(),
       }),

@@ -28,6 +28,6 @@ export function startWarnings({ upkeep, service }: Pick<Facts, "upkeep" | "servi
       `${isDown ? "since its last start" : "may not start again"}: ${changed}; up checks that`,
     ];
   if (service?.edited) return ["the daemon's service file was changed by hand: run up"];
-  const isUnsupervised = service?.alterations.some(({ want }) => want === "supervised");
+  const isUnsupervised = service?.alterations.some(({ fault }) => fault === "unsupervised");
   return isUnsupervised && !isDown ? ["the daemon has outlived its supervisord: run up"] : [];
 }

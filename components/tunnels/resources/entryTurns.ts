@@ -2,10 +2,15 @@
 
 import pLimit from "p-limit";
 import { type Task } from "../../fleet/resources/task";
+import { type DriftKind } from "../../host/drift";
 import { ENTRY_TOKEN } from "../part";
 
-/** Drift in one of these restarts the entry's connector. */
-const RESTARTING = ["service entry", "cloudflared", ENTRY_TOKEN];
+/** Drift in this service, program or secret restarts the entry's connector. */
+const RESTARTING: Partial<Record<DriftKind, string>> = {
+  "support-service": "entry",
+  tool: "cloudflared",
+  secret: ENTRY_TOKEN,
+};
 
 /** Makes the hosts that restart a running connector of the entry take turns. A turn lasts until the new one is ready. */
 export function withEntryTurns(tasks: readonly Task[]): Task[] {
@@ -23,5 +28,5 @@ function restartsEntry({ facts, prepare, secrets }: Task): boolean {
   if (!keepsEntry || facts?.services["entry"]?.state !== "running") return false;
   return [prepare.decision, secrets?.decision]
     .flatMap((decision) => (decision?.kind === "needed" ? decision.drift : []))
-    .some(({ what }) => RESTARTING.some((name) => what.includes(name)));
+    .some(({ kind, name }) => name !== undefined && name === RESTARTING[kind]);
 }

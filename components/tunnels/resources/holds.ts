@@ -40,5 +40,5 @@ export async function keepWorkingTokens(
 /** One command writes all secret files. No service waits for the service token, but one may wait for any other. */
 function scopeOfTokenHold({ secrets }: Task): Hold["scope"] {
   const drift = secrets?.decision.kind === "needed" ? secrets.decision.drift : [];
-  return drift.every(({ what }) => what === ACCESS_TOKEN) ? "secrets" : "host";
+  return drift.every(({ name }) => name === ACCESS_TOKEN) ? "secrets" : "host";
 }

@@ -70,7 +70,8 @@ def difference(name: str, user: str, chosen: proxy.Proxy | None) -> dict[str, st
             return None
     want, now = (one.shown() if one else "none" for one in (chosen, installed(name)))
     now = "another login, list of exceptions or file mode" if now == want else now
-    return {"what": f"proxy of {name}", "want": want, "is": now}
+    fault = {"fault": "missing"} if actual is None else {}
+    return {"what": f"proxy of {name}", "want": want, "is": now, **fault}
 
 
 def converge(run: journal.Run, prepare: dict[str, Any], undos: dict[str, str]) -> list[Any]:

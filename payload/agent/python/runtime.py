@@ -251,7 +251,7 @@ def fact(request: dict[str, Any]) -> dict[str, Any]:
     found = changes(Wanted(spec, request["aiServicePath"])) if spec else []
     damaged = venv_damage.find(VENV, is_quick=True) if spec else []
     if damaged:
-        found.insert(0, drift("venv", "intact", venv_damage.describe(damaged)))
+        found.insert(0, drift("venv", "intact", venv_damage.describe(damaged), fault="damaged"))
     checks_torch = request.get("trains") and not found
     torch = has_torch(PYTHON, request["user"]) if checks_torch else None
     more: dict[str, object] = {}

@@ -61,7 +61,7 @@ def save(name: str, part: dict[str, Any]) -> None:
 
 
 def drift(name: str, part: dict[str, Any] | None) -> list[dict[str, str]]:
-    item = {"what": PART_LABELS[name], "want": "known to start"}
+    item = {"what": PART_LABELS[name], "want": "known to start", "part": name}
     if part is None:
         return [{**item, "is": "not checked yet"}]
     # Missing files come first, because `fleet status` reports them as a fault.

@@ -83,14 +83,14 @@ def is_overprotected(pid: int | None) -> bool:
     return score is not None and score < oom.JOBS and inspection.is_daemon(inspection.argv_of(pid))
 
 
-def drift(what: str, want: str, found: str) -> dict[str, str]:
-    return {"what": what, "want": want, "is": found}
+def drift(name: str, want: str, found: str, what: str = "") -> dict[str, str]:
+    return {"name": name, "what": what or name, "want": want, "is": found}
 
 
 def score_changes(facts: dict[str, Any]) -> list[dict[str, str]]:
     pids = {name: one["pid"] for name, one in facts["services"].items()}
     found = [
-        drift(f"service {name} oom_score_adj", str(oom.PROTECTED), str(oom.score_of(pid)))
+        drift(name, str(oom.PROTECTED), str(oom.score_of(pid)), f"service {name} oom_score_adj")
         for name, pid in pids.items()
         if is_unprotected(name, pid)
     ]

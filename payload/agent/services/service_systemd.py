@@ -95,7 +95,7 @@ class Systemd:
         return sorted(path for place in PLACES for path in files.matching("%s/%s.d/*.conf" % (place, self.unit)))
 
     def override(self, path):
-        return {"what": path, "want": "absent", "is": "overrides the unit", "detail": contents.edits(files.text_of(path), "")}
+        return {"what": path, "want": "absent", "is": "overrides the unit", "fault": "unwanted", "detail": contents.edits(files.text_of(path), "")}
 
     def drop_overrides(self):
         found = self.overrides()

@@ -114,7 +114,7 @@ def alteration(path, text, mode="0644", owner="root", earlier=None):
     have = files.look(path) or {"kind": "absent"}
     drift = {"what": path, "want": "as written"}
     if have["kind"] != "file":
-        return dict(drift, **{"is": have["kind"]})
+        return dict(drift, **{"is": have["kind"]}, **({"fault": "missing"} if have["kind"] == "absent" else {}))
     if have["digest"] not in [files.sha(one.encode()) for one in (text, *versions(earlier))]:
         return dict(drift, **{"is": "edited", "detail": edits(files.text_of(path), text)})
     if (have["mode"], have["owner"]) != (mode, owner):

@@ -9,7 +9,12 @@ const degraded = (reason: string, facts: Partial<Facts> | null): ProbeResult => 
   milliseconds: 1,
 });
 const decide = (probe: ProbeResult) =>
-  decideWork(probe, false, () => [{ what: "firewall", want: "rules", is: "absent" }], "now");
+  decideWork(
+    probe,
+    false,
+    () => [{ kind: "firewall", what: "firewall", want: "rules", is: "absent" }],
+    "now",
+  );
 
 describe("a degraded host", () => {
   it("is changed when the run can install what is missing", () => {
@@ -43,7 +48,7 @@ describe("a degraded host", () => {
 
 describe("a host outside p2p:limit", () => {
   const ready: ProbeResult = { class: "ready", facts: {} as Facts, milliseconds: 1 };
-  const drift = [{ what: "firewall", want: "rules", is: "absent" }];
+  const drift = [{ kind: "firewall" as const, what: "firewall", want: "rules", is: "absent" }];
 
   it("waits where another host would be changed", () => {
     expect(decideWork(ready, false, () => drift, "now")).toEqual({

@@ -215,7 +215,7 @@ if (obstacle !== null) {
     it("finds an edited managed file, and restores it without a restart", () => {
       const started = startedAt();
       box.sh("echo EDITED=1 >> /etc/ringrift/node.conf; chmod 600 /etc/ringrift/node.conf");
-      expect(compareActivate(activate, facts())).toEqual([
+      expect(compareActivate(activate, facts())).toMatchObject([
         {
           what: "/etc/ringrift/node.conf",
           want: activate.release.files[0]?.digest.slice(0, 12),
@@ -232,7 +232,7 @@ if (obstacle !== null) {
     it("shows the edit of a file whose content is not in the spec, and restores it from its own copy", () => {
       const path = "/srv/ringrift/ai-service/config/distributed_hosts.yaml";
       box.sh(`echo '  c9: {}' >> ${path}`);
-      expect(comparePrepare(prepare, facts())).toEqual([
+      expect(comparePrepare(prepare, facts())).toMatchObject([
         {
           what: path,
           want: prepare.files[0]?.digest.slice(0, 12),
@@ -324,6 +324,7 @@ if (obstacle !== null) {
       const seen = facts(bad);
       expect(compareActivate(activate, seen)).toEqual([]);
       expect(compareActivate(bad, seen)[0]).toEqual({
+        kind: "release",
         what: "release",
         want: bad.digest,
         is: activate.digest,

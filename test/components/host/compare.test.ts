@@ -1,9 +1,4 @@
-import {
-  compareActivate,
-  comparePrepare,
-  compareSecrets,
-  factsRequest,
-} from "../../../components/host/compare";
+import * as compare from "../../../components/host/compare";
 import { packAgent } from "../../../components/host/agent";
 import { canonicalJson } from "../../../components/host/digest";
 import { type Facts } from "../../../components/host/facts";
@@ -14,7 +9,16 @@ import {
   renderSecrets,
 } from "../../../components/host/render";
 import { factsInOrder } from "../../../lab/simulation/factsInOrder";
+import { textOf } from "./driftText";
 import { planOf } from "./plans";
+
+const { factsRequest } = compare;
+const comparePrepare = (...given: Parameters<typeof compare.comparePrepare>) =>
+  textOf(compare.comparePrepare(...given));
+const compareActivate = (...given: Parameters<typeof compare.compareActivate>) =>
+  textOf(compare.compareActivate(...given));
+const compareSecrets = (...given: Parameters<typeof compare.compareSecrets>) =>
+  textOf(compare.compareSecrets(...given));
 
 /** Without the voters' addresses, which a separate test covers. */
 const hostPlan = (changes: Parameters<typeof planOf>[0] = {}) =>

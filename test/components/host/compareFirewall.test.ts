@@ -5,6 +5,7 @@ import { renderActivate, renderPrepare } from "../../../components/host/render";
 import { type FirewallSpec } from "../../../components/host/spec";
 import { factsInOrder } from "../../../lab/simulation/factsInOrder";
 import { planOf } from "./plans";
+import { textOf } from "./driftText";
 
 const options = { inventory: null, clusterToken: null };
 const activate = renderActivate(planOf(), options);
@@ -29,7 +30,7 @@ const WANT = "ports 8770, 8771 open to lo, 192.0.2.0/24, 2001:db8::/32 alone";
 
 describe("compareFirewall", () => {
   const drift = (fact: Facts["firewall"], spec = wanted) =>
-    comparePrepare(spec, factsInOrder(spec, activate, { firewall: fact }));
+    textOf(comparePrepare(spec, factsInOrder(spec, activate, { firewall: fact })));
 
   it("finds nothing when the rules are applied, or when there are none and none are wanted", () => {
     expect(drift(intact)).toEqual([]);

@@ -10,6 +10,7 @@ import {
 } from "../../../components/host/spec";
 import { factsInOrder } from "../../../lab/simulation/factsInOrder";
 import { planOf } from "./plans";
+import { textOf } from "./driftText";
 
 const activate = renderActivate(planOf(), { inventory: null, clusterToken: null });
 
@@ -47,7 +48,7 @@ describe("tools and support services", () => {
     lastError: null,
   };
   const drift = (tools: Record<string, ToolFact>, services: Record<string, SupportFact>) =>
-    comparePrepare(wanted, { ...factsInOrder(wanted, activate), tools, services });
+    textOf(comparePrepare(wanted, { ...factsInOrder(wanted, activate), tools, services }));
 
   it("have no drift when they match", () => {
     expect(drift({ t: toolFact }, { web: supportFact })).toEqual([]);

@@ -37,9 +37,9 @@ describe("a daemon that another tool set up", () => {
   it("has drift in different settings, which matters only with takeover", () => {
     const told = { "--peers": "192.0.2.99:8770", "--port": "8770", RINGRIFT_P2P_VOTERS: "x" };
     expect(differences(takeover, old(told, { user: "root" }))).toEqual([
-      { what: "daemon user", want: user, is: "root" },
-      { what: "daemon --peers", want: peers, is: "192.0.2.99:8770" },
-      { what: "daemon RINGRIFT_P2P_VOTERS", want: "not set", is: "x" },
+      { kind: "other", what: "daemon user", want: user, is: "root" },
+      { kind: "other", what: "daemon --peers", want: peers, is: "192.0.2.99:8770" },
+      { kind: "other", what: "daemon RINGRIFT_P2P_VOTERS", want: "not set", is: "x" },
     ]);
     expect(differences(activate, old(told))).toEqual([]);
   });

@@ -209,7 +209,7 @@ while curl -s 127.0.0.1:8770 > /dev/null; do sleep 0.1; done; rm -f ${SERVICE}/r
   it("undoes a switch at the container's start, also where the venv is missing", () => {
     killAfter("checkout", "host");
     powerOff();
-    const unfinished = { what: "switch", want: "finished", is: "unfinished" };
+    const unfinished = { kind: "daemon", what: "switch", want: "finished", is: "unfinished" };
     expect(comparePrepare(specsOf("two").prepare, facts("two"))).toContainEqual(unfinished);
     box.sh(`mkdir -p ${BASE}/kept-venvs; mv ${BASE}/venv ${BASE}/kept-venvs/x; /root/onstart.sh`);
     awaitHealth();

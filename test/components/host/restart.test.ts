@@ -117,7 +117,9 @@ describe("new code", () => {
 
   it("is replaced with a restart where somebody has checked it out", () => {
     const facts = host({}, checkedOut);
-    expect(compareActivate(at(OLD), facts)).toEqual([{ what: "source", want: OLD, is: NEW }]);
+    expect(compareActivate(at(OLD), facts)).toEqual([
+      { kind: "commit", what: "source", want: OLD, is: NEW },
+    ]);
     expect(restartsDaemon(at(OLD), facts)).toBe(true);
   });
 

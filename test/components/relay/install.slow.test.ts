@@ -52,7 +52,14 @@ describeInBox("a broker's library", { wheels: cachePaths().wheels }, (agent) => 
 
     host.sh(`printf x >> ${WHEEL}`);
     expect(comparePrepare(renderPrepare(host.plan, host.options), host.facts())).toEqual([
-      { what: "pamqp.whl", want: "3.3.0", is: "its file was changed" },
+      {
+        kind: "tool",
+        name: "pamqp.whl",
+        isDamage: true,
+        what: "pamqp.whl",
+        want: "3.3.0",
+        is: "its file was changed",
+      },
     ]);
     expect(host.converge()).toEqual(SETTLED);
 

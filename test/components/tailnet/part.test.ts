@@ -238,7 +238,12 @@ describe("leaving", () => {
   const at = (host: string) => ({ ...planOf().connection, host });
 
   it("is the drift of a host that we joined and that should be in no tailnet", () => {
-    const drift = { what: "tailnet login", want: "none", is: "joined as h4.example.ts.net" };
+    const drift = {
+      kind: "tailnet",
+      what: "tailnet login",
+      want: "none",
+      is: "joined as h4.example.ts.net",
+    };
     expect(compareLeaving(spec("cloudflared"), facts(true, {}))).toEqual([drift]);
   });
 
@@ -281,20 +286,22 @@ describe("leaving", () => {
 });
 
 describe("restartWarnings", () => {
-  const told = (what: string, host: string) =>
+  const told = (kind: "tool" | "support-service", name: string, host: string) =>
     restartWarnings(
-      [{ what, want: "1", is: "0" }],
+      [{ kind, name, what: "it", want: "1", is: "0" }],
       { ...planOf().connection, host },
       facts(true, {}),
     ).length;
 
   it.each([
-    ["tailscaled", "100.64.0.4", 1],
-    ["service tailscaled file", "h4.example.ts.net", 1],
-    ["service tailscaled", "192.0.2.4", 0],
-    ["service cloudflared", "100.64.0.4", 0],
-    ["cloudflared", "100.64.0.4", 0],
-  ])("for %s over %s: %i", (what, host, count) => expect(told(what, host)).toBe(count));
+    ["tool", "tailscaled", "100.64.0.4", 1],
+    ["support-service", "tailscaled", "h4.example.ts.net", 1],
+    ["support-service", "tailscaled", "192.0.2.4", 0],
+    ["support-service", "cloudflared", "100.64.0.4", 0],
+    ["tool", "cloudflared", "100.64.0.4", 0],
+  ] as const)("for the %s %s over %s: %i", (kind, name, host, count) =>
+    expect(told(kind, name, host)).toBe(count),
+  );
 });
 
 describe("deviceName", () => {

@@ -450,7 +450,7 @@ class SystemdUnit(unittest.TestCase):
         mine = [self.drop_in(0, "one.service.d", "a.conf"), self.drop_in(1, "one.service.d", "b.conf")]
         others = [self.drop_in(0, "service.d", "a.conf"), self.drop_in(0, "one.service.d", "a.txt"), self.drop_in(0, "two.service.d", "a.conf")]
         self.assertEqual(self.service.overrides(), mine)
-        self.assertEqual(self.service.override(mine[0]), {"what": mine[0], "want": "absent", "is": "overrides the unit", "detail": "-[Service]\n-Nice=5"})
+        self.assertEqual(self.service.override(mine[0]), {"what": mine[0], "want": "absent", "is": "overrides the unit", "fault": "unwanted", "detail": "-[Service]\n-Nice=5"})
         self.assertEqual(self.service.install(self.WRITTEN), (", ".join(mine), "removed"))
         self.assertEqual(self.commands, ["enable"])
         self.assertEqual((self.service.overrides(), [os.path.exists(path) for path in others]), ([], [True, True, True]))

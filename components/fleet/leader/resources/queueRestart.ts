@@ -1,6 +1,6 @@
 /** Restarts the leader so that new hosts get work, with `p2p:onboarding: automatic` or on a Mac. Pure. */
 
-import { SERVICE_RESTART } from "../../../host/restart";
+import { restartDrift } from "../../../host/restart";
 import { matchesLimit } from "../../limit";
 import { isAlive } from "../../quorum";
 import { hostList } from "../../report/hostList";
@@ -65,10 +65,7 @@ function withRestart(task: Task, hosts: readonly string[], nonce: string): Task 
 export function withForcedRestart(task: Task, why: string, nonce: string): Task {
   const { spec, decision } = task.activate;
   if (spec.state === "absent") return task;
-  const drift = [
-    ...(decision.kind === "needed" ? decision.drift : []),
-    { what: SERVICE_RESTART, want: "none", is: why },
-  ];
+  const drift = [...(decision.kind === "needed" ? decision.drift : []), restartDrift(why)];
   return {
     ...task,
     activate: { spec: { ...spec, restart: true }, decision: { kind: "needed", drift, nonce } },

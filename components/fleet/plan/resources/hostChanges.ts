@@ -5,7 +5,7 @@ import { type Facts } from "../../../host/facts";
 import { installedFrom } from "../../../host/facts/installed";
 import { describeJobs, interruptedJobs } from "../../../host/facts/jobs";
 import { needsKey } from "../../../host/join";
-import { bringsNewCode, commitOf, SERVICE_RESTART } from "../../../host/restart";
+import { bringsNewCode, commitOf } from "../../../host/restart";
 import { shownName, teamName } from "../../../host/serviceNames";
 import { type RenderedService } from "../../../host/spec";
 import { summarizeChange } from "../../report/changes";
@@ -17,8 +17,7 @@ import { type Change, type Section } from "../types";
 import { daemonChanges, driftChange, serviceChanges } from "../values";
 import { isReplaced } from "../../takeover/succession";
 import { CLUSTER_TOKEN, SECRET_ENV } from "../../../host/names";
-import { compareInstalled } from "../../../host/compareParts";
-import { type SupportFact } from "../../../host/facts/index";
+import { isInstalledAs } from "../../../host/compareParts";
 import { LIMITED } from "../../conditions/probe";
 import { holdTask } from "../../conditions/resources";
 import { hold } from "../../conditions/hold";
@@ -110,13 +109,13 @@ export function afterTraining(task: Task, facts: Facts, certain: HostChanges): H
   return { ...all, irreversible: marked("irreversible"), restarts: marked("restarts") };
 }
 
-const isDeletion = ({ want }: Drift): boolean => want === "absent";
+const isDeletion = ({ presence }: Drift): boolean => presence === "unwanted";
 
 /** Each value of these secrets has a file of its own, so removing the former one is part of a change. */
-function hasSuccessor({ what }: Drift, { secrets }: Task): boolean {
+function hasSuccessor({ name = "" }: Drift, { secrets }: Task): boolean {
   return [SECRET_ENV, CLUSTER_TOKEN].some(
     (prefix) =>
-      what.startsWith(prefix) && secrets?.spec.files.some(({ path }) => path.startsWith(prefix)),
+      name.startsWith(prefix) && secrets?.spec.files.some(({ path }) => path.startsWith(prefix)),
   );
 }
 
@@ -146,38 +145,36 @@ function servicesOf({ prepare, activate }: Task) {
 
 function serviceRestarts(task: Task, facts: Facts): Change[] {
   const { support, team } = servicesOf(task);
-  const drifted = new Set(driftOf(task.prepare).map(({ what }) => what));
   // The agent restarts a service whenever it has written its unit, or a file that the service reads.
-  const isRewritten = (service: RenderedService, found: SupportFact): boolean =>
-    compareInstalled(service.name, service, found, facts).length > 0;
   const supportRestarts = (service: RenderedService): boolean => {
     const found = facts.services[service.name];
-    const parts = [`service ${service.name}`, ...service.files];
-    return !!found && (isRewritten(service, found) || parts.some((part) => drifted.has(part)));
+    const isOwn = ({ kind, name = "" }: Drift): boolean =>
+      kind === "support-service" ? name === service.name : service.files.includes(name);
+    return !!found && (!isInstalledAs(service, found, facts) || driftOf(task.prepare).some(isOwn));
   };
   const teamRestarts = (service: RenderedService): boolean => {
     const found = facts.teamServices?.[teamName(service.name)]?.installed;
-    return !!found && (isRewritten(service, found) || bringsNewCode(task.activate.spec, facts));
+    return (
+      !!found && (!isInstalledAs(service, found, facts) || bringsNewCode(task.activate.spec, facts))
+    );
   };
   return [...support.filter(supportRestarts), ...team.filter(teamRestarts)].map(({ name }) => ({
     text: `restart the service ${shownName(name)}`,
   }));
 }
 
-/** A first installation finds these values for everything that it brings. */
-const NOT_THERE = ["absent", "none", "missing"];
-
 function changedValues(task: Task, facts: Facts): Change[] {
   const { prepare, secrets, join, activate } = task;
-  const opensPort = ({ what }: Drift): boolean =>
-    what === "firewall" && prepare.spec.state === "present" && !!prepare.spec.firewall?.openPort;
+  const opensPort = ({ kind }: Drift): boolean =>
+    kind === "firewall" && prepare.spec.state === "present" && !!prepare.spec.firewall?.openPort;
   const isPartOfInstallation = (drift: Drift): boolean =>
-    (NOT_THERE.includes(drift.is) && !opensPort(drift)) ||
-    (drift.what === "tailnet login" && !facts.tailnet);
+    (drift.presence === "missing" && !opensPort(drift)) ||
+    (drift.kind === "tailnet" && !facts.tailnet);
   const isSaidElsewhere = (drift: Drift): boolean =>
     isDeletion(drift) ||
-    [SERVICE_RESTART, "source"].includes(drift.what) ||
-    (drift.what === "release" && drift.is === facts.release.current) ||
+    drift.kind === "restart" ||
+    drift.kind === "commit" ||
+    (drift.kind === "release" && !drift.isDamage) ||
     (facts.release.current === null && isPartOfInstallation(drift));
   const shown = (...steps: (PlannedCommand<unknown> | undefined)[]): Drift[] =>
     driftOf(...steps)
@@ -199,7 +196,7 @@ function commitChange({ prepare, activate }: Task, { release, source }: Facts): 
   const replaced = present.length === 0 ? "none" : present.find((commit) => commit !== wanted);
   if (!isNeeded(activate) || wanted === null || replaced === undefined) return [];
   const lines = driftOf(prepare)
-    .find(({ what }) => what === "source")
+    .find(({ kind }) => kind === "commit")
     ?.detail?.split("\n");
   return [{ name: "commit", text: `${replaced.slice(0, 7)} → ${wanted.slice(0, 7)}`, lines }];
 }

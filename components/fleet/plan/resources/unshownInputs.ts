@@ -20,7 +20,7 @@ export function unshownInputs(
 ): ChangePlan["unshown"] {
   const writesContents = ({ prepare, secrets, activate, facts }: Task): boolean =>
     driftOf(prepare, secrets, facts?.installed ? undefined : activate).some(
-      ({ what }) => what !== "source",
+      ({ kind }) => kind !== "commit",
     );
   const isShortened = ({ section, text, lines = [] }: PlanEntry): boolean =>
     section === "outside" || [text, ...lines].some((line) => line.includes(HIDDEN));

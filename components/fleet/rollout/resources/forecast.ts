@@ -54,7 +54,7 @@ export class Forecast {
 export function prepareFailure(task: Task): Verdict | undefined {
   const { prepare, facts } = task;
   if (prepare.decision.kind !== "needed") return undefined;
-  const movesCheckout = prepare.decision.drift.some(({ what }) => what === "source");
+  const movesCheckout = prepare.decision.drift.some(({ kind }) => kind === "commit");
   const obstacles = (movesCheckout ? (facts?.obstacles ?? []) : []).flatMap(
     ({ text, isCertain }) => (isCertain || facts?.lastRun?.error?.includes(text) ? [text] : []),
   );

@@ -88,7 +88,7 @@ function obstacleOf(task: Task, { limit = [], settings }: RolloutOptions): Canar
 
 function isTroubled({ facts }: Task): boolean {
   const { jobs, obstacles = [], lastRun } = facts ?? {};
-  const isDamaged = jobs?.changes.some(({ want }) => want === "intact") ?? false;
+  const isDamaged = jobs?.changes.some(({ fault }) => fault === "damaged") ?? false;
   return isDamaged || obstacles.length > 0 || (lastRun?.phase === "prepare" && !lastRun.ok);
 }
 

@@ -1,6 +1,6 @@
 /** Finds the old daemons that other nodes hear, but that no run can replace, such as that of a laptop. Pure. */
 
-import { isGone, ON_LOCALHOST } from "../../../../hosts/plan/action";
+import { isGone } from "../../../../hosts/plan/action";
 import { formerId } from "../../../host/oldDaemon";
 import { GRACE_SECONDS } from "../../leader/leadership";
 import { splitPatterns } from "../../limit";
@@ -36,33 +36,22 @@ export const toKeep = (heard: readonly HeardDaemon[]): string[] =>
 const sorted = (...lists: (readonly string[])[]): string[] => [...new Set(lists.flat())].sort();
 
 export function findHeardDaemons(tasks: readonly Task[], start: RunStart): HeardDaemons {
-  const { config, plan } = start;
+  const { config } = start;
   const stored = readState(config.scope.lastOutputs, "heardDaemons").heardDaemons;
   const hasOld = tasks.some(({ facts }) => facts?.oldDaemon);
   if (config.state !== "present" || !(config.takeover || hasOld || stored)) return NONE_HEARD;
   const last = stored ?? { formerIds: {}, installed: [], heard: [] };
   const hostOf = new Map([...Object.entries(last.formerIds), ...formerIds(start, tasks)]);
   const earlier = last.heard.map((id) => hostOf.get(id) ?? id);
-  const members = new Set(
-    [...plan.hosts].flatMap(([name, host]) =>
-      host.action === "deploy" && host.selfManaged ? name : [],
-    ),
-  );
+  const selfManaged = selfManagedHosts(start);
   const installed = sorted(
     last.installed,
-    [...members].filter((name) => isInstalled(name, start)),
+    selfManaged.filter((name) => isInstalled(name, start)),
   );
-  // Behind a forwarder, an unknown node is a guest. Such a daemon may still dial an old one that it knows.
-  const isKnown = (name: string): boolean =>
-    !members.has(name) &&
-    (earlier.includes(name) ||
-      plan.hosts.get(name)?.reason === ON_LOCALHOST ||
-      (plan.hosts.get(name)?.action === "skip" && plan.voters.declared.includes(name)));
   const heard = tasks.flatMap((task) =>
-    (task.facts?.status?.alive ?? [])
-      .filter((id) => witnessed(task.name, task.facts, id))
+    idsHeardBy(task)
       .map((id) => hostOf.get(id) ?? skippedHostOf(id, start) ?? id)
-      .filter((name) => !task.facts?.paths || isKnown(name)),
+      .filter((name) => !task.facts?.paths || isNoGuest(name, earlier, start)),
   );
   const probed = new Map(tasks.map(({ name, facts }) => [name, facts]));
   const describe = (name: string): HeardDaemon[] => {
@@ -73,10 +62,32 @@ export function findHeardDaemons(tasks: readonly Task[], start: RunStart): Heard
   const names = now.map(({ name }) => name);
   const silent = earlier
     .flatMap(describe)
-    .flatMap(({ name }) => (names.includes(name) || members.has(name) ? [] : name));
+    .flatMap(({ name }) => (names.includes(name) || selfManaged.includes(name) ? [] : name));
   const memory = { formerIds: Object.fromEntries(hostOf), installed, heard: sorted(names, silent) };
   const isEmpty = hostOf.size + installed.length + memory.heard.length === 0;
   return { now, silent, ...(!isEmpty && { memory }) };
+}
+
+function selfManagedHosts({ plan }: RunStart): string[] {
+  return [...plan.hosts.values()].flatMap((host) =>
+    host.action === "deploy" && host.selfManaged ? host.name : [],
+  );
+}
+
+/** Returns the IDs of the nodes that the host's daemon is in contact with. */
+function idsHeardBy({ name, facts }: Task): string[] {
+  return (facts?.status?.alive ?? []).filter((id) => witnessed(name, facts, id));
+}
+
+/**
+ * Returns whether a node that is heard behind a forwarder is an old daemon. Most are guests, but a daemon there may
+ * still dial an old one that it knows: one from an earlier run, the controller's, or a skipped voter's.
+ */
+function isNoGuest(name: string, earlier: readonly string[], { plan }: RunStart): boolean {
+  const host = plan.hosts.get(name);
+  if (host?.action === "deploy" && host.selfManaged) return false;
+  if (earlier.includes(name) || host?.skipKind === "on-localhost") return true;
+  return host?.action === "skip" && plan.voters.declared.includes(name);
 }
 
 /** Returns whether the takeover has just restarted the daemons. They have forgotten their peers, so silence proves nothing. */

@@ -3,11 +3,9 @@ import { describeTimes, progressLine } from "../../../../components/fleet/report
 import { type Recap } from "../../../../components/fleet/report/report";
 import { renderText } from "../../../../components/fleet/report/text";
 import { NO_TORCH } from "../../../../components/host/notes/jobs";
+import { type DriftKind } from "../../../../components/host/drift";
 
-const drift = (...items: string[]) =>
-  items
-    .map((item) => item.split(" = "))
-    .map(([what = "", is = "older"]) => ({ what, want: "", is }));
+const drift = (...kinds: DriftKind[]) => kinds.map((kind) => ({ kind }));
 const NOTHING: HostChange = {
   drift: [],
   hasSecrets: false,
@@ -20,52 +18,59 @@ const NOTHING: HostChange = {
 it.each<[Partial<HostChange>, string, string]>([
   [{ scope: "first", drift: drift("firewall"), daemon: "start" }, "install", "installed"],
   [
-    { scope: "takeover", drift: drift("/x/ai-service (2 files to move)") },
+    { scope: "takeover", drift: [{ kind: "misplaced-data", files: 2 }] },
     "take over; move 2 files out of ai-service/ai-service",
     "taken over; 2 files moved out of ai-service/ai-service",
   ],
   [{ scope: "removal" }, "remove", "removed"],
   [
-    { commit: "1a2b3c4d5e", drift: drift("source", "sources and their imports = a was changed") },
+    { commit: "1a2b3c4d5e", drift: drift("commit", "sources") },
     "new commit 1a2b3c4",
     "new commit 1a2b3c4",
   ],
-  [
-    { drift: drift("sources and their imports = a was changed") },
-    "check sources",
-    "sources checked",
-  ],
+  [{ drift: drift("sources") }, "check sources", "sources checked"],
   [
     {
       commit: "1a2b3c4d5e",
-      drift: drift("source", "release", "service restart"),
+      drift: drift("commit", "release", "restart"),
       daemon: "restart",
     },
     "new commit 1a2b3c4; restart",
     "new commit 1a2b3c4; restarted",
   ],
   [
-    { drift: drift("/x/config/distributed_hosts.yaml", "firewall", "release"), hasSecrets: true },
+    {
+      drift: [
+        { kind: "file", name: "/x/config/distributed_hosts.yaml" },
+        ...drift("firewall", "release"),
+      ],
+      hasSecrets: true,
+    },
     "update firewall, node list, secrets and settings",
     "firewall, node list, secrets and settings updated",
   ],
   [
-    { drift: drift("service relay-nats = stopped", "firewall = edited") },
+    {
+      drift: [
+        { kind: "support-service", name: "relay-nats", isDamage: true },
+        { kind: "firewall", isDamage: true },
+      ],
+    },
     "repair firewall and relay",
     "firewall and relay repaired",
   ],
   [
     {
-      drift: drift(
-        "/x/watchdog/settings.json = edited: 12ab",
-        "service forwarder = 34cd",
-        "service forwarder file = edited",
-      ),
+      drift: [
+        { kind: "file", name: "/x/watchdog/settings.json" },
+        { kind: "support-service", name: "forwarder" },
+        { kind: "support-service", name: "forwarder", isDamage: true },
+      ],
     },
     "update forwarder and watchdog",
     "forwarder and watchdog updated",
   ],
-  [{ drift: drift("service = failed", "/health"), daemon: "start" }, "start", "started"],
+  [{ drift: [{ kind: "daemon", isDamage: true }], daemon: "start" }, "start", "started"],
 ])("summarizes change %#", (some, planned, done) => {
   const change = { ...NOTHING, ...some };
   expect([summarizeChange(change, "planned"), summarizeChange(change, "done")]).toEqual([

@@ -45,7 +45,7 @@ describe("a daemon that others can reach", () => {
 });
 
 describe("the warning before a first join", () => {
-  const drift = [{ what: "tailnet hostname", want: "h4", is: "mine" }];
+  const drift = [{ kind: "tailnet" as const, what: "tailnet hostname", want: "h4", is: "mine" }];
   const decision = { kind: "needed" as const, drift, nonce: "n" };
   const warned = (ours: boolean) => {
     const tailnet = { ours, joined: false, backend: "NeedsLogin", health: [] as string[] };

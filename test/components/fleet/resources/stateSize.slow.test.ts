@@ -30,6 +30,7 @@ const WORST: CommandDecision = {
   kind: "needed",
   nonce: "2026-01-01T00:00:00.000Z",
   drift: [1, 2, 3].map((file) => ({
+    kind: "file",
     what: `/etc/ringrift/file-${file}`,
     want: "0123456789ab",
     is: "edited: 0123456789ab",

@@ -41,7 +41,16 @@ describe("a host without secrets", () => {
     const task = corrected && makeTask(corrected, probe, { limit: [], takeover: false }, "now");
     expect(task?.prepare.decision).toEqual({
       kind: "needed",
-      drift: [{ what: OLD, want: "absent", is: "present" }],
+      drift: [
+        {
+          kind: "secret",
+          name: OLD,
+          presence: "unwanted",
+          what: OLD,
+          want: "absent",
+          is: "present",
+        },
+      ],
       nonce: "now",
     });
   });

@@ -16,7 +16,7 @@ const [prepare, activate] = [renderPrepare(plan, OPTIONS), renderActivate(plan, 
 const sound = factsInOrder(prepare, activate);
 const decision = {
   kind: "needed",
-  drift: [{ what: "source", want: "b", is: "a" }],
+  drift: [{ kind: "commit", what: "source", want: "b", is: "a" }],
   nonce: "",
 } as const;
 const NOT_RUN = { kind: "not run" } as const;

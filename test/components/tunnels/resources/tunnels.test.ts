@@ -2,7 +2,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { MockMonitor } from "@pulumi/pulumi/runtime/mocks";
 import { openTunnels } from "../../../../components/tunnels/resources/tunnels";
 import { type TunnelsArgs } from "../../../../components/tunnels/resources/types";
-import { type FleetPlan } from "../../../../hosts/plan/types";
+import { type FleetPlan, type SkipKind } from "../../../../hosts/plan/types";
 import { type Facts } from "../../../../components/host/facts";
 import { ACCESS_TOKEN, ENTRY_TOKEN, TUNNEL_TOKEN } from "../../../../components/tunnels/part";
 import { type CloudflareSettings } from "../../../../components/fleet/settings/features/tunnels";
@@ -565,16 +565,16 @@ describe("tunnels of removed hosts", () => {
     expect(fake.changes).toEqual([]);
   });
 
-  const skipped = (reason: string) => {
+  const skipped = (skipKind: SkipKind) => {
     const [name, host] = idle("h3", "skip", false);
-    return fleet(new Map([[name, { ...host, reason }]]));
+    return fleet(new Map([[name, { ...host, skipKind }]]));
   };
 
-  it.each(["status: maintenance", "status: stopped", "status: archived", "p2p_enabled: false"])(
+  it.each<SkipKind>(["inactive", "not-enabled", "proxy"])(
     "are kept with their name and its Access for %s",
-    async (reason) => {
+    async (kind) => {
       const registered = await startCloudflareMocks(false, stand(previous));
-      const tunnels = await runThrough({ previous, plan: skipped(reason) });
+      const tunnels = await runThrough({ previous, plan: skipped(kind) });
       expect(listOf(registered)).toContain("DnsRecord h3-record");
       expect(inputsOf(registered, "access-app-1")?.["destinations"]).toContainEqual({
         type: "public",
@@ -586,13 +586,13 @@ describe("tunnels of removed hosts", () => {
 
   it("are not created for a skipped host that had none", async () => {
     const registered = await startCloudflareMocks(false, stand());
-    await runThrough({ previous: MEMORY, plan: skipped("status: maintenance") });
+    await runThrough({ previous: MEMORY, plan: skipped("inactive") });
     expect([listOf(registered), fake.made]).toEqual([CREATED, []]);
   });
 
   it.each([
-    ["a terminated host", { plan: skipped("status: terminated") }],
-    ["a skipped host of a removed fleet", { plan: skipped("status: stopped"), isRemoval: true }],
+    ["a terminated host", { plan: skipped("gone") }],
+    ["a skipped host of a removed fleet", { plan: skipped("inactive"), isRemoval: true }],
   ])("are deleted for %s", async (_, more) => {
     const registered = await startCloudflareMocks(false, stand(previous));
     await runThrough({ previous, ...more });

@@ -24,7 +24,7 @@ import { waiting } from "../../decisions";
 
 const NEEDED: CommandDecision = {
   kind: "needed",
-  drift: [{ what: "service", want: "running", is: "failed: no psutil" }],
+  drift: [{ kind: "daemon", what: "service", want: "running", is: "failed: no psutil" }],
   nonce: "2026-01-01T00:00:00.000Z",
 };
 const WAITING: CommandDecision = waiting("unreachable", "unreachable: refused");
