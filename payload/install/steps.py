@@ -174,6 +174,29 @@ def operator() -> str:
     return os.environ.get("SUDO_USER", "root")
 
 
+def restart_reasons(folder: NodeFolder) -> list[str]:
+    """Says why the daemon has to restart, even if its release stays the same."""
+    reasons = []
+    if unknown := new_hosts.unknown_to_leader(folder):
+        reasons.append(f"the leader has to restart, to give work to {', '.join(unknown)}")
+    if stale := stale_inventory_keys(folder):
+        reasons.append(f"the daemon has to restart, to read {', '.join(stale)}")
+    return reasons
+
+
+def activate(folder: NodeFolder, end_jobs: bool) -> None:
+    reasons = restart_reasons(folder)
+    print_notes(reasons)
+    options = {
+        "endJobs": end_jobs,
+        "operator": operator(),
+        "runStart": folder.manifest.get("runStart"),
+        "deploy": folder.manifest.get("deploy"),
+        **({"restart": True} if reasons else {}),
+    }
+    report(run_agent(folder, "activate", {**folder.activate, **options}))
+
+
 def install(folder: NodeFolder, end_jobs: bool, only_checks: bool, is_forced: bool = False) -> None:
     if folder.is_mac:
         # Check first that the daemon's user exists, since old_managers runs Python as that user.
@@ -193,16 +216,8 @@ def install(folder: NodeFolder, end_jobs: bool, only_checks: bool, is_forced: bo
     new_hosts.remember(folder)
     report(prepare(folder, programs))
     report(run_agent(folder, "secrets", folder.secrets()))
-    old_pid, run_start = daemon_fact(folder).get("pid"), folder.manifest.get("runStart")
-    options = {"endJobs": end_jobs, "operator": operator(), "runStart": run_start}
-    options["deploy"] = folder.manifest.get("deploy")
-    if unknown := new_hosts.unknown_to_leader(folder):
-        print_notes([f"the leader has to restart, to give work to {', '.join(unknown)}"])
-        options["restart"] = True
-    if stale := stale_inventory_keys(folder):
-        print_notes([f"the daemon has to restart, to read {', '.join(stale)}"])
-        options["restart"] = True
-    report(run_agent(folder, "activate", {**folder.activate, **options}))
+    old_pid = daemon_fact(folder).get("pid")
+    activate(folder, end_jobs)
     new_hosts.forget()
     record_folder(folder)
     print_notes(provider_notes.find(folder.activate["release"]))

@@ -1,6 +1,5 @@
 /** Works out what `fleet deploy` reads in the recap, such as the commit that each host runs. Pure. */
 
-import * as pulumi from "@pulumi/pulumi";
 import { shellWord } from "../../../hosts/finding";
 import { idleTraining, killCommand } from "../work/idleTraining";
 import { describeJobs, evaluationsOf, trainingOf } from "../../host/facts/jobs";
@@ -23,6 +22,7 @@ export function hostCommits(
   end: RunEnd,
   outcomes: readonly Outcome[],
   previousHosts: PreviousRun["hosts"],
+  stack: string,
 ): HostCommit[] {
   const { tasks, results } = end;
   const canaries = busyCanaries(end, outcomes);
@@ -52,7 +52,7 @@ export function hostCommits(
         jobSeconds: Math.max(...jobs.map(({ ageSeconds }) => ageSeconds)),
       }),
       ...(idle.length > 0 && {
-        idleJobCommand: `npx fleet exec --stack ${shellWord(pulumi.getStack())} ${shellWord(host)} -- ${killCommand(idle)}`,
+        idleJobCommand: `npx fleet exec --stack ${shellWord(stack)} ${shellWord(host)} -- ${killCommand(idle)}`,
       }),
       ...(canaries.includes(host) && { isBusyCanary: true }),
     };

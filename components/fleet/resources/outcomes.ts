@@ -104,48 +104,68 @@ function outcomeOfTask(
       ...verdicts.flatMap((verdict) => currentNotes(verdict, result)),
     ]),
   ];
+  const isDeferred = verdicts.length < allVerdicts.length;
+  const unfinished =
+    failedOutcome(result, verdicts) ??
+    (isDeferred ? { kind: "deferred" as const, ...deferralOf(task, result) } : undefined) ??
+    waitingOutcome(task, result);
+  if (unfinished) return { ...unfinished, notes };
+  return verdicts.length > 0
+    ? { ...finishedOutcome(task, verdicts), notes }
+    : plannedOutcome(task, notes);
+}
+
+type Ending = Omit<Outcome, "host" | "provider" | "role" | "notes">;
+
+const decisionsBeforeActivate = ({ prepare, secrets, join }: Task): CommandDecision[] =>
+  [prepare, secrets, join].flatMap((step) => step?.decision ?? []);
+
+const kindInOrder = ({ activate }: Task) =>
+  activate.spec.state === "absent" ? "absent" : "healthy";
+
+/** Returns the outcome of a host on which a command has failed, or has refused to go on. */
+function failedOutcome(result: TaskResult, verdicts: readonly Verdict[]): Ending | undefined {
+  const { prepare, secrets, join, activate } = result;
   // What fails after a failed `prepare` most likely follows from it.
-  const causes = failureOf(result.prepare) === undefined ? results : [result.prepare];
+  const causes = failureOf(prepare) === undefined ? [secrets, join, activate] : [prepare];
   const failures = causes.map(failureOf).filter((failure) => failure !== undefined);
   const isHeld = verdicts.some(({ steps }) =>
     steps.some(({ name, status }) => name === START_STEP && status === "held"),
   );
-  if (isHeld)
-    return { kind: "held", code: START_CHECK.code, detail: `held: ${failures[0]}`, notes };
+  if (isHeld) return { kind: "held", code: START_CHECK.code, detail: `held: ${failures[0]}` };
   if (failures.length > 0)
-    return { kind: "failed", code: STEP_FAILED.code, detail: failures.join("; "), notes };
+    return { kind: "failed", code: STEP_FAILED.code, detail: failures.join("; ") };
   const blocked = verdicts.find(({ outcome }) => outcome === "blocked");
-  if (blocked)
-    return { kind: "blocked", code: PORT_TAKEN.code, detail: blocked.error ?? "blocked", notes };
-  if (verdicts.length < allVerdicts.length)
-    return { kind: "deferred", ...deferralOf(task, result), notes };
-  const decisions = [task.prepare, task.secrets, task.join].flatMap((step) =>
-    step ? [step.decision] : [],
-  );
-  const waiting = [result.activateDecision, ...decisions].filter((one) => one.kind === "waiting");
+  return blocked && { kind: "blocked", code: PORT_TAKEN.code, detail: blocked.error ?? "blocked" };
+}
+
+/** Returns the outcome of a host with a command that the run has held back. */
+function waitingOutcome(task: Task, { activateDecision }: TaskResult): Ending | undefined {
+  const decisions = [activateDecision, ...decisionsBeforeActivate(task)];
+  const waiting = decisions.filter((one) => one.kind === "waiting");
   const [reason, ...also] = [...reasonsOf(...waiting), ...(task.waits ? [task.waits] : [])];
-  if (reason)
-    return {
-      kind: waiting[0]?.cause ?? "held",
-      ...reason,
-      ...(also.length > 0 && { also }),
-      notes,
-    };
+  const kind = waiting[0]?.cause ?? "held";
+  return reason && { kind, ...reason, ...(also.length > 0 && { also }) };
+}
+
+function finishedOutcome(task: Task, verdicts: readonly Verdict[]): Ending {
   const changed = verdicts.flatMap(({ steps }) =>
     steps.filter(({ status }) => status === "changed"),
   );
-  const expected = task.activate.spec.state === "absent" ? "absent" : "healthy";
-  if (verdicts.length > 0) {
-    const names = changed.map(({ name }) => withoutPaths(name, task)).join(", ");
-    // A host on which there was nothing to do may have been too busy to answer the probe.
-    const kind = changed.length > 0 && expected === "healthy" ? "changed" : expected;
-    if (changed.length === 0) return { kind, detail: names, notes };
-    const isRestarted = changed.some(({ name }) => name === SERVICE_RESTART);
-    const summary = summarizeChange(changeOf(task, isRestarted), "done");
-    return { kind, detail: names, summary, notes };
-  }
-  const planned = driftOf([...decisions, task.activate.decision], task);
-  if (planned === "") return { kind: expected, detail: "", notes };
+  // A host on which there was nothing to do may have been too busy to answer the probe.
+  if (changed.length === 0) return { kind: kindInOrder(task), detail: "" };
+  const isRestarted = changed.some(({ name }) => name === SERVICE_RESTART);
+  return {
+    kind: kindInOrder(task) === "absent" ? "absent" : "changed",
+    detail: changed.map(({ name }) => withoutPaths(name, task)).join(", "),
+    summary: summarizeChange(changeOf(task, isRestarted), "done"),
+  };
+}
+
+/** Returns the outcome of a host on which nothing has run, because this is a preview or it has no drift. */
+function plannedOutcome(task: Task, notes: readonly string[]): Ending & Pick<Outcome, "notes"> {
+  const planned = driftOf([...decisionsBeforeActivate(task), task.activate.decision], task);
+  if (planned === "") return { kind: kindInOrder(task), detail: "", notes };
   return {
     kind: "planned",
     detail: planned,

@@ -179,7 +179,7 @@ export async function report(
     shortForms: remarks,
     next: notices.flatMap(({ reason: text, command }) => (command ? [{ text, command }] : []))[0],
   });
-  const commits = hostCommits(end, outcomes, previous.hosts);
+  const commits = hostCommits(end, outcomes, previous.hosts, pulumi.getStack());
   const hasChanged = !pulumi.runtime.isDryRun() && [...tasks.values()].some(hasWork);
   const wanted = config.source?.commit ?? null;
   const outputs = await features.outputs(end, {

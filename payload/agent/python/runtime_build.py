@@ -68,6 +68,12 @@ def converge(
         keep_venv(wanted)
     elif not run.step("new venv", build, wanted, changes, mirror):
         return True
+    report_torch(run, spec, ai_service)
+    return True
+
+
+def report_torch(run: Run, spec: dict[str, Any], ai_service: str) -> None:
+    """Notes whether the venv on which the daemon is going to run can train."""
     folder = NEXT_VENV if runtime_switch.is_pending() else VENV
     lacks_torch = spec.get("trains") and not runtime.has_torch(folder + "/bin/python", spec["user"])
     if lacks_torch:
@@ -77,7 +83,6 @@ def converge(
         run.note(warning)
     if warning or (lacks_torch and runtime.needs_torch(ai_service)):
         run.more["cannotTrain"] = True
-    return True
 
 
 def keep_venv(wanted: runtime.Wanted) -> None:
