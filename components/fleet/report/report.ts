@@ -71,37 +71,9 @@ const PAID: readonly OutcomeKind[] = ["healthy", "changed", "member", "absent"];
 const NO_NODE: readonly OutcomeKind[] = ["skipped", "refused", "absent"];
 
 export function makeRecap(input: RecapInput): Recap {
-  const { outcomes, debts, previous, judgement, voters, alive, noContact, leader, notices } = input;
+  const { outcomes, judgement, noContact, leader, notices } = input;
   const { light, reasons } = judgement;
-  const { declared, effective, quorum } = voters;
-  const names = (members: readonly { readonly host: string }[]) =>
-    members.map(({ host }) => host).sort();
-  const groups = groupBy(
-    outcomes,
-    ({ kind, detail, summary, also }) => JSON.stringify([kind, detail, summary ?? "", also]),
-    ([first], members) => ({
-      kind: first.kind,
-      detail: first.detail,
-      ...(first.code && { code: first.code }),
-      ...(first.line && { line: first.line }),
-      ...(first.also && { also: first.also }),
-      ...(first.summary === undefined ? {} : { summary: first.summary }),
-      hosts: names(members),
-    }),
-  );
-  const nodes = outcomes.filter(({ kind }) => !NO_NODE.includes(kind));
-  const noted = outcomes.flatMap(({ host, notes }) => notes.map((note) => ({ host, note })));
-  const pending = Object.entries(debts).map(([host, debt]) => ({ host, ...debt }));
-  const settled = outcomes.flatMap(({ host, kind }) => {
-    const debt = previous?.[host];
-    return debt && PAID.includes(kind) ? [{ host, since: debt.since }] : [];
-  });
-  const reasonsOfHosts = outcomes.flatMap((outcome) => [outcome, ...(outcome.also ?? [])]);
-  const conditions = remediesFor([
-    ...(judgement.codes ?? []),
-    noContact && NO_CONTACT[noContact].code,
-    ...reasonsOfHosts.map(({ code }) => code),
-  ]);
+  const conditions = conditionsOf(input);
   const shortForms = groupBy(
     (input.shortForms ?? []).filter(({ short }) => short !== undefined),
     ({ text }) => text,
@@ -113,68 +85,110 @@ export function makeRecap(input: RecapInput): Recap {
     reasons: noContact ? [describeNoContact(noContact), ...reasons] : reasons,
     ...(conditions.length > 0 && { conditions }),
     ...(input.isUninstall && { isUninstall: true }),
-    voters: {
-      declared: declared.length,
-      effective: effective.length,
-      ...(alive === undefined ? {} : { alive }),
-      quorum,
-      margin: (noContact ? 0 : (alive ?? effective.length)) - quorum,
-      ...(noContact && { noContact }),
-    },
+    voters: countVoters(input),
     leader,
-    groups: groups.sort(
-      (a, b) => ORDER.indexOf(a.kind) - ORDER.indexOf(b.kind) || compare(a.detail, b.detail),
-    ),
-    providers: groupBy(
-      nodes,
-      ({ provider }) => provider,
-      ([{ provider }], members) => ({
-        provider,
-        hosts: members.length,
-        well: members.filter(({ kind }) => WELL.includes(kind)).length,
-      }),
-    ).sort((a, b) => compare(a.provider, b.provider)),
-    notes: groupBy(
-      noted,
-      ({ note }) => note,
-      ([{ note }], members) => ({
-        note,
-        hosts: names(members),
-      }),
-    ).sort((a, b) => compare(a.note, b.note)),
+    groups: groupOutcomes(outcomes),
+    providers: countByProvider(outcomes),
+    notes: groupNotes(outcomes),
     notices,
     ...(shortForms.length > 0 && { shortForms }),
     ...(input.next && { next: input.next }),
     ...(input.forOperator?.length ? { forOperator: input.forOperator } : {}),
     ...(input.failedChecks?.length ? { failedChecks: input.failedChecks } : {}),
-    debts: groupBy(
-      pending,
-      ({ since, why }) => `${since} ${why}`,
-      ([{ since, why }], members) => ({
-        hosts: names(members),
-        since,
-        why,
-      }),
-    ).sort((a, b) => compare(a.since, b.since) || compare(a.why, b.why)),
-    paid: groupBy(
-      settled,
-      ({ since }) => since,
-      ([{ since }], members) => ({
-        since,
-        hosts: names(members),
-      }),
-    ).sort((a, b) => compare(a.since, b.since)),
+    debts: openDebts(input),
+    paid: paidDebts(input),
     ...(input.badCommit ? { badCommit: input.badCommit } : {}),
     ...(input.overrideLimit?.length ? { overrideLimit: input.overrideLimit } : {}),
-    retry: limitFor(
-      names(
-        outcomes.filter(
-          ({ host, kind }) => RETRY.includes(kind) && !input.selfManaged?.includes(host),
-        ),
-      ),
-      names(outcomes),
-    ),
+    retry: retryLimit(input),
   };
+}
+
+const names = (members: readonly { readonly host: string }[]): string[] =>
+  members.map(({ host }) => host).sort();
+
+function conditionsOf({ outcomes, judgement, noContact }: RecapInput) {
+  const reasonsOfHosts = outcomes.flatMap((outcome) => [outcome, ...(outcome.also ?? [])]);
+  return remediesFor([
+    ...(judgement.codes ?? []),
+    noContact && NO_CONTACT[noContact].code,
+    ...reasonsOfHosts.map(({ code }) => code),
+  ]);
+}
+
+function countVoters({ voters, alive, noContact }: RecapInput): Recap["voters"] {
+  const { declared, effective, quorum } = voters;
+  return {
+    declared: declared.length,
+    effective: effective.length,
+    ...(alive === undefined ? {} : { alive }),
+    quorum,
+    margin: (noContact ? 0 : (alive ?? effective.length)) - quorum,
+    ...(noContact && { noContact }),
+  };
+}
+
+function groupOutcomes(outcomes: RecapInput["outcomes"]): Recap["groups"] {
+  return groupBy(
+    outcomes,
+    ({ kind, detail, summary, also }) => JSON.stringify([kind, detail, summary ?? "", also]),
+    ([first], members) => ({
+      kind: first.kind,
+      detail: first.detail,
+      ...(first.code && { code: first.code }),
+      ...(first.line && { line: first.line }),
+      ...(first.also && { also: first.also }),
+      ...(first.summary === undefined ? {} : { summary: first.summary }),
+      hosts: names(members),
+    }),
+  ).sort((a, b) => ORDER.indexOf(a.kind) - ORDER.indexOf(b.kind) || compare(a.detail, b.detail));
+}
+
+function countByProvider(outcomes: RecapInput["outcomes"]): Recap["providers"] {
+  return groupBy(
+    outcomes.filter(({ kind }) => !NO_NODE.includes(kind)),
+    ({ provider }) => provider,
+    ([{ provider }], members) => ({
+      provider,
+      hosts: members.length,
+      well: members.filter(({ kind }) => WELL.includes(kind)).length,
+    }),
+  ).sort((a, b) => compare(a.provider, b.provider));
+}
+
+function groupNotes(outcomes: RecapInput["outcomes"]): Recap["notes"] {
+  return groupBy(
+    outcomes.flatMap(({ host, notes }) => notes.map((note) => ({ host, note }))),
+    ({ note }) => note,
+    ([{ note }], members) => ({ note, hosts: names(members) }),
+  ).sort((a, b) => compare(a.note, b.note));
+}
+
+function openDebts({ debts }: RecapInput): Recap["debts"] {
+  return groupBy(
+    Object.entries(debts).map(([host, debt]) => ({ host, ...debt })),
+    ({ since, why }) => `${since} ${why}`,
+    ([{ since, why }], members) => ({ hosts: names(members), since, why }),
+  ).sort((a, b) => compare(a.since, b.since) || compare(a.why, b.why));
+}
+
+function paidDebts({ outcomes, previous }: RecapInput): Recap["paid"] {
+  const settled = outcomes.flatMap(({ host, kind }) => {
+    const debt = previous?.[host];
+    return debt && PAID.includes(kind) ? [{ host, since: debt.since }] : [];
+  });
+  return groupBy(
+    settled,
+    ({ since }) => since,
+    ([{ since }], members) => ({ since, hosts: names(members) }),
+  ).sort((a, b) => compare(a.since, b.since));
+}
+
+/** Returns the limit of a run that tries the unfinished hosts again. */
+function retryLimit({ outcomes, selfManaged = [] }: RecapInput): Recap["retry"] {
+  const open = outcomes.filter(
+    ({ host, kind }) => RETRY.includes(kind) && !selfManaged.includes(host),
+  );
+  return limitFor(names(open), names(outcomes));
 }
 
 type Votes = Pick<Recap["voters"], "declared" | "alive" | "quorum" | "noContact"> & {

@@ -40,7 +40,7 @@ test.each([
 });
 
 test("a crashed daemon gets one cause, of the several that one up mends", () => {
-  const service = { state: "failed", edited: true, alterations: [{ want: "supervised" }] };
+  const service = { state: "failed", edited: true, alterations: [{ fault: "unsupervised" }] };
   const changes = [{ what: "x", want: "", is: "/srv/a.py is gone", startFile: "gone" }];
   expect(startWarnings({ service, upkeep: { changes } } as unknown as Facts)).toEqual([
     "since its last start: /srv/a.py is gone; up checks that",
