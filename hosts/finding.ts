@@ -33,12 +33,6 @@ export interface Report {
   readonly hint?: string;
 }
 
-/** Quotes a text as one argument of a shell command. */
-export function shellWord(text: string): string {
-  const plain = escapeControls(text);
-  return /^[\w@%+=:,./~-]+$/.test(plain) ? plain : `'${plain.replace(/'/g, `'\\''`)}'`;
-}
-
 export function severityOf(code: Code): Severity {
   return CODES[code].severity;
 }

@@ -3,14 +3,8 @@
 import { type Code } from "./codes";
 import { parseInventory, type ParsedText } from "./document";
 import { type CheckedInventory } from "./checkedInventory";
-import {
-  compareFindings,
-  type Finding,
-  formatPath,
-  type Report,
-  severityOf,
-  shellWord,
-} from "./finding";
+import { compareFindings, type Finding, formatPath, type Report, severityOf } from "./finding";
+import { shellWord } from "./shellWord";
 import { isAnsibleYaml, type OtherFormat, recogniseText } from "./otherFormats";
 import { withPathKeys } from "./pathKeys";
 import { planFleet, type PlanOptions } from "./plan/planFleet";

@@ -5,7 +5,7 @@ import { flagOf, WAIT_FOR_JOBS, withOverrides } from "../../components/fleet/ove
 import { IDLE_GPU } from "../../components/fleet/report/awaitedJobs";
 import { hostList } from "../../components/fleet/report/hostList";
 import { singleLine } from "../../components/untrusted";
-import { shellWord } from "../../hosts/finding";
+import { shellWord } from "../../hosts/shellWord";
 import { type Deployment } from "./deployment";
 import { short } from "./lines";
 

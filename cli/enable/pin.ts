@@ -1,7 +1,7 @@
 /** Pins the keys of hosts that have just been switched on, and names the next command. */
 
 import { type Inventory } from "../../hosts/inventory";
-import { shellWord } from "../../hosts/finding";
+import { shellWord } from "../../hosts/shellWord";
 import { type FleetPlan } from "../../hosts/plan/types";
 import { type InventoryOptions } from "../remote/target";
 import { chooseHosts } from "../trust/choose";

@@ -1,6 +1,6 @@
 /** Names the next steps after `fleet init`. */
 
-import { shellWord } from "../../hosts/finding";
+import { shellWord } from "../../hosts/shellWord";
 
 export interface Situation {
   /** Path to the project; empty if it is the current folder. */

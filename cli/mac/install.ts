@@ -2,7 +2,7 @@
 
 import { factsOf } from "../../components/fleet/commandDecision";
 import { hostList } from "../../components/fleet/report/hostList";
-import { shellWord } from "../../hosts/finding";
+import { shellWord } from "../../hosts/shellWord";
 import { type Connector } from "../../components/host/connector";
 import { withSsh } from "../../components/host/sshConnector";
 import { lockedFacts } from "../../components/host/sudoPassword";

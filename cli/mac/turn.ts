@@ -5,7 +5,7 @@ import { type Connector } from "../../components/host/connector";
 import { type Facts } from "../../components/host/facts";
 import { withSsh } from "../../components/host/sshConnector";
 import { lockedFacts } from "../../components/host/sudoPassword";
-import { shellWord } from "../../hosts/finding";
+import { shellWord } from "../../hosts/shellWord";
 import { type DeployHostPlan } from "../../hosts/plan/types";
 import { canAsk } from "../confirm";
 import { type HostSelection, type Probes } from "../operate/hostSelection";

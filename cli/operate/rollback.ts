@@ -4,7 +4,7 @@ import { type Deploys } from "../../components/fleet/deploys/deploys";
 import { operatorName } from "../../components/fleet/operator";
 import { hostList } from "../../components/fleet/report/hostList";
 import { trainingOf } from "../../components/host/facts/jobs";
-import { shellWord } from "../../hosts/finding";
+import { shellWord } from "../../hosts/shellWord";
 import { lockedMacs, planForMac, withMacsRolledBack } from "../mac/rollback";
 import { UsageError } from "../usageError";
 import { deploysIn } from "./fleetDeploys";

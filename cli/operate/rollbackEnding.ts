@@ -2,7 +2,7 @@
 
 import { type Deploys } from "../../components/fleet/deploys/deploys";
 import { hostList } from "../../components/fleet/report/hostList";
-import { shellWord } from "../../hosts/finding";
+import { shellWord } from "../../hosts/shellWord";
 import { canAsk } from "../confirm";
 import { type HostSelection, type Reached } from "./hostSelection";
 import { offerPin } from "./offerPin";

@@ -4,7 +4,7 @@ import { type HostRecord } from "../../components/fleet/deploys/hostRecord";
 import { groupBy } from "../../components/fleet/report/groupBy";
 import { hostList } from "../../components/fleet/report/hostList";
 import { shortCommit } from "../../components/fleet/report/versions";
-import { shellWord } from "../../hosts/finding";
+import { shellWord } from "../../hosts/shellWord";
 
 export interface ReleaseName {
   readonly release: string;

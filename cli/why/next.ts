@@ -5,7 +5,7 @@ import { GPU_REMEDY } from "../../components/host/facts/gpu";
 import { idleTraining, killCommand } from "../../components/fleet/work/idleTraining";
 import { type Problem } from "../../components/fleet/work/types";
 import { type KeyFault } from "../../components/ssh/failure";
-import { shellWord } from "../../hosts/finding";
+import { shellWord } from "../../hosts/shellWord";
 import { type InventoryOptions } from "../remote/target";
 import { REMEDIES } from "../status/problems";
 import { LIST_APIS } from "../sync/fetchPages";

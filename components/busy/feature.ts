@@ -4,7 +4,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { isDeployed } from "../fleet/deploys/resources";
 import { matchesLimit } from "../fleet/limit";
 import { type Notice } from "../fleet/report/notice";
-import { failureOf } from "../fleet/resources/commandResult";
+import { failureOf } from "../fleet/resources/result";
 import {
   type Feature,
   type FeatureRun,

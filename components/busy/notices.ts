@@ -1,6 +1,6 @@
 /** Words what a run has done about busy hosts, for its plan and its recap. Pure. */
 
-import { shellWord } from "../../hosts/finding";
+import { shellWord } from "../../hosts/shellWord";
 import { condition } from "../fleet/conditions/catalogue";
 import { flagOf, WAIT_FOR_JOBS } from "../fleet/overrides";
 import { groupBy } from "../fleet/report/groupBy";

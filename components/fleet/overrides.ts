@@ -1,6 +1,6 @@
 /** Defines the variables that lift a hold for one run, with their flags, and repeats them in the commands that a run prints. */
 
-import { shellWord } from "../../hosts/finding";
+import { shellWord } from "../../hosts/shellWord";
 import { DOWNGRADE_VARIABLE } from "../version";
 import { type Selection } from "./engineCommand";
 

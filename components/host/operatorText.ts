@@ -7,11 +7,7 @@ import { installedName } from "./serviceNames";
 import { BASE, LOG_DIR, SERVICE, supportName, UNIT_PATH } from "./names";
 import { readSource } from "./sources";
 import { SUDO } from "./shell";
-
-/** Quotes a text as one word for any login shell. */
-function quoted(text: string): string {
-  return `'${text.replaceAll("'", `'\\''`)}'`;
-}
+import { singleQuoted } from "../../hosts/shellWord";
 
 /**
  * Wraps a command so that it ends with its connection. Without a terminal, sshd does not stop a login's processes when
@@ -39,7 +35,7 @@ export function boundToLogin(command: string): string {
     `exit $code`,
   ];
   // One line, for a login shell such as csh.
-  return `exec sh -c ${quoted(script.join("; "))} sh ${quoted(command)}`;
+  return `exec sh -c ${singleQuoted(script.join("; "))} sh ${singleQuoted(command)}`;
 }
 
 /**
@@ -62,7 +58,7 @@ export function logsText(lines: number, follows: boolean, service?: string): str
     `echo "there are no logs of the P2P daemon: fleet up has not set up this host" >&2`,
     `exit 1`,
   ];
-  return `exec sh -c ${quoted(script.join("; "))}`;
+  return `exec sh -c ${singleQuoted(script.join("; "))}`;
 }
 
 /**
@@ -84,5 +80,5 @@ function asRoot(script: string): string {
     `[ "$(id -u)" = 0 ] || set -- ${SUDO}`,
     `exec "$@" sh -c "$(echo ${text} | base64 -d)"`,
   ];
-  return `exec sh -c ${quoted(steps.join("; "))}`;
+  return `exec sh -c ${singleQuoted(steps.join("; "))}`;
 }

@@ -2,14 +2,13 @@
 
 import { type RemoteScript } from "./remoteText";
 import { type ProxyRequest } from "./proxy";
+import { singleQuoted } from "../../hosts/shellWord";
 
 /** Becomes root first, because sudo drops variables. The first line of stdin is run there, so it is on no command line. */
 const RUN_FIRST_LINE = `exec sh -c 'set --; [ "$(id -u)" = 0 ] || ! sudo -n true 2>/dev/null || set -- sudo -n; exec "$@" sh -c "read -r line; eval \\"\\$line\\""'`;
 
 /** Reads the system's proxy variables, as a simpler form of payload/agent/network/system_proxy.py. */
 const FROM_FILES = String.raw`for one in $(sed -n -E "s/^(export +)?((https?|no)_proxy)=[\"']?([^\"' \$][^\"' ]*).*/\2=\4/p" /etc/profile.d/*.sh /etc/environment 2>/dev/null); do export "$one"; done`;
-
-const quoted = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`;
 
 /**
  * Wraps a script so that it runs with the proxy's variables.
@@ -22,8 +21,10 @@ export function withProxy(
 ): RemoteScript {
   const { use = "system", noProxy = [], login } = proxy ?? {};
   const words = login && [login.user, login.password].map(encodeURIComponent).join(":");
-  const url = quoted(words ? use.replace("://", () => `://${words}@`) : use);
-  const exceptions = quoted(["localhost", "127.0.0.1", "::1", ...noProxy, ...fleet].join(","));
+  const url = singleQuoted(words ? use.replace("://", () => `://${words}@`) : use);
+  const exceptions = singleQuoted(
+    ["localhost", "127.0.0.1", "::1", ...noProxy, ...fleet].join(","),
+  );
   const lines = [
     FROM_FILES,
     ...(use === "none" ? ["unset http_proxy https_proxy HTTP_PROXY HTTPS_PROXY"] : []),

@@ -2,7 +2,7 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { hasLogin, splitLogins } from "../../hosts/logins";
-import { type FleetConfig } from "../fleet/resources/config";
+import { type FleetConfig } from "../fleet/resources/fleetConfig";
 import { DISCORD_WEBHOOK, RECEIVER_SECRET, SLACK_WEBHOOK, WATCHDOG_URL } from "./alertmanager";
 import { chooseMonitors, unusableMonitors } from "../fleet/monitors";
 import {

@@ -2,7 +2,7 @@
 
 import { rememberLeft } from "../fleet/nodes/numbers";
 import { type Feature } from "../fleet/resources/feature";
-import { replacesSecret } from "../fleet/resources/partialRun";
+import { replacesSecret } from "../fleet/resources/leftOut";
 import { type Task } from "../fleet/resources/task";
 import { FLEET_SECRET } from "../host/forwarderNames";
 import { identityOf, identityFeature } from "../identity/feature";

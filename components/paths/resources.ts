@@ -1,7 +1,7 @@
 /** The paths of a run; also used when paths are off. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { type FleetConfig } from "../fleet/resources/config";
+import { type FleetConfig } from "../fleet/resources/fleetConfig";
 import { type Inventory } from "../../hosts/inventory";
 import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
 import { fenceOf } from "../failover/fence";

@@ -1,7 +1,7 @@
 /** What a run adds to `p2p:ringrift`: it starts no second training loop, and says what written entries lack. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { shellWord } from "../../hosts/finding";
+import { shellWord } from "../../hosts/shellWord";
 import { type Notice, notice } from "../fleet/report/notice";
 import { type Feature, type FeatureRun } from "../fleet/resources/feature";
 import { type HostPart } from "../host/spec";

@@ -14,9 +14,9 @@ import { type Feature, Features, type RunStart } from "../fleet/resources/featur
 import { type GoalOptions, presentGoal } from "../fleet/resources/goals";
 import { planInventory } from "../fleet/resources/inventory";
 import { planOutputs } from "../fleet/resources/outputs";
-import { PartialRun } from "../fleet/resources/partialRun";
+import { PartialRun } from "../fleet/resources/leftOut";
 import { previousRun } from "../fleet/resources/previousRun";
-import { TOP_LEVEL } from "../fleet/resources/scope";
+import { TOP_LEVEL } from "../fleet/resources/fleetConfig";
 import { shardPlanOf } from "../fleet/shard/parts";
 import { assignLeader } from "../fleet/state/leader";
 import { type Connector } from "../host/connector";

@@ -1,6 +1,7 @@
 /** `p2p:proxy`: probes get the proxy with its login; `prepare` gets the login outside the state. */
 
-import { ConfigError, type FleetConfig } from "../fleet/resources/config";
+import { ConfigError } from "../fleet/resources/config";
+import { type FleetConfig } from "../fleet/resources/fleetConfig";
 import { type Feature } from "../fleet/resources/feature";
 import { textOf } from "../fleet/resources/secretText";
 import { type Task } from "../fleet/resources/task";

@@ -14,7 +14,7 @@ import { identityOf, identityFeature } from "../identity/feature";
 import { joinParts } from "../host/hostPart";
 import { brokerOf, type RelaySettings } from "../fleet/settings/features/relay";
 import { type Feature, type FeatureRun, type RunStart } from "../fleet/resources/feature";
-import { replacesSecret } from "../fleet/resources/partialRun";
+import { replacesSecret } from "../fleet/resources/leftOut";
 import { type Task } from "../fleet/resources/task";
 import { textOf } from "../fleet/resources/secretText";
 

@@ -1,6 +1,6 @@
 /** Words what the checks of a release have found, and what they could not show. Pure. */
 
-import { shellWord } from "../../hosts/finding";
+import { shellWord } from "../../hosts/shellWord";
 import { withOverrides } from "../fleet/overrides";
 import { groupBy } from "../fleet/report/groupBy";
 import { type Notice, notice } from "../fleet/report/notice";

@@ -1,7 +1,7 @@
 /** A fleet over several stacks: what the one with the voters shares, and what the others leave to it. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { type FleetConfig } from "../fleet/resources/config";
+import { type FleetConfig } from "../fleet/resources/fleetConfig";
 import { shardFaults } from "../fleet/shard/parts";
 import { isShared, SHARED_SECRETS } from "../fleet/shard/sharedSettings";
 import { SETTINGS } from "../fleet/settings/schema";

@@ -1,7 +1,7 @@
 /** Says which edits of the inventory wait for a restart. A run does not restart for them, because that would end jobs. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { shellWord } from "../../hosts/finding";
+import { shellWord } from "../../hosts/shellWord";
 import { hostList } from "../fleet/report/hostList";
 import { type Notice } from "../fleet/report/notice";
 import { limitFor } from "../fleet/report/retry";

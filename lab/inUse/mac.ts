@@ -1,7 +1,7 @@
 /** Gives a Mac in use its archive, the programs that restart its loop, and its sudo password. Pure. */
 
 import { LOOP_GUARDS } from "../../components/ringrift/loopGuards";
-import { shellWord } from "../../hosts/finding";
+import { shellWord } from "../../hosts/shellWord";
 import { type HostFile } from "../hosts/files";
 import { type Machine } from "../hosts/machine";
 import { launchAgent, loadAgent, script } from "./managers";

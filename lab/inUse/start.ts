@@ -2,7 +2,7 @@
 
 import { readFileSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
-import { shellWord } from "../../hosts/finding";
+import { shellWord } from "../../hosts/shellWord";
 import { loadInventory } from "../../hosts/inventory";
 import { inventoryCopy } from "../../hosts/inventoryCopy";
 import { type FleetPlan } from "../../hosts/plan/types";

@@ -4,7 +4,7 @@ import { readFileSync, copyFileSync, mkdirSync, rmSync, writeFileSync } from "no
 import { join } from "node:path";
 import { stringify } from "yaml";
 import { type FleetStatus } from "../../cli/status/fleetStatus";
-import { shellWord } from "../../hosts/finding";
+import { shellWord } from "../../hosts/shellWord";
 import { run } from "../../lab/fleet/run";
 import { itUnless, NEEDS_LINUX } from "../skip";
 import { BAD, MockFleet, NAMES, OLD } from "./mockFleet";

@@ -1,4 +1,4 @@
-import { type ConfigSource } from "../../components/fleet/resources/source";
+import { type ConfigSource } from "../../components/fleet/resources/fleetConfig";
 
 /** Every setting has its default, whatever the stack's configuration is. */
 export const NO_SETTINGS: ConfigSource = {

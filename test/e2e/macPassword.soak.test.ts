@@ -10,7 +10,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stripVTControlCharacters } from "node:util";
 import { projectRoot } from "../../components/projectRoot";
-import { shellWord } from "../../hosts/finding";
+import { shellWord } from "../../hosts/shellWord";
 import { fillMonitoringCache, monitoringArchive } from "../../lab/fleet/monitoringCache";
 import { MIRROR } from "../../lab/fleet/network";
 import { silent } from "../../lab/fleet/progress";

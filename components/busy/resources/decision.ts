@@ -1,7 +1,7 @@
 /** Decides which workers are drained during a run, and describes them for `awaitedBy` at its end. Pure. */
 
 import { type Deploys } from "../../fleet/deploys/deploys";
-import { failureOf } from "../../fleet/resources/commandResult";
+import { failureOf } from "../../fleet/resources/result";
 import { restarts, type Task, type TaskResult } from "../../fleet/resources/task";
 import { TRAINS } from "../../fleet/rollout/holds";
 import { isArmed } from "../../host/facts/pending";

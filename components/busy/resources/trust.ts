@@ -2,7 +2,7 @@
 
 import { type Notice } from "../../fleet/report/notice";
 import { mayBeWorking } from "../../fleet/quorum";
-import { failureOf } from "../../fleet/resources/commandResult";
+import { failureOf } from "../../fleet/resources/result";
 import { type RunEnd } from "../../fleet/resources/feature";
 import { isActivated, type Task, type TaskResult } from "../../fleet/resources/task";
 import { blameFor } from "../../fleet/rollout/failures";

@@ -4,6 +4,7 @@ import { matchesLimit, splitPatterns } from "../limit";
 import { withFlags, withOverrides } from "../overrides";
 import { hostList } from "./hostList";
 import { type NextStep, type Recap } from "./report";
+import { shellWord } from "../../../hosts/shellWord";
 
 /** A longer limit is not printed, but read from the stack's outputs, which have all hosts. */
 const MAX_LIMIT_LENGTH = 300;
@@ -61,12 +62,7 @@ export function retryCommand(
       withOverrides(isPulumi ? `P2P_LIMIT=${hosts} ${up}` : `${up} --limit ${hosts}`, overrides),
     );
   return retry.length <= MAX_LIMIT_LENGTH || outputs === null
-    ? limited(quoted(retry))
+    ? limited(shellWord(retry))
     : // `&&`, because `up` with an empty limit, after a failed first command, would mean every host.
       `limit=$(${outputs} --format retry) && ${limited('"$limit"')}`;
-}
-
-/** Quotes a limit, so that the shell does not expand patterns or special characters in names. */
-function quoted(text: string): string {
-  return /^[\w.,-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
 }

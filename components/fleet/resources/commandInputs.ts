@@ -2,28 +2,11 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { phaseText } from "../../host/remoteText";
-import { type ActivatePresent } from "../../host/spec";
 import { type CommandDecision, describeDrift } from "../commandDecision";
-import { type Call, type Runner } from "./hostCommands";
+import { type Call } from "./hostCommands";
+import { type Runner, type ActivateOptions } from "./task";
 import { hasStoredInputs } from "./operations";
 import { engineCommand } from "./stackRun";
-
-/** These options belong to one run. The program sends them beside the spec, so they are neither in the state nor in a diff. */
-export type ActivateOptions = Pick<
-  ActivatePresent,
-  | "soakSeconds"
-  | "checks"
-  | "trial"
-  | "isLatecomer"
-  | "verdicts"
-  | "expectsSameCode"
-  | "drainSeconds"
-  | "keepsClaims"
-  | "endJobs"
-  | "operator"
-  | "runStart"
-  | "deploy"
->;
 
 /** Returns a command's input as JSON: the desired state first, then why the command runs or waits. */
 export function stdinOf(spec: object, decision: CommandDecision): string {

@@ -1,17 +1,9 @@
-/** Says how a command ended, so that the program can decide what to register next. */
+/** Reads outputs, and what the engine has recorded of a command. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { MAX_COMMAND_MS, type PhaseResult } from "../../host/connector";
-import { describeFallback } from "../report/versions";
+import { MAX_COMMAND_MS } from "../../host/connector";
 import { internalsOf } from "./sdk";
 import { stepsIfAny } from "./steps";
-
-export type CommandResult =
-  /** Nothing was run: there was no work, it has to wait, the command before it was lost, or this is a preview. */
-  | { readonly kind: "not run" }
-  /** `--target` excluded the command, so its outputs are missing or those of an earlier run. */
-  | { readonly kind: "left out" }
-  | PhaseResult;
 
 /** This time limit for the engine's answer is longer than the providers' API timeout of one minute. */
 const MAX_ANSWER_MS = 120_000;
@@ -80,24 +72,4 @@ export async function recordOf(
     recordedStdin === undefined ||
     recordedStdin !== expectedStdin;
   return isLeftOut ? { kind: "left out" } : { kind: "recorded", stdout: recordedStdout ?? "" };
-}
-
-/** Returns the error of a failed command, or undefined. `blocked` and `deferred` do not count as failures. */
-export function failureOf(result: CommandResult): string | undefined {
-  if (result.kind === "lost") return result.why;
-  if (result.kind !== "verdict") return undefined;
-  const { verdict } = result;
-  if (verdict.ok || verdict.outcome === "blocked" || verdict.outcome === "deferred")
-    return undefined;
-  const failed = verdict.steps.filter((step) => step.status === "failed");
-  const steps = failed.map(({ name, error }) => `${name}: ${error ?? "failed"}`);
-  const errors = [...(verdict.error === undefined ? steps : [verdict.error])];
-  const { rollback } = verdict;
-  if (rollback) {
-    const back = rollback.ok
-      ? "is healthy again"
-      : `is not healthy either: ${rollback.error ?? ""}`;
-    errors.push(`rolled back to ${describeFallback(rollback)}, which ${back}`);
-  }
-  return `${verdict.phase}: ${errors.join("; ") || verdict.outcome}`;
 }

@@ -4,45 +4,11 @@ import * as pulumi from "@pulumi/pulumi";
 import { loginsInClear } from "../../host/urlCredentials";
 import { type FromVoters } from "../shard/resources/types";
 import { readShardSettings } from "../shard/sharedSettings";
-import { type FleetSettings, readSettings } from "../settings/fleetSettings";
+import { readSettings } from "../settings/fleetSettings";
 import { type SecretName, secretsInClear } from "../settings/secrets";
 import { isUnattended, withoutRisks } from "../unattended";
-import { type Scope, TOP_LEVEL } from "./scope";
-import { type ConfigSource, stackSource } from "./source";
-
-type Secret = pulumi.Output<string> | undefined;
-
-export interface FleetConfig extends FleetSettings, Readonly<Record<SecretName, Secret>> {
-  readonly clusterToken: Secret;
-  /** Teams without access to Tailscale's API give this ready-made auth key. */
-  readonly tailnetAuthKey: Secret;
-  /** All tunnels' secrets are derived from this one, so tunnels require it. */
-  readonly cloudflareSecret: Secret;
-  /** Path forwarders authenticate each other with it, unless `p2p:identity` is `required`. */
-  readonly fleetSecret: Secret;
-  /** The root certificate and all nodes' keys are derived from this secret. It is never sent to a host. */
-  readonly identitySecret: Secret;
-  /** The Access service token for the entry of another stack's mesh, as JSON with `client_id` and `client_secret`. */
-  readonly joinAccess: Secret;
-  /** Alerts are posted to these incoming webhooks. */
-  readonly slackWebhook: Secret;
-  readonly discordWebhook: Secret;
-  /** URL of a dead man's switch outside the fleet. */
-  readonly watchdogUrl: Secret;
-  /** The logins at the brokers that the stack runs are derived from this secret. */
-  readonly relaySecret: Secret;
-  /** The URL of the user's own broker, including its login. */
-  readonly relayUrl: Secret;
-  /** A secret that `p2p:monitoring.receiver` can read from a file. */
-  readonly receiverSecret: Secret;
-  /** The daemons' secret variables as JSON, for all hosts or by host pattern. */
-  readonly secretEnv: Secret;
-  /** In a sharded fleet, the stack with the voters shares these values. They are undefined in that stack itself. */
-  readonly fromVoters?: FromVoters;
-  /** Where the settings come from. */
-  readonly origin: ConfigSource;
-  readonly scope: Scope;
-}
+import { TOP_LEVEL, type ConfigSource, type Secret, type FleetConfig } from "./fleetConfig";
+import { stackSource } from "./source";
 
 const SECRET_IN_CLEAR =
   "has an encrypted value, which previews and the state would show in clear; move it to p2p:secretEnv";

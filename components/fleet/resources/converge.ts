@@ -1,7 +1,7 @@
 /** Runs the program's steps: inventory, probe, rollout, outputs. The decisions are made in other files. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { type FleetConfig } from "./config";
+import { type FleetConfig } from "./fleetConfig";
 import { adviseOnSaves, MANY_HOSTS } from "../report/stateSaves";
 import { inventoryCopy } from "../../../hosts/inventoryCopy";
 import { planFirewall } from "../../../hosts/plan/firewall";
@@ -20,10 +20,12 @@ import { checkContact, probeAgain, probeAndCorrectGoals } from "./probe";
 import { runProgress } from "./progress";
 import { guardHeldHosts, hasWork, stageAll } from "./stage";
 import { resultsWithoutProbe } from "./withoutProbe";
-import { type PartialRun } from "./partialRun";
+import { type PartialRun } from "./leftOut";
 import { withFreeCanary } from "../rollout/freeCanary";
 import { relaySetsOf } from "../rollout/groups";
-import { rollOut, type RolloutOptions, type Task } from "../rollout/resources/rollout";
+import { rollOut } from "../rollout/resources/rollout";
+import { type RolloutOptions } from "../rollout/resources/rolloutOptions";
+import { type Task } from "./task";
 import { ReleaseWatch } from "../rollout/resources/releaseWatch";
 import { keepRunningWork } from "../rollout/resources/runningWork";
 import { withWantedCode } from "../rollout/resources/sameCode";

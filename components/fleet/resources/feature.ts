@@ -1,7 +1,7 @@
 /** Defines what a feature (tailnet, tunnels, paths …) can add to a run. `Features` combines all of them. */
 
 import { type Notice } from "../report/notice";
-import { type FleetConfig } from "./config";
+import { type FleetConfig } from "./fleetConfig";
 import { type Inventory } from "../../../hosts/inventory";
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
 import { type KnownAddresses } from "../nodes/routes";
@@ -10,9 +10,9 @@ import { type Facts } from "../../host/facts";
 import { type Machine } from "../../host/machine";
 import { type HostPart } from "../../host/spec";
 import { type FleetOutputs } from "./outputs";
-import { type PartialRun } from "./partialRun";
+import { type PartialRun } from "./leftOut";
 import { type PreviousRun } from "./previousRun";
-import { type Task, type TaskResult } from "../rollout/resources/rollout";
+import { type Task, type TaskResult } from "./task";
 import { type ReleaseWatch } from "../rollout/resources/releaseWatch";
 import { type Trials } from "../rollout/resources/trials";
 import { type GoalOptions } from "./goals";

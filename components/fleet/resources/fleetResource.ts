@@ -19,11 +19,11 @@ import {
 } from "../record";
 import { type Connector } from "../../host/connector";
 import { allowsDowngrade, DOWNGRADE_VARIABLE, STACK_ADVICE, whyDowngrade } from "../../version";
-import { type FleetConfig } from "./config";
+import { type FleetConfig, type ConfigSource } from "./fleetConfig";
 import { type CommonOutputs, type Feature } from "./feature";
 import { convergeFleet } from "./converge";
 import { planInventory, type Planned } from "./inventory";
-import { type ConfigSource, resolveInput, type UnknownArguments } from "./source";
+import { resolveInput, type UnknownArguments } from "./source";
 import { isInline, preventDeletions, requireSdkMembers, untestedSdkWarning } from "./sdk";
 import { keptOutputs, outputsForPlan } from "./operations";
 import {

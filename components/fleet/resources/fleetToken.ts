@@ -1,6 +1,7 @@
 /** Decides which cluster token each daemon has to require in a run, and warns of what a change means. */
 
-import { ConfigError, type FleetConfig } from "./config";
+import { ConfigError } from "./config";
+import { type FleetConfig } from "./fleetConfig";
 import { matchesLimit } from "../limit";
 import { decideToken, type TokenDecision, type TokenHolder } from "../token";
 import { factsOf } from "../commandDecision";

@@ -21,7 +21,7 @@ import { renderVoterFile } from "../../host/voterFile";
 import { type ProbeResult, type ProbeTarget } from "../../host/probe/types";
 import { uninstallAddress } from "../membership/uninstalled";
 import { type Reason } from "../report/outcome";
-import { type FleetConfig } from "./config";
+import { type FleetConfig } from "./fleetConfig";
 
 /** A host with its wanted state, before it is probed. */
 export interface HostGoal {

@@ -6,26 +6,12 @@
 import * as pulumi from "@pulumi/pulumi";
 import { type Connection } from "../../../hosts/plan/types";
 import { type Phase } from "../../host/remoteText";
-import { type Connector } from "../../host/connector";
 import { parseVerdict } from "../../host/verdict";
-import {
-  type CommandOutputs,
-  type CommandResult,
-  failureOf,
-  type EngineRecord,
-  recordOf,
-  valueOf,
-} from "./commandResult";
+import { type CommandOutputs, type EngineRecord, recordOf, valueOf } from "./commandResult";
+import { type CommandResult, failureOf } from "./result";
 import { logError } from "./stackRun";
 import { type OpenStep, steps } from "./steps";
-
-export interface Runner {
-  readonly connector: Pick<Connector, "runPhase" | "disarm">;
-  /** `p2p:commandRunner`. @default "program" */
-  readonly commandRunner?: "program" | "plugin";
-  /** `p2p:showInputs`. @default false */
-  readonly showInputs?: boolean;
-}
+import { type Runner } from "./task";
 
 /** Describes one command to run on a host. */
 export interface Call {

@@ -1,6 +1,6 @@
 /** Works out what `fleet deploy` reads in the recap, such as the commit that each host runs. Pure. */
 
-import { shellWord } from "../../../hosts/finding";
+import { shellWord } from "../../../hosts/shellWord";
 import { idleTraining, killCommand } from "../work/idleTraining";
 import { describeJobs, evaluationsOf, trainingOf } from "../../host/facts/jobs";
 import { isArmed } from "../../host/facts/pending";

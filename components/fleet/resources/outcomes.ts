@@ -12,7 +12,7 @@ import { PORT_TAKEN } from "../conditions/hostHolds";
 import { reasonsOf } from "../conditions/hold";
 import { condition } from "../conditions/catalogue";
 import { type Note, textsOf } from "../../host/notes/note";
-import { failureOf } from "./commandResult";
+import { failureOf } from "./result";
 import { restarts, type Task, type TaskResult } from "./task";
 import { deferralOf } from "../rollout/resources/runningWork";
 import { START_STEP } from "../takeover/succession";

@@ -1,6 +1,5 @@
 /** Makes the outputs that the daemon needs. They come from the plan alone, so they are complete even if hosts fail. */
 
-import type * as pulumi from "@pulumi/pulumi";
 import type * as z from "zod";
 import { hostPort, peerAddress } from "../../../hosts/plan/addresses";
 import { renderNodeConf } from "../../../hosts/plan/nodeConf";
@@ -9,12 +8,13 @@ import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
 import { isMapped, type KnownAddresses, routesTo } from "../nodes/routes";
 import { type DeviceOutput, type DiscoveryNode, type HostOutput } from "../state/hosts";
 import { type PlainOutputs, type SECRET_OUTPUTS } from "../state/outputs";
+import { type Output } from "../pulumiTypes";
 
 export type { DeviceOutput, HostOutput };
 
 type Secrets = typeof SECRET_OUTPUTS;
 export type FleetOutputs = PlainOutputs & {
-  readonly [Name in keyof Secrets]?: pulumi.Output<z.output<Secrets[Name]>>;
+  readonly [Name in keyof Secrets]?: Output<z.output<Secrets[Name]>>;
 };
 
 /** These outputs follow from the list of voters. */

@@ -10,11 +10,13 @@ import { type Phase, phaseText } from "../../host/remoteText";
 import { type ActivateSpec, type PrepareSpec, type SecretsSpec } from "../../host/spec";
 import { type SettingLogin } from "../../host/urlCredentials";
 import { type JoinSpec } from "../../host/join";
-import { type CommandResult, valueOf } from "./commandResult";
+import { valueOf } from "./commandResult";
+import { type CommandResult } from "./result";
 import { connectionInputs, pluginConnection } from "./connection";
-import { type Call, HostCommands, type Runner } from "./hostCommands";
+import { type Call, HostCommands } from "./hostCommands";
+import { type Runner, type ActivateOptions, type PlannedCommand, type Enclosed } from "./task";
 import { inputForPlan } from "./operations";
-import { type ActivateOptions, diffSettings, optionsInInput, stdinOf } from "./commandInputs";
+import { diffSettings, optionsInInput, stdinOf } from "./commandInputs";
 import { engineCommand } from "./stackRun";
 import { steps } from "./steps";
 
@@ -40,19 +42,6 @@ export class HostParent extends pulumi.ComponentResource {
     this.registerOutputs({});
   }
 }
-
-/** Pairs the desired state of one phase with the decision whether its command has to run. */
-export interface PlannedCommand<Spec> {
-  readonly spec: Spec;
-  readonly decision: CommandDecision;
-  /** Makes `prepare` or `secrets` take turns with those of other hosts. @default all run at once */
-  readonly inTurn?: Call["inTurn"];
-  /** True for a `join` whose tailscaled `prepare` has yet to start. @default false */
-  readonly needsPrepare?: boolean;
-}
-
-/** Holds the packed texts that each phase needs on the host, by digest. */
-export type Enclosed = ReadonlyMap<Phase, Readonly<Record<string, string>>>;
 
 export interface P2pHostArgs {
   readonly connection: Connection;

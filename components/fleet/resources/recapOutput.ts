@@ -5,7 +5,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { recapVariable, wantsDetails, isRunByFleet } from "../report/recapFile";
 import { type RunRecap } from "../report/commits";
 import { recapWithFlags } from "../overrides";
-import { type Scope } from "./scope";
+import { type Scope } from "./fleetConfig";
 import { stackRun } from "./stackRun";
 import { wrap } from "../../columns";
 import { renderRun } from "../plan/outlook";

@@ -1,7 +1,7 @@
 /** Collects what a run starts from: the plan, the last outputs, and the hosts that it leaves out. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { type FleetConfig } from "./config";
+import { type FleetConfig } from "./fleetConfig";
 import { summarizeFindings } from "../report/findings";
 import { type Inventory } from "../../../hosts/inventory";
 import { type FleetPlan } from "../../../hosts/plan/types";
@@ -11,7 +11,8 @@ import { guardNetwork } from "../network/resources";
 import { shardPlanOf } from "../shard/parts";
 import { strayNames } from "../settings/strayNames";
 import { type RunStart } from "./feature";
-import { findPartialRun, type PartialRun } from "./partialRun";
+import { findPartialRun } from "./partialRun";
+import { type PartialRun } from "./leftOut";
 import { type PreviousRun, previousRun } from "./previousRun";
 import { InventoryRunError, type Planned, withFailover } from "./inventory";
 import { warn } from "../plan/resources/previewLog";

@@ -3,19 +3,10 @@
 import { isAbsolute, resolve } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 import { stringify } from "yaml";
-import { type SettingsSource } from "../settings/fleetSettings";
 import { SECRETS } from "../settings/secrets";
 import { warnOfOutsideConfig } from "./outsideConfig";
 import { internalsOf, isConfigSecret } from "./sdk";
-
-export interface ConfigSource extends SettingsSource {
-  /** True if the setting, or a value in it, is a secret for Pulumi. */
-  isEncrypted(name: string): boolean;
-  /** Relative paths start in this folder. */
-  readonly directory: string;
-  /** The inventory as YAML, if it is not a file. */
-  readonly inventoryText?: string;
-}
+import { type ConfigSource } from "./fleetConfig";
 
 export type Arguments = Readonly<Record<string, unknown>>;
 

@@ -1,18 +1,23 @@
 /** Defines a task, which is what a run does on one host, and its result. */
 
-import type * as pulumi from "@pulumi/pulumi";
 import { type CommandDecision } from "../commandDecision";
 import { type Connection } from "../../../hosts/plan/types";
-import { type PhaseRunner } from "../../host/connector";
+import { type PhaseRunner, type Connector } from "../../host/connector";
 import { type Facts } from "../../host/facts";
-import { type ActivateSpec, type PrepareSpec, type SecretsSpec } from "../../host/spec";
+import {
+  type ActivateSpec,
+  type PrepareSpec,
+  type SecretsSpec,
+  type ActivatePresent,
+} from "../../host/spec";
 import { type SettingLogin } from "../../host/urlCredentials";
 import { type VoterStep } from "../membership/voterStep";
 import { type JoinSpec } from "../../host/join";
 import { type ProbeAgain, type ProbeTarget } from "../../host/probe/types";
 import { type Reason } from "../report/outcome";
-import { type CommandResult } from "./commandResult";
-import { type Enclosed, type PlannedCommand } from "./p2pHost";
+import { type CommandResult } from "./result";
+import { type Phase } from "../../host/remoteText";
+import { type Output } from "../pulumiTypes";
 
 /** Holds everything that a run has decided about one host. */
 export interface Task extends TaskHost, TaskCommands, CommandDelivery, RestartRules, TaskMessages {}
@@ -35,7 +40,7 @@ interface TaskCommands {
   readonly prepare: PlannedCommand<PrepareSpec>;
   readonly secrets: PlannedCommand<SecretsSpec> | undefined;
   /** This is undefined if the fleet has no tailnet, or the host is leaving. */
-  readonly join?: PlannedCommand<JoinSpec> & { readonly key: pulumi.Output<string> | null };
+  readonly join?: PlannedCommand<JoinSpec> & { readonly key: Output<string> | null };
   readonly activate: PlannedCommand<ActivateSpec>;
 }
 
@@ -133,4 +138,42 @@ export function oldDaemonAnswers(result: TaskResult | undefined): boolean | unde
 /** Returns whether the run starts or restarts the host's daemon. */
 export function restarts({ activate, keepsRunning }: Task): boolean {
   return activate.decision.kind === "needed" && keepsRunning !== true;
+}
+
+/** Pairs the desired state of one phase with the decision whether its command has to run. */
+export interface PlannedCommand<Spec> {
+  readonly spec: Spec;
+  readonly decision: CommandDecision;
+  /** Makes `prepare` or `secrets` take turns with those of other hosts. @default all run at once */
+  readonly inTurn?: (work: () => Promise<CommandResult>) => Promise<CommandResult>;
+  /** True for a `join` whose tailscaled `prepare` has yet to start. @default false */
+  readonly needsPrepare?: boolean;
+}
+
+/** Holds the packed texts that each phase needs on the host, by digest. */
+export type Enclosed = ReadonlyMap<Phase, Readonly<Record<string, string>>>;
+
+/** These options belong to one run. The program sends them beside the spec, so they are neither in the state nor in a diff. */
+export type ActivateOptions = Pick<
+  ActivatePresent,
+  | "soakSeconds"
+  | "checks"
+  | "trial"
+  | "isLatecomer"
+  | "verdicts"
+  | "expectsSameCode"
+  | "drainSeconds"
+  | "keepsClaims"
+  | "endJobs"
+  | "operator"
+  | "runStart"
+  | "deploy"
+>;
+
+export interface Runner {
+  readonly connector: Pick<Connector, "runPhase" | "disarm">;
+  /** `p2p:commandRunner`. @default "program" */
+  readonly commandRunner?: "program" | "plugin";
+  /** `p2p:showInputs`. @default false */
+  readonly showInputs?: boolean;
 }

@@ -12,8 +12,8 @@ import { compareJoin, restartWarnings } from "../../host/join";
 import { type ProbeResult } from "../../host/probe/types";
 import { holdsOf } from "../conditions/hostHolds";
 import { holdTask } from "../conditions/resources";
-import { type FleetConfig } from "./config";
-import { type Task } from "../rollout/resources/rollout";
+import { type FleetConfig } from "./fleetConfig";
+import { type Task } from "./task";
 import { joinWarnings, warningsOf } from "../report/warnings";
 import { type HostGoal } from "./goals";
 

@@ -1,7 +1,7 @@
 /** Decides whether a working daemon may be replaced by one with another manager, user or folder. Pure. */
 
 import { posix } from "node:path";
-import { shellWord } from "../../../hosts/finding";
+import { shellWord } from "../../../hosts/shellWord";
 import { type Facts } from "../../host/facts";
 import { type ActivatePresent, type ActivateSpec } from "../../host/spec";
 import { ALLOW_NO_TORCH, CHOWN, isSet, LEAVE_DATA } from "../overrides";

@@ -1,6 +1,6 @@
 /** What a run leaves in the stack for the next pass. Pure. */
 
-import { failureOf } from "../../fleet/resources/commandResult";
+import { failureOf } from "../../fleet/resources/result";
 import { type RunEnd } from "../../fleet/resources/feature";
 import { isActivated, type Task, type TaskResult } from "../../fleet/resources/task";
 import { blameFor } from "../../fleet/rollout/failures";

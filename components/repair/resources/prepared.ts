@@ -1,7 +1,6 @@
 /** Keeps a pass from preparing a host again and again while its restart waits. Pure. */
 
-import { type PlannedCommand } from "../../fleet/resources/p2pHost";
-import { restarts, type Task } from "../../fleet/resources/task";
+import { type PlannedCommand, restarts, type Task } from "../../fleet/resources/task";
 import { type Drift } from "../../host/drift";
 import { isPrepared, isSecretInUse } from "../../host/facts/prepared";
 

@@ -12,7 +12,6 @@ import { installCommands, phaseText } from "../../host/remoteText";
 import { listPythonFiles, readSource } from "../../host/sources";
 import { type ActivatePresent, type PreparePresent } from "../../host/spec";
 import { type FolderFile, MANIFEST, type NodeFolder } from "../packedFolder";
-import { type FolderContext } from "./folderContext";
 import { renderReadme } from "../readme";
 import { type FleetSettings } from "../../fleet/settings/fleetSettings";
 
@@ -101,4 +100,16 @@ function serviceFiles(prepare: PreparePresent, { release }: ActivatePresent): [s
 
 function plain(text: string): FolderFile {
   return { text, mode: "0644" };
+}
+
+export interface FolderContext {
+  /** The leader's queue has to know these hosts. */
+  readonly hosts: readonly string[];
+  readonly storagePaths: readonly string[];
+  /** The installer does not check that a leader gives work. */
+  readonly skipsChecks?: true;
+  /** Says what to do if it does not. */
+  readonly wayBack?: string;
+  /** Identifies the stack's inventory, if the controller has it at the path of the daemon's copy. */
+  readonly stackInventory?: { readonly machine: string; readonly inode: string };
 }

@@ -7,18 +7,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { type DeployHostPlan } from "../../../hosts/plan/types";
 import { storagePathsOf } from "../../../hosts/storagePaths";
 import { type RunStart } from "../../fleet/resources/feature";
-
-export interface FolderContext {
-  /** The leader's queue has to know these hosts. */
-  readonly hosts: readonly string[];
-  readonly storagePaths: readonly string[];
-  /** The installer does not check that a leader gives work. */
-  readonly skipsChecks?: true;
-  /** Says what to do if it does not. */
-  readonly wayBack?: string;
-  /** Identifies the stack's inventory, if the controller has it at the path of the daemon's copy. */
-  readonly stackInventory?: { readonly machine: string; readonly inode: string };
-}
+import { type FolderContext } from "./folder";
 
 export function contextOf(
   host: DeployHostPlan,

@@ -1,7 +1,7 @@
 /** Decides which hosts' joins need an auth key, and postpones those that cannot get one. Pure. */
 
 import { needsKey } from "../../host/join";
-import { type Task } from "../../fleet/rollout/resources/rollout";
+import { type Task } from "../../fleet/resources/task";
 import { TAILNET_LOGIN } from "../../fleet/conditions/hostHolds";
 import { holdTask } from "../../fleet/conditions/resources";
 import { hold } from "../../fleet/conditions/hold";

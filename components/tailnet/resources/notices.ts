@@ -1,6 +1,6 @@
 /** Builds the recap's notices about hosts' devices, and about any tailscaled that the team runs itself. Pure. */
 
-import { shellWord } from "../../../hosts/finding";
+import { shellWord } from "../../../hosts/shellWord";
 import { deviceName } from "../../../hosts/plan/deviceName";
 import { type DeployHostPlan } from "../../../hosts/plan/types";
 import { findProvider } from "../../../hosts/providers";

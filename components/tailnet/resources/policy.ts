@@ -3,7 +3,7 @@
 import { isUtf8 } from "node:buffer";
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
-import { type FleetConfig } from "../../fleet/resources/config";
+import { type FleetConfig } from "../../fleet/resources/fleetConfig";
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { type TailnetSettings } from "../../fleet/settings/features/tailnet";
 import { type TailnetApi } from "../api";
@@ -16,9 +16,11 @@ import { type AdmittedDevice, policyPart, SSH_PORT } from "../policy";
 import { apiResultOf, type TailnetSurvey } from "../survey";
 import { deployedHosts, fleetTags, recordedTags } from "../tags";
 import { type Outside } from "../wideRules";
-import { type TailnetArgs } from "./tailnet";
 import { tagOf, voterTag } from "../../../hosts/plan/fleetId";
 import { type PreviousRun } from "../../fleet/resources/previousRun";
+
+export type PolicyToApply =
+  Extract<PolicyDecision, { kind: "write" }> | { kind: "keep"; text: string } | null;
 
 export interface PolicyContext {
   /** The base policy's path is relative to this folder. @default the working folder */
@@ -197,7 +199,7 @@ export function policyArgs(
   { settings, previous }: PolicyContext,
   survey: TailnetSurvey,
   decision: PolicyDecision | null,
-): TailnetArgs["policy"] {
+): PolicyToApply {
   if (decision?.kind === "write") return decision;
   const live = "value" in survey.policy ? survey.policy.value : "{}";
   if (decision?.kind === "in-order") return { kind: "keep", text: live };

@@ -22,7 +22,7 @@ import { type PolicyDecision } from "../decidePolicy";
 import { expectedPolicy, whyNoKey } from "../plannedKeys";
 import { NO_TAILNET_STATE, type TailnetState } from "../../fleet/state/tailnet";
 import { type TailnetSurvey, surveyTailnet } from "../survey";
-import { type Task } from "../../fleet/rollout/resources/rollout";
+import { type Task } from "../../fleet/resources/task";
 import { type Registered, registerTailnet } from "./register";
 import { isJoining, waitingFor } from "./joins";
 import { wantedKeys } from "./keys";

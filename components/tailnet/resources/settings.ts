@@ -3,7 +3,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { TailnetApi } from "../api";
 import { apiAccess, TAILSCALE_SETTINGS } from "../credentials";
-import { type FleetConfig } from "../../fleet/resources/config";
+import { type FleetConfig } from "../../fleet/resources/fleetConfig";
 import { providerSettings } from "../../fleet/resources/scope";
 import { resourcesOf } from "../../fleet/placement";
 import { stackState } from "../../fleet/resources/stackRun";

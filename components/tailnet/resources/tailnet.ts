@@ -3,10 +3,10 @@
 import * as pulumi from "@pulumi/pulumi";
 import type * as tailscale from "@pulumi/tailscale";
 import { keyName, type WantedKey } from "../classKeys";
-import { type PolicyDecision } from "../decidePolicy";
 import { type DnsPlan } from "../dns";
 import { keyDescription, stamped } from "../plannedKeys";
 import { type FleetId, inFleet } from "../../../hosts/plan/fleetId";
+import { type PolicyToApply } from "./policy";
 
 /**
  * The caller passes Tailscale's Pulumi package in. Loading it takes half a second, so only fleets with a tailnet do.
@@ -37,8 +37,7 @@ export interface TailnetArgs {
   readonly fleetId?: FleetId;
   readonly sdk: TailscaleSdk;
   /** Says what happens to the policy: `write` sets it, `keep` leaves it unchanged, and null registers no resource. */
-  readonly policy:
-    Extract<PolicyDecision, { kind: "write" }> | { kind: "keep"; text: string } | null;
+  readonly policy: PolicyToApply;
   readonly dns: DnsPlan | null;
   /** A host's key is valid for this many seconds. */
   readonly keySeconds: number;

@@ -19,7 +19,7 @@ import { sharedDeviceWarnings } from "../sharedDevices";
 import { otherTailnetWarnings } from "../otherTailnets";
 import { type TailnetSurvey } from "../survey";
 import { deployedHosts } from "../tags";
-import { type Task } from "../../fleet/rollout/resources/rollout";
+import { type Task } from "../../fleet/resources/task";
 import { isJoining } from "./joins";
 import { outsideOf, type TailnetContext } from "./policy";
 import { type TeamDevices } from "./teamDevices";

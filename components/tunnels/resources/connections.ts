@@ -5,7 +5,8 @@ import { CloudflareApi } from "../api";
 import { CloudflareError } from "../http";
 import { CLOUDFLARE_SETTINGS, type CloudflareSetting, cloudflareCredentials } from "../credentials";
 import { type RememberedTunnel } from "../../fleet/state/tunnels";
-import { providerSettings, type Scope } from "../../fleet/resources/scope";
+import { providerSettings } from "../../fleet/resources/scope";
+import { type Scope } from "../../fleet/resources/fleetConfig";
 import { messageOf, reportProblem } from "./ownership";
 
 /** Returns a client with the Cloudflare provider's credentials; null if there are none. */

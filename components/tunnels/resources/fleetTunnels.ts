@@ -2,7 +2,8 @@
  * Sets up a run's tunnels. Without `p2p:cloudflare`, it returns a stand-in that only cleans up those of earlier runs.
  */
 
-import { ConfigError, type FleetConfig } from "../../fleet/resources/config";
+import { ConfigError } from "../../fleet/resources/config";
+import { type FleetConfig, type Scope } from "../../fleet/resources/fleetConfig";
 import { type RunStart } from "../../fleet/resources/feature";
 import { nodeKey, type TunnelState } from "../../fleet/state/tunnels";
 import { NO_TUNNELS, planTunnels } from "../plan";
@@ -12,7 +13,6 @@ import { otherStacks } from "./otherStacks";
 import { leaveCloudflare } from "./leaveCloudflare";
 import { cloudflareApi } from "./connections";
 import { type FleetTunnels } from "./types";
-import { type Scope } from "../../fleet/resources/scope";
 import { hasRunFailed } from "../../fleet/resources/stackRun";
 import { askHosts } from "../../host/probe/askHosts";
 import { secretOfFleet } from "../token";

@@ -12,7 +12,7 @@ import { type CloudflareApi } from "../api";
 import { decideOwners, type Evidence } from "../owner";
 import { announce } from "../../fleet/plan/resources/previewLog";
 import { messageOf, reportProblem, storedIds } from "./ownership";
-import { type Scope } from "../../fleet/resources/scope";
+import { type Scope } from "../../fleet/resources/fleetConfig";
 
 /** @param secret is the fleet's, or empty if it has left the settings too */
 export async function leaveCloudflare(

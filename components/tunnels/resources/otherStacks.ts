@@ -8,7 +8,7 @@ import { type FleetPlan } from "../../../hosts/plan/types";
 import { type CloudflareSettings } from "../../fleet/settings/features/tunnels";
 import { ENTRY_KEY, nodeKey } from "../../fleet/state/tunnels";
 import { NO_TUNNELS, planTunnels, type TunnelPlan } from "../plan";
-import { type FleetConfig } from "../../fleet/resources/config";
+import { type FleetConfig } from "../../fleet/resources/fleetConfig";
 
 export interface OtherStacks {
   /** The plan of the whole fleet. */

@@ -10,9 +10,9 @@ import { type TunnelState } from "../../fleet/state/tunnels";
 import { type AskHosts } from "../evidence";
 import { type Secret } from "../part";
 import { type TunnelPlan } from "../plan";
-import { type PartialRun } from "../../fleet/resources/partialRun";
+import { type PartialRun } from "../../fleet/resources/leftOut";
 import { type OtherStacks } from "./otherStacks";
-import { type Scope } from "../../fleet/resources/scope";
+import { type Scope } from "../../fleet/resources/fleetConfig";
 
 export interface TunnelsArgs {
   /** @default directly below the stack */

@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { type FeatureRun, type RunStart } from "../../../components/fleet/resources/feature";
 import { monitoringFeature } from "../../../components/monitoring/feature";
-import { type FleetConfig } from "../../../components/fleet/resources/config";
+import { type FleetConfig } from "../../../components/fleet/resources/fleetConfig";
 import { loadInventory } from "../../../hosts/inventory";
 import { type Facts } from "../../../components/host/facts";
 import { type HostPart } from "../../../components/host/spec";

@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { SimulatedHosts } from "../../../lab/simulation/hosts";
-import { PartialRun } from "../../../components/fleet/resources/partialRun";
+import { PartialRun } from "../../../components/fleet/resources/leftOut";
 import { relayFeature } from "../../../components/relay/feature";
 import { readConfig } from "../../../components/fleet/resources/config";
 import { loadInventory } from "../../../hosts/inventory";

@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto";
 import { basename, join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 import { SimulatedHosts } from "../../../lab/simulation/hosts";
-import { PartialRun } from "../../../components/fleet/resources/partialRun";
+import { PartialRun } from "../../../components/fleet/resources/leftOut";
 import { Features, type RunStart } from "../../../components/fleet/resources/feature";
 import { pathsFeature } from "../../../components/paths/feature";
 import { authorityOf, issue } from "../../../components/identity/certificates";
@@ -18,7 +18,8 @@ import {
   type HostGoal,
   type GoalOptions,
 } from "../../../components/fleet/resources/goals";
-import { type FleetConfig, readConfig } from "../../../components/fleet/resources/config";
+import { readConfig } from "../../../components/fleet/resources/config";
+import { type FleetConfig } from "../../../components/fleet/resources/fleetConfig";
 import { loadInventory } from "../../../hosts/inventory";
 import { inventoryCopy } from "../../../hosts/inventoryCopy";
 import { hashNumber } from "../../../hosts/plan/number";

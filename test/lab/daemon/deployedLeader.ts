@@ -4,7 +4,7 @@ import * as fs from "node:fs";
 import { dirname } from "node:path";
 import { stringify } from "yaml";
 import { SimulatedHosts } from "../../../lab/simulation/hosts";
-import { PartialRun } from "../../../components/fleet/resources/partialRun";
+import { PartialRun } from "../../../components/fleet/resources/leftOut";
 import { faultsFeature } from "../../../components/faults/feature";
 import { readConfig } from "../../../components/fleet/resources/config";
 import { Features } from "../../../components/fleet/resources/feature";

@@ -1,8 +1,7 @@
 /** Decides what a host's `activate` is told beside its spec. Pure. */
 
 import { hasSameCode } from "../../../host/facts/daemonCode";
-import { type ActivateOptions } from "../../resources/commandInputs";
-import { type Task } from "../../resources/task";
+import { type ActivateOptions, type Task } from "../../resources/task";
 import { type RolloutOptions } from "./rolloutOptions";
 import { checksOf } from "./soak";
 import { type Trial, type Trials } from "./trials";

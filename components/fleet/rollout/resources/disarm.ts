@@ -6,7 +6,7 @@
 import { type Connection } from "../../../../hosts/plan/types";
 import { type Connector } from "../../../host/connector";
 import { type PrepareSpec } from "../../../host/spec";
-import { type CommandResult } from "../../resources/commandResult";
+import { type CommandResult } from "../../resources/result";
 
 /** Time limit for new connections in milliseconds, shorter than the host's timer (payload/agent/services/undo.py). */
 const TIMEOUT_MS = 75_000;

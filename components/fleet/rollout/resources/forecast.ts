@@ -9,8 +9,7 @@ import { refusalsOf } from "../../conditions/refusals";
 import { bringsNewCode } from "../../../host/restart";
 import { type Verdict } from "../../../host/verdict";
 import { isAlive, isWitnessed } from "../../quorum";
-import { type ActivateOptions } from "../../resources/commandInputs";
-import { type Task, type TaskResult } from "../../resources/task";
+import { type ActivateOptions, type Task, type TaskResult } from "../../resources/task";
 
 export class Forecast {
   private readonly facts: Map<string, Facts>;

@@ -1,20 +1,23 @@
 /** Registers one host's commands in a rollout, and keeps their results. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { type CommandResult, failureOf } from "../../resources/commandResult";
+import { type CommandResult, failureOf } from "../../resources/result";
 import { type HostParent, P2pHost } from "../../resources/p2pHost";
-import { type Runner } from "../../resources/hostCommands";
+import {
+  type Runner,
+  type Task,
+  type TaskResult,
+  type ActivateOptions,
+} from "../../resources/task";
 import { type CommandDecision } from "../../commandDecision";
 import { LIMITED } from "../../conditions/probe";
 import { holdTask } from "../../conditions/resources";
 import { hold } from "../../conditions/hold";
 import { confirmReachable, mayCutOff } from "./disarm";
 import { runProgress } from "../../resources/progress";
-import { type Task, type TaskResult } from "../../resources/task";
 import { isReplaced } from "../../takeover/succession";
 import { logError } from "../../resources/stackRun";
 import { warn } from "../../plan/resources/previewLog";
-import { type ActivateOptions } from "../../resources/commandInputs";
 
 /** A host that the operator has left out gets this decision, which is no failure. */
 export const LEFT_OUT = hold(LIMITED, "skipped: left out by --target or --exclude");

@@ -1,8 +1,7 @@
 /** Takes a host's place in a preview: it registers what `up` would register, and its commands end as forecast. */
 
-import { type CommandResult } from "../../resources/commandResult";
-import { type ActivateOptions } from "../../resources/commandInputs";
-import { type TaskResult } from "../../resources/task";
+import { type CommandResult } from "../../resources/result";
+import { type ActivateOptions, type TaskResult } from "../../resources/task";
 import { type Forecast, prepareFailure } from "./forecast";
 import { HostRun } from "./hostRun";
 import { type RolloutOptions } from "./rolloutOptions";

@@ -11,10 +11,7 @@ import { type RolloutOptions } from "./rolloutOptions";
 import { type Task, type TaskResult } from "../../resources/task";
 import { Trials } from "./trials";
 import { Waves } from "./waves";
-import { TOP_LEVEL } from "../../resources/scope";
-
-export { type RolloutOptions } from "./rolloutOptions";
-export { type Task, type TaskResult } from "../../resources/task";
+import { TOP_LEVEL } from "../../resources/fleetConfig";
 
 /**
  * Runs all tasks. A preview makes the same decisions as `up`, on a forecast of the hosts' answers.

@@ -3,10 +3,10 @@ import { type FleetPolicy } from "../../report/policy";
 import { type RolloutSettings } from "../../settings/rollout";
 import { type GroupOptions } from "../groups";
 import { type VoterWatchOptions } from "../voterWatch";
-import { type Runner } from "../../resources/hostCommands";
+import { type Runner } from "../../resources/task";
 import { type StateFormat } from "../../resources/previousRun";
 import { type ReleaseWatch } from "./releaseWatch";
-import { type Scope } from "../../resources/scope";
+import { type Scope } from "../../resources/fleetConfig";
 
 export interface RolloutOptions extends VoterWatchOptions, Runner {
   /** @default directly below the stack */

@@ -2,7 +2,7 @@
  * Gives each host its turn in a rollout: decides whether it may restart now, and what its result means for the others.
  */
 
-import { type CommandResult, failureOf } from "../../resources/commandResult";
+import { type CommandResult, failureOf } from "../../resources/result";
 import { whyNotStep } from "../../membership/voterStep";
 import { allowed } from "../../report/policy";
 import { bringsNewCode } from "../../../host/restart";

@@ -1,7 +1,8 @@
 /** Reads what a stack without the voters takes from the one with them (`p2p:shard.voters`), by a StackReference. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { ConfigError, type FleetConfig, readConfig, secretIn } from "../../resources/config";
+import { ConfigError, readConfig, secretIn } from "../../resources/config";
+import { type FleetConfig, type ConfigSource } from "../../resources/fleetConfig";
 import { SHARED_SECRETS } from "../sharedSettings";
 import { readSettings } from "../../settings/fleetSettings";
 import { knownNumbers } from "../../resources/previousRun";
@@ -10,7 +11,7 @@ import { type FromVoters, type Shared } from "./types";
 import { type Outputs } from "../../record";
 import { readState } from "../../state/read";
 import { whyTooNew } from "../../../version";
-import { type ConfigSource, resolveInput } from "../../resources/source";
+import { resolveInput } from "../../resources/source";
 import { referenceTo } from "../../resources/stackRun";
 
 /**

@@ -1,10 +1,10 @@
 /** Defines what the stack with the voters gives the others. */
 
-import type * as pulumi from "@pulumi/pulumi";
 import { type SettingsSource } from "../../settings/fleetSettings";
 import { type SecretName } from "../../settings/secrets";
 import { type FleetState } from "../../resources/previousRun";
 import { type VerdictsState } from "../../state/verdicts";
+import { type Output } from "../../pulumiTypes";
 
 /** The secret output `shared` of the stack with the voters. */
 export interface Shared {
@@ -19,7 +19,7 @@ export interface FromVoters {
   /** Name of the stack. */
   readonly stack: string;
   readonly settings: SettingsSource;
-  readonly secrets: Readonly<Partial<Record<SecretName, pulumi.Output<string>>>>;
+  readonly secrets: Readonly<Partial<Record<SecretName, Output<string>>>>;
   readonly accessToken: string | null;
   readonly numbers: FleetState;
   readonly verdicts?: VerdictsState;

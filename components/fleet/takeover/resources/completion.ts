@@ -1,6 +1,6 @@
 /** Decides whether a takeover is complete, and words its end. Pure. */
 
-import { shellWord } from "../../../../hosts/finding";
+import { shellWord } from "../../../../hosts/shellWord";
 import { hostList } from "../../report/hostList";
 import { type Notice } from "../../report/notice";
 import { type RunEnd, type RunStart } from "../../resources/feature";

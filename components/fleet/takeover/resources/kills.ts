@@ -1,6 +1,6 @@
 /** Finds whether the leader kills daemons, and says what ends that. Pure. */
 
-import { shellWord } from "../../../../hosts/finding";
+import { shellWord } from "../../../../hosts/shellWord";
 import { formerId } from "../../../host/oldDaemon";
 import { judgeLeadership, leads } from "../../leader/leadership";
 import { hasDaemon } from "../../quorum";

@@ -1,11 +1,11 @@
 /** Names the next step of a takeover, as a command that can be pasted. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { shellWord } from "../../../../hosts/finding";
+import { shellWord } from "../../../../hosts/shellWord";
 import { trainingOf } from "../../../host/facts/jobs";
 import { hostList } from "../../report/hostList";
 import { type NextStep } from "../../report/report";
-import { failureOf } from "../../resources/commandResult";
+import { failureOf } from "../../resources/result";
 import { type RunEnd, type RunStart } from "../../resources/feature";
 import { isActivated, type Task } from "../../resources/task";
 import { leads } from "../../leader/leadership";

@@ -1,5 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
-import { PartialRun } from "../../../../components/fleet/resources/partialRun";
+import { PartialRun } from "../../../../components/fleet/resources/leftOut";
 import { type RunEnd, type RunStart } from "../../../../components/fleet/resources/feature";
 import { planOutputs } from "../../../../components/fleet/resources/outputs";
 import { type Task } from "../../../../components/fleet/resources/task";

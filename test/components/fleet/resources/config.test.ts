@@ -1,7 +1,8 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
-import { type FleetConfig, readConfig } from "../../../../components/fleet/resources/config";
+import { readConfig } from "../../../../components/fleet/resources/config";
+import { type FleetConfig } from "../../../../components/fleet/resources/fleetConfig";
 import { SECRETS } from "../../../../components/fleet/settings/secrets";
 
 function read(values: Record<string, string>) {

@@ -1,6 +1,6 @@
 import { outcomesOf } from "../../../../components/fleet/resources/outcomes";
-import { type CommandResult } from "../../../../components/fleet/resources/commandResult";
-import { type Task, type TaskResult } from "../../../../components/fleet/rollout/resources/rollout";
+import { type CommandResult } from "../../../../components/fleet/resources/result";
+import { type Task, type TaskResult } from "../../../../components/fleet/resources/task";
 import { type FleetPlan } from "../../../../hosts/plan/types";
 import { parseVerdict } from "../../../../components/host/verdict";
 import { renderAbsent } from "../../../../components/host/render";

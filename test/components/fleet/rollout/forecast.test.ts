@@ -1,5 +1,5 @@
 import { votersAlive } from "../../../../components/fleet/resources/liveVoters";
-import { type CommandResult } from "../../../../components/fleet/resources/commandResult";
+import { type CommandResult } from "../../../../components/fleet/resources/result";
 import { retryNotices } from "../../../../components/fleet/resources/predictedEnd";
 import { type Task } from "../../../../components/fleet/resources/task";
 import { prepareFailure, verdictOf } from "../../../../components/fleet/rollout/resources/forecast";

@@ -3,7 +3,7 @@ import {
   type OtherStacks,
   otherStacks,
 } from "../../../../components/tunnels/resources/otherStacks";
-import { PartialRun } from "../../../../components/fleet/resources/partialRun";
+import { PartialRun } from "../../../../components/fleet/resources/leftOut";
 import { openTunnels } from "../../../../components/tunnels/resources/tunnels";
 import { type TunnelsArgs } from "../../../../components/tunnels/resources/types";
 import { planTunnels } from "../../../../components/tunnels/plan";

@@ -23,7 +23,7 @@ import { planOf } from "../../host/plans";
 import { shortType, startCloudflareMocks } from "./cloudflareMocks";
 import { type FakeCloudflare, startFakeCloudflare } from "./fakeCloudflare";
 import { isSecret, type Registered, unwrapSecret } from "../../mocks";
-import { PartialRun } from "../../../../components/fleet/resources/partialRun";
+import { PartialRun } from "../../../../components/fleet/resources/leftOut";
 import { hasRunFailed } from "../../../../components/fleet/resources/stackRun";
 
 const ACCOUNT = "0123456789abcdef0123456789abcdef";

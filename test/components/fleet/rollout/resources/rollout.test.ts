@@ -1,11 +1,9 @@
 import * as pulumi from "@pulumi/pulumi";
 import { Steps } from "../../../../../components/fleet/resources/steps";
 import { missingContents } from "../../../../../components/fleet/resources/stage";
-import {
-  rollOut,
-  type RolloutOptions,
-  type Task,
-} from "../../../../../components/fleet/rollout/resources/rollout";
+import { rollOut } from "../../../../../components/fleet/rollout/resources/rollout";
+import { type RolloutOptions } from "../../../../../components/fleet/rollout/resources/rolloutOptions";
+import { type Task } from "../../../../../components/fleet/resources/task";
 import { type CommandDecision } from "../../../../../components/fleet/commandDecision";
 import { type Facts, NOTHING_FOUND } from "../../../../../components/host/facts";
 import { type Verdict } from "../../../../../components/host/verdict";

@@ -1,9 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
-import {
-  rollOut,
-  type RolloutOptions,
-  type Task,
-} from "../../../../../components/fleet/rollout/resources/rollout";
+import { rollOut } from "../../../../../components/fleet/rollout/resources/rollout";
+import { type RolloutOptions } from "../../../../../components/fleet/rollout/resources/rolloutOptions";
+import { type Task } from "../../../../../components/fleet/resources/task";
 import { type CommandDecision } from "../../../../../components/fleet/commandDecision";
 import { type Facts, NOTHING_FOUND } from "../../../../../components/host/facts";
 import { type Answer, dialled, ON_MOCKS, startMocks, quietly, CONNECTION } from "../../../mocks";
