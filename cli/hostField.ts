@@ -6,10 +6,10 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { isAlias, isMap, isScalar, isSeq, parseDocument } from "yaml";
-import { applyChanges, type Change } from "./yamlEdit/change";
+import { applyChanges, type TextEdit } from "./yamlEdit/change";
 import { type HostField, insertion, removal, replacement } from "./yamlEdit/setKey";
 import {
-  type Entry,
+  type WrittenEntry,
   type InventoryText,
   type Mapping,
   nameOf,
@@ -27,7 +27,7 @@ export interface WantedValue {
 }
 
 /** An edit of the text, with its host. */
-export interface HostEdit extends Change {
+export interface HostEdit extends TextEdit {
   readonly host: string;
 }
 
@@ -117,7 +117,7 @@ function straysOf(
   const { hosts: before = {}, ...same } = values;
   const names = Object.keys(before);
   if (!isDeepStrictEqual([others, Object.keys(found)], [same, names])) return undefined;
-  const rest = (entry: Entry) => Object.entries(entry ?? {}).filter(([key]) => key !== name);
+  const rest = (entry: WrittenEntry) => Object.entries(entry ?? {}).filter(([key]) => key !== name);
   return names.filter(
     (host) =>
       plain(found[host]?.[name]) !== expected(host) ||

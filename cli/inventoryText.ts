@@ -3,8 +3,8 @@
 import { isMap, isScalar, type Pair, parseDocument, type YAMLMap } from "yaml";
 
 export type Mapping = YAMLMap<unknown, unknown>;
-export type Entry = Record<string, unknown> | null | undefined;
-export type Values = { hosts?: Record<string, Entry> };
+export type WrittenEntry = Record<string, unknown> | null | undefined;
+export type Values = { hosts?: Record<string, WrittenEntry> };
 
 export interface InventoryText {
   readonly text: string;

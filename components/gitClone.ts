@@ -4,7 +4,7 @@ import { spawn } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type Login } from "../hosts/logins";
+import { type UrlLogin } from "../hosts/logins";
 import { singleLine } from "./untrusted";
 
 export const FULL_ID = /^[0-9a-f]{40}$/i;
@@ -33,7 +33,7 @@ export class Clone {
   /** @param url the repository's address without its login */
   constructor(
     readonly url: string,
-    private readonly login: Login | undefined,
+    private readonly login: UrlLogin | undefined,
     private readonly run: GitRunner,
   ) {
     if (!login) return;
@@ -103,7 +103,7 @@ export class Clone {
 }
 
 /** Returns true only if this machine can read the repository without a question, and the commit is not there. */
-export async function lacksCommit(url: string, commit: string, login?: Login): Promise<boolean> {
+export async function lacksCommit(url: string, commit: string, login?: UrlLogin): Promise<boolean> {
   const deadline = AbortSignal.timeout(CHECK_SECONDS * 1000);
   const clone = new Clone(url, login, unattendedGit(deadline));
   try {
@@ -115,7 +115,11 @@ export async function lacksCommit(url: string, commit: string, login?: Login): P
 }
 
 /** Returns the commit's `git ls-tree`, or undefined if this machine cannot read it without a question. */
-export function listFiles(url: string, commit: string, login?: Login): Promise<string | undefined> {
+export function listFiles(
+  url: string,
+  commit: string,
+  login?: UrlLogin,
+): Promise<string | undefined> {
   const clone = new Clone(url, login, unattendedGit(AbortSignal.timeout(CHECK_SECONDS * 1000)));
   return clone.list(commit).finally(() => clone.remove());
 }

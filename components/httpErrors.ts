@@ -8,7 +8,7 @@ const SECRET_NAME = /authorization|token|secret|key|jwt|password/i;
 /** Masking shorter values would garble the message, and no service issues such keys. */
 const MIN_SECRET = 6;
 
-export interface Credentials {
+export interface RequestSecrets {
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string | URLSearchParams;
 }
@@ -16,7 +16,7 @@ export interface Credentials {
 export const isSecretName = (name: string): boolean => SECRET_NAME.test(name);
 
 /** Masks the request's credentials, which services and proxies may quote in an error. */
-export function maskCredentials(text: string, { headers = {}, body }: Credentials): string {
+export function maskCredentials(text: string, { headers = {}, body }: RequestSecrets): string {
   const fields = [...Object.entries(headers), ...(body instanceof URLSearchParams ? body : [])];
   return fields
     .filter(([name]) => isSecretName(name))

@@ -3,7 +3,7 @@
 import { type YAMLParseError } from "yaml";
 
 /** Tells the user what is wrong, and how to correct it. */
-export interface Advice {
+export interface SyntaxHint {
   readonly message: string;
   readonly hint?: string;
   /** The line of the mistake, if it is not the one at which the parser stopped. */
@@ -15,7 +15,7 @@ export function bracketMistake(
   lines: readonly string[],
   lineIndex: number,
   { code, message }: YAMLParseError,
-): Advice | undefined {
+): SyntaxHint | undefined {
   if (/must end with a|closing flow/i.test(message)) return openBracket(lines, lineIndex);
   if (/^(Missing , |Block collections are not allowed within flow)/.test(message))
     return {
@@ -32,7 +32,7 @@ export function bracketMistake(
 }
 
 /** Reports the nearest bracket that is left open on or above the line of the error. */
-export function openBracket(lines: readonly string[], lineIndex: number): Advice | undefined {
+export function openBracket(lines: readonly string[], lineIndex: number): SyntaxHint | undefined {
   const count = (line: string, pattern: RegExp) => (line.match(pattern) ?? []).length;
   const line = lastLine(lines, lineIndex, (text) => count(text, /[[{]/g) > count(text, /[\]}]/g));
   if (line < 0) return undefined;
@@ -47,7 +47,7 @@ const closing = (bracket: string | undefined): string => (bracket === "{" ? "}" 
  * Explains a list item that stands among keys with values. (Below a key without a value, a list may have the key's
  * indentation.)
  */
-export function dashMistake(lines: readonly string[], lineIndex: number): Advice | undefined {
+export function dashMistake(lines: readonly string[], lineIndex: number): SyntaxHint | undefined {
   const isDash = (index: number): boolean => /^\s*-\s/.test(lines[index] ?? "");
   const parentOrSiblingOf = (index: number): number =>
     lastLine(

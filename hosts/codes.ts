@@ -257,6 +257,6 @@ const rules = {
   },
 } as const satisfies Record<string, Rule>;
 
-export type Code = keyof typeof rules;
+export type FindingCode = keyof typeof rules;
 
-export const CODES: Readonly<Record<Code, Rule>> = rules;
+export const CODES: Readonly<Record<FindingCode, Rule>> = rules;

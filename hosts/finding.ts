@@ -1,6 +1,6 @@
 /** Defines and formats findings. A finding is an error, a warning or a note about one position in the inventory. */
 
-import { CODES, type Code } from "./codes";
+import { CODES, type FindingCode } from "./codes";
 
 export type Severity = "error" | "warning" | "info";
 
@@ -10,7 +10,7 @@ export type Path = readonly (string | number)[];
 export interface Finding {
   readonly severity: Severity;
   /** Identifies the rule, and stays the same between releases. */
-  readonly code: Code;
+  readonly code: FindingCode;
   /** Names the value, such as `hosts.gpu-7.ssh_port` or `p2p_voters[3]`. It is empty for the whole file. */
   readonly path: string;
   readonly file: string;
@@ -25,7 +25,7 @@ export interface Finding {
 
 /** A rule returns reports. A report becomes a finding when the file, line and severity are added. */
 export interface Report {
-  readonly code: Code;
+  readonly code: FindingCode;
   readonly path: Path;
   /** True if the key is wrong rather than its value. */
   readonly atKey?: boolean;
@@ -33,7 +33,7 @@ export interface Report {
   readonly hint?: string;
 }
 
-export function severityOf(code: Code): Severity {
+export function severityOf(code: FindingCode): Severity {
   return CODES[code].severity;
 }
 

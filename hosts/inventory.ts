@@ -1,6 +1,6 @@
 /** Parses, validates and plans an inventory. Mistakes in the text are returned as findings, never thrown. */
 
-import { type Code } from "./codes";
+import { type FindingCode } from "./codes";
 import { parseInventory, type ParsedText } from "./document";
 import { type CheckedInventory } from "./checkedInventory";
 import { compareFindings, type Finding, formatPath, type Report, severityOf } from "./finding";
@@ -156,6 +156,6 @@ function hostOfReport({ path: [top, name] }: Report): string | undefined {
   return top === "hosts" && typeof name === "string" ? name : undefined;
 }
 
-function isError(code: Code): boolean {
+function isError(code: FindingCode): boolean {
   return severityOf(code) === "error";
 }

@@ -1,7 +1,7 @@
 /** Finds the invisible character that causes a syntax error, as in a text that was pasted from a web page. */
 
 import { parseDocument } from "yaml";
-import { type Advice, isContent } from "./bracketErrors";
+import { type SyntaxHint, isContent } from "./bracketErrors";
 
 const INVISIBLE = /(?! )[\p{Z}\p{Cf}]/gu;
 const SPACE = /\p{Z}/u;
@@ -16,7 +16,7 @@ const NAMES: Readonly<Record<string, string>> = {
 const PARSE_BUDGET = 500_000;
 
 /** Names the first invisible character of a line, outside its quotes and its comment. */
-export function invisibleIn(line: string): Advice | undefined {
+export function invisibleIn(line: string): SyntaxHint | undefined {
   const plain = line.replace(/(["']).*?\1/g, "").replace(/(^| )#.*/, "");
   const [found] = plain.match(INVISIBLE) ?? [];
   if (found === undefined) return undefined;
@@ -34,7 +34,7 @@ export function invisibleIn(line: string): Advice | undefined {
  * upwards, until the parser gets further. That leaves harmless characters in values unblamed.
  * @param at the index of the line at which the parser has stopped
  */
-export function invisibleCause(lines: readonly string[], at: number): Advice | undefined {
+export function invisibleCause(lines: readonly string[], at: number): SyntaxHint | undefined {
   const next = lines.findIndex((text, index) => index > at && isContent(text));
   const corrected = [...lines];
   let budget = PARSE_BUDGET;

@@ -1,6 +1,6 @@
 /** Finds, removes and masks the credentials in URLs such as `https://user:password@host/`, here called logins. */
 
-export interface Login {
+export interface UrlLogin {
   /** The address without its login. */
   readonly address: string;
   readonly user: string;
@@ -39,8 +39,8 @@ export function maskLogins(text: string): string {
 export const hasLogin = (text: string): boolean => maskLogins(text) !== text;
 
 /** Removes the logins from all URLs in a text. Returns the remaining text and the percent-decoded logins. */
-export function splitLogins(text: string): { readonly text: string; readonly logins: Login[] } {
-  const logins: Login[] = [];
+export function splitLogins(text: string): { readonly text: string; readonly logins: UrlLogin[] } {
+  const logins: UrlLogin[] = [];
   const rest = text.replace(
     ADDRESS,
     (whole, scheme: string, login: string, hostAndPath: string) => {

@@ -1,7 +1,7 @@
 /** Converts YAML nodes to plain values, and reports what the daemon's parser, PyYAML, would reject or misread. */
 
 import { isAlias, isMap, isScalar, isSeq, type Pair, type Scalar, type YAMLMap } from "yaml";
-import { type Code } from "./codes";
+import { type FindingCode } from "./codes";
 import { type Path, quote } from "./finding";
 import { TooComplex } from "./limits";
 import { type PlainWord, readPlainWord } from "./plainWord";
@@ -13,7 +13,7 @@ const MAX_REPORTS = 100;
 
 /** A problem at an offset of the text. */
 export interface TextReport {
-  readonly code: Code;
+  readonly code: FindingCode;
   readonly offset: number;
   /** Lists the keys that lead to the value with the problem. */
   readonly path?: Path;
@@ -132,7 +132,7 @@ export class Reader {
     return value;
   }
 
-  private report(code: Code, offset: number, message: string, hint?: string): void {
+  private report(code: FindingCode, offset: number, message: string, hint?: string): void {
     if (this.reports.length >= MAX_REPORTS) return;
     const path = [...this.path];
     this.reports.push({ code, offset, path, message, ...(hint === undefined ? {} : { hint }) });

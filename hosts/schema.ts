@@ -236,8 +236,8 @@ export const HOST_SCHEMA = {
   }),
 } as const satisfies Record<string, z.ZodType>;
 
-export type HostKey = keyof typeof HOST_SCHEMA;
-export type HostValues = { readonly [K in HostKey]?: z.output<(typeof HOST_SCHEMA)[K]> };
+export type HostEntryKey = keyof typeof HOST_SCHEMA;
+export type HostValues = { readonly [K in HostEntryKey]?: z.output<(typeof HOST_SCHEMA)[K]> };
 
 /**
  * A host is refused if one of these keys has an invalid value. Do not add keys to this list: an existing inventory may

@@ -3,7 +3,7 @@
 import { Lexer, type YAMLParseError } from "yaml";
 import { escapeControls, quote } from "./finding";
 import {
-  type Advice,
+  type SyntaxHint,
   bracketMistake,
   dashMistake,
   indentOf,
@@ -20,7 +20,7 @@ const MAX_SHOWN = 60;
 const OF_ONE_LINE: ReadonlySet<string> = new Set(["MULTILINE_IMPLICIT_KEY", "MISSING_CHAR"]);
 
 /** The advice for errors whose parser message only describes the grammar. */
-const UNKNOWN_SLIP: Advice = {
+const UNKNOWN_SLIP: SyntaxHint = {
   message: "from here on the text is not valid YAML",
   hint: 'write "key: value" on a line of its own, and any other text in quotes',
 };
@@ -89,7 +89,7 @@ function tabReport(text: string, offset: number): TextReport {
 }
 
 /** Finds mistakes that affect the whole file, wherever the parser stopped. */
-function wholeFileSlip(lines: readonly string[]): Advice | undefined {
+function wholeFileSlip(lines: readonly string[]): SyntaxHint | undefined {
   const fence = lines.findIndex((line) => /^\s*(```|~~~)/.test(line));
   if (fence >= 0)
     return {
@@ -107,7 +107,7 @@ function wholeFileSlip(lines: readonly string[]): Advice | undefined {
 }
 
 /** Finds mistakes that are visible in a single line. */
-function lineMistake(line: string): Advice | undefined {
+function lineMistake(line: string): SyntaxHint | undefined {
   const plain = line.replace(/(["']).*?\1/g, "");
   if (/^\s*(\/\/|\/\*|-- )|[\s}\],]\/\/ /.test(plain))
     return { message: "this is not a YAML comment", hint: "begin a comment with #" };
@@ -135,7 +135,7 @@ function contextMistake(
   lines: readonly string[],
   at: number,
   error: YAMLParseError,
-): Advice | undefined {
+): SyntaxHint | undefined {
   const { code, message } = error;
   const line = lines[at] ?? "";
   const pair = new RegExp(String.raw`^\s*(?:- )?(${KEY}):\s+(\S.*)$`).exec(line.trimEnd());
@@ -193,7 +193,7 @@ function contextMistake(
   }
 }
 
-function indentMistake(lines: readonly string[], at: number): Advice | undefined {
+function indentMistake(lines: readonly string[], at: number): SyntaxHint | undefined {
   const line = lines.findIndex((text, index) => index >= at && isContent(text));
   const above = levelsAbove(lines, line);
   const own = indentOf(lines[line]);
@@ -218,7 +218,7 @@ function levelsAbove(lines: readonly string[], line: number): number[] {
   return levels;
 }
 
-function openQuote(lines: readonly string[]): Advice | undefined {
+function openQuote(lines: readonly string[]): SyntaxHint | undefined {
   const start = /^[^#]*?(?:^|[\s[{,])(["'])((?:(?!\1).)*)$/;
   const line = lines.findIndex((text) => start.test(text));
   if (line < 0) return undefined;
@@ -241,7 +241,7 @@ export function oneLine(message: string): string {
 }
 
 function toReport(
-  { message, hint, line }: Advice,
+  { message, hint, line }: SyntaxHint,
   starts: readonly number[],
   at: number,
   offset: number,

@@ -4,7 +4,7 @@ import { type Path, type Report } from "./finding";
 import { isManaged, toHost } from "./checkedInventory";
 import { didYouMean, type FindNear } from "./suggestions";
 import { skipKindOf } from "./plan/action";
-import { HOST_SCHEMA, type HostKey, type HostValues } from "./schema";
+import { HOST_SCHEMA, type HostEntryKey, type HostValues } from "./schema";
 
 type Mapping = Readonly<Record<string, unknown>>;
 
@@ -12,12 +12,12 @@ type Mapping = Readonly<Record<string, unknown>>;
  * These keys decide whether a host is deployed (see `skipKindOf`), so misspelling one can be an error. `p2p_managed` is
  * left out, because an inventory may use `managed` for a purpose of its own.
  */
-const ACTION_KEYS: ReadonlySet<string> = new Set<HostKey>([
+const ACTION_KEYS: ReadonlySet<string> = new Set<HostEntryKey>([
   ...(["status", "p2p_enabled", "role", "ringrift_path", "ssh_host"] as const),
 ]);
 
 /** Maps the names used in Ansible, ssh_config and spreadsheets to our keys. */
-const KEY_SYNONYMS: Readonly<Record<string, HostKey>> = {
+const KEY_SYNONYMS: Readonly<Record<string, HostEntryKey>> = {
   ansible_host: "ssh_host",
   ansible_ssh_host: "ssh_host",
   ansible_user: "ssh_user",
@@ -99,7 +99,7 @@ function reportOf(path: Path, intendedKey: string | undefined, changesAction = f
 /** Returns whether the host would be treated differently if the value belonged to the most similar key. */
 function changesTreatment(name: string, values: HostValues, key: string, value: unknown): boolean {
   if (!ACTION_KEYS.has(key) || value === null || value === "") return false;
-  const result = HOST_SCHEMA[key as HostKey].safeParse(value);
+  const result = HOST_SCHEMA[key as HostEntryKey].safeParse(value);
   return (
     result.success &&
     treatmentOf(name, values) !== treatmentOf(name, { ...values, [key]: result.data })

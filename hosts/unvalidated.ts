@@ -13,7 +13,7 @@ import {
   FOREIGN_FLEET_KEYS,
   FOREIGN_HOST_KEYS,
   HOST_SCHEMA,
-  type HostKey,
+  type HostEntryKey,
   type HostValues,
   STRICT_KEYS,
   PATH_KINDS,
@@ -173,7 +173,7 @@ function readHost(
     if (!present(value)) continue;
     if (typeof value === "string") written.set(key, value);
     if (!Object.hasOwn(HOST_SCHEMA, key)) continue;
-    const result = HOST_SCHEMA[key as HostKey].safeParse(value);
+    const result = HOST_SCHEMA[key as HostEntryKey].safeParse(value);
     const isLater = !STRICT_KEYS.has(key);
     if (result.success) values[key] = result.data;
     else if (isLater && !(hasIdentities && key === "p2p_key_generation")) {

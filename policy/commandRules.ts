@@ -3,7 +3,7 @@
 import { type ResourceValidationPolicy } from "@pulumi/policy";
 import { hasLogin } from "../hosts/logins";
 import { SECRET_VALUE } from "../hosts/rules/secrets";
-import { connects, isCommand, type Properties, textsOf } from "./hostCommand";
+import { connects, isCommand, type ResourceProperties, textsOf } from "./hostCommand";
 
 /** `token=…`, `--password …` with a literal value instead of a variable. */
 const ASSIGNED = /(password|passwd|secret|token|api[_-]?key)["']?\s*[=:]\s*["']?[^\s"'$<]{8,}/i;
@@ -38,8 +38,8 @@ export const hostKeyPinned: ResourceValidationPolicy = {
   validateResource: (args, report) => {
     if (!connects(args)) return;
     const { props, name } = args;
-    const connection = (props["connection"] ?? {}) as Properties;
-    const proxy = connection["proxy"] as Properties | undefined;
+    const connection = (props["connection"] ?? {}) as ResourceProperties;
+    const proxy = connection["proxy"] as ResourceProperties | undefined;
     const open = [connection, ...(proxy ? [proxy] : [])].filter((hop) => !hop["hostKey"]);
     for (const hop of open)
       report(

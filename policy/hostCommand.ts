@@ -3,7 +3,7 @@
 import { type PolicyResource, type ResourceValidationArgs } from "@pulumi/policy";
 import { type ActivateSpec, type PrepareSpec } from "../components/host/spec";
 
-export type Properties = ResourceValidationArgs["props"];
+export type ResourceProperties = ResourceValidationArgs["props"];
 
 export const REMOTE_COMMAND = "command:remote:Command";
 const LOCAL_COMMAND = "command:local:Command";
@@ -12,7 +12,7 @@ export const isCommand = ({ type }: { readonly type: string }): boolean =>
   type === REMOTE_COMMAND || type === LOCAL_COMMAND;
 
 /** The scripts of a command. The fleet's own have one only with `p2p:commandRunner: plugin`. */
-export function textsOf(props: Properties): readonly string[] {
+export function textsOf(props: ResourceProperties): readonly string[] {
   return ["create", "update", "delete"].flatMap((name) => {
     const text: unknown = props[name];
     return typeof text === "string" ? [text] : [];

@@ -5,7 +5,7 @@ import { sendRequest } from "../../components/http";
 import { serviceReason, whyNoAnswer } from "../../components/httpErrors";
 
 /** Holds what a forge knows about the job that is about to deploy. */
-export interface Deployment {
+export interface CiJob {
   readonly commit: string;
   /** This is undefined for a tag or a pull request. */
   readonly branch: string | undefined;
@@ -22,7 +22,7 @@ export interface Deployment {
 }
 
 export interface Forge {
-  readonly deployment: Deployment;
+  readonly deployment: CiJob;
   /** Number of the pull or merge request that this job runs for. */
   readonly request: number | undefined;
   /** The commit of a job for a push or a manual start; undefined if it runs for another reason. */

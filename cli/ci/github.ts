@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { UsageError } from "../usageError";
-import { type Api, ask, type Deployment, findFirst, type Forge } from "./forge";
+import { type Api, ask, type CiJob, findFirst, type Forge } from "./forge";
 import { gitHubDeployment, type Sender } from "./githubDeployment";
 
 interface Entry {
@@ -18,7 +18,7 @@ export class GitHub implements Forge {
     private readonly api: Api,
     readonly request: number | undefined,
     readonly pushed: string | undefined,
-    readonly deployment: Deployment,
+    readonly deployment: CiJob,
   ) {}
 
   async requestOf(commit: string): Promise<number | undefined> {

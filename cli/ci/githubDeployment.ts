@@ -1,7 +1,7 @@
 /** Asks GitHub about approvals, manual starts and branches. */
 
 import * as z from "zod";
-import { type Api, askFor, type Deployment, ForgeError } from "./forge";
+import { type Api, askFor, type CiJob, ForgeError } from "./forge";
 
 const REFERENCE = z.object({ object: z.object({ sha: z.string() }) });
 const ENVIRONMENT = z.object({
@@ -27,7 +27,7 @@ export function gitHubDeployment(
   repository: Api,
   env: NodeJS.ProcessEnv,
   sender: Sender | undefined,
-): Deployment {
+): CiJob {
   const api = {
     ...repository,
     needs: "the job needs permissions actions: read and contents: read",

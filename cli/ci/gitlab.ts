@@ -1,6 +1,6 @@
 import * as z from "zod";
 import { UsageError } from "../usageError";
-import { type Api, ask, askFor, type Deployment, findFirst, type Forge } from "./forge";
+import { type Api, ask, askFor, type CiJob, findFirst, type Forge } from "./forge";
 
 interface Note {
   readonly id: number;
@@ -18,7 +18,7 @@ export class GitLab implements Forge {
     private readonly api: Api,
     readonly request: number | undefined,
     readonly pushed: string | undefined,
-    readonly deployment: Deployment,
+    readonly deployment: CiJob,
   ) {}
 
   async requestOf(commit: string): Promise<number | undefined> {
@@ -97,7 +97,7 @@ export function gitLabOf(env: NodeJS.ProcessEnv): GitLab | undefined {
 const BRANCH = z.object({ commit: z.object({ id: z.string() }) });
 
 /** Takes only a manual start as confirmation. Every GitLab plan has manual jobs, so approvals are not asked for. */
-function gitLabDeployment(api: Api, env: NodeJS.ProcessEnv): Deployment {
+function gitLabDeployment(api: Api, env: NodeJS.ProcessEnv): CiJob {
   const isManual = env["CI_JOB_MANUAL"] === "true";
   return {
     commit: env["CI_COMMIT_SHA"] ?? "",

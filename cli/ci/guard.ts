@@ -3,7 +3,7 @@
 import { appendFileSync } from "node:fs";
 import { UsageError } from "../usageError";
 import { inline } from "../../components/fleet/report/markdownText";
-import { type Deployment, ForgeError } from "./forge";
+import { type CiJob, ForgeError } from "./forge";
 import { forgeOf } from "./forgeOf";
 
 export interface GuardOptions {
@@ -13,7 +13,7 @@ export interface GuardOptions {
   readonly commit?: string;
 }
 
-export interface Verdict {
+export interface GuardAnswer {
   readonly allowed: boolean;
   readonly reason: string;
 }
@@ -36,11 +36,11 @@ export async function guardInCi(options: GuardOptions): Promise<number> {
 
 /** Decides whether the job may deploy. Whatever the forge cannot confirm is refused. */
 export async function judgeDeployment(
-  deployment: Deployment,
+  deployment: CiJob,
   { environment, commit: meant = "" }: GuardOptions,
-): Promise<Verdict> {
+): Promise<GuardAnswer> {
   const { commit, branch, howToStart } = deployment;
-  const refused = (reason: string): Verdict => ({ allowed: false, reason });
+  const refused = (reason: string): GuardAnswer => ({ allowed: false, reason });
   const short = commit.slice(0, 12);
   if (branch === undefined || commit === "") return refused("this job does not run on a branch");
   const wanted = meant.trim().toLowerCase();
@@ -68,7 +68,7 @@ export async function judgeDeployment(
  * @returns `text` for the job's summary
  */
 export async function nextStep(
-  deployment: Deployment,
+  deployment: CiJob,
   environment: string,
 ): Promise<{ readonly hasReviewers: boolean; readonly text: string }> {
   const byHand = (why: string) => ({

@@ -3,11 +3,11 @@
 import { matchesLimit } from "../../components/fleet/limit";
 import { type PlanEntry } from "../../components/fleet/plan/types";
 import { type HostCommit, type RunRecap } from "../../components/fleet/report/commits";
-import { type TurnResult } from "../mac/turn";
-import { type Target } from "./repository";
+import { type MacResult } from "../mac/turn";
+import { type TargetCommit } from "./repository";
 
 export interface Deployment {
-  readonly target: Target;
+  readonly target: TargetCommit;
   /** The commit that the stack's file had before. */
   readonly pinned: string;
   readonly file: string;
@@ -50,7 +50,7 @@ export type Ending =
     };
 
 /** Returns the recap as it is after the Macs' turns, with the self-managed hosts among the commits. */
-export function withMembers(recap: RunRecap, macs: readonly TurnResult[]): RunRecap {
+export function withMembers(recap: RunRecap, macs: readonly MacResult[]): RunRecap {
   if (!recap.members) return recap;
   const members = Object.entries(recap.members);
   const isDone = (name: string) =>

@@ -7,7 +7,7 @@ import { groupBy } from "../../components/fleet/report/groupBy";
 import { hostList } from "../../components/fleet/report/hostList";
 import { type Deployment } from "./deployment";
 import { short, titleOf } from "./lines";
-import { type Between, type Target } from "./repository";
+import { type Between, type TargetCommit } from "./repository";
 import { clip } from "../../components/columns";
 
 const SHOWN_COMMITS = 12;
@@ -48,7 +48,7 @@ export function mayTakeBack({ isProbed, between }: Replaced): boolean {
 
 /** Lists the commits that the target takes back, and then those that it adds. */
 export function historyLines(
-  target: Target,
+  target: TargetCommit,
   replaced: readonly Replaced[],
   width: number,
 ): string[] {

@@ -3,13 +3,13 @@
 import { groupBy } from "../../components/fleet/report/groupBy";
 import { hostList } from "../../components/fleet/report/hostList";
 import { type Recap } from "../../components/fleet/report/report";
-import { type Target } from "./repository";
+import { type TargetCommit } from "./repository";
 import { IN_ORDER, reasonOf } from "../../components/fleet/plan/outlook";
 import { singleLine } from "../../components/untrusted";
 
 export const short = (commit: string): string => commit.slice(0, 7);
 
-export const titleOf = ({ commit, name }: Target): string =>
+export const titleOf = ({ commit, name }: TargetCommit): string =>
   name === null ? short(commit) : `${name} (${short(commit)})`;
 
 /** Returns one line for each outcome that is not in order, worst first, with the reason of its first hosts. */

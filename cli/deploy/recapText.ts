@@ -13,7 +13,7 @@ import { counted } from "../../components/fleet/plan/text";
 import { type Recap } from "../../components/fleet/report/report";
 import { SPLITS_FLEET } from "../../components/fleet/rollout/holds";
 import { CLAIMS_REFUSED } from "../../components/fleet/work/conditions";
-import { type TurnResult } from "../mac/turn";
+import { type MacResult } from "../mac/turn";
 
 const MOST_ROWS = 10;
 
@@ -21,7 +21,7 @@ export function renderEnding(
   deployment: Deployment,
   ending: Ending,
   width: number,
-  macs: readonly TurnResult[] = [],
+  macs: readonly MacResult[] = [],
 ): string {
   const recap = ending.pin === "undecided" ? undefined : ending.result;
   const facts = [
@@ -57,7 +57,7 @@ function wayBackOf({ light, next, conditions = [] }: Recap): string[] {
   return next && light === "red" && isBad ? [`${next.text} ${next.command}`] : [];
 }
 
-function macLines({ host, outcome, detail, command }: TurnResult): string[] {
+function macLines({ host, outcome, detail, command }: MacResult): string[] {
   if (outcome === "done") return [];
   return [
     `  ${outcome} ${host}: ${withFlags(detail)}`,
@@ -119,7 +119,7 @@ function fit(problems: readonly string[], rows: number, width: number): string[]
   return problems.map((line, index) => clip(line, width + (index === 0 ? spare : 0)));
 }
 
-function adviceOf(deployment: Deployment, ending: Ending, macs: readonly TurnResult[]): string[] {
+function adviceOf(deployment: Deployment, ending: Ending, macs: readonly MacResult[]): string[] {
   const { target, pinned, file, stackFlag, limit, hasRepair, hasOtherStacks } = deployment;
   // What was allowed for some hosts must not reach all of them unasked.
   const up = limit

@@ -7,7 +7,7 @@ import { foreground } from "../foreground";
 import { UsageError } from "../usageError";
 import { causeIn, isRefusal, refusedToken } from "./gitToken";
 
-export interface Target {
+export interface TargetCommit {
   readonly commit: string;
   /** The branch or tag; null for a commit's ID. */
   readonly name: string | null;
@@ -31,7 +31,7 @@ export type Compare = (commit: string) => Promise<Between | null>;
 export async function withTarget<T>(
   address: string,
   ref: string | undefined,
-  work: (target: Target, compare: Compare) => Promise<T>,
+  work: (target: TargetCommit, compare: Compare) => Promise<T>,
 ): Promise<T> {
   if (ref !== undefined && !/^[^-^\s]\S*$/.test(ref))
     throw new UsageError(`expected a branch, a tag or a commit's ID, got ${JSON.stringify(ref)}`);
@@ -63,7 +63,7 @@ export async function withTarget<T>(
 /** Matches what a checkout puts before the name of a remote branch. The repository itself has no such names. */
 const REMOTE = /^((refs\/)?remotes\/)?origin\/(?=\w)/;
 
-async function targetIn(clone: Clone, ref: string | undefined): Promise<Target> {
+async function targetIn(clone: Clone, ref: string | undefined): Promise<TargetCommit> {
   const commit = await clone.commitOf(ref ?? "HEAD");
   if (commit !== undefined) {
     const name = singleLine(ref ?? (await clone.mainBranch()));

@@ -4,14 +4,14 @@ import { IN_ORDER, reasonOf } from "../../components/fleet/plan/outlook";
 import { groupBy } from "../../components/fleet/report/groupBy";
 import { type Recap } from "../../components/fleet/report/report";
 import { type FleetPlan } from "../../hosts/plan/types";
-import { type Stored } from "../stack/state";
+import { type StoredResource } from "../stack/state";
 
-export interface HostGroup {
+export interface HostsWithReason {
   readonly hosts: readonly string[];
   readonly why: string;
 }
 
-export interface Obstacle extends HostGroup {
+export interface DestroyObstacle extends HostsWithReason {
   readonly kind: Recap["groups"][number]["kind"];
 }
 
@@ -24,9 +24,9 @@ export interface DestroyPlan {
   readonly resources: Readonly<Record<string, number>>;
   readonly dnsNames: readonly string[];
   /** The hosts that no run logs in to. */
-  readonly untouched: readonly HostGroup[];
+  readonly untouched: readonly HostsWithReason[];
   /** The hosts that cannot be uninstalled now. */
-  readonly obstacles: readonly Obstacle[];
+  readonly obstacles: readonly DestroyObstacle[];
 }
 
 /** These resources stand for nothing outside the state. */
@@ -36,7 +36,7 @@ const POLICY_TYPE = "tailscale:index/acl:Acl";
 const RECORD_TYPE = "cloudflare:index/dnsRecord:DnsRecord";
 
 /** Returns the hosts on which our software may be left after a run with `p2p:state: absent`. */
-export function obstaclesIn({ groups }: Pick<Recap, "groups">): Obstacle[] {
+export function obstaclesIn({ groups }: Pick<Recap, "groups">): DestroyObstacle[] {
   return groups
     .filter(({ kind }) => kind !== "refused" && !IN_ORDER.includes(kind))
     .map((group) => ({ kind: group.kind, hosts: group.hosts, why: reasonOf(group) }));
@@ -56,7 +56,7 @@ export function installedMacs(plan: FleetPlan, last: Recap | undefined): string[
 /** @param recap is that of a run with `p2p:state: absent` */
 export function planDestroy(
   recap: Recap,
-  resources: readonly Stored[],
+  resources: readonly StoredResource[],
   macs: readonly string[],
 ): DestroyPlan {
   const { groups } = recap;

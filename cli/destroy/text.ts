@@ -3,7 +3,7 @@
 import { type PlanEntry } from "../../components/fleet/plan/types";
 import { plural } from "../../components/fleet/report/amounts";
 import { hostList } from "../../components/fleet/report/hostList";
-import { type DestroyPlan, type Obstacle } from "./plan";
+import { type DestroyPlan, type DestroyObstacle } from "./plan";
 
 const SHOWN = 12;
 
@@ -55,8 +55,8 @@ export function planLines(
 }
 
 /** @param again is this command for the same stack */
-export function obstacleLines(obstacles: readonly Obstacle[], again: string): string[] {
-  const has = (...kinds: Obstacle["kind"][]): boolean =>
+export function obstacleLines(obstacles: readonly DestroyObstacle[], again: string): string[] {
+  const has = (...kinds: DestroyObstacle["kind"][]): boolean =>
     obstacles.some(({ kind }) => kinds.includes(kind));
   const reasons = obstacles.map(({ hosts, why }) => `${hostList(hosts, SHOWN)}: ${why}`);
   return [

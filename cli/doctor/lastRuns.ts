@@ -6,7 +6,7 @@ import { lastSignOfLife, readNotes } from "../../components/repair/notes";
 import { type DeployHostPlan } from "../../hosts/plan/types";
 import { chooseFleet } from "../stack/fleetOutputs";
 import { exportStateWith } from "../stack/state";
-import { type Situation } from "./production";
+import { type ProductionStack } from "./production";
 import { type PulumiCall } from "./pulumiCall";
 
 /** Reads the state, which unlike the outputs needs no passphrase. @throws Error */
@@ -22,7 +22,7 @@ export async function lastOutputs(
 export async function askOfPasses(
   keepers: readonly DeployHostPlan[],
   connector?: Connector,
-): Promise<Pick<Situation, "passMinutes" | "notes">> {
+): Promise<Pick<ProductionStack, "passMinutes" | "notes">> {
   const notes = await readNotes(keepers, connector);
   if (!notes) return { passMinutes: undefined };
   const at = lastSignOfLife(notes);

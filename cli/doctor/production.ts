@@ -20,7 +20,7 @@ import { describePasses, remedyFor, suspensionOf } from "../status/lastPass";
 import { blindSpots } from "./blindSpots";
 import { type Check, failed, ok, skipped, warning } from "./check";
 
-export interface Situation {
+export interface ProductionStack {
   readonly stack: string;
   /** The address of Pulumi's backend. */
   readonly backend: string;
@@ -39,7 +39,7 @@ export interface Situation {
 const PAGE = "docs/start/production.md";
 const SHOWN_HOSTS = 4;
 
-export function checkProduction(situation: Situation): Check[] {
+export function checkProduction(situation: ProductionStack): Check[] {
   if (situation.settings.shard?.voters)
     return [skipped("production", `it is set up in the stack ${situation.settings.shard.voters}`)];
   const all = [state, source, identity, network, torch, standby, alerts, repair, failover];
@@ -47,7 +47,7 @@ export function checkProduction(situation: Situation): Check[] {
 }
 
 /** Returns the commands as one line, each with the stack's name. */
-function commands({ stack }: Situation, ...lines: string[]): string {
+function commands({ stack }: ProductionStack, ...lines: string[]): string {
   return lines.map((line) => `${line.replace(/^fleet /, "npx $&")} --stack ${stack}`).join(" && ");
 }
 
@@ -64,7 +64,7 @@ const named = (hosts: readonly { readonly name: string }[]): string =>
   );
 
 /** A state in a folder is only a warning, because several machines may have mounted that folder. */
-function state({ backend }: Situation): Check {
+function state({ backend }: ProductionStack): Check {
   if (!backend.startsWith("file://")) return ok("state", "it is in a shared backend");
   return warning(
     "state",
@@ -73,14 +73,14 @@ function state({ backend }: Situation): Check {
   );
 }
 
-function source(situation: Situation): Check {
+function source(situation: ProductionStack): Check {
   const commit = situation.settings.source?.commit;
   if (commit !== undefined) return ok("source", `commit ${commit.slice(0, 7)}`);
   const fix = [`${SET} --path p2p:source.repository URL`, `${SET} --path p2p:source.commit ID`];
   return failed("source", "no commit is pinned for the daemon", commands(situation, ...fix, UP));
 }
 
-function identity(situation: Situation): Check {
+function identity(situation: ProductionStack): Check {
   const { hasIdentities, paths } = situation.settings;
   if (hasIdentities && paths) return ok("identity", "every node has a certificate");
   const mode = situation.names.includes("fleetSecret") ? "both" : "required";
@@ -92,7 +92,7 @@ function identity(situation: Situation): Check {
   );
 }
 
-function network(situation: Situation): Check[] {
+function network(situation: ProductionStack): Check[] {
   const cuts = outages(situation);
   return cuts.length > 0 ? cuts : [secondPaths(situation)];
 }
@@ -103,7 +103,7 @@ const SERVICES: Partial<Record<Outage, string>> = {
 };
 
 /** Names every node that the outage of one service would cut off from the leader. */
-function outages(situation: Situation): Check[] {
+function outages(situation: ProductionStack): Check[] {
   const { plan, settings, outputs } = situation;
   const { firewall, relay, hasIdentities } = settings;
   const mode = settings.identity ?? outputs.identity?.mode;
@@ -129,7 +129,7 @@ function outages(situation: Situation): Check[] {
   });
 }
 
-function secondPaths(situation: Situation): Check {
+function secondPaths(situation: ProductionStack): Check {
   const { plan } = situation;
   const exposed = deployed(plan).filter((host) => {
     const paths = pathsTo(host, plan.methods).length + Math.min(1, host.mailboxes.length);
@@ -146,7 +146,7 @@ function secondPaths(situation: Situation): Check {
 }
 
 /** Returns the commands that add the tailnet or the tunnels, or undefined if the stack has both. */
-function anotherNetwork(situation: Situation): string | undefined {
+function anotherNetwork(situation: ProductionStack): string | undefined {
   const { settings } = situation;
   const tunnels = [
     `${SET} --path p2p:cloudflare.accountId ID`,
@@ -159,7 +159,7 @@ function anotherNetwork(situation: Situation): string | undefined {
   return steps.length > 0 ? commands(situation, ...steps, UP) : undefined;
 }
 
-function torch(situation: Situation): Check {
+function torch(situation: ProductionStack): Check {
   const { settings, plan, outputs } = situation;
   const { requirements } = settings;
   const lacks = (message: string): Check =>
@@ -184,7 +184,7 @@ function torch(situation: Situation): Check {
     : ok("torch", "the hosts that train have a venv of their own");
 }
 
-function standby(situation: Situation): Check {
+function standby(situation: ProductionStack): Check {
   const { settings, plan } = situation;
   const host = settings.standby?.host;
   const why = host === undefined ? "the leader's data has no copy" : whyNoStandby(host, plan);
@@ -198,7 +198,7 @@ function standby(situation: Situation): Check {
   return failed("standby", why, fit ? fix : `add a voter that does not train, then: ${fix}`);
 }
 
-function alerts(situation: Situation): Check[] {
+function alerts(situation: ProductionStack): Check[] {
   const { monitoring } = situation.settings;
   const has = (name: SecretName): boolean => situation.names.includes(name);
   const hasReceiver =
@@ -226,7 +226,7 @@ function alerts(situation: Situation): Check[] {
     : [ok("alerts", "monitors, a receiver and a dead man's switch")];
 }
 
-function repair(situation: Situation): Check[] {
+function repair(situation: ProductionStack): Check[] {
   const { settings, outputs, passMinutes, notes = {} } = situation;
   const noTimer = (message: string): Check =>
     failed(
@@ -262,7 +262,7 @@ function repair(situation: Situation): Check[] {
   ];
 }
 
-function failover(situation: Situation): Check {
+function failover(situation: ProductionStack): Check {
   const given = situation.settings.failover;
   const suspension = suspensionOf(situation.notes ?? {});
   if (given && suspension)

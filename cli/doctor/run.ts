@@ -17,7 +17,7 @@ import { type BackendChecks, checkBackend, type OpenConfig } from "./backend";
 import { type Check, failed, reasonOf, renderCheck, skipped, withoutSecrets } from "./check";
 import { checkCode } from "./code";
 import { askOfPasses, lastOutputs } from "./lastRuns";
-import { checkProduction, type Situation } from "./production";
+import { checkProduction, type ProductionStack } from "./production";
 import { checkNode, checkPackages, checkPlugins, checkPulumi } from "./programs";
 import {
   checkInventory,
@@ -108,7 +108,7 @@ export async function runDoctor(options: DoctorOptions): Promise<void> {
 
 async function withLastRuns(
   pulumi: PulumiCall,
-  known: Omit<Situation, "outputs" | "passMinutes">,
+  known: Omit<ProductionStack, "outputs" | "passMinutes">,
   { offline }: DoctorOptions,
 ): Promise<Check[]> {
   const { stack, settings, plan } = known;

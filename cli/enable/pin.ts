@@ -5,7 +5,7 @@ import { shellWord } from "../../hosts/shellWord";
 import { type FleetPlan } from "../../hosts/plan/types";
 import { type InventoryOptions } from "../remote/target";
 import { chooseHosts } from "../trust/choose";
-import { type Pinned, type PinOptions } from "../trust/run";
+import { type Pinned, type KeyPinOptions } from "../trust/run";
 
 /** Returns the hosts, and their jump hosts, that a run logs in to and that have no pinned key. */
 export function withoutKey(names: readonly string[], plan: FleetPlan): string[] {
@@ -26,7 +26,7 @@ export async function pinMissing(
   missing: readonly string[],
   { fleet, plan }: Inventory,
   { file, text }: { readonly file: string; readonly text: string },
-  options: Omit<PinOptions, "replace">,
+  options: Omit<KeyPinOptions, "replace">,
 ): Promise<Pinned | undefined> {
   if (!fleet || !plan || missing.length === 0) return undefined;
   const { pinKeys } = await import("../trust/run");

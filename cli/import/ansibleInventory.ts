@@ -11,7 +11,7 @@ export interface Group {
   priority: number;
 }
 
-export interface Host {
+export interface AnsibleHost {
   readonly groups: Set<Group>;
   vars: Variables;
 }
@@ -21,7 +21,7 @@ const LETTERS = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
 
 export class AnsibleInventory {
   /** The hosts, in the order in which they first appear. */
-  readonly hosts = new Map<string, Host>();
+  readonly hosts = new Map<string, AnsibleHost>();
   /** What could not be read. */
   readonly ignored = new Set<string>();
   private readonly groups = new Map<string, Group>();
@@ -58,7 +58,7 @@ export class AnsibleInventory {
       /^\[(.+)\]:(\d+)$/.exec(pattern) ?? /^((?:[^:[\]]|\[[^\]]*\])*):(\d+)$/.exec(pattern) ?? [];
     for (const name of expandRanges(address)) {
       // Ansible takes the port only where a host first appears.
-      const host: Host = this.hosts.get(name) ?? {
+      const host: AnsibleHost = this.hosts.get(name) ?? {
         groups: new Set(),
         vars: port === undefined ? {} : { ansible_port: port },
       };
@@ -69,7 +69,7 @@ export class AnsibleInventory {
   }
 
   /** Returns a host's groups except `all`, from the weakest to the strongest: by depth, priority and name. */
-  groupsOf(host: Host): Group[] {
+  groupsOf(host: AnsibleHost): Group[] {
     const groups = [...withAncestors(host.groups)].filter(
       ({ name }) => name !== "all" && name !== "ungrouped",
     );

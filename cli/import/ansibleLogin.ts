@@ -4,7 +4,7 @@ import { type Variables } from "./ansibleInventory";
 import { resolveValue } from "./ansibleValues";
 import { type ImportedHost, importedHost } from "./importedHost";
 import { formatJump, jumpOf } from "./jump";
-import { applyOption, keysLeftOut, type Login, parseArguments } from "./sshOptions";
+import { applyOption, keysLeftOut, type ImportedLogin, parseArguments } from "./sshOptions";
 import { shellWords } from "./words";
 
 /** Each part of a login has two variables. If both are set, the first wins. */
@@ -68,8 +68,8 @@ export function importAnsibleHost(name: string, context: Context): ImportedHost 
 function readLogin(
   textOf: (keys: readonly string[]) => string | undefined,
   ignored: Set<string>,
-): { login: Login; proxySource: string } {
-  const login: Login = { keys: [] };
+): { login: ImportedLogin; proxySource: string } {
+  const login: ImportedLogin = { keys: [] };
   let proxySource = "";
   const applyArguments = (variable: string): void => {
     const words = shellWords(textOf([variable]) ?? "");
@@ -95,7 +95,7 @@ function readLogin(
 /** Returns the host's `ssh_jump`, or undefined if it has none that an inventory can express. */
 function jumpFor(
   name: string,
-  login: Login,
+  login: ImportedLogin,
   proxySource: string,
   { hosts, localUser, ignored }: Context,
 ): string | undefined {

@@ -1,6 +1,6 @@
 /** Reads the jump host from ProxyJump or ProxyCommand. Pure. */
 
-import { applyOption, type Login, parseArguments, type SshOption } from "./sshOptions";
+import { applyOption, type ImportedLogin, parseArguments, type SshOption } from "./sshOptions";
 import { shellWords } from "./words";
 
 export interface JumpHost {
@@ -42,7 +42,7 @@ function jumpOfCommand(command: string): JumpHost | null {
   const forwards =
     options.some(({ keyword, text }) => keyword === "-W" && /^(%h|\[%h\]):%p$/.test(text)) ||
     /^(exec )?(nc|ncat|netcat)( -[qw] ?\d+)* %h %p( 2> ?\/dev\/null)?$/.test(remote.join(" "));
-  const login: Login = { keys: [] };
+  const login: ImportedLogin = { keys: [] };
   for (const option of options) applyOption(login, option);
   const jump = parseDestination(destination);
   const hasOwnConfig = options.some(({ keyword }) => keyword === "-F");

@@ -2,8 +2,8 @@
 
 import { type Imported, type ImportedHost, importedHost } from "./importedHost";
 import { formatJump, type JumpHost, jumpOf } from "./jump";
-import { parseSshConfig, type Section } from "./sshConfigFile";
-import { applyOption, keysLeftOut, type Login } from "./sshOptions";
+import { parseSshConfig, type ConfigSection } from "./sshConfigFile";
+import { applyOption, keysLeftOut, type ImportedLogin } from "./sshOptions";
 import { criteriaOf, matchesList, resolveHost, type Resolver } from "./sshResolve";
 
 type Tokens = Readonly<Record<string, string | undefined>>;
@@ -35,7 +35,7 @@ export function importSshConfig(text: string, localUser?: string): Imported {
   return { hosts, ignored: [...ignored].sort() };
 }
 
-function flatten(sections: readonly Section[]): Section[] {
+function flatten(sections: readonly ConfigSection[]): ConfigSection[] {
   return sections.flatMap((section) => [
     section,
     ...section.entries.flatMap((entry) => (Array.isArray(entry) ? flatten(entry) : [])),
@@ -43,7 +43,7 @@ function flatten(sections: readonly Section[]): Section[] {
 }
 
 /** Returns the names that a section defines. `Match` defines one only by giving it an address. */
-function patternsOf({ header, entries }: Section): readonly string[] {
+function patternsOf({ header, entries }: ConfigSection): readonly string[] {
   if (header?.keyword !== "match") return header?.words ?? [];
   if (!entries.some((entry) => !Array.isArray(entry) && entry.keyword === "hostname")) return [];
   return criteriaOf(header)
@@ -112,7 +112,7 @@ function jumpAddress(
   return formatJump({ host: own.hostname, user: user ?? ownUser, port: written.port ?? own.port });
 }
 
-function tokensOf(name: string, login: Login, localUser: string | undefined): Tokens {
+function tokensOf(name: string, login: ImportedLogin, localUser: string | undefined): Tokens {
   return {
     "%%": "%",
     // The inventory is shared, so the home folder is not spelled out.

@@ -8,11 +8,11 @@ import { readForeignText } from "../inventoryFile";
 import { isFolder } from "./isFolder";
 import { parseOption, type SshOption } from "./sshOptions";
 
-export interface Section {
+export interface ConfigSection {
   /** The `Host` or `Match` line; undefined at the top of a file. */
   readonly header?: SshOption;
   /** An included file is a list of sections, which apply only if this section does. */
-  readonly entries: (SshOption | Section[])[];
+  readonly entries: (SshOption | ConfigSection[])[];
 }
 
 /** ssh itself nests includes at most this deep. */
@@ -23,8 +23,8 @@ const MAX_DEPTH = 16;
  * @param ignored gets the includes that do not exist
  * @throws Error naming the first invalid line
  */
-export function parseSshConfig(text: string, ignored: Set<string>, depth = 0): Section[] {
-  let section: Section = { entries: [] };
+export function parseSshConfig(text: string, ignored: Set<string>, depth = 0): ConfigSection[] {
+  let section: ConfigSection = { entries: [] };
   const sections = [section];
   for (const [index, line] of text.split("\n").entries()) {
     if (/^\s*(#|$)/.test(line)) continue;
@@ -47,7 +47,7 @@ export function parseSshConfig(text: string, ignored: Set<string>, depth = 0): S
 
 class IncludeError extends Error {}
 
-function readIncluded(pattern: string, ignored: Set<string>, depth: number): Section[][] {
+function readIncluded(pattern: string, ignored: Set<string>, depth: number): ConfigSection[][] {
   const path = pattern
     .replace(/^(~|%d)(?=\/)/, () => homedir())
     .replace(/\$\{(\w+)\}/g, (whole, name: string) => process.env[name] ?? whole);

@@ -11,7 +11,7 @@ export interface SshOption {
 }
 
 /** The options that say how a host is reached. */
-export interface Login {
+export interface ImportedLogin {
   hostname?: string;
   port?: string;
   user?: string;
@@ -66,7 +66,7 @@ export function parseArguments(args: readonly string[]): {
  * Applies an option as ssh does: the first value wins, and key files add up.
  * @returns false if the option is not part of a login
  */
-export function applyOption(login: Login, option: SshOption): boolean {
+export function applyOption(login: ImportedLogin, option: SshOption): boolean {
   const { keyword, words } = option;
   const [value = ""] = words;
   if (keyword === "hostname" || keyword === "port" || keyword === "user") login[keyword] ??= value;
@@ -78,7 +78,7 @@ export function applyOption(login: Login, option: SshOption): boolean {
 }
 
 /** Describes the keys that ssh would offer beside a login's first one, which alone becomes `ssh_key`. */
-export function keysLeftOut({ keys, identitiesonly = "no" }: Login): string[] {
+export function keysLeftOut({ keys, identitiesonly = "no" }: ImportedLogin): string[] {
   const remarks: string[] = [];
   if (new Set(keys).size > 1)
     remarks.push("identityfile (all but the first of a host; if it needs another: change ssh_key)");

@@ -1,10 +1,10 @@
 /** Resolves one host name against an ssh_config, as `ssh -G` does, but without running a command. Pure. */
 
-import { type Section } from "./sshConfigFile";
-import { applyOption, type Login, type SshOption } from "./sshOptions";
+import { type ConfigSection } from "./sshConfigFile";
+import { applyOption, type ImportedLogin, type SshOption } from "./sshOptions";
 
 export interface Resolver {
-  readonly sections: readonly Section[];
+  readonly sections: readonly ConfigSection[];
   readonly localUser: string | undefined;
   /** Some `Match` line says `final`, which makes ssh read the file a second time. */
   readonly hasFinal: boolean;
@@ -26,12 +26,15 @@ interface Pass {
   readonly isFinal: boolean;
 }
 
-interface State extends Login {
+interface State extends ImportedLogin {
   tag?: string;
   canonicalizehostname?: string;
 }
 
-export function resolveHost(name: string, resolver: Resolver): Login & { hostname: string } {
+export function resolveHost(
+  name: string,
+  resolver: Resolver,
+): ImportedLogin & { hostname: string } {
   const state: State = { keys: [] };
   applySections(resolver.sections, state, { original: name, host: name, isFinal: false }, resolver);
   const hostname = hostnameOf(state, name);
@@ -46,14 +49,14 @@ export function resolveHost(name: string, resolver: Resolver): Login & { hostnam
   return { ...state, hostname };
 }
 
-function hostnameOf({ hostname = "%h" }: Login, name: string): string {
+function hostnameOf({ hostname = "%h" }: ImportedLogin, name: string): string {
   const expanded = hostname.replace(/%[h%]/g, (token) => (token === "%h" ? name : "%"));
   // The zone of an IPv6 address is an interface's name, whose case matters.
   return expanded.includes("%") ? expanded : expanded.toLowerCase();
 }
 
 function applySections(
-  sections: readonly Section[],
+  sections: readonly ConfigSection[],
   state: State,
   pass: Pass,
   resolver: Resolver,

@@ -4,7 +4,7 @@
 
 import { isAbsolute, relative, resolve, sep } from "node:path";
 
-export interface Installation {
+export interface PackageLocation {
   /** Folder of the running package. */
   readonly root: string;
   /** The project in which it is installed; undefined for a checkout. */
@@ -21,7 +21,7 @@ export function projectAround(root: string): string | undefined {
 }
 
 /** Returns the package specifier with which `npm install` finds this package from the new project's folder. */
-export function dependencyFor({ root, project }: Installation, folder: string): string {
+export function dependencyFor({ root, project }: PackageLocation, folder: string): string {
   // From a folder npm makes a link without dependencies; from a repository it makes a package.
   if (project === undefined) return `git+file://${root}`;
   const spec = project.dependency ?? `file:${root}`;

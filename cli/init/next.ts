@@ -2,7 +2,7 @@
 
 import { shellWord } from "../../hosts/shellWord";
 
-export interface Situation {
+export interface ProjectAfterInit {
   /** Path to the project; empty if it is the current folder. */
   readonly folder: string;
   readonly stack: string;
@@ -24,7 +24,7 @@ export function nextCommands({
   takeover,
   unpinned = [],
   hasOtherStacks,
-}: Situation): string[] {
+}: ProjectAfterInit): string[] {
   const named = hasOtherStacks ? ` --stack ${stack}` : "";
   const [first = "", ...others] = [
     ...(install === undefined ? [] : [install]),

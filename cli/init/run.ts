@@ -11,7 +11,7 @@ import { printJson } from "../terminal";
 import { projectRoot } from "../../components/projectRoot";
 import { parseYaml } from "../../components/pulumiFiles/projectFile";
 import { UsageError } from "../usageError";
-import { dependencyFor, type Installation, projectAround, whyNotInCi } from "./dependency";
+import { dependencyFor, type PackageLocation, projectAround, whyNotInCi } from "./dependency";
 import { firstInventory, type HostChoice } from "./inventory";
 import { type NetworkOptions, networkSettings, pinPrograms } from "./network";
 import { allowSource, NPMRC } from "./npmrc";
@@ -231,7 +231,7 @@ function completePackages(
 }
 
 /** Finds out from where this package was installed. */
-function installation(): Installation {
+function installation(): PackageLocation {
   const folder = projectAround(ROOT);
   if (folder === undefined) return { root: ROOT };
   return { root: ROOT, project: { folder, dependency: specOf(readManifest(folder), PACKAGE) } };

@@ -11,7 +11,7 @@ import { MANIFEST, type NodeFolder } from "../../components/selfManaged/packedFo
 import { type FleetPlan } from "../../hosts/plan/types";
 import { type FleetFacts } from "./holds";
 
-export interface Evidence {
+export interface FolderEvidence {
   readonly folder: NodeFolder;
   /** The outputs of the stack's last run. */
   readonly outputs: object;
@@ -23,7 +23,7 @@ const specOf = ({ files }: NodeFolder): PreparePresent =>
   (JSON.parse(files[MANIFEST]?.text ?? "") as { prepare: PreparePresent }).prepare;
 
 /** No canary has the Mac's interpreter, so this is the verdict on its commit and requirements with any host's. */
-function verdictsOf({ folder, outputs, plan, facts }: Evidence) {
+function verdictsOf({ folder, outputs, plan, facts }: FolderEvidence) {
   const spec = specOf(folder);
   const witnesses = [...plan.hosts.values()].flatMap((host) => {
     if (host.action !== "deploy") return [];
@@ -39,11 +39,11 @@ function verdictsOf({ folder, outputs, plan, facts }: Evidence) {
   return { known, own: verdictOn({ commit: spec.source?.commit ?? null }, fitting) };
 }
 
-const stateOf = (evidence: Evidence): CodeVerdict["state"] =>
+const stateOf = (evidence: FolderEvidence): CodeVerdict["state"] =>
   verdictsOf(evidence).own?.state ?? "untried";
 
 /** Returns the verdict that makes the folder's code untried after it has failed on this Mac, if it was proven. */
-export function doubtsOf(evidence: Evidence, name: string): CodeVerdict[] {
+export function doubtsOf(evidence: FolderEvidence, name: string): CodeVerdict[] {
   const { known, own } = verdictsOf(evidence);
   return own?.state === "proven" ? [doubted(own, name, known)] : [];
 }
@@ -52,7 +52,7 @@ export const commitIn = (folder: NodeFolder): string | null =>
   specOf(folder).source?.commit ?? null;
 
 /** Returns why the folder must not be installed even by hand, or undefined. */
-export function whyTakenBack(evidence: Evidence): string | undefined {
+export function whyTakenBack(evidence: FolderEvidence): string | undefined {
   const [state, commit] = [stateOf(evidence), specOf(evidence.folder).source?.commit];
   if (state === "rejected") return "a canary has rejected the code in its folder";
   if (state === "proven" || commit === undefined) return undefined;
@@ -66,10 +66,11 @@ export function whyTakenBack(evidence: Evidence): string | undefined {
     : undefined;
 }
 
-const deploysOf = ({ facts, plan }: Evidence): Deploys => new Deploys(facts, plan.voters.declared);
+const deploysOf = ({ facts, plan }: FolderEvidence): Deploys =>
+  new Deploys(facts, plan.voters.declared);
 
 /** Returns the hosts that have other code than the folder, and no pending switch. Those rolled back by name stay back. */
-export function hostsLeftBehind(evidence: Evidence): string[] {
+export function hostsLeftBehind(evidence: FolderEvidence): string[] {
   const [deploys, commit] = [deploysOf(evidence), commitIn(evidence.folder)];
   return [...evidence.facts].flatMap(([name, { release, pendingSwitch }]) => {
     const isBack = release.rolledBackFrom && !release.rolledBackFrom.ofFleet;
@@ -80,7 +81,7 @@ export function hostsLeftBehind(evidence: Evidence): string[] {
 }
 
 /** Returns why a deploy must not install the folder, or undefined. */
-export function whyUnproven(evidence: Evidence, skipsChecks = false): string | undefined {
+export function whyUnproven(evidence: FolderEvidence, skipsChecks = false): string | undefined {
   const { plan, facts, folder } = evidence;
   const others = [...plan.hosts.values()].filter(
     (host) => host.action === "deploy" && !host.selfManaged,

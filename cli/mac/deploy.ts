@@ -12,7 +12,7 @@ import { whyUnproven } from "./code";
 import { disarmWorkers } from "./disarm";
 import { type FleetFacts, whyRunHolds } from "./holds";
 import { sendFolder } from "./install";
-import { installCommandLine, releaseOn, takeTurn, type TurnResult } from "./turn";
+import { installCommandLine, releaseOn, takeTurn, type MacResult } from "./turn";
 
 /**
  * Gives each Mac whose folder is out of date its turn, the leader last.
@@ -23,12 +23,12 @@ export async function deployToMacs(
   limit: readonly string[],
   options: OperateOptions,
   signal: AbortSignal,
-): Promise<TurnResult[]> {
+): Promise<MacResult[]> {
   const leads = (name: string): number => Number(name === recap.leader?.planned);
   const names = Object.entries(recap.members ?? {})
     .flatMap(([name, { needsPassword, advice }]) => (needsPassword && advice ? name : []))
     .sort((one, other) => leads(one) - leads(other));
-  const results: TurnResult[] = [];
+  const results: MacResult[] = [];
   for (const host of names) {
     const last = results.find(({ outcome, interrupted }) => outcome === "failed" || interrupted);
     const stop = signal.aborted ? "interrupted" : last && `${last.host} has not finished`;
@@ -51,7 +51,7 @@ async function deployTo(
   { members, wanted }: RunRecap,
   options: OperateOptions,
   signal: AbortSignal,
-): Promise<TurnResult> {
+): Promise<MacResult> {
   const selection = HostSelection.open([name], options, [...WAVE_SETTINGS, "rollout"]);
   const [host] = selection?.chosen ?? [];
   if (!selection || !host)
@@ -73,7 +73,7 @@ async function deployTo(
           { folder, outputs, plan: selection.plan, facts },
           selection.settings.rollout.skipChecks,
         );
-  const act = async (asRoot: Connector): Promise<TurnResult> => {
+  const act = async (asRoot: Connector): Promise<MacResult> => {
     if (readFolder(name, { stack: options.stack }).digest !== members?.[name]?.folder.digest)
       return { host: name, outcome: "held", detail: "another run has changed its folder" };
     if ((await sendFolder(asRoot, host, folder, flags)) === 0)

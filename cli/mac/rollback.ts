@@ -5,11 +5,11 @@ import { type Deploy } from "../../components/host/facts/deploys";
 import { lockedFacts } from "../../components/host/sudoPassword";
 import { type HostSelection, type Probes, type Reached, runAgent } from "../operate/hostSelection";
 import { type RestartOptions } from "../operate/options";
-import { type HostResult, type Report, resultOf, tell } from "../operate/results";
+import { type HostResult, type OperationReport, resultOf, tell } from "../operate/results";
 import { restartRequest } from "../operate/restart";
 import { describeMove } from "../operate/rollbackPlan";
-import { type Step } from "../operate/rollbackSteps";
-import { installCommandLine, NEEDS_PASSWORD, releaseOn, takeTurn, type TurnResult } from "./turn";
+import { type RollbackStep } from "../operate/rollbackSteps";
+import { installCommandLine, NEEDS_PASSWORD, releaseOn, takeTurn, type MacResult } from "./turn";
 
 /** Returns the chosen Macs that need a password and have a release, with the facts that a probe gets without root. */
 export function lockedMacs({ chosen }: HostSelection, probes: Probes): Reached[] {
@@ -20,7 +20,10 @@ export function lockedMacs({ chosen }: HostSelection, probes: Probes): Reached[]
 }
 
 /** Returns a Mac's row in the plan. */
-export function planForMac({ host: { name: host }, facts }: Reached, step: Step): HostResult {
+export function planForMac(
+  { host: { name: host }, facts }: Reached,
+  step: RollbackStep,
+): HostResult {
   if (step.kind === "stay") return { host, outcome: "unchanged", detail: step.why };
   // If a version before 0.10.0 has installed it, only root can read which release it had before.
   const isUnknown = !facts.history?.length;
@@ -53,13 +56,13 @@ export async function rollBackMac(
 export async function withMacsRolledBack(
   selection: HostSelection,
   macs: readonly Reached[],
-  report: Report,
+  report: OperationReport,
   deploy: Deploy | undefined,
   options: RestartOptions,
-): Promise<Report> {
+): Promise<OperationReport> {
   if (!report.confirmed) return report;
   const flags = ["--rollback", ...(options.endJobs ? ["--end-jobs"] : [])];
-  const hosts: TurnResult[] = [];
+  const hosts: MacResult[] = [];
   const isInterrupted = (): boolean => report.interrupted || hosts.some((one) => one.interrupted);
   for (const row of report.hosts) {
     const mac = row.outcome === "planned" && macs.find(({ host }) => host.name === row.host);

@@ -23,10 +23,10 @@ export interface Turn {
   readonly command: string;
   /** Returns a reason besides the quorum for which the Mac has to wait. */
   readonly whyHeld?: (facts: FleetFacts) => string | undefined;
-  readonly act: (asRoot: Connector) => Promise<TurnResult>;
+  readonly act: (asRoot: Connector) => Promise<MacResult>;
 }
 
-export interface TurnResult extends HostResult {
+export interface MacResult extends HostResult {
   /** The command with which the operator goes on. */
   readonly command?: string;
   readonly interrupted?: true;
@@ -68,7 +68,7 @@ export async function takeTurn(
   selection: HostSelection,
   { host, command, whyHeld, act }: Turn,
   { yes, json }: OperateOptions,
-): Promise<TurnResult> {
+): Promise<MacResult> {
   const { name } = host;
   const findHold = async (): Promise<HostResult | undefined> => {
     const facts = factsIn(await surveyAll(selection));
@@ -82,7 +82,7 @@ export async function takeTurn(
   if (held) return held;
   const later = { host: name, outcome: "deferred", command } as const;
   if (yes || json || !canAsk()) return { ...later, detail: NEEDS_PASSWORD };
-  return withSsh(async (connector): Promise<TurnResult> => {
+  return withSsh(async (connector): Promise<MacResult> => {
     const asRoot = await unlock(connector, host);
     if (asRoot === "cancelled")
       return { ...later, detail: NOT_UNLOCKED[asRoot], interrupted: true };

@@ -20,7 +20,7 @@ import { approve, interruptibly } from "./approval";
 import { collect, collectingLeader, describeCollected } from "./collect";
 import { HostSelection, partition, type Reached, runAgent } from "./hostSelection";
 import { type OperateOptions } from "./options";
-import { type HostResult, printReport, type Report, tell } from "./results";
+import { type HostResult, printReport, type OperationReport, tell } from "./results";
 import { type Waited, waitForJobs } from "./waitForJobs";
 
 interface DrainResult extends HostResult {
@@ -61,7 +61,7 @@ export async function drain(
   if (!(await approve("drain", plan, options))) return printReport(unconfirmed(plan), options);
   const report = await interruptibly(
     INTERRUPT_NOTICE,
-    async (signal): Promise<Report<DrainResult>> => {
+    async (signal): Promise<OperationReport<DrainResult>> => {
       const failures = await record("begin", reached);
       const drained = reached.filter(({ host }) => !failures.some((one) => one.host === host.name));
       const waited = await Promise.all(drained.map((one) => wait(selection, one, timeout, signal)));
@@ -112,7 +112,7 @@ async function survey(selection: HostSelection): Promise<ReturnType<typeof parti
   );
 }
 
-function unconfirmed(hosts: readonly HostResult[]): Report {
+function unconfirmed(hosts: readonly HostResult[]): OperationReport {
   return { confirmed: false, interrupted: false, hosts, advice: [] };
 }
 

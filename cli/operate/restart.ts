@@ -27,7 +27,7 @@ import {
   type HostResult,
   INTERRUPT_NOTICE,
   printReport,
-  type Report,
+  type OperationReport,
   resultOf,
   tell,
 } from "./results";
@@ -37,7 +37,7 @@ import { type DeployHostPlan } from "../../hosts/plan/types";
 import { selfManagedVoters } from "../../hosts/plan/selfManaged";
 
 /** A change that restarts the daemon. */
-export interface Change {
+export interface RestartPlan {
   readonly phase: "restart" | "rollback";
   readonly hosts: readonly Reached[];
   /** Chosen hosts that are left out, and why. */
@@ -76,7 +76,7 @@ export async function restart(patterns: readonly string[], options: RestartOptio
   const detail = "an old daemon runs here, which only `up` with p2p:takeover replaces";
   const held = old.map(({ host }): HostResult => ({ host: host.name, outcome: "held", detail }));
   const hosts = reached.filter((one) => !old.includes(one));
-  const change: Change = {
+  const change: RestartPlan = {
     phase: "restart",
     hosts,
     others: [...held, ...unusable],
@@ -102,9 +102,9 @@ export function surveyWithVoters(
 export async function applyChange(
   selection: HostSelection,
   surveyed: Probes,
-  change: Change,
+  change: RestartPlan,
   options: RestartOptions,
-): Promise<Report> {
+): Promise<OperationReport> {
   const plan = [...planOf(selection, surveyed, change, options), ...change.others];
   if (!(await approve(WORDS[change.phase].verb, plan, options)))
     return { confirmed: false, interrupted: false, hosts: plan, advice: [] };
@@ -134,7 +134,7 @@ export async function applyChange(
 function planOf(
   { plan, settings }: HostSelection,
   probes: Probes,
-  { phase, hosts, describe }: Change,
+  { phase, hosts, describe }: RestartPlan,
   { endJobs = false }: RestartOptions,
 ): HostResult[] {
   const { voters } = plan;
@@ -175,7 +175,7 @@ function planOf(
 /** An evaluation holds neither a voter nor a rollback. */
 function waitsForEvaluation(
   name: string,
-  phase: Change["phase"],
+  phase: RestartPlan["phase"],
   plan: HostSelection["plan"],
 ): boolean {
   return phase === "restart" && !plan.voters.declared.includes(name);
@@ -191,7 +191,7 @@ function jobsRemark(facts: Facts, endJobs: boolean, keepsClaims: boolean): strin
 async function restartAll(
   selection: HostSelection,
   probes: Probes,
-  { phase, hosts, deploy }: Change,
+  { phase, hosts, deploy }: RestartPlan,
   { endJobs = false }: RestartOptions,
   signal: AbortSignal,
 ): Promise<HostResult[]> {
@@ -254,7 +254,7 @@ export function restartRequest(
 }
 
 /** Every host has been healthy on its previous release, so a worker that cannot go back is probably at fault itself. */
-function blameOf(result: PhaseResult, phase: Change["phase"], isVoter: boolean): Blame {
+function blameOf(result: PhaseResult, phase: RestartPlan["phase"], isVoter: boolean): Blame {
   const isRollback = phase === "rollback";
   const blame = result.kind === "verdict" ? blameFor(result.verdict, isRollback) : "change";
   return blame === "change" && isRollback && !isVoter ? "probably host" : blame;

@@ -7,7 +7,7 @@ import { UsageError } from "../usageError";
 import { approve, interruptibly } from "./approval";
 import { type HostSelection, partition, type Reached, runAgent } from "./hostSelection";
 import { type RestartOptions } from "./options";
-import { type HostResult, INTERRUPT_NOTICE, type Report, resultOf, tell } from "./results";
+import { type HostResult, INTERRUPT_NOTICE, type OperationReport, resultOf, tell } from "./results";
 import { runWaves } from "./waves";
 
 const NO_VOTES = {
@@ -31,7 +31,7 @@ export async function restartService(
   selection: HostSelection,
   service: string,
   options: RestartOptions,
-): Promise<Report> {
+): Promise<OperationReport> {
   if (options.endJobs) throw new UsageError("--service restarts no daemon: omit --end-jobs");
   const probes = await selection.survey(selection.chosen.map(({ name }) => name));
   const { reached, unusable } = partition(selection.chosen, probes);

@@ -7,7 +7,7 @@ import { renderTable } from "../table";
 import { colour, printJson, tableWidth } from "../terminal";
 import { type OperateOptions } from "./options";
 
-export type Outcome =
+export type OperationOutcome =
   /** It would be changed, but the command was not confirmed. */
   | "planned"
   | "done"
@@ -24,7 +24,7 @@ export type Outcome =
 
 export interface HostResult {
   readonly host: string;
-  readonly outcome: Outcome;
+  readonly outcome: OperationOutcome;
   readonly detail: string;
   /** A deferred host goes back by itself after its job. */
   readonly isArmed?: true;
@@ -32,7 +32,7 @@ export interface HostResult {
   readonly needsRun?: boolean;
 }
 
-export interface Report<T extends HostResult = HostResult> {
+export interface OperationReport<T extends HostResult = HostResult> {
   readonly confirmed: boolean;
   readonly interrupted: boolean;
   readonly hosts: readonly T[];
@@ -40,7 +40,7 @@ export interface Report<T extends HostResult = HostResult> {
   readonly advice: readonly string[];
 }
 
-const EXIT_CODES: Readonly<Record<Outcome, number>> = {
+const EXIT_CODES: Readonly<Record<OperationOutcome, number>> = {
   done: 0,
   unchanged: 0,
   deferred: 3,
@@ -72,7 +72,10 @@ export function resultOf(host: string, result: PhaseResult, done: string): HostR
   return { host, outcome: "failed", detail: `${error}${back}` };
 }
 
-export function exitCodeOf({ hosts, interrupted }: Pick<Report, "hosts" | "interrupted">): number {
+export function exitCodeOf({
+  hosts,
+  interrupted,
+}: Pick<OperationReport, "hosts" | "interrupted">): number {
   if (interrupted) return INTERRUPTED;
   const codes = hosts.map(({ outcome }) => EXIT_CODES[outcome]);
   return codes.includes(1) ? 1 : Math.max(0, ...codes);
@@ -92,7 +95,7 @@ export function renderResults(hosts: readonly HostResult[], planned?: string): s
   return `${renderTable([header, ...rows], tableWidth())}\n`;
 }
 
-function paint(outcome: Outcome): string {
+function paint(outcome: OperationOutcome): string {
   if (EXIT_CODES[outcome] === 0) return colour.green(outcome);
   return EXIT_CODES[outcome] === 3 || outcome === "held"
     ? colour.yellow(outcome)
@@ -101,7 +104,7 @@ function paint(outcome: Outcome): string {
 
 /** Prints the end of a command, and sets its exit code. The plan was printed already. */
 export function printReport<T extends HostResult>(
-  report: Report<T>,
+  report: OperationReport<T>,
   { json, dryRun }: OperateOptions,
 ): void {
   const judged = report.hosts.filter(({ outcome }) => !dryRun || outcome !== "planned");

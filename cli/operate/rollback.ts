@@ -16,13 +16,13 @@ import {
   type Reached,
 } from "./hostSelection";
 import { type RollbackOptions } from "./options";
-import { applyChange, type Change, surveyWithVoters, WAVE_SETTINGS } from "./restart";
+import { applyChange, type RestartPlan, surveyWithVoters, WAVE_SETTINGS } from "./restart";
 import { type HostResult } from "./results";
 import { endRollback } from "./rollbackEnding";
 import { describeMove, isCommitId, moveOf } from "./rollbackPlan";
 import {
   describeRollback,
-  type Step,
+  type RollbackStep,
   stepByName,
   stepInRollback,
   stepWithoutDeploy,
@@ -48,13 +48,13 @@ export async function rollback(
     );
 
   const switches = new RollbackSwitches(selection, plan);
-  const stepOf = ({ host }: Reached): Step => plan.steps.get(host.name) as Step;
+  const stepOf = ({ host }: Reached): RollbackStep => plan.steps.get(host.name) as RollbackStep;
   const rowOf = (one: Reached): HostResult[] => {
     const step = stepOf(one);
     if (macs.includes(one)) return [planForMac(one, step)];
     return step.kind === "return" ? [] : [switches.rowOf(one, step)];
   };
-  const change: Change = {
+  const change: RestartPlan = {
     phase: "rollback",
     hosts: reached.filter((one) => stepOf(one).kind === "return"),
     others: [...[...reached, ...macs].flatMap(rowOf), ...unusable],
@@ -89,7 +89,7 @@ function planRollback(
 ) {
   const deploys = deploysIn(selection, probes);
   const rollback = isNamed ? undefined : deploys.rollback(new Date().toISOString(), operatorName());
-  const stepOf = ({ host, facts }: Reached): Step => {
+  const stepOf = ({ host, facts }: Reached): RollbackStep => {
     if (isNamed) return stepByName(facts, deploys);
     return rollback
       ? stepInRollback(host.name, facts, deploys, rollback)

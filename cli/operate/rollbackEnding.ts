@@ -7,8 +7,14 @@ import { canAsk } from "../confirm";
 import { type HostSelection, type Reached } from "./hostSelection";
 import { offerPin } from "./offerPin";
 import { type RollbackOptions } from "./options";
-import { exitCodeOf, type HostResult, printReport, type Report } from "./results";
-import { adviceAfter, adviceWithoutMove, commitAfter, isCommitId, type Move } from "./rollbackPlan";
+import { exitCodeOf, type HostResult, printReport, type OperationReport } from "./results";
+import {
+  adviceAfter,
+  adviceWithoutMove,
+  commitAfter,
+  isCommitId,
+  type ReleaseMove,
+} from "./rollbackPlan";
 import { type RollbackPlan } from "./rollbackSwitches";
 
 export interface Ended {
@@ -22,7 +28,7 @@ const SHOWN_HOSTS = 6;
 
 export async function endRollback(
   ended: Ended,
-  given: Report,
+  given: OperationReport,
   options: RollbackOptions,
 ): Promise<void> {
   const { selection, plan, deploys, hosts } = ended;
@@ -74,7 +80,10 @@ function withMove(result: HostResult, steps: RollbackPlan["steps"]) {
 }
 
 /** Returns the moves that were made, or that follow by themselves or by a Mac's printed command. */
-function movesMade({ hosts }: Report, steps: RollbackPlan["steps"]): Map<string, Move> {
+function movesMade(
+  { hosts }: OperationReport,
+  steps: RollbackPlan["steps"],
+): Map<string, ReleaseMove> {
   return new Map(
     hosts.flatMap((one) => {
       const step = steps.get(one.host);
@@ -87,7 +96,7 @@ function movesMade({ hosts }: Report, steps: RollbackPlan["steps"]): Map<string,
 /** Returns the commit to pin after the rollback of a deploy. Within a limit, some host has to go back for that. */
 function targetOf(
   { plan, selection }: Ended,
-  moves: ReadonlyMap<string, Move>,
+  moves: ReadonlyMap<string, ReleaseMove>,
 ): string | undefined {
   const { rollback, recorded } = plan;
   if (!rollback || !(recorded ?? (moves.size > 0 || hostsForRun(plan).length > 0)))
@@ -100,7 +109,7 @@ function targetOf(
 const hostsForRun = ({ steps }: RollbackPlan): string[] =>
   [...steps].flatMap(([name, { kind }]) => (kind === "run" ? name : [])).sort();
 
-const stranded = ({ hosts }: Report): string[] =>
+const stranded = ({ hosts }: OperationReport): string[] =>
   hosts.flatMap(({ host, needsRun }) => (needsRun ? host : []));
 
 const stackFlagOf = ({ stack }: RollbackOptions): string =>
@@ -124,7 +133,7 @@ function adviceForRun(
 /** Names the commands for hosts that the rollback of a deploy has not finished, or has found on older code. */
 function adviceForRest(
   { plan, selection }: Ended,
-  { hosts }: Report,
+  { hosts }: OperationReport,
   lacking: readonly string[],
   options: RollbackOptions,
 ): string[] {
@@ -156,7 +165,7 @@ function adviceForRest(
 async function runFor(
   names: readonly string[],
   commit: string,
-  report: Report,
+  report: OperationReport,
   { stack, yes, deploy: isAsked }: RollbackOptions,
 ): Promise<void> {
   const { deployWithResult } = await import("../deploy/run");

@@ -11,7 +11,7 @@ export interface ReleaseName {
   readonly commit: string | null;
 }
 
-export interface Move {
+export interface ReleaseMove {
   readonly from: ReleaseName;
   readonly to: ReleaseName;
   /** The previous release has other packages, or another interpreter. */
@@ -19,7 +19,7 @@ export interface Move {
 }
 
 /** Returns what a rollback of this host would do, or undefined if it has no previous release. */
-export function moveOf({ release, source }: HostRecord): Move | undefined {
+export function moveOf({ release, source }: HostRecord): ReleaseMove | undefined {
   const { current, previous } = release;
   if (current === null || !previous) return undefined;
   const commit = source?.commit ?? null;
@@ -32,14 +32,14 @@ export function moveOf({ release, source }: HostRecord): Move | undefined {
 }
 
 /** Describes a rollback by its commits where they differ, because every host has its own ID for a release. */
-export function describeMove({ from, to, otherPackages }: Move): string {
+export function describeMove({ from, to, otherPackages }: ReleaseMove): string {
   if (from.commit !== null && to.commit !== null && from.commit !== to.commit)
     return `from commit ${shortCommit(from.commit)} to ${shortCommit(to.commit)}`;
   const what = otherPackages ? "packages and settings" : "settings";
   return `to the ${what} of release ${to.release}`;
 }
 
-export interface StackState {
+export interface StackPin {
   /** As given with `--stack`. */
   readonly stack: string | undefined;
   /** `p2p:source.commit`; null if it is not set or not known. */
@@ -58,11 +58,11 @@ const SHOWN_HOSTS = 6;
 export const isCommitId = (commit: string | null): commit is string =>
   /^[0-9a-f]{40}$/.test(commit ?? "");
 
-const changesCommit = ({ from, to }: Move): boolean =>
+const changesCommit = ({ from, to }: ReleaseMove): boolean =>
   to.commit !== from.commit && isCommitId(to.commit);
 
 /** Returns the commit that the hosts went back to; undefined if there is none, or more than one. */
-export function commitAfter(moves: readonly Move[]): string | undefined {
+export function commitAfter(moves: readonly ReleaseMove[]): string | undefined {
   const [commit, ...others] = new Set(moves.filter(changesCommit).map(({ to }) => to.commit));
   return others.length === 0 ? (commit ?? undefined) : undefined;
 }
@@ -96,7 +96,7 @@ export function adviceWithoutMove(
  * Says how the stack's settings have to change, so that the next `up` keeps the rollback.
  * @param moves those of the hosts that were rolled back
  */
-export function adviceAfter(moves: ReadonlyMap<string, Move>, state: StackState): string[] {
+export function adviceAfter(moves: ReadonlyMap<string, ReleaseMove>, state: StackPin): string[] {
   if (moves.size === 0 && state.target === undefined) return [];
   const flag = state.stack === undefined ? "" : ` --stack ${state.stack}`;
   const all = [...moves];

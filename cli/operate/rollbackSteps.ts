@@ -5,14 +5,14 @@ import { type Deploys } from "../../components/fleet/deploys/deploys";
 import { minute } from "../../components/fleet/report/text";
 import { shortCommit } from "../../components/fleet/report/versions";
 import { type Facts } from "../../components/host/facts";
-import { type Deploy, type Wanted } from "../../components/host/facts/deploys";
+import { type Deploy, type WantedRelease } from "../../components/host/facts/deploys";
 import { isArmed } from "../../components/host/facts/pending";
 import { singleLine } from "../../components/untrusted";
-import { type Move, moveOf } from "./rollbackPlan";
+import { type ReleaseMove, moveOf } from "./rollbackPlan";
 
-export type Step =
+export type RollbackStep =
   /** The host returns to its previous release. If that `isBehind`, it may lack the latest settings. */
-  | { readonly kind: "return"; readonly move: Move; readonly isBehind?: boolean }
+  | { readonly kind: "return"; readonly move: ReleaseMove; readonly isBehind?: boolean }
   /** It runs or awaits what is taken back, and lacks the release to return to. */
   | { readonly kind: "run" }
   /** It keeps its release. If that `isBehind`, its code is older than the target's, or its settings may be. */
@@ -22,7 +22,7 @@ export type Step =
 const NO_PREVIOUS = "it has no previous healthy release";
 const ROLLED_BACK = { kind: "stay", why: "it was rolled back already" } as const;
 
-const previousOf = ({ release: { previous } }: Facts): Wanted => ({
+const previousOf = ({ release: { previous } }: Facts): WantedRelease => ({
   id: previous?.deploy ?? "",
   commit: previous?.commit ?? null,
 });
@@ -33,7 +33,7 @@ export function stepInRollback(
   facts: Facts,
   deploys: Deploys,
   rollback: Deploy,
-): Step {
+): RollbackStep {
   const { to } = rollback;
   const { pendingSwitch, release } = facts;
   if (pendingSwitch?.isRollback && pendingSwitch.state === "switching")
@@ -60,7 +60,7 @@ export function stepInRollback(
 }
 
 /** Returns the step of a host that the operator has named. */
-export function stepByName(facts: Facts, deploys: Deploys): Step {
+export function stepByName(facts: Facts, deploys: Deploys): RollbackStep {
   const { pendingSwitch, release } = facts;
   // The release to take back from such a host is the one that it waits for.
   if (isArmed(pendingSwitch) && !pendingSwitch?.isRollback)
@@ -76,7 +76,7 @@ export function stepByName(facts: Facts, deploys: Deploys): Step {
 }
 
 /** Returns a host's step if no deploy can be taken back. */
-export function stepWithoutDeploy(facts: Facts): Step {
+export function stepWithoutDeploy(facts: Facts): RollbackStep {
   if (!moveOf(facts))
     return facts.release.rolledBackFrom ? ROLLED_BACK : { kind: "refuse", why: NO_PREVIOUS };
   const why =
@@ -94,7 +94,7 @@ export function keepsSwitch({ pendingSwitch }: Facts, rollback: Deploy | undefin
   return awaitedBy(worker, rollback?.to) === "earlier switch";
 }
 
-export const nameOf = ({ commit }: Wanted): string =>
+export const nameOf = ({ commit }: WantedRelease): string =>
   commit === null ? "the earlier release" : `commit ${singleLine(shortCommit(commit))}`;
 
 /** Names the release that the fleet leaves, and the one that it is to reach. */

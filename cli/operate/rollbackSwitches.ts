@@ -13,9 +13,9 @@ import {
   type Reached,
   runAgent,
 } from "./hostSelection";
-import { type Change, restartRequest } from "./restart";
+import { type RestartPlan, restartRequest } from "./restart";
 import { type HostResult, resultOf } from "./results";
-import { keepsSwitch, nameOf, type Step } from "./rollbackSteps";
+import { keepsSwitch, nameOf, type RollbackStep } from "./rollbackSteps";
 
 export interface RollbackPlan {
   readonly isNamed: boolean;
@@ -23,7 +23,7 @@ export interface RollbackPlan {
   readonly rollback: Deploy | undefined;
   /** The hosts record this. A rollback within a limit is not the fleet's, and has none. */
   readonly recorded: Deploy | undefined;
-  readonly steps: ReadonlyMap<string, Step>;
+  readonly steps: ReadonlyMap<string, RollbackStep>;
 }
 
 const DRAINED = `for at most ${PENDING_HOURS} hours`;
@@ -48,7 +48,7 @@ export class RollbackSwitches {
   }
 
   /** Returns the plan's row for a host whose daemon is not restarted. */
-  rowOf(one: Reached, step: Exclude<Step, { kind: "return" }>): HostResult {
+  rowOf(one: Reached, step: Exclude<RollbackStep, { kind: "return" }>): HostResult {
     const host = one.host.name;
     if (step.kind === "run") return { host, outcome: "planned", detail: this.describeRun(one) };
     if (this.losesSwitch(one))
@@ -62,7 +62,7 @@ export class RollbackSwitches {
   }
 
   /** Runs the restarts between the two parts of this work, and returns the results of both. */
-  readonly around: NonNullable<Change["around"]> = async (probes, restart, signal) => {
+  readonly around: NonNullable<RestartPlan["around"]> = async (probes, restart, signal) => {
     const connector = sshConnector(this.selection.settings.probeParallel);
     try {
       const hosts = this.hostsIn(probes);
@@ -164,7 +164,7 @@ export class RollbackSwitches {
       : { ...result, detail: result.detail + goesBack, isArmed: true };
   }
 
-  private wayBack({ host, facts }: Reached, step: Step | undefined): PendingRequest {
+  private wayBack({ host, facts }: Reached, step: RollbackStep | undefined): PendingRequest {
     const { selection, plan } = this;
     const { coordinator: leader } = selection.plan;
     const waiting = {
@@ -186,7 +186,7 @@ export class RollbackSwitches {
 const switchOf = ({ facts: { pendingSwitch } }: Reached): string =>
   `its pending switch${pendingSwitch ? ` to ${targetOf(pendingSwitch)}` : ""}`;
 
-const worksOn = (step: Step | undefined): string =>
+const worksOn = (step: RollbackStep | undefined): string =>
   step?.kind === "stay" && step.isBehind ? "; it works on with an older release until a run" : "";
 
 async function send(

@@ -13,7 +13,7 @@ import { fleetsIn } from "../../components/tailnet/otherFleets";
 import { mayBeMissed } from "../../components/tailnet/ownership/departures";
 import { examineEntries, needsHosts, shortName } from "../../components/tailnet/ownership/entries";
 import {
-  type Evidence,
+  type TailnetEvidence,
   fleetMarks,
   idOf,
   recordedDevices,
@@ -63,7 +63,7 @@ export async function tailnetOrphans(
     api.authKeys(),
     apiResultOf(api.policy()),
   ]);
-  const unasked: Evidence = {
+  const unasked: TailnetEvidence = {
     plan,
     devices,
     inventory: fleet,

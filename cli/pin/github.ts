@@ -12,7 +12,7 @@ const releaseSchema = z.object({
   /** Older assets have no digest. */
   assets: z.array(z.object({ name: z.string(), digest: z.string().nullish() })),
 });
-export type Release = z.infer<typeof releaseSchema>;
+export type GithubRelease = z.infer<typeof releaseSchema>;
 
 /**
  * Returns the highest version that is neither a draft nor a pre-release.
@@ -32,7 +32,7 @@ export function findRelease(
   site: Site,
   repository: string,
   tag: string,
-): Promise<Release | undefined> {
+): Promise<GithubRelease | undefined> {
   return call(site, `${repository}/releases/tags/${tag}`, releaseSchema);
 }
 
@@ -40,7 +40,10 @@ export function findRelease(
  * Returns a file's checksum from the release's notes, or GitHub's own digest, because the notes sometimes lack a file.
  * @throws PinError if they differ
  */
-export function checksumInRelease({ body, assets }: Release, file: string): string | undefined {
+export function checksumInRelease(
+  { body, assets }: GithubRelease,
+  file: string,
+): string | undefined {
   const asset = assets.find(({ name }) => name === file);
   if (!asset) return undefined;
   const noted = checksumIn(body ?? "", file);

@@ -3,7 +3,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { isPair, type Pair, visit } from "yaml";
 import { type InventoryText, nameOf, rangeOf, readInventoryText, startOf } from "../inventoryText";
-import { applyChanges, type Change, eolOf } from "../yamlEdit/change";
+import { applyChanges, type TextEdit, eolOf } from "../yamlEdit/change";
 
 export interface Deletion {
   readonly text: string;
@@ -61,7 +61,7 @@ function unreferenced(names: Set<string>, references: readonly Reference[]): Set
 }
 
 /** Returns the deletion of an entry's lines. A comment above it stays, because it may be about a group of hosts. */
-function linesOf({ key, value }: Pair, text: string): Change {
+function linesOf({ key, value }: Pair, text: string): TextEdit {
   const from = text.lastIndexOf("\n", startOf(key)) + 1;
   const valueEnd = rangeOf(value)?.[1] ?? from;
   const end = text.indexOf("\n", valueEnd - 1) + 1 || text.length;

@@ -13,7 +13,7 @@ import {
 import { PROGRAM, programDigest } from "../../components/repair/programDigest";
 import { NOT_CONFIRMED, unconfirmed, whyPaused } from "../../components/repair/refusal";
 import { readState } from "../../components/fleet/state/read";
-import { type Refusal, type RepairState, repairStateIn } from "../../components/repair/state";
+import { type PassRefusal, type RepairState, repairStateIn } from "../../components/repair/state";
 import { tellMonitors } from "../monitors/tell";
 import { interruptibly } from "../operate/approval";
 import { HostSelection } from "../operate/hostSelection";
@@ -125,7 +125,7 @@ function lastOutputs(stack: string): Readonly<Record<string, unknown>> {
 }
 
 /** A program that nobody has confirmed is not even started. */
-function whyNoRun({ confirmed }: RepairState, notes: Notes | undefined): Refusal | undefined {
+function whyNoRun({ confirmed }: RepairState, notes: Notes | undefined): PassRefusal | undefined {
   if (!confirmed) return NOT_CONFIRMED;
   const root = dirname(findProjectFile(process.cwd()) ?? "Pulumi.yaml");
   if (programDigest(root) !== confirmed.inputs[PROGRAM]) return unconfirmed([PROGRAM]);

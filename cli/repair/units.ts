@@ -3,7 +3,7 @@
 import { dirname } from "node:path";
 
 /** How this machine runs a pass. All paths are absolute. */
-export interface Installation {
+export interface RepairInstallation {
   readonly stack: string;
   readonly user: string;
   /** The folder of Pulumi.yaml. */
@@ -26,7 +26,7 @@ const PASSED_ON = [
 ];
 const URL_WITH_LOGIN = /^(?!file:)\w+:\/\/.*(@|[?&][^=]*(password|secret|token|key|sig)\w*=)/i;
 
-export function renderUnits(found: Installation): string {
+export function renderUnits(found: RepairInstallation): string {
   const { stack, user, project, node, fleet, pulumi, environment } = found;
   const path = new Set([dirname(node), dirname(pulumi), ...SYSTEM_PATH]);
   const variables = PASSED_ON.flatMap((name) => {

@@ -6,7 +6,7 @@ import { type SecretName } from "../../components/fleet/settings/secrets";
 /** These secrets can be random, because nobody outside the stack has to know their values. */
 const RANDOM: readonly SecretName[] = ["identitySecret", "cloudflareSecret", "relaySecret"];
 
-export interface Needs {
+export interface SecretNeeds {
   readonly create: readonly SecretName[];
   /** The stack has these already. */
   readonly keep: readonly SecretName[];
@@ -20,7 +20,7 @@ export interface Needs {
  * @param isNew true if the stack has no resources. In a running fleet, forwarders restart every daemon, so they are its
  * team's decision.
  */
-export function needsOf(values: ReadonlyMap<string, string>, isNew: boolean): Needs {
+export function needsOf(values: ReadonlyMap<string, string>, isNew: boolean): SecretNeeds {
   const keep = RANDOM.filter((name) => values.has(name));
   const read = (added: readonly SecretName[]) =>
     readSettings({ names: [...values.keys(), ...added], get: (name) => values.get(name) });

@@ -4,7 +4,7 @@ import * as z from "zod";
 import { type FleetSettings, readSettings } from "../../components/fleet/settings/fleetSettings";
 import { chosenStack } from "./choice";
 import { hasEnvironment, importCredentials, requireEnvironment } from "./files";
-import { mistakeOf, type Needs, refuseOrWarn } from "./mistakes";
+import { mistakeOf, type NeededSettings, refuseOrWarn } from "./mistakes";
 import { parsePulumi, runPulumi } from "./pulumi";
 import { UsageError } from "../usageError";
 
@@ -41,7 +41,7 @@ function stackConfigOf(value: unknown): StackConfig {
  * Checks and returns the `p2p:` settings.
  * @throws UsageError with every mistake, if one is in a needed setting
  */
-export function settingsIn(config: StackConfig, needs: Needs): FleetSettings {
+export function settingsIn(config: StackConfig, needs: NeededSettings): FleetSettings {
   const names = [...config.keys()].flatMap((key) => (key.startsWith("p2p:") ? key.slice(4) : []));
   const { settings, mistakes } = readSettings({ names, get: (name) => config.get(`p2p:${name}`) });
   refuseOrWarn(

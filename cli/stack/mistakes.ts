@@ -9,7 +9,7 @@ import { commandCache } from "./commandCache";
 export type Setting = keyof typeof SETTINGS.shape;
 
 /** Names the settings without which a command would do the wrong thing, or print it. */
-export type Needs = "all" | readonly Setting[];
+export type NeededSettings = "all" | readonly Setting[];
 
 /** These settings decide how nodes reach each other, and with that which ones are deployed and vote. */
 export const NETWORK = ["fleetId", "tailnet", "cloudflare", "paths", "relay"] as const;
@@ -57,7 +57,7 @@ export function goOnWithout({ message, hint }: UsageError, isHarmless = false): 
  */
 export function refuseOrWarn(
   mistakes: readonly Mistake[],
-  needs: Needs,
+  needs: NeededSettings,
   more: readonly string[] = [],
 ): void {
   const texts = mistakes.map(({ text }) => text);

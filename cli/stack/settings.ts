@@ -26,7 +26,13 @@ import { DEFAULT_INVENTORY } from "../inventoryFile";
 import { stackForInventory } from "./choice";
 import { rememberedFailover } from "./failover";
 import { readStackFiles, type StackFiles, type Unopened } from "./files";
-import { goOnWithout, type Mistake, mistakeOf, type Needs, refuseOrWarn } from "./mistakes";
+import {
+  goOnWithout,
+  type Mistake,
+  mistakeOf,
+  type NeededSettings,
+  refuseOrWarn,
+} from "./mistakes";
 import { siblingOf } from "./name";
 import { type Refuse } from "../../components/pulumiFiles/openConfig";
 import { UsageError } from "../usageError";
@@ -86,7 +92,7 @@ interface StackOptions {
 export function loadStackContext(
   inventory: string | undefined,
   { stack: named, controller, onlyReports = false }: StackOptions,
-  needs: Needs = [],
+  needs: NeededSettings = [],
 ): StackContext {
   const { stack, file: given } =
     named === undefined ? stackForInventory(inventory) : { stack: named, file: inventory };

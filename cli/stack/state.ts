@@ -24,7 +24,7 @@ const deployment = z.object({
   pending_operations: z.array(operation).nullish(),
 });
 
-export type Stored = z.infer<typeof resource>;
+export type StoredResource = z.infer<typeof resource>;
 export type StackState = ReturnType<typeof parseState>;
 
 /** Runs a Pulumi command and returns its output; throws if the command fails. */

@@ -2,7 +2,7 @@
 
 import { limitFor } from "../../components/fleet/report/retry";
 import { type HostPlan } from "../../hosts/plan/types";
-import { explain, type Observation } from "../why/explain";
+import { explain, type FleetObservation } from "../why/explain";
 import { fleetLine, type Invocation, nextStep } from "../why/next";
 import { type Adviser } from "./concern";
 
@@ -12,7 +12,7 @@ import { type Adviser } from "./concern";
  */
 export function adviserFor(
   hosts: ReadonlyMap<string, HostPlan>,
-  observation: Observation,
+  observation: FleetObservation,
   invocationOf: (host?: string) => Invocation,
 ): Adviser {
   return {

@@ -6,7 +6,7 @@ import { type Deploys } from "../../components/fleet/deploys/deploys";
 import { hostList } from "../../components/fleet/report/hostList";
 import { minute } from "../../components/fleet/report/text";
 import { shortCommit } from "../../components/fleet/report/versions";
-import { type Deploy, type Wanted } from "../../components/host/facts/deploys";
+import { type Deploy, type WantedRelease } from "../../components/host/facts/deploys";
 import { lockedFacts } from "../../components/host/sudoPassword";
 import { deploysIn } from "../operate/fleetDeploys";
 import { HostSelection } from "../operate/hostSelection";
@@ -41,7 +41,7 @@ function rowOf(deploy: Deploy, deploys: Deploys) {
 
 function render(rows: readonly ReturnType<typeof rowOf>[]): string {
   const header = ["TIME", "ACTION", "FROM", "TO", "CHANGES", "OPERATOR", "STATE"];
-  const short = (commit: Wanted["commit"]): string => shortCommit(commit ?? "-");
+  const short = (commit: WantedRelease["commit"]): string => shortCommit(commit ?? "-");
   const cells = rows.map(({ at, action, from, to, changes, operator, state }) =>
     [minute(at), action, short(from), short(to), changes, operator ?? "-", state].map(oneLine),
   );

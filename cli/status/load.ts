@@ -9,7 +9,7 @@ import { printErrors, readInventory } from "../inventoryFile";
 import { positive } from "../positive";
 import { loadStackContext, type StackContext } from "../stack/settings";
 import { UsageError } from "../usageError";
-import { type Observation } from "../why/explain";
+import { type FleetObservation } from "../why/explain";
 import { invocationsIn, observeFleet } from "../why/observe";
 import { adviserFor } from "./adviser";
 import { type Adviser } from "./concern";
@@ -87,7 +87,7 @@ export async function loadStatus(
 async function askOfRepair(
   { settings: { repair, monitoring } }: StackContext,
   shardPlan: FleetPlan,
-  { facts }: Observation,
+  { facts }: FleetObservation,
 ): Promise<RepairStatus | undefined> {
   if (!repair) return undefined;
   const keepers = keepersOf(shardPlan, monitoring?.hosts).filter(({ name }) => facts.get(name));

@@ -16,7 +16,7 @@ import { type InstanceList } from "./readList";
 import { coversHost, scopeValues } from "./scope";
 import { markHost, type MarkedStatus, type StatusValues, unmarkHost } from "./statusMark";
 
-export interface HostChange {
+export interface EntryUpdate {
   readonly host: string;
   /** Explanation for the user. */
   readonly reason: string;
@@ -25,7 +25,7 @@ export interface HostChange {
 }
 
 export interface InstanceDecision {
-  readonly changes: readonly HostChange[];
+  readonly changes: readonly EntryUpdate[];
   /** New hosts by name. */
   readonly added: ReadonlyMap<string, HostEntry>;
   /** Hosts whose machine is not in the list, and that stay unchanged. */
@@ -107,7 +107,7 @@ function updateHost(
   host: Host,
   instance: Instance,
   { provider, currency, today, standby }: Sync,
-): { change: HostChange; remarks: string[] } {
+): { change: EntryUpdate; remarks: string[] } {
   const { title, idKey } = PROVIDERS[provider];
   const isNamed = idKey === null || host.instanceIds[idKey] !== undefined;
   const id = isNamed ? {} : { [idKey]: instance.id };
@@ -145,7 +145,7 @@ function isGone(host: Host, list: InstanceList, hasOurs: boolean, sync: Sync): b
   return hasOurs && (!LIST_FORMATS[sync.provider].scope || coversHost(list.instances, host));
 }
 
-function markGone(host: Host, { provider, today }: Sync): HostChange {
+function markGone(host: Host, { provider, today }: Sync): EntryUpdate {
   const { title } = PROVIDERS[provider];
   const values = { ...markHost(host, "terminated", title, today) };
   return { host: host.name, reason: `${title} does not list it any more`, values };
@@ -180,7 +180,7 @@ function judge(
   host: Host,
   instance: Instance,
   mark: (status: MarkedStatus) => StatusValues,
-): Pick<HostChange, "reason" | "values"> {
+): Pick<EntryUpdate, "reason" | "values"> {
   const { state, word } = instance;
   if (state === "stopped") return { reason: `it is ${word}`, values: { ...mark("stopped") } };
   if (state === "gone") return { reason: `it is ${word}`, values: { ...mark("terminated") } };

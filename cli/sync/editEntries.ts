@@ -4,7 +4,7 @@ import { PRICE_KEY } from "../../hosts/price";
 import { INSTANCE_ID_KEYS, SCOPE_KEY } from "../../hosts/providers";
 import { editHosts } from "../hostField";
 import { type HostField } from "../yamlEdit/setKey";
-import { type HostChange } from "./decideInstances";
+import { type EntryUpdate } from "./decideInstances";
 
 const SSH = ["ssh_host", "ssh_port", "ssh_user", "ssh_key", "ssh_jump", "ssh_host_key"];
 const field = (name: string, neighbours: readonly string[]): HostField => ({
@@ -33,9 +33,9 @@ export interface EditedEntries {
   readonly refused: readonly string[];
 }
 
-export function editEntries(text: string, changes: readonly HostChange[]): EditedEntries {
+export function editEntries(text: string, changes: readonly EntryUpdate[]): EditedEntries {
   // The form of a note with several lines would be lost.
-  const isLong = ({ values }: HostChange) => values["note"]?.includes("\n") === true;
+  const isLong = ({ values }: EntryUpdate) => values["note"]?.includes("\n") === true;
   const refused = new Set(changes.filter(isLong).map(({ host }) => host));
   for (;;) {
     const open = changes.filter(({ host }) => !refused.has(host));

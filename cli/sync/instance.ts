@@ -11,7 +11,7 @@ import { isHostAddress, isUserName } from "../../hosts/fields";
  */
 export type InstanceState = "up" | "coming" | "stopped" | "lost" | "gone";
 
-export interface Endpoint {
+export interface SshEndpoint {
   readonly host: string;
   /** This is null for the machine's own sshd, whose port the provider does not know. */
   readonly port: number | null;
@@ -26,7 +26,7 @@ export interface Instance {
   /** The provider's own word. */
   readonly word: string;
   /** SSH addresses, preferred first; empty if there are none yet. */
-  readonly endpoints: readonly Endpoint[];
+  readonly endpoints: readonly SshEndpoint[];
   /** Login name if it is not root. */
   readonly user: string | undefined;
   /** Its region or project, at providers whose lists cover only one. */
@@ -55,7 +55,7 @@ export function textAt(value: unknown, ...path: readonly (string | number)[]): s
 }
 
 /** Returns the endpoint, or none if its address or port is missing or invalid, such as `0.0.0.0` during creation. */
-export function endpoint(host: string, port: string | null): Endpoint[] {
+export function endpoint(host: string, port: string | null): SshEndpoint[] {
   if (!isHostAddress(host) || host === "0.0.0.0" || host === "::") return [];
   if (port === null) return [{ host, port: null }];
   const number = /^\d{1,5}$/.test(port) ? Number(port) : 0;

@@ -6,7 +6,7 @@ import { type ProviderName } from "../../hosts/providers";
 import {
   at,
   endpoint,
-  type Endpoint,
+  type SshEndpoint,
   type Instance,
   type InstanceState,
   plainWord,
@@ -52,7 +52,7 @@ function instance(
   id: string,
   word: string,
   words: States,
-  endpoints: readonly Endpoint[],
+  endpoints: readonly SshEndpoint[],
   user = "",
 ): Instance {
   return {

@@ -4,11 +4,11 @@ import { isIP } from "node:net";
 import { canonicalIPv6 } from "../../hosts/fields";
 import { type Host, isLoopback } from "../../hosts/checkedInventory";
 import { isPrivate } from "../../hosts/plan/addresses";
-import { type Endpoint, type Instance } from "./instance";
+import { type SshEndpoint, type Instance } from "./instance";
 
 const canonical = (host: string): string => canonicalIPv6(host) ?? host.toLowerCase();
 
-export function isAt({ ssh }: Host, { host, port }: Endpoint): boolean {
+export function isAt({ ssh }: Host, { host, port }: SshEndpoint): boolean {
   return canonical(ssh.host) === canonical(host) && (port === null || port === ssh.port);
 }
 

@@ -8,7 +8,7 @@ import { LIST_APIS } from "./fetchPages";
 import { LIST_FORMATS } from "./lists";
 import { type InstanceList } from "./readList";
 
-export interface Outcome {
+export interface SyncOutcome {
   readonly refused: readonly string[];
   readonly isWritten: boolean;
   /** False if new hosts could not be added to the file. */
@@ -32,7 +32,7 @@ export function isConclusive(
 export function asJson(
   { changes, added, unlisted, withoutAddress, remarks }: InstanceDecision,
   { isComplete, gaps }: InstanceList,
-  { refused, isWritten }: Outcome,
+  { refused, isWritten }: SyncOutcome,
 ): object {
   return {
     hosts: Object.fromEntries(
@@ -57,7 +57,7 @@ export function report(
   provider: ProviderName,
   decision: InstanceDecision,
   list: InstanceList,
-  { refused, isWritten, isExtended, isFetched, onboards }: Outcome,
+  { refused, isWritten, isExtended, isFetched, onboards }: SyncOutcome,
 ): string {
   const { title } = PROVIDERS[provider];
   const { changes, added, unlisted, withoutAddress, remarks } = decision;

@@ -7,7 +7,7 @@ import {
   valuesOf,
 } from "../../components/fleet/pulumiArguments";
 import { FLEET_TYPE } from "../../components/fleet/record";
-import { exportStateWith, type Pulumi, type Stored } from "../stack/state";
+import { exportStateWith, type Pulumi, type StoredResource } from "../stack/state";
 import { ANY_FLEET, dependentsOf, isFormer, spellingsOf } from "./formerUrns";
 
 const TARGETS = ["target", "target-replace"];
@@ -48,7 +48,7 @@ export async function withCurrentUrns(args: readonly string[], pulumi: Pulumi): 
 }
 
 /** Returns whether the run has to create the component, and the targets do not say so themselves. */
-function lacksFleet(state: readonly Stored[], targets: readonly string[]): boolean {
+function lacksFleet(state: readonly StoredResource[], targets: readonly string[]): boolean {
   if (state.some(({ type }) => type === FLEET_TYPE)) return false;
   if (targets.some((one) => one.includes(`${FLEET_TYPE}::`))) return false;
   const isNew = state.every(({ type }) => type.startsWith("pulumi:"));

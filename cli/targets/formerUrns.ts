@@ -6,7 +6,7 @@
 import { urnPattern } from "../../components/fleet/engineCommand";
 import { pathInFleet, resourcesOf } from "../../components/fleet/placement";
 import { FLEET_TYPE } from "../../components/fleet/record";
-import { type Stored } from "../stack/state";
+import { type StoredResource } from "../stack/state";
 
 /** Matches the component under any name and parent. It is a pattern, because Pulumi demands that a full URN exists. */
 export const ANY_FLEET = `**${FLEET_TYPE}::*`;
@@ -25,7 +25,7 @@ const isOfFleet = (urn: string): boolean =>
 export const isFormer = (urn: string): boolean => isOfFleet(urn) && !urn.includes(BELOW_FLEET);
 
 /** Returns the URNs or patterns that select the same resources as `wanted`, before they have moved and afterwards. */
-export function spellingsOf(wanted: string, state: readonly Stored[]): string[] {
+export function spellingsOf(wanted: string, state: readonly StoredResource[]): string[] {
   // Resources stay where they are for as long as their parent is no target, and new ones join them there.
   const isMoving = state.some(({ urn }) => isFormer(urn));
   if (wanted.includes("*")) {
@@ -57,7 +57,10 @@ function movedPatterns(pattern: string): string[] {
 /**
  * Returns what `--target-dependents` adds to the targets. A state lists each resource after those that it depends on.
  */
-export function dependentsOf(targets: readonly string[], state: readonly Stored[]): string[] {
+export function dependentsOf(
+  targets: readonly string[],
+  state: readonly StoredResource[],
+): string[] {
   const matchers = targets.map(urnPattern);
   const isTarget = (urn: string): boolean => matchers.some((one) => one.test(urn));
   const reached = new Set<string | undefined>();

@@ -14,7 +14,7 @@ export interface ShownKey {
   readonly fingerprint: string;
 }
 
-export type Judgement =
+export type KeyJudgement =
   /** No key is recorded yet. */
   | { readonly outcome: "new"; readonly key: string; readonly shown: ShownKey }
   | { readonly outcome: "unchanged"; readonly shown: ShownKey }
@@ -28,7 +28,11 @@ export type Judgement =
     }
   | { readonly outcome: "not-reached"; readonly reason: string };
 
-export function judge(scan: ScanResult, recordedText: string | null, replace: boolean): Judgement {
+export function judge(
+  scan: ScanResult,
+  recordedText: string | null,
+  replace: boolean,
+): KeyJudgement {
   if (!scan.ok) return { outcome: "not-reached", reason: scan.reason };
   const shown = describe(scan.key);
   const recordedKey = recordedText === null ? undefined : parseHostKey(recordedText);

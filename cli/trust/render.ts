@@ -2,9 +2,9 @@
 
 import { quote } from "../../hosts/finding";
 import { colour } from "../terminal";
-import { type Judgement, type ShownKey } from "./judge";
+import { type KeyJudgement, type ShownKey } from "./judge";
 
-const WORD: Readonly<Record<Judgement["outcome"], (text: string) => string>> = {
+const WORD: Readonly<Record<KeyJudgement["outcome"], (text: string) => string>> = {
   new: colour.green,
   unchanged: colour.dim,
   replaced: colour.yellow,
@@ -15,7 +15,7 @@ const WORD: Readonly<Record<Judgement["outcome"], (text: string) => string>> = {
 const keyText = ({ type, fingerprint }: ShownKey): string => `${type} ${fingerprint}`;
 
 /** Renders one line for each host. Two keys are aligned, so that they can be compared. */
-export function renderJudgements(judgements: ReadonlyMap<string, Judgement>): string {
+export function renderJudgements(judgements: ReadonlyMap<string, KeyJudgement>): string {
   const names = [...judgements.keys()].map(printable);
   const width = Math.max(...names.map((name) => name.length));
   return [...judgements]
@@ -29,7 +29,7 @@ export function renderJudgements(judgements: ReadonlyMap<string, Judgement>): st
     .join("");
 }
 
-function linesOf(name: string, judgement: Judgement): string[] {
+function linesOf(name: string, judgement: KeyJudgement): string[] {
   switch (judgement.outcome) {
     case "new":
     case "unchanged":

@@ -10,7 +10,7 @@ import { loadStackContext } from "../stack/settings";
 import { printJson } from "../terminal";
 import { UsageError } from "../usageError";
 import { type Chosen, chooseHosts } from "./choose";
-import { judge, type Judgement } from "./judge";
+import { judge, type KeyJudgement } from "./judge";
 import { type KeyToRecord, recordHostKeys } from "./record";
 import { renderJudgements } from "./render";
 import { replaceFile } from "./replaceFile";
@@ -49,7 +49,7 @@ export interface Pinned {
   readonly isComplete: boolean;
 }
 
-export interface PinOptions extends Pick<TrustOptions, "replace" | "yes" | "json"> {
+export interface KeyPinOptions extends Pick<TrustOptions, "replace" | "yes" | "json"> {
   /** Where the answer is typed. @default standard input */
   readonly input?: NodeJS.ReadStream | undefined;
 }
@@ -63,7 +63,7 @@ export async function pinKeys(
   chosen: readonly Chosen[],
   file: string,
   text: string,
-  options: PinOptions,
+  options: KeyPinOptions,
 ): Promise<Pinned> {
   const names = new Set<string | null>(chosen.map(({ name }) => name));
   const behind = chosen.filter(
@@ -104,7 +104,7 @@ async function pinRound(
   chosen: readonly Chosen[],
   file: string,
   text: string,
-  options: PinOptions,
+  options: KeyPinOptions,
 ): Promise<Round> {
   const judgements = await scanAndJudge(chosen, options.replace);
   if (!options.json) process.stdout.write(renderJudgements(judgements));
@@ -134,7 +134,7 @@ async function pinRound(
 async function scanAndJudge(
   chosen: readonly Chosen[],
   replace: readonly string[],
-): Promise<Map<string, Judgement>> {
+): Promise<Map<string, KeyJudgement>> {
   const targets = chosen.flatMap(({ name, connection }) => {
     if (!connection) return [];
     const recorded = connection.hostKey === null ? undefined : parseHostKey(connection.hostKey);
@@ -157,7 +157,7 @@ async function scanAndJudge(
 }
 
 function keysOf(
-  judgements: ReadonlyMap<string, Judgement>,
+  judgements: ReadonlyMap<string, KeyJudgement>,
   replace: readonly string[],
 ): Map<string, KeyToRecord> {
   return new Map(
@@ -173,7 +173,7 @@ function keysOf(
 export async function ask(
   count: number,
   file: string,
-  { json, input }: Pick<PinOptions, "json" | "input">,
+  { json, input }: Pick<KeyPinOptions, "json" | "input">,
 ): Promise<boolean> {
   if (json || !canAsk(input)) {
     process.stderr.write("fleet: nothing is recorded without --yes\n");

@@ -22,13 +22,13 @@ import { type HostsStatus, type HostStatus, type LeaderStatus } from "../status/
 import { type StatusState } from "../status/since";
 
 /** Holds the status and the answers of the hosts that were asked. */
-export interface Observation {
+export interface FleetObservation {
   readonly status: HostsStatus;
   readonly probes: ReadonlyMap<string, ProbeResult>;
   readonly facts: ReadonlyMap<string, Facts | undefined>;
 }
 
-export interface Login {
+export interface LoginAttempt {
   /** Has the form `user@address:port`. */
   readonly target: string;
   readonly jump: string | null;
@@ -41,7 +41,7 @@ export interface Login {
 }
 
 /** Something that keeps work away from the host. */
-export interface Obstacle {
+export interface WorkObstacle {
   readonly kind:
     | NoWorkCause["kind"]
     | "drained"
@@ -72,7 +72,7 @@ export interface Explanation {
   /** This is null if the host is not deployed. */
   readonly status: HostStatus | null;
   /** This is null if no login was tried. */
-  readonly login: Login | null;
+  readonly login: LoginAttempt | null;
   readonly service: Pick<
     NonNullable<Facts["service"]>,
     "manager" | "state" | "detail" | "restarts"
@@ -99,7 +99,7 @@ export interface Explanation {
   /** What the other nodes that were asked know about it. */
   readonly mesh: Pick<Sighting, "state" | "witnesses">;
   readonly jobs: readonly RunningJob[] | null;
-  readonly obstacles: readonly Obstacle[];
+  readonly obstacles: readonly WorkObstacle[];
   /** Its jobs in the leader's queue, by type; null if the queue is unknown. */
   readonly queue: readonly QueueNodeRow[] | null;
   /** The jobs that the leader counts as the host's, although its daemon runs none. It is left out if there are none. */
@@ -118,7 +118,7 @@ function hasSelfManagedLeader({ hosts, leader }: HostsStatus): boolean {
  */
 export function explain(
   host: HostPlan,
-  observation: Observation,
+  observation: FleetObservation,
   findings: readonly Finding[],
   memory: StatusState,
 ): Explanation {
@@ -189,7 +189,7 @@ function isAbout(name: string, { path }: Finding): boolean {
   return path === entry || path.startsWith(`${entry}.`) || path.startsWith(`${entry}[`);
 }
 
-function loginOf({ name, connection }: DeployHostPlan, probe: ProbeResult): Login {
+function loginOf({ name, connection }: DeployHostPlan, probe: ProbeResult): LoginAttempt {
   const { user, host, port, jump, hostKey } = connection;
   const result = probe.class === "unreachable" ? probe.kind : probe.class;
   return {
@@ -227,9 +227,9 @@ function releaseOf(facts: Facts | undefined): Explanation["release"] {
 }
 
 /** Lists what keeps work away, the most basic first: removing a later one does not help while an earlier one lasts. */
-function obstaclesOf(host: HostStatus, { status, facts }: Observation): Obstacle[] {
+function obstaclesOf(host: HostStatus, { status, facts }: FleetObservation): WorkObstacle[] {
   const { leader, lostContact } = status;
-  const obstacles: Obstacle[] = [];
+  const obstacles: WorkObstacle[] = [];
   if (lostContact && isAffected(host.host, lostContact))
     obstacles.push({ kind: "cut-off", text: describeLostContact(lostContact) });
   else if (host.paths?.verdict === "cut off")

@@ -11,9 +11,9 @@ import { REMEDIES } from "../status/problems";
 import { LIST_APIS } from "../sync/fetchPages";
 import { OBSTACLES } from "../../components/fleet/work/obstacles";
 import { STATES } from "../../components/fleet/conditions/states";
-import { type Explanation, mayHaveStopped, type Obstacle } from "./explain";
+import { type Explanation, mayHaveStopped, type WorkObstacle } from "./explain";
 
-export interface NextStep {
+export interface NextCommand {
   readonly advice: string;
   readonly command: string;
 }
@@ -66,7 +66,7 @@ class Commands {
   }
 }
 
-const step = (advice: string, command: string): NextStep => ({ advice, command });
+const step = (advice: string, command: string): NextCommand => ({ advice, command });
 
 /** Returns a command for the same inventory and stack. */
 export function fleetLine(invocation: Invocation, command: string, ...words: string[]): string {
@@ -80,7 +80,7 @@ export function nextStep(
   explanation: Explanation,
   invocation: Invocation,
   about?: Problem | "stale-keys",
-): NextStep {
+): NextCommand {
   const commands = new Commands(explanation.host, invocation);
   const applyEdit = step(
     "to apply the edit, which ends running selfplay",
@@ -130,14 +130,14 @@ export function nextStep(
   return step("nothing keeps it from its work; to watch it", commands.onHost("logs", "-f"));
 }
 
-function forUndeployed({ plan, mesh }: Explanation, commands: Commands): NextStep {
+function forUndeployed({ plan, mesh }: Explanation, commands: Commands): NextCommand {
   if (plan.action === "refused") return step("correct its entry, then", commands.fleet("check"));
   if (plan.leaving && mesh.state === "up")
     return step("it is retired, but still runs; to uninstall it", commands.up());
   return step("to deploy it, change its entry, then", commands.fleet("plan"));
 }
 
-function forSilentMember({ host, mesh }: Explanation, commands: Commands): NextStep {
+function forSilentMember({ host, mesh }: Explanation, commands: Commands): NextCommand {
   if (mesh.state === "unknown")
     return step(
       "start the other daemons first; to see why they are down",
@@ -153,7 +153,7 @@ function forUnhealthy(
   state: Exclude<NodeState, "HEALTHY">,
   explanation: Explanation,
   commands: Commands,
-): NextStep {
+): NextCommand {
   const { remedy } = STATES[state];
   switch (state) {
     case "UNTRUSTED":
@@ -187,7 +187,7 @@ function forUnhealthy(
   }
 }
 
-function forUnreachable(explanation: Explanation, commands: Commands): NextStep {
+function forUnreachable(explanation: Explanation, commands: Commands): NextCommand {
   const { host, provider, login, mesh } = explanation;
   if (login?.result === "host-key-changed")
     return step(
@@ -214,7 +214,7 @@ function forUnreachable(explanation: Explanation, commands: Commands): NextStep 
   );
 }
 
-function forRefusedLogin(fault: KeyFault | undefined, commands: Commands): NextStep {
+function forRefusedLogin(fault: KeyFault | undefined, commands: Commands): NextCommand {
   if (fault === "expired") return step("renew the SSH certificate, then", commands.onHost("why"));
   if (fault === "tailscale-ssh")
     return step(
@@ -234,7 +234,7 @@ function forProblem(
   { kind, host, service: named }: Problem,
   explanation: Explanation,
   commands: Commands,
-): NextStep {
+): NextCommand {
   const remedy = REMEDIES[kind];
   if (kind === "data-lost")
     return step(`${remedy}; to see the copy`, commands.fleet("status", "--full"));
@@ -254,7 +254,11 @@ function forProblem(
   return step(`${remedy}; to read its log`, commands.onHost("logs"));
 }
 
-function forObstacle({ kind }: Obstacle, explanation: Explanation, commands: Commands): NextStep {
+function forObstacle(
+  { kind }: WorkObstacle,
+  explanation: Explanation,
+  commands: Commands,
+): NextCommand {
   switch (kind) {
     case "cut-off":
       return step(OBSTACLES[kind].remedy, commands.onHost("logs"));

@@ -8,7 +8,7 @@ import { type FleetPlan } from "../../hosts/plan/types";
 import { type InventoryOptions } from "../remote/target";
 import { type StackContext } from "../stack/settings";
 import { probeFleetStatus } from "../status/probeFleet";
-import { type Observation } from "./explain";
+import { type FleetObservation } from "./explain";
 import { type Invocation } from "./next";
 
 /** Probes the plan's hosts, and keeps their answers beside the status. */
@@ -16,7 +16,7 @@ export async function observeFleet(
   inventory: Inventory,
   options: Parameters<typeof probeFleetStatus>[1],
   connector?: Parameters<typeof probeFleetStatus>[2],
-): Promise<Observation> {
+): Promise<FleetObservation> {
   const probes = new Map<string, ProbeResult>();
   const onResult = (name: string, result: ProbeResult): void => void probes.set(name, result);
   const status = await probeFleetStatus(inventory, { ...options, onResult }, connector);

@@ -15,7 +15,7 @@ import { type JudgeOptions } from "../status/round";
 import { stateFile, recall } from "../status/since";
 import { printJson, tableWidth } from "../terminal";
 import { UsageError } from "../usageError";
-import { explain, type Observation } from "./explain";
+import { explain, type FleetObservation } from "./explain";
 import { nextStep } from "./next";
 import { invocationsIn, observeFleet } from "./observe";
 import { renderWhy } from "./text";
@@ -86,7 +86,7 @@ async function observe(
   host: HostPlan,
   inventory: PlannedInventory,
   settings: ProbeSettings,
-): Promise<Observation> {
+): Promise<FleetObservation> {
   const { voters, coordinator, hosts } = inventory.plan;
   const relays = host.action === "deploy" ? host.mailboxes : [];
   const near = new Set([host.name, coordinator, ...voters.declared, ...relays]);
@@ -104,7 +104,7 @@ async function observe(
  * Returns whether all hosts have to be asked. Any daemon can be the one that hears a self-managed host, or that makes a
  * host without peers ISOLATED.
  */
-function isOpen(host: HostPlan, { facts, status }: Observation): boolean {
+function isOpen(host: HostPlan, { facts, status }: FleetObservation): boolean {
   if (status.problems?.some(dependsOnAllHosts)) return true;
   // Only the workers know whether a leader that cannot be inspected serves their claims.
   if (status.leader?.planned && !facts.get(status.leader.planned)) return true;
@@ -117,7 +117,7 @@ function probe(
   inventory: PlannedInventory,
   isAsked: (name: string) => boolean,
   settings: ProbeSettings,
-): Promise<Observation> {
+): Promise<FleetObservation> {
   const hosts = new Map([...inventory.plan.hosts].filter(([name]) => isAsked(name)));
   return observeFleet({ ...inventory, plan: { ...inventory.plan, hosts } }, settings);
 }

@@ -21,14 +21,14 @@ import { describeStale, errorLines } from "../status/sinceStart";
 import { renderTable } from "../table";
 import { colour, safeLine } from "../terminal";
 import { type Explanation, mayHaveStopped } from "./explain";
-import { type NextStep } from "./next";
+import { type NextCommand } from "./next";
 
 /** Each list shows at most this many entries, so that all fits on a screen. The JSON has everything. */
 const SHOWN = 3;
 
 type Row = readonly [label: string, text: string | null | undefined];
 
-export function renderWhy(explanation: Explanation, next: NextStep, width: number): string {
+export function renderWhy(explanation: Explanation, next: NextCommand, width: number): string {
   const { status, leader, lastError, jobs } = explanation;
   // The others are among the problems.
   const services = (status?.services ?? []).filter(({ isFault }) => !isFault);

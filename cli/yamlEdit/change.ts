@@ -6,14 +6,14 @@
 import { isRecord } from "../../components/pulumiFiles/projectFile";
 
 /** Replaces the characters from `from` up to `to` with `text`. */
-export interface Change {
+export interface TextEdit {
   readonly from: number;
   readonly to: number;
   readonly text: string;
 }
 
 /** Applies the changes from the end of the text to its beginning, so that their offsets stay valid. */
-export function applyChanges(text: string, changes: readonly Change[]): string {
+export function applyChanges(text: string, changes: readonly TextEdit[]): string {
   return [...changes]
     .sort((a, b) => b.from - a.from)
     .reduce((result, { from, to, text }) => result.slice(0, from) + text + result.slice(to), text);

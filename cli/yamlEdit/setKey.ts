@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from "node:util";
 import { isAlias, isMap, isScalar, type Pair, type Scalar } from "yaml";
 import { yamlScalar } from "../../hosts/yamlText";
 import { type Mapping, pairOf, rangeOf, readInventoryText, startOf } from "../inventoryText";
-import { applyChanges, type Change, eolAt, eolOf, withValue } from "./change";
+import { applyChanges, type TextEdit, eolAt, eolOf, withValue } from "./change";
 
 /** A key of hosts, such as `tailscale_ip`. */
 export interface HostField {
@@ -38,7 +38,7 @@ export function setKey(
   return isDeepStrictEqual(readInventoryText(edited)?.values, expected) ? edited : undefined;
 }
 
-function changeIn(text: string, map: Mapping, key: string, value: string): Change | undefined {
+function changeIn(text: string, map: Mapping, key: string, value: string): TextEdit | undefined {
   const field = { name: key, neighbours: [], shields: false, keepsQuotes: true };
   // YAML readers would take some names for a number, a date or a boolean.
   const needsQuotes = /^(\d|(true|false|yes|no|on|off|null)$)/i.test(value);
@@ -55,7 +55,7 @@ function changeIn(text: string, map: Mapping, key: string, value: string): Chang
 }
 
 /** Inserts a line before the first key and the comments that belong to it, but below a file's opening comment. */
-function topLevelLine(text: string, map: Mapping, key: string, value: string): Change {
+function topLevelLine(text: string, map: Mapping, key: string, value: string): TextEdit {
   const start = startOf(map.items[0]?.key);
   const attached = /(?<=\n\r?\n)(#[^\n]*\n)+$/.exec(text.slice(0, start))?.[0] ?? "";
   const at = start - attached.length;
@@ -89,7 +89,7 @@ export function replacement(
   entry: Mapping,
   { keepsQuotes }: HostField,
   wanted: string,
-): Change | undefined {
+): TextEdit | undefined {
   const range = rangeOf(value);
   if (!range) return undefined;
   const after = written(wanted, entry, keepsQuotes && isScalar(value) ? value.type : undefined);
@@ -107,7 +107,7 @@ export function removal(
   text: string,
   pair: Pair<unknown, unknown>,
   entry: Mapping,
-): Change | undefined {
+): TextEdit | undefined {
   const range = rangeOf(pair.value);
   if (!range) return undefined;
   const start = startOf(pair.key);
@@ -131,7 +131,7 @@ export function insertion(
   entry: Mapping,
   { name, neighbours }: HostField,
   value: string,
-): Change | undefined {
+): TextEdit | undefined {
   const pairs = neighbours.flatMap((neighbour) => pairOf(entry, neighbour) ?? []);
   const last = pairs.sort((a, b) => startOf(a.key) - startOf(b.key)).at(-1);
   const [first] = entry.items;
@@ -149,7 +149,7 @@ export function insertion(
   return last ? lineBelow(text, last, line) : lineAbove(text, first, line);
 }
 
-function lineBelow(text: string, pair: Pair<unknown, unknown>, line: string): Change | undefined {
+function lineBelow(text: string, pair: Pair<unknown, unknown>, line: string): TextEdit | undefined {
   const indent = indentOf(text, pair);
   const end = rangeOf(pair.value)?.[1] ?? rangeOf(pair.key)?.[1];
   if (indent === undefined || end === undefined) return undefined;
@@ -162,7 +162,7 @@ function lineBelow(text: string, pair: Pair<unknown, unknown>, line: string): Ch
   return { from: newline + 1, to: newline + 1, text: `${indent}${line}${eol}` };
 }
 
-function lineAbove(text: string, pair: Pair<unknown, unknown>, line: string): Change | undefined {
+function lineAbove(text: string, pair: Pair<unknown, unknown>, line: string): TextEdit | undefined {
   const indent = indentOf(text, pair);
   if (indent === undefined) return undefined;
   const at = startOf(pair.key) - indent.length;

@@ -1,6 +1,6 @@
 /** Says what a busy worker waits for. Runs and rollbacks both end by applying this to their hosts. Pure. */
 
-import { type Wanted } from "../host/facts/deploys";
+import { type WantedRelease } from "../host/facts/deploys";
 import { isArmed, type PendingSwitch } from "../host/facts/pending";
 
 export interface BusyWorker {
@@ -24,7 +24,7 @@ export type Awaited =
   | "run";
 
 /** @param wanted the newest release that was asked for, is proven and was not taken back; undefined if there is none */
-export function awaitedBy(worker: BusyWorker, wanted: Wanted | undefined): Awaited {
+export function awaitedBy(worker: BusyWorker, wanted: WantedRelease | undefined): Awaited {
   const { runsWanted, runsWithdrawn, isReady, pending, hasLostCode } = worker;
   if (runsWanted) return "nothing";
   if (wanted && isReady) return "wanted release";
@@ -34,6 +34,6 @@ export function awaitedBy(worker: BusyWorker, wanted: Wanted | undefined): Await
 }
 
 /** A rollback's own switch is wanted until the host gets a release. Older versions have recorded only the commit. */
-function leadsTo({ isRollback, deploy, commit }: PendingSwitch, wanted?: Wanted): boolean {
+function leadsTo({ isRollback, deploy, commit }: PendingSwitch, wanted?: WantedRelease): boolean {
   return !!isRollback || (deploy === undefined ? commit === wanted?.commit : deploy === wanted?.id);
 }

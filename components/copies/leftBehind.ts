@@ -10,14 +10,17 @@ import { describeCoverage, describeBehind, findCopy, CATEGORY_NAMES } from "./st
 
 export const DATA = "ratings, the queue, promoted models, training files";
 
-export interface Move {
+export interface LeaderMove {
   readonly from: string;
   readonly to: string;
   readonly standby: { readonly host: string; readonly games: boolean } | null;
 }
 
 /** Returns one sentence for each cause. `gamesWarning` covers games that the settings leave out. */
-export function leftBehind(move: Move, facts: ReadonlyMap<string, Facts | undefined>): string[] {
+export function leftBehind(
+  move: LeaderMove,
+  facts: ReadonlyMap<string, Facts | undefined>,
+): string[] {
   const { from, to, standby } = move;
   if (standby === null)
     return [
@@ -58,7 +61,11 @@ function missingFileWarnings(copy: StandbyCopy, from: string): string[] {
 }
 
 /** Warns if the data does not fit on the new leader. The sizes come from `needed`, the standby's status. */
-function spaceWarnings({ from, to, standby }: Move, space: number, needed?: StandbyCopy): string[] {
+function spaceWarnings(
+  { from, to, standby }: LeaderMove,
+  space: number,
+  needed?: StandbyCopy,
+): string[] {
   const large = (needed?.parts ?? []).filter(({ kind }) => kind !== "ratings");
   const bytes = large.reduce((sum, part) => sum + part.bytes, 0);
   const kinds = standby?.games ? "models, training files and games" : "models and training files";

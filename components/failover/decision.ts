@@ -13,7 +13,7 @@ import { findStorageProblem } from "../host/facts/storage";
 /** What a run has done about a host's daemon. `waiting`: it has work that was held or deferred. `failed`: also if it has had all its starts. */
 export type Treatment = "none" | "started" | "failed" | "waiting";
 
-export interface Situation {
+export interface FailoverSituation {
   readonly plan: FleetPlan;
   /** `p2p:standby`. */
   readonly standby: string | undefined;
@@ -23,14 +23,14 @@ export interface Situation {
   readonly treatment: (host: string) => Treatment;
 }
 
-export type Decision =
+export type FailoverDecision =
   /** Too few voters miss the leader. */
   | { readonly kind: "none" }
   | { readonly kind: "wait" | "refuse"; readonly why: string }
   | { readonly kind: "promote"; readonly from: string; readonly to: string; readonly why: string };
 
 /** Only the voters' word counts. That the controller cannot reach the leader proves nothing. */
-export function decideFailover(situation: Situation): Decision {
+export function decideFailover(situation: FailoverSituation): FailoverDecision {
   const { plan, standby, afterSeconds, facts } = situation;
   const leader = plan.coordinator;
   if (leader === null) return { kind: "none" };
@@ -43,7 +43,7 @@ export function decideFailover(situation: Situation): Decision {
   if (missed < Math.min(afterSeconds, NOTABLE_SECONDS)) return { kind: "none" };
 
   const absent = `most voters have missed the leader ${leader} for ${describeAge(missed)}`;
-  const hindered = (kind: "wait" | "refuse", reason: string): Decision => ({
+  const hindered = (kind: "wait" | "refuse", reason: string): FailoverDecision => ({
     kind,
     why: `${absent}, but ${reason}`,
   });
@@ -97,7 +97,7 @@ function probed(plan: FleetPlan, name: string): DeployHostPlan | undefined {
 }
 
 /** A leader that a start brings back has all its data, so that comes first. */
-function whyLeaderReturns(leader: string, situation: Situation): string | undefined {
+function whyLeaderReturns(leader: string, situation: FailoverSituation): string | undefined {
   const facts = situation.facts(leader);
   const treatment = situation.treatment(leader);
   if (treatment === "started") return "this pass has started its daemon";
@@ -118,7 +118,7 @@ function whyUnready(
   standby: string,
   leader: string,
   goneSeconds: number,
-  { facts, treatment }: Situation,
+  { facts, treatment }: FailoverSituation,
 ): string | undefined {
   const found = facts(standby);
   if (!found) return "cannot be reached";

@@ -16,7 +16,7 @@ import { isUnattended } from "../fleet/unattended";
 import { type Facts } from "../host/facts";
 import { withoutGpuCheck } from "../host/probe/types";
 import { condition } from "../fleet/conditions/catalogue";
-import { type Decision, decideFailover, type Treatment, whyNoFailover } from "./decision";
+import { type FailoverDecision, decideFailover, type Treatment, whyNoFailover } from "./decision";
 import { failoverSeconds } from "./fence";
 import { describeFailover } from "./text";
 
@@ -39,7 +39,7 @@ export const failoverFeature: Feature = (start) => {
   // Of several stacks, the one with the voters decides.
   if (config.state !== "present" || config.fromVoters) return Promise.resolve({});
   let failover = plan.failover;
-  let decision: Decision = { kind: "none" };
+  let decision: FailoverDecision = { kind: "none" };
   return Promise.resolve({
     register: (tasks) => Promise.resolve(plan.failover ? withCutOff(tasks) : tasks),
     finish: async (end) => {
@@ -75,8 +75,12 @@ function withCutOff(tasks: readonly Task[]): readonly Task[] {
 }
 
 /** The run may have taken minutes, so a promotion needs the voters' word once more. */
-async function decide(start: RunStart, end: RunEnd, afterSeconds: number): Promise<Decision> {
-  const by = (facts: (host: string) => Facts | undefined): Decision =>
+async function decide(
+  start: RunStart,
+  end: RunEnd,
+  afterSeconds: number,
+): Promise<FailoverDecision> {
+  const by = (facts: (host: string) => Facts | undefined): FailoverDecision =>
     decideFailover({
       plan: start.plan,
       standby: start.config.standby?.host,
@@ -104,7 +108,7 @@ function treatmentOf(host: string, { tasks, results }: RunEnd): Treatment {
   return result.activateDecision.kind === "waiting" && !task.isGivenUp ? "waiting" : "failed";
 }
 
-function decisionNotices(decision: Decision): Notice[] {
+function decisionNotices(decision: FailoverDecision): Notice[] {
   if (decision.kind === "none") return [];
   if (decision.kind !== "promote")
     return [

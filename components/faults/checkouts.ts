@@ -6,7 +6,7 @@ import { type Facts } from "../host/facts";
 import { codeFaultsFact } from "../host/facts/codeFaults";
 import { text } from "../untrusted";
 
-export interface Checkout {
+export interface CheckoutFaults {
   /** The commit; null where the folder is not in a git repository. */
   readonly commit: string | null;
   /** IDs of `FAULT_SIGNS`. */
@@ -14,20 +14,20 @@ export interface Checkout {
 }
 
 /** The checkouts by host. A host whose code is unknown is left out. */
-export type Checkouts = ReadonlyMap<string, Checkout>;
+export type Checkouts = ReadonlyMap<string, CheckoutFaults>;
 
 /** An entry of the output `codeFaults`. */
-export interface FaultyCode extends Checkout {
+export interface FaultyCode extends CheckoutFaults {
   readonly hosts: readonly string[];
 }
 
-export function checkoutOf(facts: Facts | undefined): Checkout | undefined {
+export function checkoutOf(facts: Facts | undefined): CheckoutFaults | undefined {
   return facts?.codeFaults && { commit: facts.source?.commit ?? null, faults: facts.codeFaults };
 }
 
 /** Groups the hosts that have the same commit and the same faults. Hosts without a fault are left out. */
 export function faultyCode(checkouts: Checkouts): FaultyCode[] {
-  const groups = new Map<string, Checkout & { hosts: string[] }>();
+  const groups = new Map<string, CheckoutFaults & { hosts: string[] }>();
   for (const [host, { commit, faults }] of [...checkouts].sort(([a], [b]) => (a < b ? -1 : 1))) {
     if (faults.length === 0) continue;
     const key = JSON.stringify([commit, faults]);
@@ -62,7 +62,7 @@ const stored = z
   .catch([]);
 
 /** Reads what the last run has found. Faults that this version does not know are left out. */
-export function rememberedCheckouts(outputs: Outputs): Map<string, Checkout> {
+export function rememberedCheckouts(outputs: Outputs): Map<string, CheckoutFaults> {
   return new Map(
     stored
       .parse(outputs["codeFaults"])

@@ -6,7 +6,7 @@ import { type RunEnd, type RunStart } from "../fleet/resources/feature";
 import { isActivated, type Task } from "../fleet/resources/task";
 import { isPlanned } from "../fleet/rollout/resources/forecast";
 import { withoutGpuCheck } from "../host/probe/types";
-import { type Checkout, checkoutOf, type Checkouts } from "./checkouts";
+import { type CheckoutFaults, checkoutOf, type Checkouts } from "./checkouts";
 
 /** Checkouts without local changes are equal, so only this many of them are probed again. */
 const SAMPLE = 2;
@@ -36,7 +36,8 @@ export async function checkoutsAfterRun(
   const options = { parallel: config.probeParallel, longest: config.probeSeconds * 1000 };
   const targets = asked.flatMap(({ target }) => target ?? []).map(withoutGpuCheck);
   const probes = targets.length > 0 ? await connector.probe(targets, options) : undefined;
-  const found = ({ name }: Task): Checkout | undefined => checkoutOf(factsOf(probes?.get(name)));
+  const found = ({ name }: Task): CheckoutFaults | undefined =>
+    checkoutOf(factsOf(probes?.get(name)));
   const common = isPreview ? { commit, faults: [] } : sample.map(found).find(Boolean);
   const after = new Map(before);
   for (const task of moved) {

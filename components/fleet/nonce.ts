@@ -1,7 +1,7 @@
 /** Makes the nonce, which gives a resource new inputs when the same work has to be done again. Pure. */
 
 import { createHash } from "node:crypto";
-import { type StackState } from "./placement";
+import { type StackResources } from "./placement";
 import { nameInUrn } from "./record";
 
 /**
@@ -15,7 +15,7 @@ const WITH_NONCE = ["stdin", "acl", "description"];
  * @param resources the fleet's, before the run
  * @returns digits, which are valid in every name
  */
-export function nextNonce(resources: StackState): string {
+export function nextNonce(resources: StackResources): string {
   const entries = Object.entries(resources).map(([urn, { outputs }]) =>
     JSON.stringify([nameInUrn(urn), ...WITH_NONCE.map((key) => outputs?.[key])]),
   );

@@ -6,7 +6,7 @@ import { hostList } from "./report/hostList";
 /** Returns whether the engine leaves out a host's command, or undefined if that is not known. */
 export type CommandTest = (host: string, phase: string) => boolean | undefined;
 
-export interface Reach {
+export interface RunReach {
   /** `p2p:limit`, narrowed to the hosts of which the engine runs any command. */
   readonly limit: readonly string[];
   /** The hosts that may miss a command. */
@@ -22,7 +22,7 @@ export function reachOf(
   hosts: readonly string[],
   limit: readonly string[],
   isLeftOut: CommandTest,
-): Reach {
+): RunReach {
   const within = hosts.filter((host) => matchesLimit(host, limit));
   const reached = within.filter((host) => PHASES.some((phase) => isLeftOut(host, phase) !== true));
   const whole = new Set(

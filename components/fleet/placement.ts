@@ -3,7 +3,7 @@
 import { FLEET_TYPE, type FleetRecord, nameInUrn, type Outputs, recordIn } from "./record";
 
 /** Has each resource's type and outputs, by URN. */
-export type StackState = Readonly<
+export type StackResources = Readonly<
   Record<string, { readonly type: string; readonly outputs?: Record<string, unknown> }>
 >;
 
@@ -43,7 +43,7 @@ interface Recorded {
  * @throws Error if the fleet would start afresh on hosts of which the stack has a record under another name
  */
 export function placeFleet(
-  state: StackState,
+  state: StackResources,
   applicant: Applicant,
   selfReference: string,
 ): Placement {
@@ -74,7 +74,7 @@ export function placeFleet(
   return { prefix, outputs: {}, hasSelfReference: false, lacksRecord: has(prefix) };
 }
 
-function recordedFleets(state: StackState): Recorded[] {
+function recordedFleets(state: StackResources): Recorded[] {
   return Object.entries(state).flatMap(([urn, { type, outputs }]) => {
     const name = nameInUrn(urn);
     const record = type === FLEET_TYPE ? recordIn(name, outputs) : undefined;
@@ -114,13 +114,13 @@ const common = (applicant: Applicant, hosts: readonly string[]): readonly string
 
 const hostsIn = (outputs: Outputs): string[] => Object.keys(outputs["hosts"] ?? {});
 
-function hostsWithCommands(state: StackState): string[] {
+function hostsWithCommands(state: StackResources): string[] {
   return Object.keys(resourcesOf(state, "")).flatMap(
     (urn) => /^(.+)-prepare$/.exec(nameInUrn(urn))?.[1] ?? [],
   );
 }
 
-export function stackOutputs(state: StackState): Outputs {
+export function stackOutputs(state: StackResources): Outputs {
   return Object.values(state).find(({ type }) => type === "pulumi:pulumi:Stack")?.outputs ?? {};
 }
 
@@ -136,7 +136,7 @@ export function pathInFleet(urn: string): string {
 const OURS = /^p2p:components:|^cloudflare:[^$]*::([^/]*\/)?forgotten /;
 
 /** Returns the resources of the fleet with this prefix, below its component or from before there was one. */
-export function resourcesOf(state: StackState, prefix: string): StackState {
+export function resourcesOf(state: StackResources, prefix: string): StackResources {
   return Object.fromEntries(
     Object.entries(state).filter(([urn]) => {
       const name = nameInUrn(urn);
@@ -146,7 +146,7 @@ export function resourcesOf(state: StackState, prefix: string): StackState {
 }
 
 /** Returns whether the state has resources besides fleets, providers and references to stacks. */
-export function hasOtherResources(state: StackState): boolean {
+export function hasOtherResources(state: StackResources): boolean {
   return Object.entries(state).some(
     ([urn, { type }]) =>
       !type.startsWith("pulumi:") && type !== FLEET_TYPE && !OURS.test(pathInFleet(urn)),

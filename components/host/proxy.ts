@@ -1,6 +1,6 @@
 /** Decides which proxy a host is told to use. The host finds its own system-wide one. Pure. */
 
-import { encodeLogin, type Login, splitLogins } from "../../hosts/logins";
+import { encodeLogin, type UrlLogin, splitLogins } from "../../hosts/logins";
 import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
 import { readProxy } from "../../hosts/proxy";
 
@@ -17,14 +17,14 @@ export interface ProxySpec {
 
 /** A probe compares the host's proxy with this. It is secret, and in no resource. */
 export interface ProxyRequest extends ProxySpec {
-  readonly login?: Login;
+  readonly login?: UrlLogin;
 }
 
 export interface FleetProxy {
   readonly proxy: string | null;
   readonly noProxy: readonly string[];
   /** The logins of `p2p:proxyLogins` and `p2p:proxy`. */
-  readonly logins: readonly Login[];
+  readonly logins: readonly UrlLogin[];
 }
 
 /** Returns a host's proxy with its login, or undefined if nothing differs from the default. */
@@ -40,7 +40,7 @@ export function proxyOf(
 }
 
 /** Parses `p2p:proxyLogins`. Returns undefined unless every word is a proxy's address with a login. */
-export function readProxyLogins(text: string): Login[] | undefined {
+export function readProxyLogins(text: string): UrlLogin[] | undefined {
   const words = text.split(/\s+/).filter(Boolean);
   const logins = words.flatMap((word) => splitLogins(encodeLogin(word)).logins);
   const isValid = logins.every(({ address }) => readProxy(address) !== undefined);

@@ -1,9 +1,9 @@
 /** Takes the logins out of the settings' addresses, so that specs, previews and the state have none. Pure. */
 
-import { encodeLogin, type Login, splitLogins } from "../../hosts/logins";
+import { encodeLogin, type UrlLogin, splitLogins } from "../../hosts/logins";
 import { type PackageIndex, type Requirements } from "./spec";
 
-export interface SettingLogin extends Login {
+export interface SettingLogin extends UrlLogin {
   /** The setting's name below `p2p:`, such as `source.repository`. payload/agent/system/logins.py knows these names. */
   readonly setting: string;
 }

@@ -1,23 +1,23 @@
 /** Who loses the fleet when a run stops accepting the fleet's secret, or a root. Pure. */
 
 import { hostList } from "../fleet/report/hostList";
-import { type Entries, isReady, type Seen } from "./members";
+import { type NodeEntries, isReady, type SeenForwarders } from "./members";
 import { type IdentityState } from "../fleet/state/identity";
 
-export interface Change {
+export interface IdentityChange {
   readonly last: Pick<IdentityState, "mode" | "roots" | "nodes"> | undefined;
   readonly next: Pick<IdentityState, "mode" | "roots" | "nodes">;
   /** This stack's hosts on which a daemon was installed, and which have not left. */
   readonly running: readonly string[];
   /** Hosts that get their certificate in this run, or have it. */
   readonly supplied: ReadonlySet<string>;
-  readonly seen: Seen;
+  readonly seen: SeenForwarders;
 }
 
 const SHOWN = 20;
 
 /** @returns sorted names; they include nodes from outside the inventory */
-export function cutOffNodes(change: Change): string[] {
+export function cutOffNodes(change: IdentityChange): string[] {
   const { last, next, running, supplied, seen } = change;
   const dropsRoot = last?.roots.some((root) => !next.roots.includes(root)) === true;
   if (next.mode !== "required" || (last?.mode === "required" && !dropsRoot)) return [];
@@ -36,7 +36,7 @@ export function cutOffNodes(change: Change): string[] {
   return [...new Set([...running.filter((name) => !isAccepted(name)), ...strangers])].sort();
 }
 
-function isListed(nodes: Entries, name: string, fingerprint: string | null): boolean {
+function isListed(nodes: NodeEntries, name: string, fingerprint: string | null): boolean {
   const entry = nodes[name];
   return [entry?.fingerprint, ...(entry?.fingerprints ?? [])].includes(fingerprint ?? "");
 }
@@ -47,15 +47,15 @@ export function describeCutOff(names: readonly string[], isPreview: boolean): st
 }
 
 /** Returns whether a forwarder answers that knows only the fleet's secret. */
-export function hasOldForwarders(seen: Seen): boolean {
+export function hasOldForwarders(seen: SeenForwarders): boolean {
   return [...seen.values()].some((facts) => facts?.paths?.error === null && !facts.paths.identity);
 }
 
 /** Returns a warning if changed and unchanged hosts cannot talk to each other while the run lasts. */
 export function splitWarning(
-  last: Change["last"],
+  last: IdentityChange["last"],
   next: Pick<IdentityState, "mode" | "roots"> | undefined,
-  seen: Seen,
+  seen: SeenForwarders,
 ): string | undefined {
   const split = "daemons lose each other until every host has been changed";
   if (next === undefined)

@@ -7,9 +7,9 @@ import { type NodeEntry, type Role } from "../fleet/nodes/list";
 import { type ActiveMode } from "../fleet/state/identity";
 
 /** The probe's facts by host; undefined if a host could not be probed. */
-export type Seen = ReadonlyMap<string, Pick<Facts, "paths"> | undefined>;
+export type SeenForwarders = ReadonlyMap<string, Pick<Facts, "paths"> | undefined>;
 
-export type Entries = Readonly<Record<string, NodeEntry>>;
+export type NodeEntries = Readonly<Record<string, NodeEntry>>;
 
 export interface MemberOptions {
   readonly mode: ActiveMode;
@@ -19,8 +19,8 @@ export interface MemberOptions {
   /** Replaced leaders that may still lead, because their successor is not ready. */
   readonly formerLeaders: readonly string[];
   /** The last run's entries. */
-  readonly last: Entries;
-  readonly seen: Seen;
+  readonly last: NodeEntries;
+  readonly seen: SeenForwarders;
   /** The hosts that the run leaves out. They keep their certificates and routes. @default none */
   readonly leftOut?: readonly string[];
 }
@@ -29,7 +29,7 @@ export interface MemberOptions {
  * @param routes the entries of deployed hosts, without identities
  * @returns all entries, sorted by name
  */
-export function withIdentities(routes: Entries, options: MemberOptions): Entries {
+export function withIdentities(routes: NodeEntries, options: MemberOptions): NodeEntries {
   const { plan, last, leftOut = [] } = options;
   const kept = keptEntries(plan, last, leftOut);
   const isTlsOnly = tlsOnlyRule(options);
@@ -77,7 +77,7 @@ function identityOf(host: DeployHostPlan, options: MemberOptions): Partial<NodeE
  */
 export function keptEntries(
   plan: FleetPlan,
-  last: Entries,
+  last: NodeEntries,
   leftOut: readonly string[] = [],
 ): Map<string, NodeEntry> {
   const deployed = [...plan.hosts.values()].filter((host) => host.action === "deploy");
@@ -104,7 +104,7 @@ export function keptEntries(
 /** Returns every member's `p2p_key_generation`, by name. */
 export function keyGenerations(
   plan: FleetPlan,
-  last: Entries = {},
+  last: NodeEntries = {},
   leftOut: readonly string[] = [],
 ): Map<string, number> {
   const deployed = [...plan.hosts.values()].filter((host) => host.action === "deploy");

@@ -3,7 +3,7 @@
 import { plural } from "../fleet/report/amounts";
 import { hostList } from "../fleet/report/hostList";
 import { type IdentityFact } from "../host/facts/identity";
-import { isReady, type Seen } from "./members";
+import { isReady, type SeenForwarders } from "./members";
 
 export interface Straggler {
   readonly node: string;
@@ -11,7 +11,7 @@ export interface Straggler {
 }
 
 /** Requests that `host` refused because of the sender's role. */
-export type Refusal = IdentityFact["refusals"][number] & { readonly host: string };
+export type CertificateRefusal = IdentityFact["refusals"][number] & { readonly host: string };
 
 export interface IdentityStatus {
   /** `required` only if every forwarder that answered requires certificates. */
@@ -21,14 +21,17 @@ export interface IdentityStatus {
   /** Hosts whose list of nodes is older than a voter's, sorted: they may still serve a retired node. */
   readonly outdated: readonly string[];
   /** The refused requests, the most frequent first. */
-  readonly refusals: readonly Refusal[];
+  readonly refusals: readonly CertificateRefusal[];
 }
 
 /**
  * @param voters hosts whose list counts as the newest
  * @returns undefined if no forwarder has an identity
  */
-export function identityStatus(seen: Seen, voters: readonly string[]): IdentityStatus | undefined {
+export function identityStatus(
+  seen: SeenForwarders,
+  voters: readonly string[],
+): IdentityStatus | undefined {
   const reports = [...seen].flatMap(([host, facts]) =>
     facts?.paths?.identity ? [{ host, ...facts.paths.identity }] : [],
   );
@@ -48,7 +51,7 @@ export function identityStatus(seen: Seen, voters: readonly string[]): IdentityS
   };
 }
 
-function stragglersOf(seen: Seen): Straggler[] {
+function stragglersOf(seen: SeenForwarders): Straggler[] {
   const found = new Map<string, string>();
   for (const [host, facts] of seen)
     for (const peer of facts?.paths?.identity?.plain ?? [])
@@ -66,7 +69,7 @@ function stragglersOf(seen: Seen): Straggler[] {
 const SHOWN = 6;
 
 /** A guest's daemon asks for work like any other, so these refusals are no sign of a compromise. */
-const isGuestsClaim = ({ role, path }: Refusal): boolean =>
+const isGuestsClaim = ({ role, path }: CertificateRefusal): boolean =>
   role === "guest" && /^\/work(_queue)?\/(peer_)?claim(_[a-z]+)?$/.test(path);
 
 /** Returns a summary, then a line for each finding. */

@@ -26,7 +26,7 @@ import {
   type Retention,
   type ScrapedFleet,
 } from "./prometheus";
-import { pageEnvironment, type Reach, reservedPorts } from "./reach";
+import { pageEnvironment, type ExporterReach, reservedPorts } from "./reach";
 
 const FOLDER = `${BASE}/monitoring`;
 const DATA = `${FOLDER}/data`;
@@ -50,7 +50,7 @@ const SYSTEM_PYTHON = ["/usr/bin/env", "python3"];
  * @param user the daemon's; root does not start another user's venv, which loads files that this user can write
  */
 export function exporterPart(
-  reach: Reach,
+  reach: ExporterReach,
   environment: Readonly<Record<string, string>> = {},
   user = "root",
 ): HostPart {
@@ -79,7 +79,7 @@ export interface MonitorOptions {
   readonly settings: MonitoringSettings;
   /** Base URL of a mirror; null: the vendor's. */
   readonly mirror: string | null;
-  readonly reach: Reach;
+  readonly reach: ExporterReach;
   /** The results of `renderRules` and `renderTargets`. */
   readonly rules: string;
   readonly targets: string;

@@ -4,13 +4,13 @@ import { hasExporter } from "../../hosts/plan/selfManaged";
 import { toYaml } from "../../hosts/yamlText";
 import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
 import { MONITOR_METRICS, NODE_METRICS, sampleLimit, scrapeLimits } from "./metrics";
-import { metricsAddress, type Reach } from "./reach";
+import { metricsAddress, type ExporterReach } from "./reach";
 
 export const PROMETHEUS_PORT = 9090;
 export const ALERTMANAGER_PORT = 9093;
 
 /** Returns the list of nodes to scrape. Prometheus reads it again when it changes, so a new host needs no restart. */
-export function renderTargets(plan: FleetPlan, reach: Reach): string {
+export function renderTargets(plan: FleetPlan, reach: ExporterReach): string {
   const deployed = [...plan.hosts.values()].filter((host) => host.action === "deploy");
   const lines = deployed.flatMap((host) => {
     const address = metricsAddress(host, reach);
@@ -51,7 +51,7 @@ const literal = (text: string): string => text.replace(/[.[\]]/g, "\\$&");
 export function renderPrometheus(
   host: DeployHostPlan,
   files: PrometheusFiles,
-  reach: Reach,
+  reach: ExporterReach,
   { monitors, watched, members = 0 }: ScrapedFleet = { monitors: [host.name], watched: 7 },
   retention?: Retention,
 ): string {

@@ -10,7 +10,7 @@ import { type MonitoringSettings } from "../fleet/settings/features/monitoring";
 import { type Monitors } from "../fleet/monitors";
 
 /** A monitor's own host answers at `ownPort` of its loopback: no path leads from a node to itself. */
-export type Reach = {
+export type ExporterReach = {
   readonly ownPort: number;
 } & (
   | { readonly kind: "forwarder" }
@@ -27,7 +27,7 @@ export function reachOf(
   plan: FleetPlan,
   monitors: Monitors,
   { paths, monitoring }: Pick<FleetSettings, "paths"> & { readonly monitoring: MonitoringSettings },
-): Reach {
+): ExporterReach {
   if (paths !== null) return { kind: "forwarder", ownPort: paths.adminPort };
   const names = monitors.map(({ name }) => name);
   const sources = sourcesOfHosts(plan, names);
@@ -37,20 +37,23 @@ export function reachOf(
 }
 
 /** Returns the `host:port` that monitors ask for this node; null where no address is known. */
-export function metricsAddress(host: DeployHostPlan, { kind, ownPort }: Reach): string | null {
+export function metricsAddress(
+  host: DeployHostPlan,
+  { kind, ownPort }: ExporterReach,
+): string | null {
   if (kind === "forwarder") return hostPort(host.loopback, host.port);
   const address = host.addresses.direct ?? host.addresses.tailscale;
   return address === null ? null : hostPort(address, ownPort);
 }
 
 /** Returns the exporter's settings for its own HTTP page: the port, and who may read it. */
-export function pageEnvironment(reach: Reach): Readonly<Record<string, string>> {
+export function pageEnvironment(reach: ExporterReach): Readonly<Record<string, string>> {
   if (reach.kind === "forwarder") return {};
   return { OWN_PAGE: [reach.ownPort, ...reach.monitors].join(",") };
 }
 
 /** Returns the firewall's rule for the exporter's page. */
-export function reservedPorts(reach: Reach): readonly ReservedPort[] {
+export function reservedPorts(reach: ExporterReach): readonly ReservedPort[] {
   if (reach.kind === "forwarder") return [];
   const isIPv6 = (address: string): boolean => address.includes(":");
   const ipv4 = reach.sources.filter((address) => !isIPv6(address));
@@ -58,7 +61,11 @@ export function reservedPorts(reach: Reach): readonly ReservedPort[] {
 }
 
 /** Returns messages about hosts that are not monitored. */
-export function monitoringNotes(plan: FleetPlan, monitors: Monitors, reach: Reach): string[] {
+export function monitoringNotes(
+  plan: FleetPlan,
+  monitors: Monitors,
+  reach: ExporterReach,
+): string[] {
   if (monitors.length === 0)
     return ["p2p:monitoring: no deployed voter can be a monitor; name one in p2p:monitoring.hosts"];
   const hidden = [...plan.hosts.values()].filter(

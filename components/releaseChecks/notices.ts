@@ -9,7 +9,7 @@ import { CLAIMS_REFUSED } from "../fleet/work/conditions";
 import { type Facts } from "../host/facts";
 import { releasesIn } from "../host/facts/history";
 import { type NewError, quoteError } from "../host/facts/newErrors";
-import { type Check, type CodeVerdict } from "../host/facts/verdicts";
+import { type CanaryCheck, type CodeVerdict } from "../host/facts/verdicts";
 import { type Verdict } from "../host/verdict";
 import { type LeaderResult } from "./leaderWatch";
 
@@ -41,7 +41,7 @@ export function canaryNotices(host: string, { notShown = {} }: Verdict): Notice[
   return gaps.map((gap) => remark(`inconclusive: the canary ${host} has not shown ${gap}`));
 }
 
-const TO_PASS: Readonly<Record<Check, string>> = {
+const TO_PASS: Readonly<Record<CanaryCheck, string>> = {
   health: "stays healthy",
   services: "runs your services",
   claims: "follows the leader and asks for work",

@@ -2,7 +2,7 @@
 
 import { type Feature } from "../fleet/resources/feature";
 import { readCertificate } from "../ssh/keyFile";
-import { type Credential, NOTICE_MS, renewalNotices } from "./notice";
+import { type ExpiringCredential, NOTICE_MS, renewalNotices } from "./notice";
 
 export const renewalsFeature: Feature = async ({ shardPlan, now }) => {
   const keyPaths = [...shardPlan.hosts.values()]
@@ -13,7 +13,7 @@ export const renewalsFeature: Feature = async ({ shardPlan, now }) => {
 };
 
 /** Returns the certificate beside a key. A short-lived one is left out, because it would be in every recap. */
-async function longLivedCertificate(keyPath: string): Promise<Credential[]> {
+async function longLivedCertificate(keyPath: string): Promise<ExpiringCredential[]> {
   const certificate = await readCertificate(keyPath);
   if (typeof certificate !== "object") return [];
   const { label, validFrom, validUntil } = certificate;

@@ -14,7 +14,7 @@ const SECRET_EXPIRES = condition({
 /** A credential is in the recap from this long before it expires. */
 export const NOTICE_MS = 30 * 86_400_000;
 
-export interface Credential {
+export interface ExpiringCredential {
   readonly name: string;
   /** When it expires, in ISO 8601. It is missing if that is never, or unknown. */
   readonly end: string | null | undefined;
@@ -24,7 +24,7 @@ export interface Credential {
 }
 
 /** Returns a notice for each credential that expires soon. It names the day, so that it is the same in every run. */
-export function renewalNotices(credentials: readonly Credential[], now: string): Notice[] {
+export function renewalNotices(credentials: readonly ExpiringCredential[], now: string): Notice[] {
   return credentials.flatMap(({ name, end, remedy, isReplaced }): Notice[] => {
     const time = Date.parse(end ?? "");
     const left = time - Date.parse(now);

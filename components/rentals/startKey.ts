@@ -6,7 +6,7 @@
 
 import { createHmac } from "node:crypto";
 import { deriveBytes, secretLines } from "../identity/keys";
-import { type Credential } from "../renewals/notice";
+import { type ExpiringCredential } from "../renewals/notice";
 import { type StartProvider } from "./startScript";
 
 /** Days between two changes of the key, and the number of such periods until it expires. */
@@ -42,7 +42,7 @@ export function startKey(options: StartKeyOptions, now: Date): string {
 }
 
 /** Describes the start key that expires next. No run can see which one a provider's template has. */
-export function oldestStartKey(now: Date): Credential {
+export function oldestStartKey(now: Date): ExpiringCredential {
   const lastDay = (Math.floor(now.getTime() / DAY / SPAN) + 1) * SPAN * DAY;
   const replaced = new Date(lastDay - (SPANS - 1) * SPAN * DAY).toISOString().slice(0, 10);
   return {

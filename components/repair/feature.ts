@@ -30,7 +30,7 @@ import {
   type Confirmation,
   type Inputs,
   type PassResult,
-  type Refusal,
+  type PassRefusal,
   type RepairState,
   repairStateIn,
 } from "./state";
@@ -89,7 +89,7 @@ class Pass implements FeatureRun {
   }
 }
 
-function whyNotNow({ config, plan, previous }: RunStart): Refusal | undefined {
+function whyNotNow({ config, plan, previous }: RunStart): PassRefusal | undefined {
   if (process.env["P2P_LIMIT"] !== undefined) return refused("P2P_LIMIT is set; unset it");
   if (allowsDowngrade()) return refused(`${DOWNGRADE_VARIABLE} is set; unset it`);
   if (config.state === "absent") return refused("p2p:state is absent");
@@ -149,7 +149,7 @@ function tell(result: PassResult): void {
   writeFileSync(process.env[REPAIR_VARIABLE] ?? "", JSON.stringify(result), { mode: 0o600 });
 }
 
-function refuse(refusal: Refusal): never {
+function refuse(refusal: PassRefusal): never {
   tell(refusal);
   throw new pulumi.RunError(`fleet repair has changed nothing: ${refusal.why}`);
 }

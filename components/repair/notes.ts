@@ -41,9 +41,9 @@ const note = z.discriminatedUnion("kind", [
   }),
 ]);
 
-export type Note = z.infer<typeof note>;
-export type Hindrance = NonNullable<Extract<Note, { kind: "pass" }>["hindrance"]>;
-export type Notes = { readonly [Kind in Note["kind"]]?: Extract<Note, { kind: Kind }> };
+export type PassRecord = z.infer<typeof note>;
+export type Hindrance = NonNullable<Extract<PassRecord, { kind: "pass" }>["hindrance"]>;
+export type Notes = { readonly [Kind in PassRecord["kind"]]?: Extract<PassRecord, { kind: Kind }> };
 
 /**
  * The hosts that keep the notes: voters first, and whichever may be a monitor.
@@ -70,7 +70,7 @@ export function newestNotes(outputs: readonly string[]): Notes {
   return Object.fromEntries(found.map((one) => [one.kind, one]));
 }
 
-function parseNote(line: string): Note[] {
+function parseNote(line: string): PassRecord[] {
   try {
     return [note.parse(JSON.parse(line))];
   } catch {
@@ -84,7 +84,7 @@ export function lastSignOfLife({ pass }: Notes = {}): string | null {
 }
 
 /** The time for a note that replaces another, even if that one's clock was ahead. */
-export function timeAfter(former: Note | undefined, now = Date.now()): string {
+export function timeAfter(former: PassRecord | undefined, now = Date.now()): string {
   return new Date(Math.max(now, former ? Date.parse(former.at) + 1 : 0)).toISOString();
 }
 
@@ -104,7 +104,7 @@ export async function readNotes(
 /** @returns the hosts that have it now; a host without our software gets none */
 export async function writeNote(
   keepers: readonly DeployHostPlan[],
-  one: Note,
+  one: PassRecord,
   connector?: Connector,
 ): Promise<string[]> {
   // The monitors take the time of pass.json for a sign of life.

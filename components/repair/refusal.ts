@@ -1,9 +1,9 @@
 /** Whether a pass may run at all. Pure. */
 
 import { type Notes } from "./notes";
-import { type Confirmation, type Inputs, type Refusal } from "./state";
+import { type Confirmation, type Inputs, type PassRefusal } from "./state";
 
-export const refused = (why: string): Refusal => ({ outcome: "refused", why });
+export const refused = (why: string): PassRefusal => ({ outcome: "refused", why });
 
 export const NOT_CONFIRMED = refused(
   "no complete up has been confirmed since p2p:repair was turned on, or since an up changed only some hosts: run npx fleet up",
@@ -14,7 +14,7 @@ export function changedInputs(confirmed: Inputs, now: Inputs): string[] {
   return [...names].filter((name) => confirmed[name] !== now[name]);
 }
 
-export function unconfirmed(changed: readonly string[]): Refusal {
+export function unconfirmed(changed: readonly string[]): PassRefusal {
   return refused(
     `changed since the last confirmed up: ${changed.join(", ")}; if that up came from another checkout, update this one, because an up from here would undo it; otherwise confirm the change with npx fleet up, or revert it`,
   );
@@ -26,7 +26,7 @@ export function isStanding(at: string, confirmed: Confirmation): boolean {
 }
 
 /** @param detail such as `on h1` */
-export function rolledBack(detail: string): Refusal {
+export function rolledBack(detail: string): PassRefusal {
   return {
     outcome: "paused",
     why: `fleet rollback ran ${detail}; the next confirmed up resumes it`,
@@ -34,7 +34,10 @@ export function rolledBack(detail: string): Refusal {
 }
 
 /** @param notes undefined if no host has answered */
-export function whyPaused(notes: Notes | undefined, confirmed: Confirmation): Refusal | undefined {
+export function whyPaused(
+  notes: Notes | undefined,
+  confirmed: Confirmation,
+): PassRefusal | undefined {
   if (!notes) return refused("none of the hosts that record a pause answers");
   const { pause, rollback } = notes;
   if (pause?.isPaused)

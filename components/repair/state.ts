@@ -16,7 +16,7 @@ export function repairStateIn(outputs: Readonly<Record<string, unknown>>): Repai
 }
 
 /** Why a pass changes nothing. */
-export interface Refusal {
+export interface PassRefusal {
   readonly outcome: "paused" | "refused";
   readonly why: string;
 }
@@ -36,4 +36,4 @@ export interface FinishedPass {
   readonly movedLeader: { readonly from: string; readonly to: string } | null;
 }
 
-export type PassResult = Refusal | FinishedPass;
+export type PassResult = PassRefusal | FinishedPass;

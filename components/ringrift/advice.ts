@@ -6,7 +6,7 @@ export const FAULTS_PAGE = "docs/troubleshoot/ringrift.md";
 
 export type EditableFault = Fault & { readonly edit: Edit };
 
-export interface Advice {
+export interface AdvisedEdits {
   /** The faults whose edits we advise. */
   readonly edits: readonly EditableFault[];
   /** The faults whose edits would do harm in this code. */
@@ -17,7 +17,7 @@ export interface Advice {
 }
 
 /** @param ids what `FAULT_SIGNS` has found in a checkout */
-export function adviceFor(ids: readonly string[]): Advice {
+export function adviceFor(ids: readonly string[]): AdvisedEdits {
   const found = FAULTS.filter(({ id }) => ids.includes(id));
   const editable = found.filter((fault): fault is EditableFault => fault.edit !== undefined);
   const withheld = editable.filter(({ link }) => link === "candidate" && ids.includes(RATING_SCAN));

@@ -17,7 +17,7 @@ import { algorithmsOf, fingerprint, type HostKey, hostKeyFromWire } from "./host
 import { DEADLINE } from "./limits";
 import { saying } from "./output";
 import { AgentKeys } from "./sshAgent";
-import { allowCertificates, onRefusal, type Refusal, softwareOf } from "./userAuth";
+import { allowCertificates, onRefusal, type LoginRefusal, softwareOf } from "./userAuth";
 
 /** A message names this many certificates at most, because an agent collects one with every renewal. */
 const SHOWN_CERTIFICATES = 2;
@@ -44,7 +44,7 @@ export async function login(
   let said = "";
   client.on("banner", (words) => (said = words));
   let shown: HostKey | undefined;
-  const refusals: Refusal[] = [];
+  const refusals: LoginRefusal[] = [];
   const failure = (error: SshError): DialFailure => {
     if (shown && !shown.bytes.equals(pinned.bytes)) return keyChanged(pinned, shown);
     if (error.message.includes("no matching host key format")) return keyMissing(pinned);
@@ -134,7 +134,7 @@ function validFirst(keys: readonly CertifiedKey[]): CertifiedKey[] {
 }
 
 /** Returns the refusal by which the host asks for something other than a key. */
-function otherDemand(refusals: readonly Refusal[]): Refusal | undefined {
+function otherDemand(refusals: readonly LoginRefusal[]): LoginRefusal | undefined {
   return (
     refusals.find(({ isPartial }) => isPartial) ??
     refusals.find(({ methods }) => methods.length > 0 && !methods.includes("publickey"))
@@ -142,7 +142,7 @@ function otherDemand(refusals: readonly Refusal[]): Refusal | undefined {
 }
 
 /** Returns what is known about why the host has let none of the keys in. Each cause follows a semicolon. */
-function causesOf(user: string, credential: Credential, refusals: readonly Refusal[]): string {
+function causesOf(user: string, credential: Credential, refusals: readonly LoginRefusal[]): string {
   const demand = otherDemand(refusals);
   if (demand) {
     const methods = clean(demand.methods.join(" or ")).slice(0, 80);
@@ -157,7 +157,10 @@ function causesOf(user: string, credential: Credential, refusals: readonly Refus
   return [...causes].map((cause) => `; ${cause}`).join("");
 }
 
-function keyFaultOf(credential: Credential, refusals: readonly Refusal[]): KeyFault | undefined {
+function keyFaultOf(
+  credential: Credential,
+  refusals: readonly LoginRefusal[],
+): KeyFault | undefined {
   if (otherDemand(refusals)) return "needs-ssh";
   const shown = validFirst(credential.certified).slice(0, SHOWN_CERTIFICATES);
   if (shown.some(({ certificate }) => certificate.validUntil <= Date.now())) return "expired";
@@ -182,7 +185,7 @@ function describe(
   error: SshError,
   user: string,
   credential: Credential,
-  refusals: readonly Refusal[],
+  refusals: readonly LoginRefusal[],
   said: string,
 ): DialFailure {
   const text = clean(error.message).split("\n")[0]?.slice(0, 160) ?? "";

@@ -11,14 +11,14 @@ import { noteDown, noteLimit, type RecentAnswer, recentAnswer } from "./recentAn
  * Why a host that rejects a connection may be up. `answered`: it accepted one a moment ago. `limits`: it is also known
  * to have a limit, or it still answers over an open connection.
  */
-export type Evidence = "none" | "answered" | "limits";
+export type RateLimitSign = "none" | "answered" | "limits";
 
 /** ufw counts over 30 s, the usual iptables rules over 60 s. Rejected attempts count too, so there are none meanwhile. */
 const SHORT_WINDOW = 31_000;
 const LONG_WINDOW = 61_000;
 
 /** Milliseconds before each further attempt. The first is short, for an sshd that is restarting. */
-export const PAUSES: Record<Rejection, Record<Evidence, readonly number[]>> = {
+export const PAUSES: Record<Rejection, Record<RateLimitSign, readonly number[]>> = {
   refused: {
     none: [],
     answered: [1_000, SHORT_WINDOW],
@@ -33,7 +33,7 @@ export const PAUSES: Record<Rejection, Record<Evidence, readonly number[]>> = {
   },
 };
 
-export function evidenceOf(known: RecentAnswer | undefined, now: number): Evidence {
+export function evidenceOf(known: RecentAnswer | undefined, now: number): RateLimitSign {
   if (known === undefined || known.isDown) return "none";
   const age = Math.abs(now - known.at);
   if (known.hasLimit && age < REMEMBERED) return "limits";
@@ -66,7 +66,7 @@ export interface Dial {
 export async function waitingOutLimits<T>(dial: Dial, attempt: () => Promise<T>): Promise<T> {
   const { endpoint, address, budget, retryTimeout = Infinity } = dial;
   const begun = performance.now();
-  let evidence: Evidence | undefined;
+  let evidence: RateLimitSign | undefined;
   let hasWaited = false;
   for (let tries = 0; ; tries += 1) {
     await untilQuietEnds(endpoint);
@@ -100,7 +100,7 @@ const STILL_REJECTED =
   "also after a wait, although it had just answered: sshd has stopped, or a rate limit or ban " +
   "(ufw limit, fail2ban, PerSourcePenalties) blocks this machine; exempt its address there";
 
-async function findEvidence(endpoint: string): Promise<Evidence> {
+async function findEvidence(endpoint: string): Promise<RateLimitSign> {
   const known = recentAnswer(endpoint);
   if (known?.isDown) return "none";
   return (await answersOverOpenLogin(endpoint)) ? "limits" : evidenceOf(known, Date.now());

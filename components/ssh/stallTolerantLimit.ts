@@ -8,13 +8,13 @@ import { setTimeout as sleep } from "node:timers/promises";
 import pLimit from "p-limit";
 
 /** The host that a task waits for. */
-export interface Host {
+export interface HostSigns {
   /** Grows with its responses. */
   readonly signs: number;
 }
 
 /** Runs a task as soon as a slot is free. Without a host, its time is never extended. */
-export type StallTolerantLimit = <T>(work: () => Promise<T>, host?: Host) => Promise<T>;
+export type StallTolerantLimit = <T>(work: () => Promise<T>, host?: HostSigns) => Promise<T>;
 
 /** How often a task's time is extended while its host keeps responding. */
 const EXTENSIONS = 9;
@@ -48,7 +48,7 @@ export function makeStallTolerantLimit(places: number, milliseconds: number): St
   const limit = pLimit(places);
   let late = 0;
   let slowest: number | undefined;
-  const overdue = async (host: Host, signal: AbortSignal): Promise<true> => {
+  const overdue = async (host: HostSigns, signal: AbortSignal): Promise<true> => {
     let seen = host.signs;
     await sleep(slotTimeOf(milliseconds, late, slowest), undefined, { signal });
     for (let extended = 0; extended < EXTENSIONS && host.signs !== seen; extended += 1) {

@@ -69,14 +69,14 @@ function send(protocol: Protocol, request: Buffer): void {
   sendPacket(protocol, write.finalize(packet));
 }
 
-export interface Refusal {
+export interface LoginRefusal {
   /** SSH's names of the methods with which the login could go on. */
   readonly methods: readonly string[];
   /** True if the host has accepted the key, but asks for more. */
   readonly isPartial: boolean;
 }
 
-export function onRefusal(client: Client, listener: (refusal: Refusal) => void): void {
+export function onRefusal(client: Client, listener: (refusal: LoginRefusal) => void): void {
   const handlers = protocolOf(client)._handlers;
   const handle = handlers.USERAUTH_FAILURE.bind(handlers);
   handlers.USERAUTH_FAILURE = (protocol, methods, isPartial) => {

@@ -6,7 +6,7 @@
 
 import { type ApiResult } from "./survey";
 import { type KnownKey } from "../fleet/state/tailnet";
-import { type Credential } from "../renewals/notice";
+import { type ExpiringCredential } from "../renewals/notice";
 
 export interface KeyClass {
   readonly class: string;
@@ -103,7 +103,7 @@ export function expiriesOf(keys: readonly WantedKey[]): Record<string, string> {
 export function replacedKeys(
   keys: readonly WantedKey[],
   previousKeys: readonly KnownKey[],
-): Credential[] {
+): ExpiringCredential[] {
   const replaced = keys.filter(({ isNewest }) => !isNewest).map(keyName);
   return previousKeys
     .filter((key) => replaced.includes(keyName(key)))

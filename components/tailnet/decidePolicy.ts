@@ -6,7 +6,7 @@ import { stringsIn } from "./access/selectors";
 import { isUntouched, withoutAllowAll, withoutFleetTags } from "./defaultPolicy";
 import { type Breach, failingTests } from "./evaluate";
 import { canonical, formatDigest, readPolicy, jsonValueOf } from "./hujson";
-import { markedFleetPolicy, mergePolicy, type FleetPolicy, otherOwners } from "./mergePolicy";
+import { markedFleetPolicy, mergePolicy, type OwnedPolicy, otherOwners } from "./mergePolicy";
 import { SSH_PORT } from "./policy";
 import { type Outside, replacementAdvice } from "./wideRules";
 import { fleetPolicies, teamPolicyText, otherFleets, withFleets } from "./otherFleets";
@@ -22,7 +22,7 @@ export interface PolicyQuestion {
    */
   readonly base: { readonly text: string; readonly path: string } | null;
   /** The fleet needs these entries in the policy. */
-  readonly part: FleetPolicy;
+  readonly part: OwnedPolicy;
   /** What to do with a policy that this stack did not write. */
   readonly existing: "refuse" | "adopt" | "overwrite";
   /** State of the last finished run; null if unknown. */
@@ -146,7 +146,7 @@ type MergeTarget =
   | { readonly why: string };
 
 /** Chooses the text into which the fleet's rules are merged, or says why there is none. */
-function chooseMergeTarget(question: PolicyQuestion, fleets: readonly FleetPolicy[]): MergeTarget {
+function chooseMergeTarget(question: PolicyQuestion, fleets: readonly OwnedPolicy[]): MergeTarget {
   const { live, base, part: fleetPolicy, existing, last } = question;
   const fromLive = { text: live, name: LIVE, overwrite: true, notes: [] };
   const fromBase = base && { text: base.text, name: base.path, overwrite: true, notes: [] };
@@ -172,7 +172,7 @@ function chooseMergeTarget(question: PolicyQuestion, fleets: readonly FleetPolic
     const newTags = testedTags(fleetPolicy).filter((tag) => !testedTags(present).includes(tag));
     return { ...fromLive, text: withoutFleetTags(live, LIVE, newTags) };
   }
-  const isUnedited = (owners: readonly FleetPolicy[]): boolean =>
+  const isUnedited = (owners: readonly OwnedPolicy[]): boolean =>
     [last?.foreign, digest(teamPolicyText(base.text, owners, base.path))].includes(
       digest(teamPolicyText(live, owners, LIVE)),
     );
@@ -189,14 +189,14 @@ function chooseMergeTarget(question: PolicyQuestion, fleets: readonly FleetPolic
 }
 
 /** Adds the tags that a fleet's entries admit, or have admitted before a revocation, which leaves their SSH tests. */
-function withTagsOfEntries(entries: FleetPolicy): FleetPolicy {
+function withTagsOfEntries(entries: OwnedPolicy): OwnedPolicy {
   const targets = [...entries.grants, ...entries.sshTests].flatMap(({ value }) =>
     stringsIn(value["dst"]),
   );
   return { ...entries, tagOwners: Object.fromEntries(targets.map((one) => [one, []])) };
 }
 
-const testedTags = ({ tests }: FleetPolicy): string[] =>
+const testedTags = ({ tests }: OwnedPolicy): string[] =>
   tests.map(({ value }) => String(value["src"]));
 
 function digest(text: string): string {

@@ -3,7 +3,7 @@
 import { groupBy } from "../fleet/report/groupBy";
 import { hostList } from "../fleet/report/hostList";
 import { type Facts } from "../host/facts";
-import { type Credential } from "../renewals/notice";
+import { type ExpiringCredential } from "../renewals/notice";
 import { type Device } from "./api";
 
 const SHOWN_HOSTS = 5;
@@ -33,7 +33,7 @@ export function expiringNodeKeys(
   hosts: FactsByHost,
   devices: readonly Device[],
   addresses: Addresses = new Map(),
-): Credential[] {
+): ExpiringCredential[] {
   const expiring = [...hosts].flatMap(([host, facts]) => {
     const end = nodeKeyExpiry(facts, addresses.get(host), devices);
     return end ? [{ host, end }] : [];

@@ -13,7 +13,12 @@ import { isNameOf } from "../host/join";
 import { isForeign, type Machine, machineOf } from "../host/machine";
 import { INTERNET, type Peer, subnetPeer } from "./access/selectors";
 import { type Device } from "./api";
-import { type Evidence, markedEntries, mayClaim, writtenAddress } from "./ownership/evidence";
+import {
+  type TailnetEvidence,
+  markedEntries,
+  mayClaim,
+  writtenAddress,
+} from "./ownership/evidence";
 import { type KnownDevice } from "./ownership/knownDevices";
 import { sharesAny } from "./ownership/owner";
 import { selectorsOf } from "./revocation";
@@ -26,7 +31,7 @@ interface Report {
   readonly tags: readonly string[];
 }
 
-export interface DeviceSources extends Evidence {
+export interface DeviceSources extends TailnetEvidence {
   readonly seen: ReadonlyMap<string, Facts | undefined>;
   readonly known: readonly KnownDevice[];
   /** The tags that the policy is to admit. */

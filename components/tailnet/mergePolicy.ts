@@ -29,7 +29,7 @@ export type ListName = (typeof LISTS)[number];
 /**
  * Holds the entries that one fleet owns in the tailnet's policy. In the text, a `p2p-fleet:` comment marks each rule.
  */
-export interface FleetPolicy extends Readonly<Record<ListName, readonly OwnedEntry[]>> {
+export interface OwnedPolicy extends Readonly<Record<ListName, readonly OwnedEntry[]>> {
   readonly fleetId?: FleetId;
   /** Tags and their owners, who may assign them to devices. */
   readonly tagOwners: Readonly<Record<string, readonly string[]>>;
@@ -40,7 +40,7 @@ export interface FleetPolicy extends Readonly<Record<ListName, readonly OwnedEnt
  * @param name of the text in messages
  * @throws PolicyTextError when the text is invalid
  */
-export function mergePolicy(text: string, fleetPolicy: FleetPolicy, name: string): string {
+export function mergePolicy(text: string, fleetPolicy: OwnedPolicy, name: string): string {
   const textWithOwners = Object.entries(fleetPolicy.tagOwners).reduce(
     (result, [tag, owners]) => mergeTag(result, tag, owners, name),
     text,
@@ -68,7 +68,7 @@ function mergeTag(text: string, tag: string, owners: readonly string[], name: st
   );
 }
 
-function mergeList(text: string, key: ListName, fleetPolicy: FleetPolicy, name: string): string {
+function mergeList(text: string, key: ListName, fleetPolicy: OwnedPolicy, name: string): string {
   const { [key]: wanted, fleetId } = fleetPolicy;
   const root = parseHujson(text, name);
   const list = section(root, key, "array", name);
@@ -132,7 +132,7 @@ function firstSurplus(
 }
 
 /** Returns notes about other owners of our tags, who can make any device count as a node of the fleet. */
-export function otherOwners(text: string, fleetPolicy: FleetPolicy, name: string): string[] {
+export function otherOwners(text: string, fleetPolicy: OwnedPolicy, name: string): string[] {
   const tags = section(parseHujson(text, name), "tagOwners", "object", name)?.children ?? [];
   return tags.flatMap(({ offset, children = [] }) => {
     const [key, list] = children;
@@ -149,7 +149,7 @@ export function otherOwners(text: string, fleetPolicy: FleetPolicy, name: string
 }
 
 /** Returns the entries of a policy that have the fleet's mark. */
-export function markedFleetPolicy(text: string, name: string, fleetId: FleetId): FleetPolicy {
+export function markedFleetPolicy(text: string, name: string, fleetId: FleetId): OwnedPolicy {
   const root = parseHujson(text, name);
   const entriesOf = (key: ListName): OwnedEntry[] => {
     const list = section(root, key, "array", name);

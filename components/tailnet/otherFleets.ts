@@ -11,11 +11,11 @@ import {
   section,
   jsonValueOf,
 } from "./hujson";
-import { LISTS, markedFleetPolicy, mergePolicy, type FleetPolicy } from "./mergePolicy";
+import { LISTS, markedFleetPolicy, mergePolicy, type OwnedPolicy } from "./mergePolicy";
 import { type TailnetSurvey } from "./survey";
 
 /** Returns the entries and tags of each fleet that has marked entries in the policy. */
-export function fleetPolicies(text: string, name: string): FleetPolicy[] {
+export function fleetPolicies(text: string, name: string): OwnedPolicy[] {
   const tags = Object.entries(Object(readPolicy(text, name)["tagOwners"]) as object);
   return fleetsNamedIn(text).flatMap((fleetId) => {
     const fleetPolicy = markedFleetPolicy(text, name, fleetId);
@@ -34,7 +34,7 @@ export function fleetPolicies(text: string, name: string): FleetPolicy[] {
 }
 
 /** Returns the fleets in the live policy, or none if it is unreadable or invalid. Other code reports that error. */
-export function fleetsIn({ policy }: Pick<TailnetSurvey, "policy">): FleetPolicy[] {
+export function fleetsIn({ policy }: Pick<TailnetSurvey, "policy">): OwnedPolicy[] {
   try {
     return "value" in policy ? fleetPolicies(policy.value, "the policy") : [];
   } catch (error) {
@@ -43,15 +43,15 @@ export function fleetsIn({ policy }: Pick<TailnetSurvey, "policy">): FleetPolicy
   }
 }
 
-export const otherFleets = (text: string, name: string, own: FleetId): FleetPolicy[] =>
+export const otherFleets = (text: string, name: string, own: FleetId): OwnedPolicy[] =>
   fleetPolicies(text, name).filter(({ fleetId }) => fleetId !== own);
 
 /** Returns a text with these fleets' entries, so that a base policy does not remove them. */
-export const withFleets = (text: string, name: string, fleets: readonly FleetPolicy[]): string =>
+export const withFleets = (text: string, name: string, fleets: readonly OwnedPolicy[]): string =>
   fleets.reduce((result, fleetPolicy) => mergePolicy(result, fleetPolicy, name), text);
 
 /** Returns the normalized text of everything in a policy that belongs to none of these fleets. */
-export function teamPolicyText(text: string, fleets: readonly FleetPolicy[], name: string): string {
+export function teamPolicyText(text: string, fleets: readonly OwnedPolicy[], name: string): string {
   const root = parseHujson(text, name);
   const policy = readPolicy(text, name);
   for (const key of LISTS) {

@@ -4,7 +4,7 @@
  */
 
 import { type FleetPlan } from "../../hosts/plan/types";
-import { type OwnedEntry, type FleetPolicy } from "./mergePolicy";
+import { type OwnedEntry, type OwnedPolicy } from "./mergePolicy";
 import { deployedHosts, fleetTags } from "./tags";
 import { type FleetId, tagOf, voterTag } from "../../hosts/plan/fleetId";
 
@@ -49,7 +49,7 @@ export interface PolicyOptions {
 }
 
 /** Returns the policy entries that the planned fleet needs. */
-export function policyPart(plan: FleetPlan, options: PolicyOptions): FleetPolicy {
+export function policyPart(plan: FleetPlan, options: PolicyOptions): OwnedPolicy {
   const deployedTags = fleetTags(plan);
   const keptTags = (options.keptTags ?? []).filter((tag) => !deployedTags.includes(tag));
   const tags = fleetTags(plan, [...options.moreTags, ...keptTags]);

@@ -5,7 +5,7 @@
 import { isPolicyRange } from "./access/ranges";
 import { type Peer, stringsIn } from "./access/selectors";
 import { LIVE } from "./decidePolicy";
-import { markedFleetPolicy, mergePolicy, type FleetPolicy, type OwnedEntry } from "./mergePolicy";
+import { markedFleetPolicy, mergePolicy, type OwnedPolicy, type OwnedEntry } from "./mergePolicy";
 import { SSH_PORT } from "./policy";
 
 /** The sources of this grant are those of `policy.ssh.from`. They are no hosts, also if they are tags or addresses. */
@@ -13,7 +13,7 @@ const isForLogins = ({ ip }: OwnedEntry["value"]): boolean =>
   stringsIn(ip).join() === `tcp:${SSH_PORT}`;
 
 /** Returns the tags and addresses that a fleet's grants admit as its nodes. */
-export const selectorsOf = ({ grants }: FleetPolicy): string[] =>
+export const selectorsOf = ({ grants }: OwnedPolicy): string[] =>
   grants.flatMap(({ value }) => [
     ...(isForLogins(value) ? [] : stringsIn(value["src"])),
     ...stringsIn(value["dst"]),
@@ -26,7 +26,7 @@ export const selectorsOf = ({ grants }: FleetPolicy): string[] =>
  */
 export function withRevocations(
   live: string,
-  wanted: FleetPolicy,
+  wanted: OwnedPolicy,
   staying: readonly Peer[],
 ): string {
   const present = markedFleetPolicy(live, LIVE, wanted.fleetId);

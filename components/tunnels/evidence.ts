@@ -3,7 +3,7 @@
 import { type DeployHostPlan } from "../../hosts/plan/types";
 import { type Facts } from "../host/facts";
 import { type CloudflareApi, type FoundTunnel } from "./api";
-import { decideOwners, type Evidence, hasStanding } from "./owner";
+import { decideOwners, type TunnelEvidence, hasStanding } from "./owner";
 import { ENTRY_TOKEN, TUNNEL_TOKEN } from "./part";
 import { hasConnector, readEach } from "./survey";
 import { secretInToken } from "./token";
@@ -17,10 +17,10 @@ export type AskHosts = (hosts: readonly DeployHostPlan[]) => Promise<ReadonlyMap
  */
 export async function gatherEvidence(
   api: CloudflareApi,
-  known: Omit<Evidence, "secrets" | "held">,
+  known: Omit<TunnelEvidence, "secrets" | "held">,
   tunnels: readonly FoundTunnel[],
   askHosts?: AskHosts,
-): Promise<Evidence> {
+): Promise<TunnelEvidence> {
   const secrets = await readEach(
     tunnels.flatMap(({ id, config_src }) => (config_src === "local" ? [] : id)),
     async (id) => secretInToken(await api.tunnelToken(known.settings.accountId, id)),
@@ -38,7 +38,7 @@ export async function gatherEvidence(
 }
 
 /** Returns the hosts whose tokens can change a decision. */
-function witnesses(evidence: Evidence): DeployHostPlan[] {
+function witnesses(evidence: TunnelEvidence): DeployHostPlan[] {
   const connected = [...decideOwners(evidence).unstored.values()].filter(hasConnector);
   const servers = new Set(connected.flatMap((tunnel) => tunnel.servers));
   const asksAll = connected.length > 0 && !hasStanding(evidence);

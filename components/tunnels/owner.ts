@@ -22,7 +22,7 @@ import {
 import { type CloudflareSurvey, hasConnector } from "./survey";
 import { contentDigest, tunnelToken } from "./token";
 
-export interface Evidence extends MarkedFleet {
+export interface TunnelEvidence extends MarkedFleet {
   readonly survey: Pick<CloudflareSurvey, "tunnels" | "records">;
   /** The IDs in the stack's state and outputs. */
   readonly stored: ReadonlySet<string>;
@@ -61,7 +61,7 @@ export interface Owners {
 
 const BY_MARK = { "other-fleet": "other-stack", none: "team" } as const;
 
-export function decideOwners(evidence: Evidence): Owners {
+export function decideOwners(evidence: TunnelEvidence): Owners {
   const { stored } = evidence;
   const { marks, unstored } = readTunnels(evidence);
   const all = [...unstored.values()];
@@ -104,12 +104,12 @@ export const targetOf = ({ content }: FoundRecord): string | undefined =>
   content?.endsWith(TUNNEL_DOMAIN) ? content.slice(0, -TUNNEL_DOMAIN.length) : undefined;
 
 /** Returns whether the stack is known to be part of the fleet in this zone, whatever its hosts say. */
-export const hasStanding = ({ isShard, survey, stored, settings }: Evidence): boolean =>
+export const hasStanding = ({ isShard, survey, stored, settings }: TunnelEvidence): boolean =>
   isShard === true ||
   survey.tunnels.some(({ id, name }) => stored.has(id) && isInZone(name, settings.zone));
 
 /** A single machine may have moved to a copy with its token, so it proves less than the voters' entry does. */
-function isProvenByHosts(tunnels: readonly UnstoredTunnel[], evidence: Evidence): boolean {
+function isProvenByHosts(tunnels: readonly UnstoredTunnel[], evidence: TunnelEvidence): boolean {
   const here = tunnels.filter(({ runs }) => runs === "here");
   if (here.some(({ key }) => key === ENTRY_KEY)) return true;
   const voters = evidence.plan?.voters.declared ?? [];
@@ -121,13 +121,13 @@ function isProvenByHosts(tunnels: readonly UnstoredTunnel[], evidence: Evidence)
 }
 
 /** A stopped or retired host is not asked, and may well still run its connector. */
-function raisesDoubt(tunnel: UnstoredTunnel, { plan }: Evidence): boolean {
+function raisesDoubt(tunnel: UnstoredTunnel, { plan }: TunnelEvidence): boolean {
   const host = plan?.hosts.get(nodeOfKey(tunnel.key ?? "") ?? "");
   return hasConnector(tunnel) && tunnel.runs !== "here" && (!host || host.action === "deploy");
 }
 
 /** Finds the mark of each tunnel whose ID is not stored: its secret, or else the comment of its own DNS record. */
-function readTunnels(evidence: Evidence) {
+function readTunnels(evidence: TunnelEvidence) {
   const { survey, stored, secrets } = evidence;
   const keys = keysByName(evidence);
   const held = new Set([...evidence.held.values()].flat());
@@ -154,7 +154,7 @@ function locate(
   tunnel: FoundTunnel,
   key: string | undefined,
   held: ReadonlySet<string>,
-  evidence: Evidence,
+  evidence: TunnelEvidence,
 ): UnstoredTunnel {
   const { plan, secret, settings } = evidence;
   const candidates = key === ENTRY_KEY ? (plan?.entry ?? []) : [nodeOfKey(key ?? "") ?? ""];

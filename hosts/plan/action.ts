@@ -5,7 +5,7 @@ import { quote } from "../finding";
 import { deadWord, isGoneWord } from "../status";
 import { type Action, type HostPlan, type SkipKind } from "./types";
 
-export interface Decision {
+export interface HostDecision {
   readonly action: Action;
   /** Set for a skipped host. */
   readonly skipKind?: SkipKind;
@@ -21,7 +21,7 @@ export function decideAction(
   name: string,
   fleet: CheckedInventory,
   controller: string | undefined,
-): Decision {
+): HostDecision {
   const errors = fleet.refused.get(name);
   if (errors) return { action: "refused", reason: errors.join("; ") };
   const host = fleet.hosts.get(name);

@@ -5,7 +5,7 @@
 import { type PathKeys } from "../pathKeys";
 import { type CheckedInventory, type Host, isManaged } from "../checkedInventory";
 import { isGoneWord } from "../status";
-import { decideAction, type Decision } from "./action";
+import { decideAction, type HostDecision } from "./action";
 import {
   hostnameOf,
   hostPort,
@@ -113,7 +113,7 @@ export function planFleet(fleet: CheckedInventory, options: PlanOptions = {}): F
   const plan = {
     ...(options.fleetId !== undefined && { fleetId: options.fleetId }),
     hosts: new Map(
-      names.map((name) => [name, planHost(name, decisions.get(name) as Decision, context)]),
+      names.map((name) => [name, planHost(name, decisions.get(name) as HostDecision, context)]),
     ),
     voters,
     relays,
@@ -171,7 +171,7 @@ interface Context {
   readonly daemonMethods: FleetPlan["methods"];
 }
 
-function planHost(name: string, decision: Decision, context: Context): HostPlan {
+function planHost(name: string, decision: HostDecision, context: Context): HostPlan {
   const host = context.fleet.hosts.get(name);
   const number = host && decision.action !== "refused" ? numberOf(host) : null;
   const base = { name, reason: decision.reason, provider: host?.provider ?? "unknown" };

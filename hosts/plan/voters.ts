@@ -3,7 +3,7 @@
  */
 
 import { type CheckedInventory } from "../checkedInventory";
-import { type Decision } from "./action";
+import { type HostDecision } from "./action";
 import { type VoterPlan } from "./types";
 
 /** Returns how many votes make a majority. We cannot ask the daemon, because its `voter_quorum_ok` is always true. */
@@ -20,14 +20,14 @@ export function declaredVoters(fleet: Pick<CheckedInventory, "voters" | "hosts">
 }
 
 /** Returns whether a voter was rejected only because the other nodes have no address for it. */
-export function isUnroutable({ action, skipKind }: Decision): boolean {
+export function isUnroutable({ action, skipKind }: HostDecision): boolean {
   return action === "deploy" || skipKind === "on-localhost";
 }
 
 /** Returns why a declared voter cannot vote; undefined if it can. */
 function whyCannotVote(
   node: string,
-  decisions: ReadonlyMap<string, Decision>,
+  decisions: ReadonlyMap<string, HostDecision>,
   isReachable: (node: string) => boolean,
 ): string | undefined {
   const decision = decisions.get(node);
@@ -41,7 +41,7 @@ function whyCannotVote(
 /** Splits the declared voters into effective and rejected ones. The quorum is a majority of all that are declared. */
 export function planVoters(
   fleet: CheckedInventory,
-  decisions: ReadonlyMap<string, Decision>,
+  decisions: ReadonlyMap<string, HostDecision>,
   isReachable: (node: string) => boolean,
 ): VoterPlan {
   const declared = declaredVoters(fleet);

@@ -3,7 +3,7 @@
 import { hashNumber } from "../plan/number";
 import { isLoopback } from "../checkedInventory";
 import { quote, type Report } from "../finding";
-import { type Code } from "../codes";
+import { type FindingCode } from "../codes";
 import { type ReadFleet, type ReadHost } from "../unvalidated";
 
 const MAX_SHOWN = 3;
@@ -141,7 +141,7 @@ function tailnetAddressKey(host: ReadHost): string {
 
 /** Returns one report for each host that shares a value with another. */
 function conflicts(
-  code: Code,
+  code: FindingCode,
   claims: readonly Claim[],
   text: (value: string) => string,
 ): Report[] {

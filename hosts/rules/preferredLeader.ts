@@ -6,7 +6,7 @@ import { relayReason } from "../plan/addresses";
 import { type FleetPlan } from "../plan/types";
 
 /** Says why a host cannot lead, and what the operator can do about it. */
-export interface Obstacle {
+export interface LeaderObstacle {
   readonly reason: string;
   readonly remedy: string;
   /** The host is a voter without an address at which the others reach it. */
@@ -18,7 +18,7 @@ export function whyCannotLead(
   name: string,
   fleet: CheckedInventory,
   plan: FleetPlan,
-): Obstacle | undefined {
+): LeaderObstacle | undefined {
   const planned = plan.hosts.get(name);
   const host = fleet.hosts.get(name);
   if (!planned) {

@@ -1,7 +1,7 @@
 /** The result of a rehearsal, and its text. Pure. */
 
 import {
-  type Advice,
+  type AdvisedEdits,
   adviceFor,
   countDiagnosed,
   idsOf,
@@ -78,7 +78,11 @@ export function hasPassed(links: readonly LinkResult[], isEdited: boolean): bool
   return links.every(({ state }) => state === "ok" || (isEdited && state === "bridged"));
 }
 
-export function describeFault(fault: Fault, { withheld }: Advice, applied: boolean): FaultResult {
+export function describeFault(
+  fault: Fault,
+  { withheld }: AdvisedEdits,
+  applied: boolean,
+): FaultResult {
   const { id, link, file, consequence } = fault;
   const edit = idsOf(withheld).includes(id)
     ? `For now, ${whyUnmended([fault])}.`
@@ -98,7 +102,7 @@ export function renderLink({ round, link, state, seconds, text, faults }: LinkRe
 }
 
 /** Returns a sentence each for the patch of 0.5.0, the withheld edits and the diagnosis, where they apply. */
-export function renderCautions({ hasOldPatch, withheld, diagnosed }: Advice): string[] {
+export function renderCautions({ hasOldPatch, withheld, diagnosed }: AdvisedEdits): string[] {
   return [
     ...(hasOldPatch ? [`The checkout has ${OLD_PATCH_HARM}; ${OLD_PATCH_REMEDY}`] : []),
     ...(withheld.length > 0 ? [`In your own code, ${whyUnmended(withheld)}.`] : []),

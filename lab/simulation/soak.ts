@@ -1,6 +1,6 @@
 /** What the soak shows on a simulated canary, like payload/agent/canary/. */
 
-import { type Check } from "../../components/host/facts/verdicts";
+import { type CanaryCheck } from "../../components/host/facts/verdicts";
 import { type ActivatePresent, type Release } from "../../components/host/spec";
 
 /** A daemon asks for work at this interval, once it has warmed up. The canary fails after three missed requests. */
@@ -11,7 +11,7 @@ export interface Failure {
   readonly step: string;
   readonly error: string;
   /** This is undefined if the failure is no evidence against the code. */
-  readonly check?: Check;
+  readonly check?: CanaryCheck;
 }
 
 export interface Canary {

@@ -2,7 +2,7 @@
 
 import { stringify } from "yaml";
 import { askOfPasses } from "../../cli/doctor/lastRuns";
-import { checkProduction, type Situation } from "../../cli/doctor/production";
+import { checkProduction, type ProductionStack } from "../../cli/doctor/production";
 import { readSettings } from "../../components/fleet/settings/fleetSettings";
 import { planOptionsOf } from "../../components/fleet/settings/planOptions";
 import { type Connector } from "../../components/host/connector";
@@ -41,7 +41,7 @@ const INVENTORY = stringify({
 
 function lacks(
   given: Record<string, unknown>,
-  more: Partial<Record<keyof Situation, unknown>> = {},
+  more: Partial<Record<keyof ProductionStack, unknown>> = {},
 ) {
   const names = Object.keys(given).filter((name) => given[name] !== undefined);
   const get = (name: string) =>
@@ -52,7 +52,7 @@ function lacks(
   const plan = loadInventory(INVENTORY, "hosts.yaml", planOptionsOf(settings)).plan as FleetPlan;
   const outputs = { repair: { confirmed: {} } };
   const situation = { stack: "prod", backend: "s3://b", settings, names, plan, outputs };
-  return checkProduction({ ...situation, passMinutes: 3, ...more } as Situation).filter(
+  return checkProduction({ ...situation, passMinutes: 3, ...more } as ProductionStack).filter(
     ({ fix }) => fix,
   );
 }

@@ -4,7 +4,7 @@ import { stringify } from "yaml";
 import { type Deployment, withMembers } from "../../cli/deploy/deployment";
 import { renderEnding } from "../../cli/deploy/recapText";
 import { FLEET_HOLDS, whyRunHolds, whyVoteIsNeeded } from "../../cli/mac/holds";
-import { type TurnResult } from "../../cli/mac/turn";
+import { type MacResult } from "../../cli/mac/turn";
 import { catalogue } from "../../components/fleet/conditions/catalogue";
 import { type RunRecap } from "../../components/fleet/report/commits";
 import { type Facts } from "../../components/host/facts";
@@ -78,7 +78,7 @@ it.each([
   ["held", { outcome: "held" }, /1 of 2.*other hosts: npx fleet deploy bbbbbbb/s],
   ["that refuses work", { outcome: "failed", hasSwitched: true }, /red.*npx fleet rollback\n$/s],
 ])("a deploy ends truthfully with a Mac %s", (_, turn, expected) => {
-  const macs = turn ? [{ host: "h1", detail: "why", ...turn } as TurnResult] : [];
+  const macs = turn ? [{ host: "h1", detail: "why", ...turn } as MacResult] : [];
   const deployment = {
     target: { commit: NEW, name: null },
     pinned: OLD,

@@ -9,7 +9,7 @@ import { stringify } from "yaml";
 import { packAgent } from "../../components/host/agent";
 import { type Facts } from "../../components/host/facts";
 import { type ActivatePresent, type PreparePresent } from "../../components/host/spec";
-import { type Note, NOTES_FOLDER } from "../../components/repair/notes";
+import { type PassRecord, NOTES_FOLDER } from "../../components/repair/notes";
 import { factsInOrder } from "../../lab/simulation/factsInOrder";
 import { makeKeys, pinOf, startServer, type TestServer } from "../components/ssh/sshServer";
 import { fleet } from "./inProcess";
@@ -46,7 +46,7 @@ export class MockFleet {
   /** Hosts on which no command answers. */
   broken = new Set<string>();
   /** The notes of `fleet repair` that every host keeps. */
-  notes: Note[] = [];
+  notes: PassRecord[] = [];
   /** Fields of a phase's verdict, other than those of a success. */
   onPhase: (host: string) => Promise<object> | object = () => ({});
   /** Where the gateway forwards to: a host's `address:port` → that of its server here. */

@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import { type Report } from "../../cli/operate/results";
+import { type OperationReport } from "../../cli/operate/results";
 import { type FleetStatus } from "../../cli/status/fleetStatus";
 import { FORMAT } from "../../components/version";
 import { type Facts } from "../../components/host/facts";
@@ -30,7 +30,7 @@ const flat = (output: string) => output.replace(/\s+/g, " ");
 
 async function json(...args: string[]) {
   const { code, stdout } = await fleet(...args, "--yes", "--json");
-  const report = JSON.parse(stdout) as Report;
+  const report = JSON.parse(stdout) as OperationReport;
   const outcomes = Object.fromEntries(report.hosts.map(({ host, outcome }) => [host, outcome]));
   return { code, report, outcomes };
 }
@@ -49,7 +49,7 @@ async function interrupt(at: string, args: string[], then = (): void => undefine
   await eventually(() => stderr.includes("fleet: ") || undefined);
   then();
   const [stdout, [code]] = (await ended) as [string, [number]];
-  return { code, report: JSON.parse(stdout) as Report };
+  return { code, report: JSON.parse(stdout) as OperationReport };
 }
 
 const TRAINING: RunningJob = {
@@ -360,7 +360,7 @@ w1: 1 model and 1 game file (20 B) exist only there; compared with v1, v2, v3, w
       code: 3,
       report: { hosts: [{ outcome: "draining", jobs: [{ pid: 812 }] }] },
     });
-    const status = JSON.parse((await fleet("status", "--json")).stdout) as Report;
+    const status = JSON.parse((await fleet("status", "--json")).stdout) as OperationReport;
     expect(status.hosts.find(({ host }) => host === "w1")).toMatchObject({
       drain: { operator: "ada" },
       detail: expect.stringContaining("drained since 2026-01-02 03:04 UTC by ada"),

@@ -1,6 +1,6 @@
 /** The decisions of `fleet rollback`, `restart` and `drain`. */
 
-import { adviceAfter, type Move } from "../../cli/operate/rollbackPlan";
+import { adviceAfter, type ReleaseMove } from "../../cli/operate/rollbackPlan";
 import { waitForJobs } from "../../cli/operate/waitForJobs";
 import { runWaves, type WaveOptions } from "../../cli/operate/waves";
 import { withReleases } from "../../cli/status/history";
@@ -25,12 +25,12 @@ const up = (
 });
 
 describe("the advice after a rollback", () => {
-  const move = (commit: string, otherPackages = false): Move => ({
+  const move = (commit: string, otherPackages = false): ReleaseMove => ({
     from: { release: "r2", commit: BAD },
     to: { release: "r1", commit },
     otherPackages,
   });
-  const advice = (moves: Record<string, Move>, commit: string = BAD) =>
+  const advice = (moves: Record<string, ReleaseMove>, commit: string = BAD) =>
     adviceAfter(new Map(Object.entries(moves)), { stack: "prod", commit }).join("\n");
 
   it("names each commit if the hosts went back to different ones", () => {

@@ -3,11 +3,11 @@ import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { printUnits } from "../../cli/repair/printUnits";
-import { type Installation, renderUnits } from "../../cli/repair/units";
+import { type RepairInstallation, renderUnits } from "../../cli/repair/units";
 import { itUnless } from "../skip";
 
 const FLEET = join(__dirname, "..", "..", "bin", "fleet.js");
-const PLAIN: Installation = {
+const PLAIN: RepairInstallation = {
   stack: "prod",
   user: "ops",
   project: "/srv/f",

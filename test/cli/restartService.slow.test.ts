@@ -1,6 +1,6 @@
 /** `fleet restart --service` against SSH servers in this process. */
 
-import { type Report } from "../../cli/operate/results";
+import { type OperationReport } from "../../cli/operate/results";
 import { type TeamServiceFact } from "../../components/host/facts/teamServices";
 import { commandsToRun } from "../docs/commandsToRun";
 import { MockFleet } from "./mockFleet";
@@ -24,7 +24,7 @@ afterAll(() => hosts.close());
 describe("fleet restart --service", () => {
   it("acts only where the service is to run", async () => {
     const { code, stdout } = await fleet("restart", "v1,v2,w1", "--service=loop", "-y", "--json");
-    expect((JSON.parse(stdout) as Report).hosts).toEqual([
+    expect((JSON.parse(stdout) as OperationReport).hosts).toEqual([
       { host: "v1", outcome: "done", detail: "restarted loop" },
       { host: "v2", outcome: "unchanged", detail: "loop stays stopped: v1 leads now" },
       { host: "w1", outcome: "unchanged", detail: "it has no service loop" },

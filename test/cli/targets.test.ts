@@ -1,5 +1,5 @@
 import { withCurrentUrns } from "../../cli/targets/arguments";
-import { type Stored } from "../../cli/stack/state";
+import { type StoredResource } from "../../cli/stack/state";
 
 const HEAD = "urn:pulumi:prod::p2p::";
 const FLEET = `${HEAD}p2p:components:Fleet::fleet`;
@@ -11,7 +11,7 @@ const moved = (urn: string, above = "") =>
 const host = (name: string) => `${HEAD}p2p:components:P2pHost::${name}`;
 const OWN = `${HEAD}command:local:Command::notify`;
 
-const stored = (urn: string, more: Partial<Stored> = {}): Stored => ({
+const stored = (urn: string, more: Partial<StoredResource> = {}): StoredResource => ({
   urn,
   type: urn.split("::")[2]?.split("$").at(-1) ?? "",
   ...more,
@@ -32,7 +32,7 @@ const AFTER = [
   stored(OWN),
 ];
 
-const translate = (state: readonly Stored[], ...args: string[]) =>
+const translate = (state: readonly StoredResource[], ...args: string[]) =>
   withCurrentUrns(args, () => JSON.stringify({ deployment: { resources: state } }));
 
 /** Which of these URNs Pulumi selects with these arguments. */

@@ -1,6 +1,6 @@
 /** `fleet drain`, `restart` and `rollback` on a leader and a container that trains. */
 
-import { type Report } from "../../cli/operate/results";
+import { type OperationReport } from "../../cli/operate/results";
 import { eventually } from "../eventually";
 import { type LabFleet } from "./labFleet";
 import { type SharedLab } from "./sharedLab";
@@ -25,10 +25,10 @@ export function hostCommandTests(lab: SharedLab): void {
 
   const command = (...args: string[]) => fleet.command(...args, "--stack", "lab");
 
-  async function act(...args: string[]): Promise<Report & { code: number | null }> {
+  async function act(...args: string[]): Promise<OperationReport & { code: number | null }> {
     const { code, stdout, stderr } = await command(...args, "--yes", "--json");
     if (stdout === "") throw new Error(stderr);
-    return { ...(JSON.parse(stdout) as Report), code };
+    return { ...(JSON.parse(stdout) as OperationReport), code };
   }
 
   const queueTraining = () => fleet.on("h4", QUEUE_TRAINING);
@@ -62,7 +62,7 @@ export function hostCommandTests(lab: SharedLab): void {
     await fleet.lab.restart("c2");
     await eventually(async () => {
       const { stdout } = await command("status", "--json");
-      expect((JSON.parse(stdout) as Report).hosts[0]).toMatchObject({
+      expect((JSON.parse(stdout) as OperationReport).hosts[0]).toMatchObject({
         host: "c2",
         state: "HEALTHY",
         drain: { forwarder: "enforcing" },

@@ -2,7 +2,7 @@
 
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { CODES, type Code } from "../../hosts/codes";
+import { CODES, type FindingCode } from "../../hosts/codes";
 import { loadInventory } from "../../hosts/inventory";
 import { MAX_BYTES } from "../../hosts/limits";
 import { type PlanOptions } from "../../hosts/plan/planFleet";
@@ -11,9 +11,9 @@ import { describeInventory, expectedOf } from "./support/describe";
 const DIRECTORY = join(__dirname, "rules");
 const FILES = readdirSync(DIRECTORY).sort();
 /** Too large for the repository; generated below. */
-const GENERATED: readonly Code[] = ["file-too-large"];
+const GENERATED: readonly FindingCode[] = ["file-too-large"];
 /** Not about the inventory; test/cli/init.slow.test.ts shows them. */
-const OF_STACKS: readonly Code[] = ["setting-outside-config"];
+const OF_STACKS: readonly FindingCode[] = ["setting-outside-config"];
 
 /** Rules about tunnels and devices apply only if these are enabled. */
 const optionsOf = (file: string): PlanOptions => {

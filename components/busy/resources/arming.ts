@@ -9,9 +9,9 @@ import { commitOf } from "../../host/restart";
 import { type ArmRequest, LEADER_MINUTES, PENDING_HOURS } from "../request";
 
 /** Says whether the leader has the run's code, has to be installed by a person, or lacks it for another reason. */
-export type LeaderState = "ready" | "awaited" | "behind";
+export type LeaderReadiness = "ready" | "awaited" | "behind";
 
-export function leaderStateOf({ plan }: RunStart, end: RunEnd): LeaderState {
+export function leaderStateOf({ plan }: RunStart, end: RunEnd): LeaderReadiness {
   const { tasks, members, wish } = end;
   const name = plan.coordinator ?? "";
   // The way back from withdrawn code does not wait for the leader.

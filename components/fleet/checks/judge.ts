@@ -5,7 +5,7 @@ import { type Attempt, type ForwarderReport } from "../../host/facts/checks";
 
 export type CheckedFacts = Pick<Facts, "checks" | "paths">;
 /** Has the facts of this stack's hosts, and undefined for one that could not be probed. */
-export type Seen = ReadonlyMap<string, CheckedFacts | undefined>;
+export type CheckedHosts = ReadonlyMap<string, CheckedFacts | undefined>;
 
 /** Something that has not carried a request for one host. */
 export interface OpenCheck extends Attempt {
@@ -26,12 +26,12 @@ const NOT_CONNECTED_YET = "not connected yet";
 const MAX_REPORTERS = 3;
 
 /** Returns the checks that are known to fail. */
-export function failedChecks(seen: Seen): OpenCheck[] {
+export function failedChecks(seen: CheckedHosts): OpenCheck[] {
   return openChecks(seen).filter(({ state }) => state === "fails");
 }
 
 /** Returns the checks that fail, and those that have not been tried yet. */
-export function openChecks(seen: Seen): OpenCheck[] {
+export function openChecks(seen: CheckedHosts): OpenCheck[] {
   const reports = new Map(
     [...seen].flatMap(([host, facts]) => {
       const report = facts?.checks?.forwarder;
@@ -48,7 +48,7 @@ export function openChecks(seen: Seen): OpenCheck[] {
   ];
 }
 
-function silentServices(seen: Seen): OpenCheck[] {
+function silentServices(seen: CheckedHosts): OpenCheck[] {
   return [...seen].flatMap(([host, facts]) => {
     const { forwarder = null, monitor = null } = facts?.checks ?? {};
     const services = {
@@ -74,7 +74,7 @@ function relayLinks(reports: Reports): OpenCheck[] {
   );
 }
 
-function monitors(seen: Seen): OpenCheck[] {
+function monitors(seen: CheckedHosts): OpenCheck[] {
   return [...seen].flatMap(([name, facts]) => {
     const monitor = facts?.checks?.monitor;
     if (!monitor || "silent" in monitor) return [];
@@ -132,7 +132,7 @@ class PathReports {
   }
 
   /** Returns the paths on which a host reaches nobody, although the other end is in order. */
-  outbound(seen: Seen): OpenCheck[] {
+  outbound(seen: CheckedHosts): OpenCheck[] {
     return [...this.reports].flatMap(([host, { problems, working }]) => {
       const isInOrder = (peer: string, path: string): boolean => {
         if (seen.has(peer)) return this.works(peer, path);

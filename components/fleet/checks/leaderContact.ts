@@ -4,7 +4,7 @@ import { type FleetPlan } from "../../../hosts/plan/types";
 import { describeAge } from "../../age";
 import { condition } from "../conditions/catalogue";
 import { hostList } from "../report/hostList";
-import { type Seen } from "./judge";
+import { type CheckedHosts } from "./judge";
 import { quorumOf } from "../../../hosts/plan/voters";
 
 export const LEADER_CUT_OFF = condition({
@@ -42,7 +42,7 @@ export function findLostContact(
     voters,
     hosts: planned,
   }: Pick<FleetPlan, "coordinator" | "voters" | "hosts">,
-  seen: Seen,
+  seen: CheckedHosts,
 ): LostContact | undefined {
   if (leader === null) return undefined;
   const records = [...seen].flatMap(([host, facts]) => {

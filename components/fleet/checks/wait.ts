@@ -1,6 +1,6 @@
 /** Asks hosts again until every path, relay and monitor has carried a request, or has had its time. */
 
-import { type CheckedFacts, type Seen, type OpenCheck, openChecks } from "./judge";
+import { type CheckedFacts, type CheckedHosts, type OpenCheck, openChecks } from "./judge";
 
 /** A failure that the run has not touched gets this many seconds, which is enough for one more attempt at a relay. */
 const RETRY_SECONDS = 6;
@@ -8,7 +8,7 @@ const MAX_PAUSE_SECONDS = 5;
 
 export interface CheckRun {
   /** Facts from before the run. */
-  readonly seen: Seen;
+  readonly seen: CheckedHosts;
   /** Hosts to ask in any case, because the run has made their facts outdated. */
   readonly outdated: readonly string[];
   /** Hosts that are as configured. The others are reported for their own reasons. */

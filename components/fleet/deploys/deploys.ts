@@ -1,11 +1,11 @@
 /** Puts the hosts' records together: the fleet's deploys, its one wanted release, and the way back. Pure. */
 
-import { type Deploy, type Wanted } from "../../host/facts/deploys";
+import { type Deploy, type WantedRelease } from "../../host/facts/deploys";
 import { type CodeVerdict } from "../../host/facts/verdicts";
 import { groupBy } from "../report/groupBy";
 import { inForce, isDoubted } from "../rollout/verdicts";
 import {
-  type Change,
+  type UnrecordedChange,
   equalCommits,
   type HostRecord,
   type HostRecords,
@@ -28,7 +28,7 @@ export class Deploys {
   readonly all: Deploy[];
   private readonly verdicts: readonly CodeVerdict[];
   private readonly sameCode: readonly (readonly string[])[];
-  private readonly changes: readonly Change[];
+  private readonly changes: readonly UnrecordedChange[];
 
   constructor(
     private readonly hosts: HostRecords,
@@ -70,7 +70,7 @@ export class Deploys {
   }
 
   /** Returns the release that a host runs. */
-  releaseOn(name: string): Wanted {
+  releaseOn(name: string): WantedRelease {
     const facts = this.hosts.get(name);
     const unrecorded = this.changes.find(({ host, isUndone }) => host === name && !isUndone);
     const id = facts?.release.deploy ?? unrecorded?.id ?? "";
@@ -78,14 +78,14 @@ export class Deploys {
   }
 
   /** Returns whether a release has what this deploy has brought, or what this rollback has taken back. */
-  isConcerned({ id, commit }: Wanted, deploy: Deploy): boolean {
+  isConcerned({ id, commit }: WantedRelease, deploy: Deploy): boolean {
     const brought = deploy.action === "up" ? deploy.to : deploy.from;
     if (!this.changesCode(deploy)) return id !== "" && id === brought.id;
     return commit !== null && this.isSameCode(commit, brought.commit);
   }
 
   /** Returns whether a rollback has taken this release back, and no deploy has asked for it since. */
-  isWithdrawn(release: Wanted): boolean {
+  isWithdrawn(release: WantedRelease): boolean {
     const isAskedFor = ({ to }: Deploy) => to.commit && this.isSameCode(release.commit, to.commit);
     return this.all.some(
       (one, index) =>
@@ -109,13 +109,13 @@ export class Deploys {
   }
 
   /** Returns whether a host was told of the release, and has not got it. */
-  hasMissed(name: string, { id }: Wanted): boolean {
+  hasMissed(name: string, { id }: WantedRelease): boolean {
     const told = this.hosts.get(name)?.release.deploys ?? [];
     return this.releaseOn(name).id < id && told.some((one) => one.id === id);
   }
 
   /** Returns whether a release is older than the settings of the wanted one. Those need not have concerned its host. */
-  mayLackSettings(release: Wanted, wanted: Wanted): boolean {
+  mayLackSettings(release: WantedRelease, wanted: WantedRelease): boolean {
     const brought = this.all.find(({ id }) => id === wanted.id);
     return brought !== undefined && !this.changesCode(brought) && release.id < wanted.id;
   }
@@ -127,7 +127,7 @@ export class Deploys {
   rollback(now: string, operator: string | null): Deploy | undefined {
     const { last } = this;
     if (last?.action !== "up") return last;
-    let to: Wanted | undefined = last.from;
+    let to: WantedRelease | undefined = last.from;
     while (to && !this.mayReturnTo(to, last)) to = this.before(to);
     if (!to) return undefined;
     const digest = this.all.find(({ id }) => id === to.id)?.digest ?? null;
@@ -135,17 +135,17 @@ export class Deploys {
     return { id, action: "rollback", operator, from: last.to, to, revision: 0, digest };
   }
 
-  private mayReturnTo(to: Wanted, left: Deploy): boolean {
+  private mayReturnTo(to: WantedRelease, left: Deploy): boolean {
     const keepsCode = this.isSameCode(to.commit, left.to.commit);
     return keepsCode || !(this.isRejected(to.commit) || this.isWithdrawn(to));
   }
 
-  private before({ id }: Wanted): Wanted | undefined {
+  private before({ id }: WantedRelease): WantedRelease | undefined {
     return this.all.find((one) => one.id === id && one.from.id < id)?.from;
   }
 
   /** Adds the deploy that a change shows, unless the host has only caught up with the last one. */
-  private addUnrecorded({ id, operator, from, to }: Change): void {
+  private addUnrecorded({ id, operator, from, to }: UnrecordedChange): void {
     const { last } = this;
     const isCaughtUp = !this.isSameCode(from, to) && last && this.isSameCode(to, last.to.commit);
     if (isCaughtUp || id <= (last?.id ?? "")) return;

@@ -40,7 +40,7 @@ export function usualValue<T>(
 }
 
 /** Describes the last change of a host's release by a run that has recorded no deploy. */
-export interface Change {
+export interface UnrecordedChange {
   readonly host: string;
   /** The start of that run, which is the same on all of its hosts. */
   readonly id: string;
@@ -52,9 +52,9 @@ export interface Change {
 }
 
 /** Older versions record no deploys. Neither does the plugin with a saved plan, whose runs have a nonce for a name. */
-export function unrecordedChanges(hosts: HostRecords): Change[] {
+export function unrecordedChanges(hosts: HostRecords): UnrecordedChange[] {
   const starts = new Map<string, string>();
-  return [...hosts].flatMap(([host, facts]): Change | [] => {
+  return [...hosts].flatMap(([host, facts]): UnrecordedChange | [] => {
     const { previous, rolledBackFrom: left, deploy } = facts.release;
     const [last, before] = releasesIn(facts.history);
     const isUndone = last?.action === "rollback";

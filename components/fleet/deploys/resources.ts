@@ -3,7 +3,7 @@
 import { changesServices } from "../../host/compareServices";
 import { shortDigest } from "../../host/digest";
 import { hasSameCode } from "../../host/facts/daemonCode";
-import { type Deploy, type Wanted } from "../../host/facts/deploys";
+import { type Deploy, type WantedRelease } from "../../host/facts/deploys";
 import { codeDigest } from "../../host/facts/prepared";
 import { type CodeVerdict } from "../../host/facts/verdicts";
 import { bringsNewCode, startsOtherwise } from "../../host/restart";
@@ -77,7 +77,7 @@ function releaseOf({ name, prepare, activate }: Task): unknown[] {
 }
 
 /** Returns whether a host that has the wanted release would get another. A move of the leader is no release. */
-function getsNewSettings(task: Task, deploys: Deploys, wanted: Wanted): boolean {
+function getsNewSettings(task: Task, deploys: Deploys, wanted: WantedRelease): boolean {
   const { name, facts, activate, handover } = task;
   if (!facts?.release.good || activate.spec.state === "absent" || handover) return false;
   const running = deploys.releaseOn(name);

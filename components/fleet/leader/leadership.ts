@@ -25,7 +25,7 @@ export interface Leadership {
   readonly silent: readonly string[];
 }
 
-export interface Observation {
+export interface LeaderObservation {
   readonly planned: string | null;
   /** Facts of every host in view; undefined for one that could not be probed. */
   readonly facts: ReadonlyMap<string, Facts | undefined>;
@@ -39,7 +39,7 @@ interface Report {
   readonly follows: string | null;
 }
 
-export function judgeLeadership(observation: Observation): Leadership {
+export function judgeLeadership(observation: LeaderObservation): Leadership {
   const { planned, facts } = observation;
   const nodes = [...facts.keys()].sort();
   const byFormerId = new Map(nodes.map((node) => [formerId(node, facts.get(node)), node]));
@@ -89,7 +89,7 @@ export function follows(node: string, facts: Facts | undefined): string | null {
 /**
  * Returns true for a node that could not be asked, while a daemon names it as its leader and has just heard from it.
  */
-export function leadsUnseen(node: string, facts: Observation["facts"]): boolean {
+export function leadsUnseen(node: string, facts: LeaderObservation["facts"]): boolean {
   const own = facts.get(node);
   if (reportOf(node, own) || (own && !hasDaemon(own))) return false;
   return [...facts].some(
@@ -135,7 +135,7 @@ function hears(facts: Facts | undefined, node: string): boolean {
 function stateOf(
   leaders: readonly string[],
   reports: readonly Report[],
-  observation: Observation,
+  observation: LeaderObservation,
 ): LeadershipState {
   if (leaders.length > 0) return leaders.length === 1 ? "one" : "several";
   const { planned, facts } = observation;
@@ -150,7 +150,7 @@ function stateOf(
 }
 
 /** Returns whether it is certain that nobody leads. It is not if the host that should lead may do so out of sight. */
-function isLeaderless(reports: readonly Report[], { planned, facts }: Observation): boolean {
+function isLeaderless(reports: readonly Report[], { planned, facts }: LeaderObservation): boolean {
   const isDown = (found: Facts | undefined) => found !== undefined && !hasDaemon(found);
   if (planned === null) return reports.length > 0 || [...facts.values()].every(isDown);
   // The leader belongs to another stack, whose run judges it.
@@ -159,7 +159,7 @@ function isLeaderless(reports: readonly Report[], { planned, facts }: Observatio
   return reports.length > 0 || isDown(facts.get(planned));
 }
 
-function isStarting(node: string | null, { facts, started }: Observation): boolean {
+function isStarting(node: string | null, { facts, started }: LeaderObservation): boolean {
   if (node === null) return false;
   if (started?.has(node)) return true;
   const found = facts.get(node);

@@ -5,7 +5,7 @@ import { isSameList, leaderList } from "./lease";
 import { describeAdvice, describeLoss } from "./messages";
 import { type Seen } from "./running";
 import { safeSteps } from "./safeSteps";
-import { planVoterChange, type Running, type SafeChange, type Wanted } from "./voterChange";
+import { planVoterChange, type Running, type SafeChange, type WantedVoters } from "./voterChange";
 
 export interface HeldChange {
   readonly kind: "held";
@@ -15,7 +15,7 @@ export interface HeldChange {
   readonly advice: readonly string[];
 }
 
-export type Decision = SafeChange | HeldChange;
+export type VoterDecision = SafeChange | HeldChange;
 
 /**
  * Returns a safe order for the change of voters, or why it is held.
@@ -26,9 +26,9 @@ export function decideVoters(
   running: Running,
   seen: Seen,
   changeable: ReadonlySet<string>,
-): Decision {
+): VoterDecision {
   const deployed = [...plan.hosts.values()].filter(({ action }) => action === "deploy");
-  const wanted: Wanted = {
+  const wanted: WantedVoters = {
     voters: plan.voters.declared,
     leader: plan.coordinator,
     effective: new Set(plan.voters.effective),
@@ -43,14 +43,14 @@ export function decideVoters(
   return { kind: "held", loss: describeLoss(change), advice: advise(running, wanted, seen) };
 }
 
-function advise(running: Running, wanted: Wanted, seen: Seen): string[] {
+function advise(running: Running, wanted: WantedVoters, seen: Seen): string[] {
   const old = leaderList(running);
   const alive = old.filter((name) => running.lists.has(name));
   const missing = alive.filter((name) => !wanted.deployed.has(name));
   const reachable = [...seen].flatMap(([name, facts]) =>
     facts && wanted.deployed.has(name) ? [name] : [],
   );
-  const restored: Wanted = {
+  const restored: WantedVoters = {
     ...wanted,
     effective: new Set([...wanted.effective, ...missing.filter((n) => wanted.voters.includes(n))]),
     deployed: new Set([...wanted.deployed, ...missing]),

@@ -19,7 +19,7 @@ import { isPlanned } from "../rollout/resources/forecast";
 import { condition } from "../conditions/catalogue";
 import { holdTask } from "../conditions/resources";
 import { hold } from "../conditions/hold";
-import { type Decision, decideVoters } from "./decision";
+import { type VoterDecision, decideVoters } from "./decision";
 import { droppedHosts, droppedNotices, withListed } from "./dropped";
 import { isSameList, leaderList } from "./lease";
 import { formerName, sharedCheckouts, sharedCheckoutText } from "./machines";
@@ -59,7 +59,7 @@ const note = (reason: string): Notice => ({ light: "green", reason });
 class Membership implements FeatureRun {
   private seen: Seen = new Map();
   private running: Running | undefined;
-  private decision: Decision | undefined;
+  private decision: VoterDecision | undefined;
   /** The leader's list after the run, if it is not the inventory's. */
   private remaining: readonly string[] | undefined;
 

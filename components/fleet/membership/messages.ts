@@ -35,7 +35,7 @@ export function describeLoss({ voters, granting }: UnsafeChange): string {
   return `the leader would have ${granting.length} of the ${neededFor(voters)} votes that it needs (voters: ${voters.join(", ")}; left: ${left})`;
 }
 
-export interface Advice {
+export interface VoterAdvice {
   /** Values of `p2p_voters`, one for each run; undefined if there is no safe way. */
   readonly steps: readonly (readonly string[])[] | undefined;
   /** Running voters that the file drops, retires, skips or has an error at. */
@@ -47,7 +47,7 @@ export interface Advice {
 }
 
 /** Returns the advice as one note for each line, so that a step is not wrapped in the middle. */
-export function describeAdvice({ steps, missing, down, isListChanged }: Advice): string[] {
+export function describeAdvice({ steps, missing, down, isListChanged }: VoterAdvice): string[] {
   const restore = `voters that still run, but are not deployed by this file: ${missing.join(", ")}; restore their entries (status: ready), and remove a host only after it has left p2p_voters`;
   const first = missing.length === 0 ? [] : [restore];
   if (!isListChanged && missing.length > 0) return [...first, OVERRIDE];

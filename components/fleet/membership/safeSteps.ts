@@ -1,7 +1,7 @@
 /** Splits a change of voters that is unsafe in one run into lists that are each safe. Pure. */
 
 import { leaderList } from "./lease";
-import { planVoterChange, type Running, type Wanted } from "./voterChange";
+import { planVoterChange, type Running, type WantedVoters } from "./voterChange";
 
 /** Bounds the search, which only grows large where there is no answer. */
 const MAX_TRIES = 2000;
@@ -10,7 +10,7 @@ const MAX_TRIES = 2000;
  * Returns the values of `p2p_voters`, one for each run and ending with the wanted one, or undefined if there are none.
  * @param wanted with the former voters' entries in the file, and every reachable host changeable
  */
-export function safeSteps(running: Running, wanted: Wanted): string[][] | undefined {
+export function safeSteps(running: Running, wanted: WantedVoters): string[][] | undefined {
   const seen = new Set<string>();
   let tries = 0;
   const search = (from: Running): string[][] | undefined => {
@@ -31,7 +31,7 @@ export function safeSteps(running: Running, wanted: Wanted): string[][] | undefi
 }
 
 /** Returns what is wanted, but with another `p2p_voters`. */
-export function withVoters(wanted: Wanted, voters: readonly string[]): Wanted {
+export function withVoters(wanted: WantedVoters, voters: readonly string[]): WantedVoters {
   const isEffective = (name: string): boolean =>
     (wanted.voters.includes(name) ? wanted.effective : wanted.deployed).has(name);
   return { ...wanted, voters, effective: new Set(voters.filter(isEffective)) };

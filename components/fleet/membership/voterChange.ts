@@ -18,7 +18,7 @@ export interface Running extends Daemons {
 }
 
 /** What the inventory asks for, and what this run can do about it. */
-export interface Wanted {
+export interface WantedVoters {
   readonly voters: readonly string[];
   /** This is null if no deployed host may lead. */
   readonly leader: string | null;
@@ -50,7 +50,7 @@ export interface UnsafeChange {
 
 export type VoterChange = SafeChange | UnsafeChange;
 
-export function planVoterChange(running: Running, wanted: Wanted): VoterChange {
+export function planVoterChange(running: Running, wanted: WantedVoters): VoterChange {
   const plain = simulate(running, wanted);
   if (plain.kind === "safe" && plain.waiting.length === 0) return plain;
   // From three voters to two, or from two to one, no restart is safe without the vote of the one that leaves.
@@ -67,7 +67,7 @@ export function planVoterChange(running: Running, wanted: Wanted): VoterChange {
 }
 
 /** Follows the run: `prepare` on all hosts, daemons that are down, a move of the leader, then the restarts. */
-function simulate(running: Running, wanted: Wanted): VoterChange {
+function simulate(running: Running, wanted: WantedVoters): VoterChange {
   const { voters, changeable } = wanted;
   const hadMajority = hasMajority(running, running.reached);
   const reached = reachedAfterPrepare(running, wanted);
@@ -90,7 +90,7 @@ function simulate(running: Running, wanted: Wanted): VoterChange {
   return orderRestarts(moved, wanted, wanted.effective, involved, hadMajority);
 }
 
-function reachedAfterPrepare(running: Running, wanted: Wanted): ReadonlySet<string> {
+function reachedAfterPrepare(running: Running, wanted: WantedVoters): ReadonlySet<string> {
   if (!wanted.deployed.has(running.leader)) return new Set();
   if (wanted.changeable.has(running.leader)) return wanted.effective;
   return new Set([...running.reached].filter((name) => wanted.deployed.has(name)));
@@ -102,7 +102,7 @@ function reachedAfterPrepare(running: Running, wanted: Wanted): ReadonlySet<stri
  */
 function orderRestarts(
   start: Daemons,
-  { voters, changeable }: Wanted,
+  { voters, changeable }: WantedVoters,
   reached: ReadonlySet<string>,
   involved: readonly string[],
   hadMajority: boolean,

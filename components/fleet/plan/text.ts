@@ -4,7 +4,7 @@ import { clip, columnsOf, wrap } from "../../columns";
 import { singleLine } from "../../untrusted";
 import { groupBy } from "../report/groupBy";
 import { hostList } from "../report/hostList";
-import { type ChangePlan, type Entry, type Section, SECTIONS } from "./types";
+import { type ChangePlan, type SharedChange, type Section, SECTIONS } from "./types";
 
 const SHOWN_HOSTS = 6;
 /** Without `--details`, a change has at most this many further lines, and a line at most this many columns. */
@@ -102,7 +102,7 @@ function nameHosts(hosts: readonly string[], fleet: readonly string[], isWhole: 
   return others.length === 0 ? `all ${hosts.length} hosts` : `all hosts except ${listed(others)}`;
 }
 
-function changeLines(entries: readonly Entry[], width: number, details: boolean): string[] {
+function changeLines(entries: readonly SharedChange[], width: number, details: boolean): string[] {
   return entries
     .flatMap(({ hosts, name, text, lines = [] }) => {
       if (name === undefined) return hosts.length > 0 ? wrap(text, width - 4, "", "  ") : [text];
@@ -117,7 +117,7 @@ function changeLines(entries: readonly Entry[], width: number, details: boolean)
 }
 
 /** Merges the entries of a value that differs from host to host, such as each host's own address. */
-function foldVariants(entries: readonly Entry[]): Entry[] {
+function foldVariants(entries: readonly SharedChange[]): SharedChange[] {
   return groupBy(
     entries,
     ({ name, text }) => name ?? text,

@@ -11,7 +11,7 @@ export interface Change {
 }
 
 /** Has a change with all hosts that get it. A change that concerns no particular host has none. */
-export interface Entry extends Change {
+export interface SharedChange extends Change {
   readonly hosts: readonly string[];
 }
 
@@ -33,7 +33,7 @@ export const SECTIONS = {
 
 export type Section = keyof typeof SECTIONS;
 
-export interface PlanEntry extends Entry {
+export interface PlanEntry extends SharedChange {
   readonly section: Section;
 }
 

@@ -9,7 +9,7 @@ export interface BadCommit {
   readonly hosts: readonly string[];
 }
 
-export interface Trial {
+export interface CommitAttempt {
   readonly name: string;
   /** The commit of `p2p:source`; null without one. */
   readonly wanted: string | null;
@@ -20,7 +20,7 @@ export interface Trial {
 }
 
 /** Returns the new commit if a canary has rejected it in this run, and is healthy on the one before. */
-export function findBadCommit(trials: readonly Trial[]): BadCommit | undefined {
+export function findBadCommit(trials: readonly CommitAttempt[]): BadCommit | undefined {
   const failed = trials.filter(
     ({ wanted, release, verdict }) =>
       verdict?.failedChecks && verdict.outcome === "rolled-back" && wanted !== release?.goodCommit,

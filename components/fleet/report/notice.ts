@@ -1,4 +1,5 @@
 import { type Condition } from "../conditions/catalogue";
+import { type Note } from "../../host/notes/note";
 
 export type Light = "green" | "yellow" | "red";
 
@@ -21,12 +22,9 @@ export function notice(
   return light === "green" ? { light, reason } : { light, reason, code: entry.code };
 }
 
-interface Remark {
+/** `short` and `isBackground` apply to green notices, as they do to a note about one host. */
+interface Remark extends Omit<Note, "text"> {
   readonly reason: string;
-  /** Stands for a green notice's reason in recaps without `--details`. */
-  readonly short?: string;
-  /** This green notice asks for no action, so a recap shows it only while it is new. */
-  readonly isBackground?: boolean;
   /** Says whether a background notice is old. @default true if the last `up` had the same text */
   readonly wasShown?: boolean;
   /** `fleet deploy` ends with this green notice too. */

@@ -7,7 +7,7 @@ import { readShardSettings } from "../shard/sharedSettings";
 import { readSettings } from "../settings/fleetSettings";
 import { type SecretName, secretsInClear } from "../settings/secrets";
 import { isUnattended, withoutRisks } from "../unattended";
-import { TOP_LEVEL, type ConfigSource, type Secret, type FleetConfig } from "./fleetConfig";
+import { TOP_LEVEL, type ConfigSource, type SecretSetting, type FleetConfig } from "./fleetConfig";
 import { stackSource } from "./source";
 
 const SECRET_IN_CLEAR =
@@ -57,7 +57,7 @@ export function readConfig(own = stackSource(), fromVoters?: FromVoters): FleetC
   };
 }
 
-export function secretIn(source: ConfigSource, name: SecretName): Secret {
+export function secretIn(source: ConfigSource, name: SecretName): SecretSetting {
   const text = source.get(name);
   return text === undefined ? undefined : pulumi.secret(text);
 }

@@ -32,33 +32,33 @@ export interface Scope {
 /** This scope is directly below the stack, and has no earlier run. */
 export const TOP_LEVEL: Scope = { prefix: "", lastOutputs: {}, nonce: "0" };
 
-export type Secret = Output<string> | undefined;
+export type SecretSetting = Output<string> | undefined;
 
-export interface FleetConfig extends FleetSettings, Readonly<Record<SecretName, Secret>> {
-  readonly clusterToken: Secret;
+export interface FleetConfig extends FleetSettings, Readonly<Record<SecretName, SecretSetting>> {
+  readonly clusterToken: SecretSetting;
   /** Teams without access to Tailscale's API give this ready-made auth key. */
-  readonly tailnetAuthKey: Secret;
+  readonly tailnetAuthKey: SecretSetting;
   /** All tunnels' secrets are derived from this one, so tunnels require it. */
-  readonly cloudflareSecret: Secret;
+  readonly cloudflareSecret: SecretSetting;
   /** Path forwarders authenticate each other with it, unless `p2p:identity` is `required`. */
-  readonly fleetSecret: Secret;
+  readonly fleetSecret: SecretSetting;
   /** The root certificate and all nodes' keys are derived from this secret. It is never sent to a host. */
-  readonly identitySecret: Secret;
+  readonly identitySecret: SecretSetting;
   /** The Access service token for the entry of another stack's mesh, as JSON with `client_id` and `client_secret`. */
-  readonly joinAccess: Secret;
+  readonly joinAccess: SecretSetting;
   /** Alerts are posted to these incoming webhooks. */
-  readonly slackWebhook: Secret;
-  readonly discordWebhook: Secret;
+  readonly slackWebhook: SecretSetting;
+  readonly discordWebhook: SecretSetting;
   /** URL of a dead man's switch outside the fleet. */
-  readonly watchdogUrl: Secret;
+  readonly watchdogUrl: SecretSetting;
   /** The logins at the brokers that the stack runs are derived from this secret. */
-  readonly relaySecret: Secret;
+  readonly relaySecret: SecretSetting;
   /** The URL of the user's own broker, including its login. */
-  readonly relayUrl: Secret;
+  readonly relayUrl: SecretSetting;
   /** A secret that `p2p:monitoring.receiver` can read from a file. */
-  readonly receiverSecret: Secret;
+  readonly receiverSecret: SecretSetting;
   /** The daemons' secret variables as JSON, for all hosts or by host pattern. */
-  readonly secretEnv: Secret;
+  readonly secretEnv: SecretSetting;
   /** In a sharded fleet, the stack with the voters shares these values. They are undefined in that stack itself. */
   readonly fromVoters?: FromVoters;
   /** Where the settings come from. */

@@ -9,7 +9,7 @@ import { exposedHosts } from "./exposed";
 import { forDeploy, hostCommits } from "./hostCommits";
 import { type FleetConfig } from "./fleetConfig";
 import { awaitedJobs } from "../report/awaitedJobs";
-import { findBadCommit, type Trial } from "../report/badCommit";
+import { findBadCommit, type CommitAttempt } from "../report/badCommit";
 import { commitOf } from "../../host/restart";
 import { isolatedNodes, withIsolated } from "../report/isolation";
 import { renderMarkdown } from "../report/markdown";
@@ -242,7 +242,7 @@ async function endPreview(
   };
 }
 
-function trialsOf({ tasks, results }: RunEnd): Trial[] {
+function trialsOf({ tasks, results }: RunEnd): CommitAttempt[] {
   return [...tasks.values()].flatMap(({ name, activate: { spec }, facts }) => {
     if (spec.state === "absent") return [];
     const result = results.get(name)?.activate;

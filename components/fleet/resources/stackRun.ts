@@ -14,7 +14,7 @@ import {
   PLAIN_UPDATE,
   readEngineCommand,
 } from "../engineCommand";
-import { type StackState } from "../placement";
+import { type StackResources } from "../placement";
 import { isInline } from "./sdk";
 
 interface StackRun {
@@ -27,7 +27,7 @@ interface StackRun {
   callsFunction: boolean;
   hasFailed: boolean;
   hasOwnWork: boolean;
-  state?: Promise<StackState>;
+  state?: Promise<StackResources>;
   command?: EngineCommand;
 }
 
@@ -66,14 +66,14 @@ export function referenceTo(stack: string): pulumi.StackReference {
 }
 
 /** Returns the stack's state from before this run. It is read only once. */
-export function stackState(): Promise<StackState> {
+export function stackState(): Promise<StackResources> {
   return (stackRun().state ??= readState());
 }
 
-async function readState(): Promise<StackState> {
+async function readState(): Promise<StackResources> {
   const answer = (await pulumi.runtime.invoke("pulumi:pulumi:readStackResourceOutputs", {
     stackName: fullStackName(),
-  })) as { outputs?: StackState };
+  })) as { outputs?: StackResources };
   // The outputs of commands are most of the state, and only the nonce depends on them.
   return Object.fromEntries(
     Object.entries(answer.outputs ?? {}).map(([urn, resource]) => [

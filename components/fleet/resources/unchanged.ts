@@ -1,7 +1,7 @@
 /** Registers resources in runs that do not plan a fleet: a preview with unknown arguments, `refresh` and `destroy`. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { pathInFleet, type StackState } from "../placement";
+import { pathInFleet, type StackResources } from "../placement";
 import { nameInUrn } from "../record";
 
 class Unchanged extends pulumi.CustomResource {}
@@ -21,7 +21,7 @@ async function providerVersions(): Promise<Readonly<Record<string, string>>> {
  * resources are not registered, because they would lose their dependencies and `retainOnDelete`.
  */
 export async function registerProviders(
-  resources: StackState,
+  resources: StackResources,
   fleet: pulumi.Resource,
   prefix: string,
 ): Promise<void> {
@@ -33,7 +33,7 @@ export async function registerProviders(
 
 /** Registers a fleet's resources as the state has them, so that a preview does not list them as deleted. */
 export async function registerUnchanged(
-  resources: StackState,
+  resources: StackResources,
   fleet: pulumi.Resource,
 ): Promise<void> {
   const versions = await providerVersions();

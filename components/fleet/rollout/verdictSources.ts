@@ -2,7 +2,7 @@
 
 import { hasSameCode } from "../../host/facts/daemonCode";
 import { type Facts } from "../../host/facts";
-import { type Check, type CodeVerdict } from "../../host/facts/verdicts";
+import { type CanaryCheck, type CodeVerdict } from "../../host/facts/verdicts";
 import { type VerdictsState } from "../state/verdicts";
 import { type Code, inForce, nextSerial, verdictOn } from "./verdicts";
 
@@ -182,7 +182,7 @@ function adoptedAgain(known: readonly CodeVerdict[], hosts: readonly Witness[]):
 }
 
 /** Older versions have recorded the failed step only as the beginning of the history's error. */
-function failureOn(facts: Facts, commit: string): { host: string; check: Check }[] {
+function failureOn(facts: Facts, commit: string): { host: string; check: CanaryCheck }[] {
   if (!facts.release.failed?.some((one) => one.commit === commit)) return [];
   const entry = facts.history?.find((one) => one.commit === commit && one.error !== null);
   const step = entry?.error?.split(":")[0] ?? "comparison";

@@ -14,7 +14,7 @@ export type PresetSetting = (typeof PRESET_SETTINGS)[number];
 
 type Mapping = Readonly<Record<string, unknown>>;
 /** The three settings as they are written, possibly with mistakes. */
-export type Entries = Readonly<Record<PresetSetting, unknown>>;
+export type PresetEntries = Readonly<Record<PresetSetting, unknown>>;
 
 /** One value of the three settings, as it would be written. */
 export interface PresetValue {
@@ -25,7 +25,7 @@ export interface PresetValue {
 }
 
 export interface Expansion {
-  readonly entries: Entries;
+  readonly entries: PresetEntries;
   /** It is empty without the preset. */
   readonly origins: readonly PresetValue[];
 }
@@ -60,7 +60,7 @@ export function writtenLoop(services: unknown): string | undefined {
   return [LOOP_NAME, ...Object.keys(all)].find((name) => runsLoop(asMapping(all[name])));
 }
 
-export function expandPreset(preset: RingRiftSettings | null, own: Entries): Expansion {
+export function expandPreset(preset: RingRiftSettings | null, own: PresetEntries): Expansion {
   if (preset === null) return { entries: own, origins: [] };
   const origins: PresetValue[] = [];
 

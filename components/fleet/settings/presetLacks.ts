@@ -4,13 +4,16 @@ import { RINGRIFT_COPIES } from "../../ringrift/copies";
 import { RINGRIFT_ENV } from "../../ringrift/daemon";
 import { LOOP_NAME, RINGRIFT_SERVICES } from "../../ringrift/loop";
 import { type RingRiftSettings } from "./features/ringrift";
-import { asMapping, asTexts, type Entries, PRESET_RULES, writtenLoop } from "./preset";
+import { asMapping, asTexts, type PresetEntries, PRESET_RULES, writtenLoop } from "./preset";
 
 const PAGE = "docs/operate/services.md#ringrifts-defaults";
 const LISTS = { files: "pattern", exclude: "exclusion" };
 
 /** Returns one sentence, or undefined if the stack has none of these entries, or they lack nothing. */
-export function presetLacks(preset: RingRiftSettings | null, own: Entries): string | undefined {
+export function presetLacks(
+  preset: RingRiftSettings | null,
+  own: PresetEntries,
+): string | undefined {
   const rules = asMapping(own.copies);
   // An entry without `from` overrides single keys on purpose.
   const written = Object.keys(PRESET_RULES).filter((name) => "from" in asMapping(rules[name]));
@@ -34,7 +37,10 @@ function lackingPatterns(name: string, rule: unknown, hasPreset: boolean): strin
   });
 }
 
-function lackingEntries({ env, services, copies }: Entries, loop: string | undefined): string[] {
+function lackingEntries(
+  { env, services, copies }: PresetEntries,
+  loop: string | undefined,
+): string[] {
   const variables = missingFrom(namesIn(env), Object.keys(RINGRIFT_ENV));
   const rules = missingFrom(namesIn(copies), Object.keys(RINGRIFT_COPIES));
   const common = [...named("rule", rules), ...named("variable", variables)];

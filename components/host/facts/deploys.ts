@@ -4,7 +4,7 @@ import * as z from "zod";
 import { count, list, text } from "../../untrusted";
 
 /** Names a release of the whole fleet. Each host has a digest of its own for it. */
-export interface Wanted {
+export interface WantedRelease {
   /** The ID of the deploy that has brought it. It is empty if no deploy has, or none is known. */
   readonly id: string;
   /** This is null without `p2p:source`. */
@@ -16,8 +16,8 @@ export interface Deploy {
   readonly id: string;
   readonly action: "up" | "rollback";
   readonly operator: string | null;
-  readonly from: Wanted;
-  readonly to: Wanted;
+  readonly from: WantedRelease;
+  readonly to: WantedRelease;
   /** Counts the commits that have followed without changing the daemon's code. `to` has the last of them. */
   readonly revision: number;
   /** A digest of the releases that all hosts were to get, or null if that is not known. */

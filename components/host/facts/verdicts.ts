@@ -5,7 +5,7 @@ import { count, list, text } from "../../untrusted";
 
 /** A canary can fail these checks. `services` stands for the team's, and `command` for `canaryCommand`. */
 export const check = z.enum(["health", "services", "claims", "heartbeats", "command"]);
-export type Check = z.infer<typeof check>;
+export type CanaryCheck = z.infer<typeof check>;
 
 export const verdictState = z.enum(["rejected", "untried", "proven"]);
 
@@ -20,7 +20,7 @@ export interface CodeVerdict {
   /** A later verdict has a higher number, so that no clock decides. */
   readonly serial: number;
   /** A rejection has the checks that failed, the hosts on which they did, and the length of that soak. */
-  readonly checks?: readonly Check[];
+  readonly checks?: readonly CanaryCheck[];
   /** Untried code has the host on which it has failed after its canary, if it has. */
   readonly hosts?: readonly string[];
   readonly soakSeconds?: number;

@@ -13,7 +13,7 @@ import { wasDeployed } from "../../fleet/membership/dropped";
 import { type NodeList } from "../../fleet/nodes/list";
 import { certificatePlaceholder, type Issued, nodeCertificate } from "../certificates";
 import { cutOffNodes, describeCutOff, hasOldForwarders, splitWarning } from "../cutOff";
-import { type Seen, withIdentities } from "../members";
+import { type SeenForwarders, withIdentities } from "../members";
 import { type ActiveMode, type IdentityState } from "../../fleet/state/identity";
 import { listNotices, type ListReach } from "../notices";
 import { type HostIdentity } from "../part";
@@ -30,7 +30,7 @@ const CERTIFICATE_MISSING = condition({
 });
 
 export class FleetIdentity implements FeatureRun {
-  private seen: Seen = new Map();
+  private seen: SeenForwarders = new Map();
   /** The state after the run, known once the list has been made. */
   private next: IdentityState | undefined;
   private found: readonly Notice[] = [];
@@ -108,7 +108,7 @@ export class FleetIdentity implements FeatureRun {
     return { head: { ...sorted.head, serial }, nodes: sorted.nodes };
   }
 
-  revise(seen: Seen): boolean {
+  revise(seen: SeenForwarders): boolean {
     const { config, previous } = this.start;
     const isTakenForNew = config.identity === null && previous.identity === undefined;
     // A stack whose runs have all failed has no outputs, but may have running hosts.

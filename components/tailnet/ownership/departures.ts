@@ -8,7 +8,7 @@ import { type DeviceRecord } from "../../fleet/state/tailnet";
 import { type Device } from "../api";
 import { selectorsOf } from "../revocation";
 import { shortName } from "./entries";
-import { type Evidence, fleetMarks, markedEntries } from "./evidence";
+import { type TailnetEvidence, fleetMarks, markedEntries } from "./evidence";
 import { devicesExcept, type KnownDevice, knownDevices } from "./knownDevices";
 import { looksSelfJoined, mayDelete, sharesAny } from "./owner";
 
@@ -16,7 +16,11 @@ import { looksSelfJoined, mayDelete, sharesAny } from "./owner";
 export type Fate =
   { readonly kind: "unchanged" | "deleted" } | { readonly kind: "kept"; readonly why: string };
 
-export function fateOf(known: KnownDevice, revocation: Revocation, evidence: Evidence): Fate {
+export function fateOf(
+  known: KnownDevice,
+  revocation: Revocation,
+  evidence: TailnetEvidence,
+): Fate {
   const { owner, record, hasLeft } = known;
   if (record.isLoggedOut && mayDelete(owner, record)) return { kind: "deleted" };
   if (!record.isLoggedOut && (!hasLeft || revocation === "later")) return { kind: "unchanged" };
@@ -27,7 +31,7 @@ export function fateOf(known: KnownDevice, revocation: Revocation, evidence: Evi
 function whyKept(
   { host, device, owner, record }: KnownDevice,
   revocation: Revocation,
-  evidence: Evidence,
+  evidence: TailnetEvidence,
 ): string | undefined {
   const name = shortName(device);
   if (owner === "other-stack") return `another fleet uses ${name} now`;
@@ -42,11 +46,14 @@ function whyKept(
 }
 
 /** Returns whether a host's entry is missing, and SSH would need its device if the entry came back. */
-const isOnlyWayBack = (host: string, { plan, previous }: Evidence): boolean =>
+const isOnlyWayBack = (host: string, { plan, previous }: TailnetEvidence): boolean =>
   !plan.hosts.has(host) && Boolean(previous.tailnet.sshHosts?.includes(host));
 
 /** Returns whether the host's entry may be missing by mistake, and no run could restore this device. */
-export function mayBeMissed({ host, owner, record }: KnownDevice, evidence: Evidence): boolean {
+export function mayBeMissed(
+  { host, owner, record }: KnownDevice,
+  evidence: TailnetEvidence,
+): boolean {
   if (record.isLoggedOut) return false;
   return isOnlyWayBack(host, evidence) || (owner === "team" && !evidence.plan.hosts.has(host));
 }
@@ -55,7 +62,10 @@ export function mayBeMissed({ host, owner, record }: KnownDevice, evidence: Evid
  * Returns the records for the next run. A stored unknown owner also binds `fleet orphans`, so it is not stored for an
  * offline device that has the fleet's tag and the name of a host that left earlier. That command exists to remove those.
  */
-export function recordsToKeep(known: readonly KnownDevice[], evidence: Evidence): DeviceRecord[] {
+export function recordsToKeep(
+  known: readonly KnownDevice[],
+  evidence: TailnetEvidence,
+): DeviceRecord[] {
   const { areAmbiguous } = fleetMarks(evidence);
   const isLeftBehind = ({ host, tie, device }: KnownDevice): boolean =>
     tie === "name" && hadLeft(host, evidence) && !device.connectedToControl && !areAmbiguous;
@@ -68,7 +78,7 @@ export function recordsToKeep(known: readonly KnownDevice[], evidence: Evidence)
 /** Returns whether a host has left, and was out of service in the last run already. */
 export function hadLeft(
   host: string,
-  { plan, previous }: Pick<Evidence, "plan" | "previous">,
+  { plan, previous }: Pick<TailnetEvidence, "plan" | "previous">,
 ): boolean {
   const last = previous.hosts[host];
   if (!last) return !plan.hosts.has(host);
@@ -81,7 +91,7 @@ export function hadLeft(
  * Returns the devices that the fleet's rules admit, although they are neither a host's nor a guest's. They remain if an
  * entry is deleted after a killed run or a lost state.
  */
-export function strayDevices(evidence: Evidence): Device[] {
+export function strayDevices(evidence: TailnetEvidence): Device[] {
   const entries = markedEntries(evidence);
   const [admitted, marks] = [entries && selectorsOf(entries), fleetMarks(evidence)];
   return devicesExcept(knownDevices(evidence), evidence).filter(
@@ -94,7 +104,7 @@ export function strayDevices(evidence: Evidence): Device[] {
 export function leftOverNotices(
   known: readonly KnownDevice[],
   strays: readonly Device[],
-  { plan, seen }: Evidence,
+  { plan, seen }: TailnetEvidence,
 ): Notice[] {
   const left = known.filter(({ hasLeft }) => hasLeft);
   const former = known.filter(

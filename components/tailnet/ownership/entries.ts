@@ -7,7 +7,7 @@ import { type Device } from "../api";
 import { peerOf } from "../hostDevices";
 import { selectorsOf } from "../revocation";
 import {
-  type Evidence,
+  type TailnetEvidence,
   fleetMarks,
   hasJoinedDevices,
   markedEntries,
@@ -29,7 +29,7 @@ export const shortName = ({ name, hostname, addresses, nodeId }: Device): string
   name.split(".")[0] || hostname || (addresses[0] ?? nodeId);
 
 /** Returns whether the state shows that this stack has written the entries or, where there are none, given the tags. */
-export function hasRecordOfEntries(evidence: Evidence, managesPolicy: boolean): boolean {
+export function hasRecordOfEntries(evidence: TailnetEvidence, managesPolicy: boolean): boolean {
   if (evidence.previous.tailnet.policy !== null) return true;
   if (managesPolicy && markedEntries(evidence)) return false;
   const tag = voterTag(evidence.plan.fleetId);
@@ -40,7 +40,7 @@ export function hasRecordOfEntries(evidence: Evidence, managesPolicy: boolean): 
 }
 
 /** Returns whether a fleet with this ID is in the tailnet, and only the hosts can tell if it is this stack's. */
-export function needsHosts(evidence: Evidence, managesPolicy: boolean): boolean {
+export function needsHosts(evidence: TailnetEvidence, managesPolicy: boolean): boolean {
   const hasVoter = evidence.devices?.some(({ tags }) =>
     tags.includes(voterTag(evidence.plan.fleetId)),
   );
@@ -54,7 +54,7 @@ export function needsHosts(evidence: Evidence, managesPolicy: boolean): boolean 
  * @param change what this stack's entries would make of the policy; undefined if it stays as it is
  */
 export function examineEntries(
-  evidence: Evidence,
+  evidence: TailnetEvidence,
   managesPolicy: boolean,
   change?: TailnetChange,
 ): EntriesFinding {
@@ -70,7 +70,7 @@ export function examineEntries(
 }
 
 interface Situation {
-  readonly evidence: Evidence;
+  readonly evidence: TailnetEvidence;
   readonly change: TailnetChange | undefined;
   readonly known: readonly KnownDevice[];
   /** The tags and addresses that the entries admit now. */

@@ -10,7 +10,7 @@ import { type Facts, type TailnetFact } from "../../host/facts";
 import { isForeign } from "../../host/machine";
 import { type Verdict } from "../../host/verdict";
 import { type Device } from "../api";
-import { type FleetPolicy } from "../mergePolicy";
+import { type OwnedPolicy } from "../mergePolicy";
 import { selectorsOf } from "../revocation";
 import { type FleetMarks, sharesAny } from "./owner";
 
@@ -22,7 +22,7 @@ type HostReport = Pick<Facts, "init" | "release" | "sshSession"> & {
   readonly tailnet?: Login | null;
 };
 
-export interface Evidence {
+export interface TailnetEvidence {
   /** The plan of the whole fleet, with the hosts of all shards. */
   readonly plan: FleetPlan;
   readonly inventory: Pick<CheckedInventory, "hosts"> | null | undefined;
@@ -34,7 +34,7 @@ export interface Evidence {
   /** The API's list; null if it cannot be read. */
   readonly devices: readonly Device[] | null;
   /** The fleets that have entries in the policy; none if it cannot be read. */
-  readonly fleets: readonly FleetPolicy[];
+  readonly fleets: readonly OwnedPolicy[];
   /** The tailnet addresses from which the run logs in. */
   readonly operator: readonly string[];
 }
@@ -42,14 +42,14 @@ export interface Evidence {
 export const idOf = ({ nodeId, id }: Device): string => nodeId || id;
 
 /** Returns the tailnet address in a host's entry. */
-export const writtenAddress = (host: string, { inventory }: Evidence): string | undefined =>
+export const writtenAddress = (host: string, { inventory }: TailnetEvidence): string | undefined =>
   inventory?.hosts.get(host)?.tailnetAddress ?? undefined;
 
 /** Returns the policy's entries that have this fleet's ID. */
-export const markedEntries = ({ fleets, plan }: Evidence): FleetPolicy | undefined =>
+export const markedEntries = ({ fleets, plan }: TailnetEvidence): OwnedPolicy | undefined =>
   fleets.find(({ fleetId }) => fleetId === plan.fleetId);
 
-export function fleetMarks(evidence: Evidence): FleetMarks {
+export function fleetMarks(evidence: TailnetEvidence): FleetMarks {
   const { plan, previous, classes, fleets } = evidence;
   const { fleetId } = plan;
   const entries = markedEntries(evidence);
@@ -82,11 +82,11 @@ export function fleetMarks(evidence: Evidence): FleetMarks {
 }
 
 /** Returns whether the stack remembers a device that it has joined. */
-export const hasJoinedDevices = (evidence: Evidence): boolean =>
+export const hasJoinedDevices = (evidence: TailnetEvidence): boolean =>
   recordedDevices(evidence).some(({ owner }) => owner === "ours");
 
 /** Returns whether a host reports this device, and the device is not known to belong to another machine. */
-export function mayClaim(host: string, device: Device, evidence: Evidence): boolean {
+export function mayClaim(host: string, device: Device, evidence: TailnetEvidence): boolean {
   const { seen, inventory, operator } = evidence;
   const { nodeId, addresses } = seen.get(host)?.tailnet ?? {};
   if (nodeId ? nodeId !== idOf(device) : !sharesAny(device.addresses, addresses)) return false;
@@ -98,7 +98,7 @@ export function mayClaim(host: string, device: Device, evidence: Evidence): bool
 }
 
 /** Returns the devices that the stack remembers. The state of a version before 0.9.0 has them in three other places. */
-export function recordedDevices({ previous, plan }: Evidence): readonly DeviceRecord[] {
+export function recordedDevices({ previous, plan }: TailnetEvidence): readonly DeviceRecord[] {
   const { devices, leftDevices = {}, teamDevices = {} } = previous.tailnet;
   if (devices) return devices;
   const left = Object.entries(leftDevices).map(
@@ -139,10 +139,10 @@ export function recordedDevices({ previous, plan }: Evidence): readonly DeviceRe
 
 /** Adds a join's result, which is newer than the host's facts and the API's list. */
 export function withJoin(
-  evidence: Evidence,
+  evidence: TailnetEvidence,
   host: string,
   joined: NonNullable<Verdict["tailnet"]>,
-): Evidence {
+): TailnetEvidence {
   const { seen, devices } = evidence;
   const facts = seen.get(host);
   if (!facts) return evidence;

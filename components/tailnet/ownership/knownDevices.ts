@@ -11,7 +11,7 @@ import { isNameOf } from "../../host/join";
 import { isForeign } from "../../host/machine";
 import { type Device } from "../api";
 import {
-  type Evidence,
+  type TailnetEvidence,
   fleetMarks,
   idOf,
   mayClaim,
@@ -49,7 +49,10 @@ export interface KnownDeviceOptions {
 }
 
 /** Returns the known devices. One that the API no longer lists is forgotten; while the API fails, none is. */
-export function knownDevices(evidence: Evidence, options: KnownDeviceOptions = {}): KnownDevice[] {
+export function knownDevices(
+  evidence: TailnetEvidence,
+  options: KnownDeviceOptions = {},
+): KnownDevice[] {
   const { plan, seen, previous } = evidence;
   const { marks = fleetMarks(evidence), leftEarlier = [] } = options;
   const records = recordedDevices(evidence);
@@ -84,14 +87,16 @@ export function knownDevices(evidence: Evidence, options: KnownDeviceOptions = {
 
 type Sighting = Pick<DeviceEvidence, "reported" | "recorded"> & { readonly device: Device };
 
-export const devicesExcept = (known: readonly KnownDevice[], { devices }: Evidence): Device[] =>
-  (devices ?? []).filter((device) => !known.some((one) => one.device === device));
+export const devicesExcept = (
+  known: readonly KnownDevice[],
+  { devices }: TailnetEvidence,
+): Device[] => (devices ?? []).filter((device) => !known.some((one) => one.device === device));
 
 const isRecordOf = ({ id, address }: DeviceRecord, device: Device): boolean =>
   id && idOf(device) ? id === idOf(device) : device.addresses.includes(address);
 
 /** Stands in for the API's list with what the hosts report and the stack remembers. */
-function assumedDevices(records: readonly DeviceRecord[], { seen }: Evidence): Device[] {
+function assumedDevices(records: readonly DeviceRecord[], { seen }: TailnetEvidence): Device[] {
   const reported = [...seen.values()].flatMap((facts): Device[] => {
     if (!facts?.tailnet || !(facts.tailnet.nodeId || facts.tailnet.addresses[0])) return [];
     const { nodeId, name, hostname, addresses, tags } = facts.tailnet;
@@ -118,7 +123,7 @@ function assumedDevices(records: readonly DeviceRecord[], { seen }: Evidence): D
  * Returns the function that finds a device's host. Hosts that stay come first, so that one which leaves cannot take
  * another's device with it. Names come last, because a device chooses its own.
  */
-function hostFinder(evidence: Evidence, marks: FleetMarks) {
+function hostFinder(evidence: TailnetEvidence, marks: FleetMarks) {
   const { plan, seen, previous } = evidence;
   const hosts = [...new Set([...plan.hosts.keys(), ...Object.keys(previous.hosts)])];
   const left = hosts.filter((host) => isGone(plan.hosts.get(host)));
@@ -169,7 +174,7 @@ function indexOf<Item>(
 function reportedOwner(
   host: string,
   { device, recorded }: Sighting,
-  evidence: Evidence,
+  evidence: TailnetEvidence,
   marks: FleetMarks,
 ): DeviceEvidence["reported"] {
   const { plan, seen, previous } = evidence;
@@ -192,7 +197,7 @@ function reportedOwner(
 function mayBeNamesake(
   host: string,
   { device, recorded }: Sighting,
-  { plan, seen, previous }: Evidence,
+  { plan, seen, previous }: TailnetEvidence,
 ): boolean {
   const planned = plan.hosts.get(host);
   if (planned?.action === "deploy" && hasFolder(planned)) return true;
@@ -204,7 +209,7 @@ function mayBeNamesake(
 }
 
 /** Returns whether the host is a rented container, and the inventory or the API confirm that this device is in it. */
-function isRentedDevice(host: string, device: Device, evidence: Evidence): boolean {
+function isRentedDevice(host: string, device: Device, evidence: TailnetEvidence): boolean {
   const { plan, inventory, devices } = evidence;
   const entry = inventory?.hosts.get(host);
   if (!entry || devices === null) return false;
@@ -237,7 +242,7 @@ function ownerToRecord(
 function flagsToRecord(
   host: string,
   { device, reported, recorded }: Sighting,
-  evidence: Evidence,
+  evidence: TailnetEvidence,
   { deployed = [], loggedOut = [], moved = [] }: KnownDeviceOptions,
 ): Pick<DeviceRecord, "isRental" | "isLoggedOut"> {
   const last = recorded?.host === host ? recorded : undefined;

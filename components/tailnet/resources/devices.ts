@@ -21,7 +21,7 @@ import {
   recordsToKeep,
   strayDevices,
 } from "../ownership/departures";
-import { type Evidence, idOf, withJoin } from "../ownership/evidence";
+import { type TailnetEvidence, idOf, withJoin } from "../ownership/evidence";
 import { type KnownDevice, knownDevices } from "../ownership/knownDevices";
 import { mayDelete } from "../ownership/owner";
 import { apiResultOf, type TailnetSurvey } from "../survey";
@@ -63,7 +63,7 @@ export async function settleDevices(
     ),
   };
   const when = (host: string) => (ofOtherShards.includes(host) ? "later" : revocationOf(host));
-  const judge = (evidence: Evidence): Judged[] =>
+  const judge = (evidence: TailnetEvidence): Judged[] =>
     knownDevices(evidence, events)
       .filter((known) => concernsStack(known, start))
       .map((known) => ({ ...known, fate: fateOf(known, when(known.host), evidence) }));
@@ -117,7 +117,7 @@ function evidenceAfterJoins(
   start: RunStart,
   { tasks, results }: RunEnd,
   survey: TailnetSurvey | null,
-): Evidence {
+): TailnetEvidence {
   const seen = new Map([...tasks].map(([name, { facts }]) => [name, facts]));
   return [...results].reduce(
     (evidence, [host, { join }]) => {
@@ -144,8 +144,8 @@ const hostsOf = (devices: readonly Judged[]): string =>
 /** Deletes the devices that are due, and returns the others. A run takes minutes, so it judges by a new list, which also has the IDs of new devices. */
 async function deleteDue(
   start: RunStart,
-  evidence: Evidence,
-  judge: (evidence: Evidence) => Judged[],
+  evidence: TailnetEvidence,
+  judge: (evidence: TailnetEvidence) => Judged[],
   isPolicyUnread: boolean,
 ): Promise<Judged[]> {
   const expected = judge(evidence);

@@ -4,15 +4,15 @@ import { networkInterfaces } from "node:os";
 import { isTailnetIPv4 } from "../../../hosts/fields";
 import { type RunStart } from "../../fleet/resources/feature";
 import { fleetsIn } from "../otherFleets";
-import { type Evidence } from "../ownership/evidence";
+import { type TailnetEvidence } from "../ownership/evidence";
 import { type TailnetSurvey } from "../survey";
 
 /** @param survey is null while `p2p:tailnet` is off */
 export function evidenceOf(
   start: RunStart,
   survey: TailnetSurvey | null,
-  seen: Evidence["seen"] = new Map(),
-): Evidence {
+  seen: TailnetEvidence["seen"] = new Map(),
+): TailnetEvidence {
   const { config, plan, inventory, previous } = start;
   return {
     plan,
@@ -27,7 +27,7 @@ export function evidenceOf(
 }
 
 /** Returns this machine's own tailnet addresses, and those from which hosts see it log in. */
-function controllerAddresses({ plan }: RunStart, seen: Evidence["seen"]): string[] {
+function controllerAddresses({ plan }: RunStart, seen: TailnetEvidence["seen"]): string[] {
   const local = Object.values(networkInterfaces()).flatMap((entries = []) =>
     entries.map(({ address }) => address),
   );

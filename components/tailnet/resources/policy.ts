@@ -9,7 +9,7 @@ import { type TailnetSettings } from "../../fleet/settings/features/tailnet";
 import { type TailnetApi } from "../api";
 import { decidePolicy, type PolicyDecision } from "../decidePolicy";
 import { PolicyTextError } from "../hujson";
-import { type FleetPolicy } from "../mergePolicy";
+import { type OwnedPolicy } from "../mergePolicy";
 import { type TailnetState } from "../../fleet/state/tailnet";
 import { allPeers } from "../hostDevices";
 import { type AdmittedDevice, policyPart, SSH_PORT } from "../policy";
@@ -175,7 +175,7 @@ export function wantedFleetPolicy({
   tagsInUse = [],
   admitted,
   isUninstalled,
-}: PolicyContext): FleetPolicy {
+}: PolicyContext): OwnedPolicy {
   const keptTags = recordedTags(plan, ["skip"], deviceTags);
   const tagsOfOmittedHosts = leftOut.flatMap((name) => deviceTags[name] ?? []);
   keptTags.push(

@@ -21,7 +21,7 @@ import { fleetTags, recordedTags } from "../tags";
 import { deviceTagsOf, type PolicyContext } from "./policy";
 import { tagOf } from "../../../hosts/plan/fleetId";
 import { stringsIn } from "../access/selectors";
-import { type Evidence, fleetMarks, markedEntries } from "../ownership/evidence";
+import { type TailnetEvidence, fleetMarks, markedEntries } from "../ownership/evidence";
 import { type KnownDevice, knownDevices } from "../ownership/knownDevices";
 import { ownerOf, sharesAny } from "../ownership/owner";
 import { evidenceOf } from "./evidence";
@@ -71,7 +71,7 @@ export class TeamDevices {
    * Returns the tags that only the present policy admits, and that a device still needs because this run cannot log it
    * in again. That happens if its host is down, and has a corrected provider or is missing from a new state.
    */
-  private tagsThatStay(known: readonly KnownDevice[], evidence: Evidence): string[] {
+  private tagsThatStay(known: readonly KnownDevice[], evidence: TailnetEvidence): string[] {
     const { config, plan, partial, previous } = this.start;
     const admitted =
       markedEntries(evidence)?.grants.flatMap(({ value }) => stringsIn(value["dst"])) ?? [];

@@ -9,7 +9,7 @@ import { existing, type CloudflareSurvey, hasConnector, namesOf, surveyAccount }
 import { forget, stateEntries } from "./engineState";
 import { cloudflareApi, deleteConnected, dropConnections } from "./connections";
 import { type CloudflareApi } from "../api";
-import { decideOwners, type Evidence } from "../owner";
+import { decideOwners, type TunnelEvidence } from "../owner";
 import { announce } from "../../fleet/plan/resources/previewLog";
 import { messageOf, reportProblem, storedIds } from "./ownership";
 import { type Scope } from "../../fleet/resources/fleetConfig";
@@ -64,7 +64,7 @@ export async function leaveCloudflare(
 async function closeOtherNames(
   api: CloudflareApi,
   { zoneId, records, access }: CloudflareSurvey,
-  evidence: Evidence,
+  evidence: TunnelEvidence,
 ): Promise<void> {
   const { stored } = evidence;
   const owners = decideOwners(evidence);

@@ -1,6 +1,6 @@
 /** docs/reference/findings.md: every finding code. */
 
-import { CODES, type Code } from "../../../hosts/codes";
+import { CODES, type FindingCode } from "../../../hosts/codes";
 import { type Severity } from "../../../hosts/finding";
 import { ACTIVE_WORDS, INACTIVE_WORDS } from "../../../hosts/status";
 import { codeList, GENERATED, table } from "./markdown";
@@ -28,7 +28,7 @@ const MEANING: readonly {
 ];
 
 function ruleTable(severity: Severity): string {
-  const codes = Object.keys(CODES) as Code[];
+  const codes = Object.keys(CODES) as FindingCode[];
   const rows = codes
     .filter((code) => CODES[code].severity === severity)
     .map((code) => [`\`${code}\``, CODES[code].rule]);

@@ -1,6 +1,6 @@
 import {
   decideFailover,
-  type Situation,
+  type FailoverSituation,
   type Treatment,
   whyNoFailover,
 } from "../../../components/failover/decision";
@@ -38,7 +38,7 @@ const LOST = { missed: 900 };
 function decide(
   changed: Record<string, Facts | undefined> = {},
   treatments: Record<string, Treatment> = {},
-  more: Partial<Situation> = {},
+  more: Partial<FailoverSituation> = {},
 ): string {
   const facts: typeof changed = {
     b: voter("b", LOST),

@@ -3,19 +3,19 @@ import {
   hasOtherResources,
   placeFleet,
   resourcesOf,
-  type StackState,
+  type StackResources,
 } from "../../../components/fleet/placement";
 import { FLEET_TYPE, packRecord } from "../../../components/fleet/record";
 
 const SELF = "organization/p2p/prod";
 const COMMAND = "p2p:components:P2pHost$command:remote:Command";
 
-function resource(types: string, name: string, outputs = {}): StackState {
+function resource(types: string, name: string, outputs = {}): StackResources {
   const type = types.split("$").at(-1) ?? "";
   return { [`urn:pulumi:prod::p2p::${types}::${name}`]: { type, outputs } };
 }
 
-function fleet(name: string, prefix: string, host: string): StackState {
+function fleet(name: string, prefix: string, host: string): StackResources {
   const outputs = { hosts: { [host]: {} }, debt: name };
   const record = packRecord({ version: 1, prefix, hasSelfReference: false, outputs });
   return {
@@ -24,13 +24,13 @@ function fleet(name: string, prefix: string, host: string): StackState {
   };
 }
 
-const EARLIER: StackState = {
+const EARLIER: StackResources = {
   ...resource("pulumi:pulumi:Stack", "p2p-prod", { hosts: { h1: {} }, debt: "earlier" }),
   ...resource("pulumi:pulumi:StackReference", SELF),
   ...resource(COMMAND, "h1-prepare"),
 };
 
-function place(state: StackState, more: Partial<Applicant> = {}) {
+function place(state: StackResources, more: Partial<Applicant> = {}) {
   const usual = { name: "a", formerNames: [], hosts: ["h1"], others: [] };
   return placeFleet(state, { ...usual, isProgram: false, isBesideProgram: false, ...more }, SELF);
 }

@@ -1,9 +1,9 @@
 import { failingTests as run } from "../../../components/tailnet/evaluate";
-import { mergePolicy, type FleetPolicy } from "../../../components/tailnet/mergePolicy";
+import { mergePolicy, type OwnedPolicy } from "../../../components/tailnet/mergePolicy";
 import { policyPart } from "../../../components/tailnet/policy";
 import { fleetOf, OPTIONS } from "./plan";
 
-const failingTests = (text: string, part: Pick<FleetPolicy, "tests">) =>
+const failingTests = (text: string, part: Pick<OwnedPolicy, "tests">) =>
   run(
     text,
     part.tests.map(({ value }) => value),

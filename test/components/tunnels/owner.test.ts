@@ -1,6 +1,6 @@
 import { type FoundTunnel } from "../../../components/tunnels/api";
 import { wantedRecord } from "../../../components/tunnels/make";
-import { decideOwners, type Evidence } from "../../../components/tunnels/owner";
+import { decideOwners, type TunnelEvidence } from "../../../components/tunnels/owner";
 import { recordComment } from "../../../components/tunnels/survey";
 import {
   contentDigest,
@@ -45,7 +45,7 @@ const digestOf = (id: string) => contentDigest(SECRET, tunnelToken("a", id, secr
 const holding = (h1: string[], w2: string[]) => ({
   held: new Map(Object.entries({ h1: h1.map(digestOf), w2: w2.map(digestOf) })),
 });
-const decide = (more: Partial<Evidence>) =>
+const decide = (more: Partial<TunnelEvidence>) =>
   decideOwners({
     settings,
     plan,
@@ -60,7 +60,7 @@ const decide = (more: Partial<Evidence>) =>
 const [OURS, OTHER, UNKNOWN] = ["ours", "other-stack", "unknown"];
 const stored = new Set(["p2p", "h1"]);
 
-it.each<[string, Partial<Evidence>, string[], boolean]>([
+it.each<[string, Partial<TunnelEvidence>, string[], boolean]>([
   ["a lost state", holding(["p2p", "h1"], ["w2"]), [OURS, OURS, OURS, OURS], false],
   [
     "a lost state and a replaced worker",

@@ -2,7 +2,7 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { isLeftOutBy } from "../../engineCommand";
-import { pathInFleet, type StackState } from "../../placement";
+import { pathInFleet, type StackResources } from "../../placement";
 import { resolveInput } from "../../resources/source";
 import { engineCommand } from "../../resources/stackRun";
 import { type PlannedStep } from "../steps";
@@ -42,7 +42,7 @@ export class ResourceSteps {
    * Returns the steps, also of resources that stay the same. Call it when all resources are registered.
    * @param state the fleet's resources before this run
    */
-  async planned(state: StackState): Promise<PlannedStep[]> {
+  async planned(state: StackResources): Promise<PlannedStep[]> {
     const stored = Object.keys(state).filter((urn) => CLOUD_TYPE.test(state[urn]?.type ?? ""));
     const storedPaths = new Set(stored.map(pathInFleet));
     const kept = new Set<string>();

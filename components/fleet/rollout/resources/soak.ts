@@ -14,7 +14,7 @@ import { asksForWork, hasIdleRhythm } from "../../work/activity";
 import { isDeferredAtOnce } from "./runningWork";
 import { type Trials } from "./trials";
 import { FORWARDER_SERVICE } from "../../../host/forwarderNames";
-import { type Check } from "../../../host/facts/verdicts";
+import { type CanaryCheck } from "../../../host/facts/verdicts";
 import { type ActivatePresent } from "../../../host/spec";
 import { withDaemonPython } from "../../../host/names";
 
@@ -103,7 +103,7 @@ export function canTry(task: Task, options: RolloutOptions, trials: Trials): boo
   const isCompared =
     prepare.spec.services.some((service) => service.name === FORWARDER_SERVICE) &&
     Math.max(soakSeconds, settings.soakSeconds) > 0;
-  const canRepeat: Record<Check, boolean> = {
+  const canRepeat: Record<CanaryCheck, boolean> = {
     health: true,
     services: settings.skipChecks || trials.canRetryServices(name),
     claims: isCompared && name !== leader,

@@ -1,7 +1,7 @@
 /** Keeps the verdicts on code during one run: who waits for a canary, what that has to show, and what it has shown. */
 
 import { canonicalJson } from "../../../host/digest";
-import { type Check, type CodeVerdict } from "../../../host/facts/verdicts";
+import { type CanaryCheck, type CodeVerdict } from "../../../host/facts/verdicts";
 import { bringsNewCode } from "../../../host/restart";
 import { type Verdict } from "../../../host/verdict";
 import { isAlive } from "../../quorum";
@@ -19,7 +19,7 @@ import {
 /** A host keeps this many verdicts. */
 const ON_HOSTS = 8;
 /** A canary makes these checks even if the checks are skipped. */
-export const UNSKIPPABLE: readonly Check[] = ["health", "services"];
+export const UNSKIPPABLE: readonly CanaryCheck[] = ["health", "services"];
 
 export interface TrialOptions {
   readonly stored?: VerdictsState;
@@ -126,7 +126,7 @@ export class Trials {
   }
 
   /** Returns the checks that have failed for this host's code, and that this run has to see passing. */
-  checksToPass(name: string): Check[] {
+  checksToPass(name: string): CanaryCheck[] {
     const { checks = [] } = this.verdictFor(name) ?? {};
     return checks.filter((check) => !this.options.skipChecks || UNSKIPPABLE.includes(check));
   }

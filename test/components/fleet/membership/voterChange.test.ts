@@ -3,13 +3,13 @@ import { safeSteps, withVoters } from "../../../../components/fleet/membership/s
 import {
   planVoterChange,
   type Running,
-  type Wanted,
+  type WantedVoters,
 } from "../../../../components/fleet/membership/voterChange";
 
 const HOSTS = [..."abcdefg"];
 
 /** `a` leads. Lists are written as letters. */
-function change(from: string, to: string, dead = ""): [Running, Wanted] {
+function change(from: string, to: string, dead = ""): [Running, WantedVoters] {
   const alive = HOSTS.filter((name) => !dead.includes(name));
   return [
     { leader: "a", lists: new Map(alive.map((name) => [name, [...from]])), reached: new Set(from) },
@@ -23,7 +23,7 @@ function change(from: string, to: string, dead = ""): [Running, Wanted] {
   ];
 }
 
-function orderOf(running: Running, wanted: Wanted): string {
+function orderOf(running: Running, wanted: WantedVoters): string {
   const planned = planVoterChange(running, wanted);
   if (planned.kind === "unsafe") return "unsafe";
   const waiting = planned.waiting.length > 0 ? `, not ${planned.waiting.join("")}` : "";
@@ -79,7 +79,7 @@ describe("a change of voters in one run", () => {
 });
 
 /** Replays a run, counting votes without the code under test. @returns the lists after it */
-function replay(running: Running, wanted: Wanted): Running {
+function replay(running: Running, wanted: WantedVoters): Running {
   const planned = planVoterChange(running, wanted);
   if (planned.kind === "unsafe") throw new Error(`refused: ${wanted.voters.join("")}`);
   const lists = new Map(running.lists);

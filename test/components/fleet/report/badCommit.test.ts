@@ -1,11 +1,16 @@
-import { findBadCommit, type Trial } from "../../../../components/fleet/report/badCommit";
+import { findBadCommit, type CommitAttempt } from "../../../../components/fleet/report/badCommit";
 import { adviceOf } from "../../../../components/fleet/report/advice";
 
 const NEW = "1a2b3c4d5e";
 
-function trial(name: string, outcome?: string, check = "", goodCommit = "old"): Trial {
+function trial(name: string, outcome?: string, check = "", goodCommit = "old"): CommitAttempt {
   const verdict = outcome && { outcome, failedChecks: check ? [check] : undefined };
-  return { name, wanted: NEW, release: { good: "r", goodCommit }, verdict } as unknown as Trial;
+  return {
+    name,
+    wanted: NEW,
+    release: { good: "r", goodCommit },
+    verdict,
+  } as unknown as CommitAttempt;
 }
 
 describe("a commit that fails on the canary", () => {
@@ -17,7 +22,7 @@ describe("a commit that fails on the canary", () => {
     });
   });
 
-  it.each<[string, Trial[]]>([
+  it.each<[string, CommitAttempt[]]>([
     ["the host has not rejected it", [trial("w1", "rolled-back")]],
     ["the commit before fails too", [trial("w1", "failed", "health")]],
     ["only settings are new", [trial("w1", "rolled-back", "health", NEW)]],

@@ -7,7 +7,10 @@ import { TailnetPolicy } from "../../../../components/tailnet/access/policy";
 import { type Device, type TailnetApi } from "../../../../components/tailnet/api";
 import { fateOf, recordsToKeep } from "../../../../components/tailnet/ownership/departures";
 import { examineEntries } from "../../../../components/tailnet/ownership/entries";
-import { type Evidence, fleetMarks } from "../../../../components/tailnet/ownership/evidence";
+import {
+  type TailnetEvidence,
+  fleetMarks,
+} from "../../../../components/tailnet/ownership/evidence";
 import {
   type KnownDeviceOptions,
   knownDevices,
@@ -52,14 +55,14 @@ const having = (one: Device, login: object = { ours: true }) => ({
   tailnet: { ours: false, loggedIn: false, ...one, ...login },
 });
 
-interface Situation extends Partial<Pick<Evidence, "devices" | "fleets" | "classes">> {
+interface Situation extends Partial<Pick<TailnetEvidence, "devices" | "fleets" | "classes">> {
   /** Keys of the entry of the rental w1; null drops it. */
   readonly w1?: object | null;
   readonly outputs?: Record<string, unknown>;
   readonly seen?: Record<string, object>;
 }
 
-function evidenceOf({ w1 = {}, outputs = {}, seen = {}, ...more }: Situation): Evidence {
+function evidenceOf({ w1 = {}, outputs = {}, seen = {}, ...more }: Situation): TailnetEvidence {
   const text = inventoryText({ w1: w1 && { provider: "vast", ...w1 } });
   const { plan, fleet: inventory } = loadInventory(text, "hosts.yaml");
   if (!plan) throw new Error("no plan");

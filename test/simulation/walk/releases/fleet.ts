@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { rollback } from "../../../../cli/operate/rollback";
-import { type Report } from "../../../../cli/operate/results";
+import { type OperationReport } from "../../../../cli/operate/results";
 import { type Recap } from "../../../../components/fleet/report/report";
 import { renderText } from "../../../../components/fleet/report/text";
 import { type ActivatePresent } from "../../../../components/host/spec";
@@ -137,7 +137,7 @@ export class ReleasingFleet extends SimulatedStack {
   }
 
   /** Runs `fleet rollback` with the inventory alone, as a colleague does from another checkout. */
-  async rollBack(names: string[] = [], { dryRun = false } = {}): Promise<Report> {
+  async rollBack(names: string[] = [], { dryRun = false } = {}): Promise<OperationReport> {
     const folder = mkdtempSync(join(tmpdir(), "walk-"));
     const file = join(folder, "distributed_hosts.yaml");
     writeFileSync(file, this.inventoryText());
@@ -152,7 +152,7 @@ export class ReleasingFleet extends SimulatedStack {
     const { exitCode } = process;
     try {
       await rollback(names, { file, yes: true, json: true, dryRun });
-      return JSON.parse(printed) as Report;
+      return JSON.parse(printed) as OperationReport;
     } finally {
       for (const spy of spies) spy.mockRestore();
       process.exitCode = exitCode;

@@ -1,6 +1,6 @@
 /** Judges runs and rollbacks by what the hosts were told and what they run. It reads none of the product's records. */
 
-import { type Report } from "../../../../cli/operate/results";
+import { type OperationReport } from "../../../../cli/operate/results";
 import { type Activation, type ReleasingFleet, type Up, type UpResult } from "./fleet";
 
 /** Nothing is expected of code that is `unknown`. */
@@ -40,7 +40,7 @@ export class Oracle {
   }
 
   /** Call this before a rollback, and the returned function after it. */
-  watchRollback(names: readonly string[]): (report: Report) => string[] {
+  watchRollback(names: readonly string[]): (report: OperationReport) => string[] {
     const { fleet } = this;
     const before = new Map(fleet.names.map((name) => [name, fleet.commitOn(name) ?? ""]));
     return ({ hosts, advice }) => {

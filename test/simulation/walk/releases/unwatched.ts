@@ -1,6 +1,6 @@
 /** Judges what hosts do by themselves between commands. It reads none of the product's records. */
 
-import { type Report } from "../../../../cli/operate/results";
+import { type OperationReport } from "../../../../cli/operate/results";
 import { type ReleasingFleet, type Up, type UpResult } from "./fleet";
 
 const EXPIRY_MS = 12 * 3_600_000;
@@ -37,7 +37,7 @@ export class Unwatched {
   }
 
   /** A host that the rollback has not reached can learn of it only from the leader. */
-  afterRollback({ hosts }: Report): void {
+  afterRollback({ hosts }: OperationReport): void {
     const { fleet, confirmed } = this;
     const leads = (name: string) => fleet.variableOn(name, "RINGRIFT_IS_COORDINATOR") === "true";
     const leaders = fleet.names.filter(leads);
