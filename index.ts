@@ -8,7 +8,7 @@
  * - Cloudflare Access, which guards those names   `components/tunnels/resources/access.ts`
  * - each host's remote commands                   `components/fleet/resources/p2pHost.ts`
  * - the systemd unit that these commands install  `components/host/templates/unit.service`
- * - the outputs, such as peers and voters         `components/fleet/resources/outputs.ts`
+ * - the outputs, such as peers and voters         `components/fleet/run/outputs.ts`
  *
  * ARCHITECTURE.md follows a run from here to a host.
  */

@@ -5,7 +5,7 @@
 
 import { type PolicyResource } from "@pulumi/policy";
 import { FLEET_TYPE } from "../components/fleet/record";
-import { type FleetOutputs } from "../components/fleet/resources/outputs";
+import { type FleetOutputs } from "../components/fleet/run/outputs";
 
 export type RunFacts = Required<Pick<FleetOutputs, "exposed" | "plannedVoters">>;
 

@@ -7,7 +7,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { resourcesOf } from "../fleet/placement";
 import { nameInUrn } from "../fleet/record";
-import { type Feature } from "../fleet/resources/feature";
+import { type Feature } from "../fleet/run/hooks";
 import { stackState } from "../fleet/resources/stackRun";
 import { tailnetApi } from "../tailnet/resources/settings";
 import { cloudflareApi } from "../tunnels/resources/connections";

@@ -1,18 +1,18 @@
 /** `p2p:busyWorkers`: a worker that a job defers is drained, and switches by itself when the job has ended. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { isDeployed } from "../fleet/deploys/resources";
+import { isDeployed } from "../fleet/deploys/runDeploy";
 import { matchesLimit } from "../fleet/limit";
 import { type Notice } from "../fleet/report/notice";
-import { failureOf } from "../fleet/resources/result";
+import { failureOf } from "../fleet/run/commandResult";
 import {
   type Feature,
   type FeatureRun,
   type RunEnd,
   type RunStart,
-} from "../fleet/resources/feature";
+} from "../fleet/run/hooks";
 import { noteOwnWork } from "../fleet/resources/stackRun";
-import { isActivated, type Task, type TaskResult } from "../fleet/resources/task";
+import { isActivated, type Task, type TaskResult } from "../fleet/run/task";
 import { isUnattended } from "../fleet/unattended";
 import { packAgent } from "../host/agent";
 import { awaitsRun, isArmed } from "../host/facts/pending";
@@ -22,7 +22,7 @@ import { whyDowngrade } from "../version";
 import { type Awaited, awaitedBy } from "./awaited";
 import { busyNotices, isOverdue } from "./notices";
 import { awaitRun, type PendingRequest } from "./request";
-import { armRequest, leaderStateOf } from "./resources/arming";
+import { armRequest, leaderStateOf } from "./arming";
 import {
   beforeRollout,
   hasStagedSwitch,
@@ -31,8 +31,8 @@ import {
   type Rules,
   waitsForJob,
   workerAfter,
-} from "./resources/decision";
-import { whyDistrusted } from "./resources/trust";
+} from "./decision";
+import { whyDistrusted } from "./trust";
 
 const STAGE_MILLISECONDS = 60_000;
 

@@ -5,7 +5,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { ARGUMENTS_VARIABLE } from "../fleet/engineCommand";
 import { parseArguments, valuesOf } from "../fleet/pulumiArguments";
 import { DEPLOYMENT } from "../fleet/record";
-import { type Feature, type RunStart } from "../fleet/resources/feature";
+import { type Feature, type RunStart } from "../fleet/run/hooks";
 import { stackSource } from "../fleet/resources/source";
 import { rollbacksOn } from "../fleet/rollout/verdictSources";
 import { type Facts } from "../host/facts";

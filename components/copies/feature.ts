@@ -1,7 +1,7 @@
 /** Files that keep themselves current, and the standby's copy: receivers pull them through the transfers. */
 
 import { type Notice } from "../fleet/report/notice";
-import { type Feature, type FeatureRun, type RunEnd } from "../fleet/resources/feature";
+import { type Feature, type FeatureRun, type RunEnd } from "../fleet/run/hooks";
 import { sha256 } from "../host/digest";
 import { carriesTransfers } from "../fleet/settings/transfersMode";
 import { assignLeader } from "../fleet/state/leader";

@@ -5,7 +5,7 @@ import { type FleetPlan } from "../../hosts/plan/types";
 import { uninstallAddress } from "../fleet/membership/uninstalled";
 import { hostList } from "../fleet/report/hostList";
 import { type Notice } from "../fleet/report/notice";
-import { type Feature, type RunEnd, type RunStart } from "../fleet/resources/feature";
+import { type Feature, type RunEnd, type RunStart } from "../fleet/run/hooks";
 
 /** RingRift's leader parses its copy of the inventory several times a minute, and answers no request meanwhile. */
 const MANY_GONE = 100;

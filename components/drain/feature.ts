@@ -2,8 +2,8 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { type Notice } from "../fleet/report/notice";
-import { type Feature, type FeatureRun } from "../fleet/resources/feature";
-import { type Task } from "../fleet/resources/task";
+import { type Feature, type FeatureRun } from "../fleet/run/hooks";
+import { type Task } from "../fleet/run/task";
 import { isAllCopied, listFiles, summarizeData } from "./text";
 import { findUniqueData, type UniqueData } from "./uniqueData";
 

@@ -9,7 +9,7 @@ import { warn } from "../fleet/plan/resources/previewLog";
 import { groupBy } from "../fleet/report/groupBy";
 import { hostList } from "../fleet/report/hostList";
 import { type Notice } from "../fleet/report/notice";
-import { type Feature, type RunEnd } from "../fleet/resources/feature";
+import { type Feature, type RunEnd } from "../fleet/run/hooks";
 import { brokerOf } from "../fleet/settings/features/relay";
 import { identityOf, identityFeature } from "../identity/feature";
 import { droppedPathsWarning } from "./droppedPaths";

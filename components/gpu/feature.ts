@@ -1,11 +1,11 @@
 /** A run is yellow while a GPU or its torch is not usable. The host is still deployed. */
 
 import { hostList } from "../fleet/report/hostList";
-import { type Feature } from "../fleet/resources/feature";
+import { type Feature } from "../fleet/run/hooks";
 import { gpuNotes, GPU_REMEDY } from "../host/facts/gpu";
 import { condition } from "../fleet/conditions/catalogue";
 import { notice } from "../fleet/report/notice";
-import { type Task, type TaskResult } from "../fleet/resources/task";
+import { type Task, type TaskResult } from "../fleet/run/task";
 import { CANNOT_TRAIN } from "../fleet/work/conditions";
 import { whyNoTraining } from "../host/notes/jobs";
 

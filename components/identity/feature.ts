@@ -1,7 +1,7 @@
 /** A certificate and a role for every node. The paths feature brings them to the hosts. */
 
 import { isGone } from "../../hosts/plan/action";
-import { type Feature, type FeatureRun, type RunStart } from "../fleet/resources/feature";
+import { type Feature, type FeatureRun, type RunStart } from "../fleet/run/hooks";
 import { isChangeHeld, membershipFeature } from "../fleet/membership/feature";
 import { splitWarning } from "./cutOff";
 import { rentedVotersWarning, workerRelaysWarning } from "./warnings";

@@ -4,7 +4,7 @@ import { hasLogin } from "../../hosts/logins";
 import { ConfigError } from "../fleet/resources/config";
 import { secretEnvPart } from "./part";
 import { checkSecretEnv, secretsOf } from "./secretEnv";
-import { type Feature } from "../fleet/resources/feature";
+import { type Feature } from "../fleet/run/hooks";
 import { textOf } from "../fleet/resources/secretText";
 import { presetVariables } from "../fleet/settings/preset";
 import { warn } from "../fleet/plan/resources/previewLog";

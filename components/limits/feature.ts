@@ -1,7 +1,7 @@
 /** The daemon and its jobs get `p2p:limits`, and the recap names the hosts that cannot enforce them. */
 
 import { hostList } from "../fleet/report/hostList";
-import { type Feature, type FeatureRun } from "../fleet/resources/feature";
+import { type Feature, type FeatureRun } from "../fleet/run/hooks";
 import { EMPTY_PART } from "../host/hostPart";
 import { unenforced, unitLines } from "../host/unitLimits";
 

@@ -2,7 +2,7 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { hasLogin, splitLogins } from "../../hosts/logins";
-import { type FleetConfig } from "../fleet/resources/fleetConfig";
+import { type FleetConfig } from "../fleet/run/fleetConfig";
 import { DISCORD_WEBHOOK, RECEIVER_SECRET, SLACK_WEBHOOK, WATCHDOG_URL } from "./alertmanager";
 import { chooseMonitors, unusableMonitors } from "../fleet/monitors";
 import {
@@ -20,7 +20,7 @@ import { exporterProgram } from "./exporter";
 import { isWatched } from "../fleet/nodes/list";
 import { sha256 } from "../host/digest";
 import { joinParts } from "../host/hostPart";
-import { type Feature } from "../fleet/resources/feature";
+import { type Feature } from "../fleet/run/hooks";
 import { keyedSecret } from "../fleet/resources/secretText";
 import { deviceName } from "../../hosts/plan/deviceName";
 import { type FleetId } from "../../hosts/plan/fleetId";

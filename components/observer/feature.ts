@@ -1,6 +1,6 @@
 /** `p2p:observer` switches the recording of stalls and memory shortages (payload/agent/observer/). */
 
-import { type Feature } from "../fleet/resources/feature";
+import { type Feature } from "../fleet/run/hooks";
 import { EMPTY_PART, plain } from "../host/hostPart";
 import { BASE, MANAGED } from "../host/names";
 

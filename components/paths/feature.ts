@@ -1,9 +1,9 @@
 /** Path forwarders on every host, and node numbers. */
 
 import { rememberLeft } from "../fleet/nodes/numbers";
-import { type Feature } from "../fleet/resources/feature";
-import { replacesSecret } from "../fleet/resources/leftOut";
-import { type Task } from "../fleet/resources/task";
+import { type Feature } from "../fleet/run/hooks";
+import { replacesSecret } from "../fleet/run/leftOut";
+import { type Task } from "../fleet/run/task";
 import { FLEET_SECRET } from "../host/forwarderNames";
 import { identityOf, identityFeature } from "../identity/feature";
 import { guestsHead } from "../rentals/guestList";

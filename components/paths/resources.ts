@@ -1,7 +1,7 @@
 /** The paths of a run; also used when paths are off. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { type FleetConfig } from "../fleet/resources/fleetConfig";
+import { type FleetConfig } from "../fleet/run/fleetConfig";
 import { type Inventory } from "../../hosts/inventory";
 import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
 import { fenceOf } from "../failover/fence";
@@ -18,7 +18,7 @@ import { RELAY_LOGINS } from "../relay/part";
 import { brokerOf } from "../fleet/settings/features/relay";
 import { ACCESS_TOKEN } from "../tunnels/part";
 import { planTunnels } from "../tunnels/plan";
-import { type PreviousRun } from "../fleet/resources/previousRun";
+import { type PreviousRun } from "../fleet/run/previousRun";
 import { keyedSecret } from "../fleet/resources/secretText";
 
 export interface FleetPaths {

@@ -3,7 +3,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { shellWord } from "../../hosts/shellWord";
 import { type Notice, notice } from "../fleet/report/notice";
-import { type Feature, type FeatureRun } from "../fleet/resources/feature";
+import { type Feature, type FeatureRun } from "../fleet/run/hooks";
 import { type HostPart } from "../host/spec";
 import { LOOP_NAME } from "../ringrift/loop";
 import { condition } from "../fleet/conditions/catalogue";

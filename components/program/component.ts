@@ -2,7 +2,7 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { FleetResource, RUN_FAILED } from "../fleet/resources/fleetResource";
-import { type FleetOutputs } from "../fleet/resources/outputs";
+import { type FleetOutputs } from "../fleet/run/outputs";
 import {
   type Arguments,
   argumentSource,

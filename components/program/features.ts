@@ -11,7 +11,7 @@ import { faultsFeature } from "../faults/feature";
 import { firewallFeature } from "../firewall/feature";
 import { leaderFeature } from "../fleet/leader/feature";
 import { membershipFeature } from "../fleet/membership/feature";
-import { type Feature } from "../fleet/resources/feature";
+import { type Feature } from "../fleet/run/hooks";
 import { takeoverFeature } from "../fleet/takeover/feature";
 import { gpuFeature } from "../gpu/feature";
 import { identityFeature } from "../identity/feature";

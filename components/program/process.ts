@@ -5,7 +5,7 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { hasOtherResources } from "../fleet/placement";
-import { type CommonOutputs } from "../fleet/resources/feature";
+import { type CommonOutputs } from "../fleet/run/hooks";
 import { type FleetResource, RUN_FAILED } from "../fleet/resources/fleetResource";
 import { childrenOf, isInline, requireSdkMembers } from "../fleet/resources/sdk";
 import { keepHeapSmall } from "../fleet/resources/smallerHeap";

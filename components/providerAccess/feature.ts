@@ -1,7 +1,7 @@
 /** The daemon and the training loop get no provider's command or key, unless the stack gives them back. */
 
-import { type Feature, type FeatureRun } from "../fleet/resources/feature";
-import { type Task } from "../fleet/resources/task";
+import { type Feature, type FeatureRun } from "../fleet/run/hooks";
+import { type Task } from "../fleet/run/task";
 import { assignLeader } from "../fleet/state/leader";
 import { sha256 } from "../host/digest";
 import { isLoop } from "../host/notes/loop";

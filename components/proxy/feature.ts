@@ -1,10 +1,10 @@
 /** `p2p:proxy`: probes get the proxy with its login; `prepare` gets the login outside the state. */
 
 import { ConfigError } from "../fleet/resources/config";
-import { type FleetConfig } from "../fleet/resources/fleetConfig";
-import { type Feature } from "../fleet/resources/feature";
+import { type FleetConfig } from "../fleet/run/fleetConfig";
+import { type Feature } from "../fleet/run/hooks";
 import { textOf } from "../fleet/resources/secretText";
-import { type Task } from "../fleet/resources/task";
+import { type Task } from "../fleet/run/task";
 import { fleetAddresses, proxyOf, type ProxyRequest, readProxyLogins } from "../host/proxy";
 
 const WRONG_LOGINS =

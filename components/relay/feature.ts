@@ -13,9 +13,9 @@ import { keyGenerations } from "../identity/members";
 import { identityOf, identityFeature } from "../identity/feature";
 import { joinParts } from "../host/hostPart";
 import { brokerOf, type RelaySettings } from "../fleet/settings/features/relay";
-import { type Feature, type FeatureRun, type RunStart } from "../fleet/resources/feature";
-import { replacesSecret } from "../fleet/resources/leftOut";
-import { type Task } from "../fleet/resources/task";
+import { type Feature, type FeatureRun, type RunStart } from "../fleet/run/hooks";
+import { replacesSecret } from "../fleet/run/leftOut";
+import { type Task } from "../fleet/run/task";
 import { textOf } from "../fleet/resources/secretText";
 
 /** Ends the program without a stack trace. */

@@ -1,6 +1,6 @@
 /** Tells of this machine's SSH certificates before they expire. The other features tell of their own credentials. */
 
-import { type Feature } from "../fleet/resources/feature";
+import { type Feature } from "../fleet/run/hooks";
 import { readCertificate } from "../ssh/keyFile";
 import { type ExpiringCredential, NOTICE_MS, renewalNotices } from "./notice";
 

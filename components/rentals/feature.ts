@@ -1,7 +1,7 @@
 /** Rented machines that join by themselves: the bundles that voters serve them, and a message about each new node. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { type Feature } from "../fleet/resources/feature";
+import { type Feature } from "../fleet/run/hooks";
 import { renewalNotices } from "../renewals/notice";
 import { templateWarning } from "./guestList";
 import { oldestStartKey } from "./startKey";

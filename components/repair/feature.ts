@@ -9,9 +9,9 @@ import {
   type FeatureRun,
   type RunEnd,
   type RunStart,
-} from "../fleet/resources/feature";
+} from "../fleet/run/hooks";
 import { engineCommand, failRun, hasRunFailed, stackRun } from "../fleet/resources/stackRun";
-import { type Task } from "../fleet/resources/task";
+import { type Task } from "../fleet/run/task";
 import { LEFT_OUT } from "../fleet/rollout/resources/hostRun";
 import { isUnattended, LOCK_TEST_VARIABLE, REPAIR_VARIABLE } from "../fleet/unattended";
 import { type Facts } from "../host/facts";

@@ -1,10 +1,10 @@
 /** Hosts get the team's services with their release, and the recap says what a host cannot enforce, and what crashes. */
 
 import { type Notice } from "../fleet/report/notice";
-import { type Feature, type FeatureRun } from "../fleet/resources/feature";
+import { type Feature, type FeatureRun } from "../fleet/run/hooks";
 import { isUnattended } from "../fleet/unattended";
 import { servicesPart } from "./part";
-import { leaveToSupervisors, supervisedNotices } from "./resources";
+import { leaveToSupervisors, supervisedNotices } from "./supervised";
 import { unenforcedNotes } from "./warnings";
 
 export const servicesFeature: Feature = ({ config, plan, shardPlan }): Promise<FeatureRun> => {

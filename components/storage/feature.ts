@@ -1,7 +1,7 @@
 /** Tells each host its `storage_paths`, so that the probe and the exporter can name a volume that is missing. */
 
 import { storagePathsOf } from "../../hosts/storagePaths";
-import { type Feature, type FeatureRun } from "../fleet/resources/feature";
+import { type Feature, type FeatureRun } from "../fleet/run/hooks";
 import { EMPTY_PART, plain } from "../host/hostPart";
 import { BASE } from "../host/names";
 

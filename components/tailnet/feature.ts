@@ -9,28 +9,28 @@ import {
   type FeatureRun,
   type RunEnd,
   type RunStart,
-} from "../fleet/resources/feature";
-import { type DeviceOutput } from "../fleet/resources/outputs";
-import { type PreviousRun } from "../fleet/resources/previousRun";
-import { type Task } from "../fleet/resources/task";
+} from "../fleet/run/hooks";
+import { type DeviceOutput } from "../fleet/run/outputs";
+import { type PreviousRun } from "../fleet/run/previousRun";
+import { type Task } from "../fleet/run/task";
 import { isLeaving } from "../host/join";
 import { hostsDialledOverTailnet } from "./sshHosts";
 import { type DeviceRecord } from "../fleet/state/tailnet";
 import { planFleet } from "../../hosts/plan/planFleet";
 import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
 import { type Notice } from "../fleet/report/notice";
-import { type GoalOptions } from "../fleet/resources/goals";
+import { type GoalOptions } from "../fleet/run/goals";
 import { planOptionsOf } from "../fleet/settings/planOptions";
 import { stackName } from "../fleet/takeover/feature";
 import { ownMode, withNetworking, withOwnTailscaled } from "./networking";
-import { nodeKeyNotices } from "./resources/nodeKeys";
-import { guardLogouts } from "./resources/logouts";
-import { tailscaledNotices, teamDeviceNotices } from "./resources/notices";
+import { nodeKeyNotices } from "./run/nodeKeys";
+import { guardLogouts } from "./run/logouts";
+import { tailscaledNotices, teamDeviceNotices } from "./run/notices";
 import { settleDevices } from "./resources/devices";
 import { POLICY_RESOURCE } from "./resources/tailnet";
 import { TailnetRun } from "./resources/run";
-import { deviceTagsOf } from "./resources/policy";
-import { deviceAddresses, deviceOutput, withDevices } from "./resources/deviceOutputs";
+import { deviceTagsOf } from "./run/policy";
+import { deviceAddresses, deviceOutput, withDevices } from "./run/deviceOutputs";
 
 export const tailnetFeature: Feature = async (start, before = []) => {
   const { config, previous, partial } = start;

@@ -3,7 +3,7 @@
 import { carriesTransfers, transfersNotice } from "../fleet/settings/transfersMode";
 import { sshProgram, transfersPart } from "./part";
 import { sha256 } from "../host/digest";
-import { type Feature, type FeatureRun } from "../fleet/resources/feature";
+import { type Feature, type FeatureRun } from "../fleet/run/hooks";
 
 const SHORT_NOTICE = "models will not reach the leader: see docs/operate/transfers.md";
 

@@ -1,12 +1,12 @@
 /** Gives every node a Cloudflare tunnel and a DNS name. */
 
-import { type Feature, type FeatureRun, type RunStart } from "../fleet/resources/feature";
+import { type Feature, type FeatureRun, type RunStart } from "../fleet/run/hooks";
 import { isUnattended } from "../fleet/unattended";
 import { isChangeHeld, membershipFeature } from "../fleet/membership/feature";
 import { revocationsIn } from "../identity/resources/revoked";
 import { renewalNotices } from "../renewals/notice";
 import { cloudflareApi } from "./resources/connections";
-import { withEntryTurns } from "./resources/entryTurns";
+import { withEntryTurns } from "./entryTurns";
 import { openFleetTunnels } from "./resources/fleetTunnels";
 import { hasRunFailed } from "../fleet/resources/stackRun";
 import { keepWorkingTokens } from "./resources/holds";

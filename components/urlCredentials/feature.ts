@@ -2,7 +2,7 @@
 
 import { hasLogin } from "../../hosts/logins";
 import { type FleetPlan } from "../../hosts/plan/types";
-import { type Feature } from "../fleet/resources/feature";
+import { type Feature } from "../fleet/run/hooks";
 import { textOf } from "../fleet/resources/secretText";
 import { joinParts } from "../host/hostPart";
 import { guestPart, recordPart } from "./part";

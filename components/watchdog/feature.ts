@@ -1,7 +1,7 @@
 /** Every host restarts its daemon when it hangs. */
 
 import { hasFolder } from "../../hosts/plan/selfManaged";
-import { type Feature, type FeatureRun } from "../fleet/resources/feature";
+import { type Feature, type FeatureRun } from "../fleet/run/hooks";
 import { sha256 } from "../host/digest";
 import { watchdogPart, watchdogProgram } from "./part";
 

@@ -6,7 +6,7 @@
  */
 
 import { gzipSync } from "node:zlib";
-import { planOutputs } from "../../components/fleet/resources/outputs";
+import { planOutputs } from "../../components/fleet/run/outputs";
 import { renderNodes } from "../../components/fleet/nodes/list";
 import { divisionOf } from "../../components/fleet/shard/parts";
 import { loadInventory } from "../../hosts/inventory";

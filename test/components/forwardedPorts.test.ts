@@ -1,5 +1,5 @@
 import { forwardedPortNotices } from "../../components/firewall/feature";
-import { type RunEnd } from "../../components/fleet/resources/feature";
+import { type RunEnd } from "../../components/fleet/run/hooks";
 import { verdictSchema } from "../../components/host/verdict";
 
 it("names forwarded ports by the newest that each host has told", () => {

@@ -1,4 +1,4 @@
-import { type ConfigSource } from "../../components/fleet/resources/fleetConfig";
+import { type ConfigSource } from "../../components/fleet/run/fleetConfig";
 
 /** Every setting has its default, whatever the stack's configuration is. */
 export const NO_SETTINGS: ConfigSource = {

@@ -7,7 +7,7 @@ import { createServer } from "node:http";
 import { type AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type RunStart } from "../../components/fleet/resources/feature";
+import { type RunStart } from "../../components/fleet/run/hooks";
 import { renewalNotices } from "../../components/renewals/notice";
 import { oldestStartKey, startKey } from "../../components/rentals/startKey";
 import { TailnetApi } from "../../components/tailnet/api";

@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { SimulatedHosts } from "../../lab/simulation/hosts";
 import { DEFAULT_POLICY } from "./ownTailnet";
 import { type SimulatedRun, SimulatedStack, withoutWaiting } from "./stack";
-import { type FleetOutputs } from "../../components/fleet/resources/outputs";
+import { type FleetOutputs } from "../../components/fleet/run/outputs";
 
 withoutWaiting();
 

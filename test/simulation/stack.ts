@@ -6,7 +6,7 @@ import { type Recap } from "../../components/fleet/report/report";
 import { renderText } from "../../components/fleet/report/text";
 import { readConfig } from "../../components/fleet/resources/config";
 import { convergeFleet } from "../../components/fleet/resources/converge";
-import { type CommonOutputs } from "../../components/fleet/resources/feature";
+import { type CommonOutputs } from "../../components/fleet/run/hooks";
 import { stackSource } from "../../components/fleet/resources/source";
 import { type Connector } from "../../components/host/connector";
 import { FEATURES } from "../../components/program/features";

@@ -4,7 +4,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { isGone } from "../../../hosts/plan/action";
 import { type Notice, notice } from "../report/notice";
 import { condition } from "../conditions/catalogue";
-import { holdTask } from "../conditions/resources";
+import { holdTask } from "../conditions/holdTask";
 import { hold } from "../conditions/hold";
 import {
   type Handover,
@@ -23,9 +23,9 @@ import { leaderPart, starterProgram } from "./part";
 import { isSpared } from "./spared";
 import { formerLeaderWarning } from "./leadershipText";
 import { sha256 } from "../../host/digest";
-import { type Feature, type RunEnd, type RunStart } from "../resources/feature";
-import { isActivated, type Task } from "../resources/task";
-import { endQueueRestart, planQueueRestart, type QueueRestart } from "./resources/queueRestart";
+import { type Feature, type RunEnd, type RunStart } from "../run/hooks";
+import { isActivated, type Task } from "../run/task";
+import { endQueueRestart, planQueueRestart, type QueueRestart } from "./queueRestart";
 
 const QUEUE_REFUSES = condition({
   code: "queue-refuses",

@@ -13,11 +13,11 @@ import {
   type Members,
   type RunEnd,
   type RunStart,
-} from "../resources/feature";
-import { type Task } from "../resources/task";
-import { isPlanned } from "../rollout/resources/forecast";
+} from "../run/hooks";
+import { type Task } from "../run/task";
+import { isPlanned } from "../rollout/forecast";
 import { condition } from "../conditions/catalogue";
-import { holdTask } from "../conditions/resources";
+import { holdTask } from "../conditions/holdTask";
 import { hold } from "../conditions/hold";
 import { type VoterDecision, decideVoters } from "./decision";
 import { droppedHosts, droppedNotices, withListed } from "./dropped";
@@ -26,8 +26,8 @@ import { formerName, sharedCheckouts, sharedCheckoutText } from "./machines";
 import { HELD, votersLine, VOTERS_UNFINISHED, VOTERS_UNSAFE } from "./messages";
 import { runningOf, type Seen } from "./running";
 import { type Running } from "./voterChange";
-import { hasSwitched, outputsWith, sshHostsOf, withDeployed } from "./resources/outputs";
-import { inSafeOrder } from "./resources/tasks";
+import { hasSwitched, outputsWith, sshHostsOf, withDeployed } from "./outputs";
+import { inSafeOrder } from "./tasks";
 import { isFirstRun, whyNotThisId } from "./owner";
 import { ConfigError } from "../resources/config";
 import { readState } from "../state/read";

@@ -19,8 +19,8 @@ import {
 } from "../record";
 import { type Connector } from "../../host/connector";
 import { allowsDowngrade, DOWNGRADE_VARIABLE, STACK_ADVICE, whyDowngrade } from "../../version";
-import { type FleetConfig, type ConfigSource } from "./fleetConfig";
-import { type CommonOutputs, type Feature } from "./feature";
+import { type FleetConfig, type ConfigSource } from "../run/fleetConfig";
+import { type CommonOutputs, type Feature } from "../run/hooks";
 import { convergeFleet } from "./converge";
 import { planInventory, type Planned } from "./inventory";
 import { resolveInput, type UnknownArguments } from "./source";

@@ -1,7 +1,7 @@
 /** Decides which cluster token each daemon has to require in a run, and warns of what a change means. */
 
 import { ConfigError } from "./config";
-import { type FleetConfig } from "./fleetConfig";
+import { type FleetConfig } from "../run/fleetConfig";
 import { matchesLimit } from "../limit";
 import { decideToken, type TokenDecision, type TokenHolder } from "../token";
 import { factsOf } from "../commandDecision";
@@ -12,7 +12,7 @@ import { type Facts } from "../../host/facts";
 import { clusterTokenPath } from "../../host/names";
 import { type ActivateSpec } from "../../host/spec";
 import { keyedSecret } from "./secretText";
-import { type HostGoal, type GoalOptions, rebuildGoals } from "./goals";
+import { type HostGoal, type GoalOptions, rebuildGoals } from "../run/goals";
 import { listenOf } from "../report/warnings";
 import { warn } from "../plan/resources/previewLog";
 

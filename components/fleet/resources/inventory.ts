@@ -9,7 +9,7 @@ import { type Inventory, loadInventory } from "../../../hosts/inventory";
 import { type Failover, type FleetPlan } from "../../../hosts/plan/types";
 import { projectRoot } from "../../projectRoot";
 import { planOptionsOf } from "../settings/planOptions";
-import { type FleetConfig } from "./fleetConfig";
+import { type FleetConfig } from "../run/fleetConfig";
 
 /** Reports all errors of the inventory at once, and ends the program without a stack trace. */
 export class InventoryRunError extends pulumi.RunError {}

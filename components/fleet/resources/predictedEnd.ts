@@ -5,11 +5,11 @@ import { judgeLeader, type LeaderVerdict } from "../leader/resources/recap";
 import { hostList } from "../report/hostList";
 import { type Notice, notice } from "../report/notice";
 import { type Outcome } from "../report/outcome";
-import { afterRestart, isPlanned, verdictOf } from "../rollout/resources/forecast";
+import { afterRestart, isPlanned, verdictOf } from "../rollout/forecast";
 import { condition } from "../conditions/catalogue";
-import { type RunEnd, type RunStart } from "./feature";
-import { retriedFailure } from "./outcomes";
-import { type Task } from "./task";
+import { type RunEnd, type RunStart } from "../run/hooks";
+import { retriedFailure } from "../run/outcomes";
+import { type Task } from "../run/task";
 
 const RELEASE_FAILED_BEFORE = condition({
   code: "release-failed-before",

@@ -2,7 +2,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { isGone } from "../../../hosts/plan/action";
-import { type RunStart } from "./feature";
+import { type RunStart } from "../run/hooks";
 import { runProgress } from "./progress";
 import { factsOf } from "../commandDecision";
 import { type Facts } from "../../host/facts";
@@ -14,9 +14,9 @@ import {
   withoutGpuCheck,
 } from "../../host/probe/types";
 import { findNoContact, type NoContact } from "../report/noContact";
-import { type TaskResult } from "./task";
+import { type TaskResult } from "../run/task";
 import { withPython } from "./withoutPython";
-import { correctedGoal, type HostGoal, type GoalOptions } from "./goals";
+import { correctedGoal, type HostGoal, type GoalOptions } from "../run/goals";
 import { CLAIM_HOSTS, isSet } from "../overrides";
 import { ownProbes } from "../membership/owner";
 import { isUninstalled } from "../membership/uninstalled";

@@ -5,14 +5,14 @@ import * as pulumi from "@pulumi/pulumi";
 import { recapVariable, wantsDetails, isRunByFleet } from "../report/recapFile";
 import { type RunRecap } from "../report/commits";
 import { recapWithFlags } from "../overrides";
-import { type Scope } from "./fleetConfig";
+import { type Scope } from "../run/fleetConfig";
 import { stackRun } from "./stackRun";
 import { wrap } from "../../columns";
 import { renderRun } from "../plan/outlook";
 import { counted } from "../plan/text";
 import { groupBy } from "../report/groupBy";
 import { hostList } from "../report/hostList";
-import { type CommonOutputs } from "./feature";
+import { type CommonOutputs } from "../run/hooks";
 
 /** The recap has this fixed number of columns, because the program does not know the terminal's width. */
 const WIDTH = 96;

@@ -1,7 +1,7 @@
 /** Collects what a run starts from: the plan, the last outputs, and the hosts that it leaves out. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { type FleetConfig } from "./fleetConfig";
+import { type FleetConfig } from "../run/fleetConfig";
 import { summarizeFindings } from "../report/findings";
 import { type Inventory } from "../../../hosts/inventory";
 import { type FleetPlan } from "../../../hosts/plan/types";
@@ -10,10 +10,10 @@ import { withLockedMacs } from "../../host/sudoPassword";
 import { guardNetwork } from "../network/resources";
 import { shardPlanOf } from "../shard/parts";
 import { strayNames } from "../settings/strayNames";
-import { type RunStart } from "./feature";
+import { type RunStart } from "../run/hooks";
 import { findPartialRun } from "./partialRun";
-import { type PartialRun } from "./leftOut";
-import { type PreviousRun, previousRun } from "./previousRun";
+import { type PartialRun } from "../run/leftOut";
+import { type PreviousRun, previousRun } from "../run/previousRun";
 import { InventoryRunError, type Planned, withFailover } from "./inventory";
 import { warn } from "../plan/resources/previewLog";
 

@@ -1,9 +1,9 @@
 /** Reads the settings of the Pulumi provider that a fleet's resources use. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { valueOf } from "./commandResult";
+import { valueOf } from "./engineRecord";
 import { textOf } from "./secretText";
-import { type Scope } from "./fleetConfig";
+import { type Scope } from "../run/fleetConfig";
 
 /**
  * Reads the settings of the provider that the fleet's resources use, so that the program's own requests go to the same

@@ -6,7 +6,7 @@ import { stringify } from "yaml";
 import { SECRETS } from "../settings/secrets";
 import { warnOfOutsideConfig } from "./outsideConfig";
 import { internalsOf, isConfigSecret } from "./sdk";
-import { type ConfigSource } from "./fleetConfig";
+import { type ConfigSource } from "../run/fleetConfig";
 
 export type Arguments = Readonly<Record<string, unknown>>;
 

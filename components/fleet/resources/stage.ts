@@ -12,11 +12,11 @@ import { briefOf, type Details as Content, joinDetails } from "../../host/brief"
 import { type Connector } from "../../host/connector";
 import { briefStageScript, packContent, type Phase, stageScript } from "../../host/remoteText";
 import { UNREACHABLE } from "../conditions/probe";
-import { holdTask } from "../conditions/resources";
+import { holdTask } from "../conditions/holdTask";
 import { hold } from "../conditions/hold";
 import { withoutGpuCheck } from "../../host/probe/types";
 import { runProgress } from "./progress";
-import { type Task } from "./task";
+import { type Task } from "../run/task";
 
 /** Copying may take this many milliseconds. A host without Python gets longer, because Python is installed first. */
 export const STAGE_DEADLINE = 60_000;

@@ -5,8 +5,8 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { matchesLimit } from "../limit";
-import { type RunStart } from "./feature";
-import { type HostGoal } from "./goals";
+import { type RunStart } from "../run/hooks";
+import { type HostGoal } from "../run/goals";
 import { factsOf } from "../commandDecision";
 import { withProxy } from "../../host/proxyShell";
 import { mirrorWithLogin } from "../../host/installPython";

@@ -2,20 +2,20 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { selfManagedVoters } from "../../../hosts/plan/selfManaged";
-import { withForcedRestart } from "../leader/resources/queueRestart";
+import { withForcedRestart } from "../leader/queueRestart";
 import { matchesLimit } from "../limit";
 import { isWitnessed } from "../quorum";
 import { type Notice } from "../report/notice";
-import { type Feature, type RunEnd, type RunStart } from "../resources/feature";
-import { isActivated, restarts, type Task } from "../resources/task";
+import { type Feature, type RunEnd, type RunStart } from "../run/hooks";
+import { isActivated, restarts, type Task } from "../run/task";
 import { carriesTransfers } from "../settings/transfersMode";
 import { isUnattended } from "../unattended";
 import { killGuardPart } from "./killGuard";
-import { completionNotices, hostsLeft } from "./resources/completion";
-import { withoutCutOff } from "./resources/cutOff";
-import { findHeardDaemons, NONE_HEARD } from "./resources/heardDaemons";
-import { heardNotices, silentNotices } from "./resources/heardNotices";
-import { killNotices, markKillers } from "./resources/kills";
+import { completionNotices, hostsLeft } from "./completion";
+import { withoutCutOff } from "./cutOff";
+import { findHeardDaemons, NONE_HEARD } from "./heardDaemons";
+import { heardNotices, silentNotices } from "./heardNotices";
+import { killNotices, markKillers } from "./kills";
 import { nextStep, upCommand } from "./resources/nextStep";
 import {
   keptManagerNotices,
@@ -24,8 +24,8 @@ import {
   newIdNotices,
   waitingManagerNotices,
   wayBackNotices,
-} from "./resources/notices";
-import { loopKillNotices, type LoopStarts, loopsWithLogins } from "./resources/ownLoops";
+} from "./notices";
+import { loopKillNotices, type LoopStarts, loopsWithLogins } from "./ownLoops";
 import { readState } from "../state/read";
 
 export const takeoverFeature: Feature = (start) => {

@@ -2,7 +2,7 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { ConfigError } from "../../fleet/resources/config";
-import { type RunStart } from "../../fleet/resources/feature";
+import { type RunStart } from "../../fleet/run/hooks";
 import { textOf } from "../../fleet/resources/secretText";
 import { wasDeployed } from "../../fleet/membership/dropped";
 import { type Authority, authorityOf } from "../certificates";

@@ -1,5 +1,5 @@
 import { isGone } from "../../../hosts/plan/action";
-import { type FeatureRun, type RunEnd, type RunStart } from "../../fleet/resources/feature";
+import { type FeatureRun, type RunEnd, type RunStart } from "../../fleet/run/hooks";
 import { openAuthorities } from "./authorities";
 import { type Revocation, revocationOf } from "../../fleet/membership/revoked";
 import { isUnattended } from "../../fleet/unattended";

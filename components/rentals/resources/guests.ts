@@ -1,6 +1,6 @@
 /** The guests of a run: who is admitted, and what voters need to admit more. */
 
-import { type RunStart } from "../../fleet/resources/feature";
+import { type RunStart } from "../../fleet/run/hooks";
 import { sha256 } from "../../host/digest";
 import { type Authority, type Issued, nodeCertificate } from "../../identity/certificates";
 import { openAuthorities } from "../../identity/resources/authorities";

@@ -3,8 +3,8 @@
 import * as pulumi from "@pulumi/pulumi";
 import { type DeployHostPlan } from "../../../hosts/plan/types";
 import { ConfigError } from "../../fleet/resources/config";
-import { type RunStart } from "../../fleet/resources/feature";
-import { type GoalOptions } from "../../fleet/resources/goals";
+import { type RunStart } from "../../fleet/run/hooks";
+import { type GoalOptions } from "../../fleet/run/goals";
 import { planOptionsOf } from "../../fleet/settings/planOptions";
 import { sha256 } from "../../host/digest";
 import { EMPTY_PART, staged } from "../../host/hostPart";
@@ -16,7 +16,7 @@ import { JOIN_POLICY, joinSecretsPart, renderJoinPolicy } from "../joinPart";
 import { planPlaceholder } from "../placeholder";
 import { keyForBoth, startKey } from "../startKey";
 import { START_PROVIDERS } from "../startScript";
-import { guestBundle, sharedSecretBundle } from "./bundles";
+import { guestBundle, sharedSecretBundle } from "../bundles";
 import { type Joining } from "./guests";
 
 export interface SelfProvisioning {

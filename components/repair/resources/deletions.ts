@@ -3,7 +3,7 @@
 import type * as pulumi from "@pulumi/pulumi";
 import { pathInFleet, resourcesOf } from "../../fleet/placement";
 import { nameInUrn } from "../../fleet/record";
-import { type Scope } from "../../fleet/resources/fleetConfig";
+import { type Scope } from "../../fleet/run/fleetConfig";
 import { childrenOf } from "../../fleet/resources/sdk";
 import { resolveInput } from "../../fleet/resources/source";
 import { stackState } from "../../fleet/resources/stackRun";

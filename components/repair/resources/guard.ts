@@ -3,16 +3,16 @@
 import { isFlagged } from "../../fleet/leader/handover";
 import { isAlive } from "../../fleet/quorum";
 import { hasWork } from "../../fleet/resources/stage";
-import { type Task } from "../../fleet/resources/task";
+import { type Task } from "../../fleet/run/task";
 import { type Facts } from "../../host/facts";
 import { isLeaving } from "../../host/join";
 import { NODE_CONF } from "../../host/names";
 import { bringsNewCode, commitOf, hasFailedBefore, undoesRollback } from "../../host/restart";
 import { type RepairState } from "../state";
 import { condition } from "../../fleet/conditions/catalogue";
-import { holdTask } from "../../fleet/conditions/resources";
+import { holdTask } from "../../fleet/conditions/holdTask";
 import { hold, type Waiting } from "../../fleet/conditions/hold";
-import { withoutRepeats } from "./prepared";
+import { withoutRepeats } from "../prepared";
 
 const REPAIRS_SPENT = condition({
   code: "repairs-spent",

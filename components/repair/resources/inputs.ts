@@ -3,7 +3,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
-import { type RunStart } from "../../fleet/resources/feature";
+import { type RunStart } from "../../fleet/run/hooks";
 import { isConfigSecret } from "../../fleet/resources/sdk";
 import { textOf } from "../../fleet/resources/secretText";
 import { stackSource } from "../../fleet/resources/source";

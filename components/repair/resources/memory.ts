@@ -1,8 +1,8 @@
 /** What a run leaves in the stack for the next pass. Pure. */
 
-import { failureOf } from "../../fleet/resources/result";
-import { type RunEnd } from "../../fleet/resources/feature";
-import { isActivated, type Task, type TaskResult } from "../../fleet/resources/task";
+import { failureOf } from "../../fleet/run/commandResult";
+import { type RunEnd } from "../../fleet/run/hooks";
+import { isActivated, type Task, type TaskResult } from "../../fleet/run/task";
 import { blameFor } from "../../fleet/rollout/failures";
 import { changedInputs, isStanding } from "../refusal";
 import { type Confirmation, type Inputs, type RepairState, type TimesByHost } from "../state";

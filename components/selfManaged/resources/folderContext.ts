@@ -6,8 +6,8 @@ import { resolve } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 import { type DeployHostPlan } from "../../../hosts/plan/types";
 import { storagePathsOf } from "../../../hosts/storagePaths";
-import { type RunStart } from "../../fleet/resources/feature";
-import { type FolderContext } from "./folder";
+import { type RunStart } from "../../fleet/run/hooks";
+import { type FolderContext } from "../folder";
 
 export function contextOf(
   host: DeployHostPlan,

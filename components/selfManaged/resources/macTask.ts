@@ -1,16 +1,16 @@
 /** Makes a Mac's task run through its installer. The rollout treats it like any other task. */
 
 import { type DeployHostPlan } from "../../../hosts/plan/types";
-import { type RunStart } from "../../fleet/resources/feature";
-import { type Task } from "../../fleet/resources/task";
+import { type RunStart } from "../../fleet/run/hooks";
+import { type Task } from "../../fleet/run/task";
 import { phaseResultOf, type PhaseRunner } from "../../host/connector";
 import { allowsDowngrade } from "../../version";
 import { runInstaller } from "../installer";
 import { condition } from "../../fleet/conditions/catalogue";
-import { holdTask } from "../../fleet/conditions/resources";
+import { holdTask } from "../../fleet/conditions/holdTask";
 import { hold } from "../../fleet/conditions/hold";
 import { contextOf } from "./folderContext";
-import { renderFolder } from "./folder";
+import { renderFolder } from "../folder";
 
 const MAC_NOT_ASKED = condition({
   code: "mac-not-asked",

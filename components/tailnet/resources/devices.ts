@@ -2,13 +2,13 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import pLimit from "p-limit";
-import { isInOtherFleet } from "../../fleet/membership/resources/tasks";
+import { isInOtherFleet } from "../../fleet/membership/tasks";
 import { type Revocation } from "../../fleet/membership/revoked";
 import { announce, warn } from "../../fleet/plan/resources/previewLog";
 import { type Notice } from "../../fleet/report/notice";
-import { type RunEnd, type RunStart } from "../../fleet/resources/feature";
+import { type RunEnd, type RunStart } from "../../fleet/run/hooks";
 import { noteOwnWork } from "../../fleet/resources/stackRun";
-import { isActivated, type Task, type TaskResult } from "../../fleet/resources/task";
+import { isActivated, type Task, type TaskResult } from "../../fleet/run/task";
 import { readSettings } from "../../fleet/settings/fleetSettings";
 import { type DeviceRecord } from "../../fleet/state/tailnet";
 import { isLeaving } from "../../host/join";
@@ -25,7 +25,7 @@ import { type TailnetEvidence, idOf, withJoin } from "../ownership/evidence";
 import { type KnownDevice, knownDevices } from "../ownership/knownDevices";
 import { mayDelete } from "../ownership/owner";
 import { apiResultOf, type TailnetSurvey } from "../survey";
-import { evidenceOf } from "./evidence";
+import { evidenceOf } from "../run/evidence";
 import { tailnetApi } from "./settings";
 
 export interface SettledDevices {

@@ -4,13 +4,13 @@ import * as pulumi from "@pulumi/pulumi";
 import { condition } from "../../fleet/conditions/catalogue";
 import { announce } from "../../fleet/plan/resources/previewLog";
 import { type Notice, notice } from "../../fleet/report/notice";
-import { type RunStart } from "../../fleet/resources/feature";
+import { type RunStart } from "../../fleet/run/hooks";
 import { type KnownKey } from "../../fleet/state/tailnet";
 import { isUnattended } from "../../fleet/unattended";
 import { type TailnetApi } from "../api";
 import { keyName } from "../classKeys";
 import { apiResultOf } from "../survey";
-import { type PolicyContext } from "./policy";
+import { type PolicyContext } from "../run/policy";
 
 const NOT_REVOKED = condition({
   code: "key-not-revoked",

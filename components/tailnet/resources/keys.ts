@@ -7,9 +7,9 @@ import * as pulumi from "@pulumi/pulumi";
 import { keyName, keysOf, type WantedKey } from "../classKeys";
 import { type TailnetState } from "../../fleet/state/tailnet";
 import { type TailnetSurvey } from "../survey";
-import { valueOf } from "../../fleet/resources/commandResult";
+import { valueOf } from "../../fleet/resources/engineRecord";
 import { type JoinKey, type Tailnet, type TailnetKey } from "./tailnet";
-import { type PolicyContext } from "./policy";
+import { type PolicyContext } from "../run/policy";
 import { tagOf } from "../../../hosts/plan/fleetId";
 import { type FleetPlan } from "../../../hosts/plan/types";
 

@@ -4,7 +4,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { copiedSettingsText } from "../../fleet/membership/owner";
 import { ALLOW_CUT_OFF, isSet } from "../../fleet/overrides";
 import { warn } from "../../fleet/plan/resources/previewLog";
-import { type RunStart } from "../../fleet/resources/feature";
+import { type RunStart } from "../../fleet/run/hooks";
 import { askHosts } from "../../host/probe/askHosts";
 import { type TailnetChange } from "../access/losses";
 import { TailnetPolicy } from "../access/policy";
@@ -16,9 +16,9 @@ import { fleetMarks, markedEntries } from "../ownership/evidence";
 import { ownerOf } from "../ownership/owner";
 import { type TailnetSurvey } from "../survey";
 import { deployedHosts } from "../tags";
-import { evidenceOf } from "./evidence";
-import { type TailnetContext, wantedFleetPolicy } from "./policy";
-import { TeamDevices } from "./teamDevices";
+import { evidenceOf } from "../run/evidence";
+import { type TailnetContext, wantedFleetPolicy } from "../run/policy";
+import { TeamDevices } from "../run/teamDevices";
 
 /**
  * Asks whose the entries with this fleet's ID are. Call it before any resource is registered.

@@ -2,14 +2,14 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { warn } from "../../fleet/plan/resources/previewLog";
-import { valueOf } from "../../fleet/resources/commandResult";
+import { valueOf } from "../../fleet/resources/engineRecord";
 import { logError } from "../../fleet/resources/stackRun";
-import { type Task } from "../../fleet/resources/task";
+import { type Task } from "../../fleet/run/task";
 import { type WantedKey } from "../classKeys";
 import { type DnsPlan, keptDnsNote, planDns } from "../dns";
-import { isJoining, waitingFor } from "./joins";
+import { isJoining, waitingFor } from "../run/joins";
 import { tagsToGive, TailnetKeys } from "./keys";
-import { policyArgs, type TailnetContext } from "./policy";
+import { policyArgs, type TailnetContext } from "../run/policy";
 import { type JoinKey, Tailnet } from "./tailnet";
 import { type TailnetSnapshot, tailnetWarnings } from "./warnings";
 

@@ -5,8 +5,8 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { announce, warn } from "../../fleet/plan/resources/previewLog";
-import { type RunEnd } from "../../fleet/resources/feature";
-import { type Task } from "../../fleet/resources/task";
+import { type RunEnd } from "../../fleet/run/hooks";
+import { type Task } from "../../fleet/run/task";
 import { needsKey } from "../../host/join";
 import { type TailnetApi } from "../api";
 import { type PolicyDecision } from "../decidePolicy";
@@ -22,7 +22,7 @@ import {
   policyDecision,
   type TailnetContext,
   wantedFleetPolicy,
-} from "./policy";
+} from "../run/policy";
 
 /** Lists the tags that the new policy no longer admits, and the hosts that depend on them until their next login. */
 interface OldTags {

@@ -3,8 +3,8 @@
 import { condition } from "../../fleet/conditions/catalogue";
 import { announce, announceList, planOutside } from "../../fleet/plan/resources/previewLog";
 import { type Notice, notice } from "../../fleet/report/notice";
-import { type RunStart } from "../../fleet/resources/feature";
-import { type Task } from "../../fleet/resources/task";
+import { type RunStart } from "../../fleet/run/hooks";
+import { type Task } from "../../fleet/run/task";
 import { findLosses } from "../access/losses";
 import { TailnetPolicy } from "../access/policy";
 import { splitPorts } from "../access/rules";
@@ -19,11 +19,11 @@ import { SSH_PORT } from "../policy";
 import { policyChanges } from "../policyChanges";
 import { withRevocations } from "../revocation";
 import { type TailnetSurvey } from "../survey";
-import { sshConnections, type TailnetTopology } from "./connections";
-import { guardChange, type GuardedChange, TAILNET_CUT_OFF } from "./guard";
-import { isJoining } from "./joins";
-import { wantedFleetPolicy, type PolicyContext, validated } from "./policy";
-import { type TeamDevices } from "./teamDevices";
+import { sshConnections, type TailnetTopology } from "../run/connections";
+import { guardChange, type GuardedChange, TAILNET_CUT_OFF } from "../run/guard";
+import { isJoining } from "../run/joins";
+import { wantedFleetPolicy, type PolicyContext, validated } from "../run/policy";
+import { type TeamDevices } from "../run/teamDevices";
 import { type FleetId, voterTag } from "../../../hosts/plan/fleetId";
 
 const POLICY_HELD = condition({

@@ -22,20 +22,20 @@ import { type PolicyDecision } from "../decidePolicy";
 import { expectedPolicy, whyNoKey } from "../plannedKeys";
 import { NO_TAILNET_STATE, type TailnetState } from "../../fleet/state/tailnet";
 import { type TailnetSurvey, surveyTailnet } from "../survey";
-import { type Task } from "../../fleet/resources/task";
+import { type Task } from "../../fleet/run/task";
 import { type Registered, registerTailnet } from "./register";
-import { isJoining, waitingFor } from "./joins";
+import { isJoining, waitingFor } from "../run/joins";
 import { wantedKeys } from "./keys";
-import { policyDecision, type TailnetContext } from "./policy";
+import { policyDecision, type TailnetContext } from "../run/policy";
 import { announceUnread } from "./warnings";
 import { checkMissingCredentials, tailnetApi } from "./settings";
 import { renewalNotices } from "../../renewals/notice";
 import { KeyRevocation } from "./keyRevocation";
-import { nodeKeyNotices } from "./nodeKeys";
-import { unreadNotices } from "./notices";
+import { nodeKeyNotices } from "../run/nodeKeys";
+import { unreadNotices } from "../run/notices";
 import { uninstallNotices } from "./uninstall";
 import { type Notice } from "../../fleet/report/notice";
-import { type RunEnd, type RunStart } from "../../fleet/resources/feature";
+import { type RunEnd, type RunStart } from "../../fleet/run/hooks";
 import { type Facts } from "../../host/facts";
 import { deployedHosts } from "../tags";
 import {
@@ -46,7 +46,7 @@ import {
   type Retagging,
 } from "./retagging";
 import { reviewChanges } from "./review";
-import { TeamDevices } from "./teamDevices";
+import { TeamDevices } from "../run/teamDevices";
 import { guardEntries, withOwnSettings } from "./otherStacks";
 
 /** Outputs besides those of the hosts. */

@@ -3,12 +3,12 @@
 import * as pulumi from "@pulumi/pulumi";
 import { TailnetApi } from "../api";
 import { apiAccess, TAILSCALE_SETTINGS } from "../credentials";
-import { type FleetConfig } from "../../fleet/resources/fleetConfig";
+import { type FleetConfig } from "../../fleet/run/fleetConfig";
 import { providerSettings } from "../../fleet/resources/scope";
 import { resourcesOf } from "../../fleet/placement";
 import { stackState } from "../../fleet/resources/stackRun";
 import { describeApiResources } from "../plannedKeys";
-import { type TailnetContext } from "./policy";
+import { type TailnetContext } from "../run/policy";
 import { TAILNET_TYPE } from "./tailnet";
 
 /** Returns a client with the provider's credentials; null if there are none. */

@@ -6,7 +6,7 @@ import { keyName, type WantedKey } from "../classKeys";
 import { type DnsPlan } from "../dns";
 import { keyDescription, stamped } from "../plannedKeys";
 import { type FleetId, inFleet } from "../../../hosts/plan/fleetId";
-import { type PolicyToApply } from "./policy";
+import { type PolicyToApply } from "../run/policy";
 
 /**
  * The caller passes Tailscale's Pulumi package in. Loading it takes half a second, so only fleets with a tailnet do.

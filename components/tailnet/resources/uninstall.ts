@@ -1,10 +1,10 @@
 /** Builds the notice with which an uninstall hands the tailnet's policy back to the team. Pure. */
 
 import { type Notice } from "../../fleet/report/notice";
-import { type RunEnd, type RunStart } from "../../fleet/resources/feature";
+import { type RunEnd, type RunStart } from "../../fleet/run/hooks";
 import { listed } from "../access/text";
 import { wayBackAdvice } from "../wayBack";
-import { type TeamDevices } from "./teamDevices";
+import { type TeamDevices } from "../run/teamDevices";
 import { catchInvalidPolicy } from "./warnings";
 
 /**

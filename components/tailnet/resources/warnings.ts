@@ -19,10 +19,10 @@ import { sharedDeviceWarnings } from "../sharedDevices";
 import { otherTailnetWarnings } from "../otherTailnets";
 import { type TailnetSurvey } from "../survey";
 import { deployedHosts } from "../tags";
-import { type Task } from "../../fleet/resources/task";
-import { isJoining } from "./joins";
-import { outsideOf, type TailnetContext } from "./policy";
-import { type TeamDevices } from "./teamDevices";
+import { type Task } from "../../fleet/run/task";
+import { isJoining } from "../run/joins";
+import { outsideOf, type TailnetContext } from "../run/policy";
+import { type TeamDevices } from "../run/teamDevices";
 import { leaveOut } from "../../fleet/plan/resources/previewLog";
 
 /** The tailnet's state before the run changes anything. */

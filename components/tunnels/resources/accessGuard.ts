@@ -22,7 +22,7 @@ import { type Kind, type KnownObjects } from "../stateEntries";
 import { hostList } from "../../fleet/report/hostList";
 import { type FoundAccess, namesOf, tokensOf } from "../survey";
 import { type Guards, accessResourceKey, type ServiceToken, TunnelAccess } from "./access";
-import { TOP_LEVEL, type Scope } from "../../fleet/resources/fleetConfig";
+import { TOP_LEVEL, type Scope } from "../../fleet/run/fleetConfig";
 
 export interface GuardArgs {
   readonly accountId: string;

@@ -6,7 +6,7 @@ import { CloudflareError } from "../http";
 import { CLOUDFLARE_SETTINGS, type CloudflareSetting, cloudflareCredentials } from "../credentials";
 import { type RememberedTunnel } from "../../fleet/state/tunnels";
 import { providerSettings } from "../../fleet/resources/scope";
-import { type Scope } from "../../fleet/resources/fleetConfig";
+import { type Scope } from "../../fleet/run/fleetConfig";
 import { messageOf, reportProblem } from "./ownership";
 
 /** Returns a client with the Cloudflare provider's credentials; null if there are none. */

@@ -1,7 +1,7 @@
 /** Computes the desired tunnels and their host files for `fleet diff`, without contacting Cloudflare. */
 
 import { type DeclaredObject, type DeclaredObjects } from "../../declared/types";
-import { type Feature, type RunStart } from "../../fleet/resources/feature";
+import { type Feature, type RunStart } from "../../fleet/run/hooks";
 import { textOf } from "../../fleet/resources/secretText";
 import { ENTRY_KEY, nodeKey, nodeOfKey } from "../../fleet/state/tunnels";
 import { P2P_PATH_PATTERN } from "../ingress";

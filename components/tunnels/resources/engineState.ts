@@ -8,7 +8,7 @@ import {
   type StateEntries,
   type StateEntry,
 } from "../stateEntries";
-import { type Scope, TOP_LEVEL } from "../../fleet/resources/fleetConfig";
+import { type Scope, TOP_LEVEL } from "../../fleet/run/fleetConfig";
 import { resourcesOf } from "../../fleet/placement";
 import { isRefreshing, stackState } from "../../fleet/resources/stackRun";
 

@@ -15,15 +15,15 @@ import { contentDigest } from "../token";
 import { isInZone } from "../../../hosts/plan/tunnelNames";
 import { isGone } from "../../../hosts/plan/action";
 import { accessMark } from "../marks";
-import { namesElsewhere } from "./otherStacks";
+import { namesElsewhere } from "../otherStacks";
 import { TUNNEL_OPEN } from "../conditions";
 import { type AccessSettings } from "../../fleet/settings/features/tunnels";
 import { type Guards } from "./access";
 import { AccessGuard } from "./accessGuard";
 import { changesAccount } from "./move";
 import { messageOf, reportProblem, type TunnelOwnership } from "./ownership";
-import { accessForRun, maySkipAccess } from "./partialRun";
-import { type TunnelsArgs } from "./types";
+import { accessForRun, maySkipAccess } from "../partialRun";
+import { type TunnelsArgs } from "../runTypes";
 import { logError, noteOwnWork } from "../../fleet/resources/stackRun";
 import { announce } from "../../fleet/plan/resources/previewLog";
 

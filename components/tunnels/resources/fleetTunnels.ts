@@ -3,16 +3,16 @@
  */
 
 import { ConfigError } from "../../fleet/resources/config";
-import { type FleetConfig, type Scope } from "../../fleet/resources/fleetConfig";
-import { type RunStart } from "../../fleet/resources/feature";
+import { type FleetConfig, type Scope } from "../../fleet/run/fleetConfig";
+import { type RunStart } from "../../fleet/run/hooks";
 import { nodeKey, type TunnelState } from "../../fleet/state/tunnels";
 import { NO_TUNNELS, planTunnels } from "../plan";
 import { tunnelSettings } from "../spec";
 import { textOf } from "../../fleet/resources/secretText";
-import { otherStacks } from "./otherStacks";
+import { otherStacks } from "../otherStacks";
 import { leaveCloudflare } from "./leaveCloudflare";
 import { cloudflareApi } from "./connections";
-import { type FleetTunnels } from "./types";
+import { type FleetTunnels } from "../runTypes";
 import { hasRunFailed } from "../../fleet/resources/stackRun";
 import { askHosts } from "../../host/probe/askHosts";
 import { secretOfFleet } from "../token";

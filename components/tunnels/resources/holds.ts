@@ -2,12 +2,12 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { type Hold, hold } from "../../fleet/conditions/hold";
-import { holdTask } from "../../fleet/conditions/resources";
+import { holdTask } from "../../fleet/conditions/holdTask";
 import { ALLOW_CUT_OFF, CUT_OFF_OVERRIDE, isSet } from "../../fleet/overrides";
-import { type Task } from "../../fleet/resources/task";
+import { type Task } from "../../fleet/run/task";
 import { TUNNEL_UNCHECKED } from "../conditions";
 import { ACCESS_TOKEN, TUNNEL_TOKEN } from "../part";
-import { type FleetTunnels } from "./types";
+import { type FleetTunnels } from "../runTypes";
 
 export async function keepWorkingTokens(
   tasks: readonly Task[],

@@ -12,7 +12,7 @@ import { type CloudflareApi } from "../api";
 import { decideOwners, type TunnelEvidence } from "../owner";
 import { announce } from "../../fleet/plan/resources/previewLog";
 import { messageOf, reportProblem, storedIds } from "./ownership";
-import { type Scope } from "../../fleet/resources/fleetConfig";
+import { type Scope } from "../../fleet/run/fleetConfig";
 
 /** @param secret is the fleet's, or empty if it has left the settings too */
 export async function leaveCloudflare(

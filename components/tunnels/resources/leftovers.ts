@@ -11,7 +11,7 @@ import { nodeOfKey } from "../../fleet/state/tunnels";
 import { targetOf, type UnstoredTunnel } from "../owner";
 import { deleteWithNames } from "./connections";
 import { type TunnelOwnership } from "./ownership";
-import { type TunnelsArgs } from "./types";
+import { type TunnelsArgs } from "../runTypes";
 
 /**
  * Deletes those whose host the inventory retires. The others are only named, because a missing entry may be an

@@ -4,7 +4,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { applicationsFor, limitWarnings } from "../limits";
 import { engineCommand } from "../../fleet/resources/stackRun";
 import { type CloudflareSurvey, type WantedTunnel } from "../survey";
-import { type TunnelsArgs } from "./types";
+import { type TunnelsArgs } from "../runTypes";
 import { warn } from "../../fleet/plan/resources/previewLog";
 
 export function warnOfLimits(

@@ -2,7 +2,7 @@
 
 import { TUNNEL_DOMAIN } from "../make";
 import { type TunnelOwnership } from "./ownership";
-import { type TunnelsArgs } from "./types";
+import { type TunnelsArgs } from "../runTypes";
 
 /**
  * Returns the URLs of the planned names that lead to no tunnel.

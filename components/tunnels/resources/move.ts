@@ -5,7 +5,7 @@ import { hostList } from "../../fleet/report/hostList";
 import { ConfigError } from "../../fleet/resources/config";
 import { isInZone } from "../../../hosts/plan/tunnelNames";
 import { type TunnelOwnership } from "./ownership";
-import { type TunnelsArgs } from "./types";
+import { type TunnelsArgs } from "../runTypes";
 
 /** Returns whether the last run's objects are in another account, where this run does not look. */
 export const changesAccount = ({ previous, settings }: TunnelsArgs): boolean =>

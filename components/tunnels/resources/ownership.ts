@@ -31,11 +31,11 @@ import { tunnelsToCheck } from "../refreshed";
 import { describeObstacle } from "../http";
 import { type Holders, whyTaken } from "../takenNames";
 import { ALLOW_CUT_OFF, isSet } from "../../fleet/overrides";
-import { namesElsewhere } from "./otherStacks";
+import { namesElsewhere } from "../otherStacks";
 import { DEFAULT_PORT } from "../../../hosts/checkedInventory";
 import { zoneCaveat, zoneObstacle } from "../zone";
 import { warn } from "../../fleet/plan/resources/previewLog";
-import { type TunnelsArgs } from "./types";
+import { type TunnelsArgs } from "../runTypes";
 import { failRun } from "../../fleet/resources/stackRun";
 
 export class TunnelOwnership {

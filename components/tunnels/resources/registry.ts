@@ -10,13 +10,13 @@ import { type Secret } from "../part";
 import { specOf, type TunnelSpec } from "../spec";
 import { recordComment, type WantedTunnel } from "../survey";
 import { contentDigest, tunnelSecret, tunnelToken } from "../token";
-import { idleTunnels, type KeyedTunnel } from "./kept";
+import { idleTunnels, type KeyedTunnel } from "../kept";
 import { refusePlan, warnOfLimits } from "./limits";
 import { messageOf, reportProblem, type TunnelOwnership } from "./ownership";
-import { maySkipTunnel, postponedTunnels } from "./partialRun";
+import { maySkipTunnel, postponedTunnels } from "../partialRun";
 import { Tunnel, type TunnelArgs } from "./tunnel";
 import { TunnelMaker } from "./tunnelMaker";
-import { type TunnelsArgs } from "./types";
+import { type TunnelsArgs } from "../runTypes";
 
 interface Registered {
   readonly tunnel: Tunnel;

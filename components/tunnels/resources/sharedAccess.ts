@@ -12,7 +12,7 @@ import { TUNNEL_OPEN } from "../conditions";
 import { type Guards } from "./access";
 import { FleetAccess, unprotectedMessage, type TunnelAccessControl } from "./fleetAccess";
 import { type TunnelOwnership } from "./ownership";
-import { type TunnelsArgs } from "./types";
+import { type TunnelsArgs } from "../runTypes";
 
 /** Returns this stack's own access control, or the one that the stack with the voters shares. */
 export function accessControl(args: TunnelsArgs, ownership: TunnelOwnership): TunnelAccessControl {

@@ -2,7 +2,7 @@
 
 import * as cloudflare from "@pulumi/cloudflare";
 import * as pulumi from "@pulumi/pulumi";
-import { type Scope, TOP_LEVEL } from "../../fleet/resources/fleetConfig";
+import { type Scope, TOP_LEVEL } from "../../fleet/run/fleetConfig";
 import { rulesOf, type TunnelSpec } from "../spec";
 import { componentOf, type Registration } from "../stateEntries";
 import { importOnce, updatedBeforeImport } from "./imports";

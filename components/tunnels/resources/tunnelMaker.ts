@@ -19,7 +19,7 @@ import { hasConnector, recordComment, type CloudflareSurvey, type WantedTunnel }
 import { contentDigest, secretInToken, tunnelSecret } from "../token";
 import { changesAccount } from "./move";
 import { messageOf, reportProblem, type TunnelOwnership } from "./ownership";
-import { type TunnelsArgs } from "./types";
+import { type TunnelsArgs } from "../runTypes";
 
 export class TunnelMaker {
   /** The secrets of tunnels whose rotation waits for a complete run, by key. */

@@ -2,8 +2,8 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { readSettings } from "../../../components/fleet/settings/fleetSettings";
-import { Features } from "../../../components/fleet/resources/feature";
-import { PartialRun } from "../../../components/fleet/resources/leftOut";
+import { Features } from "../../../components/fleet/run/hooks";
+import { PartialRun } from "../../../components/fleet/run/leftOut";
 import { identityFeature } from "../../../components/identity/feature";
 import { IDENTITY_FILE } from "../../../components/identity/part";
 import { FLEET_SECRET, NODES } from "../../../components/host/forwarderNames";

@@ -1,5 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
-import { type RunStart } from "../../../components/fleet/resources/feature";
+import { type RunStart } from "../../../components/fleet/run/hooks";
 import { jobsFeature } from "../../../components/jobs/feature";
 import { readConfig } from "../../../components/fleet/resources/config";
 import { planPlaceholder } from "../../../components/rentals/placeholder";

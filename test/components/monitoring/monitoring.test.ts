@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
-import { type FeatureRun, type RunStart } from "../../../components/fleet/resources/feature";
+import { type FeatureRun, type RunStart } from "../../../components/fleet/run/hooks";
 import { monitoringFeature } from "../../../components/monitoring/feature";
-import { type FleetConfig } from "../../../components/fleet/resources/fleetConfig";
+import { type FleetConfig } from "../../../components/fleet/run/fleetConfig";
 import { loadInventory } from "../../../hosts/inventory";
 import { type Facts } from "../../../components/host/facts";
 import { type HostPart } from "../../../components/host/spec";

@@ -1,6 +1,6 @@
 /** A complete feature, as ARCHITECTURE.md describes it: a setting, a file on every host, and an output with its path. */
 
-import { type Feature } from "../../../components/fleet/resources/feature";
+import { type Feature } from "../../../components/fleet/run/hooks";
 import { sha256 } from "../../../components/host/digest";
 import { EMPTY_PART } from "../../../components/host/hostPart";
 import { type HostPart } from "../../../components/host/spec";

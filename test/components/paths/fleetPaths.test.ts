@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { certificatesOf } from "../../../components/paths/certificates";
 import { openPaths } from "../../../components/paths/resources";
-import { type FleetConfig } from "../../../components/fleet/resources/fleetConfig";
+import { type FleetConfig } from "../../../components/fleet/run/fleetConfig";
 import { loadInventory } from "../../../hosts/inventory";
 import { sha256 } from "../../../components/host/digest";
 import { readPaths } from "../fleet/settings/readers";

@@ -1,5 +1,5 @@
-import { Features, type RunStart } from "../../../components/fleet/resources/feature";
-import { type GoalOptions } from "../../../components/fleet/resources/goals";
+import { Features, type RunStart } from "../../../components/fleet/run/hooks";
+import { type GoalOptions } from "../../../components/fleet/run/goals";
 import { type Facts } from "../../../components/host/facts";
 import { presetFeature } from "../../../components/preset/feature";
 import { RINGRIFT_SERVICES } from "../../../components/ringrift/loop";

@@ -6,7 +6,7 @@ import { MockMonitor } from "@pulumi/pulumi/runtime/mocks";
 import { parse, stringify } from "yaml";
 import { startApis } from "../../../cli/lab/tour/apis";
 import { exampleInventory } from "../../../cli/lab/tour/project";
-import { type FleetOutputs } from "../../../components/fleet/resources/outputs";
+import { type FleetOutputs } from "../../../components/fleet/run/outputs";
 import { FleetResource } from "../../../components/fleet/resources/fleetResource";
 import { stackSource } from "../../../components/fleet/resources/source";
 import { FEATURES } from "../../../components/program/features";

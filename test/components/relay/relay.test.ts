@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { SimulatedHosts } from "../../../lab/simulation/hosts";
-import { PartialRun } from "../../../components/fleet/resources/leftOut";
+import { PartialRun } from "../../../components/fleet/run/leftOut";
 import { relayFeature } from "../../../components/relay/feature";
 import { readConfig } from "../../../components/fleet/resources/config";
 import { loadInventory } from "../../../hosts/inventory";

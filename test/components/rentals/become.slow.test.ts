@@ -3,8 +3,8 @@ import { randomBytes } from "node:crypto";
 import { basename, join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 import { SimulatedHosts } from "../../../lab/simulation/hosts";
-import { PartialRun } from "../../../components/fleet/resources/leftOut";
-import { Features, type RunStart } from "../../../components/fleet/resources/feature";
+import { PartialRun } from "../../../components/fleet/run/leftOut";
+import { Features, type RunStart } from "../../../components/fleet/run/hooks";
 import { pathsFeature } from "../../../components/paths/feature";
 import { authorityOf, issue } from "../../../components/identity/certificates";
 import { keyFromSeed } from "../../../components/identity/keys";
@@ -17,9 +17,9 @@ import {
   presentGoal,
   type HostGoal,
   type GoalOptions,
-} from "../../../components/fleet/resources/goals";
+} from "../../../components/fleet/run/goals";
 import { readConfig } from "../../../components/fleet/resources/config";
-import { type FleetConfig } from "../../../components/fleet/resources/fleetConfig";
+import { type FleetConfig } from "../../../components/fleet/run/fleetConfig";
 import { loadInventory } from "../../../hosts/inventory";
 import { inventoryCopy } from "../../../hosts/inventoryCopy";
 import { hashNumber } from "../../../hosts/plan/number";

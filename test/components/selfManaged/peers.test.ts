@@ -1,10 +1,10 @@
 /** How a self-managed node, studio, is judged by what the other nodes see. */
 
-import { type Task } from "../../../components/fleet/resources/task";
+import { type Task } from "../../../components/fleet/run/task";
 import { VoterWatch } from "../../../components/fleet/rollout/voterWatch";
 import { type Facts } from "../../../components/host/facts";
 import { runningOf } from "../../../components/fleet/membership/running";
-import { awaitingFolders } from "../../../components/selfManaged/resources/handover";
+import { awaitingFolders } from "../../../components/selfManaged/handover";
 import { judgeMember, type MemberInput } from "../../../components/selfManaged/member";
 import { type Sighting, sightingOf } from "../../../components/selfManaged/sighting";
 import { loadInventory } from "../../../hosts/inventory";

@@ -6,7 +6,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { runOrphans } from "../../../cli/orphans/run";
 import { UsageError } from "../../../cli/usageError";
 import { renderText } from "../../../components/fleet/report/text";
-import { type CommonOutputs } from "../../../components/fleet/resources/feature";
+import { type CommonOutputs } from "../../../components/fleet/run/hooks";
 import { FleetResource } from "../../../components/fleet/resources/fleetResource";
 import { resolveInput, stackSource } from "../../../components/fleet/resources/source";
 import { hasRunFailed } from "../../../components/fleet/resources/stackRun";

@@ -7,8 +7,8 @@ import { describeLeadership } from "../leadershipText";
 import { type RecapLeader } from "../../report/report";
 import { type Facts } from "../../../host/facts";
 import { withoutGpuCheck } from "../../../host/probe/types";
-import { type RunEnd, type RunStart } from "../../resources/feature";
-import { isActivated, restarts, type Task } from "../../resources/task";
+import { type RunEnd, type RunStart } from "../../run/hooks";
+import { isActivated, restarts, type Task } from "../../run/task";
 
 /** At most this many restarted followers are asked again. Asking all of a large fleet would repeat the whole probe. */
 const SAMPLE = 8;

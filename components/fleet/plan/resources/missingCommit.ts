@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { lacksCommit } from "../../../gitClone";
 import { type Notice, notice } from "../../report/notice";
-import { type RunEnd, type RunStart } from "../../resources/feature";
+import { type RunEnd, type RunStart } from "../../run/hooks";
 import { isUnattended } from "../../unattended";
 import { condition } from "../../conditions/catalogue";
 

@@ -9,10 +9,10 @@ import {
   OLD_LEADER_WAITS,
 } from "../../leader/handover";
 import { runProgress } from "../../resources/progress";
-import { isActivated } from "../../resources/task";
+import { isActivated } from "../../run/task";
 import { hold } from "../../conditions/hold";
 import { type HostRun, pendingOf } from "./hostRun";
-import { type RolloutOptions } from "./rolloutOptions";
+import { type RolloutOptions } from "../rolloutOptions";
 import { type Turns } from "./turns";
 import { behind } from "./waiting";
 

@@ -1,19 +1,19 @@
 /** Registers one host's commands in a rollout, and keeps their results. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { type CommandResult, failureOf } from "../../resources/result";
+import { type CommandResult, failureOf } from "../../run/commandResult";
 import { type HostParent, P2pHost } from "../../resources/p2pHost";
 import {
   type Runner,
   type Task,
   type TaskResult,
   type ActivateOptions,
-} from "../../resources/task";
+} from "../../run/task";
 import { type CommandDecision } from "../../commandDecision";
 import { LIMITED } from "../../conditions/probe";
-import { holdTask } from "../../conditions/resources";
+import { holdTask } from "../../conditions/holdTask";
 import { hold } from "../../conditions/hold";
-import { confirmReachable, mayCutOff } from "./disarm";
+import { confirmReachable, mayCutOff } from "../disarm";
 import { runProgress } from "../../resources/progress";
 import { isReplaced } from "../../takeover/succession";
 import { logError } from "../../resources/stackRun";

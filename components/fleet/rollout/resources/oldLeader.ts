@@ -2,8 +2,8 @@
 
 import { orderRestarts } from "../waves";
 import { type HostRun, pendingOf } from "./hostRun";
-import { type RolloutOptions } from "./rolloutOptions";
-import { restartOf } from "./soak";
+import { type RolloutOptions } from "../rolloutOptions";
+import { restartOf } from "../soak";
 import { type Turns } from "./turns";
 
 /**

@@ -1,10 +1,10 @@
 /** Takes a host's place in a preview: it registers what `up` would register, and its commands end as forecast. */
 
-import { type CommandResult } from "../../resources/result";
-import { type ActivateOptions, type TaskResult } from "../../resources/task";
-import { type Forecast, prepareFailure } from "./forecast";
+import { type CommandResult } from "../../run/commandResult";
+import { type ActivateOptions, type TaskResult } from "../../run/task";
+import { type Forecast, prepareFailure } from "../forecast";
 import { HostRun } from "./hostRun";
-import { type RolloutOptions } from "./rolloutOptions";
+import { type RolloutOptions } from "../rolloutOptions";
 
 export class PreviewRun extends HostRun {
   constructor(

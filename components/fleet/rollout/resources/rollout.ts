@@ -3,15 +3,15 @@
 import * as pulumi from "@pulumi/pulumi";
 import { HostParent } from "../../resources/p2pHost";
 import { hasWork } from "../../resources/stage";
-import { Forecast } from "./forecast";
+import { Forecast } from "../forecast";
 import { HostRun, isActing } from "./hostRun";
 import { previewOptions, PreviewRun } from "./previewRun";
 import { runProgress } from "../../resources/progress";
-import { type RolloutOptions } from "./rolloutOptions";
-import { type Task, type TaskResult } from "../../resources/task";
-import { Trials } from "./trials";
+import { type RolloutOptions } from "../rolloutOptions";
+import { type Task, type TaskResult } from "../../run/task";
+import { Trials } from "../trials";
 import { Waves } from "./waves";
-import { TOP_LEVEL } from "../../resources/fleetConfig";
+import { TOP_LEVEL } from "../../run/fleetConfig";
 
 /**
  * Runs all tasks. A preview makes the same decisions as `up`, on a forecast of the hosts' answers.

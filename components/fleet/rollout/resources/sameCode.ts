@@ -8,10 +8,10 @@ import { type ProbeResult } from "../../../host/probe/types";
 import { stageScript } from "../../../host/remoteText";
 import { factsOf } from "../../commandDecision";
 import { warn } from "../../plan/resources/previewLog";
-import { type RunStart } from "../../resources/feature";
+import { type RunStart } from "../../run/hooks";
 import { engineCommand } from "../../resources/stackRun";
 import { STAGE_DEADLINE } from "../../resources/stage";
-import { type Task } from "../../resources/task";
+import { type Task } from "../../run/task";
 import { isUnattended } from "../../unattended";
 
 type Probes = ReadonlyMap<string, ProbeResult>;

@@ -2,12 +2,12 @@
  * Gives each host its turn in a rollout: decides whether it may restart now, and what its result means for the others.
  */
 
-import { type CommandResult, failureOf } from "../../resources/result";
+import { type CommandResult, failureOf } from "../../run/commandResult";
 import { whyNotStep } from "../../membership/voterStep";
 import { allowed } from "../../report/policy";
 import { bringsNewCode } from "../../../host/restart";
 import { type Blame, blameForCanary, blameForTurn, Failures } from "../failures";
-import { type Trials } from "./trials";
+import { type Trials } from "../trials";
 import { VoterWatch } from "../voterWatch";
 import { type Wave } from "../waves";
 import { type CommandDecision } from "../../commandDecision";
@@ -15,12 +15,12 @@ import { CODE_REJECTED, ROLLOUT_STOPPED, UNPREPARED, VOTE_NEEDED } from "../hold
 import { hold } from "../../conditions/hold";
 import { type HostRun, LEFT_OUT } from "./hostRun";
 import { runProgress } from "../../resources/progress";
-import { RollbackWatch } from "./rollbackWatch";
-import { activateOptions } from "./activateOptions";
-import { canTry, restartOf } from "./soak";
+import { RollbackWatch } from "../rollbackWatch";
+import { activateOptions } from "../activateOptions";
+import { canTry, restartOf } from "../soak";
 import { withSoakClock } from "./soakClock";
-import { type RolloutOptions } from "./rolloutOptions";
-import { isActivated, type Task } from "../../resources/task";
+import { type RolloutOptions } from "../rolloutOptions";
+import { isActivated, type Task } from "../../run/task";
 
 /** Says how a host's turn ended. */
 export type ActivationResult = "done" | "failed" | "held" | "deferred";

@@ -1,6 +1,6 @@
 /** Decides whether a host that waits for another is held or deferred. Pure. */
 
-import { type TaskResult } from "../../resources/task";
+import { type TaskResult } from "../../run/task";
 import { type CanaryChoice } from "../canary";
 import { NO_CANARY } from "../holds";
 import { type Hold, hold, type Waiting } from "../../conditions/hold";

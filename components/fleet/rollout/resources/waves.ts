@@ -13,11 +13,11 @@ import { hold } from "../../conditions/hold";
 import { handOver } from "./handOver";
 import { type HostRun, isActing, pendingOf } from "./hostRun";
 import { againstKills, inTurn, returnsAsLeader } from "./oldLeader";
-import { isEvaluating } from "./runningWork";
-import { canaryHosts, restartOf } from "./soak";
-import { type RolloutOptions } from "./rolloutOptions";
-import { isActivated, type Task } from "../../resources/task";
-import { type Trials } from "./trials";
+import { isEvaluating } from "../runningWork";
+import { canaryHosts, restartOf } from "../soak";
+import { type RolloutOptions } from "../rolloutOptions";
+import { isActivated, type Task } from "../../run/task";
+import { type Trials } from "../trials";
 import { Turns } from "./turns";
 import { behind, obstacleOf, waiting } from "./waiting";
 

@@ -2,12 +2,12 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { ConfigError, readConfig, secretIn } from "../../resources/config";
-import { type FleetConfig, type ConfigSource } from "../../resources/fleetConfig";
+import { type FleetConfig, type ConfigSource } from "../../run/fleetConfig";
 import { SHARED_SECRETS } from "../sharedSettings";
 import { readSettings } from "../../settings/fleetSettings";
-import { knownNumbers } from "../../resources/previousRun";
+import { knownNumbers } from "../../run/previousRun";
 import { textOf } from "../../resources/secretText";
-import { type FromVoters, type Shared } from "./types";
+import { type FromVoters, type Shared } from "../shared";
 import { type Outputs } from "../../record";
 import { readState } from "../../state/read";
 import { whyTooNew } from "../../../version";

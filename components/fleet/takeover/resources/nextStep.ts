@@ -5,17 +5,17 @@ import { shellWord } from "../../../../hosts/shellWord";
 import { trainingOf } from "../../../host/facts/jobs";
 import { hostList } from "../../report/hostList";
 import { type NextStep } from "../../report/report";
-import { failureOf } from "../../resources/result";
-import { type RunEnd, type RunStart } from "../../resources/feature";
-import { isActivated, type Task } from "../../resources/task";
+import { failureOf } from "../../run/commandResult";
+import { type RunEnd, type RunStart } from "../../run/hooks";
+import { isActivated, type Task } from "../../run/task";
 import { leads } from "../../leader/leadership";
 import { matchesLimit } from "../../limit";
 import { CHOWN, INSTALLED_VARIABLE, withOverrides } from "../../overrides";
 import { overrideLimit } from "../../resources/partialRun";
 import { awaitsTakeover } from "../succession";
-import { type HeardDaemon, toKeep } from "./heardDaemons";
-import { oldDaemonsOf } from "./heardNotices";
-import { isAtRisk, oldLeaderFirst, unprobedOldLeader } from "./kills";
+import { type HeardDaemon, toKeep } from "../heardDaemons";
+import { oldDaemonsOf } from "../heardNotices";
+import { isAtRisk, oldLeaderFirst, unprobedOldLeader } from "../kills";
 
 const SHOWN_HOSTS = 4;
 

@@ -2,9 +2,9 @@ import { type CommandDecision } from "../../../../components/fleet/commandDecisi
 import {
   endQueueRestart,
   planQueueRestart,
-} from "../../../../components/fleet/leader/resources/queueRestart";
-import { type RunStart } from "../../../../components/fleet/resources/feature";
-import { type Task, type TaskResult } from "../../../../components/fleet/resources/task";
+} from "../../../../components/fleet/leader/queueRestart";
+import { type RunStart } from "../../../../components/fleet/run/hooks";
+import { type Task, type TaskResult } from "../../../../components/fleet/run/task";
 import { type UnknownHosts } from "../../../../components/fleet/state/leader";
 import { defer, hold } from "../decisions";
 import { daemon } from "./daemons";

@@ -1,8 +1,8 @@
 import * as pulumi from "@pulumi/pulumi";
-import { PartialRun } from "../../../../components/fleet/resources/leftOut";
-import { type RunEnd, type RunStart } from "../../../../components/fleet/resources/feature";
-import { planOutputs } from "../../../../components/fleet/resources/outputs";
-import { type Task } from "../../../../components/fleet/resources/task";
+import { PartialRun } from "../../../../components/fleet/run/leftOut";
+import { type RunEnd, type RunStart } from "../../../../components/fleet/run/hooks";
+import { planOutputs } from "../../../../components/fleet/run/outputs";
+import { type Task } from "../../../../components/fleet/run/task";
 import { type Facts } from "../../../../components/host/facts";
 import { isChangeHeld, membershipFeature } from "../../../../components/fleet/membership/feature";
 import { whyNotStep } from "../../../../components/fleet/membership/voterStep";

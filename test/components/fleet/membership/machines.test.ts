@@ -1,6 +1,6 @@
 import { sharedCheckouts } from "../../../../components/fleet/membership/machines";
-import { onOwnMachines } from "../../../../components/fleet/membership/resources/tasks";
-import { type Task } from "../../../../components/fleet/resources/task";
+import { onOwnMachines } from "../../../../components/fleet/membership/tasks";
+import { type Task } from "../../../../components/fleet/run/task";
 import { type Facts } from "../../../../components/host/facts";
 import { type FleetPlan } from "../../../../hosts/plan/types";
 

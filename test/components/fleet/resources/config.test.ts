@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 import { readConfig } from "../../../../components/fleet/resources/config";
-import { type FleetConfig } from "../../../../components/fleet/resources/fleetConfig";
+import { type FleetConfig } from "../../../../components/fleet/run/fleetConfig";
 import { SECRETS } from "../../../../components/fleet/settings/secrets";
 
 function read(values: Record<string, string>) {

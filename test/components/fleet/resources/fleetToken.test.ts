@@ -5,7 +5,7 @@ import {
   tokenNotes,
   tokenOf,
 } from "../../../../components/fleet/resources/fleetToken";
-import { type HostGoal } from "../../../../components/fleet/resources/goals";
+import { type HostGoal } from "../../../../components/fleet/run/goals";
 import { decideToken } from "../../../../components/fleet/token";
 import { type Facts } from "../../../../components/host/facts";
 import { clusterTokenPath } from "../../../../components/host/names";

@@ -1,5 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
-import { valueOf } from "../../../../components/fleet/resources/commandResult";
+import { valueOf } from "../../../../components/fleet/resources/engineRecord";
 import { HostParent, P2pHost } from "../../../../components/fleet/resources/p2pHost";
 import { steps } from "../../../../components/fleet/resources/steps";
 import { type PrepareSpec } from "../../../../components/host/spec";

@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
-import { type HostGoal } from "../../../../components/fleet/resources/goals";
+import { type HostGoal } from "../../../../components/fleet/run/goals";
 import { type ProbeResult } from "../../../../components/host/probe/types";
-import { type RunStart } from "../../../../components/fleet/resources/feature";
+import { type RunStart } from "../../../../components/fleet/run/hooks";
 import { withPython } from "../../../../components/fleet/resources/withoutPython";
 
 const found = (facts: object) =>

@@ -2,7 +2,7 @@
 
 import { deviceOrphans, tailnetOrphans } from "../../../../cli/orphans/tailnet";
 import { type Revocation } from "../../../../components/fleet/membership/revoked";
-import { previousRun } from "../../../../components/fleet/resources/previousRun";
+import { previousRun } from "../../../../components/fleet/run/previousRun";
 import { TailnetPolicy } from "../../../../components/tailnet/access/policy";
 import { type Device, type TailnetApi } from "../../../../components/tailnet/api";
 import { fateOf, recordsToKeep } from "../../../../components/tailnet/ownership/departures";

@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { MockMonitor } from "@pulumi/pulumi/runtime/mocks";
 import { openTunnels } from "../../../../components/tunnels/resources/tunnels";
-import { type TunnelsArgs } from "../../../../components/tunnels/resources/types";
+import { type TunnelsArgs } from "../../../../components/tunnels/runTypes";
 import { type FleetPlan, type SkipKind } from "../../../../hosts/plan/types";
 import { type Facts } from "../../../../components/host/facts";
 import { ACCESS_TOKEN, ENTRY_TOKEN, TUNNEL_TOKEN } from "../../../../components/tunnels/part";
@@ -23,7 +23,7 @@ import { planOf } from "../../host/plans";
 import { shortType, startCloudflareMocks } from "./cloudflareMocks";
 import { type FakeCloudflare, startFakeCloudflare } from "./fakeCloudflare";
 import { isSecret, type Registered, unwrapSecret } from "../../mocks";
-import { PartialRun } from "../../../../components/fleet/resources/leftOut";
+import { PartialRun } from "../../../../components/fleet/run/leftOut";
 import { hasRunFailed } from "../../../../components/fleet/resources/stackRun";
 
 const ACCOUNT = "0123456789abcdef0123456789abcdef";

@@ -1,6 +1,6 @@
 import { type CommandDecision } from "../../../../../components/fleet/commandDecision";
 import { rollOut } from "../../../../../components/fleet/rollout/resources/rollout";
-import { type Task } from "../../../../../components/fleet/resources/task";
+import { type Task } from "../../../../../components/fleet/run/task";
 import { type Facts, NOTHING_FOUND } from "../../../../../components/host/facts";
 import { CONNECTION, dialled, ON_MOCKS, quietly, startMocks } from "../../../mocks";
 

@@ -1,9 +1,9 @@
 import { type Outcome, debtsOf } from "../../../../../components/fleet/report/outcome";
 import { judge } from "../../../../../components/fleet/report/policy";
 import { rollOut } from "../../../../../components/fleet/rollout/resources/rollout";
-import { type RolloutOptions } from "../../../../../components/fleet/rollout/resources/rolloutOptions";
-import { type Task } from "../../../../../components/fleet/resources/task";
-import { keepRunningWork } from "../../../../../components/fleet/rollout/resources/runningWork";
+import { type RolloutOptions } from "../../../../../components/fleet/rollout/rolloutOptions";
+import { type Task } from "../../../../../components/fleet/run/task";
+import { keepRunningWork } from "../../../../../components/fleet/rollout/runningWork";
 import { type CommandDecision } from "../../../../../components/fleet/commandDecision";
 import { type Facts, NOTHING_FOUND } from "../../../../../components/host/facts";
 import { type RunningJob } from "../../../../../components/host/facts/jobs";

@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { rollOut } from "../../../../../components/fleet/rollout/resources/rollout";
-import { type RolloutOptions } from "../../../../../components/fleet/rollout/resources/rolloutOptions";
-import { type Task } from "../../../../../components/fleet/resources/task";
+import { type RolloutOptions } from "../../../../../components/fleet/rollout/rolloutOptions";
+import { type Task } from "../../../../../components/fleet/run/task";
 import { type CommandDecision } from "../../../../../components/fleet/commandDecision";
 import { type Facts, NOTHING_FOUND } from "../../../../../components/host/facts";
 import { type Answer, dialled, ON_MOCKS, startMocks, quietly, CONNECTION } from "../../../mocks";

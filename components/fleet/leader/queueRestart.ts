@@ -1,0 +1,113 @@
+/** Restarts the leader so that new hosts get work, with `p2p:onboarding: automatic` or on a Mac. Pure. */
+
+import { restartDrift } from "../../host/restart";
+import { matchesLimit } from "../limit";
+import { isAlive } from "../quorum";
+import { hostList } from "../report/hostList";
+import { type RunEnd, type RunStart } from "../run/hooks";
+import { isActivated, restarts, type Task } from "../run/task";
+import { type UnknownHosts } from "../state/leader";
+import { restartsForNewHosts, inCopySince, unknownHosts } from "./newHosts";
+
+const SHOWN_HOSTS = 6;
+
+export interface QueueRestart {
+  readonly tasks: readonly Task[];
+  readonly unknown: UnknownHosts;
+  /** The unknown hosts that ask for work after this run. */
+  readonly asking: readonly string[];
+}
+
+export function planQueueRestart(tasks: readonly Task[], start: RunStart): QueueRestart {
+  const { config, plan, shardPlan, previous, now } = start;
+  const leader = tasks.find(({ name }) => name === plan.coordinator);
+  if (!restartsForNewHosts(config, plan) || leader?.activate.spec.state !== "present")
+    return { tasks, unknown: {}, asking: [] };
+  // Without an earlier run, nothing shows which hosts are new.
+  const isFirst = Object.keys(previous.hosts).length === 0;
+  const unknown = unknownHosts({
+    names: [...plan.hosts.keys()].filter((name) => name !== leader.name),
+    added: [...shardPlan.hosts.keys()].filter(
+      (name) => !isFirst && !Object.hasOwn(previous.hosts, name),
+    ),
+    remembered: previous.leader?.unknownHosts ?? {},
+    facts: leader.facts,
+  });
+  const asking = Object.keys(unknown).filter((name) => {
+    const task = tasks.find((one) => one.name === name);
+    return task ? willRun(task) : leader.facts?.refusedWork.includes(name);
+  });
+  const isFree =
+    matchesLimit(leader.name, config.limit) &&
+    [leader.prepare, leader.activate].every(({ decision }) => decision.kind !== "waiting");
+  if (asking.length === 0 || !isFree) return { tasks, unknown, asking };
+  const restarted = withRestart(leader, asking, now);
+  return { tasks: tasks.map((task) => (task === leader ? restarted : task)), unknown, asking };
+}
+
+function willRun({ name, activate, facts }: Task): boolean {
+  if (activate.spec.state === "absent") return false;
+  return activate.decision.kind === "needed" || isAlive(name, facts);
+}
+
+function withRestart(task: Task, hosts: readonly string[], nonce: string): Task {
+  if (!task.facts || task.activate.spec.state === "absent") return task;
+  // The note on refused hosts would advise a restart by hand.
+  const refusedWork = task.facts.refusedWork.filter((name) => !hosts.includes(name));
+  const facts = { ...task.facts, refusedWork };
+  // A restart for another reason keeps its place in the run.
+  if (restarts(task)) return { ...task, facts };
+  const why = `needed for ${hostList(hosts, SHOWN_HOSTS)}`;
+  return { ...withForcedRestart(task, why, nonce), facts, restartsFor: hosts };
+}
+
+/** Returns the task with a restart that its release does not ask for. */
+export function withForcedRestart(task: Task, why: string, nonce: string): Task {
+  const { spec, decision } = task.activate;
+  if (spec.state === "absent") return task;
+  const drift = [...(decision.kind === "needed" ? decision.drift : []), restartDrift(why)];
+  return {
+    ...task,
+    activate: { spec: { ...spec, restart: true }, decision: { kind: "needed", drift, nonce } },
+    keepsRunning: false,
+  };
+}
+
+export interface QueueEnd {
+  /** The next run takes over these hosts that the leader does not know. */
+  readonly unknown: UnknownHosts;
+  readonly notices: readonly string[];
+  /** True if the leader still refuses a host after this run. @default false */
+  readonly isRefusing?: boolean;
+}
+
+export function endQueueRestart(
+  { unknown, asking }: QueueRestart,
+  leader: string | null,
+  end: Pick<RunEnd, "tasks" | "results" | "members">,
+  isPreview: boolean,
+): QueueEnd {
+  const [task, result] = [end.tasks.get(leader ?? ""), end.results.get(leader ?? "")];
+  if (!task) return { unknown, notices: [] };
+  const hosts = hostList(asking, SHOWN_HOSTS);
+  const isDone = isPreview ? result?.activateDecision.kind === "needed" : isActivated(result);
+  if (isDone && task.keepsRunning !== true) {
+    const verb = isPreview ? "up restarts" : "up has restarted";
+    const text = `${verb} the leader ${task.name} last, so that its queue gives work to ${hosts}`;
+    return { unknown: {}, notices: task.restartsFor ? [text] : [] };
+  }
+  const hasCopy =
+    task.prepare.decision.kind === "in-order" ||
+    (result?.prepare.kind === "verdict" && result.prepare.verdict.ok);
+  const text = `the leader ${task.name} gives no training to ${hosts} until a later up restarts it`;
+  const refused = (task.facts?.refusedWork ?? []).filter(
+    (name) => end.tasks.has(name) || end.members?.has(name),
+  );
+  const byHand = `the leader ${task.name} gives no training to ${hostList(refused, SHOWN_HOSTS)} until it restarts: run npx fleet restart ${task.name}`;
+  const notices = asking.length > 0 ? [text] : refused.length > 0 ? [byHand] : [];
+  return {
+    unknown: hasCopy && task.facts ? inCopySince(unknown, task.facts) : unknown,
+    notices,
+    ...(notices.length > 0 ? { isRefusing: true } : {}),
+  };
+}

@@ -1,0 +1,155 @@
+/** Applies the decisions about machines and voters to the hosts' tasks. */
+
+import { isGone } from "../../../hosts/plan/action";
+import { planFleet } from "../../../hosts/plan/planFleet";
+import { type FleetPlan } from "../../../hosts/plan/types";
+import { type RunStart } from "../run/hooks";
+import { type Task } from "../run/task";
+import { planOptionsOf } from "../settings/planOptions";
+import { type CommandDecision } from "../commandDecision";
+import { sha256 } from "../../host/digest";
+import { renderVoterFile, voterFilePath } from "../../host/voterFile";
+import { isSameList, leaderList } from "./lease";
+import { formerName, machineConflicts } from "./machines";
+import { OVERRIDE, VOTERS_UNFINISHED } from "./messages";
+import { type SafeChange } from "./voterChange";
+import { condition } from "../conditions/catalogue";
+import { holdTask } from "../conditions/holdTask";
+import { OTHER_FLEET } from "../conditions/probe";
+import { hold } from "../conditions/hold";
+import { isUninstalled } from "./uninstalled";
+
+const MACHINE_TAKEN = condition({
+  code: "machine-taken",
+  light: "policy",
+  scope: "host",
+  prevails: true,
+  text: "The entry's SSH address belongs to another host.",
+  remedy: "correct its ssh_host and ssh_port",
+});
+
+const KEEPS_OLD_VOTERS = condition({
+  code: "keeps-old-voters",
+  light: "policy",
+  scope: "restart",
+  prevails: true,
+  text: "The leader still needs this host's vote under the old list of voters.",
+  remedy: "run up again when all voters answer",
+});
+
+/** A retired entry has nothing to remove from a machine that another fleet has taken. */
+const MOVED = {
+  kind: "skipped",
+  why: "its machine belongs to another fleet now, and is kept: delete this entry",
+} as const;
+
+/** Returns whether a host has said that it belongs to a fleet with another ID. */
+export function isInOtherFleet({ activate: { decision }, skipped }: Task): boolean {
+  return (
+    skipped === MOVED.why || (decision.kind === "waiting" && decision.code === OTHER_FLEET.code)
+  );
+}
+
+/** Keeps each entry whose machine is another node's from changing it, and from taking that node's facts for its own. */
+export function onOwnMachines(tasks: readonly Task[], plan: FleetPlan): Task[] {
+  const conflicts = machineConflicts(
+    tasks.map(({ name, activate, facts }) => ({
+      name,
+      isLeaving: activate.spec.state === "absent",
+      installation: facts?.installation,
+    })),
+  );
+  return tasks.map((task): Task => {
+    const hasMoved = isInOtherFleet(task) && isGone(plan.hosts.get(task.name));
+    const conflict = hasMoved ? MOVED : conflicts.get(task.name);
+    if (!conflict) {
+      const former = formerName(task.name, task.facts, plan);
+      return former === undefined ? task : { ...task, formerName: former };
+    }
+    const isHeld = conflict.kind === "held";
+    const idle = { ...withoutWork(task), warnings: [conflict.why] };
+    return isHeld
+      ? holdTask(idle, hold(MACHINE_TAKEN, conflict.why))
+      : { ...idle, skipped: conflict.why };
+  });
+}
+
+/**
+ * Takes the work from the retired hosts that an earlier run has uninstalled. Their commands stay registered, so that the
+ * run after an uninstall changes no resource.
+ */
+export function skipUninstalled(tasks: readonly Task[], { plan, previous }: RunStart): Task[] {
+  return tasks.map((task) =>
+    isUninstalled(plan.hosts.get(task.name), previous)
+      ? { ...withoutWork(task), skipped: "it is uninstalled", isUninstalled: true }
+      : task,
+  );
+}
+
+function withoutWork(task: Task): Task {
+  const decision: CommandDecision = { kind: "in-order" };
+  return {
+    ...task,
+    prepare: { ...task.prepare, decision },
+    secrets: task.secrets && { ...task.secrets, decision },
+    ...(task.join ? { join: { ...task.join, decision } } : {}),
+    activate: { ...task.activate, decision },
+    facts: undefined,
+    target: undefined,
+    together: undefined,
+    warnings: [],
+  };
+}
+
+export function inSafeOrder(tasks: readonly Task[], change: SafeChange, start: RunStart): Task[] {
+  return tasks.map((task) => {
+    // Daemons that have to restart together lose their quorum anyway, and the run says so.
+    if (task.together !== undefined) return task;
+    if (change.waiting.includes(task.name) && !start.config.allowQuorumLoss) {
+      const why = `the leader needs its vote, so it keeps the old voters; ${OVERRIDE}`;
+      return holdTask(task, hold(KEEPS_OLD_VOTERS, why));
+    }
+    // A leader that cannot restart now goes on asking its old voters, so it keeps their addresses.
+    const { decision } = task.activate;
+    const isOld = !isSameList(leaderList(change.after), start.plan.voters.declared);
+    if (task.name === change.after.leader && isOld && decision.kind === "waiting")
+      return holdTask(task, hold(VOTERS_UNFINISHED, "it gets the new voters when it can restart"));
+    const voterStep = change.steps.get(task.name);
+    const ordered = voterStep ? { ...task, voterStep } : task;
+    const isAsking = change.stillAsked !== undefined && task.name === change.after.leader;
+    return isAsking ? stillAsking(ordered, change.stillAsked, start) : ordered;
+  });
+}
+
+/** Returns the plan of the same file with another `p2p_voters`. */
+export function planWith(
+  { inventory, config, plan }: RunStart,
+  voters: readonly string[],
+): FleetPlan {
+  const { fleet } = inventory;
+  if (!fleet) return plan;
+  const listed = voters.map((node, index) => ({ node, index }));
+  return planFleet(
+    { ...fleet, voters: listed },
+    planOptionsOf({ ...config, failedOver: plan.failover }),
+  );
+}
+
+/** Leaves a former voter in the leader's config/cluster.yaml; the next run removes it. */
+function stillAsking(task: Task, former: string, start: RunStart): Task {
+  const host = planWith(start, [...start.plan.voters.declared, former]).hosts.get(task.name);
+  const { spec } = task.prepare;
+  if (host?.action !== "deploy" || spec.state !== "present") return task;
+  const text = renderVoterFile(host);
+  if (text === null) return task;
+  const path = voterFilePath(host);
+  const digest = sha256(text);
+  const owner = host.connection.user;
+  const file = { path, staged: true, digest, mode: "0644", owner, yields: true } as const;
+  const files = [...spec.files.filter((other) => other.path !== path), file];
+  return {
+    ...task,
+    prepare: { ...task.prepare, spec: { ...spec, files } },
+    contents: new Map([...task.contents, [digest, text]]),
+  };
+}

@@ -1,0 +1,219 @@
+/** Finds what `up` would do on one probed host. Pure. */
+
+import { type Drift } from "../../host/drift";
+import { type Facts } from "../../host/facts";
+import { installedFrom } from "../../host/facts/installed";
+import { describeJobs, interruptedJobs } from "../../host/facts/jobs";
+import { needsKey } from "../../host/join";
+import { bringsNewCode, commitOf } from "../../host/restart";
+import { shownName, teamName } from "../../host/serviceNames";
+import { type RenderedService } from "../../host/spec";
+import { summarizeChange } from "../report/changes";
+import { changeOf, withoutPaths } from "../run/outcomes";
+import { type PlannedCommand, restarts, type Task, type TaskResult } from "../run/task";
+import { isPlanned } from "../rollout/forecast";
+import { type Change, type Section } from "./types";
+import { daemonChanges, driftChange, serviceChanges } from "./values";
+import { isReplaced } from "../takeover/succession";
+import { CLUSTER_TOKEN, SECRET_ENV } from "../../host/names";
+import { isInstalledAs } from "../../host/compareParts";
+import { LIMITED } from "../conditions/probe";
+import { holdTask } from "../conditions/holdTask";
+import { hold } from "../conditions/hold";
+import { REMOVED } from "./entries";
+
+export type HostChanges = Partial<Record<Section, readonly Change[]>>;
+
+const isNeeded = (step: PlannedCommand<unknown> | undefined): boolean =>
+  step?.decision.kind === "needed";
+
+export const driftOf = (...steps: (PlannedCommand<unknown> | undefined)[]): Drift[] =>
+  steps.flatMap((step) => (step?.decision.kind === "needed" ? step.decision.drift : []));
+
+/** Returns the task with only those commands that `up` would run. A host that waits may still get its files. */
+export function plannedPart(task: Task, result: TaskResult): Task {
+  if (isReplaced(task.facts) && result.activateDecision.kind === "waiting")
+    return holdTask(task, result.activateDecision);
+  const keptIf = <T extends PlannedCommand<unknown>>(runs: boolean, step: T): T =>
+    runs || !isNeeded(step)
+      ? step
+      : { ...step, decision: hold(LIMITED, "it is not part of this run") };
+  const mayJoin = result.prepare.kind === "not run" || !task.join?.needsPrepare;
+  return {
+    ...task,
+    prepare: keptIf(result.prepare.kind === "not run", task.prepare),
+    secrets: task.secrets && keptIf(result.secrets.kind === "not run", task.secrets),
+    join: task.join && keptIf(result.join.kind === "not run" && mayJoin, task.join),
+    activate: keptIf(isPlanned(result), task.activate),
+  };
+}
+
+export const isRemoved = ({ activate }: Task): boolean =>
+  activate.spec.state === "absent" && isNeeded(activate);
+
+/**
+ * Returns the host's changes by section.
+ * @param task the result of `plannedPart`
+ */
+export function hostChanges(task: Task, facts: Facts): HostChanges {
+  const { prepare, secrets, join, activate } = task;
+  const jobs = restarts(task) ? endedJobs(facts) : [];
+  if (isRemoved(task))
+    return {
+      irreversible: [{ text: REMOVED }, ...jobs],
+    };
+  if (activate.spec.state === "absent" || ![prepare, secrets, join, activate].some(isNeeded))
+    return {};
+  const summaryIn = (section: Section): Change[] =>
+    section === sectionOf(task) ? [{ text: summaryOf(task) }] : [];
+  const deleted = driftOf(prepare, secrets, activate)
+    .filter((drift) => isDeletion(drift) && !hasSuccessor(drift, task))
+    .map(driftChange);
+  return {
+    irreversible: [...deleted.map((change) => ({ ...change, text: "removed" })), ...jobs],
+    installs: summaryIn("installs"),
+    restarts: [...summaryIn("restarts"), ...serviceRestarts(task, facts)],
+    inPlace: summaryIn("inPlace"),
+    values: changedValues(task, facts),
+    outside: login(task, facts),
+  };
+}
+
+/** Returns the section of what happens to the host's daemon. A takeover stops the old one, so it is a restart. */
+export function sectionOf(task: Task): Section {
+  if (!restarts(task)) return "inPlace";
+  return changeOf(task, true).scope === "first" ? "installs" : "restarts";
+}
+
+function login({ join }: Task, facts: Facts): Change[] {
+  if (!join || !isNeeded(join) || !needsKey(join.spec, facts)) return [];
+  return [{ text: `joins the tailnet as ${join.spec.tags.join(", ")}` }];
+}
+
+/**
+ * Returns the changes of a host whose restart waits for a job. What depends on that wait says so.
+ * @param certain the changes that the host gets in any case
+ */
+export function afterTraining(task: Task, facts: Facts, certain: HostChanges): HostChanges {
+  const awaited = task.finishesJobs ? ["training", "evaluation"] : ["training"];
+  const runningJobs = facts.runningJobs?.filter(({ kind }) => !awaited.includes(kind));
+  const when = task.finishesJobs ? "once its job has ended" : "if its training ends in time";
+  const all = hostChanges(task, { ...facts, runningJobs });
+  const marked = (section: Section): Change[] =>
+    (all[section] ?? []).map((change) =>
+      certain[section]?.some(({ name, text }) => name === change.name && text === change.text)
+        ? change
+        : { ...change, text: `${change.text}, ${when}` },
+    );
+  return { ...all, irreversible: marked("irreversible"), restarts: marked("restarts") };
+}
+
+const isDeletion = ({ presence }: Drift): boolean => presence === "unwanted";
+
+/** Each value of these secrets has a file of its own, so removing the former one is part of a change. */
+function hasSuccessor({ name = "" }: Drift, { secrets }: Task): boolean {
+  return [SECRET_ENV, CLUSTER_TOKEN].some(
+    (prefix) =>
+      name.startsWith(prefix) && secrets?.spec.files.some(({ path }) => path.startsWith(prefix)),
+  );
+}
+
+function summaryOf(task: Task): string {
+  if (task.activate.decision.kind === "waiting") return "prepare only; the daemon stays as it is";
+  return summarizeChange(changeOf(task, restarts(task)), "planned");
+}
+
+/** Names each training job. Other jobs are named without their process, so that hosts share the entry. */
+function endedJobs(facts: Facts): Change[] {
+  const jobs = interruptedJobs(facts).map((job) => {
+    if (job.kind === "training") return describeJobs([job]);
+    return job.kind === "other" ? job.program : `${job.kind} ${job.program}`;
+  });
+  if (jobs.length === 0) return [];
+  return [{ text: `these jobs end: ${[...new Set(jobs)].sort().join(", ")}` }];
+}
+
+/** Returns the support services and the team's services whose commands `up` would run. */
+function servicesOf({ prepare, activate }: Task) {
+  const support =
+    isNeeded(prepare) && prepare.spec.state === "present" ? prepare.spec.services : [];
+  const team =
+    isNeeded(activate) && activate.spec.state === "present" ? activate.spec.release.services : [];
+  return { support, team: team ?? [] };
+}
+
+function serviceRestarts(task: Task, facts: Facts): Change[] {
+  const { support, team } = servicesOf(task);
+  // The agent restarts a service whenever it has written its unit, or a file that the service reads.
+  const supportRestarts = (service: RenderedService): boolean => {
+    const found = facts.services[service.name];
+    const isOwn = ({ kind, name = "" }: Drift): boolean =>
+      kind === "support-service" ? name === service.name : service.files.includes(name);
+    return !!found && (!isInstalledAs(service, found, facts) || driftOf(task.prepare).some(isOwn));
+  };
+  const teamRestarts = (service: RenderedService): boolean => {
+    const found = facts.teamServices?.[teamName(service.name)]?.installed;
+    return (
+      !!found && (!isInstalledAs(service, found, facts) || bringsNewCode(task.activate.spec, facts))
+    );
+  };
+  return [...support.filter(supportRestarts), ...team.filter(teamRestarts)].map(({ name }) => ({
+    text: `restart the service ${shownName(name)}`,
+  }));
+}
+
+function changedValues(task: Task, facts: Facts): Change[] {
+  const { prepare, secrets, join, activate } = task;
+  const opensPort = ({ kind }: Drift): boolean =>
+    kind === "firewall" && prepare.spec.state === "present" && !!prepare.spec.firewall?.openPort;
+  const isPartOfInstallation = (drift: Drift): boolean =>
+    (drift.presence === "missing" && !opensPort(drift)) ||
+    (drift.kind === "tailnet" && !facts.tailnet);
+  const isSaidElsewhere = (drift: Drift): boolean =>
+    isDeletion(drift) ||
+    drift.kind === "restart" ||
+    drift.kind === "commit" ||
+    (drift.kind === "release" && !drift.isDamage) ||
+    (facts.release.current === null && isPartOfInstallation(drift));
+  const shown = (...steps: (PlannedCommand<unknown> | undefined)[]): Drift[] =>
+    driftOf(...steps)
+      .filter((drift) => !isSaidElsewhere(drift))
+      .map((drift) => ({ ...drift, what: withoutPaths(drift.what, task) }));
+  return [
+    ...commitChange(task, facts),
+    ...commandChanges(task, facts),
+    ...shown(prepare, join, activate).map(driftChange),
+    // The drift of a secret file has only its condition, which needs no hiding.
+    ...shown(secrets).map(({ what, is, want }) => ({ name: what, text: `${is} → ${want}` })),
+  ];
+}
+
+function commitChange({ prepare, activate }: Task, { release, source }: Facts): Change[] {
+  const wanted = activate.spec.state === "present" ? commitOf(activate.spec.release) : null;
+  // Somebody may have pulled since the last release.
+  const present = [release.goodCommit, source?.commit].flatMap((commit) => commit ?? []);
+  const replaced = present.length === 0 ? "none" : present.find((commit) => commit !== wanted);
+  if (!isNeeded(activate) || wanted === null || replaced === undefined) return [];
+  const lines = driftOf(prepare)
+    .find(({ kind }) => kind === "commit")
+    ?.detail?.split("\n");
+  return [{ name: "commit", text: `${replaced.slice(0, 7)} → ${wanted.slice(0, 7)}`, lines }];
+}
+
+function commandChanges(task: Task, { installed, release }: Facts): Change[] {
+  const { prepare, activate } = task;
+  if (prepare.spec.state === "absent" || activate.spec.state === "absent") return [];
+  if (!installed)
+    return isNeeded(activate) &&
+      release.current !== null &&
+      release.current !== activate.spec.digest
+      ? [{ name: "release", text: "replaced; the host has not reported its present values" }]
+      : [];
+  const wanted = installedFrom(prepare.spec, activate.spec.release);
+  const { support, team } = servicesOf(task);
+  const names = [...support, ...team].map(({ name }) => name);
+  return [
+    ...(isNeeded(activate) ? daemonChanges(installed, wanted) : []),
+    ...serviceChanges(installed, wanted, names),
+  ];
+}

@@ -1,0 +1,124 @@
+/** Makes the plan from the results of a preview. Pure. */
+
+import { commitOf } from "../../host/restart";
+import { droppedHosts, withListed } from "../membership/dropped";
+import { type NodeEntry } from "../nodes/list";
+import { DROPPED, mergeEntries } from "./entries";
+import { type CommonOutputs, type RunEnd, type RunStart } from "../run/hooks";
+import { type HostOutput } from "../run/outputs";
+import { type Task } from "../run/task";
+import { jobNotes } from "../rollout/runningWork";
+import { type ChangePlan, type PlanEntry, type Section } from "./types";
+import { hostChanges, isRemoved, plannedPart, afterTraining, sectionOf } from "./hostChanges";
+import { unshownInputs } from "./unshownInputs";
+
+/**
+ * Returns everything that `up` would do.
+ * @param outputs those that `up` would save
+ * @param outside the changes of resources and at APIs
+ */
+export function makePlan(
+  start: RunStart,
+  end: RunEnd,
+  outputs: CommonOutputs,
+  outside: readonly PlanEntry[],
+): ChangePlan {
+  const { config, plan, previous } = start;
+  const tasks = [...end.tasks.values()].flatMap((task) => {
+    const result = end.results.get(task.name);
+    return result && task.skipped === undefined ? [plannedPart(task, result)] : [];
+  });
+  const writesLists = tasks.some(({ prepare }) => prepare.decision.kind === "needed");
+  const seen = writesLists ? tasks.map(({ name, facts }) => [name, facts] as const) : [];
+  const dropped = droppedHosts(plan, withListed(plan, previous.hosts, seen, config.limit)).filter(
+    (name) => !(name in outputs.hosts) && !tasks.some(({ formerName }) => formerName === name),
+  );
+  const isGeneral = ({ section, hosts }: PlanEntry) => section === "outside" && hosts.length === 0;
+  const entries = [
+    ...outside.filter(isGeneral),
+    ...dropped.map((host) => entry("irreversible", host, DROPPED)),
+    ...tasks.flatMap((task) => taskEntries(task, start, end)),
+    ...revocations(start, outputs),
+    ...newFolders(start, outputs),
+    ...outside.filter((one) => !isGeneral(one)),
+  ];
+  const draining = [...end.tasks.values()].filter(({ name }) => waitsForTraining(name, end));
+  return {
+    hosts: namesOf(tasks.filter(({ activate }) => activate.spec.state === "present")),
+    leaving: [...dropped, ...namesOf([...tasks, ...draining].filter(isRemoved))],
+    entries: mergeEntries(entries),
+    unshown: unshownInputs(start, tasks, entries, outputs),
+    coveredNotes: [...new Set(tasks.flatMap(({ plannedNotes = [] }) => plannedNotes))],
+  };
+}
+
+const namesOf = (tasks: readonly Task[]): string[] => tasks.map(({ name }) => name).sort();
+
+function entry(section: Section, host: string, text: string): PlanEntry {
+  return { section, hosts: [host], text };
+}
+
+function waitsForTraining(host: string, { results }: RunEnd): boolean {
+  const result = results.get(host)?.activate;
+  return result?.kind === "verdict" && result.verdict.outcome === "deferred";
+}
+
+function taskEntries(task: Task, { config, previous }: RunStart, end: RunEnd): PlanEntry[] {
+  const { name, facts, plannedNotes = [] } = task;
+  if (!facts) return [entry("unprobed", name, storedState(task, previous.hosts[name]))];
+  const awaitsTraining = waitsForTraining(name, end);
+  const whole = end.tasks.get(name) ?? task;
+  const certain = hostChanges(task, facts);
+  const changes = awaitsTraining ? afterTraining(whole, facts, certain) : certain;
+  const ofJobs = jobNotes(whole, config.rollout);
+  const remarks =
+    awaitsTraining || task.activate.decision.kind === "needed"
+      ? plannedNotes.filter((note) => !ofJobs.includes(note))
+      : [];
+  const section = awaitsTraining ? "restarts" : sectionOf(task);
+  return [
+    ...Object.entries(changes).flatMap(([key, found]) =>
+      found.map((change) => ({ ...change, section: key as Section, hosts: [name] })),
+    ),
+    ...remarks.map((note) => entry(section, name, note)),
+  ];
+}
+
+/** Says what the state knows of a host that could not be probed. `up` leaves such a host unchanged. */
+function storedState({ activate: { spec } }: Task, last: HostOutput | undefined): string {
+  if (spec.state === "absent") return "its removal waits";
+  const wanted = commitOf(spec.release);
+  if (last?.commit && wanted !== null && last.commit !== wanted)
+    return `commit ${last.commit.slice(0, 7)} → ${wanted.slice(0, 7)} waits`;
+  if (!last?.release) return "its release is not known";
+  return last.release === spec.digest ? "has the wanted release" : "a new release waits";
+}
+
+/** Finds the certificates that the list of nodes admits now, and will not admit after the run. */
+function revocations({ previous }: RunStart, { identity, guests }: CommonOutputs): PlanEntry[] {
+  if (!identity) return [];
+  const ofHosts = Object.entries(previous.identity?.nodes ?? {}).flatMap(([name, before]) => {
+    const after = identity.nodes[name];
+    if (!after) return [entry("irreversible", name, "its certificate is revoked")];
+    const admitted = fingerprintsOf(after);
+    return fingerprintsOf(before).every((one) => admitted.includes(one))
+      ? []
+      : [entry("irreversible", name, "its former certificate is revoked")];
+  });
+  const endsGuests = previous.guests && guests && guests.generation !== previous.guests.generation;
+  const text = "the certificates of all guests are revoked";
+  return endsGuests ? [...ofHosts, { section: "irreversible", hosts: [], text }] : ofHosts;
+}
+
+function fingerprintsOf({ fingerprint, fingerprints = [] }: NodeEntry): string[] {
+  return fingerprint ? [fingerprint, ...fingerprints] : [];
+}
+
+/** Finds the self-managed nodes for which the run saves a new folder. */
+function newFolders({ previous }: RunStart, { hosts }: CommonOutputs): PlanEntry[] {
+  return Object.entries(hosts)
+    .filter(
+      ([name, { folder }]) => folder && folder.digest !== previous.hosts[name]?.folder?.digest,
+    )
+    .map(([name]) => entry("outside", name, "the stack gets a new folder to install there"));
+}

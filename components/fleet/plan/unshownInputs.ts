@@ -1,0 +1,36 @@
+/**
+ * Two plans can read the same and still write different files or secrets. Their inputs tell them apart; the files
+ * themselves cannot, because some contain the time of the run. Pure.
+ */
+
+import { shortDigest } from "../../host/digest";
+import { type RunStart } from "../run/hooks";
+import { type FleetOutputs } from "../run/outputs";
+import { type Task } from "../run/task";
+import { HIDDEN } from "./hideSecrets";
+import { type ChangePlan, type PlanEntry } from "./types";
+import { driftOf } from "./hostChanges";
+
+/** Returns the inputs' digests, or undefined if the entries show every value that changes. */
+export function unshownInputs(
+  { config, inventory }: RunStart,
+  tasks: readonly Task[],
+  entries: readonly PlanEntry[],
+  { tailnet }: Partial<FleetOutputs>,
+): ChangePlan["unshown"] {
+  const writesContents = ({ prepare, secrets, activate, facts }: Task): boolean =>
+    driftOf(prepare, secrets, facts?.installed ? undefined : activate).some(
+      ({ kind }) => kind !== "commit",
+    );
+  const isShortened = ({ section, text, lines = [] }: PlanEntry): boolean =>
+    section === "outside" || [text, ...lines].some((line) => line.includes(HIDDEN));
+  if (!tasks.some(writesContents) && !entries.some(isShortened)) return undefined;
+  const settings = [config.origin, config.fromVoters?.settings].map((source) =>
+    source?.names.map((name) => [name, source.get(name)]).sort(),
+  );
+  return {
+    "the inventory": shortDigest(inventory.root),
+    "the settings": shortDigest(settings),
+    ...(tailnet?.policy && { "your part of the tailnet's policy": tailnet.policy.foreign }),
+  };
+}

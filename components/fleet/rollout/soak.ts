@@ -1,0 +1,114 @@
+/** Describes hosts for the choice of a canary and the order of restarts, from their tasks. Pure. */
+
+import { evaluationsOf, trainingOf } from "../../host/facts/jobs";
+import { hasFailedBefore } from "../../host/restart";
+import { follows, leads } from "../leader/leadership";
+import { type CanaryHost } from "./canary";
+import { matchesLimit } from "../limit";
+import { formerId } from "../../host/oldDaemon";
+import { mayBeWorking } from "../quorum";
+import { type Restart } from "./waves";
+import { type RolloutOptions } from "./rolloutOptions";
+import { type Task } from "../run/task";
+import { asksForWork, hasIdleRhythm } from "../work/activity";
+import { isDeferredAtOnce } from "./runningWork";
+import { type Trials } from "./trials";
+import { FORWARDER_SERVICE } from "../../host/forwarderNames";
+import { type CanaryCheck } from "../../host/facts/verdicts";
+import { type ActivatePresent } from "../../host/spec";
+import { withDaemonPython } from "../../host/names";
+
+export function restartOf(task: Task, { declared = [], leader }: RolloutOptions): Restart {
+  const { name, facts } = task;
+  return {
+    name,
+    isVoter: task.isVoter || declared.includes(name),
+    // A daemon that does not answer is restarted like a live one: alone, and with a check of the quorum.
+    isAlive: mayBeWorking(name, facts),
+    isMisnamed: formerId(name, facts) !== undefined,
+    killsDaemons: task.killsDaemons,
+    keepsRunning: task.keepsRunning ?? false,
+    isLeader: name === leader || leads(name, facts),
+  };
+}
+
+export function canaryHosts(
+  tasks: readonly Task[],
+  options: RolloutOptions,
+  trials: Trials,
+): CanaryHost[] {
+  const present = tasks.filter(({ activate }) => activate.spec.state === "present");
+  return present.map((task) => {
+    const { name, facts } = task;
+    const restart = restartOf(task, options);
+    const isOrdered = task.handover !== undefined || task.voterStep !== undefined;
+    return {
+      name,
+      role: restart.isLeader ? "leader" : restart.isVoter || isOrdered ? "voter" : "worker",
+      isUnproven: trials.needsCanary(name) && canTry(task, options, trials),
+      rejectedOn:
+        trials.checksToPass(name).length > 0 ? trials.verdictFor(name)?.hosts?.[0] : undefined,
+      hasFailed: facts !== undefined && hasFailedBefore(task.activate.spec, facts),
+      isTroubled: isTroubled(task),
+      isProbed: facts !== undefined,
+      isAlive: restart.isAlive,
+      isTraining: trainingOf(facts).length + evaluationsOf(facts).length > 0,
+      hasBaseline:
+        asksForWork(facts) &&
+        facts?.paths?.activity?.lastClaim !== "refused" &&
+        !facts?.staleKeys?.afterPrepare.some((key) => key.startsWith(`hosts.${name}.`)),
+      followsLeader: !!facts?.paths && follows(name, facts) === options.leader,
+      hasRhythm: hasIdleRhythm(facts),
+      hasSwitch: task.hasStagedSwitch,
+      isOrdered,
+      obstacle: obstacleOf(task, options),
+    };
+  });
+}
+
+/** Returns what the canary checks besides its health. */
+export function checksOf({ settings, leaderAt }: RolloutOptions): ActivatePresent["checks"] {
+  const { canaryCommand, canaryCommandSeconds: commandSeconds } = settings;
+  if (settings.skipChecks) return undefined;
+  return {
+    extraSeconds: settings.extraSoakSeconds,
+    ...(leaderAt && { leader: leaderAt }),
+    ...(canaryCommand && { command: withDaemonPython(canaryCommand), commandSeconds }),
+  };
+}
+
+function obstacleOf(task: Task, { limit = [], settings }: RolloutOptions): CanaryHost["obstacle"] {
+  const { name, activate, facts, hasStagedSwitch } = task;
+  if (!matchesLimit(name, limit)) return { cause: "limited", why: "outside p2p:limit" };
+  if (activate.decision.kind === "waiting") return activate.decision;
+  // Its turn would cost it the pending switch, and prove nothing.
+  const staysBusy = hasStagedSwitch && isDeferredAtOnce(facts, settings);
+  return staysBusy ? { cause: "deferred", why: "it trains" } : undefined;
+}
+
+function isTroubled({ facts }: Task): boolean {
+  const { jobs, obstacles = [], lastRun } = facts ?? {};
+  const isDamaged = jobs?.changes.some(({ fault }) => fault === "damaged") ?? false;
+  return isDamaged || obstacles.length > 0 || (lastRun?.phase === "prepare" && !lastRun.ok);
+}
+
+/** Returns whether the host can be a canary. For rejected code, it has to be able to repeat the checks that failed. */
+export function canTry(task: Task, options: RolloutOptions, trials: Trials): boolean {
+  const { name, facts, prepare, activate } = task;
+  if (!facts?.release.good || prepare.spec.state === "absent" || activate.spec.state === "absent")
+    return false;
+  const { settings, isUnattended, leader } = options;
+  const { state, soakSeconds = 0 } = trials.verdictFor(name) ?? {};
+  if (isUnattended && state === "rejected") return false;
+  const isCompared =
+    prepare.spec.services.some((service) => service.name === FORWARDER_SERVICE) &&
+    Math.max(soakSeconds, settings.soakSeconds) > 0;
+  const canRepeat: Record<CanaryCheck, boolean> = {
+    health: true,
+    services: settings.skipChecks || trials.canRetryServices(name),
+    claims: isCompared && name !== leader,
+    heartbeats: isCompared,
+    command: Boolean(settings.canaryCommand),
+  };
+  return trials.checksToPass(name).every((check) => canRepeat[check]);
+}
