@@ -148,7 +148,7 @@ export default tseslint.config(
       "fleet/no-lab-imports": "error",
       "no-restricted-globals": [
         "error",
-        { name: "fetch", message: "Use sendRequest of components/http.ts." },
+        { name: "fetch", message: "Use sendRequest of components/shared/http.ts." },
       ],
     },
   },
@@ -162,7 +162,7 @@ export default tseslint.config(
     ],
     rules: { "fleet/through-connector": "error" },
   },
-  { files: ["components/http.ts"], rules: { "no-restricted-globals": "off" } },
+  { files: ["components/shared/http.ts"], rules: { "no-restricted-globals": "off" } },
   only(["cli/**"], NO_PULUMI),
   {
     ...only(["components/**"], NO_PULUMI),
@@ -184,7 +184,7 @@ export default tseslint.config(
       "!**/components/pulumiFiles",
     ],
     message:
-      "The engine and its providers import only components/pulumiFiles/ of the product, and no simulated fleet.",
+      "The engine and its providers import only components/shared/pulumiFiles/ of the product, and no simulated fleet.",
   }),
   prettier,
 );

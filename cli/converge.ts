@@ -1,7 +1,7 @@
 /** `fleet preview` and `fleet up` run Pulumi's commands, and print the recap last. */
 
 import { Command, Option } from "commander";
-import { withShownInputs } from "../components/confirmation/shownInputs";
+import { withShownInputs } from "../components/features/confirmation/shownInputs";
 import { SAVE_ONCE_HOSTS } from "../components/fleet/report/stateSaves";
 import { hasSwitch, parseArguments } from "../components/fleet/pulumiArguments";
 import { notes } from "./helpText";

@@ -17,7 +17,7 @@ import {
   MANIFEST,
   type NodeFolder,
   unpackFolder,
-} from "../components/selfManaged/packedFolder";
+} from "../components/features/selfManaged/packedFolder";
 import { suggestFrom } from "../hosts/suggestions";
 import { type OutputSource, readOutputs } from "./stack/outputs";
 import { UsageError } from "./usageError";

@@ -9,17 +9,17 @@ import {
   renderStartScript,
   START_PROVIDERS,
   type StartProvider,
-} from "../components/rentals/startScript";
+} from "../components/features/rentals/startScript";
 import { type FleetSettings } from "../components/fleet/settings/fleetSettings";
 import { plainOutputs, SECRET_OUTPUTS } from "../components/fleet/state/outputs";
 import { entryHostname } from "../hosts/plan/tunnelNames";
 import { PROVIDERS } from "../hosts/providers";
-import { briefKey, joinSecretOf } from "../components/rentals/startKey";
+import { briefKey, joinSecretOf } from "../components/features/rentals/startKey";
 import { readStackConfig, settingsIn, type StackConfig } from "./stack/config";
 import { EXPORT_ADVICE, readFleetOutputs } from "./stack/fleetOutputs";
 import { NETWORK } from "./stack/mistakes";
 import { UsageError } from "./usageError";
-import { linesOfFleet } from "../components/identity/keys";
+import { linesOfFleet } from "../components/features/identity/keys";
 import { type FleetId } from "../hosts/plan/fleetId";
 
 const IDENTITY_SECRET = "p2p:identitySecret";

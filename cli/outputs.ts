@@ -6,7 +6,7 @@ import { renderNodeConf } from "../hosts/plan/nodeConf";
 import { wantsDetails } from "../components/fleet/report/recapFile";
 import { type Recap } from "../components/fleet/report/report";
 import { renderText } from "../components/fleet/report/text";
-import { START_PROVIDERS, type StartProvider } from "../components/rentals/startScript";
+import { START_PROVIDERS, type StartProvider } from "../components/features/rentals/startScript";
 import { notes } from "./helpText";
 import { startScript, startVariables } from "./onstart";
 import { stackForPulumi } from "./stack/choice";

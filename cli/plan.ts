@@ -11,7 +11,7 @@ import {
   type HostPlan,
 } from "../hosts/plan/types";
 import { type Division } from "../components/fleet/shard/parts";
-import { groupBy } from "../components/fleet/report/groupBy";
+import { groupBy } from "../components/shared/groupBy";
 import { notes } from "./helpText";
 import { INVENTORY_ARGUMENT, readInventory, printErrors } from "./inventoryFile";
 import { NETWORK } from "./stack/mistakes";

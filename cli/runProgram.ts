@@ -1,6 +1,6 @@
 /** Runs `pulumi up` or `pulumi preview` on the terminal, with the settings that a fleet needs, and prints the recap last. */
 
-import { readRefusal } from "../components/confirmation/shownInputs";
+import { readRefusal } from "../components/features/confirmation/shownInputs";
 import { hasSwitch, parseArguments, valuesOf, wordsOf } from "../components/fleet/pulumiArguments";
 import { interruptedText } from "../components/fleet/report/stepNotes";
 import { readEngineCommand } from "../components/fleet/engineCommand";

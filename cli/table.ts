@@ -1,7 +1,7 @@
 /** Renders a plain text table. Columns have their natural width, and the last one is wrapped. */
 
 import Table from "cli-table3";
-import { columnsOf, divide, pad } from "../components/columns";
+import { columnsOf, divide, pad } from "../components/shared/columns";
 
 const GAP = 2;
 const NARROWEST_LAST = 20;

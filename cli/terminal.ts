@@ -1,8 +1,8 @@
 /** Knows the terminal's colours and width, and makes text safe to print there. */
 
 import picocolors from "picocolors";
-import { clip } from "../components/columns";
-import { singleLine } from "../components/untrusted";
+import { clip } from "../components/shared/columns";
+import { singleLine } from "../components/shared/untrusted";
 
 /** Colours text on a terminal, and respects NO_COLOR, --no-color and FORCE_COLOR. */
 export const colour = picocolors.createColors(

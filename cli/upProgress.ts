@@ -12,7 +12,7 @@ import { hasSwitch, parseArguments } from "../components/fleet/pulumiArguments";
 import { type RunningCommand } from "../components/fleet/report/stepNotes";
 import { SIGNALS } from "./foreground";
 import { withProgressLines } from "./progress";
-import { clip } from "../components/columns";
+import { clip } from "../components/shared/columns";
 
 /** Pulumi erases the row when its table grows into it, so the line is drawn again and again. */
 const DRAW_MILLISECONDS = 50;

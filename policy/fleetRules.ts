@@ -1,7 +1,7 @@
 /** Rules for the fleet as a whole. */
 
 import { type StackValidationPolicy } from "@pulumi/policy";
-import { hostList } from "../components/fleet/report/hostList";
+import { hostList } from "../components/shared/hostList";
 import { SERVICE_RESTART } from "../components/host/restart";
 import { quorumOf } from "../hosts/plan/voters";
 import { type FleetCommand, fleetCommands } from "./hostCommand";

@@ -3,7 +3,7 @@
 import { spawnSync } from "node:child_process";
 import { mkdirSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
-import { projectRoot } from "../components/projectRoot";
+import { projectRoot } from "../components/shared/projectRoot";
 import { runChecked } from "../lab/fleet/run";
 
 /** Returns false in a shallow clone, or in a copy without the history. */

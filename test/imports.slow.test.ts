@@ -99,7 +99,7 @@ describe("imports", () => {
     const ofLab = [...projectImports()].flatMap(([file, all]) =>
       file.startsWith("lab/") ? all : [],
     );
-    expect(ofLab).toContain("components/projectRoot.ts");
+    expect(ofLab).toContain("components/shared/projectRoot.ts");
     expect(ofLab.filter((file) => file.startsWith("cli/"))).toEqual([]);
   });
 

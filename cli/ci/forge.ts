@@ -1,8 +1,8 @@
 /** Defines a forge, which is GitHub or GitLab. Previews are posted there as comments and issues, over the REST API. */
 
 import type * as z from "zod";
-import { sendRequest } from "../../components/http";
-import { serviceReason, whyNoAnswer } from "../../components/httpErrors";
+import { sendRequest } from "../../components/shared/http";
+import { serviceReason, whyNoAnswer } from "../../components/shared/httpErrors";
 
 /** Holds what a forge knows about the job that is about to deploy. */
 export interface CiJob {

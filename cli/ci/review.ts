@@ -5,11 +5,11 @@ import * as z from "zod";
 import { withoutDigests } from "../../components/fleet/plan/hideSecrets";
 import { type ChangePlan } from "../../components/fleet/plan/types";
 import { type RunRecap } from "../../components/fleet/report/commits";
-import { groupBy } from "../../components/fleet/report/groupBy";
-import { hostList } from "../../components/fleet/report/hostList";
+import { groupBy } from "../../components/shared/groupBy";
+import { hostList } from "../../components/shared/hostList";
 import { type OutcomeKind } from "../../components/fleet/report/outcome";
 import { shortDigest, slowDigest } from "../../components/host/digest";
-import { singleLine } from "../../components/untrusted";
+import { singleLine } from "../../components/shared/untrusted";
 
 /** A reviewer need not look at these outcomes. */
 const QUIET: readonly OutcomeKind[] = ["healthy", "absent", "skipped"];

@@ -1,13 +1,13 @@
 /** Runs a preview in CI, and posts the result in the pull request or the issue. */
 
-import { previewedState, withShownInputs } from "../../components/confirmation/shownInputs";
+import { previewedState, withShownInputs } from "../../components/features/confirmation/shownInputs";
 import { engineEnvironment } from "../../components/fleet/engineCommand";
 import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { foreground } from "../foreground";
 import { tellOfPreview } from "../monitors/tellPreview";
-import { projectRoot } from "../../components/projectRoot";
+import { projectRoot } from "../../components/shared/projectRoot";
 import { recapOf } from "../recapLast";
 import { ESC_OPTIONAL } from "../stack/mistakes";
 import { choosePulumi, runPulumi } from "../stack/pulumi";

@@ -3,7 +3,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
-import { readRefusal } from "../../components/confirmation/shownInputs";
+import { readRefusal } from "../../components/features/confirmation/shownInputs";
 import { withOtherSteps } from "../../components/fleet/plan/steps";
 import { type RunRecap } from "../../components/fleet/report/commits";
 import { parsePreview } from "../previewJson";

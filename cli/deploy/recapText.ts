@@ -1,13 +1,13 @@
 /** Renders the lines with which `fleet deploy` ends: the verdict, the problems, and what is left to do. */
 
 import { withOverrides, withFlags } from "../../components/fleet/overrides";
-import { hostList } from "../../components/fleet/report/hostList";
+import { hostList } from "../../components/shared/hostList";
 import { describeTimes } from "../../components/fleet/report/progress";
 import { isCommitId } from "../operate/rollbackPlan";
 import { busyCanaries, type Deployment, type Ending, hasArrived, hostsOn } from "./deployment";
 import { waitCommands } from "./waitText";
 import { problemsOf, short, titleOf } from "./lines";
-import { clip, wrap } from "../../components/columns";
+import { clip, wrap } from "../../components/shared/columns";
 import { lightOf } from "../../components/fleet/plan/outlook";
 import { counted } from "../../components/fleet/plan/text";
 import { type Recap } from "../../components/fleet/report/report";

@@ -1,7 +1,7 @@
 /** Asks the daemon's repository for a commit, and for what lies between it and those that run. */
 
-import { Clone, FULL_ID, type GitRunner } from "../../components/gitClone";
-import { singleLine } from "../../components/untrusted";
+import { Clone, FULL_ID, type GitRunner } from "../../components/shared/gitClone";
+import { singleLine } from "../../components/shared/untrusted";
 import { encodeLogin, maskLogins, splitLogins } from "../../hosts/logins";
 import { foreground } from "../foreground";
 import { UsageError } from "../usageError";

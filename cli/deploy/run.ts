@@ -4,11 +4,11 @@ import {
   readRefusal,
   refusalText,
   withShownInputs,
-} from "../../components/confirmation/shownInputs";
+} from "../../components/features/confirmation/shownInputs";
 import { splitPatterns } from "../../components/fleet/limit";
 import { DETAILS_VARIABLE } from "../../components/fleet/report/recapFile";
 import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
-import { SECRET_SETTINGS } from "../../components/repair/programDigest";
+import { SECRET_SETTINGS } from "../../components/features/repair/programDigest";
 import { canAsk, confirm } from "../confirm";
 import { applyLimit, type LimitOptions } from "../limitOption";
 import { deployToMacs } from "../mac/deploy";

@@ -7,7 +7,7 @@ import { askIfLocked } from "../secrets/session";
 import { readStackConfig } from "../stack/config";
 import { requireEnvironment } from "../stack/files";
 import { siblingOf } from "../stack/name";
-import { isRecord } from "../../components/pulumiFiles/projectFile";
+import { isRecord } from "../../components/shared/pulumiFiles/projectFile";
 import { replaceFile } from "../trust/replaceFile";
 import { UsageError } from "../usageError";
 

@@ -1,10 +1,10 @@
 /** Words what `fleet deploy` says while every host that could be the canary is busy. Pure. */
 
-import { clip, wrap } from "../../components/columns";
+import { clip, wrap } from "../../components/shared/columns";
 import { flagOf, WAIT_FOR_JOBS, withOverrides } from "../../components/fleet/overrides";
 import { IDLE_GPU } from "../../components/fleet/report/awaitedJobs";
-import { hostList } from "../../components/fleet/report/hostList";
-import { singleLine } from "../../components/untrusted";
+import { hostList } from "../../components/shared/hostList";
+import { singleLine } from "../../components/shared/untrusted";
 import { shellWord } from "../../hosts/shellWord";
 import { type Deployment } from "./deployment";
 import { short } from "./lines";

@@ -1,7 +1,7 @@
 /** Works out what `fleet destroy` removes, what it leaves, and which hosts keep it from beginning. Pure. */
 
 import { IN_ORDER, reasonOf } from "../../components/fleet/plan/outlook";
-import { groupBy } from "../../components/fleet/report/groupBy";
+import { groupBy } from "../../components/shared/groupBy";
 import { type Recap } from "../../components/fleet/report/report";
 import { type FleetPlan } from "../../hosts/plan/types";
 import { type StoredResource } from "../stack/state";

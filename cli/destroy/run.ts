@@ -2,13 +2,13 @@
 
 import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import { readRefusal, withShownInputs } from "../../components/confirmation/shownInputs";
+import { readRefusal, withShownInputs } from "../../components/features/confirmation/shownInputs";
 import { END_JOBS, isSet, WAIT_FOR_JOBS } from "../../components/fleet/overrides";
 import { type RunRecap } from "../../components/fleet/report/commits";
-import { hostList } from "../../components/fleet/report/hostList";
+import { hostList } from "../../components/shared/hostList";
 import { type Division } from "../../components/fleet/shard/parts";
 import { readState } from "../../components/fleet/state/read";
-import { projectRoot } from "../../components/projectRoot";
+import { projectRoot } from "../../components/shared/projectRoot";
 import { escapeControls } from "../../hosts/finding";
 import { canAsk, confirm } from "../confirm";
 import { preview, up } from "../deploy/engine";

@@ -2,7 +2,7 @@
 
 import { type PlanEntry } from "../../components/fleet/plan/types";
 import { plural } from "../../components/fleet/report/amounts";
-import { hostList } from "../../components/fleet/report/hostList";
+import { hostList } from "../../components/shared/hostList";
 import { type DestroyPlan, type DestroyObstacle } from "./plan";
 
 const SHOWN = 12;

@@ -3,7 +3,7 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, realpathSync } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
-import { findProjectFile } from "../../components/pulumiFiles/projectFile";
+import { findProjectFile } from "../../components/shared/pulumiFiles/projectFile";
 import { decodeInventory } from "../../hosts/encoding";
 import { UsageError } from "../usageError";
 

@@ -2,11 +2,11 @@
 
 import { readFileSync } from "node:fs";
 import { relative } from "node:path";
-import { comparePlans } from "../../components/declared/compare";
+import { comparePlans } from "../../components/features/declared/compare";
 import { counted, planLines } from "../../components/fleet/plan/text";
 import { type ChangePlan } from "../../components/fleet/plan/types";
-import { hostList } from "../../components/fleet/report/hostList";
-import { programFiles } from "../../components/repair/programDigest";
+import { hostList } from "../../components/shared/hostList";
+import { programFiles } from "../../components/features/repair/programDigest";
 import { readInventory } from "../inventoryFile";
 import { stackForPulumi } from "../stack/choice";
 import { readSealedFiles } from "../stack/files";

@@ -1,8 +1,8 @@
 /** Names the changed settings that no host's specification shows, so that the difference leaves nothing out. Pure. */
 
 import { isDeepStrictEqual } from "node:util";
-import { flatten, propertyChanges } from "../../components/declared/properties";
-import { type Declaration, type Properties } from "../../components/declared/types";
+import { flatten, propertyChanges } from "../../components/features/declared/properties";
+import { type Declaration, type Properties } from "../../components/features/declared/types";
 import { type Change, type PlanEntry } from "../../components/fleet/plan/types";
 import { SECRETS } from "../../components/fleet/settings/secrets";
 import { parsed, type StackSources } from "./sources";

@@ -1,7 +1,7 @@
 /** Reads a stack's settings from the working tree or from a commit, without a passphrase. */
 
 import { basename, isAbsolute, join } from "node:path";
-import { type Sources } from "../../components/declared/types";
+import { type Sources } from "../../components/features/declared/types";
 import { readSettings } from "../../components/fleet/settings/fleetSettings";
 import { isShared } from "../../components/fleet/shard/sharedSettings";
 import { canonicalJson } from "../../components/host/digest";

@@ -1,18 +1,18 @@
 /** Tries the credentials for Tailscale, Cloudflare and the providers, with requests that only read. */
 
-import { apiAccess, TAILSCALE_SETTINGS } from "../../components/tailnet/credentials";
-import { TailnetApiError, TailnetHttp } from "../../components/tailnet/http";
+import { apiAccess, TAILSCALE_SETTINGS } from "../../components/features/tailnet/credentials";
+import { TailnetApiError, TailnetHttp } from "../../components/features/tailnet/http";
 import { type TailnetSettings } from "../../components/fleet/settings/features/tailnet";
-import { CLOUDFLARE_SETTINGS, cloudflareCredentials } from "../../components/tunnels/credentials";
-import { CloudflareApi } from "../../components/tunnels/api";
+import { CLOUDFLARE_SETTINGS, cloudflareCredentials } from "../../components/features/tunnels/credentials";
+import { CloudflareApi } from "../../components/features/tunnels/api";
 import {
   CloudflareError,
   CloudflareHttp,
   NO_ZERO_TRUST,
   NoZeroTrustError,
   unlessHidden,
-} from "../../components/tunnels/http";
-import { findZone, zoneCaveat, zoneObstacle } from "../../components/tunnels/zone";
+} from "../../components/features/tunnels/http";
+import { findZone, zoneCaveat, zoneObstacle } from "../../components/features/tunnels/zone";
 import { type CloudflareSettings } from "../../components/fleet/settings/features/tunnels";
 import { type ProviderName } from "../../hosts/providers";
 import { fetchPages, LIST_APIS } from "../sync/fetchPages";

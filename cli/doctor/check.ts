@@ -1,6 +1,6 @@
 /** Defines and renders one line of `fleet doctor`. Pure. */
 
-import { singleLine } from "../../components/untrusted";
+import { singleLine } from "../../components/shared/untrusted";
 import { maskLogins } from "../../hosts/logins";
 import { colour } from "../terminal";
 

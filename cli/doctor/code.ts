@@ -1,7 +1,7 @@
 /** Reports the known faults of the team's code, as the stack's last run has found them. No host is contacted. */
 
-import { faultyCode, rememberedCheckouts } from "../../components/faults/checkouts";
-import { describeCode } from "../../components/faults/notices";
+import { faultyCode, rememberedCheckouts } from "../../components/features/faults/checkouts";
+import { describeCode } from "../../components/features/faults/notices";
 import {
   adviceFor,
   countDiagnosed,

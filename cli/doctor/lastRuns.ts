@@ -2,7 +2,7 @@
 
 import { type Outputs } from "../../components/fleet/record";
 import { type Connector } from "../../components/host/connector";
-import { lastSignOfLife, readNotes } from "../../components/repair/notes";
+import { lastSignOfLife, readNotes } from "../../components/features/repair/notes";
 import { type DeployHostPlan } from "../../hosts/plan/types";
 import { chooseFleet } from "../stack/fleetOutputs";
 import { exportStateWith } from "../stack/state";

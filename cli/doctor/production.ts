@@ -4,16 +4,16 @@ import {
   OFFER_RELAYS,
   REQUIRE_CERTIFICATES,
   stepsToOpenRelay,
-} from "../../components/firewall/droppedPaths";
+} from "../../components/features/paths/firewall/droppedPaths";
 import { brokerOf } from "../../components/fleet/settings/features/relay";
 import { cutOffByOutage, type Outage } from "../../hosts/plan/reach";
-import { hostList } from "../../components/fleet/report/hostList";
+import { hostList } from "../../components/shared/hostList";
 import { type PlainOutputs } from "../../components/fleet/state/outputs";
 import { whyNoStandby } from "../../components/fleet/settings/features/standby";
 import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
 import { type SecretName } from "../../components/fleet/settings/secrets";
 import { NO_TORCH } from "../../components/host/notes/jobs";
-import { type Notes } from "../../components/repair/notes";
+import { type Notes } from "../../components/features/repair/notes";
 import { pathsTo } from "../../hosts/plan/addresses";
 import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
 import { describePasses, remedyFor, suspensionOf } from "../status/lastPass";

@@ -8,10 +8,10 @@ import { type FleetSettings } from "../../components/fleet/settings/fleetSetting
 import { dependencies, engines } from "../../package.json";
 import { compareVersions } from "../pin/releases";
 import { parseJson } from "../pin/site";
-import { projectRoot } from "../../components/projectRoot";
-import { findExecutable } from "../../components/pulumiFiles/executables";
+import { projectRoot } from "../../components/shared/projectRoot";
+import { findExecutable } from "../../components/shared/pulumiFiles/executables";
 import { pulumiHome } from "../stack/login";
-import { parseYaml } from "../../components/pulumiFiles/projectFile";
+import { parseYaml } from "../../components/shared/pulumiFiles/projectFile";
 import { choosePulumi, type PulumiCommand } from "../stack/pulumi";
 import { type Check, failed, ok, reasonOf, warning } from "./check";
 import { pulumiCall } from "./pulumiCall";

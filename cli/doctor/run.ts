@@ -2,7 +2,7 @@
 
 import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
 import { readState } from "../../components/fleet/state/read";
-import { keepersOf } from "../../components/repair/notes";
+import { keepersOf } from "../../components/features/repair/notes";
 import { blindSpots } from "./blindSpots";
 import { type CheckedInventory } from "../../hosts/checkedInventory";
 import { type ProviderName } from "../../hosts/providers";

@@ -2,7 +2,7 @@
 
 import { userInfo } from "node:os";
 import { toYaml } from "../../hosts/yamlText";
-import { atomicWrite } from "../../components/atomicWrite";
+import { atomicWrite } from "../../components/shared/atomicWrite";
 import { whyUnreadable } from "../../hosts/unreadable";
 import { readForeignText } from "../inventoryFile";
 import { printJson } from "../terminal";

@@ -2,7 +2,7 @@
 
 import { join } from "node:path";
 import { readSettings } from "../../components/fleet/settings/fleetSettings";
-import { projectRoot } from "../../components/projectRoot";
+import { projectRoot } from "../../components/shared/projectRoot";
 import { foreground } from "../foreground";
 import { UsageError } from "../usageError";
 

@@ -2,8 +2,8 @@
 
 import { readFileSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
-import { atomicWrite } from "../../components/atomicWrite";
-import { parseYaml } from "../../components/pulumiFiles/projectFile";
+import { atomicWrite } from "../../components/shared/atomicWrite";
+import { parseYaml } from "../../components/shared/pulumiFiles/projectFile";
 import { UsageError } from "../usageError";
 import { withValue } from "../yamlEdit/change";
 import { setPath } from "../yamlEdit/setPath";

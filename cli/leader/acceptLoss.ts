@@ -1,10 +1,10 @@
 /** `fleet leader --accept-loss`: the leader's data counts again, as it is now. */
 
-import { COPIER } from "../../components/copies/part";
+import { COPIER } from "../../components/features/copies/part";
 import { type Connector } from "../../components/host/connector";
 import { VENV_PYTHON } from "../../components/host/names";
 import { sshConnector } from "../../components/host/sshConnector";
-import { singleLine } from "../../components/untrusted";
+import { singleLine } from "../../components/shared/untrusted";
 import { type FleetPlan } from "../../hosts/plan/types";
 import { planOrErrors, readInventory } from "../inventoryFile";
 import { NETWORK } from "../stack/mistakes";

@@ -1,6 +1,6 @@
 /** `fleet leader NAME`: proposes, or makes, the edit with which that host leads. */
 
-import { textDiff } from "../../components/diff";
+import { textDiff } from "../../components/shared/diff";
 import { NO_JOBS } from "../../components/fleet/leader/followers";
 import { sparesWorkers } from "../../components/fleet/leader/spared";
 import { loadInventory } from "../../hosts/inventory";

@@ -1,8 +1,8 @@
 /** What `fleet leader NAME` says about the leader's data. */
 
-import { DATA, leftBehind } from "../../components/copies/leftBehind";
-import { gamesWarning } from "../../components/copies/notices";
-import { describeCoverage, findCopy } from "../../components/copies/standbyCopy";
+import { DATA, leftBehind } from "../../components/features/copies/leftBehind";
+import { gamesWarning } from "../../components/features/copies/notices";
+import { describeCoverage, findCopy } from "../../components/features/copies/standbyCopy";
 import { factsOf } from "../../components/fleet/commandDecision";
 import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
 import { type Facts } from "../../components/host/facts";

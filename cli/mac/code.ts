@@ -7,7 +7,7 @@ import { collectVerdicts } from "../../components/fleet/rollout/verdictSources";
 import { readState } from "../../components/fleet/state/read";
 import { type CodeVerdict } from "../../components/host/facts/verdicts";
 import { type PreparePresent } from "../../components/host/spec";
-import { MANIFEST, type NodeFolder } from "../../components/selfManaged/packedFolder";
+import { MANIFEST, type NodeFolder } from "../../components/features/selfManaged/packedFolder";
 import { type FleetPlan } from "../../hosts/plan/types";
 import { type FleetFacts } from "./holds";
 

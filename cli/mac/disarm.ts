@@ -1,9 +1,9 @@
 /** Stops the spread of code that a Mac has switched to, and that has then failed the installer's check. */
 
-import { hostList } from "../../components/fleet/report/hostList";
+import { hostList } from "../../components/shared/hostList";
 import { isArmed } from "../../components/host/facts/pending";
 import { withSsh } from "../../components/host/sshConnector";
-import { type NodeFolder } from "../../components/selfManaged/packedFolder";
+import { type NodeFolder } from "../../components/features/selfManaged/packedFolder";
 import { type HostSelection, partition, type Reached, runAgent } from "../operate/hostSelection";
 import { tell } from "../operate/results";
 import { commitIn, doubtsOf } from "./code";

@@ -1,14 +1,14 @@
 /** Runs `fleet install`. */
 
 import { factsOf } from "../../components/fleet/commandDecision";
-import { hostList } from "../../components/fleet/report/hostList";
+import { hostList } from "../../components/shared/hostList";
 import { shellWord } from "../../hosts/shellWord";
 import { type Connector } from "../../components/host/connector";
 import { withSsh } from "../../components/host/sshConnector";
 import { lockedFacts } from "../../components/host/sudoPassword";
-import { runInstaller } from "../../components/selfManaged/installer";
-import { type NodeFolder } from "../../components/selfManaged/packedFolder";
-import { clean } from "../../components/untrusted";
+import { runInstaller } from "../../components/features/selfManaged/installer";
+import { type NodeFolder } from "../../components/features/selfManaged/packedFolder";
+import { clean } from "../../components/shared/untrusted";
 import { readFolder } from "../nodeFolder";
 import { HostSelection, partition } from "../operate/hostSelection";
 import { INTERRUPTED, tell } from "../operate/results";

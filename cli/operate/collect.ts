@@ -1,10 +1,10 @@
 /** `fleet drain --collect` brings the games and models that only one host has to the leader. */
 
-import { type Collected, collectAt, notCollected } from "../../components/drain/collect";
-import { oneLine } from "../../components/drain/text";
+import { type Collected, collectAt, notCollected } from "../../components/features/drain/collect";
+import { oneLine } from "../../components/features/drain/text";
 import { plural, size } from "../../components/fleet/report/amounts";
-import { type DataHost, findUniquePaths } from "../../components/drain/uniqueData";
-import { whyTooNew } from "../../components/version";
+import { type DataHost, findUniquePaths } from "../../components/features/drain/uniqueData";
+import { whyTooNew } from "../../components/shared/version";
 import { factsOf } from "../../components/fleet/commandDecision";
 import { sshConnector } from "../../components/host/sshConnector";
 import { carriesTransfers, stepsToTransfers } from "../../components/fleet/settings/transfersMode";

@@ -1,14 +1,14 @@
 /** `fleet drain` keeps new work away, waits for what runs, and lists the data that only these hosts have. */
 
-import { type Collected } from "../../components/drain/collect";
+import { type Collected } from "../../components/features/drain/collect";
 import {
   describeDrain,
   isAllCopied,
   listFiles,
   summarizeData,
   whyNotEnforced,
-} from "../../components/drain/text";
-import { findUniqueData, type UniqueData } from "../../components/drain/uniqueData";
+} from "../../components/features/drain/text";
+import { findUniqueData, type UniqueData } from "../../components/features/drain/uniqueData";
 import { operatorName } from "../../components/fleet/operator";
 import { type DrainFact } from "../../components/host/facts/drain";
 import { type Facts } from "../../components/host/facts";

@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { matchesLimit, uselessPatterns } from "../../components/fleet/limit";
 import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
-import { whyTooNew } from "../../components/version";
+import { whyTooNew } from "../../components/shared/version";
 import { factsOf } from "../../components/fleet/commandDecision";
 import { packAgent } from "../../components/host/agent";
 import { type Facts } from "../../components/host/facts";

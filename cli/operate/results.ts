@@ -1,6 +1,6 @@
 /** Reports what a command plans and achieves on each host, as text, as JSON and as an exit code. */
 
-import { oneLine } from "../../components/drain/text";
+import { oneLine } from "../../components/features/drain/text";
 import { describeFallback } from "../../components/fleet/report/versions";
 import { type PhaseResult } from "../../components/host/connector";
 import { renderTable } from "../table";

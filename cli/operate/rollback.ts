@@ -2,7 +2,7 @@
 
 import { type Deploys } from "../../components/fleet/deploys/deploys";
 import { operatorName } from "../../components/fleet/operator";
-import { hostList } from "../../components/fleet/report/hostList";
+import { hostList } from "../../components/shared/hostList";
 import { trainingOf } from "../../components/host/facts/jobs";
 import { shellWord } from "../../hosts/shellWord";
 import { lockedMacs, planForMac, withMacsRolledBack } from "../mac/rollback";

@@ -1,7 +1,7 @@
 /** Ends a rollback: prints its results, offers the old pin, and says or does what is left. */
 
 import { type Deploys } from "../../components/fleet/deploys/deploys";
-import { hostList } from "../../components/fleet/report/hostList";
+import { hostList } from "../../components/shared/hostList";
 import { shellWord } from "../../hosts/shellWord";
 import { canAsk } from "../confirm";
 import { type HostSelection, type Reached } from "./hostSelection";

@@ -1,8 +1,8 @@
 /** Describes a host's way back, and how the stack's settings have to change after it. Pure. */
 
 import { type HostRecord } from "../../components/fleet/deploys/hostRecord";
-import { groupBy } from "../../components/fleet/report/groupBy";
-import { hostList } from "../../components/fleet/report/hostList";
+import { groupBy } from "../../components/shared/groupBy";
+import { hostList } from "../../components/shared/hostList";
 import { shortCommit } from "../../components/fleet/report/versions";
 import { shellWord } from "../../hosts/shellWord";
 

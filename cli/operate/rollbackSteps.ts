@@ -1,13 +1,13 @@
 /** Decides what a rollback does on each host. Pure. */
 
-import { awaitedBy } from "../../components/busy/awaited";
+import { awaitedBy } from "../../components/features/busy/awaited";
 import { type Deploys } from "../../components/fleet/deploys/deploys";
 import { minute } from "../../components/fleet/report/text";
 import { shortCommit } from "../../components/fleet/report/versions";
 import { type Facts } from "../../components/host/facts";
 import { type Deploy, type WantedRelease } from "../../components/host/facts/deploys";
 import { isArmed } from "../../components/host/facts/pending";
-import { singleLine } from "../../components/untrusted";
+import { singleLine } from "../../components/shared/untrusted";
 import { type ReleaseMove, moveOf } from "./rollbackPlan";
 
 export type RollbackStep =

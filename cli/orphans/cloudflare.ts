@@ -8,27 +8,27 @@ import {
   type FoundApplication,
   type FoundServiceToken,
   type FoundTunnel,
-} from "../../components/tunnels/api";
+} from "../../components/features/tunnels/api";
 import { ENTRY_KEY, nodeOfKey } from "../../components/fleet/state/tunnels";
 import { isGone } from "../../hosts/plan/action";
 import { isInZone } from "../../hosts/plan/tunnelNames";
-import { type AskHosts, gatherEvidence } from "../../components/tunnels/evidence";
-import { keysByName, type MarkedFleet } from "../../components/tunnels/marks";
+import { type AskHosts, gatherEvidence } from "../../components/features/tunnels/evidence";
+import { keysByName, type MarkedFleet } from "../../components/features/tunnels/marks";
 import {
   type CloudflareObject,
   decideOwners,
   type Owners,
   targetOf,
-} from "../../components/tunnels/owner";
+} from "../../components/features/tunnels/owner";
 import {
   type CloudflareSurvey,
   hasConnector,
   namesOf,
   surveyAccount,
   tokensOf,
-} from "../../components/tunnels/survey";
-import { NoZeroTrustError } from "../../components/tunnels/http";
-import { findZone } from "../../components/tunnels/zone";
+} from "../../components/features/tunnels/survey";
+import { NoZeroTrustError } from "../../components/features/tunnels/http";
+import { findZone } from "../../components/features/tunnels/zone";
 import { isOld, type Orphan, type OrphanKind } from "./orphan";
 
 export interface CloudflareScope extends MarkedFleet {

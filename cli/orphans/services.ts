@@ -3,17 +3,17 @@
 import { type CheckedInventory } from "../../hosts/checkedInventory";
 import { type FleetPlan } from "../../hosts/plan/types";
 import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
-import { TailnetApi } from "../../components/tailnet/api";
-import { apiAccess, TAILSCALE_SETTINGS } from "../../components/tailnet/credentials";
-import { CloudflareApi } from "../../components/tunnels/api";
-import { CLOUDFLARE_SETTINGS, cloudflareCredentials } from "../../components/tunnels/credentials";
+import { TailnetApi } from "../../components/features/tailnet/api";
+import { apiAccess, TAILSCALE_SETTINGS } from "../../components/features/tailnet/credentials";
+import { CloudflareApi } from "../../components/features/tunnels/api";
+import { CLOUDFLARE_SETTINGS, cloudflareCredentials } from "../../components/features/tunnels/credentials";
 import { askHosts } from "../../components/host/probe/askHosts";
 import { withSsh } from "../../components/host/sshConnector";
 import { cloudflareOrphans, type CloudflareScope, removeFromCloudflare } from "./cloudflare";
 import { type Orphan } from "./orphan";
 import { type StackKnowledge } from "./stack";
 import { tailnetOrphans } from "./tailnet";
-import { secretOfFleet } from "../../components/tunnels/token";
+import { secretOfFleet } from "../../components/features/tunnels/token";
 
 export interface OrphanService {
   find(): Promise<readonly Orphan[]>;

@@ -8,21 +8,21 @@ import { lastDevices } from "../../components/fleet/state/lastDevices";
 import { readState } from "../../components/fleet/state/read";
 import { askHosts } from "../../components/host/probe/askHosts";
 import { withSsh } from "../../components/host/sshConnector";
-import { type AuthKey, type Device, type TailnetApi } from "../../components/tailnet/api";
-import { fleetsIn } from "../../components/tailnet/otherFleets";
-import { mayBeMissed } from "../../components/tailnet/ownership/departures";
-import { examineEntries, needsHosts, shortName } from "../../components/tailnet/ownership/entries";
+import { type AuthKey, type Device, type TailnetApi } from "../../components/features/tailnet/api";
+import { fleetsIn } from "../../components/features/tailnet/otherFleets";
+import { mayBeMissed } from "../../components/features/tailnet/ownership/departures";
+import { examineEntries, needsHosts, shortName } from "../../components/features/tailnet/ownership/entries";
 import {
   type TailnetEvidence,
   fleetMarks,
   idOf,
   recordedDevices,
   writtenAddress,
-} from "../../components/tailnet/ownership/evidence";
-import { type KnownDevice, knownDevices } from "../../components/tailnet/ownership/knownDevices";
-import { type FleetMarks, mayDelete, ownerOf } from "../../components/tailnet/ownership/owner";
-import { apiResultOf } from "../../components/tailnet/survey";
-import { deployedHosts } from "../../components/tailnet/tags";
+} from "../../components/features/tailnet/ownership/evidence";
+import { type KnownDevice, knownDevices } from "../../components/features/tailnet/ownership/knownDevices";
+import { type FleetMarks, mayDelete, ownerOf } from "../../components/features/tailnet/ownership/owner";
+import { apiResultOf } from "../../components/features/tailnet/survey";
+import { deployedHosts } from "../../components/features/tailnet/tags";
 import { fromApi, matchDevices } from "../sync/match";
 import { isOld, type Orphan } from "./orphan";
 import { type StackKnowledge } from "./stack";

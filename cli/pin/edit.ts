@@ -3,7 +3,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { parseDocument } from "yaml";
 import { MACHINE_TYPES, type ProgramName, PROGRAMS } from "../../components/host/pinnedPrograms";
-import { isRecord, normalizeKey } from "../../components/pulumiFiles/projectFile";
+import { isRecord, normalizeKey } from "../../components/shared/pulumiFiles/projectFile";
 import { withValue } from "../yamlEdit/change";
 import { setPath } from "../yamlEdit/setPath";
 import { type Pin } from "./pins";

@@ -11,7 +11,7 @@ import {
   settingOf,
 } from "../../components/host/pinnedPrograms";
 import { suggestFrom } from "../../hosts/suggestions";
-import { isRecord } from "../../components/pulumiFiles/projectFile";
+import { isRecord } from "../../components/shared/pulumiFiles/projectFile";
 import { UsageError } from "../usageError";
 import { isChecksum, isVersion } from "./releases";
 import { parseJson, PinError } from "./site";

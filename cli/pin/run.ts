@@ -1,9 +1,9 @@
 /** Looks up pins, and writes all of them or none. */
 
 import { readFileSync } from "node:fs";
-import { textDiff } from "../../components/diff";
+import { textDiff } from "../../components/shared/diff";
 import { MACHINE_TYPES, type ProgramName } from "../../components/host/pinnedPrograms";
-import { singleLine } from "../../components/untrusted";
+import { singleLine } from "../../components/shared/untrusted";
 import { printJson } from "../terminal";
 import { replaceFile } from "../trust/replaceFile";
 import { UsageError } from "../usageError";

@@ -1,6 +1,6 @@
 /** Sends requests to a vendor's site or a mirror. */
 
-import { sendRequest } from "../../components/http";
+import { sendRequest } from "../../components/shared/http";
 import { encodeLogin, splitLogins } from "../../hosts/logins";
 
 /** Says why a program cannot be pinned, in one sentence without logins. */

@@ -8,7 +8,7 @@ import { readStackConfig } from "../stack/config";
 import { readStackFiles } from "../stack/files";
 import { goOnWithout } from "../stack/mistakes";
 import { siblingOf } from "../stack/name";
-import { configText, isRecord } from "../../components/pulumiFiles/projectFile";
+import { configText, isRecord } from "../../components/shared/pulumiFiles/projectFile";
 import { UsageError } from "../usageError";
 import { ownSetting } from "./edit";
 import { type SettingTexts } from "./pins";

@@ -3,7 +3,7 @@
 import { wasDeployed } from "../../components/fleet/membership/dropped";
 import { isUninstalled, uninstallAddress } from "../../components/fleet/membership/uninstalled";
 import { type PlainOutputs } from "../../components/fleet/state/outputs";
-import { mayDelete } from "../../components/tailnet/ownership/owner";
+import { mayDelete } from "../../components/features/tailnet/ownership/owner";
 import { type HostPlan } from "../../hosts/plan/types";
 
 /**

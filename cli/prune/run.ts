@@ -1,8 +1,8 @@
 /** Shows which entries can be deleted, asks, and edits the inventory. */
 
-import { textDiff } from "../../components/diff";
-import { groupBy } from "../../components/fleet/report/groupBy";
-import { hostList } from "../../components/fleet/report/hostList";
+import { textDiff } from "../../components/shared/diff";
+import { groupBy } from "../../components/shared/groupBy";
+import { hostList } from "../../components/shared/hostList";
 import { type PlainOutputs } from "../../components/fleet/state/outputs";
 import { readState } from "../../components/fleet/state/read";
 import { escapeControls } from "../../hosts/finding";

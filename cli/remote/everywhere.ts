@@ -2,8 +2,8 @@
 
 import { constants } from "node:os";
 import pLimit from "p-limit";
-import { groupBy } from "../../components/fleet/report/groupBy";
-import { hostList } from "../../components/fleet/report/hostList";
+import { groupBy } from "../../components/shared/groupBy";
+import { hostList } from "../../components/shared/hostList";
 import { type Outcome } from "../../components/fleet/report/outcome";
 import { judge, type Judgement } from "../../components/fleet/report/policy";
 import { sshConnector } from "../../components/host/sshConnector";
@@ -12,7 +12,7 @@ import { colour, printJson } from "../terminal";
 import { RemoteOutput, isDataOutput } from "./hostOutput";
 import { type RemoteExit, type Stream } from "../../components/host/connector";
 import { type Target, type Targets } from "./target";
-import { columnsOf, pad } from "../../components/columns";
+import { columnsOf, pad } from "../../components/shared/columns";
 
 export interface EverywhereOptions {
   readonly command: string;

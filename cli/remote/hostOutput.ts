@@ -2,7 +2,7 @@
 
 import { fstatSync } from "node:fs";
 import { StringDecoder } from "node:string_decoder";
-import { clean } from "../../components/untrusted";
+import { clean } from "../../components/shared/untrusted";
 import { type Stream } from "../../components/host/connector";
 
 /**

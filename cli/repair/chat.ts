@@ -1,7 +1,7 @@
 /** Messages of a pass to Slack and Discord, and its sign of life to a dead man's switch. */
 
-import { sendRequest } from "../../components/http";
-import { whyNoAnswer } from "../../components/httpErrors";
+import { sendRequest } from "../../components/shared/http";
+import { whyNoAnswer } from "../../components/shared/httpErrors";
 import { type StackConfig } from "../stack/config";
 import { discordText, slackText } from "./chatText";
 

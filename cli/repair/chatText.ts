@@ -1,6 +1,6 @@
 /** Writes a text so that Slack and Discord show it as it is, without markup, links or mentions. Pure. */
 
-import { clean } from "../../components/untrusted";
+import { clean } from "../../components/shared/untrusted";
 
 /** Matches Discord's markup within a line. A colon begins an emoji or an address, in which no escape would work. */
 const INLINE_MARKUP = /[\\*_~`|<>[\]#@]|:(?=\/\/|[\w+-]+:)/g;

@@ -3,9 +3,9 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { atomicWrite } from "../../components/atomicWrite";
-import { fileDigest } from "../../components/repair/programDigest";
-import { singleLine } from "../../components/untrusted";
+import { atomicWrite } from "../../components/shared/atomicWrite";
+import { fileDigest } from "../../components/features/repair/programDigest";
+import { singleLine } from "../../components/shared/untrusted";
 import { UsageError } from "../usageError";
 
 const DEADLINE_SECONDS = 60;

@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type Recap } from "../../components/fleet/report/report";
 import { LOCK_TEST_VARIABLE, REPAIR_VARIABLE } from "../../components/fleet/unattended";
-import { type PassResult } from "../../components/repair/state";
+import { type PassResult } from "../../components/features/repair/state";
 import { foreground } from "../foreground";
 import { recapOf } from "../recapLast";
 import { engineSettings } from "../engineSettings";

@@ -7,8 +7,8 @@ import {
   INVENTORY,
   PROGRAM,
   programDigest,
-} from "../../components/repair/programDigest";
-import { type Confirmation } from "../../components/repair/state";
+} from "../../components/features/repair/programDigest";
+import { type Confirmation } from "../../components/features/repair/state";
 import { whyUnreadable } from "../../hosts/unreadable";
 import { DEFAULT_INVENTORY } from "../inventoryFile";
 import { peekStackFiles, readOwnFiles } from "../stack/files";

@@ -1,6 +1,6 @@
 /** Recognizes Pulumi's refusal of a locked stack. Pure. */
 
-import { type LockOwner } from "../../components/pulumiFiles/locks";
+import { type LockOwner } from "../../components/shared/pulumiFiles/locks";
 
 /** A backend of one's own, the lab's engine, and Pulumi Cloud. */
 const LOCKED = /the stack .*is (currently )?locked by|Another update is currently in progress/;

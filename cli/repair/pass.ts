@@ -9,19 +9,19 @@ import {
   readNotes,
   timeAfter,
   writeNote,
-} from "../../components/repair/notes";
-import { PROGRAM, programDigest } from "../../components/repair/programDigest";
-import { NOT_CONFIRMED, unconfirmed, whyPaused } from "../../components/repair/refusal";
+} from "../../components/features/repair/notes";
+import { PROGRAM, programDigest } from "../../components/features/repair/programDigest";
+import { NOT_CONFIRMED, unconfirmed, whyPaused } from "../../components/features/repair/refusal";
 import { readState } from "../../components/fleet/state/read";
-import { type PassRefusal, type RepairState, repairStateIn } from "../../components/repair/state";
+import { type PassRefusal, type RepairState, repairStateIn } from "../../components/features/repair/state";
 import { tellMonitors } from "../monitors/tell";
 import { interruptibly } from "../operate/approval";
 import { HostSelection } from "../operate/hostSelection";
 import { readStackConfig } from "../stack/config";
 import { recordedOutputs } from "../stack/fleetOutputs";
-import { isStale } from "../../components/pulumiFiles/locks";
+import { isStale } from "../../components/shared/pulumiFiles/locks";
 import { exportState } from "../stack/state";
-import { findProjectFile } from "../../components/pulumiFiles/projectFile";
+import { findProjectFile } from "../../components/shared/pulumiFiles/projectFile";
 import { loadStackContext } from "../stack/settings";
 import { UsageError } from "../usageError";
 import { pingWatchdog, tellInParts } from "./chat";

@@ -3,9 +3,9 @@
 import { existsSync } from "node:fs";
 import { userInfo } from "node:os";
 import { dirname, join, resolve } from "node:path";
-import { projectRoot } from "../../components/projectRoot";
-import { findExecutable } from "../../components/pulumiFiles/executables";
-import { findProjectFile } from "../../components/pulumiFiles/projectFile";
+import { projectRoot } from "../../components/shared/projectRoot";
+import { findExecutable } from "../../components/shared/pulumiFiles/executables";
+import { findProjectFile } from "../../components/shared/pulumiFiles/projectFile";
 import { choosePulumi } from "../stack/pulumi";
 import { loadStackContext } from "../stack/settings";
 import { UsageError } from "../usageError";

@@ -4,7 +4,7 @@ import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
 import * as z from "zod";
 import { settingsOutsideConfig } from "../../components/fleet/settings/outsideConfig";
-import { parseYaml } from "../../components/pulumiFiles/projectFile";
+import { parseYaml } from "../../components/shared/pulumiFiles/projectFile";
 import { formatFinding } from "../../hosts/finding";
 import { askPassword, canAsk } from "../confirm";
 import { stackForPulumi } from "../stack/choice";

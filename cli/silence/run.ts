@@ -3,10 +3,10 @@
 import { userInfo } from "node:os";
 import { withSsh } from "../../components/host/sshConnector";
 import { type DeployHostPlan } from "../../hosts/plan/types";
-import { ALERTMANAGER_PORT } from "../../components/monitoring/prometheus";
-import { clean } from "../../components/untrusted";
+import { ALERTMANAGER_PORT } from "../../components/features/monitoring/prometheus";
+import { clean } from "../../components/shared/untrusted";
 import { findMonitors } from "../monitors/find";
-import { type AskMonitor, withMonitor } from "../../components/monitoring/request";
+import { type AskMonitor, withMonitor } from "../../components/features/monitoring/request";
 import { type InventoryOptions } from "../remote/target";
 import { renderTable } from "../table";
 import { colour, printJson, tableWidth } from "../terminal";

@@ -2,7 +2,7 @@
 
 import * as z from "zod";
 import { type FleetPlan } from "../../hosts/plan/types";
-import { list, text } from "../../components/untrusted";
+import { list, text } from "../../components/shared/untrusted";
 import { UsageError } from "../usageError";
 
 const matcher = z.object({ name: text(100), value: text(300), isRegex: z.boolean() });

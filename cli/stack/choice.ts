@@ -11,7 +11,7 @@ import {
   isRecord,
   parseYaml,
   readSettingsBlock,
-} from "../../components/pulumiFiles/projectFile";
+} from "../../components/shared/pulumiFiles/projectFile";
 import { selectedStacks } from "./selection";
 import { UsageError } from "../usageError";
 import { commandCache } from "./commandCache";

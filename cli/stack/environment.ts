@@ -8,7 +8,7 @@ import { join } from "node:path";
 import * as z from "zod";
 import { SECRETS } from "../../components/fleet/settings/secrets";
 import { UsageError } from "../usageError";
-import { isRecord } from "../../components/pulumiFiles/projectFile";
+import { isRecord } from "../../components/shared/pulumiFiles/projectFile";
 import { parsePulumi, runPulumi } from "./pulumi";
 
 export interface OpenEnvironment {

@@ -10,7 +10,7 @@ import {
   openEnvironment,
   secretVariables,
 } from "./environment";
-import { openConfig, type Refuse } from "../../components/pulumiFiles/openConfig";
+import { openConfig, type Refuse } from "../../components/shared/pulumiFiles/openConfig";
 import {
   findProjectFile,
   isRecord,
@@ -18,7 +18,7 @@ import {
   parseYaml,
   readSettingsBlock,
   StackFileError,
-} from "../../components/pulumiFiles/projectFile";
+} from "../../components/shared/pulumiFiles/projectFile";
 import { UsageError } from "../usageError";
 import { commandCache } from "./commandCache";
 

@@ -2,9 +2,9 @@
 
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
-import { projectRoot } from "../../components/projectRoot";
+import { projectRoot } from "../../components/shared/projectRoot";
 import { UsageError } from "../usageError";
-import { findPulumiCli, withoutLabFolders } from "../../components/pulumiFiles/executables";
+import { findPulumiCli, withoutLabFolders } from "../../components/shared/pulumiFiles/executables";
 
 export interface PulumiCommand {
   readonly command: string;

@@ -17,11 +17,11 @@ import { planOptionsOf } from "../../components/fleet/settings/planOptions";
 import { presetVariables } from "../../components/fleet/settings/preset";
 import { SECRETS, secretsInClear } from "../../components/fleet/settings/secrets";
 import { strayNames } from "../../components/fleet/settings/strayNames";
-import { checkSecretEnv } from "../../components/jobs/secretEnv";
+import { checkSecretEnv } from "../../components/features/jobs/secretEnv";
 import { loginsInClear } from "../../components/host/urlCredentials";
 import { type Division, divisionOf, shardFaults } from "../../components/fleet/shard/parts";
 import { readShardSettings } from "../../components/fleet/shard/sharedSettings";
-import { planTunnels } from "../../components/tunnels/plan";
+import { planTunnels } from "../../components/features/tunnels/plan";
 import { DEFAULT_INVENTORY } from "../inventoryFile";
 import { stackForInventory } from "./choice";
 import { rememberedFailover } from "./failover";
@@ -34,7 +34,7 @@ import {
   refuseOrWarn,
 } from "./mistakes";
 import { siblingOf } from "./name";
-import { type Refuse } from "../../components/pulumiFiles/openConfig";
+import { type Refuse } from "../../components/shared/pulumiFiles/openConfig";
 import { UsageError } from "../usageError";
 
 export const stackOption = (): Option =>

@@ -1,9 +1,9 @@
 /** `fleet status --history` without a host lists the fleet's deploys, which the hosts have recorded. */
 
-import { oneLine } from "../../components/drain/text";
+import { oneLine } from "../../components/features/drain/text";
 import { factsOf } from "../../components/fleet/commandDecision";
 import { type Deploys } from "../../components/fleet/deploys/deploys";
-import { hostList } from "../../components/fleet/report/hostList";
+import { hostList } from "../../components/shared/hostList";
 import { minute } from "../../components/fleet/report/text";
 import { shortCommit } from "../../components/fleet/report/versions";
 import { type Deploy, type WantedRelease } from "../../components/host/facts/deploys";

@@ -1,11 +1,11 @@
 /** Judges each host and the fleet by what the probes have found. */
 
-import { describeFailover } from "../../components/failover/text";
+import { describeFailover } from "../../components/features/failover/text";
 import { type Inventory } from "../../hosts/inventory";
 import { type DeployHostPlan, type Failover, type FleetPlan } from "../../hosts/plan/types";
 import { type Bound, boundOf } from "../../components/fleet/report/exposure";
-import { identityStatus, type IdentityStatus } from "../../components/identity/status";
-import { pathsOf, type PathsStatus } from "../../components/paths/health";
+import { identityStatus, type IdentityStatus } from "../../components/features/identity/status";
+import { pathsOf, type PathsStatus } from "../../components/features/paths/health";
 import { sharedCheckouts, sharedCheckoutText } from "../../components/fleet/membership/machines";
 import { ISOLATED, isolatedNodes } from "../../components/fleet/report/isolation";
 import {
@@ -22,14 +22,14 @@ import { formerLeaderWarning } from "../../components/fleet/leader/leadershipTex
 import { findNoContact, type NoContact } from "../../components/fleet/report/noContact";
 import { isAlive, isWitnessed } from "../../components/fleet/quorum";
 import { type NodeStatus, stateOf, withRemarks } from "../../components/fleet/report/state";
-import { whyTooNew, type WrittenBy } from "../../components/version";
-import { type FleetCost, fleetCost, type Price, priceOf } from "../../components/cost/cost";
-import { describeDrain } from "../../components/drain/text";
+import { whyTooNew, type WrittenBy } from "../../components/shared/version";
+import { type FleetCost, fleetCost, type Price, priceOf } from "../../components/features/monitoring/cost/cost";
+import { describeDrain } from "../../components/features/drain/text";
 import { type GpuStatus, gpuStatus } from "../../components/host/facts/gpu";
 import { failedChecks } from "../../components/fleet/checks/judge";
 import { findLostContact, type LostContact } from "../../components/fleet/checks/leaderContact";
 import { type FailedCheck, groupChecks } from "../../components/fleet/checks/text";
-import { findCopy } from "../../components/copies/standbyCopy";
+import { findCopy } from "../../components/features/copies/standbyCopy";
 import { describeStorage, findStorageProblem } from "../../components/host/facts/storage";
 import { diskWarnings, NO_DATA_GUARD } from "../../components/host/notes/disk";
 import { type DrainFact } from "../../components/host/facts/drain";
@@ -39,8 +39,8 @@ import { volumeWarnings } from "../../components/host/notes/volume";
 import { cpuQuotaWarnings, jobWarnings, uncheckedTorch } from "../../components/host/notes/jobs";
 import { type ProbeResult } from "../../components/host/probe/types";
 import { formerLeadersOn } from "../../components/fleet/leader/part";
-import { type UnmanagedNode } from "../../components/rentals/unmanaged";
-import { type OpenNames } from "../../components/tunnels/openNames";
+import { type UnmanagedNode } from "../../components/features/rentals/unmanaged";
+import { type OpenNames } from "../../components/features/tunnels/openNames";
 import { judgeWork, leaderLimits } from "../../components/fleet/work/judge";
 import { type WorkStatus } from "../../components/fleet/work/types";
 import { textsOf } from "../../components/host/notes/note";
@@ -58,7 +58,7 @@ import {
 } from "./round";
 import { sinceStart, type SinceStart } from "./sinceStart";
 import { selfManagedVoters } from "../../hosts/plan/selfManaged";
-import { sightingOf, statusOf } from "../../components/selfManaged/sighting";
+import { sightingOf, statusOf } from "../../components/features/selfManaged/sighting";
 
 export interface HostStatus extends NodeStatus, HostRound, HostRelease, HostObserved, SinceStart {
   readonly host: string;

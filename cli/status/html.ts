@@ -4,7 +4,7 @@
  */
 
 import { minute } from "../../components/fleet/report/text";
-import { clean } from "../../components/untrusted";
+import { clean } from "../../components/shared/untrusted";
 
 export interface Column<Row> {
   readonly title: string;

@@ -1,9 +1,9 @@
 /** Judges the last pass of `fleet repair` by the notes that the hosts keep. Pure. */
 
-import { describeAge } from "../../components/age";
+import { describeAge } from "../../components/shared/age";
 import { minute } from "../../components/fleet/report/text";
 import { type RepairSettings } from "../../components/fleet/settings/features/repair";
-import { type Hindrance, lastSignOfLife, type Notes } from "../../components/repair/notes";
+import { type Hindrance, lastSignOfLife, type Notes } from "../../components/features/repair/notes";
 
 export interface RepairStatus {
   /** This is null if no pass has run yet. */

@@ -13,7 +13,7 @@ import {
   splitChecks,
   summarizeChecks,
 } from "../../components/fleet/checks/text";
-import { groupBy } from "../../components/fleet/report/groupBy";
+import { groupBy } from "../../components/shared/groupBy";
 import { type Adviser, type Concern } from "./concern";
 import { type FleetStatus, type HostStatus } from "./fleetStatus";
 

@@ -1,9 +1,9 @@
 /** Renders the page of `fleet status --html`, which has no scripts and no external resources. Pure. */
 
 import { describeCheck } from "../../components/fleet/checks/text";
-import { type FleetCost } from "../../components/cost/cost";
-import { describeSum, hasPrices, PRICE_REMEDY, unusedSums } from "../../components/cost/text";
-import { hostList } from "../../components/fleet/report/hostList";
+import { type FleetCost } from "../../components/features/monitoring/cost/cost";
+import { describeSum, hasPrices, PRICE_REMEDY, unusedSums } from "../../components/features/monitoring/cost/text";
+import { hostList } from "../../components/shared/hostList";
 import { describeVoters } from "../../components/fleet/report/report";
 import { isBroken } from "../../components/fleet/leader/leadership";
 import { describeLeadership } from "../../components/fleet/leader/leadershipText";

@@ -1,10 +1,10 @@
 /** Renders the status page's table of hosts. Pure. */
 
-import { describeAge } from "../../components/age";
-import { unusedKindOf } from "../../components/cost/cost";
-import { describePrice } from "../../components/cost/text";
+import { describeAge } from "../../components/shared/age";
+import { unusedKindOf } from "../../components/features/monitoring/cost/cost";
+import { describePrice } from "../../components/features/monitoring/cost/text";
 import { shortCommit } from "../../components/fleet/report/versions";
-import { describePaths } from "../../components/paths/health";
+import { describePaths } from "../../components/features/paths/health";
 import {
   describeActivity,
   describeJobCounts,

@@ -1,7 +1,7 @@
 /** Renders the status page's problems, and its tables of the queue, services and copies. Pure. */
 
-import { describeAge } from "../../components/age";
-import { hostList } from "../../components/fleet/report/hostList";
+import { describeAge } from "../../components/shared/age";
+import { hostList } from "../../components/shared/hostList";
 import { type Queue, type QueueFact } from "../../components/host/facts/queue";
 import { type Problem } from "../../components/fleet/work/types";
 import { type Column, escape, small, table } from "./html";

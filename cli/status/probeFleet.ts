@@ -4,10 +4,10 @@ import { type Inventory } from "../../hosts/inventory";
 import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
 import { type Connector } from "../../components/host/connector";
 import { type ProbeOptions, type ProbeResult } from "../../components/host/probe/types";
-import { unmanagedIn } from "../../components/rentals/unmanaged";
+import { unmanagedIn } from "../../components/features/rentals/unmanaged";
 import { probeProgress } from "../progress";
 import { type JudgeOptions } from "./round";
-import { type ProviderKeys } from "../../components/rentals/newEntry";
+import { type ProviderKeys } from "../../components/features/rentals/newEntry";
 import { type HostsStatus, judgeFleet, withCost, withIdleCoordinators } from "./fleetStatus";
 
 /** This many hosts read a self-managed leader's queue, in case one cannot. */

@@ -1,8 +1,8 @@
 /** Renders the section `problems` of `fleet status`, with what to do about each kind. */
 
-import * as ofCopies from "../../components/copies/conditions";
+import * as ofCopies from "../../components/features/copies/conditions";
 import * as ofWork from "../../components/fleet/work/conditions";
-import { hostList } from "../../components/fleet/report/hostList";
+import { hostList } from "../../components/shared/hostList";
 import { type Problem } from "../../components/fleet/work/types";
 import { renderTable } from "../table";
 import { colour } from "../terminal";

@@ -1,6 +1,6 @@
 /** Sums up the fleet by provider: the number of healthy nodes, and the problems of the others. Pure. */
 
-import { groupBy } from "../../components/fleet/report/groupBy";
+import { groupBy } from "../../components/shared/groupBy";
 import { type HostStatus } from "./fleetStatus";
 
 /** Hosts of one provider with the same problem. */

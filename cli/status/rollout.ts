@@ -1,7 +1,7 @@
 /** Finds which commit runs where, and how far the stack's commit has come. Pure. */
 
-import { groupBy } from "../../components/fleet/report/groupBy";
-import { hostList } from "../../components/fleet/report/hostList";
+import { groupBy } from "../../components/shared/groupBy";
+import { hostList } from "../../components/shared/hostList";
 import { shortCommit } from "../../components/fleet/report/versions";
 import { type Facts } from "../../components/host/facts";
 import { type PendingSwitch } from "../../components/host/facts/pending";

@@ -1,8 +1,8 @@
 /** Judges whether the work goes round: the queue, the team's services, copies and results. Pure. */
 
-import { describeAge } from "../../components/age";
-import { type Lag, lagOf } from "../../components/copies/lag";
-import { describeLoss } from "../../components/copies/loss";
+import { describeAge } from "../../components/shared/age";
+import { type Lag, lagOf } from "../../components/features/copies/lag";
+import { describeLoss } from "../../components/features/copies/loss";
 import {
   describeCoverage,
   describeBehind,
@@ -10,14 +10,14 @@ import {
   describeDeletion,
   isFresh,
   diskSpaceNotes,
-} from "../../components/copies/standbyCopy";
+} from "../../components/features/copies/standbyCopy";
 import { plural, size } from "../../components/fleet/report/amounts";
 import { type Facts } from "../../components/host/facts";
 import { describeStorage, type StorageProblem } from "../../components/host/facts/storage";
 import { displacedNotes } from "../../components/host/notes/displaced";
 import { type Leadership } from "../../components/fleet/leader/leadership";
 import { workAlerts, type WorkAlerts } from "../../components/fleet/settings/features/monitoring";
-import { judgeServices, type ServiceStatus } from "../../components/services/status";
+import { judgeServices, type ServiceStatus } from "../../components/features/services/status";
 import { type CopiesFact, type StandbyCopy } from "../../components/host/facts/transfers";
 import { roundLinks } from "../../components/fleet/work/links";
 import { activityProblems } from "../../components/fleet/work/activity";

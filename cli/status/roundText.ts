@@ -1,6 +1,6 @@
 /** Renders the sections `round`, `queue`, `services` and `copies` of `fleet status`. Each ends with an empty line. */
 
-import { hostList } from "../../components/fleet/report/hostList";
+import { hostList } from "../../components/shared/hostList";
 import { type Queue, type QueueFact } from "../../components/host/facts/queue";
 import { describeLink, linkNotes } from "../../components/fleet/work/links";
 import { type Link } from "../../components/fleet/work/types";

@@ -2,7 +2,7 @@
 
 import { existsSync, statSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { atomicWrite } from "../../components/atomicWrite";
+import { atomicWrite } from "../../components/shared/atomicWrite";
 import { suggestFrom } from "../../hosts/suggestions";
 import { positive } from "../positive";
 import { printJson, safeJson, tableWidth } from "../terminal";

@@ -8,7 +8,7 @@ import { mkdirSync, readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import * as z from "zod";
-import { atomicWrite } from "../../components/atomicWrite";
+import { atomicWrite } from "../../components/shared/atomicWrite";
 import { type HostStatus } from "./fleetStatus";
 
 const memory = z.record(z.string(), z.object({ state: z.string(), since: z.string() }));

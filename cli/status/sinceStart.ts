@@ -4,7 +4,7 @@ import { type Facts } from "../../components/host/facts";
 import { nameRelease } from "../../components/host/facts/history";
 import { quoteError } from "../../components/host/facts/newErrors";
 import { omittedNotes } from "../../components/host/notes/omitted";
-import { describeKeys } from "../../components/staleKeys/text";
+import { describeKeys } from "../../components/features/declared/staleKeys/text";
 
 interface LoggedError {
   readonly text: string;

@@ -2,20 +2,20 @@
 
 import { describeLostContact } from "../../components/fleet/checks/leaderContact";
 import { describeCheck } from "../../components/fleet/checks/text";
-import { describeCost } from "../../components/cost/text";
-import { hostList } from "../../components/fleet/report/hostList";
+import { describeCost } from "../../components/features/monitoring/cost/text";
+import { hostList } from "../../components/shared/hostList";
 import { GPU_REMEDY } from "../../components/host/facts/gpu";
-import { describeIdentity } from "../../components/identity/status";
+import { describeIdentity } from "../../components/features/identity/status";
 import { isBroken } from "../../components/fleet/leader/leadership";
 import { describeLeadership } from "../../components/fleet/leader/leadershipText";
-import { describePaths, lastOf, type PathsStatus } from "../../components/paths/health";
-import { describeRelayed } from "../../components/relay/relayed";
+import { describePaths, lastOf, type PathsStatus } from "../../components/features/paths/health";
+import { describeRelayed } from "../../components/features/relay/relayed";
 import { NOBODY_ASKED, describeNoContact } from "../../components/fleet/report/noContact";
 import { minute } from "../../components/fleet/report/text";
-import { describeUnmanaged } from "../../components/rentals/unmanaged";
-import { type OpenNames } from "../../components/tunnels/openNames";
+import { describeUnmanaged } from "../../components/features/rentals/unmanaged";
+import { type OpenNames } from "../../components/features/tunnels/openNames";
 import { tunnelRemarks } from "./tunnelRemarks";
-import { singleLine } from "../../components/untrusted";
+import { singleLine } from "../../components/shared/untrusted";
 import { foldColumns, renderTable } from "../table";
 import { colour } from "../terminal";
 import { newErrorRemarks, observedRemarks, staleConcerns } from "./attention";

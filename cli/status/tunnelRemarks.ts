@@ -1,6 +1,6 @@
 /** Says what `fleet status` has noticed about the use of Cloudflare's tunnels. Pure. */
 
-import { hostList } from "../../components/fleet/report/hostList";
+import { hostList } from "../../components/shared/hostList";
 import { type FleetStatus } from "./fleetStatus";
 
 /** @param shown how many names a remark lists */

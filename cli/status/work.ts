@@ -1,6 +1,6 @@
 /** Renders the section `work` of `fleet status`. */
 
-import { describeAge } from "../../components/age";
+import { describeAge } from "../../components/shared/age";
 import { jobCount } from "../../components/fleet/work/judge";
 import {
   describeActivity,

@@ -6,7 +6,7 @@ import { deviceName } from "../../hosts/plan/deviceName";
 import { isTailnetIPv4 } from "../../hosts/fields";
 import { type HostEntry } from "../newHosts";
 import { type SeenDevice } from "./match";
-import { newEntry, type ProviderKeys } from "../../components/rentals/newEntry";
+import { newEntry, type ProviderKeys } from "../../components/features/rentals/newEntry";
 import { type FleetId, inFleet } from "../../hosts/plan/fleetId";
 
 /**

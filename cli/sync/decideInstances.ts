@@ -10,7 +10,7 @@ import { type Instance } from "./instance";
 import { LIST_FORMATS } from "./lists";
 import { matchInstances } from "./matchInstances";
 import { hasOtherPublicHost, isAt, movedTo, usesPublicAddress } from "./movedTo";
-import { newEntry, type ProviderKeys } from "../../components/rentals/newEntry";
+import { newEntry, type ProviderKeys } from "../../components/features/rentals/newEntry";
 import { currencyOfList, priceValues } from "./prices";
 import { type InstanceList } from "./readList";
 import { coversHost, scopeValues } from "./scope";

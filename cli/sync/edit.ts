@@ -2,7 +2,7 @@
 
 import { type EditedHosts, editHosts, type HostEdit } from "../hostField";
 import { type HostField } from "../yamlEdit/setKey";
-import { editDiff } from "../../components/diff";
+import { editDiff } from "../../components/shared/diff";
 import { type HostAddress } from "./match";
 
 const FIELD: HostField = {

@@ -1,7 +1,7 @@
 /** Requests the list of machines from a provider's API. */
 
-import { sendRequest } from "../../components/http";
-import { serviceReason, whyNoAnswer } from "../../components/httpErrors";
+import { sendRequest } from "../../components/shared/http";
+import { serviceReason, whyNoAnswer } from "../../components/shared/httpErrors";
 import { type ProviderName, PROVIDERS } from "../../hosts/providers";
 import { UsageError } from "../usageError";
 import { isId, textAt } from "./instance";

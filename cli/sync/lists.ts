@@ -1,7 +1,7 @@
 /** Describes the format of each provider's list of machines. */
 
 import { isIP } from "node:net";
-import { LAMBDA_USER } from "../../components/rentals/newEntry";
+import { LAMBDA_USER } from "../../components/features/rentals/newEntry";
 import { type ProviderName } from "../../hosts/providers";
 import {
   at,

@@ -2,7 +2,7 @@
 
 import { isTailnetIPv4 } from "../../hosts/fields";
 import { deviceName } from "../../hosts/plan/deviceName";
-import { type Device } from "../../components/tailnet/api";
+import { type Device } from "../../components/features/tailnet/api";
 import { type FleetId } from "../../hosts/plan/fleetId";
 
 /** A device from the API or the stack's outputs. */

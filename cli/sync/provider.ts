@@ -15,7 +15,7 @@ import { planOrErrors, readInventory } from "../inventoryFile";
 import { addHosts } from "../newHosts";
 import { loadStackContext } from "../stack/settings";
 import { printJson } from "../terminal";
-import { textDiff } from "../../components/diff";
+import { textDiff } from "../../components/shared/diff";
 import { replaceFile } from "../trust/replaceFile";
 import { type Pinned } from "../trust/run";
 import { UsageError } from "../usageError";

@@ -1,6 +1,6 @@
 /** Renders the result of comparing the inventory with a provider's list, as text and as JSON. Pure. */
 
-import { hostList } from "../../components/fleet/report/hostList";
+import { hostList } from "../../components/shared/hostList";
 import { type ProviderName, PROVIDERS, SCOPE_KEY } from "../../hosts/providers";
 import { renderHosts } from "../newHosts";
 import { type InstanceDecision } from "./decideInstances";

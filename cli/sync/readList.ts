@@ -1,6 +1,6 @@
 /** Parses the list of machines that a provider's command printed. */
 
-import { reasonIn } from "../../components/httpErrors";
+import { reasonIn } from "../../components/shared/httpErrors";
 import { type ProviderName, PROVIDERS } from "../../hosts/providers";
 import { UsageError } from "../usageError";
 import { at, type Instance, isId } from "./instance";

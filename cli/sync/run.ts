@@ -2,16 +2,16 @@
 
 import { readFileSync } from "node:fs";
 import * as z from "zod";
-import { hostList } from "../../components/fleet/report/hostList";
+import { hostList } from "../../components/shared/hostList";
 import { type FleetPlan } from "../../hosts/plan/types";
-import { TailnetApi } from "../../components/tailnet/api";
-import { TailnetApiError } from "../../components/tailnet/http";
-import { fleetTags } from "../../components/tailnet/tags";
+import { TailnetApi } from "../../components/features/tailnet/api";
+import { TailnetApiError } from "../../components/features/tailnet/http";
+import { fleetTags } from "../../components/features/tailnet/tags";
 import { planOrErrors, readInventory } from "../inventoryFile";
 import { addHosts, renderHosts } from "../newHosts";
 import { loadStackContext } from "../stack/settings";
 import { printJson } from "../terminal";
-import { textDiff } from "../../components/diff";
+import { textDiff } from "../../components/shared/diff";
 import { replaceFile } from "../trust/replaceFile";
 import { UsageError } from "../usageError";
 import { adoptDevices } from "./adopt";

@@ -5,7 +5,7 @@ import {
   type ApiAccess,
   apiAccess,
   TAILSCALE_SETTINGS,
-} from "../../components/tailnet/credentials";
+} from "../../components/features/tailnet/credentials";
 import { readStackConfig } from "../stack/config";
 import { hasEnvironment, peekStackFiles } from "../stack/files";
 import { UsageError } from "../usageError";

@@ -7,7 +7,7 @@ import { setTimeout } from "node:timers/promises";
 import { keepHostKeysText, renewHostKeysText } from "../../components/host/operatorText";
 import { sshConnector } from "../../components/host/sshConnector";
 import { fingerprint, parseHostKey } from "../../components/ssh/hostKey";
-import { singleLine } from "../../components/untrusted";
+import { singleLine } from "../../components/shared/untrusted";
 import { readInventory } from "../inventoryFile";
 import { type Stream } from "../../components/host/connector";
 import { findTarget, type InventoryOptions, type Target } from "../remote/target";

@@ -2,7 +2,7 @@
 
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { isOlder } from "../../components/version";
+import { isOlder } from "../../components/shared/version";
 import { foreground } from "../foreground";
 import { allowSource, NPMRC } from "../init/npmrc";
 import { stackForPulumi } from "../stack/choice";

@@ -3,7 +3,7 @@
 import { chmodSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { writersOf } from "../../components/fleet/record";
-import { writtenBySchema } from "../../components/version";
+import { writtenBySchema } from "../../components/shared/version";
 import { exportState } from "../stack/state";
 
 const SAVED_STATES = "saved-states";

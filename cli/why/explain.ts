@@ -1,7 +1,7 @@
 /** Gathers what status has found about one host. Pure; every verdict is that of `fleet status`. */
 
 import { type FailedCheck } from "../../components/fleet/checks/text";
-import { describeDrain } from "../../components/drain/text";
+import { describeDrain } from "../../components/features/drain/text";
 import { type Facts } from "../../components/host/facts";
 import { type HistoryEntry } from "../../components/host/facts/history";
 import { type RunningJob } from "../../components/host/facts/jobs";
@@ -10,7 +10,7 @@ import { type UnreachableKind, type KeyFault } from "../../components/ssh/failur
 import { NO_JOBS, stragglers } from "../../components/fleet/leader/followers";
 import { isBroken } from "../../components/fleet/leader/leadership";
 import { describeLeadership } from "../../components/fleet/leader/leadershipText";
-import { type Sighting, sightingOf } from "../../components/selfManaged/sighting";
+import { type Sighting, sightingOf } from "../../components/features/selfManaged/sighting";
 import { type QueueNodeRow } from "../../components/host/facts/queue";
 import { type NoWorkCause, type Problem } from "../../components/fleet/work/types";
 import { hostPort } from "../../hosts/plan/addresses";

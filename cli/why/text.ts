@@ -1,7 +1,7 @@
 /** Renders `fleet why` as text for a terminal. */
 
 import { describeCheck } from "../../components/fleet/checks/text";
-import { hostList } from "../../components/fleet/report/hostList";
+import { hostList } from "../../components/shared/hostList";
 import {
   describeShortage,
   describeStall,
@@ -13,7 +13,7 @@ import { actionOf } from "../../components/host/facts/history";
 import { describeJobs } from "../../components/host/facts/jobs";
 import { describeStragglers, stragglers } from "../../components/fleet/leader/followers";
 import { describeLeadership } from "../../components/fleet/leader/leadershipText";
-import { describePaths } from "../../components/paths/health";
+import { describePaths } from "../../components/features/paths/health";
 import { describeNodeJobs } from "../../components/fleet/work/queueText";
 import { describeActivity, describePercent, describeWork } from "../../components/fleet/work/text";
 import { describeLag, describeService as describeTeamService } from "../status/round";

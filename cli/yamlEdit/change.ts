@@ -3,7 +3,7 @@
  * move the user's comments and change the indentation.
  */
 
-import { isRecord } from "../../components/pulumiFiles/projectFile";
+import { isRecord } from "../../components/shared/pulumiFiles/projectFile";
 
 /** Replaces the characters from `from` up to `to` with `text`. */
 export interface TextEdit {

@@ -1,6 +1,6 @@
 /** Decides whether a command has work to do on a host. The probe decides this, not Pulumi's state. */
 
-import { groupBy } from "./report/groupBy";
+import { groupBy } from "../shared/groupBy";
 import { type Drift, type DriftText } from "../host/drift";
 import { type Facts } from "../host/facts";
 import { findStorageProblem } from "../host/facts/storage";

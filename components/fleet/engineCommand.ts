@@ -3,7 +3,7 @@
  * Pure.
  */
 
-import { type RunningProcess } from "../processes";
+import { type RunningProcess } from "../shared/processes";
 import { hasSwitch, parseArguments, valuesOf } from "./pulumiArguments";
 
 /** `fleet` passes the engine's arguments in this variable as JSON, so the program needs no list of processes. */

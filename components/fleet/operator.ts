@@ -2,7 +2,7 @@
 
 import { spawnSync } from "node:child_process";
 import { userInfo } from "node:os";
-import { clean } from "../untrusted";
+import { clean } from "../shared/untrusted";
 import { isUnattended } from "./unattended";
 
 const CI_ACTORS = ["GITHUB_TRIGGERING_ACTOR", "GITHUB_ACTOR", "GITLAB_USER_LOGIN"];

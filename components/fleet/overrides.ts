@@ -1,7 +1,7 @@
 /** Defines the variables that lift a hold for one run, with their flags, and repeats them in the commands that a run prints. */
 
 import { shellWord } from "../../hosts/shellWord";
-import { DOWNGRADE_VARIABLE } from "../version";
+import { DOWNGRADE_VARIABLE } from "../shared/version";
 import { type Selection } from "./engineCommand";
 
 export const CHOWN = "P2P_CHOWN";

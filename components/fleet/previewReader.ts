@@ -1,7 +1,7 @@
 /** Tells bin/runtime/stackOptions.js who reads a preview. It has its own bundle, because it runs before the program. */
 
 import { basename } from "node:path";
-import { ownLineage } from "../processes";
+import { ownLineage } from "../shared/processes";
 import { ARGUMENTS_VARIABLE, engineAbove } from "./engineCommand";
 import { parseArguments } from "./pulumiArguments";
 

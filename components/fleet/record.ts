@@ -2,7 +2,7 @@
 
 import { gunzipSync, gzipSync } from "node:zlib";
 import * as z from "zod";
-import { whyTooNew } from "../version";
+import { whyTooNew } from "../shared/version";
 import outputLists from "./state/outputLists.json";
 
 export const FLEET_TYPE = "p2p:components:Fleet";

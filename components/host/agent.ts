@@ -1,5 +1,5 @@
 import { deflateSync } from "node:zlib";
-import { THIS_VERSION } from "../version";
+import { THIS_VERSION } from "../shared/version";
 import { shortDigest } from "./digest";
 import { BASE } from "./names";
 import { packPython } from "./packPython";

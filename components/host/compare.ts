@@ -20,7 +20,7 @@ import {
   unwanted,
 } from "./drift";
 import { type Facts, type FileFact } from "./facts";
-import { lineDiff } from "../diff";
+import { lineDiff } from "../shared/diff";
 import { clusterTokenPath, VENV_PYTHON } from "./names";
 import { compareOldDaemon, comparePlace } from "./oldDaemon";
 import { commitOf } from "./restart";

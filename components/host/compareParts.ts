@@ -1,4 +1,4 @@
-import { FORMAT, VERSION } from "../version";
+import { FORMAT, VERSION } from "../shared/version";
 import { sha256, shortDigest } from "./digest";
 import {
   damaged,
@@ -10,7 +10,7 @@ import {
   unwanted,
 } from "./drift";
 import { type Facts, type SupportFact } from "./facts";
-import { lineDiff } from "../diff";
+import { lineDiff } from "../shared/diff";
 import { type FirewallSpec, type PreparePresent, type RenderedService } from "./spec";
 import { sourceFor } from "./toolSource";
 

@@ -10,7 +10,7 @@ import { DEADLINE } from "../ssh/limits";
 import { runOnHost } from "../ssh/runOnHost";
 import { scanHostKeys } from "../ssh/scan";
 import { streamCommand } from "../ssh/stream";
-import { clean } from "../untrusted";
+import { clean } from "../shared/untrusted";
 import { type Connector } from "./connector";
 import { boundToLogin } from "./operatorText";
 import { probeFleet } from "./probe/probe";

@@ -1,5 +1,5 @@
 import * as z from "zod";
-import { count, cutLists, list, parseOutput, record, text, type Parsed } from "../untrusted";
+import { count, cutLists, list, parseOutput, record, text, type Parsed } from "../shared/untrusted";
 import { factsSchema, type Facts, tailnetFact } from "./facts";
 import { newErrorsFact } from "./facts/newErrors";
 import { check } from "./facts/verdicts";

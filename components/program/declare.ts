@@ -5,9 +5,9 @@
 
 import { isGone } from "../../hosts/plan/action";
 import { type DeployHostPlan } from "../../hosts/plan/types";
-import { confirmationFeature } from "../confirmation/feature";
-import { beforePauses } from "../declared/pausedHosts";
-import { type Declaration, type Declare, type DeclaredHost, type Sources } from "../declared/types";
+import { confirmationFeature } from "../features/confirmation/feature";
+import { beforePauses } from "../features/declared/pausedHosts";
+import { type Declaration, type Declare, type DeclaredHost, type Sources } from "../features/declared/types";
 import { readConfig } from "../fleet/resources/config";
 import { goalOptions } from "../fleet/resources/converge";
 import { type Feature, Features, type RunStart } from "../fleet/run/hooks";
@@ -22,17 +22,17 @@ import { assignLeader } from "../fleet/state/leader";
 import { type Connector } from "../host/connector";
 import { MAC } from "../host/machine";
 import { type ActivatePresent, type PreparePresent } from "../host/spec";
-import { identityOf } from "../identity/feature";
-import { planGuests } from "../rentals/resources/guests";
-import { repairFeature } from "../repair/feature";
-import { shardFeature } from "../shard/feature";
-import { tailnetFeature } from "../tailnet/feature";
-import { declaredTailnet, tailnetObjects } from "../tailnet/resources/declared";
-import { deployedHosts } from "../tailnet/tags";
-import { tunnelsFeature } from "../tunnels/feature";
-import { declaredTunnels, tunnelObjects } from "../tunnels/resources/declared";
+import { identityOf } from "../features/identity/feature";
+import { planGuests } from "../features/rentals/resources/guests";
+import { repairFeature } from "../features/repair/feature";
+import { shardFeature } from "./shard";
+import { tailnetFeature } from "../features/tailnet/feature";
+import { declaredTailnet, tailnetObjects } from "../features/tailnet/resources/declared";
+import { deployedHosts } from "../features/tailnet/tags";
+import { tunnelsFeature } from "../features/tunnels/feature";
+import { declaredTunnels, tunnelObjects } from "../features/tunnels/resources/declared";
 import { FEATURES } from "./features";
-import { apiCredentialsFeature } from "../apiCredentials/feature";
+import { apiCredentialsFeature } from "./apiCredentials";
 
 const nothing: Feature = () => Promise.resolve({});
 

@@ -2,7 +2,7 @@
 
 import { setTimeout } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
-import { type RunningProcess, runningProcesses } from "../processes";
+import { type RunningProcess, runningProcesses } from "../shared/processes";
 
 /** This limit is longer than a provider's own retries, and than a few thousand deletions take. */
 const MAX_END_SECONDS = 900;

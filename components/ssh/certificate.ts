@@ -1,7 +1,7 @@
 /** OpenSSH's user certificates (PROTOCOL.certkeys in its source), and why a host may refuse one. Pure. */
 
 import { type ParsedKey } from "ssh2";
-import { clean } from "../untrusted";
+import { clean } from "../shared/untrusted";
 import { encodeStrings, WireReader } from "./wire";
 
 export interface Certificate {

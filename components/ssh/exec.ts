@@ -1,7 +1,7 @@
 /** Runs one command over one SSH channel and returns its output, limited in size. */
 
 import { type Client } from "ssh2";
-import { clean } from "../untrusted";
+import { clean } from "../shared/untrusted";
 import { type Budget } from "./budget";
 import { seconds } from "./failure";
 import { DEADLINE, OUTPUT_BYTES, SESSION_PAUSE, SESSION_TRIES } from "./limits";

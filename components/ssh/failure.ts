@@ -1,4 +1,4 @@
-import { singleLine } from "../untrusted";
+import { singleLine } from "../shared/untrusted";
 
 /** How a connection was turned away, if a limit could have done it: by a firewall, or by sshd before its banner. */
 export type Rejection = "refused" | "dropped" | "busy";

@@ -8,7 +8,7 @@ import {
   type ParsedKey,
   type ServerHostKeyAlgorithm,
 } from "ssh2";
-import { clean } from "../untrusted";
+import { clean } from "../shared/untrusted";
 import { type Budget } from "./budget";
 import { type CertifiedKey, whyInvalid, whyRefused } from "./certificate";
 import { type Credential, MORE_IN_AGENT } from "./credentials";

@@ -1,6 +1,6 @@
 /** A command's output so far, limited in size. Errors quote it if it is not usable. */
 
-import { clean } from "../untrusted";
+import { clean } from "../shared/untrusted";
 import { ERROR_BYTES, OUTPUT_BYTES } from "./limits";
 
 /** Longest quote of a host's output. */

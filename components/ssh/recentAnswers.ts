@@ -9,7 +9,7 @@ import { homedir } from "node:os";
 import { dirname, join } from "node:path";
 import * as z from "zod";
 import { type Connection } from "../../hosts/plan/types";
-import { atomicWrite } from "../atomicWrite";
+import { atomicWrite } from "../shared/atomicWrite";
 import { REMEMBERED } from "./limits";
 
 /** Identifies an sshd. The key is part of it, because private addresses repeat from one network to another. */

@@ -1,6 +1,6 @@
 import { type Client } from "ssh2";
 import { type Connection } from "../../hosts/plan/types";
-import { clean } from "../untrusted";
+import { clean } from "../shared/untrusted";
 import { Budget } from "./budget";
 import { type LoginOptions, withLogin } from "./dial";
 import { execute, NoAnswer, type RemoteCommand, type RemoteResult } from "./exec";

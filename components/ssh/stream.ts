@@ -2,7 +2,7 @@
 
 import { type Client } from "ssh2";
 import { type Connection } from "../../hosts/plan/types";
-import { singleLine } from "../untrusted";
+import { singleLine } from "../shared/untrusted";
 import { Budget } from "./budget";
 import { type DialContext, withLogin } from "./dial";
 import { DialFailure, seconds, Untrusted } from "./failure";

@@ -3,7 +3,7 @@
 import { type LookupAddress, promises as dns } from "node:dns";
 import { isIP, type LookupFunction, Socket } from "node:net";
 import { type Duplex } from "node:stream";
-import { clean } from "../untrusted";
+import { clean } from "../shared/untrusted";
 import { type Budget } from "./budget";
 import { DialFailure, seconds } from "./failure";
 import { CONNECT, DEADLINE } from "./limits";

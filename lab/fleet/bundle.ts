@@ -1,6 +1,6 @@
 import { createRequire } from "node:module";
 import { join } from "node:path";
-import { projectRoot } from "../../components/projectRoot";
+import { projectRoot } from "../../components/shared/projectRoot";
 
 /** Path of a program's JavaScript bundle; rebuilt if a source is newer. */
 export function bundlePath(entry: string): string {

@@ -4,7 +4,7 @@ import { homedir } from "node:os";
 import { join } from "node:path";
 import { BASE_PACKAGES, MODULES, REPOSITORY_PACKAGES, WHEELS } from "./packages";
 import { type Progress } from "./progress";
-import { projectRoot } from "../../components/projectRoot";
+import { projectRoot } from "../../components/shared/projectRoot";
 import { runChecked } from "./run";
 
 /** Directories that all labs of a machine share. Creating them needs a network. */

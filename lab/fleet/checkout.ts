@@ -2,7 +2,7 @@
 
 import * as fs from "node:fs";
 import { dirname, isAbsolute, join, relative, resolve, sep } from "node:path";
-import { projectRoot } from "../../components/projectRoot";
+import { projectRoot } from "../../components/shared/projectRoot";
 import { whyUnreadable } from "../../hosts/unreadable";
 import { LabError } from "./labError";
 

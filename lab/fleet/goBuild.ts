@@ -3,7 +3,7 @@ import { dirname, join } from "node:path";
 import { build, cacheDirectory, keyed, script } from "./cache";
 import { ensureGo } from "./goToolchain";
 import { type Progress } from "./progress";
-import { projectRoot } from "../../components/projectRoot";
+import { projectRoot } from "../../components/shared/projectRoot";
 
 /** Programs of a Go module of the project, built once per machine. */
 export interface GoBuild {

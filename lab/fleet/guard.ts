@@ -5,7 +5,7 @@ import { type LabDirectory } from "./labDirectory";
 import { LabError } from "./labError";
 import { LAB_ADDRESS, LAB_NET } from "./network";
 import { isRunning, type ProcessIdentity } from "./processes";
-import { projectRoot } from "../../components/projectRoot";
+import { projectRoot } from "../../components/shared/projectRoot";
 import { run } from "./run";
 import { until } from "./until";
 

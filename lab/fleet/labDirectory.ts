@@ -11,11 +11,11 @@ import {
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
-import { atomicWrite } from "../../components/atomicWrite";
+import { atomicWrite } from "../../components/shared/atomicWrite";
 import { type Machine } from "../hosts/machine";
 import { LabError } from "./labError";
 import { identify, isRunning, parseIdentity, type ProcessIdentity } from "./processes";
-import { projectRoot } from "../../components/projectRoot";
+import { projectRoot } from "../../components/shared/projectRoot";
 import { type SharedPython } from "./sharedPython";
 import { type LabService } from "./services";
 

@@ -2,7 +2,7 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { pathForRealCli } from "../engine/launch/plugins";
 import { type LabDirectory } from "./labDirectory";
-import { projectRoot } from "../../components/projectRoot";
+import { projectRoot } from "../../components/shared/projectRoot";
 
 /** The engine that runs the Pulumi program on a lab. */
 export interface LabEngine {

@@ -20,7 +20,7 @@ import { fittedMachines } from "./machines";
 import { DISK_SIZE, type LabOptions } from "./options";
 import { startPackageIndex } from "./packageIndex";
 import { type Progress, silent } from "./progress";
-import { projectRoot } from "../../components/projectRoot";
+import { projectRoot } from "../../components/shared/projectRoot";
 import { checkPythonOnHosts, describePython } from "./python";
 import { fillTeamWheels, type TeamWheels } from "./requirements";
 import { trainingContainer } from "./roundSettings";

@@ -1,4 +1,4 @@
-import { LIBRARIES, requirementOf } from "../../components/relay/libraries";
+import { LIBRARIES, requirementOf } from "../../components/features/relay/libraries";
 
 /** Debian packages that the machine needs, by a command that each one provides. */
 export const MACHINE_PACKAGES: Readonly<Record<string, string>> = {

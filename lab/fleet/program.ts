@@ -18,7 +18,7 @@ import { type LabRecord } from "./labDirectory";
 import { labEngine } from "./labEngine";
 import { LabError } from "./labError";
 import { LAB_ADDRESS } from "./network";
-import { projectRoot } from "../../components/projectRoot";
+import { projectRoot } from "../../components/shared/projectRoot";
 import { roundSettings } from "./roundSettings";
 import { tailnetSettings } from "./tailnet";
 

@@ -7,7 +7,7 @@ import { type KeyPair } from "../fleet/keys";
 import { type LabDirectory, type LabRecord } from "../fleet/labDirectory";
 import { LabError } from "../fleet/labError";
 import { LAB_NET, NAT_GATEWAY, NAT_HOST } from "../fleet/network";
-import { projectRoot } from "../../components/projectRoot";
+import { projectRoot } from "../../components/shared/projectRoot";
 import { run, runChecked } from "../fleet/run";
 import { until } from "../fleet/until";
 import {

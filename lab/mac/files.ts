@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { projectRoot } from "../../components/projectRoot";
+import { projectRoot } from "../../components/shared/projectRoot";
 
 const PROGRAMS = ["command.sh", "lab_macos.py", "launchctl.py", "processes.py"];
 

@@ -2,7 +2,7 @@
 
 import { appendFileSync, copyFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
-import { projectRoot } from "../../components/projectRoot";
+import { projectRoot } from "../../components/shared/projectRoot";
 import { LOOP_NAME } from "../../components/ringrift/loop";
 import { RINGRIFT_COPIES } from "../../components/ringrift/copies";
 import { type Lab } from "../fleet/lab";

@@ -2,7 +2,7 @@
 
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { projectRoot } from "../../components/projectRoot";
+import { projectRoot } from "../../components/shared/projectRoot";
 import { adviceFor, idsOf } from "../../components/ringrift/advice";
 import { FAULTS } from "../../components/ringrift/faults";
 import { Lab } from "../fleet/lab";

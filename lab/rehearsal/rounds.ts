@@ -1,7 +1,7 @@
 /** Leads a deployed lab through its rounds, link by link. */
 
 import { join } from "node:path";
-import { projectRoot } from "../../components/projectRoot";
+import { projectRoot } from "../../components/shared/projectRoot";
 import { type Fault } from "../../components/ringrift/faults";
 import { type Lab } from "../fleet/lab";
 import { inCheckout } from "../fleet/onHosts";

@@ -8,8 +8,8 @@ import { FORWARDER_SERVICE, NODES, SETTINGS } from "../../components/host/forwar
 import { requiredToken } from "../../components/host/render";
 import { commitOf } from "../../components/host/restart";
 import { type FactsRequest, type RenderedService } from "../../components/host/spec";
-import { IDENTITY_FILE } from "../../components/identity/part";
-import { THIS_VERSION } from "../../components/version";
+import { IDENTITY_FILE } from "../../components/features/identity/part";
+import { THIS_VERSION } from "../../components/shared/version";
 import { BASE, VENV_PYTHON } from "../../components/host/names";
 import { factsInOrder } from "./factsInOrder";
 import { SOUND_HOST } from "./soundHost";

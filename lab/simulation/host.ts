@@ -1,7 +1,7 @@
 /** One host in memory: what is installed on it, and what the agent's phases do to that. contract.test.ts holds it to a real one. */
 
 import { inflateSync } from "node:zlib";
-import { type PendingRequest } from "../../components/busy/request";
+import { type PendingRequest } from "../../components/features/busy/request";
 import { codeDigest } from "../../components/host/facts/prepared";
 import { packAgent } from "../../components/host/agent";
 import { shortDigest } from "../../components/host/digest";

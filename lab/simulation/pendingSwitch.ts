@@ -4,7 +4,7 @@ import {
   type ArmRequest,
   type PendingRequest,
   type WayBackRequest,
-} from "../../components/busy/request";
+} from "../../components/features/busy/request";
 import { type Facts } from "../../components/host/facts";
 import { type PendingSwitch as Fact } from "../../components/host/facts/pending";
 

@@ -19,7 +19,7 @@ from forwarder import atomic
 from forwarder.leader.leader_record import read_json
 
 RECORD = STATE + "/sent-alerts.json"
-# components/monitoring/alertmanager.ts has the same label, and the same grouping.
+# components/features/monitoring/alertmanager.ts has the same label, and the same grouping.
 LATE_LABEL = {"ending": "late"}
 GROUP_BY = ("alertname", "provider")
 # An ending is delayed this long, so that Alertmanager can send its own first, and a restarted

@@ -7,8 +7,8 @@
 
 import { readFileSync } from "node:fs";
 import { RINGRIFT_COPIES } from "../../components/ringrift/copies";
-import { startNodes } from "../components/copies/nodes";
-import { ask, cleanUp } from "../components/paths/forwarders";
+import { startNodes } from "../components/features/copies/nodes";
+import { ask, cleanUp } from "../components/features/paths/forwarders";
 
 const TICKS_PER_SECOND = 100;
 const FILES_PER_FOLDER = 100;

@@ -25,16 +25,16 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { loadInventory } from "../../hosts/inventory";
 import { fillMonitoringCache, monitoringArchive } from "../../lab/fleet/monitoringCache";
 import { silent } from "../../lab/fleet/progress";
-import { projectRoot } from "../../components/projectRoot";
+import { projectRoot } from "../../components/shared/projectRoot";
 import { until } from "../../lab/fleet/until";
 import {
   DISCORD_WEBHOOK,
   renderAlertmanager,
   SLACK_WEBHOOK,
-} from "../../components/monitoring/alertmanager";
+} from "../../components/features/monitoring/alertmanager";
 import { chooseMonitors } from "../../components/fleet/monitors";
-import { renderPrometheus, renderTargets } from "../../components/monitoring/prometheus";
-import { renderRules } from "../../components/monitoring/rules";
+import { renderPrometheus, renderTargets } from "../../components/features/monitoring/prometheus";
+import { renderRules } from "../../components/features/monitoring/rules";
 import { inventoryOf } from "./syntheticInventory";
 
 /** Seconds between two scrapes, and in 30 days. */
@@ -137,7 +137,7 @@ function writeConfiguration(folder: string, count: number, ports: Ports): void {
     routes.replaceAll(SLACK_WEBHOOK, "webhook").replaceAll(DISCORD_WEBHOOK, "webhook"),
   );
   writeFileSync(join(folder, "webhook"), `http://127.0.0.1:${ports.nodes}/\n`);
-  cpSync(join(projectRoot(), "components/monitoring/messages.tmpl"), join(folder, "messages.tmpl"));
+  cpSync(join(projectRoot(), "components/features/monitoring/messages.tmpl"), join(folder, "messages.tmpl"));
 }
 
 function startAlertmanager(folder: string, cache: string, port: number): ChildProcess {

@@ -9,7 +9,7 @@ import { randomBytes } from "node:crypto";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { TRANSFER_SSH } from "../../components/transfers/part";
+import { TRANSFER_SSH } from "../../components/features/copies/transfers/part";
 import { loopbackAddress, hashNumber } from "../../hosts/plan/number";
 import { LabFleet } from "../e2e/labFleet";
 import { smallLab } from "../e2e/smallLab";

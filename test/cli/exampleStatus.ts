@@ -1,7 +1,7 @@
 /** An invented fleet's status, for the page's tests and its picture in the docs. */
 
 import { type FleetStatus, type HostStatus } from "../../cli/status/fleetStatus";
-import { fleetCost, priceOf } from "../../components/cost/cost";
+import { fleetCost, priceOf } from "../../components/features/monitoring/cost/cost";
 import { type Queue } from "../../components/host/facts/queue";
 import { type WorkStatus } from "../../components/fleet/work/types";
 import { loadInventory } from "../../hosts/inventory";

@@ -9,7 +9,7 @@ import { stringify } from "yaml";
 import { packAgent } from "../../components/host/agent";
 import { type Facts } from "../../components/host/facts";
 import { type ActivatePresent, type PreparePresent } from "../../components/host/spec";
-import { type PassRecord, NOTES_FOLDER } from "../../components/repair/notes";
+import { type PassRecord, NOTES_FOLDER } from "../../components/features/repair/notes";
 import { factsInOrder } from "../../lab/simulation/factsInOrder";
 import { makeKeys, pinOf, startServer, type TestServer } from "../components/ssh/sshServer";
 import { fleet } from "./inProcess";

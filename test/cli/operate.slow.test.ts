@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { type OperationReport } from "../../cli/operate/results";
 import { type FleetStatus } from "../../cli/status/fleetStatus";
-import { FORMAT } from "../../components/version";
+import { FORMAT } from "../../components/shared/version";
 import { type Facts } from "../../components/host/facts";
 import { type HistoryEntry } from "../../components/host/facts/history";
 import { type RunningJob } from "../../components/host/facts/jobs";

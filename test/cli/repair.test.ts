@@ -7,7 +7,7 @@ import { lockedSince, lockIn } from "../../cli/repair/lock";
 import { exitCodeOf, newsOf, type PassReport, withoutRun } from "../../cli/repair/report";
 import { readEngineCommand } from "../../components/fleet/engineCommand";
 import { readSettings } from "../../components/fleet/settings/fleetSettings";
-import { newestNotes, timeAfter } from "../../components/repair/notes";
+import { newestNotes, timeAfter } from "../../components/features/repair/notes";
 
 const QUIET: PassReport = { ...withoutRun("done", ""), reasons: [] };
 const held = (...hosts: string[]): PassReport => ({

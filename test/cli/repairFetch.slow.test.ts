@@ -10,8 +10,8 @@ import {
   INVENTORY,
   PROGRAM,
   programDigest,
-} from "../../components/repair/programDigest";
-import { type Confirmation } from "../../components/repair/state";
+} from "../../components/features/repair/programDigest";
+import { type Confirmation } from "../../components/features/repair/state";
 
 const [STACK, HOSTS] = ["Pulumi.prod.yaml", "distributed_hosts.yaml"];
 const start = process.cwd();

@@ -11,8 +11,8 @@ import { runPass } from "../../cli/repair/pass";
 import { repairStatus } from "../../cli/status/lastPass";
 import { recapVariable } from "../../components/fleet/report/recapFile";
 import { LOCK_TEST_VARIABLE, REPAIR_VARIABLE } from "../../components/fleet/unattended";
-import { newestNotes } from "../../components/repair/notes";
-import { PROGRAM } from "../../components/repair/programDigest";
+import { newestNotes } from "../../components/features/repair/notes";
+import { PROGRAM } from "../../components/features/repair/programDigest";
 
 interface Ending {
   readonly code: number;
@@ -44,7 +44,7 @@ jest.mock("../../cli/stack/fleetOutputs", () => ({
     return new Map([["fleet", { repair: { confirmed }, sshHosts: { h1: "192.0.2.1" } }]]);
   },
 }));
-jest.mock("../../components/repair/programDigest", () => ({
+jest.mock("../../components/features/repair/programDigest", () => ({
   PROGRAM: "the program",
   programDigest: () => "same",
 }));

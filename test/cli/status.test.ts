@@ -8,7 +8,7 @@ import { renderPage } from "../../cli/status/page";
 import { byProvider } from "../../cli/status/providers";
 import { withSince } from "../../cli/status/since";
 import { renderStatus } from "../../cli/status/text";
-import { pathsOf } from "../../components/paths/health";
+import { pathsOf } from "../../components/features/paths/health";
 import { type Facts } from "../../components/host/facts";
 import { fleet } from "./inProcess";
 

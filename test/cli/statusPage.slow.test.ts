@@ -1,6 +1,6 @@
 import { renderPage } from "../../cli/status/page";
 import { rolloutOf } from "../../cli/status/rollout";
-import { type PathsStatus } from "../../components/paths/health";
+import { type PathsStatus } from "../../components/features/paths/health";
 import { CHROMIUM, measurePage } from "./browser";
 import {
   COMMIT,

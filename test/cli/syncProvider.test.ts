@@ -8,7 +8,7 @@ import { readInstances } from "../../cli/sync/readList";
 import { addHosts } from "../../cli/newHosts";
 import { loadInventory } from "../../hosts/inventory";
 import { deviceName } from "../../hosts/plan/deviceName";
-import { planTunnels } from "../../components/tunnels/plan";
+import { planTunnels } from "../../components/features/tunnels/plan";
 import { fleet } from "./inProcess";
 
 const OPTIONS: DecisionOptions = { today: "2026-12-01", unlisted: undefined, enable: false };

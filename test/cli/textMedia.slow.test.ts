@@ -16,9 +16,9 @@ import { discordText, slackText } from "../../cli/repair/chatText";
 import { type StackOutputs } from "../../cli/stack/outputs";
 import { escape } from "../../cli/status/html";
 import { renderTable } from "../../cli/table";
-import { clip, wrap } from "../../components/columns";
+import { clip, wrap } from "../../components/shared/columns";
 import { fenced, inline } from "../../components/fleet/report/markdownText";
-import { clean } from "../../components/untrusted";
+import { clean } from "../../components/shared/untrusted";
 import { toYaml } from "../../hosts/yamlText";
 import { RUN } from "../hosts/support/arbitrary";
 import { anyText, visibleText } from "../hosts/support/userTexts";
@@ -26,7 +26,7 @@ import { anyText, visibleText } from "../hosts/support/userTexts";
 const check = <T>(values: fc.Arbitrary<T>, expectation: (value: T) => void): void =>
   fc.assert(fc.property(values, expectation), { seed: RUN.seed, numRuns: 500 });
 
-/** The guards change some texts on purpose; test/components/untrusted.test.ts has those. */
+/** The guards change some texts on purpose; test/components/shared/untrusted.test.ts has those. */
 const line = visibleText
   .map((text) => text.trim())
   .filter((text) => text !== "" && !/##\[|<\{%|:\/\/.*@/.test(text));

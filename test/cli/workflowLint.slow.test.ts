@@ -3,7 +3,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { projectRoot } from "../../components/projectRoot";
+import { projectRoot } from "../../components/shared/projectRoot";
 import { run } from "../../lab/fleet/run";
 import { fleet } from "./inProcess";
 import { findLinter, type LinterName } from "./workflowLinters";

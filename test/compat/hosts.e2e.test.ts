@@ -1,6 +1,6 @@
 /** Today's code continues the stack and the hosts that each release stored, on the real CLI. */
 
-import { projectRoot } from "../../components/projectRoot";
+import { projectRoot } from "../../components/shared/projectRoot";
 import { isSoak } from "../e2e/soak";
 import { remediesFor, titleOf } from "./exceptions";
 import { bootLab, restoreHosts, waitForStatus, watchingDaemons } from "./hosts";

@@ -3,7 +3,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { projectRoot } from "../../components/projectRoot";
+import { projectRoot } from "../../components/shared/projectRoot";
 import { type RunResult } from "../../lab/fleet/run";
 import { cheapEngine } from "../e2e/cheapRuns";
 import { digestOf, projectsOf, recordOf, versions } from "./releases";

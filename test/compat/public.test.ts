@@ -1,7 +1,7 @@
 /** Every command, option, setting and output that a release called public is still there. */
 
 import { readFileSync } from "node:fs";
-import { projectRoot } from "../../components/projectRoot";
+import { projectRoot } from "../../components/shared/projectRoot";
 import { readSettings } from "../../components/fleet/settings/fleetSettings";
 import { publicSurface } from "../../docs/generator/publicSurface";
 import { versions } from "./releases";

@@ -14,7 +14,7 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, dirname, join } from "node:path";
-import { projectRoot } from "../../components/projectRoot";
+import { projectRoot } from "../../components/shared/projectRoot";
 import { type Lab } from "../../lab/fleet/lab";
 import { run, type RunResult } from "../../lab/fleet/run";
 import { cheapEngine } from "../e2e/cheapRuns";

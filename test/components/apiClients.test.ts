@@ -5,9 +5,9 @@ import { type AddressInfo, connect } from "node:net";
 import { Duplex } from "node:stream";
 import { ask } from "../../cli/ci/forge";
 import { fetchPages, LIST_APIS } from "../../cli/sync/fetchPages";
-import { askMonitor } from "../../components/monitoring/request";
-import { TailnetHttp } from "../../components/tailnet/http";
-import { CloudflareHttp } from "../../components/tunnels/http";
+import { askMonitor } from "../../components/features/monitoring/request";
+import { TailnetHttp } from "../../components/features/tailnet/http";
+import { CloudflareHttp } from "../../components/features/tunnels/http";
 import { type ProviderName } from "../../hosts/providers";
 
 const SECRET = "planted-secret";

@@ -1,4 +1,4 @@
-import { forwardedPortNotices } from "../../components/firewall/feature";
+import { forwardedPortNotices } from "../../components/features/paths/firewall/feature";
 import { type RunEnd } from "../../components/fleet/run/hooks";
 import { verdictSchema } from "../../components/host/verdict";
 

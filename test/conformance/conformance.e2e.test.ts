@@ -1,7 +1,7 @@
 import pLimit from "p-limit";
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { projectRoot } from "../../components/projectRoot";
+import { projectRoot } from "../../components/shared/projectRoot";
 
 import { compare, type Comparison, table } from "./comparison";
 import { type EngineName, findRealCli } from "./engine";

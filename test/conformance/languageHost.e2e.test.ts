@@ -1,6 +1,6 @@
 import { statSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { findPulumiCli } from "../../components/pulumiFiles/executables";
+import { findPulumiCli } from "../../components/shared/pulumiFiles/executables";
 import { silent } from "../../lab/fleet/progress";
 import { ensurePulumi } from "../../lab/fleet/pulumiCli";
 import { run } from "../../lab/fleet/run";

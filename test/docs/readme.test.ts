@@ -39,7 +39,7 @@ describe("the README", () => {
   it("names the same files of the stack as index.ts and the architecture", () => {
     const diagramIn = (page: string) => /^```text\n[\s\S]*?^```$/m.exec(page)?.[0] ?? "";
     const files = pathsOf(diagramIn(readme));
-    expect(files).toContain("components/tunnels/resources/tunnel.ts");
+    expect(files).toContain("components/features/tunnels/resources/tunnel.ts");
     expect(pathsOf(read("index.ts"))).toEqual(files);
     expect(diagramIn(read("ARCHITECTURE.md"))).toBe(diagramIn(readme));
   });

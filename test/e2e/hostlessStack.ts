@@ -16,7 +16,7 @@ import { join } from "node:path";
 import { parse, stringify } from "yaml";
 import { pathForRealCli } from "../../lab/engine/launch/plugins";
 import { silent } from "../../lab/fleet/progress";
-import { projectRoot } from "../../components/projectRoot";
+import { projectRoot } from "../../components/shared/projectRoot";
 import { ensurePulumi } from "../../lab/fleet/pulumiCli";
 import { run, type RunResult } from "../../lab/fleet/run";
 import { eventually } from "../eventually";

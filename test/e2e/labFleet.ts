@@ -9,7 +9,7 @@ import { chooseLabEngine } from "../../lab/fleet/labEngine";
 import { type LabOptions } from "../../lab/fleet/options";
 import { programCommands } from "../../lab/fleet/program";
 import { silent } from "../../lab/fleet/progress";
-import { projectRoot } from "../../components/projectRoot";
+import { projectRoot } from "../../components/shared/projectRoot";
 import { ensurePulumi } from "../../lab/fleet/pulumiCli";
 import { run, type RunResult } from "../../lab/fleet/run";
 import { until } from "../../lab/fleet/until";

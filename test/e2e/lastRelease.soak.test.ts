@@ -1,6 +1,6 @@
 /** From the last release to this version and back, on hosts with tunnels, a tailnet and a relay. */
 
-import { VERSION } from "../../components/version";
+import { VERSION } from "../../components/shared/version";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { describeUnless } from "../skip";
 import { HOSTS, releasedFleet } from "./releasedFleet";

@@ -3,7 +3,7 @@
 import { appendFileSync, cpSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { projectRoot } from "../../components/projectRoot";
+import { projectRoot } from "../../components/shared/projectRoot";
 import { silent } from "../../lab/fleet/progress";
 import { trainOnce } from "../../lab/fleet/training";
 import { until } from "../../lab/fleet/until";

@@ -9,7 +9,7 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync }
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stripVTControlCharacters } from "node:util";
-import { projectRoot } from "../../components/projectRoot";
+import { projectRoot } from "../../components/shared/projectRoot";
 import { shellWord } from "../../hosts/shellWord";
 import { fillMonitoringCache, monitoringArchive } from "../../lab/fleet/monitoringCache";
 import { MIRROR } from "../../lab/fleet/network";

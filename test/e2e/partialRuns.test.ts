@@ -2,9 +2,9 @@
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { projectRoot } from "../../components/projectRoot";
+import { projectRoot } from "../../components/shared/projectRoot";
 import { NODES } from "../../components/host/forwarderNames";
-import { ACCESS_TOKEN, ENTRY_TOKEN, TUNNEL_TOKEN } from "../../components/tunnels/part";
+import { ACCESS_TOKEN, ENTRY_TOKEN, TUNNEL_TOKEN } from "../../components/features/tunnels/part";
 import { LAB_ZONE } from "../../lab/cloudflare/names";
 import { ACCOUNT, RECORDS } from "../lab/cloudflare/loopback";
 import { Dice } from "../prediction";

@@ -2,11 +2,11 @@ import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { certificatesOf } from "../../components/paths/certificates";
+import { certificatesOf } from "../../components/features/paths/certificates";
 import { loopbackAddress } from "../../hosts/plan/number";
 import { checkout, cleanUp, temporaryFolder } from "../lab/daemon/standIn";
 import { ensurePython } from "../lab/daemon/venv";
-import { FORWARDER, SECRET } from "../components/paths/forwarders";
+import { FORWARDER, SECRET } from "../components/features/paths/forwarders";
 import { describeUnless } from "../skip";
 import { quickest } from "./quickest";
 

@@ -3,7 +3,7 @@
 import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { parseDocument } from "yaml";
-import { projectRoot } from "../../components/projectRoot";
+import { projectRoot } from "../../components/shared/projectRoot";
 import { type Lab } from "../../lab/fleet/lab";
 import { labEngine } from "../../lab/fleet/labEngine";
 import { CHEAP_NODE, withCheapSecrets } from "./cheapRuns";

@@ -3,7 +3,7 @@
 import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { COPIER } from "../../components/copies/part";
+import { COPIER } from "../../components/features/copies/part";
 import { VENV_PYTHON } from "../../components/host/names";
 import { Lab } from "../../lab/fleet/lab";
 import { inCheckout } from "../../lab/fleet/onHosts";

@@ -1,6 +1,6 @@
 import { LAB_ADDRESS } from "../../lab/fleet/network";
-import { type Kind, ownServer } from "../components/relay/brokerServers";
-import { cleanUp } from "../components/paths/forwarders";
+import { type Kind, ownServer } from "../components/features/relay/brokerServers";
+import { cleanUp } from "../components/features/paths/forwarders";
 import { recapWith } from "./failedChecks";
 import { type LabFleet } from "./labFleet";
 import { type MeshLab } from "./meshLab";

@@ -3,11 +3,11 @@
 import { mkdtempSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { libraryTools } from "../../components/relay/libraries";
+import { libraryTools } from "../../components/features/relay/libraries";
 import { brokerFolder, fillBrokerCache, natsPin, packedVersion } from "../../lab/fleet/brokerCache";
 import { MIRROR } from "../../lab/fleet/network";
 import { silent } from "../../lab/fleet/progress";
-import { type Kind } from "../components/relay/brokerServers";
+import { type Kind } from "../components/features/relay/brokerServers";
 import { Cuts } from "./cuts";
 import { LabFleet } from "./labFleet";
 import { addContainer, MeshLab } from "./meshLab";

@@ -3,7 +3,7 @@
 import { cpSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { projectRoot } from "../../components/projectRoot";
+import { projectRoot } from "../../components/shared/projectRoot";
 import { cloudflareSettings } from "../../lab/fleet/cloudflare";
 import { labEngine } from "../../lab/fleet/labEngine";
 import { stackConfig } from "../../lab/fleet/program";

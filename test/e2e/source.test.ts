@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { stringify } from "yaml";
 import { cachePaths } from "../../lab/fleet/cache";
 import { LAB_ADDRESS } from "../../lab/fleet/network";
-import { projectRoot } from "../../components/projectRoot";
+import { projectRoot } from "../../components/shared/projectRoot";
 import { until } from "../../lab/fleet/until";
 import { rootFromOutside } from "../../lab/hosts/boot";
 import { LabFleet } from "./labFleet";

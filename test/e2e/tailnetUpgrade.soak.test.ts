@@ -3,7 +3,7 @@
 import { cpSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { VERSION } from "../../components/version";
+import { VERSION } from "../../components/shared/version";
 import { cloudflareSettings } from "../../lab/fleet/cloudflare";
 import { labEngine } from "../../lab/fleet/labEngine";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { parse, parseDocument } from "yaml";
 import { labEngine } from "../../lab/fleet/labEngine";
 import { pulumiEnv } from "../../lab/fleet/program";
-import { projectRoot } from "../../components/projectRoot";
+import { projectRoot } from "../../components/shared/projectRoot";
 import { type RunOptions, type RunResult } from "../../lab/fleet/run";
 import { installPackage } from "../package/installed";
 import { unpackCommit, hasCommit } from "../history";

@@ -2,7 +2,7 @@
 
 import { readdirSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
-import { projectRoot } from "../../components/projectRoot";
+import { projectRoot } from "../../components/shared/projectRoot";
 import { itUnless } from "../skip";
 import { CloudflareStack } from "./cloudflareStack";
 import { hasCommit, unpackCommit } from "../history";

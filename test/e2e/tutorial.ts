@@ -5,7 +5,7 @@ import { cpSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stringify } from "yaml";
-import { projectRoot } from "../../components/projectRoot";
+import { projectRoot } from "../../components/shared/projectRoot";
 import { fillMonitoringCache } from "../../lab/fleet/monitoringCache";
 import { MIRROR } from "../../lab/fleet/network";
 import { silent } from "../../lab/fleet/progress";

@@ -3,8 +3,8 @@
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { projectRoot } from "../../components/projectRoot";
-import { FORMAT, THIS_VERSION } from "../../components/version";
+import { projectRoot } from "../../components/shared/projectRoot";
+import { FORMAT, THIS_VERSION } from "../../components/shared/version";
 import { pathForRealCli } from "../../lab/engine/launch/plugins";
 import { pulumiEnv } from "../../lab/fleet/program";
 import { silent } from "../../lab/fleet/progress";

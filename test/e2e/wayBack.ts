@@ -2,7 +2,7 @@
 
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { projectRoot } from "../../components/projectRoot";
+import { projectRoot } from "../../components/shared/projectRoot";
 
 /** Installs the folder that package.json names as the package; the project has its dependencies already. */
 const NPM = `#!/bin/sh -e

@@ -3,7 +3,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { FORMAT, THIS_VERSION, VERSION } from "../../components/version";
+import { FORMAT, THIS_VERSION, VERSION } from "../../components/shared/version";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { eventually } from "../eventually";
 import { describeUnless } from "../skip";

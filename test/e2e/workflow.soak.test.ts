@@ -10,7 +10,7 @@ import { connect, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseDocument } from "yaml";
-import { projectRoot } from "../../components/projectRoot";
+import { projectRoot } from "../../components/shared/projectRoot";
 import { labEngine } from "../../lab/fleet/labEngine";
 import { runChecked } from "../../lab/fleet/run";
 import { type JobResult, type Repository, runWorkflow, type Trigger } from "../cli/actionsRunner";

@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { projectRoot } from "../../components/projectRoot";
+import { projectRoot } from "../../components/shared/projectRoot";
 
 /** Returns the compiler flags of the lab's builds. With any others, Go would compile every dependency again. */
 export function compilerFlags(): string[] {

@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { projectRoot } from "../../components/projectRoot";
+import { projectRoot } from "../../components/shared/projectRoot";
 import { exemptFiles, languageOf } from "./files";
 
 it("exempts only Python files and shell scripts that exist", () => {

@@ -3,7 +3,7 @@
 import { spawnSync } from "node:child_process";
 import { readdirSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
-import { projectRoot } from "../../components/projectRoot";
+import { projectRoot } from "../../components/shared/projectRoot";
 import { listPythonFiles } from "../../components/host/sources";
 import { itUnless } from "../skip";
 import { importableModules } from "./modules";

@@ -1,7 +1,7 @@
 /** Puts what `fleet diff` says and what a run has done into the same terms, so that tests can compare them. */
 
 import { parse } from "jsonc-parser";
-import { type Sources } from "../../components/declared/types";
+import { type Sources } from "../../components/features/declared/types";
 import { type PlanEntry } from "../../components/fleet/plan/types";
 import { SECRETS } from "../../components/fleet/settings/secrets";
 import { type SimulatedRun, type SimulatedStack } from "./stack";

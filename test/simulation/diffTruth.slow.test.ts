@@ -2,7 +2,7 @@
 
 import fc from "fast-check";
 import { startApis } from "../../cli/lab/tour/apis";
-import { comparePlans } from "../../components/declared/compare";
+import { comparePlans } from "../../components/features/declared/compare";
 import { declare } from "../../components/program/declare";
 import { observe, saidAndDone, sourcesOf } from "./diffClaims";
 import { type SimulatedRun, SimulatedStack, sourceAt, withoutWaiting } from "./stack";

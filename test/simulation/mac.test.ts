@@ -7,7 +7,7 @@ import { type Facts } from "../../components/host/facts";
 import { type Phase } from "../../components/host/remoteText";
 import { SUDO_REFUSED } from "../../components/host/sudoPassword";
 import { type TimedScript } from "../../components/host/connector";
-import { type NodeFolder, unpackFolder } from "../../components/selfManaged/packedFolder";
+import { type NodeFolder, unpackFolder } from "../../components/features/selfManaged/packedFolder";
 import { loadInventory } from "../../hosts/inventory";
 import { type FleetPlan } from "../../hosts/plan/types";
 import { NO_ANSWERS } from "../../lab/simulation/facts";

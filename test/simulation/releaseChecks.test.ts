@@ -3,7 +3,7 @@
 import { activityProblems } from "../../components/fleet/work/activity";
 import { type Facts } from "../../components/host/facts";
 import { type Answers } from "../../components/host/facts/activity";
-import { watchLeader } from "../../components/releaseChecks/leaderWatch";
+import { watchLeader } from "../../components/features/releaseChecks/leaderWatch";
 import { NO_ANSWERS } from "../../lab/simulation/facts";
 import { SimulatedStack, sourceAt, withoutWaiting } from "./stack";
 

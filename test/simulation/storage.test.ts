@@ -5,7 +5,7 @@ import { hostRound, judgeRound } from "../../cli/status/round";
 import { factsOf } from "../../components/fleet/commandDecision";
 import { type Facts } from "../../components/host/facts";
 import { type StorageProblem } from "../../components/host/facts/storage";
-import { type FinishedPass } from "../../components/repair/state";
+import { type FinishedPass } from "../../components/features/repair/state";
 import { SimulatedStack, sourceAt, withoutWaiting } from "./stack";
 
 describe("a run", () => {

@@ -1,5 +1,5 @@
-import { TailnetApi } from "../../components/tailnet/api";
-import { TailnetApiError } from "../../components/tailnet/http";
+import { TailnetApi } from "../../components/features/tailnet/api";
+import { TailnetApiError } from "../../components/features/tailnet/http";
 import { type TailnetState } from "../../components/fleet/state/tailnet";
 import { OwnTailnet } from "./ownTailnet";
 import { type SimulatedRun, sourceAt, withoutWaiting } from "./stack";

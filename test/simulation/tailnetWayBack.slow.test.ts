@@ -1,5 +1,5 @@
 import { parse } from "jsonc-parser";
-import { TailnetApi } from "../../components/tailnet/api";
+import { TailnetApi } from "../../components/features/tailnet/api";
 import { OwnTailnet } from "./ownTailnet";
 import { withoutWaiting } from "./stack";
 

@@ -1,7 +1,7 @@
 /** Describes what the program has declared, from the stack's state and from what the hosts were sent. */
 
 import { exportState } from "../../stack/state";
-import { type IngressRule } from "../../../components/tunnels/ingress";
+import { type IngressRule } from "../../../components/features/tunnels/ingress";
 import { type SimulatedHost } from "../../../lab/simulation/host";
 import { STACK } from "./project";
 

@@ -9,7 +9,7 @@ import { pathToFileURL } from "node:url";
 import { parse, stringify } from "yaml";
 import { DEFAULT_INVENTORY } from "../../inventoryFile";
 import { runPulumi } from "../../stack/pulumi";
-import { projectRoot } from "../../../components/projectRoot";
+import { projectRoot } from "../../../components/shared/projectRoot";
 import { SOCKET_VARIABLE } from "../../../lab/simulation/bridge";
 import { type Entry, hostKeyOf } from "../../../lab/simulation/inventory";
 

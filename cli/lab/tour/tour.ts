@@ -7,7 +7,7 @@ import { readPin, writeCommit } from "../../deploy/sourcePin";
 import { foreground } from "../../foreground";
 import { launchProgram } from "../../runProgram";
 import { runPulumi } from "../../stack/pulumi";
-import { projectRoot } from "../../../components/projectRoot";
+import { projectRoot } from "../../../components/shared/projectRoot";
 import { canCreateNamespaces, machineFacts, whyNoLab } from "../../../lab/fleet/machineCheck";
 import { run } from "../../../lab/fleet/run";
 import { serveConnector } from "../../../lab/simulation/bridge";

@@ -1,9 +1,9 @@
 /** Judges from the forwarders' records which nodes have lost the leader. Pure: `up`, preview and status all use it. */
 
 import { type FleetPlan } from "../../../hosts/plan/types";
-import { describeAge } from "../../age";
+import { describeAge } from "../../shared/age";
 import { condition } from "../conditions/catalogue";
-import { hostList } from "../report/hostList";
+import { hostList } from "../../shared/hostList";
 import { type CheckedHosts } from "./judge";
 import { quorumOf } from "../../../hosts/plan/voters";
 

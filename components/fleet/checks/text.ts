@@ -1,7 +1,7 @@
 /** Describes failed checks in words, with the cause where the error shows it. Pure. */
 
-import { groupBy } from "../report/groupBy";
-import { hostList } from "../report/hostList";
+import { groupBy } from "../../shared/groupBy";
+import { hostList } from "../../shared/hostList";
 import { type OpenCheck } from "./judge";
 
 export type Cause =

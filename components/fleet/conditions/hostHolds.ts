@@ -6,7 +6,7 @@ import { type ProbeTarget } from "../../host/probe/types";
 import { refusalsOf } from "./refusals";
 import { type ActivateSpec, type PrepareSpec } from "../../host/spec";
 import { whyNoTool } from "../../host/toolSource";
-import { allowsDowngrade, DOWNGRADE_VARIABLE, whyDowngrade } from "../../version";
+import { allowsDowngrade, DOWNGRADE_VARIABLE, whyDowngrade } from "../../shared/version";
 import { successionHolds } from "../takeover/succession";
 import { hold, type Hold, type Waiting } from "./hold";
 import { STORAGE_FAILS, storageHold } from "./storage";

@@ -2,7 +2,7 @@
 
 import { type Deploy, type WantedRelease } from "../../host/facts/deploys";
 import { type CodeVerdict } from "../../host/facts/verdicts";
-import { groupBy } from "../report/groupBy";
+import { groupBy } from "../../shared/groupBy";
 import { inForce, isDoubted } from "../rollout/verdicts";
 import {
   type UnrecordedChange,

@@ -2,7 +2,7 @@
 
 import { type CheckedInventory } from "../../../hosts/checkedInventory";
 import { type FleetPlan } from "../../../hosts/plan/types";
-import { hostList } from "../report/hostList";
+import { hostList } from "../../shared/hostList";
 import { type Leadership } from "./leadership";
 
 const SHOWN_HOSTS = 6;

@@ -1,6 +1,6 @@
 /** Puts the judgement of leadership into words. */
 
-import { hostList } from "../report/hostList";
+import { hostList } from "../../shared/hostList";
 import { type Leadership } from "./leadership";
 
 const SHOWN_HOSTS = 6;

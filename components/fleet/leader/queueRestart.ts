@@ -3,7 +3,7 @@
 import { restartDrift } from "../../host/restart";
 import { matchesLimit } from "../limit";
 import { isAlive } from "../quorum";
-import { hostList } from "../report/hostList";
+import { hostList } from "../../shared/hostList";
 import { type RunEnd, type RunStart } from "../run/hooks";
 import { isActivated, restarts, type Task } from "../run/task";
 import { type UnknownHosts } from "../state/leader";

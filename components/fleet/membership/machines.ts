@@ -4,8 +4,8 @@
 
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { type Facts } from "../../host/facts";
-import { groupBy } from "../report/groupBy";
-import { hostList } from "../report/hostList";
+import { groupBy } from "../../shared/groupBy";
+import { hostList } from "../../shared/hostList";
 
 export interface ProbedEntry {
   readonly name: string;

@@ -2,7 +2,7 @@
 
 import { describeFleet, type FleetId } from "../../../hosts/plan/fleetId";
 import { type ProbeResult } from "../../host/probe/types";
-import { hostList } from "../report/hostList";
+import { hostList } from "../../shared/hostList";
 import { ALLOW_CUT_OFF, CLAIM_HOSTS } from "../overrides";
 import { type LastHost, wasDeployed } from "./dropped";
 

@@ -12,7 +12,7 @@ import { askHosts } from "../../host/probe/askHosts";
 import { condition } from "../conditions/catalogue";
 import { wasDeployed } from "../membership/dropped";
 import { ALLOW_CUT_OFF, CUT_OFF_OVERRIDE, isSet } from "../overrides";
-import { hostList } from "../report/hostList";
+import { hostList } from "../../shared/hostList";
 import { type Notice, notice } from "../report/notice";
 import { ConfigError } from "../resources/config";
 import { type FleetConfig } from "../run/fleetConfig";

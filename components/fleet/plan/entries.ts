@@ -1,6 +1,6 @@
 /** Has what the plans of a preview and of `fleet diff` share. Pure. */
 
-import { groupBy } from "../report/groupBy";
+import { groupBy } from "../../shared/groupBy";
 import { withoutFileDigests } from "./hideSecrets";
 import { type PlanEntry } from "./types";
 

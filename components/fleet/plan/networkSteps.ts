@@ -3,8 +3,8 @@
 import { isDeepStrictEqual } from "node:util";
 import * as z from "zod";
 import { nameInUrn } from "../record";
-import { groupBy } from "../report/groupBy";
-import { hostList } from "../report/hostList";
+import { groupBy } from "../../shared/groupBy";
+import { hostList } from "../../shared/hostList";
 import { type PlannedStep, stepEntries } from "./steps";
 import { counted } from "./text";
 import { type PlanEntry } from "./types";

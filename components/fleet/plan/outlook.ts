@@ -1,9 +1,9 @@
 /** Renders what follows the plan: the state in which `up` would leave the fleet. Pure. */
 
-import { wrap } from "../../columns";
+import { wrap } from "../../shared/columns";
 import { type RunRecap } from "../report/commits";
 import { foldRecap } from "../report/foldRecap";
-import { hostList } from "../report/hostList";
+import { hostList } from "../../shared/hostList";
 import { type Notice } from "../report/notice";
 import { type Outcome, type OutcomeKind, allReasons } from "../report/outcome";
 import { type FleetPolicy, judge } from "../report/policy";

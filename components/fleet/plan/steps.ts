@@ -1,6 +1,6 @@
 /** Describes the engine's steps for resources other than hosts' commands. Pure. */
 
-import { lineDiff } from "../../diff";
+import { lineDiff } from "../../shared/diff";
 import { nameInUrn } from "../record";
 import { shownLine } from "./hideSecrets";
 import { type ChangePlan, type PlanEntry } from "./types";

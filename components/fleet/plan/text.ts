@@ -1,9 +1,9 @@
 /** Renders the plan. A preview, `fleet deploy` and a pull request's comment all show these lines. Pure. */
 
-import { clip, columnsOf, wrap } from "../../columns";
-import { singleLine } from "../../untrusted";
-import { groupBy } from "../report/groupBy";
-import { hostList } from "../report/hostList";
+import { clip, columnsOf, wrap } from "../../shared/columns";
+import { singleLine } from "../../shared/untrusted";
+import { groupBy } from "../../shared/groupBy";
+import { hostList } from "../../shared/hostList";
 import { type ChangePlan, type SharedChange, type Section, SECTIONS } from "./types";
 
 const SHOWN_HOSTS = 6;

@@ -2,7 +2,7 @@
 
 import { matchesLimit, splitPatterns } from "../limit";
 import { withFlags, withOverrides } from "../overrides";
-import { hostList } from "./hostList";
+import { hostList } from "../../shared/hostList";
 import { type NextStep, type Recap } from "./report";
 import { shellWord } from "../../../hosts/shellWord";
 

@@ -1,6 +1,6 @@
 /** Words the jobs for which a run has deferred hosts. The stack's outputs lack these lines, because ages change. Pure. */
 
-import { wrap } from "../../columns";
+import { wrap } from "../../shared/columns";
 import { type HostCommit, type RunRecap } from "./commits";
 
 const SHOWN_HOSTS = 6;

@@ -3,8 +3,8 @@
 import { teamName } from "../../host/serviceNames";
 import { type ActivateSpec, type PrepareSpec } from "../../host/spec";
 import { fatalWordIn } from "../../ringrift/fatalWords";
-import { groupBy } from "./groupBy";
-import { hostList } from "./hostList";
+import { groupBy } from "../../shared/groupBy";
+import { hostList } from "../../shared/hostList";
 
 const SHOWN_HOSTS = 3;
 

@@ -2,7 +2,7 @@
 
 import { type Finding, formatFinding } from "../../../hosts/finding";
 import { type FindingGroup, groupFindings } from "../../../hosts/findingGroups";
-import { hostList } from "./hostList";
+import { hostList } from "../../shared/hostList";
 
 /** At most this many groups are shown for a rule. Findings with different values are different groups. */
 const SHOWN_GROUPS = 3;

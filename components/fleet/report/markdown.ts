@@ -2,7 +2,7 @@
 
 import { describeCheck } from "../checks/text";
 import { foldRecap } from "./foldRecap";
-import { hostList } from "./hostList";
+import { hostList } from "../../shared/hostList";
 import { cell, inline, fenced } from "./markdownText";
 import { describeVoters, type Recap } from "./report";
 import { adviceOf } from "./advice";

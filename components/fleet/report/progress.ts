@@ -1,6 +1,6 @@
 /** Describes the progress of `up`, which the program writes to a file and `fleet up` shows in one line. Pure. */
 
-import { hostList } from "./hostList";
+import { hostList } from "../../shared/hostList";
 
 /** This environment variable has the path of the progress file. */
 export const PROGRESS_VARIABLE = "P2P_UP_PROGRESS";

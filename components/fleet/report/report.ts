@@ -3,7 +3,7 @@
 import { type VoterPlan } from "../../../hosts/plan/types";
 import { PROBE_OFF } from "../conditions/probe";
 import { remediesFor } from "../conditions/catalogue";
-import { groupBy } from "./groupBy";
+import { groupBy } from "../../shared/groupBy";
 import { NO_CONTACT, NOBODY_ASKED, type NoContact, describeNoContact } from "./noContact";
 import { type Debt, type Outcome, type OutcomeKind } from "./outcome";
 import { type Judgement } from "./policy";

@@ -2,8 +2,8 @@
 
 import { type Selection } from "../engineCommand";
 import { asThisRun } from "../overrides";
-import { groupBy } from "./groupBy";
-import { hostList } from "./hostList";
+import { groupBy } from "../../shared/groupBy";
+import { hostList } from "../../shared/hostList";
 
 /**
  * `fleet up` and the workflow give the engine this many slots. Its default is four for each core, and a command takes

@@ -1,20 +1,20 @@
 /** Renders the recap as text for a terminal. */
 
-import { clip, columnsOf, wrap } from "../../columns";
-import { singleLine } from "../../untrusted";
+import { clip, columnsOf, wrap } from "../../shared/columns";
+import { singleLine } from "../../shared/untrusted";
 import { describeCheck } from "../checks/text";
 import { awaitedJobLines } from "./awaitedJobs";
 import { type RunRecap } from "./commits";
 import { ALIKE, foldRecap } from "./foldRecap";
-import { groupBy } from "./groupBy";
-import { hostList } from "./hostList";
+import { groupBy } from "../../shared/groupBy";
+import { hostList } from "../../shared/hostList";
 import { describeTimes } from "./progress";
 import { describeVoters, type Recap } from "./report";
 import { adviceOf, type RetryWith } from "./advice";
 import { foldStanding } from "./standing";
 import { type Reason } from "./outcome";
 
-export { wrap } from "../../columns";
+export { wrap } from "../../shared/columns";
 
 /** At most this many groups of one kind, or entries of any other list, are shown. The JSON has all of them. */
 const SHOWN_GROUPS = 6;

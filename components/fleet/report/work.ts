@@ -1,7 +1,7 @@
 /** Names the nodes that are in the mesh but get no work from the leader's queue. Pure. */
 
 import { type Facts } from "../../host/facts";
-import { hostList } from "./hostList";
+import { hostList } from "../../shared/hostList";
 
 const MAX_NAMES = 12;
 

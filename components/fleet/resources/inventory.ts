@@ -7,7 +7,7 @@ import { decodeInventory } from "../../../hosts/encoding";
 import { formatFinding } from "../../../hosts/finding";
 import { type Inventory, loadInventory } from "../../../hosts/inventory";
 import { type Failover, type FleetPlan } from "../../../hosts/plan/types";
-import { projectRoot } from "../../projectRoot";
+import { projectRoot } from "../../shared/projectRoot";
 import { planOptionsOf } from "../settings/planOptions";
 import { type FleetConfig } from "../run/fleetConfig";
 

@@ -2,7 +2,7 @@
 
 import { hasFailedBefore } from "../../host/restart";
 import { judgeLeader, type LeaderVerdict } from "../leader/resources/recap";
-import { hostList } from "../report/hostList";
+import { hostList } from "../../shared/hostList";
 import { type Notice, notice } from "../report/notice";
 import { type Outcome } from "../report/outcome";
 import { afterRestart, isPlanned, verdictOf } from "../rollout/forecast";

@@ -1,8 +1,8 @@
 /** Records what `up` is doing, for the line that `fleet up` shows on a terminal, and for the times in the recap. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { atomicWrite } from "../../atomicWrite";
-import { groupBy } from "../report/groupBy";
+import { atomicWrite } from "../../shared/atomicWrite";
+import { groupBy } from "../../shared/groupBy";
 import { type Progress, PROGRESS_VARIABLE, type StepTimes } from "../report/progress";
 import { type RunningCommand } from "../report/stepNotes";
 

@@ -7,11 +7,11 @@ import { type RunRecap } from "../report/commits";
 import { recapWithFlags } from "../overrides";
 import { type Scope } from "../run/fleetConfig";
 import { stackRun } from "./stackRun";
-import { wrap } from "../../columns";
+import { wrap } from "../../shared/columns";
 import { renderRun } from "../plan/outlook";
 import { counted } from "../plan/text";
-import { groupBy } from "../report/groupBy";
-import { hostList } from "../report/hostList";
+import { groupBy } from "../../shared/groupBy";
+import { hostList } from "../../shared/hostList";
 import { type CommonOutputs } from "../run/hooks";
 
 /** The recap has this fixed number of columns, because the program does not know the terminal's width. */

@@ -17,7 +17,7 @@ import { debtsOf, type Outcome } from "../report/outcome";
 import { judge, type Judgement, worsen } from "../report/policy";
 import { makeRecap } from "../report/report";
 import { findStanding } from "../report/standing";
-import { THIS_VERSION, VERSION } from "../../version";
+import { THIS_VERSION, VERSION } from "../../shared/version";
 import { versionNotes } from "../report/versions";
 import { votersAlive, whyNoQuorum } from "../run/liveVoters";
 import { type FleetPlan } from "../../../hosts/plan/types";

@@ -7,7 +7,7 @@ import { type AsyncLocalStorage } from "node:async_hooks";
 import * as pulumi from "@pulumi/pulumi";
 import { version as installedVersion } from "@pulumi/pulumi/package.json";
 import { dependencies } from "../../../package.json";
-import { isOlder } from "../../version";
+import { isOlder } from "../../shared/version";
 
 /** Most tests run with the oldest version that package.json allows. test/package/ownSdk.e2e.test.ts takes the newest. */
 const OLDEST_TESTED = dependencies["@pulumi/pulumi"].replace("^", "");

@@ -4,7 +4,7 @@ import { createHash } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
-import { ownLineage, runningProcesses } from "../../processes";
+import { ownLineage, runningProcesses } from "../../shared/processes";
 import {
   ARGUMENTS_VARIABLE,
   NO_ENGINE_FOUND,

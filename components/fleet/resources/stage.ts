@@ -3,7 +3,7 @@
  * are sent over SSH instead of being stored in every resource's state.
  */
 
-import { allowsDowngrade, whyDowngrade } from "../../version";
+import { allowsDowngrade, whyDowngrade } from "../../shared/version";
 import { nonceOf, factsOf } from "../commandDecision";
 import { matchesLimit } from "../limit";
 import { NO_DATA_GUARD } from "../../host/notes/disk";

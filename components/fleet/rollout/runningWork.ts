@@ -2,7 +2,7 @@
 
 import { describeJobs, evaluationsOf, interruptedJobs, trainingOf } from "../../host/facts/jobs";
 import { undoesRollback } from "../../host/restart";
-import { hostList } from "../report/hostList";
+import { hostList } from "../../shared/hostList";
 import { DEFERRED, type Reason } from "../report/outcome";
 import { type RolloutSettings } from "../settings/rollout";
 import { restarts, type Task, type TaskResult } from "../run/task";

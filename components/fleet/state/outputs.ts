@@ -4,7 +4,7 @@
  */
 
 import * as z from "zod";
-import { writtenBySchema } from "../../version";
+import { writtenBySchema } from "../../shared/version";
 import { byName, number, type Stored, text, textOrNull, texts } from "./fields";
 import { guestsOutput } from "./guests";
 import { debt, discoveryNode, hostOutput, leftNumber } from "./hosts";

@@ -1,7 +1,7 @@
 /** Decides whether a takeover is complete, and words its end. Pure. */
 
 import { shellWord } from "../../../hosts/shellWord";
-import { hostList } from "../report/hostList";
+import { hostList } from "../../shared/hostList";
 import { type Notice } from "../report/notice";
 import { type RunEnd, type RunStart } from "../run/hooks";
 import { isActivated } from "../run/task";

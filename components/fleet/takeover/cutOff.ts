@@ -2,7 +2,7 @@
 
 import { judgeLeadership } from "../leader/leadership";
 import { mayBeWorking } from "../quorum";
-import { hostList } from "../report/hostList";
+import { hostList } from "../../shared/hostList";
 import { type RunStart } from "../run/hooks";
 import { type Task } from "../run/task";
 import { keepRunningWork } from "../rollout/runningWork";

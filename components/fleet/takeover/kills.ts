@@ -4,7 +4,7 @@ import { shellWord } from "../../../hosts/shellWord";
 import { formerId } from "../../host/oldDaemon";
 import { judgeLeadership, leads } from "../leader/leadership";
 import { hasDaemon } from "../quorum";
-import { hostList } from "../report/hostList";
+import { hostList } from "../../shared/hostList";
 import { type Notice, notice } from "../report/notice";
 import { type RunEnd, type RunStart } from "../run/hooks";
 import { isActivated, restarts, type Task } from "../run/task";

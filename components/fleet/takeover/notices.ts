@@ -2,8 +2,8 @@
 
 import { SECRET_ENV } from "../../host/names";
 import { formerId } from "../../host/oldDaemon";
-import { groupBy } from "../report/groupBy";
-import { hostList } from "../report/hostList";
+import { groupBy } from "../../shared/groupBy";
+import { hostList } from "../../shared/hostList";
 import { type Notice, notice } from "../report/notice";
 import { type RunEnd } from "../run/hooks";
 import { oldDaemonAnswers, type Task } from "../run/task";

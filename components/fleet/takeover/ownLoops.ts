@@ -4,7 +4,7 @@
  */
 
 import { findStorageProblem } from "../../host/facts/storage";
-import { hostList } from "../report/hostList";
+import { hostList } from "../../shared/hostList";
 import { type Notice, notice } from "../report/notice";
 import { type RunEnd } from "../run/hooks";
 import { type Task } from "../run/task";

@@ -1,6 +1,6 @@
 /** Judges a daemon's claims, and its answers to those of others, by its forwarder's counts. Pure. */
 
-import { describeAge } from "../../age";
+import { describeAge } from "../../shared/age";
 import { type Facts } from "../../host/facts";
 import { type Answers, describeAnswer } from "../../host/facts/activity";
 import { nameRelease, releasesIn } from "../../host/facts/history";

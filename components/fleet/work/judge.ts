@@ -1,5 +1,5 @@
 /**
- * Judges whether a node works, and why it gets no work. Pure. The group `work` of components/monitoring/workRules.yml
+ * Judges whether a node works, and why it gets no work. Pure. The group `work` of components/features/monitoring/workRules.yml
  * decides the same from the metrics; test/components/fleet/work/cases.ts is run against both.
  */
 

@@ -1,6 +1,6 @@
 /** Finds when each link of the training round last moved. Pure. Problems and alerts are judged by the same ages. */
 
-import { describeAge } from "../../age";
+import { describeAge } from "../../shared/age";
 import { type Queue } from "../../host/facts/queue";
 import { plural } from "../report/amounts";
 import { loopFileAge, type WorkView } from "./problems";

@@ -1,10 +1,10 @@
 /**
  * Finds what keeps the work from going round although the daemons are healthy. Pure. The groups `work` and `queue` of
- * components/monitoring/workRules.yml decide the same from the metrics; test/components/fleet/work/problemCases.ts is
+ * components/features/monitoring/workRules.yml decide the same from the metrics; test/components/fleet/work/problemCases.ts is
  * run against both.
  */
 
-import { describeAge } from "../../age";
+import { describeAge } from "../../shared/age";
 import { gpuStatus } from "../../host/facts/gpu";
 import { type Facts } from "../../host/facts";
 import { whyNoTraining } from "../../host/notes/jobs";

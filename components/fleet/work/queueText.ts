@@ -1,6 +1,6 @@
 /** Puts the leader's queue into words. Pure. */
 
-import { describeAge } from "../../age";
+import { describeAge } from "../../shared/age";
 import { type Queue, type QueueNodeRow } from "../../host/facts/queue";
 
 /** Returns a text such as `873 pending, 2 running`. */

@@ -1,7 +1,7 @@
 /** Puts a node's work into words. Pure. */
 
-import { describeAge } from "../../age";
-import { hostList } from "../report/hostList";
+import { describeAge } from "../../shared/age";
+import { hostList } from "../../shared/hostList";
 import { GPU_STALLED_PERCENT, jobCount } from "./judge";
 import { type NoWorkCause, type WorkStatus } from "./types";
 import { OBSTACLES } from "./obstacles";

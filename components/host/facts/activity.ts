@@ -1,7 +1,7 @@
 /** Describes what a forwarder has counted of its daemon's work (payload/forwarder/jobs/activity.py). */
 
 import * as z from "zod";
-import { count, list, text } from "../../untrusted";
+import { count, list, text } from "../../shared/untrusted";
 
 const seconds = z.number().nonnegative();
 

@@ -1,7 +1,7 @@
 /** Describes what a host's forwarder and Prometheus report about the requests that they have sent. */
 
 import * as z from "zod";
-import { count, nodeNames, record, text } from "../../untrusted";
+import { count, nodeNames, record, text } from "../../shared/untrusted";
 
 /** Describes requests that have not succeeded. `untried` means that none has failed yet either. */
 const attempt = z.object({ state: z.enum(["fails", "untried"]), reason: text(300) });

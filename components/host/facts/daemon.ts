@@ -1,5 +1,5 @@
 import * as z from "zod";
-import { count, list, nodeNames, record, text } from "../../untrusted";
+import { count, list, nodeNames, record, text } from "../../shared/untrusted";
 
 /** Describes what the daemon reports in `/health`. `daemonStatus` below describes `/status`. */
 export const health = z.object({

@@ -1,7 +1,7 @@
 /** Describes the fleet's deploys and rollbacks, as each host records them (payload/agent/release/deploys.py). */
 
 import * as z from "zod";
-import { count, list, text } from "../../untrusted";
+import { count, list, text } from "../../shared/untrusted";
 
 /** Names a release of the whole fleet. Each host has a digest of its own for it. */
 export interface WantedRelease {

@@ -1,5 +1,5 @@
 import * as z from "zod";
-import { text } from "../../untrusted";
+import { text } from "../../shared/untrusted";
 
 /** Describes an operator's drain (`fleet drain`). */
 const drain = z.object({

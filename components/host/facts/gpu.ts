@@ -1,7 +1,7 @@
 /** Judges whether a host has the working GPUs that its entry lists. Pure. */
 
 import * as z from "zod";
-import { count, text } from "../../untrusted";
+import { count, text } from "../../shared/untrusted";
 
 /** Describes what payload/agent/facts/gpu.py reports. It is absent if the probe did not ask. */
 export const gpuFact = z

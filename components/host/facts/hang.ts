@@ -1,7 +1,7 @@
 /** Describes the watchdog's record on a host. */
 
 import * as z from "zod";
-import { count, list } from "../../untrusted";
+import { count, list } from "../../shared/untrusted";
 
 const restart = z.object({
   at: z.iso.datetime(),

@@ -1,5 +1,5 @@
 import * as z from "zod";
-import { list, text } from "../../untrusted";
+import { list, text } from "../../shared/untrusted";
 
 const entry = z.object({
   at: text(40),

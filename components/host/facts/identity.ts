@@ -1,7 +1,7 @@
 /** Describes what a forwarder reports about its identity. */
 
 import * as z from "zod";
-import { count, list, nodeNames, text } from "../../untrusted";
+import { count, list, nodeNames, text } from "../../shared/untrusted";
 
 export const identityFact = z.object({
   mode: text(16),

@@ -1,7 +1,7 @@
 import * as z from "zod";
 import { checksFact } from "./checks";
 import { codeFaultsFact } from "./codeFaults";
-import { writtenBySchema } from "../../version";
+import { writtenBySchema } from "../../shared/version";
 import { gpuFact, torchFact } from "./gpu";
 import { proxyFact } from "./proxy";
 import { ownLoopsFact, teamServicesFact } from "./teamServices";
@@ -27,7 +27,7 @@ import { jobsFact, leftClaimsFact } from "./jobs";
 import { pendingSwitchFact } from "./pending";
 import { firewall, ownTailscaledFact, pathsFact, sshSessionFact, tailnetFact } from "./network";
 import { alteration, fileFact, service, support, tool } from "./service";
-import { count, lines, list, nodeNames, record, text } from "../../untrusted";
+import { count, lines, list, nodeNames, record, text } from "../../shared/untrusted";
 import { deployIdFact, deploysFact } from "./deploys";
 import { verdictsFact } from "./verdicts";
 import { installedFact } from "./installed";

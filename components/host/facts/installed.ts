@@ -1,7 +1,7 @@
 /** Describes how a host starts its daemon and its services (payload/agent/facts/installed.py). */
 
 import * as z from "zod";
-import { lines, list, record } from "../../untrusted";
+import { lines, list, record } from "../../shared/untrusted";
 import { type PreparePresent, type Release } from "../spec";
 
 const value = lines(65536);

@@ -1,8 +1,8 @@
 /** Describes the job processes that a probe finds on a host (payload/agent/release/running_jobs.py). */
 
 import * as z from "zod";
-import { describeAge } from "../../age";
-import { count, list, text } from "../../untrusted";
+import { describeAge } from "../../shared/age";
+import { count, list, text } from "../../shared/untrusted";
 
 const job = z.object({
   pid: count,

@@ -2,7 +2,7 @@
 
 import * as z from "zod";
 import { identityFact } from "./identity";
-import { count, lines, list, nodeNames, record, text } from "../../untrusted";
+import { count, lines, list, nodeNames, record, text } from "../../shared/untrusted";
 import { activityFact } from "./activity";
 
 export const firewall = z.object({

@@ -1,7 +1,7 @@
 /** Describes the errors that recent releases have brought into the daemon's log (payload/agent/logs/). */
 
 import * as z from "zod";
-import { count, list, text } from "../../untrusted";
+import { count, list, text } from "../../shared/untrusted";
 
 const newError = z.object({
   /** A line of the log, without secrets. */

@@ -1,7 +1,7 @@
 /** Describes what the observer has recorded on a host (payload/agent/facts/observed.py). */
 
 import * as z from "zod";
-import { count, list, text } from "../../untrusted";
+import { count, list, text } from "../../shared/untrusted";
 
 /** Turns seconds since 1970 into ISO 8601. */
 const time = count

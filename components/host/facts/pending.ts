@@ -1,8 +1,8 @@
 /** Describes the release that a deferred worker will switch to by itself (payload/agent/pending/). */
 
 import * as z from "zod";
-import { describeAge } from "../../age";
-import { count, text } from "../../untrusted";
+import { describeAge } from "../../shared/age";
+import { count, text } from "../../shared/untrusted";
 
 const WAITS = {
   job: "when its job has ended, and claims nothing until then",

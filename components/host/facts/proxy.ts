@@ -2,7 +2,7 @@
 
 import * as z from "zod";
 import { alteration } from "./service";
-import { list, text } from "../../untrusted";
+import { list, text } from "../../shared/untrusted";
 
 /** This is null or absent if the host has no proxy. */
 export const proxyFact = z

@@ -1,7 +1,7 @@
 /** Describes what payload/agent/facts/job_queue.py reports. It is also the key `queue` of `fleet status --json`. */
 
 import * as z from "zod";
-import { count, list, nodeName, text } from "../../untrusted";
+import { count, list, nodeName, text } from "../../shared/untrusted";
 
 const lastError = text(200).nullable().default(null);
 const jobs = count.default(0);

@@ -1,7 +1,7 @@
 /** Describes the facts about files, tools and services. */
 
 import * as z from "zod";
-import { count, lines, list, text } from "../../untrusted";
+import { count, lines, list, text } from "../../shared/untrusted";
 
 export const fileFact = z.object({
   kind: z.enum(["file", "link", "directory", "other"]),

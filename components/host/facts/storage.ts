@@ -1,7 +1,7 @@
 /** Describes the problems that payload/agent/facts/storage.py finds where a host writes its files. */
 
 import * as z from "zod";
-import { list, text } from "../../untrusted";
+import { list, text } from "../../shared/untrusted";
 
 const storageProblem = z.object({
   /** The mount point, or the target of a link to nothing. */

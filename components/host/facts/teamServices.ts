@@ -2,7 +2,7 @@
 
 import * as z from "zod";
 import { support } from "./service";
-import { count, list, record, text } from "../../untrusted";
+import { count, list, record, text } from "../../shared/untrusted";
 
 const teamService = z.object({
   /** A service of the leader is in `standby` after its host has stepped down. */

@@ -2,7 +2,7 @@
 
 import * as z from "zod";
 import { alteration } from "./service";
-import { count, list, text } from "../../untrusted";
+import { count, list, text } from "../../shared/untrusted";
 
 export const NO_TRANSFERS = { access: "absent", rsync: false, inbox: false, guard: null } as const;
 

@@ -1,5 +1,5 @@
 import * as z from "zod";
-import { list, text } from "../../untrusted";
+import { list, text } from "../../shared/untrusted";
 
 /**
  * Describes what `prepare` repairs or checks without a restart, and the keys of `p2p:limits` that the host can enforce.

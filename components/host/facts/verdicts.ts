@@ -1,7 +1,7 @@
 /** Describes the verdicts on code, which hosts and the stack record alike (payload/agent/release/verdicts.py). */
 
 import * as z from "zod";
-import { count, list, text } from "../../untrusted";
+import { count, list, text } from "../../shared/untrusted";
 
 /** A canary can fail these checks. `services` stands for the team's, and `command` for `canaryCommand`. */
 export const check = z.enum(["health", "services", "claims", "heartbeats", "command"]);

@@ -3,7 +3,7 @@
  */
 
 import * as z from "zod";
-import { count } from "../../untrusted";
+import { count } from "../../shared/untrusted";
 import { queueFact } from "./queue";
 
 const percent = z.number().min(0).max(100).nullable();

@@ -4,7 +4,7 @@ import { type Client } from "ssh2";
 import { FAULT_SIGNS } from "../facts/codeFaults";
 import { findStorageProblem } from "../facts/storage";
 import { briefProbeScript, probeScript, residentRequest } from "../remoteText";
-import { clean } from "../../untrusted";
+import { clean } from "../../shared/untrusted";
 import { parseFacts } from "../verdict";
 import { type Budget, budgetOf, type TimeLimits } from "../../ssh/budget";
 import { withLogin } from "../../ssh/dial";

@@ -1,7 +1,7 @@
 /** docs/reference/metrics.txt: the metrics that Prometheus accepts, with the exporter's help texts. */
 
 import { readFileSync } from "node:fs";
-import { MONITOR_METRICS, NODE_METRICS } from "../../../components/monitoring/metrics";
+import { MONITOR_METRICS, NODE_METRICS } from "../../../components/features/monitoring/metrics";
 
 /** The forwarder writes these without a help text. */
 const FORWARDER_HELP = {

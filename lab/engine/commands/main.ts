@@ -1,5 +1,5 @@
 import { Command, CommanderError, Option } from "commander";
-import { StackFileError } from "../../../components/pulumiFiles/projectFile";
+import { StackFileError } from "../../../components/shared/pulumiFiles/projectFile";
 import { EngineError, ExitCode, messageOf, Unsupported } from "../errors";
 import { EQUIVALENT_VERSION } from "../server/engineService";
 import { configGet, configList, configRemove, configSet } from "./configCommands";

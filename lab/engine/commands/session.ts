@@ -6,8 +6,8 @@ import {
   hasSecure,
   openConfig,
   type ProgramConfig,
-} from "../../../components/pulumiFiles/openConfig";
-import { isRecord } from "../../../components/pulumiFiles/projectFile";
+} from "../../../components/shared/pulumiFiles/openConfig";
+import { isRecord } from "../../../components/shared/pulumiFiles/projectFile";
 import { loadProject, type Project } from "../project/project";
 import {
   openCipher,

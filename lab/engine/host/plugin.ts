@@ -4,7 +4,7 @@ import { credentials, Metadata } from "@grpc/grpc-js";
 import { ResourceProviderClient } from "@pulumi/pulumi/proto/provider_grpc_pb";
 import { Empty } from "google-protobuf/google/protobuf/empty_pb";
 import { EngineError } from "../errors";
-import { findExecutable } from "../../../components/pulumiFiles/executables";
+import { findExecutable } from "../../../components/shared/pulumiFiles/executables";
 
 /** Message limit of client and server in bytes; the SDK uses the same. */
 export const GRPC_OPTIONS = {

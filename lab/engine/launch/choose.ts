@@ -1,6 +1,6 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { findExecutable, findPulumiCli } from "../../../components/pulumiFiles/executables";
+import { findExecutable, findPulumiCli } from "../../../components/shared/pulumiFiles/executables";
 import { isInstalled, neededPlugins, type PluginFolders } from "./plugins";
 
 /** The engine that runs a command line, and why. */

@@ -1,7 +1,7 @@
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
-import { findExecutable } from "../../../components/pulumiFiles/executables";
+import { findExecutable } from "../../../components/shared/pulumiFiles/executables";
 
 /** A provider plugin that the program requires. */
 export interface NeededPlugin {

@@ -5,7 +5,7 @@ import * as readline from "node:readline";
 import { EngineError, messageOf } from "../errors";
 import { delay, killGroup } from "../host/plugin";
 import { type Project } from "../project/project";
-import { type ProgramConfig } from "../../../components/pulumiFiles/openConfig";
+import { type ProgramConfig } from "../../../components/shared/pulumiFiles/openConfig";
 
 export interface ProgramOptions {
   project: Project;

@@ -6,7 +6,7 @@ import {
   parseYaml,
   type ProjectSettings,
   readSettingsBlock,
-} from "../../../components/pulumiFiles/projectFile";
+} from "../../../components/shared/pulumiFiles/projectFile";
 import { EngineError, Unsupported } from "../errors";
 
 /** The contents of Pulumi.yaml. */

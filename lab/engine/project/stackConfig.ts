@@ -1,7 +1,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { parseDocument } from "yaml";
-import { isRecord, parseYaml } from "../../../components/pulumiFiles/projectFile";
+import { isRecord, parseYaml } from "../../../components/shared/pulumiFiles/projectFile";
 import { Cipher } from "../crypto/passphrase";
 import { EngineError, Unsupported } from "../errors";
 import { writeAtomically } from "../state/store";

@@ -9,7 +9,7 @@ import {
   hereNow,
   isStale,
   type LockOwner,
-} from "../../../components/pulumiFiles/locks";
+} from "../../../components/shared/pulumiFiles/locks";
 import { EngineError } from "../errors";
 
 /**

@@ -13,7 +13,7 @@ if TYPE_CHECKING:
 
     from agent.facts.copy_records import Coverage
 
-# components/copies/standbyCopy.ts has the same names.
+# components/features/copies/standbyCopy.ts has the same names.
 NAMES = {
     "ratings": "ratings",
     "models": "models",

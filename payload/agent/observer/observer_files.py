@@ -25,7 +25,7 @@ def read_text(path: str) -> str:
 
 
 def is_on(folder: str) -> bool:
-    """Reads the switch, which components/observer/feature.ts writes."""
+    """Reads the switch, which components/features/machine/observer/feature.ts writes."""
     return "on" in read_text(folder + "/switch").splitlines()
 
 

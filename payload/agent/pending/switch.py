@@ -34,7 +34,7 @@ PING_SECONDS = 15
 
 
 class Request(TypedDict, total=False):
-    """components/busy/request.ts describes the fields."""
+    """components/features/busy/request.ts describes the fields."""
 
     action: str
     deploy: Deploy

@@ -7,7 +7,7 @@ import { SAVE_ONCE, SAVE_ONCE_HOSTS } from "../../../components/fleet/report/sta
 import { PARALLELISM } from "../../../components/fleet/report/stepNotes";
 import { chooseLabEngine } from "../../../lab/fleet/labEngine";
 import { linkProgram, programCommands } from "../../../lab/fleet/program";
-import { projectRoot } from "../../../components/projectRoot";
+import { projectRoot } from "../../../components/shared/projectRoot";
 import { run } from "../../../lab/fleet/run";
 import { CHECKOUT, latestCommit, REPOSITORY, repositoryOnController } from "./commits";
 import { type BenchLab } from "./hosts";

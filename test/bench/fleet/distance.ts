@@ -3,7 +3,7 @@
 import { spawn } from "node:child_process";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import { projectRoot } from "../../../components/projectRoot";
+import { projectRoot } from "../../../components/shared/projectRoot";
 import { enterLab } from "../../../lab/fleet/enter";
 import { type Lab } from "../../../lab/fleet/lab";
 import { runChecked } from "../../../lab/fleet/run";

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { parse, parseDocument, stringify } from "yaml";
 import { Lab } from "../../../lab/fleet/lab";
 import { stackConfig } from "../../../lab/fleet/program";
-import { projectRoot } from "../../../components/projectRoot";
+import { projectRoot } from "../../../components/shared/projectRoot";
 
 export interface BenchLab {
   readonly lab: Lab;

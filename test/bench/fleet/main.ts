@@ -24,7 +24,7 @@ import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { format } from "prettier";
 import { silent } from "../../../lab/fleet/progress";
-import { projectRoot } from "../../../components/projectRoot";
+import { projectRoot } from "../../../components/shared/projectRoot";
 import { ensurePulumi } from "../../../lab/fleet/pulumiCli";
 import { useRealisticDaemon, useRepository } from "./commits";
 import {

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { groupName, parseHierarchies } from "../../../lab/fleet/cgroups";
 import { type Lab } from "../../../lab/fleet/lab";
-import { projectRoot } from "../../../components/projectRoot";
+import { projectRoot } from "../../../components/shared/projectRoot";
 import { until } from "../../../lab/fleet/until";
 import { sampleRoundTrips } from "./distance";
 

@@ -1,7 +1,7 @@
 /** docs/reference/performance.md and its picture. Results of other scenarios, fleet sizes and tools are kept. */
 
 import { availableParallelism } from "node:os";
-import { VERSION } from "../../../components/version";
+import { VERSION } from "../../../components/shared/version";
 import { median } from "../median";
 import { type Measured } from "./measure";
 import { PROFILE, profileOf } from "./profile";

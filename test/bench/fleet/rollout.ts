@@ -13,7 +13,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { parseDocument } from "yaml";
-import { projectRoot } from "../../../components/projectRoot";
+import { projectRoot } from "../../../components/shared/projectRoot";
 import { silent } from "../../../lab/fleet/progress";
 import { ensurePulumi } from "../../../lab/fleet/pulumiCli";
 import { allRunLatest, publishCommit, useRealisticDaemon, useRepository } from "./commits";

@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { withTarget } from "../../../cli/deploy/repository";
 import { type UsageError } from "../../../cli/usageError";
 import { Repository } from "./repository";
-import { lacksCommit } from "../../../components/gitClone";
+import { lacksCommit } from "../../../components/shared/gitClone";
 
 const folder = mkdtempSync(join(tmpdir(), "deploy-source-"));
 const repository = new Repository(join(folder, "r"));

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { PROVIDERS } from "../../../hosts/providers";
 import { shortDigest } from "../../../components/host/digest";
-import { THIS_VERSION } from "../../../components/version";
+import { THIS_VERSION } from "../../../components/shared/version";
 import { packAgent } from "../../../components/host/agent";
 import * as names from "../../../components/host/names";
 import { IMPORT_HOOK, packPython } from "../../../components/host/packPython";

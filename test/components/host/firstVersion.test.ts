@@ -1,7 +1,7 @@
 /** Since the first version, tailscaled is started in the same way, and daemons differ by three switches only. */
 
-import { tailnetPart } from "../../../components/tailnet/part";
-import { tunnelPart } from "../../../components/tunnels/part";
+import { tailnetPart } from "../../../components/features/tailnet/part";
+import { tunnelPart } from "../../../components/features/tunnels/part";
 import { loadInventory } from "../../../hosts/inventory";
 import { renderActivate, renderPrepare } from "../../../components/host/render";
 import { startDigest } from "../../../components/host/restart";

@@ -9,7 +9,7 @@ const shipped = (lineEnd: string) =>
     (_, text) => text.replaceAll("\n", lineEnd),
     async () => [
       (await import("../../../components/host/agent")).packAgent().digest,
-      (await import("../../../components/watchdog/part")).watchdogProgram(),
+      (await import("../../../components/features/machine/watchdog/part")).watchdogProgram(),
       (await import("../../../components/host/renderService")).renderService("systemd", "root"),
     ],
   );

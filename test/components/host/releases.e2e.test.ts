@@ -20,7 +20,7 @@ import {
 } from "../../../components/host/render";
 import { bringsNewCode, hasFailedBefore, undoesRollback } from "../../../components/host/restart";
 import { parseFacts, parseVerdict, type Verdict } from "../../../components/host/verdict";
-import { secretEnvPart } from "../../../components/jobs/part";
+import { secretEnvPart } from "../../../components/features/jobs/part";
 import { Box } from "./box";
 import { planOf } from "./plans";
 import { describeUnless } from "../../skip";

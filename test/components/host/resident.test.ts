@@ -4,7 +4,7 @@ import { execFileSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { projectRoot } from "../../../components/projectRoot";
+import { projectRoot } from "../../../components/shared/projectRoot";
 import { withConnectionPool } from "../../../components/ssh/connectionPool";
 import { NOT_TAKEN } from "../../../components/ssh/resident";
 import { runOnHost } from "../../../components/ssh/runOnHost";

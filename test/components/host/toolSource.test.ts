@@ -1,5 +1,5 @@
 import { type PrepareSpec } from "../../../components/host/spec";
-import { tailnetPart } from "../../../components/tailnet/part";
+import { tailnetPart } from "../../../components/features/tailnet/part";
 import { whyNoTool } from "../../../components/host/toolSource";
 import { planOf } from "./plans";
 

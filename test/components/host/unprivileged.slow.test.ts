@@ -15,8 +15,8 @@ import { renderActivate, renderPrepare, type RenderOptions } from "../../../comp
 import { type HostPart } from "../../../components/host/spec";
 import { parseVerdict, type Verdict } from "../../../components/host/verdict";
 import { separateLogins, type SettingLogin } from "../../../components/host/urlCredentials";
-import { exporterProgram } from "../../../components/monitoring/exporter";
-import { exporterPart } from "../../../components/monitoring/part";
+import { exporterProgram } from "../../../components/features/monitoring/exporter";
+import { exporterPart } from "../../../components/features/monitoring/part";
 import { sha256 } from "../../../components/host/digest";
 import { Box } from "./box";
 import { planOf } from "./plans";

@@ -1,6 +1,6 @@
 /** The agent's own record of its version, and its refusal of a newer format. */
 
-import { FORMAT, THIS_VERSION } from "../../../components/version";
+import { FORMAT, THIS_VERSION } from "../../../components/shared/version";
 import { phaseText, stageScript } from "../../../components/host/remoteText";
 import { parseVerdict } from "../../../components/host/verdict";
 import { describeInBox } from "./boxAgent";

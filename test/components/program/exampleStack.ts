@@ -13,8 +13,8 @@ import { FEATURES } from "../../../components/program/features";
 import { SimulatedHosts } from "../../../lab/simulation/hosts";
 import { type Entry, hostKeyOf } from "../../../lab/simulation/inventory";
 import { isSecret, startStrictMocks } from "../mocks";
-import { shortType } from "../tunnels/resources/cloudflareMocks";
-import { type FakeCloudflare, showAccess } from "../tunnels/resources/fakeCloudflare";
+import { shortType } from "../features/tunnels/resources/cloudflareMocks";
+import { type FakeCloudflare, showAccess } from "../features/tunnels/resources/fakeCloudflare";
 import { PROGRAM_FLEET } from "../../../components/fleet/placement";
 
 /** Stands for an input that is encrypted in the state. */

@@ -1,7 +1,7 @@
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
-import { projectRoot } from "../../../components/projectRoot";
+import { projectRoot } from "../../../components/shared/projectRoot";
 import { chooseEngine, type LaunchContext } from "../../../lab/engine/launch/choose";
 import { neededPlugins, pathForRealCli } from "../../../lab/engine/launch/plugins";
 

@@ -5,7 +5,7 @@ import * as path from "node:path";
 import { Cipher } from "../../../lab/engine/crypto/passphrase";
 import { Vault } from "../../../lab/engine/crypto/vault";
 import { readDeployment, writeResource } from "../../../lab/engine/state/checkpoint";
-import { describeLock, findLocks } from "../../../components/pulumiFiles/locks";
+import { describeLock, findLocks } from "../../../components/shared/pulumiFiles/locks";
 import { cancelLocks, takeLock } from "../../../lab/engine/state/lock";
 import { type ResourceState } from "../../../lab/engine/state/resource";
 import { Saver } from "../../../lab/engine/state/saver";

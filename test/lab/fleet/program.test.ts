@@ -10,7 +10,7 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { linkProgram } from "../../../lab/fleet/program";
-import { projectRoot } from "../../../components/projectRoot";
+import { projectRoot } from "../../../components/shared/projectRoot";
 
 describe("the program's folder in a lab", () => {
   let lab: string;

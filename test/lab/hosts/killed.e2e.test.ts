@@ -8,7 +8,7 @@ import { Lab } from "../../../lab/fleet/lab";
 import { LabDirectory } from "../../../lab/fleet/labDirectory";
 import { cleanOrphans } from "../../../lab/fleet/makeLab";
 import { silent } from "../../../lab/fleet/progress";
-import { projectRoot } from "../../../components/projectRoot";
+import { projectRoot } from "../../../components/shared/projectRoot";
 import { until } from "../../../lab/fleet/until";
 import { pinned, tracesOf, unpin } from "./traces";
 import { onLab } from "../../onLab";

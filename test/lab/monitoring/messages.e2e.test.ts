@@ -8,10 +8,10 @@ import { text as textOf } from "node:stream/consumers";
 import { fillMonitoringCache, monitoringArchive } from "../../../lab/fleet/monitoringCache";
 import { silent } from "../../../lab/fleet/progress";
 import { until } from "../../../lab/fleet/until";
-import { renderAlertmanager } from "../../../components/monitoring/alertmanager";
-import { renderMessages } from "../../../components/monitoring/messages";
-import { renderRules } from "../../../components/monitoring/rules";
-import { PAIR } from "../../components/monitoring/pair";
+import { renderAlertmanager } from "../../../components/features/monitoring/alertmanager";
+import { renderMessages } from "../../../components/features/monitoring/messages";
+import { renderRules } from "../../../components/features/monitoring/rules";
+import { PAIR } from "../../components/features/monitoring/pair";
 import { onLab } from "../../onLab";
 
 // The real Alertmanager with the stack's routes, and a fake receiver on loopback for Slack and Discord, whose own handling

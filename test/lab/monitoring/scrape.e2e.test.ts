@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parse } from "yaml";
-import { renderPrometheus } from "../../../components/monitoring/prometheus";
+import { renderPrometheus } from "../../../components/features/monitoring/prometheus";
 import { fillMonitoringCache, monitoringArchive } from "../../../lab/fleet/monitoringCache";
 import { silent } from "../../../lab/fleet/progress";
 import { planOf } from "../../components/host/plans";

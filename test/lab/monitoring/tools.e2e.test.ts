@@ -7,14 +7,14 @@ import { silent } from "../../../lab/fleet/progress";
 import {
   type AlertmanagerOptions,
   renderAlertmanager,
-} from "../../../components/monitoring/alertmanager";
-import { renderPrometheus, renderTargets } from "../../../components/monitoring/prometheus";
-import { renderRules } from "../../../components/monitoring/rules";
+} from "../../../components/features/monitoring/alertmanager";
+import { renderPrometheus, renderTargets } from "../../../components/features/monitoring/prometheus";
+import { renderRules } from "../../../components/features/monitoring/rules";
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { daemonRuleTests } from "../../components/fleet/report/daemonCases";
 import { limitRuleTests } from "../../components/fleet/work/cases";
 import { problemRuleTests } from "../../components/fleet/work/problemCases";
-import { PAIR } from "../../components/monitoring/pair";
+import { PAIR } from "../../components/features/monitoring/pair";
 import { planOf } from "../../components/host/plans";
 import { onLab } from "../../onLab";
 
@@ -41,8 +41,8 @@ onLab("Prometheus' and Alertmanager's own tools", () => {
   beforeAll(async () => {
     bin = join(await fillMonitoringCache(silent), "bin");
     folder = mkdtempSync(join(tmpdir(), "monitoring-"));
-    cpSync("test/components/monitoring/rules.test.yml", join(folder, "rules.test.yml"));
-    cpSync("components/monitoring/messages.tmpl", join(folder, "messages.tmpl"));
+    cpSync("test/components/features/monitoring/rules.test.yml", join(folder, "rules.test.yml"));
+    cpSync("components/features/monitoring/messages.tmpl", join(folder, "messages.tmpl"));
     write("rules.yml", renderRules(PAIR));
   });
 
@@ -98,20 +98,20 @@ onLab("Prometheus' and Alertmanager's own tools", () => {
     const members = [{ name: "studio", provider: "local", voter: true }];
     const voters = { declared: ["h1", "h2", "studio"], quorum: 2 };
     write("members.yml", renderRules({ ...PAIR, voters, members }));
-    cpSync("test/components/selfManaged/alerts.test.yml", join(folder, "alerts.test.yml"));
+    cpSync("test/components/features/selfManaged/alerts.test.yml", join(folder, "alerts.test.yml"));
     expectWell("promtool", "test", "rules", "alerts.test.yml");
   });
 
   it("name a lost leader, and do not warn for ever about two voters", () => {
     const voters = { declared: ["h1", "h2"], quorum: 2 };
     write("small.yml", renderRules({ ...PAIR, voters, leader: "h1" }));
-    cpSync("test/components/monitoring/small.test.yml", join(folder, "small.test.yml"));
+    cpSync("test/components/features/monitoring/small.test.yml", join(folder, "small.test.yml"));
     expectWell("promtool", "test", "rules", "small.test.yml");
   });
 
   it("tell when fleet repair stops, or never starts", () => {
     write("repair.yml", renderRules({ ...PAIR, repairMinutes: 10 }));
-    cpSync("test/components/repair/alerts.test.yml", join(folder, "repair.test.yml"));
+    cpSync("test/components/features/repair/alerts.test.yml", join(folder, "repair.test.yml"));
     expectWell("promtool", "test", "rules", "repair.test.yml");
   });
 

@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { projectRoot } from "../../../components/projectRoot";
+import { projectRoot } from "../../../components/shared/projectRoot";
 import { findFaults } from "../../../lab/rehearsal/edits";
 
 // These invented files have only the lines by which five faults are recognised.

@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { NEEDED, presentGo } from "../../../lab/fleet/goToolchain";
-import { projectRoot } from "../../../components/projectRoot";
+import { projectRoot } from "../../../components/shared/projectRoot";
 import { run, type RunResult } from "../../../lab/fleet/run";
 import { compilerFlags } from "../goFlags";
 import { describeUnless } from "../../skip";

@@ -4,7 +4,7 @@ import { basename, join } from "node:path";
 import { silent } from "../../../lab/fleet/progress";
 import { fillTailnetCache, labTailscaleVersion } from "../../../lab/fleet/tailnetCache";
 import { until } from "../../../lab/fleet/until";
-import { renderStartScript, STARTS } from "../../../components/rentals/startScript";
+import { renderStartScript, STARTS } from "../../../components/features/rentals/startScript";
 import { Box } from "../../components/host/box";
 import { describeUnless } from "../../skip";
 

@@ -1,7 +1,7 @@
 /** Compares `fleet diff` with each complete run of prod that starts converged, and meets no fault or hold. */
 
-import { comparePlans } from "../../../components/declared/compare";
-import { type Sources } from "../../../components/declared/types";
+import { comparePlans } from "../../../components/features/declared/compare";
+import { type Sources } from "../../../components/features/declared/types";
 import { declare } from "../../../components/program/declare";
 import { observe, saidAndDone, sourcesOf } from "../diffClaims";
 import { type Command, type Result } from "./commands";

@@ -1,6 +1,6 @@
 /** The only host of a provider gets another provider, so its old tag has to leave the policy. */
 
-import { TailnetApi } from "../../../components/tailnet/api";
+import { TailnetApi } from "../../../components/features/tailnet/api";
 import { withoutWaiting } from "../stack";
 import { type Command, runCommand } from "./commands";
 import { type Machine } from "./machine";

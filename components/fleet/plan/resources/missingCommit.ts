@@ -1,5 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
-import { lacksCommit } from "../../../gitClone";
+import { lacksCommit } from "../../../shared/gitClone";
 import { type Notice, notice } from "../../report/notice";
 import { type RunEnd, type RunStart } from "../../run/hooks";
 import { isUnattended } from "../../unattended";

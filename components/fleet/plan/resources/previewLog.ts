@@ -5,9 +5,9 @@
 
 import { AsyncLocalStorage } from "node:async_hooks";
 import * as pulumi from "@pulumi/pulumi";
-import { singleLine } from "../../../untrusted";
-import { groupBy } from "../../report/groupBy";
-import { hostList } from "../../report/hostList";
+import { singleLine } from "../../../shared/untrusted";
+import { groupBy } from "../../../shared/groupBy";
+import { hostList } from "../../../shared/hostList";
 import { type Outcome, type OutcomeKind } from "../../report/outcome";
 import { counted } from "../text";
 import { type Change, type PlanEntry } from "../types";

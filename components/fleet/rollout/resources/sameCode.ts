@@ -1,7 +1,7 @@
 /** Finds out before a rollout what the wanted commit holds for the daemon, so that the plan knows who has to restart. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { listFiles } from "../../../gitClone";
+import { listFiles } from "../../../shared/gitClone";
 import { packAgent } from "../../../host/agent";
 import { daemonCodeOf } from "../../../host/facts/daemonCode";
 import { type ProbeResult } from "../../../host/probe/types";

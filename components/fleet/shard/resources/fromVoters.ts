@@ -10,7 +10,7 @@ import { textOf } from "../../resources/secretText";
 import { type FromVoters, type Shared } from "../shared";
 import { type Outputs } from "../../record";
 import { readState } from "../../state/read";
-import { whyTooNew } from "../../../version";
+import { whyTooNew } from "../../../shared/version";
 import { resolveInput } from "../../resources/source";
 import { referenceTo } from "../../resources/stackRun";
 

@@ -3,7 +3,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { shellWord } from "../../../../hosts/shellWord";
 import { trainingOf } from "../../../host/facts/jobs";
-import { hostList } from "../../report/hostList";
+import { hostList } from "../../../shared/hostList";
 import { type NextStep } from "../../report/report";
 import { failureOf } from "../../run/commandResult";
 import { type RunEnd, type RunStart } from "../../run/hooks";

@@ -10,10 +10,10 @@ import { assignLeader } from "../../../../components/fleet/state/leader";
 import { renderActivate, renderPrepare } from "../../../../components/host/render";
 import { restartsDaemon } from "../../../../components/host/restart";
 import { type ActivatePresent } from "../../../../components/host/spec";
-import { servicesPart } from "../../../../components/services/part";
+import { servicesPart } from "../../../../components/features/services/part";
 import { factsInOrder } from "../../../../lab/simulation/factsInOrder";
 import { planOf } from "../../host/plans";
-import { readServices } from "../../services/read";
+import { readServices } from "../../features/services/read";
 
 const OPTIONS = { inventory: null, clusterToken: null };
 const LOOP = { loop: { command: ["python", "loop.py"], hosts: "leader" } };

@@ -15,7 +15,7 @@ import {
   freeNumber,
   freePort,
   type NodeEntry,
-} from "../../paths/forwarders";
+} from "../../features/paths/forwarders";
 import { itUnless, NEEDS_LOOPBACK_RANGE } from "../../../skip";
 import { nextOutput } from "../../../nextOutput";
 

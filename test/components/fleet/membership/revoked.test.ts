@@ -1,6 +1,6 @@
 import { type CommandDecision } from "../../../../components/fleet/commandDecision";
 import { revocationOf } from "../../../../components/fleet/membership/revoked";
-import { planOf } from "../../identity/fleet";
+import { planOf } from "../../features/identity/fleet";
 import { defer, waiting } from "../decisions";
 
 const UNREACHABLE: CommandDecision = waiting("unreachable", "unreachable");

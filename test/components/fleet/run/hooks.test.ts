@@ -16,7 +16,7 @@ jest.mock("../../../../components/program/features", () => ({
   FEATURES: [
     ...jest.requireActual<{ FEATURES: Feature[] }>("../../../../components/program/features")
       .FEATURES,
-    jest.requireActual<{ motdFeature: Feature }>("../../motd/feature").motdFeature,
+    jest.requireActual<{ motdFeature: Feature }>("../../features/motd/feature").motdFeature,
   ],
 }));
 jest.mock("../../../../components/fleet/settings/features", () => ({
@@ -24,7 +24,7 @@ jest.mock("../../../../components/fleet/settings/features", () => ({
     ...jest.requireActual<{ FEATURE_SETTINGS: object }>(
       "../../../../components/fleet/settings/features",
     ).FEATURE_SETTINGS,
-    ...jest.requireActual<{ motdSettings: object }>("../../motd/settings").motdSettings,
+    ...jest.requireActual<{ motdSettings: object }>("../../features/motd/settings").motdSettings,
   },
 }));
 

@@ -8,7 +8,7 @@ import { type CommandDecision } from "../../../../../components/fleet/commandDec
 import { type Facts, NOTHING_FOUND } from "../../../../../components/host/facts";
 import { type RunningJob } from "../../../../../components/host/facts/jobs";
 import { renderActivate, renderPrepare } from "../../../../../components/host/render";
-import { specsWith } from "../../../services/read";
+import { specsWith } from "../../../features/services/read";
 import { planOf } from "../../../host/plans";
 import { CONNECTION, dialled, ON_MOCKS, quietly, startMocks } from "../../../mocks";
 import { hold } from "../../decisions";

@@ -1,13 +1,13 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { secretEnvPart } from "../../../../../components/jobs/part";
+import { secretEnvPart } from "../../../../../components/features/jobs/part";
 import {
   conflictsIn,
   readSecretEnv,
   secretsOf,
   strayPatterns,
-} from "../../../../../components/jobs/secretEnv";
-import { tailnetPart } from "../../../../../components/tailnet/part";
+} from "../../../../../components/features/jobs/secretEnv";
+import { tailnetPart } from "../../../../../components/features/tailnet/part";
 import { formatFinding } from "../../../../../hosts/finding";
 import { loadInventory } from "../../../../../hosts/inventory";
 import { type PlanOptions } from "../../../../../hosts/plan/planFleet";

@@ -1,6 +1,6 @@
 import { readSettings } from "../../../../../components/fleet/settings/fleetSettings";
 import { splitCommand } from "../../../../../components/fleet/settings/features/serviceCommand";
-import { readServices } from "../../../services/read";
+import { readServices } from "../../../features/services/read";
 
 const ENTRY = { command: "python a.py", hosts: "all" };
 

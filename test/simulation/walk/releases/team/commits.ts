@@ -32,7 +32,7 @@ export class Commits {
       .join("");
   }
 
-  /** Returns a stand-in for the `Clone` of components/gitClone.ts. */
+  /** Returns a stand-in for the `Clone` of components/shared/gitClone.ts. */
   clone(url: string): object {
     const log = (from: string, to: string): string[] =>
       this.all

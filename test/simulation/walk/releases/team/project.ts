@@ -7,7 +7,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { parse, stringify } from "yaml";
 import { recapLast } from "../../../../../cli/recapLast";
 import { UsageError } from "../../../../../cli/usageError";
-import { readRefusal } from "../../../../../components/confirmation/shownInputs";
+import { readRefusal } from "../../../../../components/features/confirmation/shownInputs";
 import { fleet as runFleet } from "../../../../cli/inProcess";
 import { type Activation } from "../fleet";
 import { type TeamFleet, type Version } from "./fleet";

@@ -45,8 +45,8 @@ jest.mock("../../../../../cli/confirm", () => ({
   askPassword: () => Promise.resolve(outside.password),
 }));
 
-jest.mock("../../../../../components/gitClone", () => ({
-  ...jest.requireActual<object>("../../../../../components/gitClone"),
+jest.mock("../../../../../components/shared/gitClone", () => ({
+  ...jest.requireActual<object>("../../../../../components/shared/gitClone"),
   Clone: function Clone(url: string) {
     return outside.commits.clone(url);
   },

@@ -1,0 +1,98 @@
+/** Decides which workers are drained during a run, and describes them for `awaitedBy` at its end. Pure. */
+
+import { type Deploys } from "../../fleet/deploys/deploys";
+import { failureOf } from "../../fleet/run/commandResult";
+import { restarts, type Task, type TaskResult } from "../../fleet/run/task";
+import { TRAINS } from "../../fleet/rollout/holds";
+import { isArmed } from "../../host/facts/pending";
+import { codeDigest } from "../../host/facts/prepared";
+import { type BusyWorker } from "./awaited";
+
+export interface Rules {
+  /** False if no host may switch by itself, because of the settings or for want of a planned leader. */
+  readonly isOn: boolean;
+  /** True in a pass of `fleet repair`, which neither extends a switch nor repeats one that has ended. */
+  readonly isPass: boolean;
+  /** The declared voters and the leader. */
+  readonly voters: readonly string[];
+}
+
+/** Returns whether the host can restart at any time without a controller. A Mac needs its installer. */
+export function maySwitchAlone(task: Task, { isOn, voters }: Rules): boolean {
+  const { name, facts, activate, installer, together, handover, voterStep } = task;
+  if (!isOn || voters.includes(name) || installer || together || handover || voterStep)
+    return false;
+  const canRollBack = !!facts?.release.good && !facts.oldDaemon;
+  return activate.spec.state === "present" && canRollBack && !!facts.paths;
+}
+
+/** Returns whether the host has a switch, armed or ended, to the release that this run wants. */
+function hasSameSwitch({ prepare, activate, facts }: Task): boolean {
+  const pending = facts?.pendingSwitch;
+  if (!pending || prepare.spec.state === "absent" || activate.spec.state === "absent") return false;
+  const isSame =
+    pending.digest === activate.spec.digest && pending.code === codeDigest(prepare.spec);
+  return isSame && activate.decision.kind !== "in-order";
+}
+
+/** Returns whether the host has an armed switch whose code this run's `prepare` would replace. */
+export function hasStagedSwitch({ prepare: { spec }, facts }: Task): boolean {
+  const pending = facts?.pendingSwitch;
+  if (!pending || !isArmed(pending) || pending.isRollback || spec.state === "absent") return false;
+  return pending.code !== codeDigest(spec);
+}
+
+/** Returns whether the host's daemon is as this run wants it, or needs no restart for that. */
+const needsNoRestart = ({ activate, keepsRunning }: Task): boolean =>
+  activate.decision.kind === "in-order" || keepsRunning === true;
+
+/** Returns whether a pass of `fleet repair` leaves the host's switch as it is, armed or ended. */
+export const isLeftByPass = (task: Task, { isPass }: Rules): boolean =>
+  isPass && (hasSameSwitch(task) || !!task.facts?.pendingSwitch?.isRollback);
+
+/** Returns the request that a host gets before the rollout, so that it begins no job on a release that it is leaving. */
+export function beforeRollout(task: Task, rules: Rules): "hold" | "cancel" | undefined {
+  const { facts } = task;
+  if (isLeftByPass(task, rules)) return undefined;
+  if (!maySwitchAlone(task, rules) || needsNoRestart(task))
+    return facts?.pendingSwitch || (facts?.hasDrainLease && !restarts(task)) ? "cancel" : undefined;
+  const isDrained = hasSameSwitch(task) && isArmed(facts?.pendingSwitch);
+  return restarts(task) && !isDrained ? "hold" : undefined;
+}
+
+/** Returns whether a job, and nothing else, has kept the host from its restart. */
+export function waitsForJob({ activate, activateDecision: decision }: TaskResult): boolean {
+  if (activate.kind === "verdict") return activate.verdict.outcome === "deferred";
+  return decision.kind === "waiting" && decision.code === TRAINS.code && !decision.also?.length;
+}
+
+/**
+ * Describes a worker that the run has not activated.
+ * @param isWanted true if the fleet wants this run's release, and hosts may take it by themselves
+ */
+export function workerAfter(
+  task: Task,
+  result: TaskResult,
+  isWanted: boolean,
+  deploys: Deploys | undefined,
+): BusyWorker {
+  // The agent removes a pending switch whenever it tries another release.
+  const hasTried = result.activate.kind === "verdict" && !waitsForJob(result);
+  const hasLostCode = hasTried || (hasStagedSwitch(task) && !result.keepsStaged);
+  return {
+    runsWanted: needsNoRestart(task),
+    runsWithdrawn: deploys?.isWithdrawn(deploys.releaseOn(task.name)) ?? false,
+    isReady: isWanted && waitsForJob(result) && isPrepared(task, result),
+    pending: task.facts?.pendingSwitch,
+    hasLostCode,
+  };
+}
+
+function isPrepared(task: Task, result: TaskResult): boolean {
+  return (["prepare", "secrets", "join"] as const).every(
+    (phase) =>
+      task[phase]?.decision.kind !== "waiting" &&
+      result[phase].kind !== "left out" &&
+      failureOf(result[phase]) === undefined,
+  );
+}

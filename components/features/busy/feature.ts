@@ -1,0 +1,230 @@
+/** `p2p:busyWorkers`: a worker that a job defers is drained, and switches by itself when the job has ended. */
+
+import * as pulumi from "@pulumi/pulumi";
+import { isDeployed } from "../../fleet/deploys/runDeploy";
+import { matchesLimit } from "../../fleet/limit";
+import { type Notice } from "../../fleet/report/notice";
+import { failureOf } from "../../fleet/run/commandResult";
+import {
+  type Feature,
+  type FeatureRun,
+  type RunEnd,
+  type RunStart,
+} from "../../fleet/run/hooks";
+import { noteOwnWork } from "../../fleet/resources/stackRun";
+import { isActivated, type Task, type TaskResult } from "../../fleet/run/task";
+import { isUnattended } from "../../fleet/unattended";
+import { packAgent } from "../../host/agent";
+import { awaitsRun, isArmed } from "../../host/facts/pending";
+import { stageScript } from "../../host/remoteText";
+import { releaseChecksFeature } from "../releaseChecks/feature";
+import { whyDowngrade } from "../../shared/version";
+import { type Awaited, awaitedBy } from "./awaited";
+import { busyNotices, isOverdue } from "./notices";
+import { awaitRun, type PendingRequest } from "./request";
+import { armRequest, leaderStateOf } from "./arming";
+import {
+  beforeRollout,
+  hasStagedSwitch,
+  isLeftByPass,
+  maySwitchAlone,
+  type Rules,
+  waitsForJob,
+  workerAfter,
+} from "./decision";
+import { whyDistrusted } from "./trust";
+
+const STAGE_MILLISECONDS = 60_000;
+
+/** It also runs with `defer`, to cancel what earlier runs have left. */
+export const busyFeature: Feature = (start, checks = []) =>
+  Promise.resolve(new BusyRun(start, checks));
+busyFeature.needs = [releaseChecksFeature];
+
+class BusyRun implements FeatureRun {
+  private readonly rules: Rules;
+  private tasks: readonly Task[] = [];
+  /** Says what each host waits for after the run. */
+  private readonly awaited = new Map<string, Awaited>();
+  private readonly withAgent = new Set<string>();
+  private readonly failures = new Map<string, string>();
+  private said: Notice[] = [];
+
+  constructor(
+    private readonly start: RunStart,
+    private readonly checks: readonly FeatureRun[],
+  ) {
+    const { config, plan } = start;
+    this.rules = {
+      isOn: config.busyWorkers === "drain" && !config.rollout.endJobs && plan.coordinator !== null,
+      isPass: isUnattended(),
+      voters: [...plan.voters.declared, plan.coordinator ?? ""],
+    };
+  }
+
+  async register(tasks: readonly Task[]): Promise<readonly Task[]> {
+    this.tasks = tasks.filter(
+      ({ facts, skipped }) => facts && !skipped && !whyDowngrade("it", facts.writtenBy),
+    );
+    await Promise.all(
+      this.tasks.map(async (task) => {
+        const action = this.includes(task) && beforeRollout(task, this.rules);
+        if (action) await this.send(task, { action });
+      }),
+    );
+    return tasks.map((task) =>
+      maySwitchAlone(task, this.rules)
+        ? { ...task, finishesJobs: true, hasStagedSwitch: hasStagedSwitch(task) }
+        : task,
+    );
+  }
+
+  async finish(end: RunEnd): Promise<void> {
+    const checks = this.checks.flatMap((run) => run.notices?.() ?? []);
+    const distrust = whyDistrusted(end, this.start.plan.coordinator, checks);
+    const isTaken = !!end.wish && isDeployed(end.wish, end.tasks.values(), end.results);
+    await Promise.all(
+      this.tasks.map(async (task) => {
+        const result = end.results.get(task.name);
+        if (!result || !this.includes(task)) return;
+        // A failed request is made up for now, unless an activation has replaced what was pending.
+        const isUnsettled = this.failures.delete(task.name);
+        if (isActivated(result) && !(isUnsettled && task.keepsRunning)) return;
+        const isTrusted = distrust === undefined && !end.trials?.needsCanary(task.name);
+        const awaited = this.decide(task, result, end, { isTrusted, isTaken });
+        await this.apply(task, result, end, awaited, isUnsettled);
+      }),
+    );
+    this.said = this.noticesAfter(end, distrust);
+  }
+
+  /**
+   * Returns what a host waits for.
+   * @param release says whether hosts may take the run's release by themselves, and whether any has taken it
+   */
+  private decide(
+    task: Task,
+    result: TaskResult,
+    { wish, watch }: RunEnd,
+    release: { readonly isTrusted: boolean; readonly isTaken: boolean },
+  ): Awaited {
+    const { rules } = this;
+    if (!maySwitchAlone(task, rules)) return "nothing";
+    const { isTrusted, isTaken } = release;
+    const isLeft = isLeftByPass(task, rules);
+    const worker = workerAfter(task, result, isTrusted && !isLeft, wish?.earlier);
+    if (isLeft && worker.pending?.isRollback) return "earlier switch";
+    // After an attempt that no host has taken, or that has proved bad, the release before is the newest proven one.
+    const earlier = watch?.finding
+      ? wish?.deploy?.from
+      : isTaken
+        ? undefined
+        : wish?.earlier.last?.to;
+    const own = wish?.deploy?.to ?? { id: "", commit: this.start.config.source?.commit ?? null };
+    const wanted = isTrusted && (isTaken || worker.isReady) ? own : earlier;
+    return awaitedBy({ ...worker, runsWithdrawn: worker.runsWithdrawn && !rules.isPass }, wanted);
+  }
+
+  private async apply(
+    task: Task,
+    result: TaskResult,
+    end: RunEnd,
+    awaited: Awaited,
+    isUnsettled: boolean,
+  ): Promise<void> {
+    const { name, facts } = task;
+    const before = beforeRollout(task, this.rules);
+    const release = facts?.release.current ?? null;
+    const leader = this.start.plan.coordinator;
+    const request =
+      awaited === "wanted release"
+        ? armRequest(task, this.start, end)
+        : awaited === "run" && awaitRun({ node: name, release, leader }, end.wish?.earlier.last);
+    const isKept = awaited === "earlier switch";
+    if (isKept && before === "hold") await this.send(task, { action: "release" });
+    if (isKept || (request && (await this.send(task, request))))
+      return void this.awaited.set(name, awaited);
+    // An agent that defers its restart drains the host.
+    const hasDeferred =
+      this.rules.isOn && result.activate.kind === "verdict" && waitsForJob(result);
+    const isArmedStill = before === undefined && isArmed(facts?.pendingSwitch);
+    // A pass keeps the record of a switch that has ended, or the next pass would arm it again.
+    const action = isLeftByPass(task, this.rules) && !isArmedStill ? "release" : "cancel";
+    if (isUnsettled || request || before === "hold" || hasDeferred || isArmedStill)
+      await this.send(task, { action });
+    this.awaited.set(name, "nothing");
+  }
+
+  notices(): readonly Notice[] {
+    return this.said;
+  }
+
+  private includes({ name }: Task): boolean {
+    return matchesLimit(name, this.start.config.limit) && !this.start.partial.leavesOut(name);
+  }
+
+  /** Sends a request, and returns whether it was carried out. A preview assumes that it would be. */
+  private async send(task: Task, request: PendingRequest): Promise<boolean> {
+    const [arms, wasArmed] = [request.action === "arm", isArmed(task.facts?.pendingSwitch)];
+    if (wasArmed) noteOwnWork();
+    const failure = pulumi.runtime.isDryRun() ? undefined : await this.deliver(task, request);
+    const what = arms ? "armed" : request.action === "cancel" ? "cancelled" : "checked";
+    if (failure !== undefined && (arms || wasArmed) && !this.failures.has(task.name))
+      this.failures.set(task.name, `its switch could not be ${what}: ${failure}`);
+    return failure === undefined;
+  }
+
+  /** Returns the reason if the request has failed. */
+  private async deliver(task: Task, request: PendingRequest): Promise<string | undefined> {
+    const { name, connection, facts } = task;
+    const { connector } = this.start;
+    if (facts?.installedAgent !== packAgent().digest && !this.withAgent.has(name)) {
+      const script = { ...stageScript(), deadline: STAGE_MILLISECONDS };
+      const failure = await connector.stage(connection, script);
+      if (failure !== undefined) return failure;
+      this.withAgent.add(name);
+    }
+    const stdin = JSON.stringify({ node: name, ...request });
+    const result = await connector.runPhase(connection, "pending", stdin);
+    const release =
+      result.kind === "verdict" && request.action === "cancel" && result.verdict.release;
+    const hasSwitched = release && ![facts?.release.good, facts?.release.current].includes(release);
+    return failureOf(result) ?? (hasSwitched ? "it has switched during this run" : undefined);
+  }
+
+  private noticesAfter(end: RunEnd, distrust: string | undefined): Notice[] {
+    const { config, plan } = this.start;
+    const awaiting = (what: Awaited): Task[] =>
+      this.tasks.filter(({ name }) => this.awaited.get(name) === what && !this.failures.has(name));
+    const namesOf = (tasks: readonly Task[]): string[] => tasks.map(({ name }) => name).sort();
+    const earlier = awaiting("earlier switch");
+    const kept = earlier.filter(({ facts }) => !awaitsRun(facts?.pendingSwitch));
+    const pending = namesOf(awaiting("wanted release"));
+    const deferred = [...end.results].flatMap(([name, one]) => (waitsForJob(one) ? name : []));
+    const isSettled = (name: string): boolean =>
+      (this.awaited.get(name) ?? "nothing") !== "nothing";
+    // The plugin runs each command once, and so cannot wait.
+    const mayWait = config.busyWorkers === "drain" && config.commandRunner === "program";
+    // Nobody is to wait for code that has proved bad.
+    const canWait = mayWait && !end.watch?.finding;
+    const waiting = canWait ? deferred.filter((name) => !isSettled(name)).sort() : [];
+    const hosts = {
+      pending,
+      kept: new Map(
+        kept.flatMap(({ name, facts }) =>
+          facts?.pendingSwitch ? [[name, facts.pendingSwitch]] : [],
+        ),
+      ),
+      needRun: namesOf([...awaiting("run"), ...earlier.filter((task) => !kept.includes(task))]),
+      cancelled: namesOf(awaiting("nothing").filter(({ facts }) => isArmed(facts?.pendingSwitch))),
+      waiting,
+      overdue: namesOf(
+        this.tasks.filter(({ name, facts }) => deferred.includes(name) && isOverdue(facts)),
+      ),
+      leader: { name: plan.coordinator ?? "", state: leaderStateOf(this.start, end) },
+      distrust,
+      failures: this.failures,
+    };
+    return busyNotices(hosts, pulumi.getStack(), pending.length > 0 ? waiting : config.limit);
+  }
+}

@@ -1,0 +1,102 @@
+/** Words what a run has done about busy hosts, for its plan and its recap. Pure. */
+
+import { shellWord } from "../../../hosts/shellWord";
+import { condition } from "../../fleet/conditions/catalogue";
+import { flagOf, WAIT_FOR_JOBS } from "../../fleet/overrides";
+import { groupBy } from "../../shared/groupBy";
+import { hostList } from "../../shared/hostList";
+import { type Notice, notice } from "../../fleet/report/notice";
+import { type Facts } from "../../host/facts";
+import { evaluationsOf, trainingOf } from "../../host/facts/jobs";
+import { type PendingSwitch, targetOf } from "../../host/facts/pending";
+import { LEADER_MINUTES, PENDING_HOURS } from "./request";
+
+const SWITCH_UNSETTLED = condition({
+  code: "switch-unsettled",
+  light: "yellow",
+  text: "A host's pending switch could not be armed or cancelled.",
+  remedy: "see what is pending with fleet status, and run up again",
+});
+
+const SHOWN_HOSTS = 6;
+
+export interface BusyHosts {
+  /** These hosts switch by themselves. */
+  readonly pending: readonly string[];
+  /** These hosts keep the switch that an earlier command has armed. */
+  readonly kept: ReadonlyMap<string, PendingSwitch>;
+  /** These hosts are drained, until another run gives them the wanted release. */
+  readonly needRun: readonly string[];
+  readonly cancelled: readonly string[];
+  readonly leader: { readonly name: string; readonly state: "ready" | "awaited" | "behind" };
+  /** These hosts wait for a job, and need another run. */
+  readonly waiting: readonly string[];
+  /** These hosts wait for a job that is older than `PENDING_HOURS`. */
+  readonly overdue: readonly string[];
+  /** Says why no host may take this release by itself. */
+  readonly distrust: string | undefined;
+  /** Says for each host what could not be done there. */
+  readonly failures: ReadonlyMap<string, string>;
+}
+
+export const isOverdue = (facts: Facts | undefined): boolean =>
+  [...trainingOf(facts), ...evaluationsOf(facts)].some(
+    ({ ageSeconds }) => ageSeconds > PENDING_HOURS * 3600,
+  );
+
+/** @param limit the hosts to which the command that waits is limited; none for all */
+export function busyNotices(hosts: BusyHosts, stack: string, limit: readonly string[]): Notice[] {
+  const about = (names: readonly string[], text: string): Notice[] =>
+    names.length === 0
+      ? []
+      : [
+          {
+            light: "green",
+            reason: `${hostList(names, SHOWN_HOSTS)}: ${text}`,
+            isAboutRelease: true,
+            isAboutSwitch: true,
+          },
+        ];
+  const limitFlag = limit.length > 0 ? ` --limit ${shellWord(limit.join())}` : "";
+  const command = `npx fleet up ${flagOf(WAIT_FOR_JOBS)}${limitFlag} --stack ${shellWord(stack)}`;
+  const because = hosts.distrust === undefined ? "" : `, because ${hosts.distrust}`;
+  return [
+    ...[...hosts.failures].map(([host, why]) => notice(SWITCH_UNSETTLED, `${host}: ${why}`)),
+    ...about(hosts.cancelled, "the pending switch is cancelled"),
+    ...about(
+      hosts.pending,
+      `${describeWait(hosts.leader)}; this expires after ${PENDING_HOURS} hours`,
+    ).map((one) => ({ ...one, pendingHosts: hosts.pending })),
+    ...groupBy(
+      [...hosts.kept],
+      ([, pending]) => targetOf(pending),
+      ([[, pending]], alike) =>
+        about(
+          alike.map(([name]) => name).sort(),
+          `keeps its pending switch to ${targetOf(pending)}`,
+        ),
+    ).flat(),
+    ...about(
+      hosts.needRun,
+      `claims nothing new until a run gives it the fleet's release, for at most ${PENDING_HOURS} hours`,
+    ),
+    ...about(
+      hosts.waiting,
+      `will not switch by itself${because}; to wait for its job: ${command}`,
+    ).map((one) => ({ ...one, needsPin: true as const })),
+    // This has no exact age, so that the next run has the same outputs.
+    ...about(
+      hosts.overdue,
+      `its job has run for more than ${PENDING_HOURS} hours; fleet why shows whether it still uses the GPU`,
+    ),
+  ];
+}
+
+function describeWait({ name, state }: BusyHosts["leader"]): string {
+  if (state === "behind")
+    return `works on with its old code until the leader ${name} runs the new one, and then switches by itself after its job`;
+  const switches = "claims nothing new, and switches by itself once its job has ended";
+  return state === "ready"
+    ? switches
+    : `${switches} and ${name} runs this code; after its job it waits ${LEADER_MINUTES} minutes for that installation, and then works on with its old code`;
+}

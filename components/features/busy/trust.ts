@@ -1,0 +1,55 @@
+/** Decides whether a release is safe enough for hosts to take it while nobody watches. Pure. */
+
+import { type Notice } from "../../fleet/report/notice";
+import { mayBeWorking } from "../../fleet/quorum";
+import { failureOf } from "../../fleet/run/commandResult";
+import { type RunEnd } from "../../fleet/run/hooks";
+import { isActivated, type Task, type TaskResult } from "../../fleet/run/task";
+import { blameFor } from "../../fleet/rollout/failures";
+import { isPlanned } from "../../fleet/rollout/forecast";
+import { CLAIMS_REFUSED } from "../../fleet/work/conditions";
+import { bringsNewCode, commitOf, hasFailedBefore } from "../../host/restart";
+
+/**
+ * Returns why no host may switch by itself, or undefined if hosts with proven code may.
+ * @param checks what the checks of the release have reported
+ */
+export function whyDistrusted(
+  { tasks, results, watch }: RunEnd,
+  leaderName: string | null,
+  checks: readonly Notice[],
+): string | undefined {
+  const failed = [...tasks.values()].find((task) => hasFailed(task, results.get(task.name)));
+  if (failed) return `the release has failed on ${failed.name}`;
+  if (watch?.finding?.kind === "leads") return "the release splits the fleet";
+  if (checks.some(({ code }) => code === CLAIMS_REFUSED.code)) return "the leader refuses claims";
+  const leader = tasks.get(leaderName ?? "");
+  const isBehind = leader && !getsRelease(results.get(leader.name)) && lacksOnlyPackages(leader);
+  return isBehind ? "the leader lacks the new packages" : undefined;
+}
+
+const getsRelease = (result: TaskResult | undefined): boolean =>
+  isActivated(result) || isPlanned(result);
+
+/** A first installation, a repair, a daemon that was down or a host's own trouble says nothing about the release. */
+function hasFailed(task: Task, result: TaskResult | undefined): boolean {
+  const { name, facts, activate } = task;
+  const { spec } = activate;
+  if (spec.state === "absent" || !facts?.release.good) return false;
+  const answer = result?.activate;
+  const hasStartedAgain = answer?.kind === "verdict" && answer.verdict.rollback?.ok;
+  if (!mayBeWorking(name, facts) && !hasStartedAgain) return false;
+  const isNew = facts.release.good !== spec.digest || bringsNewCode(spec, facts);
+  const failsNow =
+    answer?.kind === "verdict" &&
+    failureOf(answer) !== undefined &&
+    blameFor(answer.verdict, false) === "change";
+  return (isNew && failsNow) || (!getsRelease(result) && hasFailedBefore(spec, facts));
+}
+
+/** A worker sees only the leader's commit, and so could not wait for its packages. */
+function lacksOnlyPackages({ activate: { spec }, facts }: Task): boolean {
+  if (!facts || spec.state === "absent") return false;
+  const hasCommit = (facts.release.goodCommit ?? null) === commitOf(spec.release);
+  return hasCommit && bringsNewCode(spec, facts);
+}

@@ -1,0 +1,41 @@
+/** Files that keep themselves current, and the standby's copy: receivers pull them through the transfers. */
+
+import { type Notice } from "../../fleet/report/notice";
+import { type Feature, type FeatureRun, type RunEnd } from "../../fleet/run/hooks";
+import { sha256 } from "../../host/digest";
+import { carriesTransfers } from "../../fleet/settings/transfersMode";
+import { assignLeader } from "../../fleet/state/leader";
+import { copiesNotices } from "./notices";
+import { copierProgram, copiesPart } from "./part";
+import { standbyRules } from "./standbyRules";
+import { uncoveredStorage } from "./uncovered";
+import { aboutCopies, aboutData, restoreNotices, withPrefetch } from "./resources";
+
+export const copiesFeature: Feature = (start): Promise<FeatureRun> => {
+  const { config, connector, plan, previous } = start;
+  const said =
+    config.state === "present" ? copiesNotices(config, plan, previous.knowsCopies === true) : [];
+  const notices = said.map((reason): Notice => ({ light: "green", reason }));
+  if (config.state === "present")
+    notices.push(...uncoveredStorage(start.text, start.shardPlan, config));
+  const finish = async (end: RunEnd): Promise<void> => {
+    const ofCopies = await aboutCopies(end, start);
+    notices.push(...aboutData(end, start), ...ofCopies, ...restoreNotices(end));
+  };
+  if (!carriesTransfers(config)) return Promise.resolve({ finish, notices: () => notices });
+  const former = assignLeader(plan.coordinator, previous.leader).movedFrom.map(({ host }) => host);
+  const standby = config.standby ? standbyRules(config.standby, former) : undefined;
+  return Promise.resolve({
+    staged: new Map([[sha256(copierProgram()), copierProgram()]]),
+    // The placeholder of self-provisioned machines is not in the plan, and a guest may use no transfers.
+    part: (host) =>
+      plan.hosts.has(host.name) ? copiesPart(host, config.copies, standby) : undefined,
+    register: (tasks) => {
+      const isFailover = plan.failover !== undefined;
+      return Promise.resolve(standby ? withPrefetch(tasks, former, connector, isFailover) : tasks);
+    },
+    finish,
+    notices: () => notices,
+    outputs: () => Promise.resolve({ copies: Object.keys(config.copies).sort() }),
+  });
+};

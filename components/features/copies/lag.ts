@@ -1,0 +1,48 @@
+/** Sums up a receiver's replication lag, and the copies that keep failing. Pure. */
+
+import { describeAge } from "../../shared/age";
+import { plural, size } from "../../fleet/report/amounts";
+import { type CopiesFact } from "../../host/facts/transfers";
+
+export interface Lag {
+  readonly files: number;
+  readonly bytes: number;
+  /** The time since the oldest missing file was first listed by its source. */
+  readonly seconds: number;
+  /** `current`, `not compared yet`, or such as `2 files (1.5 GiB) behind for 4 min`. */
+  readonly text: string;
+  /** One sentence for each copy that keeps failing, or that only a person can unblock. */
+  readonly failing: readonly string[];
+  /** One sentence for each failure that a retry may still resolve. */
+  readonly waiting: readonly string[];
+}
+
+/** Retrying does not resolve these kinds of error, so they are reported at once. */
+const PERMANENT_KINDS = ["disk", "quota", "size", "damaged"];
+
+export function lagOf({ running, rules }: CopiesFact): Lag {
+  const files = rules.reduce((sum, rule) => sum + rule.behindFiles, 0);
+  const bytes = rules.reduce((sum, rule) => sum + rule.behindBytes, 0);
+  const seconds = Math.max(0, ...rules.map((rule) => rule.behindSeconds));
+  const lag = { files, bytes, seconds };
+  if (!running)
+    return { ...lag, text: "unknown", failing: ["the copier is not running"], waiting: [] };
+  const problems = rules.flatMap(({ name, problems: all }) =>
+    all.map(({ source, kind, error, persists, seconds: lasted }) => ({
+      fails: persists || PERMANENT_KINDS.includes(kind),
+      text: `copy ${name}${source === "" ? "" : ` from ${source}`}, for ${describeAge(lasted)}: ${error}`,
+    })),
+  );
+  const unlisted = rules
+    .filter((rule) => rule.failingSources > rule.problems.length)
+    .map((rule) => `copy ${rule.name} fails from ${rule.failingSources} nodes in all`);
+  const failing = [...problems.filter(({ fails }) => fails).map(({ text }) => text), ...unlisted];
+  const waiting = problems.filter(({ fails }) => !fails).map(({ text }) => text);
+  if (files > 0) {
+    const text = `${plural(files, "file")} (${size(bytes)}) behind for ${describeAge(seconds)}`;
+    return { ...lag, text, failing, waiting };
+  }
+  const isUnchecked = rules.some(({ checkedSeconds }) => checkedSeconds === null);
+  const known = problems.length > 0 ? "not known to be current" : "current";
+  return { ...lag, text: isUnchecked ? "not compared yet" : known, failing, waiting };
+}

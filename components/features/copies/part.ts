@@ -1,0 +1,110 @@
+/** Declares a host's files for copies: the copier, and on a receiver its rules and its service. Pure. */
+
+import { acceptsTraining } from "../../../hosts/plan/training";
+import { type DeployHostPlan } from "../../../hosts/plan/types";
+import { matchesLimit, uselessPatterns } from "../../fleet/limit";
+import { EMPTY_PART, plain, staged } from "../../host/hostPart";
+import { BASE, VENV_PYTHON } from "../../host/names";
+import { onePythonFile } from "../../host/onePythonFile";
+import { type HostPart } from "../../host/spec";
+import { type CopyRule, type CopyRules, MAX_PATTERNS } from "../../fleet/settings/features/copies";
+import { withoutConversions } from "../../ringrift/copies";
+import { type StandbyRules } from "./standbyRules";
+
+/** The copier is installed beside the forwarder, which starts it and shares its list of nodes. */
+export const COPIER = `${BASE}/paths/copier.py`;
+export const RULES = `${BASE}/paths/copies.json`;
+/** payload/agent/facts/copy_status.py compares the file with this exact text. */
+const NO_RULES = '{"rules": []}\n';
+const GROUPS = ["leader", "workers", "trainers"];
+
+type Receiver = Pick<DeployHostPlan, "name" | "coordinator" | "trains" | "jobSwitches"> &
+  Partial<Pick<DeployHostPlan, "environment">>;
+
+export const copierProgram = onePythonFile("The copier", "copies.copier");
+
+function receives(host: Receiver, { from, to }: CopyRule): boolean {
+  if (from === "workers" || host.coordinator) return from === "workers" && host.coordinator;
+  return to.some((word) =>
+    word === "trainers" ? host.trains : word === "workers" || matchesLimit(host.name, [word]),
+  );
+}
+
+/** The daemon asks nvidia-smi and not the inventory, so the copier of a host without `gpu` has to ask too. */
+function receivesWithGpu(host: Receiver, { to }: CopyRule): boolean {
+  const { coordinator, jobSwitches, environment } = host;
+  if (coordinator || environment === undefined || !to.includes("trainers")) return false;
+  return acceptsTraining(jobSwitches?.training, coordinator, environment);
+}
+
+/** Renders a rule in the form that payload/copies/copy_rules.py parses. */
+function renderRule(host: Receiver, name: string, rule: CopyRule) {
+  const { files, into, interval, maxDatabase, quota } = rule;
+  const exclude = withoutConversions(files, rule.exclude).slice(0, MAX_PATTERNS);
+  return {
+    name,
+    files,
+    exclude,
+    interval,
+    maxDatabase,
+    ...(into === null ? {} : { into, quota }),
+    ...(receives(host, rule) ? {} : { needsGpu: true }),
+  };
+}
+
+/** Renders a host's copies.json, or null if it receives nothing. A leader needs the standby's rules for a move. */
+export function renderRules(
+  host: Receiver,
+  rules: CopyRules,
+  standby?: StandbyRules,
+): string | null {
+  const own = Object.entries(rules)
+    .filter(([, rule]) => receives(host, rule) || receivesWithGpu(host, rule))
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .map(([name, rule]) => renderRule(host, name, rule));
+  const needsStandbyRules =
+    standby !== undefined && (host.coordinator || host.name === standby.host);
+  if (own.length === 0 && !needsStandbyRules) return null;
+  return `${JSON.stringify({ rules: own, ...(needsStandbyRules ? { standby } : {}) }, null, 2)}\n`;
+}
+
+/** Every host has the program, because any may be a source. The service reloads its rules by itself. */
+export function copiesPart(
+  host: DeployHostPlan,
+  rules: CopyRules,
+  standby?: StandbyRules,
+): HostPart {
+  const text = renderRules(host, rules, standby);
+  const copier = staged(COPIER, copierProgram());
+  // A run removes no file, so a former receiver gets an empty one.
+  if (text === null) return { ...EMPTY_PART, files: [copier, plain(RULES, NO_RULES, "root")] };
+  return {
+    ...EMPTY_PART,
+    files: [copier, plain(RULES, text, "root")],
+    services: [
+      {
+        name: "copier",
+        argv: [VENV_PYTHON, "-IB", COPIER, "run"],
+        environment: { PYTHONUNBUFFERED: "1" },
+        user: host.connection.user,
+        tools: [],
+        files: [COPIER],
+        secrets: {},
+        ready: null,
+        readySeconds: 10,
+        cutsOff: false,
+      },
+    ],
+  };
+}
+
+/** Warns of each host pattern that selects no worker, probably because of a typing error. */
+export function uselessReceivers(rules: CopyRules, hosts: readonly Receiver[]): string[] {
+  const workers = hosts.filter(({ coordinator }) => !coordinator).map(({ name }) => name);
+  return Object.entries(rules).flatMap(([name, { to }]) =>
+    uselessPatterns(
+      to.filter((word) => !GROUPS.includes(word)),
+      workers,
+    ).map((pattern) => `p2p:copies.${name}.to: ${pattern} matches no worker`),
+  );
+}

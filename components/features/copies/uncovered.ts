@@ -1,0 +1,62 @@
+/** Warns of the folders in `storage_paths` that no copy covers. Pure. */
+
+import { posix } from "node:path";
+import { type FleetPlan } from "../../../hosts/plan/types";
+import { storagePathsOf } from "../../../hosts/storagePaths";
+import { type Notice, notice } from "../../fleet/report/notice";
+import { type FleetSettings } from "../../fleet/settings/fleetSettings";
+import { STANDBY_FILES } from "../../ringrift/copies";
+import { condition } from "../../fleet/conditions/catalogue";
+
+const FOLDER_NOT_COPIED = condition({
+  code: "folder-not-copied",
+  light: "yellow",
+  text: "No copy covers a folder of the leader's storage_paths.",
+  remedy: "list an archive in p2p:standby.archives, and link a working folder into the checkout",
+});
+
+const ARCHIVES = "If they are archives, list them or their volume in p2p:standby.archives";
+const REMEDY =
+  "Copies read only below ai-service. If the programs work in such a folder, make data/games, data/training or models there a link to the folder, and name the link in storage_paths; back up other folders yourself";
+
+/** Returns a notice for each such host. It is yellow if a failover would lose these files. */
+export function uncoveredStorage(
+  inventory: string,
+  plan: Pick<FleetPlan, "hosts" | "coordinator">,
+  { copies, standby }: Pick<FleetSettings, "copies" | "standby">,
+): Notice[] {
+  const ofStandby = standby
+    ? [...STANDBY_FILES.files, ...(standby.games ? STANDBY_FILES.games : [])]
+    : [];
+  return [...plan.hosts.values()].flatMap((host): Notice[] => {
+    if (host.action !== "deploy") return [];
+    const leads = host.name === plan.coordinator;
+    const rules = Object.values(copies).filter(({ from }) => (from === "leader") === leads);
+    const patterns = [...rules.flatMap(({ files }) => files), ...(leads ? ofStandby : [])];
+    const uncovered = Object.entries(storagePathsOf(inventory, host)).filter(
+      ([kind, path]) =>
+        kind !== "logs" &&
+        !standby?.archives?.some((archive) => `${path}/`.startsWith(posix.join(archive, "/"))) &&
+        !patterns.some((pattern) => reaches(`${host.aiServicePath}/${pattern}`, path)),
+    );
+    if (uncovered.length === 0) return [];
+    const isMissed = leads && uncovered.some(([kind]) => kindsOf(standby).includes(kind));
+    const folders = uncovered.map(([kind, path]) => `${kind} (${path})`).join(", ");
+    const ifArchive = standby ? `${ARCHIVES}. ` : "";
+    const reason = `no copy covers these storage_paths of ${host.name}: ${folders}. ${ifArchive}${REMEDY}`;
+    return [notice(FOLDER_NOT_COPIED, reason, isMissed ? "yellow" : "green")];
+  });
+}
+
+/** Returns the keys of `storage_paths` whose data the standby is meant to have. */
+function kindsOf(standby: FleetSettings["standby"]): string[] {
+  return standby
+    ? ["models", "training_data", "npz", ...(standby.games ? ["games", "databases"] : [])]
+    : [];
+}
+
+/** Returns whether a pattern takes files from the folder. */
+function reaches(pattern: string, folder: string): boolean {
+  const [top = "", rest] = pattern.split("**");
+  return rest === undefined ? posix.dirname(pattern) === folder : `${folder}/`.startsWith(top);
+}

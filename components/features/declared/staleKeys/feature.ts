@@ -1,0 +1,84 @@
+/** Says which edits of the inventory wait for a restart. A run does not restart for them, because that would end jobs. */
+
+import * as pulumi from "@pulumi/pulumi";
+import { shellWord } from "../../../../hosts/shellWord";
+import { hostList } from "../../../shared/hostList";
+import { type Notice } from "../../../fleet/report/notice";
+import { limitFor } from "../../../fleet/report/retry";
+import { type Feature, type RunEnd } from "../../../fleet/run/hooks";
+import { restarts, type Task, type TaskResult } from "../../../fleet/run/task";
+import { isPlanned } from "../../../fleet/rollout/forecast";
+import { canonicalJson, shortDigest } from "../../../host/digest";
+import { SERVICE_RESTART } from "../../../host/restart";
+import { valuesReadAtStart } from "../../../ringrift/startKeys";
+import { describeKeys } from "./text";
+
+const SHOWN_HOSTS = 6;
+
+export const staleKeysFeature: Feature = ({ inventory, plan }) => {
+  let notices: Notice[] = [];
+  const readAtStart = (node: string) =>
+    Object.fromEntries(
+      Object.entries(valuesReadAtStart(inventory.root, plan, node)).map(([key, value]) => [
+        key,
+        value && typeof value === "object" ? shortDigest(value) : canonicalJson(value),
+      ]),
+    );
+  return Promise.resolve({
+    extend: (options) => ({ ...options, readAtStart }),
+    finish: (end) => Promise.resolve(void (notices = noticesOf(end, [...plan.hosts.keys()]))),
+    notices: () => notices,
+  });
+};
+
+function noticesOf({ tasks, results }: RunEnd, all: readonly string[]): Notice[] {
+  const found = [...tasks].map(([name, task]) => ({
+    name,
+    keys: keysAfter(task, results.get(name)),
+  }));
+  const about = (some: typeof found, text: string): Notice[] => {
+    const hosts = some.map(({ name }) => name).sort();
+    if (hosts.length === 0) return [];
+    const command = `npx fleet restart ${shellWord(limitFor(hosts, all) ?? "")} --stack ${shellWord(pulumi.getStack())}`;
+    const when = pulumi.runtime.isDryRun() ? " after up" : "";
+    const reason = `${hostList(hosts, SHOWN_HOSTS)}: ${text}; to apply the edit${when}: ${command}`;
+    return [{ light: "green", reason, isAboutRelease: true }];
+  };
+  const keys = [...new Set(found.flatMap((one) => one.keys ?? []))].sort();
+  return [
+    ...about(
+      found.filter((one) => one.keys?.length),
+      `the daemon keeps ${describeKeys(keys)} until it restarts`,
+    ),
+    ...about(
+      found.filter((one) => !one.keys),
+      "this edit of the inventory may need a restart, because no record shows what the daemon has read",
+    ),
+  ];
+}
+
+/** Returns the keys for which the run leaves a daemon with old values, or undefined if that is unknown. */
+function keysAfter(task: Task, result: TaskResult | undefined): readonly string[] | undefined {
+  const { prepare, facts } = task;
+  const files = prepare.spec.state === "present" ? prepare.spec.files : [];
+  const copy = files.find((file) => file.readAtStart);
+  if (!copy || facts?.service?.state !== "running" || isRestarted(task, result)) return [];
+  const getsCopy = pulumi.runtime.isDryRun()
+    ? prepare.decision.kind === "needed" && result?.prepare.kind === "not run"
+    : result?.prepare.kind === "verdict" &&
+      (result.prepare.verdict.ok || hasChanged(result.prepare, copy.path));
+  if (facts.staleKeys) return getsCopy ? facts.staleKeys.afterPrepare : facts.staleKeys.now;
+  const present = facts.files[copy.path];
+  return getsCopy && present && (present.madeFrom ?? present.digest) !== copy.digest
+    ? undefined
+    : [];
+}
+
+function isRestarted(task: Task, result: TaskResult | undefined): boolean {
+  if (pulumi.runtime.isDryRun()) return restarts(task) && isPlanned(result);
+  return result !== undefined && hasChanged(result.activate, SERVICE_RESTART);
+}
+
+const hasChanged = (result: TaskResult["prepare"], step: string): boolean =>
+  result.kind === "verdict" &&
+  result.verdict.steps.some(({ name, status }) => name === step && status === "changed");

@@ -1,0 +1,129 @@
+/** Whether the standby replaces the leader. Pure. */
+
+import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
+import { describeAge } from "../../shared/age";
+import { describeCopy, isFresh, standbyCopyOf } from "../copies/standbyCopy";
+import { NOTABLE_SECONDS } from "../../fleet/checks/leaderContact";
+import { GRACE_SECONDS } from "../../fleet/leader/leadership";
+import { CRASH_LOOP, isAlive } from "../../fleet/quorum";
+import { whyNoStandby } from "../../fleet/settings/features/standby";
+import { type Facts } from "../../host/facts";
+import { findStorageProblem } from "../../host/facts/storage";
+
+/** What a run has done about a host's daemon. `waiting`: it has work that was held or deferred. `failed`: also if it has had all its starts. */
+export type Treatment = "none" | "started" | "failed" | "waiting";
+
+export interface FailoverSituation {
+  readonly plan: FleetPlan;
+  /** `p2p:standby`. */
+  readonly standby: string | undefined;
+  readonly afterSeconds: number;
+  /** undefined for a host that could not be probed. */
+  readonly facts: (host: string) => Facts | undefined;
+  readonly treatment: (host: string) => Treatment;
+}
+
+export type FailoverDecision =
+  /** Too few voters miss the leader. */
+  | { readonly kind: "none" }
+  | { readonly kind: "wait" | "refuse"; readonly why: string }
+  | { readonly kind: "promote"; readonly from: string; readonly to: string; readonly why: string };
+
+/** Only the voters' word counts. That the controller cannot reach the leader proves nothing. */
+export function decideFailover(situation: FailoverSituation): FailoverDecision {
+  const { plan, standby, afterSeconds, facts } = situation;
+  const leader = plan.coordinator;
+  if (leader === null) return { kind: "none" };
+  const absences = plan.voters.effective.flatMap((voter) => {
+    const absence = facts(voter)?.paths?.absence;
+    return absence?.leader === leader ? [absence] : [];
+  });
+  const longestFirst = absences.map(({ missedSeconds }) => missedSeconds).sort((a, b) => b - a);
+  const missed = longestFirst[plan.voters.quorum - 1] ?? 0;
+  if (missed < Math.min(afterSeconds, NOTABLE_SECONDS)) return { kind: "none" };
+
+  const absent = `most voters have missed the leader ${leader} for ${describeAge(missed)}`;
+  const hindered = (kind: "wait" | "refuse", reason: string): FailoverDecision => ({
+    kind,
+    why: `${absent}, but ${reason}`,
+  });
+  if (missed < afterSeconds) return hindered("wait", `the limit is ${describeAge(afterSeconds)}`);
+  const hope = whyLeaderReturns(leader, situation);
+  if (hope !== undefined) return hindered("wait", hope);
+  const unfit = whyNoFailover(plan, standby);
+  if (unfit !== undefined || standby === undefined) return hindered("refuse", unfit ?? NO_STANDBY);
+  // The latest contact of any voter: the standby may have lost the leader, and its copies, long before the others.
+  const heard = absences.flatMap(({ heardSecondsAgo }) => heardSecondsAgo ?? []);
+  const unready = whyUnready(
+    standby,
+    leader,
+    heard.length > 0 ? Math.min(...heard) : missed,
+    situation,
+  );
+  if (unready !== undefined) return hindered("refuse", `the standby ${standby} ${unready}`);
+  return { kind: "promote", from: leader, to: standby, why: absent };
+}
+
+const STOPPED = "its daemon is only stopped";
+const NO_STANDBY = "p2p:standby names no host";
+
+/** Why this fleet cannot fail over, whatever happens to its leader; undefined if it can. */
+export function whyNoFailover(plan: FleetPlan, standby: string | undefined): string | undefined {
+  if (plan.failover) return "the fleet has failed over once, and nobody has chosen a leader since";
+  if (standby === undefined) return NO_STANDBY;
+  const unfit = whyNoStandby(standby, plan);
+  if (unfit !== undefined) return unfit;
+  const host = probed(plan, standby);
+  if (!host) return `the standby ${standby} is self-managed, so no run can promote it`;
+  if (host.relay) return `the standby ${standby} is in relay mode, so it cannot lead`;
+  if (!host.forwarded) return "without p2p:paths no voter keeps track of the leader";
+  const { quorum } = plan.voters;
+  const witnesses = witnessesOf(plan).length;
+  return witnesses < quorum
+    ? `${quorum} voters have to miss the leader, and a run can ask only ${witnesses}; add voters`
+    : undefined;
+}
+
+/** Returns the voters that a run can ask whether they miss the leader. */
+export function witnessesOf(plan: FleetPlan): string[] {
+  return plan.voters.effective
+    .filter((name) => name !== plan.coordinator && probed(plan, name))
+    .sort();
+}
+
+function probed(plan: FleetPlan, name: string): DeployHostPlan | undefined {
+  const host = plan.hosts.get(name);
+  return host?.action === "deploy" && !host.selfManaged ? host : undefined;
+}
+
+/** A leader that a start brings back has all its data, so that comes first. */
+function whyLeaderReturns(leader: string, situation: FailoverSituation): string | undefined {
+  const facts = situation.facts(leader);
+  const treatment = situation.treatment(leader);
+  if (treatment === "started") return "this pass has started its daemon";
+  const unmounted = facts && findStorageProblem(facts, "unmounted");
+  if (unmounted !== undefined) return `its daemon waits, because ${unmounted}`;
+  const service = facts?.service;
+  if (!facts || !service || treatment === "failed") return undefined;
+  if (service.state === "stopped") return STOPPED;
+  if (service.restarts >= CRASH_LOOP && !isAlive(leader, facts)) return undefined;
+  // A daemon that is killed because it stops too slowly counts as failed.
+  if (service.state === "failed") return STOPPED;
+  // Both times are from the host's clock.
+  const uptime = Date.parse(facts.at) / 1000 - (service.startedAt ?? -Infinity);
+  return uptime < GRACE_SECONDS ? "its daemon has just started" : undefined;
+}
+
+function whyUnready(
+  standby: string,
+  leader: string,
+  goneSeconds: number,
+  { facts, treatment }: FailoverSituation,
+): string | undefined {
+  const found = facts(standby);
+  if (!found) return "cannot be reached";
+  if (["failed", "waiting"].includes(treatment(standby))) return "needs a repair itself";
+  const copy = standbyCopyOf(found);
+  if (isFresh(copy, leader, goneSeconds)) return undefined;
+  return `has no fresh copy${copy ? ` (${describeCopy(copy)})` : ""}; fleet leader ${standby} --write and fleet up move the leader all the same`;
+}

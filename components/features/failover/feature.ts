@@ -1,0 +1,134 @@
+/**
+ * Failover, the last step of an unattended run. It changes no host: it only records the new leader and its term in the
+ * stack, and the next run makes the move. So no host knows of a failover that the stack could forget.
+ */
+
+import * as pulumi from "@pulumi/pulumi";
+import { type Failover } from "../../../hosts/plan/types";
+import { factsOf } from "../../fleet/commandDecision";
+import { isWitnessed } from "../../fleet/quorum";
+import { type Notice, notice } from "../../fleet/report/notice";
+import { type Feature, type RunEnd, type RunStart } from "../../fleet/run/hooks";
+import { noteOwnWork } from "../../fleet/resources/stackRun";
+import { isActivated, type Task } from "../../fleet/run/task";
+import { assignLeader } from "../../fleet/state/leader";
+import { isUnattended } from "../../fleet/unattended";
+import { type Facts } from "../../host/facts";
+import { withoutGpuCheck } from "../../host/probe/types";
+import { condition } from "../../fleet/conditions/catalogue";
+import { type FailoverDecision, decideFailover, type Treatment, whyNoFailover } from "./decision";
+import { failoverSeconds } from "./fence";
+import { describeFailover } from "./text";
+
+const FAILED_OVER = condition({
+  code: "failed-over",
+  light: "yellow",
+  text: "A failover has made the standby lead.",
+  remedy: "make it the inventory's leader with fleet leader",
+});
+
+const NO_FAILOVER = condition({
+  code: "no-failover",
+  light: "red",
+  text: "The leader is down, and the standby may not take over, or not yet.",
+  remedy: "bring the leader back, or move it with fleet leader",
+});
+
+export const failoverFeature: Feature = (start) => {
+  const { config, plan } = start;
+  // Of several stacks, the one with the voters decides.
+  if (config.state !== "present" || config.fromVoters) return Promise.resolve({});
+  let failover = plan.failover;
+  let decision: FailoverDecision = { kind: "none" };
+  return Promise.resolve({
+    register: (tasks) => Promise.resolve(plan.failover ? withCutOff(tasks) : tasks),
+    finish: async (end) => {
+      if (!config.failover || !isUnattended()) return;
+      decision = await decide(start, end, failoverSeconds(config.failover));
+      if (decision.kind !== "promote") return;
+      if (pulumi.runtime.isDryRun()) return noteOwnWork();
+      const at = new Date().toISOString().replace(/\.\d+Z$/, "Z");
+      failover = { from: decision.from, to: decision.to, at };
+    },
+    notices: () =>
+      [...decisionNotices(decision), ...standingNotices(start, failover)].map((notice) => ({
+        ...notice,
+        isNews: true,
+      })),
+    outputs: (_, { leader }) =>
+      Promise.resolve(
+        failover && leader
+          ? {
+              leader: { ...(plan.failover ? leader : assignLeader(failover.to, leader)), failover },
+            }
+          : {},
+      ),
+  });
+};
+
+/** Otherwise nobody would lead while the run waits in vain for the old leader's vote. */
+function withCutOff(tasks: readonly Task[]): readonly Task[] {
+  const seen = new Map(tasks.map(({ name, facts }) => [name, facts]));
+  return tasks.map((task) =>
+    task.handover === "from" && !isWitnessed(task.name, seen) ? { ...task, isCutOff: true } : task,
+  );
+}
+
+/** The run may have taken minutes, so a promotion needs the voters' word once more. */
+async function decide(
+  start: RunStart,
+  end: RunEnd,
+  afterSeconds: number,
+): Promise<FailoverDecision> {
+  const by = (facts: (host: string) => Facts | undefined): FailoverDecision =>
+    decideFailover({
+      plan: start.plan,
+      standby: start.config.standby?.host,
+      afterSeconds,
+      facts,
+      treatment: (host) => treatmentOf(host, end),
+    });
+  const first = by((host) => end.tasks.get(host)?.facts);
+  if (first.kind !== "promote" || pulumi.runtime.isDryRun()) return first;
+  const { probeParallel: parallel, probeSeconds } = start.config;
+  const targets = [...end.tasks.values()]
+    .filter(({ name, isVoter, facts }) => facts && (isVoter || name === first.from))
+    .flatMap(({ target }) => (target ? withoutGpuCheck(target) : []));
+  const probes = await start.connector.probe(targets, { parallel, longest: probeSeconds * 1000 });
+  return by((host) => factsOf(probes.get(host)));
+}
+
+function treatmentOf(host: string, { tasks, results }: RunEnd): Treatment {
+  const [task, result] = [tasks.get(host), results.get(host)];
+  if (!task?.facts || !result || task.activate.decision.kind === "in-order") return "none";
+  // A command that changes only files says nothing about the daemon.
+  if (task.keepsRunning) return "none";
+  // Also if one of the team's services has failed there.
+  if (isActivated(result)) return "started";
+  return result.activateDecision.kind === "waiting" && !task.isGivenUp ? "waiting" : "failed";
+}
+
+function decisionNotices(decision: FailoverDecision): Notice[] {
+  if (decision.kind === "none") return [];
+  if (decision.kind !== "promote")
+    return [
+      notice(
+        NO_FAILOVER,
+        `no failover: ${decision.why}`,
+        decision.kind === "wait" ? "yellow" : "red",
+      ),
+    ];
+  const verb = pulumi.runtime.isDryRun() ? "would take" : "takes";
+  return [notice(FAILED_OVER, `failover: ${decision.why}, so ${decision.to} ${verb} over`)];
+}
+
+function standingNotices({ config, plan }: RunStart, failover: Failover | undefined): Notice[] {
+  if (failover) return [notice(FAILED_OVER, describeFailover(failover))];
+  if (!config.failover) return [];
+  const why = config.repair
+    ? whyNoFailover(plan, config.standby?.host)
+    : "it is a step of fleet repair, which needs p2p:repair";
+  return why === undefined
+    ? []
+    : [{ light: "green", reason: `p2p:failover has no effect: ${why}` }];
+}

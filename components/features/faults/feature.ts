@@ -1,0 +1,96 @@
+/** Names the known faults of the team's code, and gives the loop its evaluations where the code allows that. */
+
+import * as pulumi from "@pulumi/pulumi";
+import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
+import { type Notice, notice } from "../../fleet/report/notice";
+import { type Feature, type FeatureRun, type RunStart } from "../../fleet/run/hooks";
+import { readState } from "../../fleet/state/read";
+import { type Facts } from "../../host/facts";
+import { condition } from "../../fleet/conditions/catalogue";
+import {
+  checkoutOf,
+  type Checkouts,
+  faultyCode,
+  haveFaultsChanged,
+  rememberedCheckouts,
+} from "./checkouts";
+import { daemonUrl, withEvaluations, withholdingHosts } from "./evaluations";
+import { evaluationNotices, faultNotices, oldPatchWarnings } from "./notices";
+import { checkoutsAfterRun } from "./resources";
+
+const OLD_PATCH = condition({
+  code: "old-patch",
+  light: "yellow",
+  text: "Your code has the patch that 0.5.0 advised.",
+  remedy: "revert it, and deploy that",
+});
+
+type Seen = ReadonlyMap<string, Facts | undefined>;
+
+const deployedIn = ({ hosts }: FleetPlan): DeployHostPlan[] =>
+  [...hosts.values()].filter((host) => host.action === "deploy");
+
+export const faultsFeature: Feature = (start): Promise<FeatureRun> => {
+  const { config, plan, shardPlan } = start;
+  if (config.state !== "present") return Promise.resolve({});
+  const { lastOutputs } = config.scope;
+  const leader = deployedIn(shardPlan).find(({ coordinator }) => coordinator);
+  const url =
+    leader && config.ringrift?.evaluations ? daemonUrl(leader, config.requireAuth) : undefined;
+  let checkouts: Checkouts = new Map();
+  let areFaultsNew = false;
+  let withheldFor: readonly string[] = [];
+  const decide = (seen: Seen): void => {
+    checkouts = knownCheckouts(start, seen);
+    if (leader && url) withheldFor = withholdingHosts(config, leader.name, checkouts, seen);
+  };
+  decide(new Map());
+  return Promise.resolve({
+    extend: (options) => ({
+      ...options,
+      parts(host, machine) {
+        const parts = options.parts?.(host, machine) ?? [];
+        if (url === undefined || host.name !== leader?.name || withheldFor.length > 0) return parts;
+        return parts.map((one) => withEvaluations(one, url));
+      },
+    }),
+    revise(seen) {
+      const wasWithheld = withheldFor.length > 0;
+      decide(seen);
+      return wasWithheld !== withheldFor.length > 0;
+    },
+    async finish(end) {
+      const before = checkouts;
+      checkouts = await checkoutsAfterRun(start, end, before);
+      // A preview has not seen the new commit, so it has no evidence that a fault is gone.
+      const observed = pulumi.runtime.isDryRun() ? before : checkouts;
+      areFaultsNew = haveFaultsChanged(rememberedCheckouts(lastOutputs), before, observed);
+    },
+    notices() {
+      const unknown = deployedIn(plan).flatMap(({ name }) => (checkouts.has(name) ? [] : name));
+      const lastNotices = readState(lastOutputs, "recap").recap?.notices;
+      const state = { config, plan, leader, checkouts, withheldFor, unknown, lastNotices };
+      return [
+        ...oldPatchWarnings(checkouts).map((reason): Notice => notice(OLD_PATCH, reason)),
+        ...faultNotices(checkouts, areFaultsNew),
+        ...evaluationNotices(state),
+      ];
+    },
+    // Also an empty list: an output that only the update has would violate a saved plan.
+    outputs: () => Promise.resolve({ codeFaults: faultyCode(checkouts) }),
+  });
+};
+
+/**
+ * Returns each host's checkout. A host that cannot be probed may still get work, so it keeps the faults that it had in
+ * the last run.
+ */
+function knownCheckouts({ config, shardPlan }: RunStart, seen: Seen): Checkouts {
+  const remembered = rememberedCheckouts(config.scope.lastOutputs);
+  return new Map(
+    deployedIn(shardPlan).flatMap(({ name, selfManaged }) => {
+      const checkout = checkoutOf(seen.get(name)) ?? remembered.get(name);
+      return checkout && !selfManaged ? [[name, checkout] as const] : [];
+    }),
+  );
+}

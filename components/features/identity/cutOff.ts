@@ -1,0 +1,72 @@
+/** Who loses the fleet when a run stops accepting the fleet's secret, or a root. Pure. */
+
+import { hostList } from "../../shared/hostList";
+import { type NodeEntries, isReady, type SeenForwarders } from "./members";
+import { type IdentityState } from "../../fleet/state/identity";
+
+export interface IdentityChange {
+  readonly last: Pick<IdentityState, "mode" | "roots" | "nodes"> | undefined;
+  readonly next: Pick<IdentityState, "mode" | "roots" | "nodes">;
+  /** This stack's hosts on which a daemon was installed, and which have not left. */
+  readonly running: readonly string[];
+  /** Hosts that get their certificate in this run, or have it. */
+  readonly supplied: ReadonlySet<string>;
+  readonly seen: SeenForwarders;
+}
+
+const SHOWN = 20;
+
+/** @returns sorted names; they include nodes from outside the inventory */
+export function cutOffNodes(change: IdentityChange): string[] {
+  const { last, next, running, supplied, seen } = change;
+  const dropsRoot = last?.roots.some((root) => !next.roots.includes(root)) === true;
+  if (next.mode !== "required" || (last?.mode === "required" && !dropsRoot)) return [];
+  const isAccepted = (name: string): boolean => {
+    const identity = seen.get(name)?.paths?.identity;
+    // It has this very certificate and still cannot use it, for example with a Python without TLS 1.3.
+    const isUnable = identity?.ready === false && last?.nodes[name] !== undefined;
+    if (supplied.has(name)) return !isUnable;
+    if (isReady(seen.get(name)) === undefined)
+      return !dropsRoot && last?.nodes[name]?.tlsOnly === true;
+    return identity?.ready === true && isListed(next.nodes, name, identity.fingerprint);
+  };
+  const strangers = [...seen.values()]
+    .flatMap((facts) => facts?.paths?.identity?.plain ?? [])
+    .filter((name) => !seen.has(name));
+  return [...new Set([...running.filter((name) => !isAccepted(name)), ...strangers])].sort();
+}
+
+function isListed(nodes: NodeEntries, name: string, fingerprint: string | null): boolean {
+  const entry = nodes[name];
+  return [entry?.fingerprint, ...(entry?.fingerprints ?? [])].includes(fingerprint ?? "");
+}
+
+export function describeCutOff(names: readonly string[], isPreview: boolean): string {
+  const verb = isPreview ? "up would cut off" : "this run cuts off";
+  return `p2p:identity required: ${verb} nodes that are not known to have a certificate that works: ${hostList(names, SHOWN)}`;
+}
+
+/** Returns whether a forwarder answers that knows only the fleet's secret. */
+export function hasOldForwarders(seen: SeenForwarders): boolean {
+  return [...seen.values()].some((facts) => facts?.paths?.error === null && !facts.paths.identity);
+}
+
+/** Returns a warning if changed and unchanged hosts cannot talk to each other while the run lasts. */
+export function splitWarning(
+  last: IdentityChange["last"],
+  next: Pick<IdentityState, "mode" | "roots"> | undefined,
+  seen: SeenForwarders,
+): string | undefined {
+  const split = "daemons lose each other until every host has been changed";
+  if (next === undefined)
+    return last === undefined ? undefined : `p2p:identity is off now: ${split}`;
+  if (last === undefined) {
+    return hasOldForwarders(seen) && next.mode === "required"
+      ? `p2p:identity goes from off to required: ${split}; to avoid that, run up with both first`
+      : undefined;
+  }
+  const [before = "", after = ""] = [last.roots[0], next.roots[0]];
+  return last.roots.includes(after) && next.roots.includes(before)
+    ? undefined
+    : `p2p:identitySecret is replaced in one step: ${split}; docs/security/identity.md has the steps that avoid it`;
+}

@@ -1,0 +1,227 @@
+/** The identities of a run: every node's certificate, and the list that admits them. */
+
+import * as pulumi from "@pulumi/pulumi";
+import { isGone } from "../../../../hosts/plan/action";
+import { type DeployHostPlan } from "../../../../hosts/plan/types";
+import { type Notice, notice } from "../../../fleet/report/notice";
+import { type FeatureRun, type RunEnd, type RunStart } from "../../../fleet/run/hooks";
+import { ConfigError } from "../../../fleet/resources/config";
+import { type Task } from "../../../fleet/run/task";
+import { canonicalJson, sha256 } from "../../../host/digest";
+import { assignLeader } from "../../../fleet/state/leader";
+import { wasDeployed } from "../../../fleet/membership/dropped";
+import { type NodeList } from "../../../fleet/nodes/list";
+import { certificatePlaceholder, type Issued, nodeCertificate } from "../certificates";
+import { cutOffNodes, describeCutOff, hasOldForwarders, splitWarning } from "../cutOff";
+import { type SeenForwarders, withIdentities } from "../members";
+import { type ActiveMode, type IdentityState } from "../../../fleet/state/identity";
+import { listNotices, type ListReach } from "../notices";
+import { type HostIdentity } from "../part";
+import { engineCommand } from "../../../fleet/resources/stackRun";
+import { decideSerial } from "../serial";
+import { condition } from "../../../fleet/conditions/catalogue";
+import { type Authorities } from "./authorities";
+
+const CERTIFICATE_MISSING = condition({
+  code: "certificate-missing",
+  light: "yellow",
+  text: "Some running nodes lack a required certificate.",
+  remedy: "run up on those hosts, or set p2p:identity to both until then",
+});
+
+export class FleetIdentity implements FeatureRun {
+  private seen: SeenForwarders = new Map();
+  /** The state after the run, known once the list has been made. */
+  private next: IdentityState | undefined;
+  private found: readonly Notice[] = [];
+
+  private constructor(
+    private readonly start: RunStart,
+    private readonly trust: Authorities,
+    /** The certificates of every deployed host, in the order of the authorities. */
+    private readonly certificates: ReadonlyMap<string, readonly Issued[]>,
+    private readonly isHeld: () => boolean,
+  ) {}
+
+  /** @param isHeld whether this run leaves all hosts unchanged */
+  static async open(
+    start: RunStart,
+    trust: Authorities,
+    isHeld: () => boolean,
+  ): Promise<FleetIdentity> {
+    const deployed = [...start.plan.hosts.values()].filter((host) => host.action === "deploy");
+    const certify = start.onlyDeclares ? certificatePlaceholder : nodeCertificate;
+    const certificates = new Map<string, Issued[]>();
+    for (const { name, number, connection, keyGeneration = 1 } of deployed) {
+      const node = { name, number, hostKey: connection.hostKey, generation: keyGeneration };
+      const issued = trust.authorities.map((authority) => certify(authority, node));
+      certificates.set(name, await Promise.all(issued));
+    }
+    return new FleetIdentity(start, trust, certificates, isHeld);
+  }
+
+  get mode(): ActiveMode {
+    return this.trust.mode;
+  }
+
+  of({ name }: DeployHostPlan): HostIdentity {
+    const [own] = this.certificates.get(name) ?? [];
+    // Sorted, so that the file stays the same when the other root begins to issue.
+    const roots = this.trust.authorities.map(({ root }) => root.certificate).sort();
+    return {
+      mode: this.trust.mode,
+      roots: roots.join(""),
+      own: own
+        ? { text: own.keyPem + own.certificate, digest: own.fingerprint.slice(0, 32) }
+        : null,
+    };
+  }
+
+  /** Adds identities and a serial to the list. The result is a guess until the hosts have been probed. */
+  complete(list: NodeList): NodeList {
+    const { config, plan, previous, partial } = this.start;
+    const last = previous.identity;
+    const { mode, authorities } = this.trust;
+    const { pending } = assignLeader(plan.coordinator, previous.leader);
+    const nodes = withIdentities(list.nodes, {
+      mode,
+      plan,
+      fingerprints: new Map(
+        [...this.certificates].map(([name, all]) => [name, all.map((one) => one.fingerprint)]),
+      ),
+      formerLeaders: pending.map(({ host }) => host),
+      last: last?.nodes ?? {},
+      // The stack with the voters decides on `tlsOnly`, so that all stacks write the same list.
+      seen: config.fromVoters ? new Map() : this.seen,
+      leftOut: partial.leftOut,
+    });
+    const guests = config.fromVoters ? last?.guests : list.head.guests;
+    const head = { ...list.head, guests, tlsOnly: mode === "required" || undefined };
+    // Without undefined values, and with sorted keys as in the outputs, so that kept entries give the same text.
+    const body = JSON.parse(JSON.stringify({ head, nodes })) as NodeList;
+    const canonical = canonicalJson(body);
+    const digest = sha256(canonical);
+    const sorted = JSON.parse(canonical) as NodeList;
+    const serial = this.serialOf(digest);
+    const roots = authorities.map(({ root }) => root.fingerprint);
+    this.next = { mode, roots, serial, digest, nodes: sorted.nodes, ...(guests && { guests }) };
+    return { head: { ...sorted.head, serial }, nodes: sorted.nodes };
+  }
+
+  revise(seen: SeenForwarders): boolean {
+    const { config, previous } = this.start;
+    const isTakenForNew = config.identity === null && previous.identity === undefined;
+    // A stack whose runs have all failed has no outputs, but may have running hosts.
+    if (isTakenForNew && this.mode === "required" && config.fleetSecret && hasOldForwarders(seen))
+      throw new ConfigError(
+        "p2p:identity: the stack has no finished run, but its hosts have forwarders that use p2p:fleetSecret; set it to both first",
+      );
+    this.seen = seen;
+    return false;
+  }
+
+  /** Keeps a run on some hosts from cutting off the others, and says whose certificate stays valid for that. */
+  register(tasks: readonly Task[]): Promise<readonly Task[]> {
+    const { next, seen } = this;
+    const { plan, previous, partial, config } = this.start;
+    const { leftOut } = partial;
+    if (!next || !partial.isPartial || config.state === "absent") return Promise.resolve(tasks);
+    const last = previous.identity;
+    const cutOff = cutOffNodes({ last, next, running: leftOut, supplied: new Set(), seen });
+    if (splitWarning(last, next, seen) !== undefined || cutOff.some((one) => leftOut.includes(one)))
+      return Promise.resolve(partial.holdAll("p2p:identity or its secret changes", tasks));
+    const revoked = leftOut.filter((name) => {
+      const listed = next.nodes[name]?.fingerprint;
+      const wanted = this.certificates.get(name)?.map(({ fingerprint }) => fingerprint);
+      return listed && (wanted ? !wanted.includes(listed) : isGone(plan.hosts.get(name)));
+    });
+    if (revoked.length > 0)
+      partial.postpone(`the certificates of ${revoked.join(", ")} are not revoked yet`);
+    return Promise.resolve(tasks);
+  }
+
+  finish(end: RunEnd): Promise<void> {
+    const { next, seen, start } = this;
+    if (next === undefined || start.config.state === "absent") return Promise.resolve();
+    const last = start.previous.identity;
+    if (start.partial.isHeld) return Promise.resolve();
+    const warning = splitWarning(last, next, seen);
+    if (warning !== undefined) void pulumi.log.warn(warning);
+    this.found = [
+      ...this.cutOff(next, end),
+      ...listNotices({
+        plan: start.plan,
+        last,
+        next,
+        reach: this.reach(next, end),
+        votersStack: start.config.fromVoters?.stack,
+      }),
+    ];
+    return Promise.resolve();
+  }
+
+  notices(): readonly Notice[] {
+    return this.found;
+  }
+
+  outputs(): Promise<{ identity?: IdentityState }> {
+    const { config, previous } = this.start;
+    const identity = this.isHeld() ? previous.identity : this.next;
+    return Promise.resolve(identity && !config.fromVoters ? { identity } : {});
+  }
+
+  private serialOf(digest: string): number {
+    const { config, plan, previous, now } = this.start;
+    // Only the stack with the voters raises it. A higher one here would keep these hosts from taking the voters' next list.
+    if (config.fromVoters) return previous.identity?.serial ?? 0;
+    const reported = [...this.seen].map(([name, facts]) => ({
+      serial: facts?.paths?.identity?.serial ?? 0,
+      isVoter: plan.voters.effective.includes(name),
+    }));
+    const seconds = Math.floor(Date.parse(now) / 1000);
+    return decideSerial(digest, previous.identity, reported, seconds, engineCommand().usesPlan);
+  }
+
+  private cutOff(next: IdentityState, end: RunEnd): Notice[] {
+    if (this.isHeld()) return [];
+    const { shardPlan, previous } = this.start;
+    const running = [...shardPlan.hosts.values()]
+      .filter((host) => !isGone(host) && wasDeployed(previous.hosts[host.name]))
+      // Nobody probes those that their team installs; their peers report them.
+      .filter((host) => host.action !== "deploy" || end.tasks.has(host.name))
+      .map(({ name }) => name);
+    const supplied = [...end.tasks.values()]
+      .filter((task) => isApplied(task, "prepare", end) && isApplied(task, "secrets", end))
+      .map(({ name }) => name);
+    const last = previous.identity;
+    const names = cutOffNodes({
+      last,
+      next,
+      running,
+      supplied: new Set(supplied),
+      seen: this.seen,
+    });
+    if (names.length === 0) return [];
+    return [notice(CERTIFICATE_MISSING, describeCutOff(names, pulumi.runtime.isDryRun()))];
+  }
+
+  private reach({ serial }: IdentityState, end: RunEnd): ListReach {
+    const present = [...end.tasks.values()].filter(
+      ({ prepare }) => prepare.spec.state !== "absent",
+    );
+    const hasList = (task: Task): boolean =>
+      task.facts?.paths?.identity?.serial === serial || isApplied(task, "prepare", end);
+    return {
+      reached: present.filter(hasList).map(({ name }) => name),
+      missed: present.filter((task) => !hasList(task)).map(({ name }) => name),
+    };
+  }
+}
+
+/** Returns whether the phase had nothing to do or has succeeded; in a preview, whether `up` would run it. */
+function isApplied(task: Task, phase: "prepare" | "secrets", { results }: RunEnd): boolean {
+  const work = task[phase]?.decision.kind;
+  if (work !== "needed") return work === "in-order";
+  const result = results.get(task.name)?.[phase];
+  return pulumi.runtime.isDryRun() || (result?.kind === "verdict" && result.verdict.ok);
+}

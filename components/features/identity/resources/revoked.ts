@@ -1,0 +1,30 @@
+import { isGone } from "../../../../hosts/plan/action";
+import { type FeatureRun, type RunEnd, type RunStart } from "../../../fleet/run/hooks";
+import { openAuthorities } from "./authorities";
+import { type Revocation, revocationOf } from "../../../fleet/membership/revoked";
+import { isUnattended } from "../../../fleet/unattended";
+import { isChangeHeld } from "../../../fleet/membership/feature";
+
+/**
+ * Returns a function that tells whether a host loses its device, tunnel and name in this run, without contact with it.
+ * @param before has the run of `membershipFeature`, which the caller therefore needs
+ */
+export async function revocationsIn(
+  start: RunStart,
+  before: readonly FeatureRun[],
+  end: RunEnd,
+): Promise<(name: string) => Revocation> {
+  const { config, plan } = start;
+  const rules = {
+    limit: config.limit,
+    hasIdentity: (await openAuthorities(start)).mode !== "off",
+    isHeld: isChangeHeld(before) || !config.probe || isUnattended(),
+    votersElsewhere: config.fromVoters?.numbers.voters ?? [],
+  };
+  return (name) => {
+    if (start.partial.leavesOut(name)) return isGone(plan.hosts.get(name)) ? "later" : "no";
+    const removal = end.results.get(name)?.activateDecision;
+    const mayStillRun = end.mayStillRun(name);
+    return revocationOf({ name, host: plan.hosts.get(name), removal, mayStillRun }, rules);
+  };
+}

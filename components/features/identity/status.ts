@@ -1,0 +1,101 @@
+/** Identities in `fleet status`: who still depends on the fleet's secret, whose list is old, and what was refused. Pure. */
+
+import { plural } from "../../fleet/report/amounts";
+import { hostList } from "../../shared/hostList";
+import { type IdentityFact } from "../../host/facts/identity";
+import { isReady, type SeenForwarders } from "./members";
+
+export interface Straggler {
+  readonly node: string;
+  readonly why: string;
+}
+
+/** Requests that `host` refused because of the sender's role. */
+export type CertificateRefusal = IdentityFact["refusals"][number] & { readonly host: string };
+
+export interface IdentityStatus {
+  /** `required` only if every forwarder that answered requires certificates. */
+  readonly mode: "both" | "required";
+  /** Nodes that cannot use mutual TLS, sorted. */
+  readonly stragglers: readonly Straggler[];
+  /** Hosts whose list of nodes is older than a voter's, sorted: they may still serve a retired node. */
+  readonly outdated: readonly string[];
+  /** The refused requests, the most frequent first. */
+  readonly refusals: readonly CertificateRefusal[];
+}
+
+/**
+ * @param voters hosts whose list counts as the newest
+ * @returns undefined if no forwarder has an identity
+ */
+export function identityStatus(
+  seen: SeenForwarders,
+  voters: readonly string[],
+): IdentityStatus | undefined {
+  const reports = [...seen].flatMap(([host, facts]) =>
+    facts?.paths?.identity ? [{ host, ...facts.paths.identity }] : [],
+  );
+  if (reports.length === 0) return undefined;
+  const newest = Math.max(
+    ...reports.map(({ host, serial }) => (voters.includes(host) ? (serial ?? 0) : 0)),
+  );
+  const answered = [...seen.values()].filter((facts) => isReady(facts) !== undefined);
+  const isRequired = answered.every((facts) => facts?.paths?.identity?.mode === "required");
+  return {
+    mode: isRequired ? "required" : "both",
+    stragglers: stragglersOf(seen),
+    outdated: reports.flatMap(({ host, serial }) => ((serial ?? 0) < newest ? [host] : [])).sort(),
+    refusals: reports
+      .flatMap(({ host, refusals }) => refusals.map((refusal) => ({ host, ...refusal })))
+      .sort((a, b) => b.count - a.count),
+  };
+}
+
+function stragglersOf(seen: SeenForwarders): Straggler[] {
+  const found = new Map<string, string>();
+  for (const [host, facts] of seen)
+    for (const peer of facts?.paths?.identity?.plain ?? [])
+      // A host that is ready now may have used the old protocol until a moment ago.
+      if (isReady(seen.get(peer)) === undefined) found.set(peer, `seen without TLS by ${host}`);
+  for (const [host, facts] of seen)
+    if (isReady(facts) === false)
+      found.set(host, facts?.paths?.identity?.problem ?? "it has no certificate");
+  return [...found]
+    .map(([node, why]) => ({ node, why }))
+    .sort((a, b) => (a.node < b.node ? -1 : 1));
+}
+
+/** This many findings of each kind are shown; `--json` has all. */
+const SHOWN = 6;
+
+/** A guest's daemon asks for work like any other, so these refusals are no sign of a compromise. */
+const isGuestsClaim = ({ role, path }: CertificateRefusal): boolean =>
+  role === "guest" && /^\/work(_queue)?\/(peer_)?claim(_[a-z]+)?$/.test(path);
+
+/** Returns a summary, then a line for each finding. */
+export function describeIdentity(status: IdentityStatus): string[] {
+  const { mode, stragglers, outdated, refusals } = status;
+  const guests = [...new Set(refusals.filter(isGuestsClaim).map(({ node }) => node))].sort();
+  const some = (lines: readonly string[]): readonly string[] =>
+    lines.length <= SHOWN ? lines : [...lines.slice(0, SHOWN), `and ${lines.length - SHOWN} more`];
+  return [
+    mode === "required"
+      ? "nodes have to show their certificates"
+      : `certificates are optional${stragglers.length === 0 ? ", and no node is known to lack one" : ""}`,
+    ...some(stragglers.map(({ node, why }) => `${node} uses no certificate: ${why}`)),
+    ...(outdated.length > 0
+      ? [`the list of nodes is out of date on ${hostList(outdated, SHOWN)}`]
+      : []),
+    ...(guests.length > 0
+      ? [`guests get no work until you adopt them: ${hostList(guests, SHOWN)}`]
+      : []),
+    ...some(
+      refusals
+        .filter((refusal) => !isGuestsClaim(refusal))
+        .map(
+          ({ host, node, role, method, path, count: times }) =>
+            `${host} refused ${method} ${path} from ${node} (${role}), ${plural(times, "time")}`,
+        ),
+    ),
+  ].map((line) => line.replace(/\s+/g, " "));
+}

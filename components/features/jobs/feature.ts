@@ -1,0 +1,27 @@
+/** `p2p:secretEnv`: secret variables for the daemons and their jobs. Addresses with a login count as such. */
+
+import { hasLogin } from "../../../hosts/logins";
+import { ConfigError } from "../../fleet/resources/config";
+import { secretEnvPart } from "./part";
+import { checkSecretEnv, secretsOf } from "./secretEnv";
+import { type Feature } from "../../fleet/run/hooks";
+import { textOf } from "../../fleet/resources/secretText";
+import { presetVariables } from "../../fleet/settings/preset";
+import { warn } from "../../fleet/plan/resources/previewLog";
+
+export const jobsFeature: Feature = async ({ config, plan }) => {
+  const text = config.secretEnv === undefined ? "{}" : await textOf(config.secretEnv);
+  const defaults = presetVariables(config.presetOrigins);
+  const { variables, mistakes, warnings } = checkSecretEnv(text, plan, defaults);
+  if (mistakes.length > 0) throw new ConfigError(mistakes.join("\n"));
+  for (const line of warnings) warn(line);
+  return {
+    // The placeholder of self-provisioned machines is not in the plan, so their start bundles get no secrets.
+    part: ({ name, connection, environment }) => {
+      if (!plan.hosts.has(name)) return undefined;
+      const addresses = Object.entries(environment).filter(([, value]) => hasLogin(value));
+      const all = { ...Object.fromEntries(addresses), ...secretsOf(variables, name) };
+      return secretEnvPart(all, connection.user);
+    },
+  };
+};

@@ -1,0 +1,55 @@
+/** What a run adds to `p2p:ringrift`: it starts no second training loop, and says what written entries lack. */
+
+import * as pulumi from "@pulumi/pulumi";
+import { shellWord } from "../../../../hosts/shellWord";
+import { type Notice, notice } from "../../../fleet/report/notice";
+import { type Feature, type FeatureRun } from "../../../fleet/run/hooks";
+import { type HostPart } from "../../../host/spec";
+import { LOOP_NAME } from "../../../ringrift/loop";
+import { condition } from "../../../fleet/conditions/catalogue";
+import { type SecondLoop, secondLoop, suppliesLoop } from "./secondLoop";
+
+const SECOND_LOOP = condition({
+  code: "second-loop",
+  light: "yellow",
+  text: "Your own training loop runs on the leader.",
+  remedy: "stop and disable it, or set p2p:ringrift.loop to false",
+});
+
+export const presetFeature: Feature = ({ config }): Promise<FeatureRun> => {
+  if (config.state !== "present") return Promise.resolve({});
+  // The other stacks of a divided fleet do not have these settings in their files.
+  const lacks = config.fromVoters ? undefined : config.presetLacks;
+  let second: SecondLoop | undefined;
+  return Promise.resolve({
+    revise(seen) {
+      second = suppliesLoop(config.presetOrigins) ? secondLoop(seen) : undefined;
+      return second?.isHeld === true;
+    },
+    extend(options) {
+      const { parts } = options;
+      if (!second?.isHeld || !parts) return options;
+      return { ...options, parts: (host, machine) => parts(host, machine).map(withoutLoop) };
+    },
+    notices: (): Notice[] => [
+      ...(second ? [notice(SECOND_LOOP, second.reason)] : []),
+      ...(second?.ending ? [endingStep(second.ending)] : []),
+      ...(lacks === undefined ? [] : [{ light: "green", reason: lacks } as const]),
+    ],
+  });
+};
+
+/** A recap wraps its reasons, but not its next step, so only that can be pasted. */
+function endingStep({ host, commands }: NonNullable<SecondLoop["ending"]>): Notice {
+  const words = ["--stack", pulumi.getStack(), host, commands].map(shellWord);
+  return {
+    light: "green",
+    reason: "To end your own training loop:",
+    command: `npx fleet ssh ${words.join(" ")}`,
+  };
+}
+
+function withoutLoop(part: HostPart): HostPart {
+  const teamServices = part.teamServices?.filter(({ name }) => name !== LOOP_NAME);
+  return teamServices ? { ...part, teamServices } : part;
+}

@@ -1,0 +1,56 @@
+/** A run is yellow while a GPU or its torch is not usable. The host is still deployed. */
+
+import { hostList } from "../../../shared/hostList";
+import { type Feature } from "../../../fleet/run/hooks";
+import { gpuNotes, GPU_REMEDY } from "../../../host/facts/gpu";
+import { condition } from "../../../fleet/conditions/catalogue";
+import { notice } from "../../../fleet/report/notice";
+import { type Task, type TaskResult } from "../../../fleet/run/task";
+import { CANNOT_TRAIN } from "../../../fleet/work/conditions";
+import { whyNoTraining } from "../../../host/notes/jobs";
+
+const GPU_FAILS = condition({
+  code: "gpu-fails",
+  light: "yellow",
+  alert: "GpuUnavailable",
+  text: "A GPU is missing or broken.",
+  remedy: GPU_REMEDY,
+});
+
+const SHOWN_HOSTS = 6;
+
+export const gpuFeature: Feature = () => {
+  let failing: string[] = [];
+  let unfit: string[] = [];
+  return Promise.resolve({
+    publish: (seen) => {
+      failing = [...seen].flatMap(([name, facts]) => gpuNotes(facts?.gpu).map(() => name));
+      return Promise.resolve();
+    },
+    finish: ({ tasks, results }) => {
+      unfit = [...tasks].flatMap(([name, task]) =>
+        cannotTrain(task, results.get(name)) ? name : [],
+      );
+      return Promise.resolve();
+    },
+    notices: () => [
+      ...(failing.length > 0
+        ? [notice(GPU_FAILS, `GPU check failed on ${hostList(failing, SHOWN_HOSTS)}`)]
+        : []),
+      ...(unfit.length > 0
+        ? [notice(CANNOT_TRAIN, `${hostList(unfit, SHOWN_HOSTS)} cannot train`)]
+        : []),
+    ],
+  });
+};
+
+/** Judges the venv with which the run leaves a host. A preview expects a new one to work. */
+function cannotTrain(
+  { prepare: { spec, decision }, facts }: Task,
+  result: TaskResult | undefined,
+): boolean {
+  if (spec.state === "absent" || !spec.python.trains || !facts) return false;
+  if (result?.prepare.kind === "verdict" && result.prepare.verdict.cannotTrain) return true;
+  const getsNewVenv = decision.kind === "needed" && facts.jobs.changes.length > 0;
+  return !getsNewVenv && whyNoTraining(facts) !== undefined;
+}

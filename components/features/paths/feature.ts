@@ -1,0 +1,43 @@
+/** Path forwarders on every host, and node numbers. */
+
+import { rememberLeft } from "../../fleet/nodes/numbers";
+import { type Feature } from "../../fleet/run/hooks";
+import { replacesSecret } from "../../fleet/run/leftOut";
+import { type Task } from "../../fleet/run/task";
+import { FLEET_SECRET } from "../../host/forwarderNames";
+import { identityOf, identityFeature } from "../identity/feature";
+import { guestsHead } from "../rentals/guestList";
+import { planGuests } from "../rentals/resources/guests";
+import { missingUrlsOf, tunnelsFeature } from "../tunnels/feature";
+import { openPaths } from "./resources";
+
+export const pathsFeature: Feature = async (start, before = []) => {
+  const { config, plan, inventory, previous, partial, now } = start;
+  const identity = identityOf(before);
+  const guests = guestsHead((await planGuests(start)).guests);
+  const paths = await openPaths(config, plan, inventory, previous, now, {
+    identity,
+    guests,
+    missingUrls: () => missingUrlsOf(before),
+  });
+  return {
+    ...paths,
+    // The tunnels have published their names by now, and may have failed to.
+    publish: () => Promise.resolve(paths.revise?.() ? "revised" : undefined),
+    register: (tasks) =>
+      Promise.resolve(
+        partial.splits(tasks, dropsFleetSecret)
+          ? partial.holdAll("the former p2p:fleetSecret is dropped", tasks)
+          : tasks,
+      ),
+    // Also without forwarders, so that numbers are not reused once they are turned on.
+    outputs: () => Promise.resolve({ leftNumbers: rememberLeft(plan, previous, now) }),
+  };
+};
+pathsFeature.needs = [tunnelsFeature, identityFeature];
+
+/** Returns whether the task makes the former fleet secret invalid. A secret of two lines keeps it valid. */
+function dropsFleetSecret(task: Task): boolean {
+  const file = task.secrets?.spec.files.find(({ path }) => path === FLEET_SECRET);
+  return replacesSecret(task, FLEET_SECRET) && !file?.content.trim().includes("\n");
+}

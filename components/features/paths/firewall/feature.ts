@@ -1,0 +1,84 @@
+/** Opens the relays' port, and names the paths that our firewall drops and the ports that it cannot guard. */
+
+import * as pulumi from "@pulumi/pulumi";
+import { findLostContact } from "../../../fleet/checks/leaderContact";
+import { wasDeployed } from "../../../fleet/membership/dropped";
+import { isChangeHeld, membershipFeature } from "../../../fleet/membership/feature";
+import { networkStateOf } from "../../../fleet/network/resources";
+import { warn } from "../../../fleet/plan/resources/previewLog";
+import { groupBy } from "../../../shared/groupBy";
+import { hostList } from "../../../shared/hostList";
+import { type Notice } from "../../../fleet/report/notice";
+import { type Feature, type RunEnd } from "../../../fleet/run/hooks";
+import { brokerOf } from "../../../fleet/settings/features/relay";
+import { identityOf, identityFeature } from "../../identity/feature";
+import { droppedPathsWarning } from "./droppedPaths";
+
+const SHOWN_HOSTS = 5;
+
+export const firewallFeature: Feature = (start, before = []) => {
+  const { config, plan, inventory, previous, cutOff } = start;
+  const { firewall, relay } = config;
+  const requiresCertificates = identityOf(before)?.mode === "required";
+  const network = { plan, firewall, broker: brokerOf(relay), requiresCertificates };
+  const warnOfDroppedPaths = (): void => {
+    const warning = config.state === "present" ? droppedPathsWarning(relay, network) : undefined;
+    if (warning !== undefined) warn(warning);
+  };
+  // Versions before 0.9.0 recorded no choices, so nothing holds a harmful change in the first run after them.
+  const isUnguarded = !previous.network && Object.values(previous.hosts).some(wasDeployed);
+  const warnsAtOnce = pulumi.runtime.isDryRun() || (isUnguarded && !start.onlyDeclares);
+  if (warnsAtOnce) warnOfDroppedPaths();
+  let notices: readonly Notice[] = [];
+  return Promise.resolve({
+    extend: (options) => ({
+      ...options,
+      firewall: (host) => {
+        const rules = options.firewall?.(host) ?? null;
+        const isOpen = rules && host.openRelay && requiresCertificates;
+        return isOpen ? { ...rules, openPort: host.networkPort } : rules;
+      },
+    }),
+    publish(seen) {
+      // When nodes have lost the leader, our own firewall is the first suspect.
+      if (!warnsAtOnce && findLostContact(plan, seen)) warnOfDroppedPaths();
+      return Promise.resolve();
+    },
+    finish(end) {
+      notices = forwardedPortNotices(end);
+      return Promise.resolve();
+    },
+    notices: () => (cutOff ? [cutOff, ...notices] : notices),
+    outputs() {
+      const { fleet } = inventory;
+      const isApplied = fleet && config.probe && !isChangeHeld(before);
+      const state = isApplied ? networkStateOf(start, fleet) : previous.network;
+      return Promise.resolve(state ? { network: state } : {});
+    },
+  });
+};
+firewallFeature.needs = [membershipFeature, identityFeature];
+
+/** Returns a note for each list of ports that a DNAT rule forwards. It is no fault, because another firewall may guard them. */
+export function forwardedPortNotices({
+  tasks,
+  results,
+}: Pick<RunEnd, "tasks" | "results">): Notice[] {
+  const open = [...tasks].flatMap(([name, { facts }]) => {
+    // The run may have started or stopped a container since the probe.
+    const result = results.get(name)?.activate;
+    const newest =
+      result?.kind === "verdict" && result.verdict.ok ? result.verdict : facts?.firewall;
+    return newest?.forwardedPorts ? [{ name, ports: newest.forwardedPorts }] : [];
+  });
+  return groupBy(
+    open,
+    ({ ports }) => ports.join(),
+    ([{ ports }], members): Notice => {
+      const names = members.map(({ name }) => name);
+      const what = `port${ports.length === 1 ? "" : "s"} ${ports.join(", ")}`;
+      const reason = `${hostList(names, SHOWN_HOSTS)}: our firewall cannot guard ${what}, which Docker or another DNAT rule forwards: publish on 127.0.0.1, or use --network host`;
+      return { light: "green", reason };
+    },
+  );
+}

@@ -1,0 +1,134 @@
+/** The paths of a run; also used when paths are off. */
+
+import * as pulumi from "@pulumi/pulumi";
+import { type FleetConfig } from "../../fleet/run/fleetConfig";
+import { type Inventory } from "../../../hosts/inventory";
+import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
+import { fenceOf } from "../failover/fence";
+import { assignLeader } from "../../fleet/state/leader";
+import { certificatesOf } from "./certificates";
+import { type FleetIdentity } from "../identity/resources/fleetIdentity";
+import { formatNodes, listNodes, withoutUrls } from "../../fleet/nodes/list";
+import { reusedNumbers } from "../../fleet/nodes/numbers";
+import { forwarderContents, forwarderPart } from "./part";
+import { type KnownAddresses } from "../../fleet/nodes/routes";
+import { type HostPart } from "../../host/spec";
+import { libraryTools } from "../relay/libraries";
+import { RELAY_LOGINS } from "../relay/part";
+import { brokerOf } from "../../fleet/settings/features/relay";
+import { ACCESS_TOKEN } from "../tunnels/part";
+import { planTunnels } from "../tunnels/plan";
+import { type PreviousRun } from "../../fleet/run/previousRun";
+import { keyedSecret } from "../../fleet/resources/secretText";
+
+export interface FleetPaths {
+  /** Returns the host's forwarder with its files; undefined if paths are off. */
+  part(host: DeployHostPlan): HostPart | undefined;
+  /** Texts by digest that are staged with the agent. */
+  readonly staged: ReadonlyMap<string, string>;
+  /** Renders the list of nodes again, after the probe. @returns true if it has changed */
+  revise?(): boolean;
+}
+
+/** Who is admitted; empty with `p2p:identity: off`. */
+export interface Admission {
+  readonly identity?: FleetIdentity | undefined;
+  /** The list's `guests`. */
+  readonly guests?: object | undefined;
+  /** Returns the tunnels' URLs that the list leaves out, because they do not exist. */
+  readonly missingUrls?: () => readonly string[];
+}
+
+/** Ends the program without a stack trace. */
+export class NumberError extends pulumi.RunError {}
+
+/**
+ * @param previous numbers of earlier runs' nodes
+ * @param now ISO 8601
+ * @throws NumberError if a number is or was another node's, because daemons would confuse the two
+ */
+export async function openPaths(
+  config: FleetConfig,
+  plan: FleetPlan,
+  { fleet }: Pick<Inventory, "fleet">,
+  previous: Pick<PreviousRun, "numbers" | "leftNumbers" | "leader">,
+  now: string,
+  { identity, guests, missingUrls = () => [] }: Admission = {},
+): Promise<FleetPaths> {
+  const { paths: settings, fleetSecret, joinAccess } = config;
+  if (!settings || !(fleetSecret || identity)) return { part: () => undefined, staged: new Map() };
+  const reused = reusedNumbers(plan, previous, now);
+  if (reused.length > 0) throw new NumberError(reused.join("\n"));
+  const known = {
+    ...urlsOf(config, plan, fleet?.cloudflareEndpoint ?? null),
+    // Without their addresses, which are known only after the hosts have joined during the run.
+    joins: config.tailnet !== null,
+    broker: brokerOf(config.relay),
+    statesMethods: fleet?.statesMethods,
+  };
+  const { term } = assignLeader(plan.coordinator, previous.leader);
+  const planned = listNodes(plan, known, term, fenceOf(config, plan));
+  const staged = new Map<string, string>();
+  const render = () => {
+    const routes = withoutUrls(planned, missingUrls());
+    const list = identity?.complete({ ...routes, head: { ...routes.head, guests } }) ?? routes;
+    const texts = { nodes: formatNodes(list, false), learning: formatNodes(list, true) };
+    for (const nodes of Object.values(texts))
+      for (const [digest, text] of forwarderContents({ nodes })) staged.set(digest, text);
+    return texts;
+  };
+  let lists = render();
+  const shared = await sharedSecrets(identity?.mode === "required" ? undefined : fleetSecret);
+  // A fleet with its own tunnels has its own token for the entry.
+  const ownAccess = config.cloudflare?.access ?? null;
+  const access = ownAccess || !joinAccess ? null : await secretOf(joinAccess, "p2p entry access");
+  return {
+    staged,
+    revise() {
+      const before = lists.nodes;
+      lists = render();
+      return lists.nodes !== before;
+    },
+    part: (host) =>
+      forwarderPart(host, {
+        settings,
+        nodes: host.entryOnly ? lists.learning : lists.nodes,
+        ...shared,
+        identity: identity?.of(host),
+        tailnet: config.tailnet || host.addresses.tailscale !== null ? host.networking : "none",
+        accessFile: ownAccess || access ? ACCESS_TOKEN : null,
+        access,
+        brokersFile: brokerOf(config.relay) ? RELAY_LOGINS : null,
+        libraries: known.broker ? libraryTools(known.broker.kind) : [],
+        servesEntry: plan.entry.includes(host.name),
+        tracksJobs: config.busyWorkers === "drain",
+      }),
+  };
+}
+
+/** Returns the URLs of this stack's tunnels, or the inventory's entry if there are none. */
+function urlsOf(
+  { cloudflare }: FleetConfig,
+  plan: FleetPlan,
+  endpoint: string | null,
+): KnownAddresses {
+  if (!cloudflare) return { nodes: {}, entry: endpoint };
+  const { nodes, entry } = planTunnels(plan, cloudflare);
+  return {
+    nodes: Object.fromEntries([...nodes].map(([name, { url }]) => [name, url])),
+    entry: entry?.url ?? endpoint,
+  };
+}
+
+async function sharedSecrets(fleetSecret: pulumi.Output<string> | undefined) {
+  if (!fleetSecret) return { secret: null, certificates: null };
+  const secret = await secretOf(fleetSecret, "p2p fleet secret");
+  const { digest } = await keyedSecret(fleetSecret, "p2p fleet certificates");
+  return { secret, certificates: { text: await certificatesOf(secret.text), digest } };
+}
+
+/** Returns the secret's text as in its file, with its digest. */
+async function secretOf(secret: pulumi.Output<string>, purpose: string) {
+  const { text, digest } = await keyedSecret(secret, purpose);
+  return { text: `${text.trim()}\n`, digest };
+}

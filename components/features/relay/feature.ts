@@ -1,0 +1,127 @@
+/** Relays that are brokers: servers on relay-capable hosts, or the user's own, and how nodes log in there. */
+
+import { createHmac } from "node:crypto";
+import * as pulumi from "@pulumi/pulumi";
+import { hostPort } from "../../../hosts/plan/addresses";
+import { brokerSources } from "../../../hosts/plan/firewall";
+import { type Broker, brokerName } from "../../../hosts/plan/mailboxes";
+import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
+import { certificateOf, loginAt, passwordAt } from "./logins";
+import { certificateFileOf, type KeyedText, loginsPart, RELAY_LOGINS, serverPart } from "./part";
+import { whyUnusableUrl } from "./url";
+import { keyGenerations } from "../identity/members";
+import { identityOf, identityFeature } from "../identity/feature";
+import { joinParts } from "../../host/hostPart";
+import { brokerOf, type RelaySettings } from "../../fleet/settings/features/relay";
+import { type Feature, type FeatureRun, type RunStart } from "../../fleet/run/hooks";
+import { replacesSecret } from "../../fleet/run/leftOut";
+import { type Task } from "../../fleet/run/task";
+import { textOf } from "../../fleet/resources/secretText";
+
+/** Ends the program without a stack trace. */
+export class RelayError extends pulumi.RunError {}
+
+export const relayFeature: Feature = async (start, before = []): Promise<FeatureRun> => {
+  const { relay: settings, paths } = start.config;
+  const broker = brokerOf(settings);
+  if (settings === null || broker === null || paths === null) return {};
+  return broker.isOnRelays
+    ? brokersOnRelays(start, before, broker, settings)
+    : externalBroker(start, broker);
+};
+relayFeature.needs = [identityFeature];
+
+/** Gives every node the login of the user's own broker, which is `p2p:relayUrl`. */
+async function externalBroker({ config, partial }: RunStart, broker: Broker): Promise<FeatureRun> {
+  const url = config.relayUrl ? (await textOf(config.relayUrl)).trim() : "";
+  const why = whyUnusableUrl(broker.kind, url);
+  if (why !== undefined) throw new RelayError(why);
+  const logins = keyed(url, JSON.stringify({ [brokerName(broker)]: { url } }));
+  const isReplaced = (task: Task): boolean => replacesSecret(task, RELAY_LOGINS);
+  return {
+    part: (host) => loginsPart(host, logins),
+    register: (tasks) =>
+      Promise.resolve(
+        partial.splits(tasks, isReplaced) ? partial.holdAll("p2p:relayUrl changes", tasks) : tasks,
+      ),
+  };
+}
+
+/** Runs a broker on each relay, and gives every node its own login at each of them. */
+async function brokersOnRelays(
+  { config, plan, previous, partial }: RunStart,
+  before: readonly FeatureRun[],
+  broker: Broker,
+  settings: RelaySettings,
+): Promise<FeatureRun> {
+  const { relaySecret } = config;
+  const secret = relaySecret ? (await textOf(relaySecret)).trim() : "";
+  const deployed = [...plan.hosts.values()].filter((host) => host.action === "deploy");
+  const relays = await Promise.all(
+    relaysOf(plan, deployed).map(async (host) => ({
+      host,
+      tls: await certificateOf(secret, host.name),
+    })),
+  );
+  const generations = identityOf(before)
+    ? keyGenerations(plan, previous.identity?.nodes, partial.leftOut)
+    : null;
+  const nodes = generations ? [...generations.keys()].sort() : deployed.map(({ name }) => name);
+  const userAt = (relay: string, node: string) => ({
+    node,
+    password: passwordAt(secret, relay, node, generations?.get(node)),
+  });
+  const serverOn = ({ host, tls }: (typeof relays)[number]) =>
+    serverPart(host, {
+      kind: broker.kind,
+      settings,
+      mirror: config.mirror,
+      aptMirror: config.aptMirror,
+      users: nodes.map((node) => userAt(host.name, node)),
+      // Only with identities: an existing Redis server would restart for it.
+      adminPassword: generations ? passwordAt(secret, host.name, "p2p:admin") : undefined,
+      certificate: tls.certificate + tls.key,
+      keyed: (text) => keyed(secret, text),
+      sources: brokerSources(host, plan, config.firewall),
+    });
+  return {
+    register: (tasks) => {
+      const hasNewSecret = tasks.some((task) =>
+        replacesSecret(task, certificateFileOf(broker.kind)),
+      );
+      const isSplit =
+        hasNewSecret && partial.splits(tasks, (task) => replacesSecret(task, RELAY_LOGINS));
+      return Promise.resolve(isSplit ? partial.holdAll("p2p:relaySecret changes", tasks) : tasks);
+    },
+    part: (host) => {
+      const logins = relays.map(({ host: relay, tls }) => {
+        const address = relay.name === host.name ? "127.0.0.1" : (relay.addresses.direct ?? "");
+        const place = hostPort(address, settings.port);
+        return [relay.name, loginAt(broker.kind, userAt(relay.name, host.name), place, tls)];
+      });
+      const own = loginsPart(host, keyed(secret, JSON.stringify(Object.fromEntries(logins))));
+      const server = relays.find((relay) => relay.host === host);
+      return server ? joinParts([own, serverOn(server)]) : own;
+    },
+  };
+}
+
+/** @throws RelayError where a node needs one, and there is none to which it could connect */
+function relaysOf(plan: FleetPlan, deployed: readonly DeployHostPlan[]): DeployHostPlan[] {
+  const used = new Set(deployed.flatMap(({ mailboxes }) => mailboxes));
+  const lonely = deployed.filter(
+    ({ relay, transport, mailboxes }) =>
+      (relay || transport.kind === "relay") && mailboxes.length === 0,
+  );
+  if (lonely.length > 0 && plan.relays.length > 0 && used.size === 0)
+    throw new RelayError(
+      `p2p:relay: no relay has a public address of its own, which a broker needs: ${plan.relays.join(", ")}; set p2p:relay.kind to own`,
+    );
+  return deployed.filter(({ name }) => used.has(name));
+}
+
+/** Returns the text with a digest that reveals nothing of it. */
+function keyed(secret: string, text: string): KeyedText {
+  const digest = createHmac("sha256", secret).update(`p2p relay file ${text}`).digest("hex");
+  return { text, digest: digest.slice(0, 32) };
+}

@@ -1,0 +1,141 @@
+/** Reports what the canary has shown of a release, and checks the leader, whose code no worker can try. */
+
+import { setTimeout as sleep } from "node:timers/promises";
+import * as pulumi from "@pulumi/pulumi";
+import { factsOf } from "../../fleet/commandDecision";
+import { type Notice, notice } from "../../fleet/report/notice";
+import { type Feature, type RunEnd, type RunStart } from "../../fleet/run/hooks";
+import { runProgress } from "../../fleet/resources/progress";
+import { isActivated, restarts, type Task, type TaskResult } from "../../fleet/run/task";
+import { UNSKIPPABLE } from "../../fleet/rollout/trials";
+import { DEFAULT_SOAK } from "../../fleet/settings/rollout";
+import { asksForWork, describeRefusals, LEADER_SECONDS } from "../../fleet/work/activity";
+import { CLAIMS_REFUSED } from "../../fleet/work/conditions";
+import { type Facts } from "../../host/facts";
+import { daemonOnly, type ProbeTarget, withoutGpuCheck } from "../../host/probe/types";
+import { bringsNewCode } from "../../host/restart";
+import { watchLeader } from "./leaderWatch";
+import {
+  canaryNotices,
+  errorNotices,
+  leaderNotices,
+  newestErrors,
+  rejectionNotice,
+  remark,
+  splitNotices,
+  wayBackFor,
+} from "./notices";
+
+const SKIPPED = "the checks of the release are skipped: nothing shows that the work goes on";
+
+export const releaseChecksFeature: Feature = (start) => {
+  let notices: Notice[] = [];
+  return Promise.resolve({
+    finish: async (end) => {
+      const checked = await check(start, end);
+      notices = [...(await lateNotices(end)), ...checked, ...rejections(end)];
+    },
+    notices: () => notices,
+    outputs: (end) => Promise.resolve({ verdicts: verdictsAfter(end) }),
+  });
+};
+
+/** A preview has only forecast its canary's result. */
+const verdictsAfter = ({ trials }: RunEnd) =>
+  pulumi.runtime.isDryRun() ? trials?.atStart : trials?.state;
+
+/** A daemon that does not run is no matter of a check that could be skipped, and the host's error says enough. */
+function rejections(end: RunEnd): Notice[] {
+  const rejection = end.trials?.rejection(verdictsAfter(end)?.code);
+  const isSkippable = rejection?.checks?.some((one) => !UNSKIPPABLE.includes(one));
+  return rejection && isSkippable ? [rejectionNotice(rejection)] : [];
+}
+
+const getsNewCode = (task: Task): boolean =>
+  restarts(task) && task.facts !== undefined && bringsNewCode(task.activate.spec, task.facts);
+
+async function check(start: RunStart, end: RunEnd): Promise<Notice[]> {
+  const changing = [...end.tasks.values()].filter(getsNewCode);
+  if (start.config.rollout.skipChecks) return changing.length > 0 ? [remark(SKIPPED)] : [];
+  const switched = changing.filter(({ name }) => isActivated(end.results.get(name)));
+  const leader = switched.find(({ name }) => name === start.plan.coordinator);
+  const verdicts = changing.flatMap(({ name }) => {
+    const result = end.results.get(name)?.activate;
+    return result?.kind === "verdict" ? [[name, result.verdict] as const] : [];
+  });
+  const errors = new Map(verdicts.map(([name, { newErrors = [] }]) => [name, newErrors]));
+  const watched = leader && (await checkLeader(leader, start, end));
+  if (leader && watched?.after) errors.set(leader.name, newestErrors(watched.after));
+  return [
+    ...errorNotices(errors),
+    ...verdicts.flatMap(([name, verdict]) => canaryNotices(name, verdict)),
+    ...(watched?.notices ??
+      unwatchedLeader(start.plan.coordinator ?? "", end, switched.length > 0)),
+  ];
+}
+
+/** Takes the last look at the hosts with new code, and reports what any look has found. */
+async function lateNotices({ watch, tasks }: RunEnd): Promise<Notice[]> {
+  await watch?.look({ isLast: true });
+  const { kind, host = "" } = watch?.finding ?? {};
+  const before = tasks.get(host)?.facts;
+  if (kind !== "leads" || !before) return [];
+  const after = (await watch?.probe([host]))?.get(host);
+  return splitNotices(host, wayBackFor(before, after, pulumi.getStack()));
+}
+
+/** Judges a leader that gets no new code, so that repeating a red run does not end green. */
+function unwatchedLeader(name: string, end: RunEnd, hasShipped: boolean): Notice[] {
+  if (end.members?.has(name) && hasShipped && !end.watch?.finding)
+    return [
+      remark(`the leader ${name} gets the release from its installer, which checks it there`),
+    ];
+  const task = end.tasks.get(name);
+  const refusals = task && !restarts(task) && describeRefusals(task.facts);
+  return refusals ? [notice(CLAIMS_REFUSED, refusals, "yellow")] : [];
+}
+
+/** Returns whether a host asked for work before the run, and has not been silent for a whole soak since. */
+function mayStillAsk({ activate, facts }: Task, result: TaskResult | undefined): boolean {
+  const verdict = result?.activate.kind === "verdict" ? result.activate.verdict : undefined;
+  const wasSilent = (verdict?.soaked ?? 0) >= DEFAULT_SOAK && verdict?.notShown?.["claims"];
+  // A deferred worker is busy, and may be drained.
+  const isQuiet = wasSilent || verdict?.outcome === "deferred";
+  return activate.spec.state === "present" && asksForWork(facts) && !isQuiet;
+}
+
+/** Watches the leader, and returns its notices, and its facts with the errors of its log. */
+async function checkLeader(
+  { name, facts: before, target }: Task,
+  { config, connector }: RunStart,
+  { tasks, results, watch }: RunEnd,
+): Promise<{ notices: Notice[]; after?: Facts }> {
+  if (!before || !target) return { notices: [] };
+  const options = { longest: config.probeSeconds * 1000 };
+  const probe = async (one: ProbeTarget) => {
+    const facts = factsOf((await connector.probe([one], options)).get(name));
+    watch?.observe(new Map([[name, facts]]));
+    return facts;
+  };
+  const isAsking = (task: Task): boolean =>
+    task.name !== name && mayStillAsk(task, results.get(task.name));
+  runProgress.begin("leader");
+  const until = Date.now() + LEADER_SECONDS * 1000;
+  runProgress.waitFor([{ what: "it to serve a claim", hosts: [name], end: until }]);
+  const result = await watchLeader(before, [...tasks.values()].some(isAsking), {
+    probe: () => probe(daemonOnly(target)),
+    sleep: (seconds) => sleep(seconds * 1000),
+    now: () => performance.now() / 1000,
+  });
+  if (result.kind === "refuses") watch?.noteRefusals();
+  runProgress.begin("checks");
+  const request = { ...target.request, newErrors: true };
+  const after = await probe(withoutGpuCheck({ ...target, request }));
+  const wayBack = wayBackFor(before, after, pulumi.getStack());
+  const isSeen = watch?.finding?.kind === "refuses" && result.kind !== "refuses";
+  const why = "has refused every claim for work";
+  const notices = leaderNotices(name, isSeen ? { kind: "refuses", why } : result, wayBack);
+  if (config.paths) return { notices, after };
+  // The short ending of `fleet deploy` has the canary's notice about missing forwarders already.
+  return { notices: notices.map((one) => ({ ...one, isAboutRelease: undefined })), after };
+}

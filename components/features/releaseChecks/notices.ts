@@ -1,0 +1,103 @@
+/** Words what the checks of a release have found, and what they could not show. Pure. */
+
+import { shellWord } from "../../../hosts/shellWord";
+import { withOverrides } from "../../fleet/overrides";
+import { groupBy } from "../../shared/groupBy";
+import { type Notice, notice } from "../../fleet/report/notice";
+import { SPLITS_FLEET } from "../../fleet/rollout/holds";
+import { CLAIMS_REFUSED } from "../../fleet/work/conditions";
+import { type Facts } from "../../host/facts";
+import { releasesIn } from "../../host/facts/history";
+import { type NewError, quoteError } from "../../host/facts/newErrors";
+import { type CanaryCheck, type CodeVerdict } from "../../host/facts/verdicts";
+import { type Verdict } from "../../host/verdict";
+import { type LeaderResult } from "./leaderWatch";
+
+export const remark = (reason: string): Notice => ({
+  light: "green",
+  reason,
+  isAboutRelease: true,
+});
+
+/** Quotes the hosts' new errors. Hosts that have logged a line equally often share its notice. */
+export function errorNotices(errors: ReadonlyMap<string, readonly NewError[]>): Notice[] {
+  return groupBy(
+    [...errors].flatMap(([host, own]) => own.map((one) => ({ host, quote: quoteError(one) }))),
+    ({ quote }) => quote,
+    ([{ quote }], alike) =>
+      remark(`new in the log of ${alike.map(({ host }) => host).join(" and ")}, ${quote}`),
+  );
+}
+
+/** Returns the notices for a host's verdict. Only a canary's has any. */
+export function canaryNotices(host: string, { notShown = {} }: Verdict): Notice[] {
+  const { following, ...requests } = notShown;
+  const gaps = groupBy(
+    Object.entries(requests),
+    ([, why]) => why,
+    ([[, why]], alike) => `that its ${alike.map(([kind]) => kind).join(" and ")} go on: ${why}`,
+  );
+  if (following !== undefined) gaps.push(`that it follows the leader: ${following}`);
+  return gaps.map((gap) => remark(`inconclusive: the canary ${host} has not shown ${gap}`));
+}
+
+const TO_PASS: Readonly<Record<CanaryCheck, string>> = {
+  health: "stays healthy",
+  services: "runs your services",
+  claims: "follows the leader and asks for work",
+  heartbeats: "sends heartbeats",
+  command: "passes canaryCommand",
+};
+
+/** Names both ways by which rejected code can still ship. */
+export function rejectionNotice({ commit, hosts = [], checks = [] }: CodeVerdict): Notice {
+  const code = commit === null ? "this release" : `the release of ${commit.slice(0, 7)}`;
+  const passes = checks.map((check) => TO_PASS[check]).join(" and ");
+  return remark(
+    `${code} was rejected on ${hosts.join(" and ")}. A later up ships it if an idle canary ${passes} with it; if the check is wrong, P2P_SKIP_CHECKS=true ships the release`,
+  );
+}
+
+/** Returns the errors that the host's newest release has brought. */
+export function newestErrors({ history, newErrors = [] }: Facts): NewError[] {
+  const [newest] = releasesIn(history);
+  return newErrors.filter(({ since }) => since === newest?.at);
+}
+
+/** @param wayBack the command that takes the leader back to its previous release */
+export function leaderNotices(host: string, result: LeaderResult, wayBack: string): Notice[] {
+  switch (result.kind) {
+    case "serves":
+      return [];
+    case "inconclusive":
+      return [
+        remark(`inconclusive: the leader ${host} was not seen to serve a claim: ${result.why}`),
+      ];
+    case "still-refuses":
+      return [
+        notice(CLAIMS_REFUSED, `the leader ${host} ${result.why}, as before the run`, "yellow"),
+      ];
+    case "refuses":
+      return [
+        notice(CLAIMS_REFUSED, `with the new release, the leader ${host} ${result.why}`),
+        { light: "green", reason: "The leader hands out no work. To go back:", command: wayBack },
+      ];
+  }
+}
+
+export function splitNotices(host: string, wayBack: string): Notice[] {
+  return [
+    notice(SPLITS_FLEET, `with the new release, ${host} has made itself a second leader`),
+    { light: "green", reason: "The release splits the fleet. To go back:", command: wayBack },
+  ];
+}
+
+/** Returns the way back. A host keeps no previous release after a change of the token, for example. */
+export function wayBackFor(before: Facts, after: Facts | undefined, stack: string): string {
+  // The commit comes from a host, and ends up in a command that the operator pastes.
+  const commit = before.release.goodCommit?.match(/^[0-9a-f]{40}$/)?.[0];
+  const isKept = !after || after.release.previous;
+  const words = isKept || !commit ? "rollback" : `deploy ${commit} --skip-checks`;
+  const { P2P_ALLOW_QUORUM_LOSS } = process.env;
+  return withOverrides(`npx fleet ${words} --stack ${shellWord(stack)}`, { P2P_ALLOW_QUORUM_LOSS });
+}

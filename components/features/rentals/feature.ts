@@ -1,0 +1,43 @@
+/** Rented machines that join by themselves: the bundles that voters serve them, and a message about each new node. */
+
+import * as pulumi from "@pulumi/pulumi";
+import { type Feature } from "../../fleet/run/hooks";
+import { renewalNotices } from "../credentials/renewals/notice";
+import { templateWarning } from "./guestList";
+import { oldestStartKey } from "./startKey";
+import { hasKeysInside, START_PROVIDERS } from "./startScript";
+import { describeUnmanaged, unmanagedNodes } from "./unmanaged";
+import { planGuests } from "./resources/guests";
+import { selfProvisioning } from "./resources/selfProvisioning";
+import { warn } from "../../fleet/plan/resources/previewLog";
+
+const KEYS_EXPIRE =
+  "p2p:selfProvisioning.keysExpire: has no effect without p2p:identity, because such start keys give access to the fleet's secret";
+
+export const rentalsFeature: Feature = async (start) => {
+  const { config, inventory, previous } = start;
+  const { fleet } = inventory;
+  const { guests, joining } = await planGuests(start);
+  const isNew = Object.keys(previous.hosts).length === 0 || previous.identity?.mode === "required";
+  const warning = guests && templateWarning(guests, previous.guests, isNew);
+  if (warning !== undefined && config.state === "present") warn(warning);
+  if (!joining && config.selfProvisioning?.keysExpire === false) warn(KEYS_EXPIRE);
+  const { selfProvisioning: settings } = config;
+  const hasTemplates = START_PROVIDERS.some((one) => settings?.[one] && !hasKeysInside(one));
+  const keysExpire = hasTemplates && (settings?.keysExpire || (joining?.servesOldScripts ?? true));
+  let keys: Readonly<Record<string, unknown>> = {};
+  return {
+    extend: (wanted) => {
+      const { options, outputs } = selfProvisioning(wanted, start, joining);
+      keys = outputs;
+      return options;
+    },
+    publish: async (seen) => {
+      for (const node of fleet ? unmanagedNodes(seen, fleet, settings) : [])
+        await pulumi.log.warn(describeUnmanaged(node));
+    },
+    notices: () =>
+      renewalNotices(keysExpire ? [oldestStartKey(new Date(start.now))] : [], start.now),
+    outputs: () => Promise.resolve(guests ? { ...keys, guests } : keys),
+  };
+};

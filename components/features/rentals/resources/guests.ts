@@ -1,0 +1,81 @@
+/** The guests of a run: who is admitted, and what voters need to admit more. */
+
+import { type RunStart } from "../../../fleet/run/hooks";
+import { sha256 } from "../../../host/digest";
+import { type Authority, type Issued, nodeCertificate } from "../../identity/certificates";
+import { openAuthorities } from "../../identity/resources/authorities";
+import { keptIssuers, retiredNumbers } from "../guestList";
+import { type GuestsOutput } from "../../../fleet/state/guests";
+import { guestIssuer, joinCertificate } from "../joinCertificates";
+import { joinClients } from "../joinClient";
+import { joinSecretOf } from "../startKey";
+
+/** What the voters that serve new machines get. */
+export interface Joining {
+  readonly secret: string;
+  readonly server: Issued;
+  /** Each voter's certificate for signing guests' certificates. */
+  readonly issuers: ReadonlyMap<string, Issued>;
+  /** The result of `joinClients`. */
+  readonly clients: readonly string[];
+  readonly servesOldScripts: boolean;
+}
+
+export interface GuestPlan {
+  /** undefined if the stack has never admitted guests. */
+  readonly guests?: GuestsOutput;
+  /** undefined without `p2p:selfProvisioning` or without identities. */
+  readonly joining?: Joining;
+}
+
+export async function planGuests(start: RunStart): Promise<GuestPlan> {
+  const { config, plan, previous } = start;
+  const { selfProvisioning: settings } = config;
+  const trust = await openAuthorities(start);
+  if (settings === null || trust.mode === "off" || config.state === "absent") {
+    const last = previous.guests;
+    if (last === undefined) return {};
+    // Retired guests must not return when it is turned on again.
+    const retired = retiredNumbers(start, last.generation, previous);
+    const servesOldScripts = last.servesOldScripts || trust.mode === "off";
+    return { guests: { ...last, issuers: {}, client: null, retired, servesOldScripts } };
+  }
+  // Only the newest: nothing that derives from a replaced secret may buy anything of the new one.
+  const [authority] = trust.authorities;
+  const root = authority.root.fingerprint;
+  const issuers = await issuersOf(start, authority);
+  const names = [...issuers].map(([voter, { name }]) => [voter, name] as const);
+  const clients = joinClients(authority.root.certificate);
+  const servesOldScripts = trust.mode === "both";
+  const secret = joinSecretOf(authority.secret);
+  return {
+    guests: {
+      generation: settings.generation,
+      issuers: { ...keptIssuers(plan, root, previous.guests), ...Object.fromEntries(names) },
+      retired: retiredNumbers(start, settings.generation, previous),
+      client: sha256(clients.at(-1) ?? ""),
+      root,
+      servesOldScripts,
+    },
+    joining: {
+      secret,
+      server: await joinCertificate(authority),
+      issuers,
+      clients,
+      servesOldScripts,
+    },
+  };
+}
+
+async function issuersOf({ plan }: RunStart, authority: Authority): Promise<Map<string, Issued>> {
+  const issuers = new Map<string, Issued>();
+  for (const voter of plan.voters.declared) {
+    const host = plan.hosts.get(voter);
+    if (host?.action !== "deploy") continue;
+    const { name, number, connection, keyGeneration = 1 } = host;
+    const node = { name, number, hostKey: connection.hostKey, generation: keyGeneration };
+    const { fingerprint } = await nodeCertificate(authority, node);
+    issuers.set(name, await guestIssuer(authority, fingerprint));
+  }
+  return issuers;
+}

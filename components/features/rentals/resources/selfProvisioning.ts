@@ -1,0 +1,102 @@
+/** `p2p:selfProvisioning`: the bundles that voters send to rented machines, and the machines' start keys. */
+
+import * as pulumi from "@pulumi/pulumi";
+import { type DeployHostPlan } from "../../../../hosts/plan/types";
+import { ConfigError } from "../../../fleet/resources/config";
+import { type RunStart } from "../../../fleet/run/hooks";
+import { type GoalOptions } from "../../../fleet/run/goals";
+import { planOptionsOf } from "../../../fleet/settings/planOptions";
+import { sha256 } from "../../../host/digest";
+import { EMPTY_PART, staged } from "../../../host/hostPart";
+import { BASE } from "../../../host/names";
+import { type HostPart } from "../../../host/spec";
+import { FLEET_SECRET } from "../../../host/forwarderNames";
+import { ACCESS_TOKEN } from "../../tunnels/part";
+import { JOIN_POLICY, joinSecretsPart, renderJoinPolicy } from "../joinPart";
+import { planPlaceholder } from "../placeholder";
+import { keyForBoth, startKey } from "../startKey";
+import { START_PROVIDERS } from "../startScript";
+import { guestBundle, sharedSecretBundle } from "../bundles";
+import { type Joining } from "./guests";
+
+export interface SelfProvisioning {
+  /** The given options, with the bundles for the voters. */
+  readonly options: GoalOptions;
+  readonly outputs: { readonly nodeKeys?: pulumi.Output<Record<string, string>> };
+}
+
+/**
+ * @param joining undefined in a fleet without identities
+ * @throws ConfigError if the settings for a provider's machines do not describe a valid host
+ */
+export function selfProvisioning(
+  options: GoalOptions,
+  start: RunStart,
+  joining?: Joining,
+): SelfProvisioning {
+  const { config, plan, inventory } = start;
+  const { selfProvisioning: settings, state } = config;
+  const voter = plan.hosts.get(plan.entry[0] ?? "");
+  if (!settings || !inventory.fleet || voter?.action !== "deploy" || state === "absent")
+    return { options, outputs: {} };
+  const { generation } = settings;
+  const secrets = (options.parts?.(voter, undefined) ?? []).flatMap((part) => part.secrets);
+  const access = secrets.find(({ path }) => path === ACCESS_TOKEN);
+  const fleetSecret = secrets.find(({ path }) => path === FLEET_SECRET)?.content ?? "";
+  const servesOldScripts = joining?.servesOldScripts ?? true;
+
+  // By path: beside the list of nodes, where the forwarder looks for them.
+  const texts = new Map<string, string>();
+  const keys: Record<string, string> = {};
+  for (const provider of START_PROVIDERS) {
+    const given = settings[provider];
+    if (given === null) continue;
+    const host = planPlaceholder(inventory.fleet, provider, given, planOptionsOf(config));
+    if (typeof host === "string")
+      throw new ConfigError(`p2p:selfProvisioning.${provider}: ${host}`);
+    const source = { host, options, generation, access };
+    const keyFrom = (secret: string, expires: boolean): string => {
+      const key = { provider, generation, secret, expires, access: access?.content || null };
+      return startKey(key, new Date(start.now));
+    };
+    if (servesOldScripts) {
+      texts.set(`${BASE}/paths/start-${provider}.json`, sharedSecretBundle(source));
+      keys[provider] = keyFrom(fleetSecret, true);
+    }
+    if (joining) {
+      texts.set(`${BASE}/paths/guest-${provider}.json`, guestBundle(source));
+      const [old, key] = [keys[provider], keyFrom(joining.secret, settings.keysExpire)];
+      keys[provider] = old === undefined ? key : keyForBoth(old, key);
+    }
+  }
+  if (joining) {
+    const policy = { ...settings, inventory: inventory.fleet.names, clients: joining.clients };
+    texts.set(JOIN_POLICY, renderJoinPolicy(policy));
+  }
+  return {
+    outputs: { nodeKeys: pulumi.secret(keys) },
+    options: withVoterFiles(options, plan.entry, texts, joining),
+  };
+}
+
+/** @param voters those that serve new machines @param texts by path */
+function withVoterFiles(
+  options: GoalOptions,
+  voters: readonly string[],
+  texts: ReadonlyMap<string, string>,
+  joining: Joining | undefined,
+): GoalOptions {
+  const files = { ...EMPTY_PART, files: [...texts].map(([path, text]) => staged(path, text)) };
+  const partsOf = ({ name, connection }: DeployHostPlan): HostPart[] => {
+    if (!voters.includes(name)) return [];
+    const issuer = joining?.issuers.get(name);
+    if (!joining || !issuer) return [files];
+    return [files, joinSecretsPart({ ...joining, issuer }, connection.user)];
+  };
+  const contents = [...texts.values()].map((text) => [sha256(text), text] as const);
+  return {
+    ...options,
+    staged: new Map([...(options.staged ?? []), ...contents]),
+    parts: (host, machine) => [...(options.parts?.(host, machine) ?? []), ...partsOf(host)],
+  };
+}

@@ -1,0 +1,155 @@
+/** `p2p:repair`: an ordinary `up` records what it confirms, and a run of `fleet repair` may restore only that. */
+
+import { writeFileSync } from "node:fs";
+import * as pulumi from "@pulumi/pulumi";
+import { isSameList } from "../../fleet/membership/lease";
+import {
+  type CommonOutputs,
+  type Feature,
+  type FeatureRun,
+  type RunEnd,
+  type RunStart,
+} from "../../fleet/run/hooks";
+import { engineCommand, failRun, hasRunFailed, stackRun } from "../../fleet/resources/stackRun";
+import { type Task } from "../../fleet/run/task";
+import { LEFT_OUT } from "../../fleet/rollout/resources/hostRun";
+import { isUnattended, LOCK_TEST_VARIABLE, REPAIR_VARIABLE } from "../../fleet/unattended";
+import { type Facts } from "../../host/facts";
+import { allowsDowngrade, DOWNGRADE_VARIABLE } from "../../shared/version";
+import { keepersOf, type Notes, readNotes } from "./notes";
+import {
+  changedInputs,
+  isStanding,
+  NOT_CONFIRMED,
+  refused,
+  rolledBack,
+  unconfirmed,
+  whyPaused,
+} from "./refusal";
+import {
+  type Confirmation,
+  type Inputs,
+  type PassResult,
+  type PassRefusal,
+  type RepairState,
+  repairStateIn,
+} from "./state";
+import { pendingDeletions } from "./resources/deletions";
+import { guardTasks, type GuardRules } from "./resources/guard";
+import { inputsOf, stackFileDigest } from "./resources/inputs";
+import { afterPass, afterUp } from "./resources/memory";
+
+/** Among the first features: a pass that may not run ends before any resource is registered, or any API is asked. */
+export const repairFeature: Feature = async (start) => {
+  const { config, plan, now } = start;
+  const state = repairStateIn(config.scope.lastOutputs);
+  if (!isUnattended()) return config.repair ? confirming(start, await inputsOf(start)) : {};
+  if (process.env[LOCK_TEST_VARIABLE]) throw new pulumi.RunError("fleet repair has nothing to do");
+  const { confirmed } = state;
+  if (!confirmed) return refuse(NOT_CONFIRMED);
+  const changed = changedInputs(confirmed.inputs, await inputsOf(start));
+  if (changed.length > 0 || !config.repair) return refuse(unconfirmed(changed));
+  const refusal = whyNotNow(start) ?? whyPaused(await notesOf(start), confirmed);
+  if (refusal) return refuse(refusal);
+  const { maxPerDay } = config.repair;
+  return new Pass({ state, maxPerDay, now, leader: plan.coordinator }, confirmed);
+};
+
+/** Near the end of the features: guards the work that they have added, and sees their resources and outputs. */
+export const repairEndFeature: Feature = (start, before = [], all = []) => {
+  const pass = before.find((run) => run instanceof Pass);
+  return Promise.resolve(
+    pass
+      ? {
+          register: (tasks) => pass.register(tasks),
+          outputs: (end, outputs) => endPass(start, end, outputs, all),
+        }
+      : {},
+  );
+};
+repairEndFeature.needs = [repairFeature];
+
+class Pass implements FeatureRun {
+  constructor(
+    private readonly rules: GuardRules,
+    private readonly confirmed: Confirmation,
+  ) {}
+
+  /** A rollback leaves no note if it ran with settings that lack `p2p:repair`. */
+  publish(seen: ReadonlyMap<string, Facts | undefined>): Promise<void> {
+    for (const [name, facts] of seen) {
+      const at = facts?.release.rolledBackFrom?.at;
+      if (at !== undefined && isStanding(at, this.confirmed)) refuse(rolledBack(`on ${name}`));
+    }
+    return Promise.resolve();
+  }
+
+  register(tasks: readonly Task[]): Promise<readonly Task[]> {
+    return Promise.resolve(guardTasks(tasks, this.rules));
+  }
+}
+
+function whyNotNow({ config, plan, previous }: RunStart): PassRefusal | undefined {
+  if (process.env["P2P_LIMIT"] !== undefined) return refused("P2P_LIMIT is set; unset it");
+  if (allowsDowngrade()) return refused(`${DOWNGRADE_VARIABLE} is set; unset it`);
+  if (config.state === "absent") return refused("p2p:state is absent");
+  if (!config.probe) return refused("p2p:probe is off");
+  return previous.voters && !isSameList(previous.voters, plan.voters.declared)
+    ? refused("a change of the voters is not finished: run fleet up")
+    : undefined;
+}
+
+async function endPass(
+  { config, previous, now }: RunStart,
+  end: RunEnd,
+  { leader, recap }: CommonOutputs,
+  features: readonly FeatureRun[],
+): Promise<{ readonly repair: RepairState }> {
+  const kept = await pendingDeletions(config.scope);
+  // The only way to keep the engine from deleting.
+  if (kept.length > 0 && !pulumi.runtime.isDryRun()) failRun();
+  const [from, to] = [previous.leader?.node, leader?.node];
+  const movedLeader = from && to && from !== to ? { from, to } : null;
+  const hasWork = stackRun().hasOwnWork || recap.groups.some(({ kind }) => kind === "planned");
+  const notices = features.flatMap((feature) => feature.notices?.() ?? []);
+  const renewals = notices.flatMap(({ reason, isRenewal }) => (isRenewal ? [reason] : []));
+  const news = notices.flatMap(({ reason, isNews }) => (isNews ? [reason] : []));
+  const hasFailed = hasRunFailed();
+  tell({ outcome: "finished", hasFailed, hasWork, kept, renewals, news, movedLeader });
+  return { repair: afterPass(repairStateIn(config.scope.lastOutputs), end, now) };
+}
+
+/** The outputs of a preview, or of an `up` that is interrupted, are not saved, so those confirm nothing. */
+function confirming(start: RunStart, inputs: Inputs): FeatureRun {
+  const { config, now } = start;
+  const stackFile = stackFileDigest();
+  const notes = config.probe ? notesOf(start) : undefined;
+  return {
+    async outputs(end) {
+      const rollbacks = [
+        (await notes)?.rollback?.at,
+        ...[...end.tasks.values()].map(({ facts }) => facts?.release.rolledBackFrom?.at),
+      ].filter((at) => at !== undefined);
+      const isPartial =
+        process.env["P2P_LIMIT"] !== undefined ||
+        engineCommand().selection !== undefined ||
+        [...end.results.values()].some(({ activateDecision }) => activateDecision === LEFT_OUT);
+      const hasSource = config.source !== null;
+      const run = { inputs, stackFile, now, isPartial, hasSource, rollbacks };
+      return { repair: afterUp(repairStateIn(config.scope.lastOutputs), end, run) };
+    },
+  };
+}
+
+function notesOf({ shardPlan, config, connector }: RunStart): Promise<Notes | undefined> {
+  return readNotes(keepersOf(shardPlan, config.monitoring?.hosts), connector);
+}
+
+function tell(result: PassResult): void {
+  writeFileSync(process.env[REPAIR_VARIABLE] ?? "", JSON.stringify(result), { mode: 0o600 });
+}
+
+function refuse(refusal: PassRefusal): never {
+  tell(refusal);
+  throw new pulumi.RunError(`fleet repair has changed nothing: ${refusal.why}`);
+}

@@ -1,0 +1,138 @@
+/**
+ * What `fleet repair` keeps on a few hosts instead of in the stack, which can only be written by a run with the lock.
+ * Of each kind, the newest note counts.
+ */
+
+import * as z from "zod";
+import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
+import { BASE } from "../../host/names";
+import { throughSh } from "../../host/remoteText";
+import { elevated } from "../../host/shell";
+import { type Connector } from "../../host/connector";
+import { withSsh } from "../../host/sshConnector";
+import { list, text } from "../../shared/untrusted";
+
+/** payload/exporter/repair_watch.py has the same path. */
+export const NOTES_FOLDER = `${BASE}/repair`;
+const KEEPERS = 5;
+const SECONDS = 20;
+/** Printed last, so that a failed command does not look like a host without notes. */
+const DONE = "notes-done";
+
+const at = z.iso.datetime();
+const note = z.discriminatedUnion("kind", [
+  z.object({ kind: z.literal("pause"), at, operator: text(128), isPaused: z.boolean() }),
+  z.object({ kind: z.literal("rollback"), at, operator: text(128) }),
+  z.object({
+    kind: z.literal("pass"),
+    at,
+    /** Digests of the problems that the chat knows of. */
+    told: list(text(16), 10_000),
+    /** The first of the last passes, if they all met a lock. */
+    lockedSince: at.nullable(),
+    /** Only after a pass that could not act: the time of the last one that could; null if there was none. */
+    actedAt: at.nullable().optional(),
+    /** The name of the machine that ran the pass. */
+    machine: text(128).optional(),
+    /** What keeps the passes from acting. */
+    hindrance: z
+      .object({ outcome: z.enum(["refused", "paused", "locked", "failed"]), why: text(600) })
+      .optional(),
+  }),
+]);
+
+export type PassRecord = z.infer<typeof note>;
+export type Hindrance = NonNullable<Extract<PassRecord, { kind: "pass" }>["hindrance"]>;
+export type Notes = { readonly [Kind in PassRecord["kind"]]?: Extract<PassRecord, { kind: Kind }> };
+
+/**
+ * The hosts that keep the notes: voters first, and whichever may be a monitor.
+ * @param part the stack's hosts
+ * @param monitors `p2p:monitoring.hosts`
+ */
+export function keepersOf(
+  shardPlan: FleetPlan,
+  monitors: readonly string[] = [],
+): DeployHostPlan[] {
+  const hosts = [...shardPlan.hosts.values()]
+    .filter((host): host is DeployHostPlan => host.action === "deploy" && !host.selfManaged)
+    .sort((a, b) => Number(b.voter) - Number(a.voter) || (a.name < b.name ? -1 : 1));
+  return hosts.filter(
+    ({ name, voter }, index) =>
+      index < KEEPERS || voter || name === shardPlan.coordinator || monitors.includes(name),
+  );
+}
+
+/** @param outputs of the hosts, with a note in each line; other lines are ignored */
+export function newestNotes(outputs: readonly string[]): Notes {
+  const found = outputs.flatMap((output) => output.split("\n").flatMap(parseNote));
+  found.sort((a, b) => Date.parse(a.at) - Date.parse(b.at));
+  return Object.fromEntries(found.map((one) => [one.kind, one]));
+}
+
+function parseNote(line: string): PassRecord[] {
+  try {
+    return [note.parse(JSON.parse(line))];
+  } catch {
+    return [];
+  }
+}
+
+/** Returns the time of the last pass that could have acted; null if there was none. */
+export function lastSignOfLife({ pass }: Notes = {}): string | null {
+  return pass?.actedAt === undefined ? (pass?.at ?? null) : pass.actedAt;
+}
+
+/** The time for a note that replaces another, even if that one's clock was ahead. */
+export function timeAfter(former: PassRecord | undefined, now = Date.now()): string {
+  return new Date(Math.max(now, former ? Date.parse(former.at) + 1 : 0)).toISOString();
+}
+
+/** @returns undefined if no host answers */
+export async function readNotes(
+  keepers: readonly DeployHostPlan[],
+  connector?: Connector,
+): Promise<Notes | undefined> {
+  const outputs = await onKeepers(
+    connector,
+    keepers,
+    `cat ${NOTES_FOLDER}/*.json 2>/dev/null; true`,
+  );
+  return outputs.size === 0 ? undefined : newestNotes([...outputs.values()]);
+}
+
+/** @returns the hosts that have it now; a host without our software gets none */
+export async function writeNote(
+  keepers: readonly DeployHostPlan[],
+  one: PassRecord,
+  connector?: Connector,
+): Promise<string[]> {
+  // The monitors take the time of pass.json for a sign of life.
+  const name = one.kind === "pass" && one.actedAt !== undefined ? "hindered-pass" : one.kind;
+  const file = `${NOTES_FOLDER}/${name}.json`;
+  // sh expands $$ to the login's process, so that two writers do not share a temporary file.
+  const script = `umask 022 && [ -d ${BASE} ] && mkdir -p ${NOTES_FOLDER} && cat > ${file}.$$ && [ -s ${file}.$$ ] && mv ${file}.$$ ${file}`;
+  return [...(await onKeepers(connector, keepers, script, `${JSON.stringify(one)}\n`)).keys()];
+}
+
+/** @returns the output of each host on which the script has succeeded */
+async function onKeepers(
+  connector: Connector | undefined,
+  keepers: readonly DeployHostPlan[],
+  script: string,
+  stdin = "",
+): Promise<Map<string, string>> {
+  if (!connector) return withSsh((ssh) => onKeepers(ssh, keepers, script, stdin));
+  const command = throughSh([
+    ...elevated("notes", SECONDS),
+    `"$@" sh -c "${script}" && echo ${DONE}`,
+  ]);
+  const outputs = await Promise.all(
+    keepers.map(async ({ name, connection }) => {
+      const request = { command, stdin, deadline: SECONDS * 1000 };
+      const result = await connector.run(connection, request);
+      return result.ok && result.stdout.includes(DONE) ? [[name, result.stdout] as const] : [];
+    }),
+  );
+  return new Map(outputs.flat());
+}

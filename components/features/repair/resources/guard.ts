@@ -1,0 +1,143 @@
+/** Which hosts a pass leaves alone. Pure. */
+
+import { isFlagged } from "../../../fleet/leader/handover";
+import { isAlive } from "../../../fleet/quorum";
+import { hasWork } from "../../../fleet/resources/stage";
+import { type Task } from "../../../fleet/run/task";
+import { type Facts } from "../../../host/facts";
+import { isLeaving } from "../../../host/join";
+import { NODE_CONF } from "../../../host/names";
+import { bringsNewCode, commitOf, hasFailedBefore, undoesRollback } from "../../../host/restart";
+import { type RepairState } from "../state";
+import { condition } from "../../../fleet/conditions/catalogue";
+import { holdTask } from "../../../fleet/conditions/holdTask";
+import { hold, type Waiting } from "../../../fleet/conditions/hold";
+import { withoutRepeats } from "../prepared";
+
+const REPAIRS_SPENT = condition({
+  code: "repairs-spent",
+  light: "policy",
+  scope: "host",
+  text: "The host has reached its daily repair limit.",
+  remedy: "find the cause with fleet why HOST, and run fleet up",
+});
+
+const NEEDS_PERSON = condition({
+  code: "needs-person",
+  light: "policy",
+  scope: "host",
+  text: "Repair does not make this change unattended.",
+  remedy: "read fleet preview, and run fleet up",
+});
+
+const OUT_OF_SERVICE = condition({
+  code: "out-of-service",
+  light: "yellow",
+  scope: "host",
+  cause: "deferred",
+  text: "Repair leaves a drained or retired host alone.",
+  remedy: "run fleet drain HOST --end, or remove the host with fleet up",
+});
+
+const DAY_MS = 86_400_000;
+
+export interface GuardRules {
+  readonly state: RepairState;
+  readonly maxPerDay: number;
+  /** ISO 8601. */
+  readonly now: string;
+  /** The planned leader. */
+  readonly leader: string | null;
+}
+
+export function withinDay(times: readonly string[] | undefined, now: string): string[] {
+  return (times ?? []).filter((at) => Date.parse(now) - Date.parse(at) < DAY_MS);
+}
+
+/** Which of the host's two counts a change adds to. So nothing but a daemon's own failures can use up its starts. */
+export function countFor({ name, facts }: Task): "passes" | "starts" {
+  return isAlive(name, facts) ? "passes" : "starts";
+}
+
+/** Whether the host was last healthy on another release than the wanted one, or on none. */
+export function lacksRelease({ activate: { spec }, facts }: Task): boolean {
+  if (spec.state === "absent") return false;
+  return !facts || facts.release.good !== spec.digest || bringsNewCode(spec, facts);
+}
+
+export function guardTasks(tasks: readonly Task[], rules: GuardRules): Task[] {
+  const failedCommits = new Map(
+    tasks.flatMap(({ name, facts }) =>
+      (facts?.release.failed ?? []).flatMap(({ commit }) => (commit ? [[commit, name]] : [])),
+    ),
+  );
+  // The limit must not leave the fleet with two leaders or none.
+  const isMoving = tasks.some((task) => changesRole(task, rules.leader));
+  const within = isMoving ? { ...rules, maxPerDay: Infinity } : rules;
+  return tasks.map(withoutRepeats).map((task) => {
+    const { facts } = task;
+    if (!facts || !hasWork(task)) return task;
+    const decision = notOurs(task, facts) ?? needsPerson(task, facts, rules.state, failedCommits);
+    return decision ? holdTask(task, decision) : withinLimit(task, task.isVoter ? within : rules);
+  });
+}
+
+function withinLimit(task: Task, { state, maxPerDay, now }: GuardRules): Task {
+  const count = countFor(task);
+  if (withinDay(state[count]?.[task.name], now).length < maxPerDay) return task;
+  const spent =
+    count === "starts"
+      ? `its daemon is down again, and has had its ${maxPerDay} repairs`
+      : `it has had its ${maxPerDay} repairs`;
+  const held = holdTask(task, hold(REPAIRS_SPENT, `${spent} in 24 hours (p2p:repair.maxPerDay)`));
+  return { ...held, isGivenUp: count === "starts" };
+}
+
+/** An operator is taking the host out of service, so leaving it alone is no failure. */
+function notOurs({ prepare, activate }: Task, facts: Facts): Waiting | undefined {
+  if (activate.spec.state === "absent" || isLeaving(prepare.spec, facts))
+    return hold(OUT_OF_SERVICE, "repair removes nothing from a host; fleet up does");
+  return facts.drain ? hold(OUT_OF_SERVICE, "repair leaves a drained host alone") : undefined;
+}
+
+function needsPerson(
+  task: Task,
+  facts: Facts,
+  state: RepairState,
+  failedCommits: ReadonlyMap<string, string>,
+): Waiting | undefined {
+  const { name, activate } = task;
+  if (undoesRollback(activate.spec, facts)) return hold(NEEDS_PERSON, "repair undoes no rollback");
+  const failedOn = whereFailed(task, facts, state, failedCommits);
+  if (failedOn !== undefined)
+    return hold(
+      NEEDS_PERSON,
+      `its release has failed on ${failedOn}, and repair does not try it again`,
+    );
+  if (task.voterStep) return hold(NEEDS_PERSON, "repair changes no voters");
+  if (task.together) return hold(NEEDS_PERSON, "repair does not restart all daemons at once");
+  const confirmed = state.confirmed?.checkouts[name];
+  if (confirmed !== undefined && confirmed !== (facts.source?.commit ?? confirmed))
+    return hold(NEEDS_PERSON, "its checkout has another commit than at the last confirmed up");
+  return undefined;
+}
+
+function whereFailed(
+  task: Task,
+  facts: Facts,
+  { withheld }: RepairState,
+  failedCommits: ReadonlyMap<string, string>,
+): string | undefined {
+  const { spec } = task.activate;
+  if (spec.state === "absent" || !lacksRelease(task)) return undefined;
+  if (hasFailedBefore(spec, facts)) return task.name;
+  const commit = commitOf(spec.release);
+  const isNew = commit !== null && commit !== facts.release.goodCommit;
+  return withheld[task.name] ?? (isNew ? failedCommits.get(commit) : undefined);
+}
+
+/** It becomes the leader, or stops being one. */
+function changesRole({ name, facts }: Task, leader: string | null): boolean {
+  const leads = name === leader;
+  return facts?.files[NODE_CONF] !== undefined && isFlagged(facts, leads) !== leads;
+}

@@ -1,0 +1,99 @@
+/** The inputs of a run that a person confirms with `up`. */
+
+import { existsSync, readFileSync } from "node:fs";
+import { resolve } from "node:path";
+import * as pulumi from "@pulumi/pulumi";
+import { type RunStart } from "../../../fleet/run/hooks";
+import { isConfigSecret } from "../../../fleet/resources/sdk";
+import { textOf } from "../../../fleet/resources/secretText";
+import { stackSource } from "../../../fleet/resources/source";
+import { stackFileOf } from "../../../fleet/settings/outsideConfig";
+import { SECRETS } from "../../../fleet/settings/secrets";
+import { packAgent } from "../../../host/agent";
+import { shortDigest, slowDigest } from "../../../host/digest";
+import { VERSION } from "../../../shared/version";
+import {
+  fileDigest,
+  INVENTORY,
+  PROGRAM,
+  programDigest,
+  SECRET_SETTINGS,
+  textIfReadable,
+} from "../programDigest";
+import { type Inputs } from "../state";
+
+/**
+ * @param withOtherSecrets includes the secrets of the project that are not settings of the fleet
+ * @param withProgram reads the program's files, of which a checkout has hundreds
+ */
+export async function inputsOf(
+  { config, text }: RunStart,
+  { withOtherSecrets = true, withProgram = true } = {},
+): Promise<Inputs> {
+  const { origin, fromVoters, tailnet } = config;
+  const settings = [
+    ...origin.names.map((name) => ({
+      key: `p2p:${name}`,
+      value: valueOf(origin.get(name)),
+      isSecret: origin.isEncrypted(name) || (SECRETS as string[]).includes(name),
+    })),
+    ...otherSettings().filter(({ isSecret }) => withOtherSecrets || !isSecret),
+  ];
+  const secrets = Object.fromEntries(
+    settings.flatMap(({ key, value, isSecret }) => (isSecret ? [[key, value]] : [])),
+  );
+  const policy =
+    tailnet?.policy.base && textIfReadable(resolve(origin.directory, tailnet.policy.base));
+  return {
+    [PROGRAM]: withProgram ? programDigest(stackSource().directory) : "",
+    "the version of p2p-fleet": shortDigest([VERSION, packAgent().digest]),
+    [INVENTORY]: fileDigest(text),
+    ...Object.fromEntries(
+      settings.flatMap(({ key, value, isSecret }) => (isSecret ? [] : [[key, shortDigest(value)]])),
+    ),
+    [SECRET_SETTINGS]: secretDigest(secrets),
+    ...(policy && { "the tailnet's policy": shortDigest(policy) }),
+    ...(fromVoters && {
+      [`the settings of ${fromVoters.stack}`]: secretDigest([
+        Object.fromEntries(
+          fromVoters.settings.names.map((name) => [name, valueOf(fromVoters.settings.get(name))]),
+        ),
+        await Promise.all(SECRETS.map(async (name) => textIn(fromVoters.secrets[name]))),
+      ]),
+    }),
+  };
+}
+
+/** Returns the digest of the stack's own file, or undefined if it has none. */
+export function stackFileDigest(): string | undefined {
+  const file = stackFileOf(stackSource().directory, pulumi.getStack());
+  return existsSync(file) ? fileDigest(readFileSync(file, "utf8")) : undefined;
+}
+
+const textIn = (secret: pulumi.Output<string> | undefined) => secret && textOf(secret);
+
+/** The project's own, and those of the fleet's providers without their credentials, which ESC may issue for each run. */
+function otherSettings() {
+  return Object.entries(pulumi.runtime.allConfig()).flatMap(([key, text]) => {
+    const [namespace = ""] = key.split(":");
+    const isSecret = isConfigSecret(key);
+    const isOwn = namespace === pulumi.getProject() && namespace !== "p2p";
+    const isProviders = ["cloudflare", "tailscale"].includes(namespace) && !isSecret;
+    return isOwn || isProviders ? [{ key, value: valueOf(text), isSecret }] : [];
+  });
+}
+
+/** The order of a mapping's keys depends on where Pulumi has read it. */
+function valueOf(text = ""): unknown {
+  try {
+    return /^\s*[[{]/.test(text) ? JSON.parse(text) : text;
+  } catch {
+    return text;
+  }
+}
+
+/** Whoever reads the state sees the digest, and must not be able to try passwords quickly. */
+function secretDigest(secrets: unknown): string {
+  const salt = `p2p repair ${pulumi.getProject()} ${pulumi.getStack()}`;
+  return slowDigest(secrets, salt);
+}

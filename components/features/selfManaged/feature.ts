@@ -1,0 +1,146 @@
+/** Nodes that are installed from a folder: by their team, while other nodes report their state, or by a run. */
+
+import * as pulumi from "@pulumi/pulumi";
+import { hasFolder, hostsWithFolder } from "../../../hosts/plan/selfManaged";
+import { type DeployHostPlan } from "../../../hosts/plan/types";
+import { type Facts } from "../../host/facts";
+import { type Notice, notice } from "../../fleet/report/notice";
+import { type Feature, type FeatureRun, type RunStart } from "../../fleet/run/hooks";
+import { type GoalOptions, presentGoal } from "../../fleet/run/goals";
+import { wasDeployed } from "../../fleet/membership/dropped";
+import { fatalCommandWarnings } from "../../fleet/report/fatalCommands";
+import { NO_DATA_GUARD } from "../../host/notes/disk";
+import { writtenBySchema } from "../../shared/version";
+import { INSTALLED_VARIABLE } from "../../fleet/overrides";
+import { describeWitnessedRefusals } from "../../fleet/work/activity";
+import { CLAIMS_REFUSED } from "../../fleet/work/conditions";
+import { isDeployed } from "../../fleet/deploys/runDeploy";
+import { renderFolder, withDeploy } from "./folder";
+import { awaitingFolders } from "./handover";
+import { contextOf } from "./resources/folderContext";
+import { withInstaller } from "./resources/macTask";
+import { splitPatterns } from "../../fleet/limit";
+import { type Task } from "../../fleet/run/task";
+import { judgeMember, MEMBER_OUTDATED } from "./member";
+import { type Member } from "../../fleet/member";
+import { type NodeFolder, packFolder } from "./packedFolder";
+import { assumedMachine, macPart } from "./part";
+import { sightingOf } from "./sighting";
+
+type Goal = ReturnType<typeof presentGoal>;
+
+/** The folders of these versions install no data guard. */
+const BEFORE_DATA_GUARD = /^0\.[0-5]\./;
+
+export const selfManagedFeature: Feature = (start): Promise<FeatureRun> => {
+  const { config, plan, shardPlan } = start;
+  const hosts = config.state === "present" ? hostsWithFolder(shardPlan) : [];
+  const withInstallers = (tasks: readonly Task[]) =>
+    Promise.resolve(tasks.map((task) => withInstaller(task, start)));
+  if (hosts.length === 0) return Promise.resolve({ register: withInstallers });
+  const { paths } = config;
+  const folders = new Map<string, NodeFolder>();
+  const members = new Map<string, Member>();
+  let latest: GoalOptions;
+  let refusals: string | undefined;
+  const warnings: string[] = [];
+  return Promise.resolve({
+    part: (host) =>
+      hasFolder(host) && host.supervisor === "launchd"
+        ? macPart(host, paths?.adminPort)
+        : undefined,
+    // This is the last feature that changes the options; it is called again if the probe revises them.
+    extend: (options) => (latest = options),
+    members(seen) {
+      warnings.length = 0;
+      for (const host of hosts) {
+        const goal = assumedGoal(host, latest, start);
+        const folder = makeFolder(host, goal, start);
+        folders.set(host.name, folder);
+        if (!host.selfManaged) continue;
+        members.set(host.name, judgeBySightings(host, goal, folder, seen, start));
+        warnings.push(...folderWarnings(goal, start));
+      }
+      // A leader whose folder is out of date has that notice, and its installer checks the claims.
+      const leader = plan.coordinator ?? "";
+      refusals = members.get(leader)?.isCurrent
+        ? describeWitnessedRefusals(leader, seen)
+        : undefined;
+      return members;
+    },
+    register: (tasks) =>
+      withInstallers(awaitingFolders(tasks, members, plan.coordinator, paths !== null)),
+    notices: () => [
+      ...(refusals ? [notice(CLAIMS_REFUSED, refusals, "yellow")] : []),
+      ...[...[...members.values()].flatMap(({ advice }) => advice ?? []), ...warnings].map(
+        (reason): Notice => notice(MEMBER_OUTDATED, reason),
+      ),
+    ],
+    outputs({ wish, tasks, results }, common) {
+      const withFolder = Object.entries(common.hosts).map(([name, host]) => {
+        const folder = members.get(name)?.folder;
+        return [name, folder ? { ...host, folder } : host] as const;
+      });
+      const deploy = wish && isDeployed(wish, tasks.values(), results) ? wish.deploy : undefined;
+      const packed = [...folders].map(
+        ([name, folder]) => [name, packFolder(withDeploy(folder, deploy))] as const,
+      );
+      return Promise.resolve({
+        hosts: Object.fromEntries(withFolder),
+        nodeFolders: pulumi.secret(Object.fromEntries(packed)),
+      });
+    },
+  });
+};
+
+/** Returns the goal of a host that may not have been probed, from what earlier runs know of its machine. */
+function assumedGoal(host: DeployHostPlan, options: GoalOptions, { previous }: RunStart): Goal {
+  const hasDevice = Boolean(previous.devices[host.name]);
+  const machine = assumedMachine(host, previous.machines[host.name], hasDevice);
+  return presentGoal(host, options, machine);
+}
+
+function makeFolder(host: DeployHostPlan, goal: Goal, start: RunStart): NodeFolder {
+  const last = start.previous.hosts[host.name]?.folder;
+  const now = pulumi.runtime.isDryRun() ? undefined : start.now;
+  const firstMade = (digest: string) => (last?.digest === digest ? last.since : now);
+  const context = contextOf(host, start);
+  return renderFolder(host, goal, start.config, context, host.selfManaged && firstMade);
+}
+
+/** Judges a self-managed node by what the probed hosts say of it. */
+function judgeBySightings(
+  { name, byInstaller }: DeployHostPlan,
+  goal: Goal,
+  { digest }: NodeFolder,
+  seen: ReadonlyMap<string, Facts | undefined>,
+  { config, previous, now }: RunStart,
+): Member {
+  const probed = [...seen.values()].flatMap((facts) => facts ?? []);
+  const isForwarded = config.paths !== null;
+  const member = judgeMember({
+    name,
+    digest,
+    sighting: sightingOf(name, seen),
+    isForwarded,
+    last: previous.hosts[name]?.folder,
+    wasSeen: wasDeployed(previous.hosts[name]),
+    now,
+    needsPassword: byInstaller,
+    isConfirmed: splitPatterns(process.env[INSTALLED_VARIABLE] ?? "").includes(name),
+    isFirstForwarded: isForwarded && probed.length > 0 && !probed.some((facts) => facts.paths),
+    isPreview: pulumi.runtime.isDryRun(),
+  });
+  return { ...member, needsPassword: byInstaller, lacks: goal.waits?.detail };
+}
+
+function folderWarnings(goal: Goal, { config, previous }: RunStart): string[] {
+  const { name, waits } = goal;
+  const version = writtenBySchema.safeParse(config.scope.lastOutputs["writtenBy"]).data?.version;
+  const lacksGuard = (!version || BEFORE_DATA_GUARD.test(version)) && previous.hosts[name]?.folder;
+  return [
+    ...(waits ? [`the folder of ${name} lacks its ${waits.detail}`] : []),
+    ...fatalCommandWarnings([goal]),
+    ...(lacksGuard ? [`until ${name} is installed again, ${NO_DATA_GUARD}`] : []),
+  ];
+}

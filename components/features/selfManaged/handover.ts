@@ -1,0 +1,34 @@
+/** A move of the leader from or to a self-managed node, which changes only when its team installs its folder. Pure. */
+
+import { type Task } from "../../fleet/run/task";
+import { leads, leadsUnseen } from "../../fleet/leader/leadership";
+import { type Member } from "../../fleet/member";
+import { NEW_LEADER_WAITS, OLD_LEADER_WAITS } from "../../fleet/leader/handover";
+import { holdTask } from "../../fleet/conditions/holdTask";
+import { hold } from "../../fleet/conditions/hold";
+
+/** @param isForwarded path forwarders make an old leader step down as soon as the new one leads */
+export function awaitingFolders(
+  tasks: readonly Task[],
+  members: ReadonlyMap<string, Pick<Member, "isCurrent">>,
+  planned: string | null,
+  isForwarded: boolean,
+): readonly Task[] {
+  if (planned === null) return tasks;
+  if (members.has(planned)) {
+    if (!isForwarded || members.get(planned)?.isCurrent) return tasks;
+    const why = `it keeps leading until the folder of ${planned} is installed`;
+    return tasks.map((task) =>
+      leads(task.name, task.facts) && task.facts?.paths && task.activate.spec.state === "present"
+        ? holdTask(task, hold(OLD_LEADER_WAITS, why, "deferred"))
+        : task,
+    );
+  }
+  const seen = new Map(tasks.map(({ name, facts }) => [name, facts]));
+  const [old] = [...members].find(([name, one]) => !one.isCurrent && leadsUnseen(name, seen)) ?? [];
+  if (isForwarded || old === undefined) return tasks;
+  const why = `the old leader ${old} has to install its new folder first`;
+  return tasks.map((task) =>
+    task.name === planned ? holdTask(task, hold(NEW_LEADER_WAITS, why, "deferred")) : task,
+  );
+}

@@ -1,0 +1,26 @@
+/** Sends a node's folder to a Mac, and runs its installer there. */
+
+import { type Connection } from "../../../hosts/plan/types";
+import { type Connector, MAX_COMMAND_MS, type RunResult } from "../../host/connector";
+import { throughSh } from "../../host/remoteText";
+import { PYTHON } from "../../host/shell";
+import { readSource } from "../../host/sources";
+import { AS_ROOT } from "../../host/sudoPassword";
+import { type NodeFolder, packFolder } from "./packedFolder";
+
+/**
+ * Runs the installer as root. The folder travels on stdin, so no other user can see it.
+ * @param options for install.sh; they have to be plain words
+ */
+export function runInstaller(
+  connector: Pick<Connector, "run">,
+  connection: Connection,
+  folder: NodeFolder,
+  options: readonly string[],
+): Promise<RunResult> {
+  const source = Buffer.from(readSource("payload/install/receive.py")).toString("base64");
+  const receive = `${PYTHON} -IBc "import base64,sys;exec(base64.b64decode(sys.argv.pop(1)))" ${source} ${options.join(" ")}`;
+  const lines = [...AS_ROOT, `exec "$@" ${receive}`];
+  const stdin = `${packFolder(folder)}\n`;
+  return connector.run(connection, { command: throughSh(lines), stdin, deadline: MAX_COMMAND_MS });
+}

@@ -1,0 +1,45 @@
+/** Makes a Mac's task run through its installer. The rollout treats it like any other task. */
+
+import { type DeployHostPlan } from "../../../../hosts/plan/types";
+import { type RunStart } from "../../../fleet/run/hooks";
+import { type Task } from "../../../fleet/run/task";
+import { phaseResultOf, type PhaseRunner } from "../../../host/connector";
+import { allowsDowngrade } from "../../../shared/version";
+import { runInstaller } from "../installer";
+import { condition } from "../../../fleet/conditions/catalogue";
+import { holdTask } from "../../../fleet/conditions/holdTask";
+import { hold } from "../../../fleet/conditions/hold";
+import { contextOf } from "./folderContext";
+import { renderFolder } from "../folder";
+
+const MAC_NOT_ASKED = condition({
+  code: "mac-not-asked",
+  light: "policy",
+  scope: "host",
+  text: "You have not allowed runs to change this Mac.",
+  remedy: "write p2p_managed: installer in its entry",
+});
+
+const NOT_ASKED = "it is a Mac; write p2p_managed: installer in its entry to let runs install it";
+
+export function withInstaller(task: Task, start: RunStart): Task {
+  const host = start.plan.hosts.get(task.name);
+  const { spec } = task.prepare;
+  if (host?.action !== "deploy" || spec.state === "absent" || spec.manager !== "launchd")
+    return task;
+  if (!host.byInstaller) return holdTask(task, hold(MAC_NOT_ASKED, NOT_ASKED));
+  return { ...task, installer: installerOf(host, task, start) };
+}
+
+function installerOf(host: DeployHostPlan, task: Task, start: RunStart): PhaseRunner {
+  return async (connection, phase, stdin) => {
+    // The input has the rollout's options beside a short form of the spec, which the whole one replaces.
+    const input = phase === "activate" ? (JSON.parse(stdin) as object) : {};
+    const activate = { ...input, details: undefined, ...task.activate.spec };
+    const { prepare, secrets, contents } = task;
+    const goal = { prepare: prepare.spec, secrets: secrets?.spec, activate, contents };
+    const folder = renderFolder(host, goal, start.config, contextOf(host, start));
+    const options = ["--phase", phase, ...(allowsDowngrade() ? ["--allow-downgrade"] : [])];
+    return phaseResultOf(phase, await runInstaller(start.connector, connection, folder, options));
+  };
+}

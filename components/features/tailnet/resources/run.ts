@@ -1,0 +1,262 @@
+/**
+ * Manages the tailnet during one run. It reads the tailnet's state, reviews the changes, registers the policy and the
+ * keys before the hosts need them, and returns the outputs.
+ */
+
+import { isDeepStrictEqual } from "node:util";
+import * as pulumi from "@pulumi/pulumi";
+import { type DeployHostPlan } from "../../../../hosts/plan/types";
+import { type Machine } from "../../../host/machine";
+import { type HostPart } from "../../../host/spec";
+import { type JoinSpec } from "../../../host/join";
+import { joinSpec, tailnetPart } from "../part";
+import { type TailnetApi } from "../api";
+import {
+  type CheckedKey,
+  keysToCheck,
+  expiriesOf,
+  replacedKeys,
+  type WantedKey,
+} from "../classKeys";
+import { type PolicyDecision } from "../decidePolicy";
+import { expectedPolicy, whyNoKey } from "../plannedKeys";
+import { NO_TAILNET_STATE, type TailnetState } from "../../../fleet/state/tailnet";
+import { type TailnetSurvey, surveyTailnet } from "../survey";
+import { type Task } from "../../../fleet/run/task";
+import { type Registered, registerTailnet } from "./register";
+import { isJoining, waitingFor } from "../run/joins";
+import { wantedKeys } from "./keys";
+import { policyDecision, type TailnetContext } from "../run/policy";
+import { announceUnread } from "./warnings";
+import { checkMissingCredentials, tailnetApi } from "./settings";
+import { renewalNotices } from "../../credentials/renewals/notice";
+import { KeyRevocation } from "./keyRevocation";
+import { nodeKeyNotices } from "../run/nodeKeys";
+import { unreadNotices } from "../run/notices";
+import { uninstallNotices } from "./uninstall";
+import { type Notice } from "../../../fleet/report/notice";
+import { type RunEnd, type RunStart } from "../../../fleet/run/hooks";
+import { type Facts } from "../../../host/facts";
+import { deployedHosts } from "../tags";
+import {
+  beginRetagging,
+  decideWithOldTags,
+  finishRetagging,
+  type InterimPolicy,
+  type Retagging,
+} from "./retagging";
+import { reviewChanges } from "./review";
+import { TeamDevices } from "../run/teamDevices";
+import { guardEntries, withOwnSettings } from "./otherStacks";
+
+/** Outputs besides those of the hosts. */
+export interface TailnetOutputs {
+  readonly tailnet: TailnetState;
+  /** The newest key of each class, for start scripts. It is a secret. */
+  readonly startKeys: pulumi.Output<Record<string, string>>;
+}
+
+export class TailnetRun {
+  private registered: Registered | undefined;
+  private readonly revocation: KeyRevocation;
+  private retagging: Retagging | undefined;
+  /** Says why the policy is held. `review` fills this in. */
+  notices: readonly Notice[] = [];
+
+  private constructor(
+    private readonly start: RunStart,
+    public team: TeamDevices,
+    private context: TailnetContext,
+    private readonly api: TailnetApi | null,
+    readonly survey: TailnetSurvey,
+    private decision: PolicyDecision | null,
+    /** Keys for start scripts that were checked with the API. */
+    private readonly checkedKeys: readonly CheckedKey[],
+  ) {
+    this.revocation = new KeyRevocation(start);
+  }
+
+  /**
+   * Reads the tailnet's state; changes nothing.
+   * @throws CredentialsGoneError when the stack has resources there but no credentials for them
+   */
+  static async begin(start: RunStart, context: TailnetContext): Promise<TailnetRun> {
+    const api = await tailnetApi(context.config);
+    if (api === null) await checkMissingCredentials(context);
+    // Without credentials nothing is registered, even if there were resources before.
+    const usableContext = api === null ? { ...context, previous: NO_TAILNET_STATE } : context;
+    const checkedKeys = keysToCheck(usableContext.previous.classKeys, new Date(context.now));
+    const ids = checkedKeys.map(({ id }) => id);
+    const read = await surveyTailnet(api, context.settings.dns !== null, ids);
+    const survey = await guardEntries(start, usableContext, read);
+    const fleetContext = withOwnSettings(start, usableContext, survey);
+    announceUnread(fleetContext, survey);
+    const team = new TeamDevices(start, context.settings, survey);
+    const contextWithTeam = { ...fleetContext, ...team.forPolicy() };
+    const decision = await policyDecision(contextWithTeam, survey, api);
+    return new TailnetRun(start, team, contextWithTeam, api, survey, decision, checkedKeys);
+  }
+
+  /**
+   * Finds the team's devices again, with the probe's facts. Returns true if the goals have to be rebuilt, because a
+   * host's join now has to keep or replace the login of its own tailscaled.
+   */
+  revise(factsByHost: ReadonlyMap<string, Facts | undefined>): boolean {
+    this.team = new TeamDevices(this.start, this.context.settings, this.survey, factsByHost);
+    return deployedHosts(this.start.shardPlan).some((host) => this.team.ownLogin(host).ownLogin);
+  }
+
+  /** Decides about the policy again if the probe has changed which devices it admits, or if the run completes an uninstall. */
+  async updatePolicy(): Promise<void> {
+    const found = this.team.forPolicy();
+    const isUninstalled =
+      this.start.config.state === "absent" && this.team.stillInstalled().length === 0;
+    const { admitted, tagsInUse } = this.context;
+    if (!isUninstalled && isDeepStrictEqual(found, { admitted, tagsInUse })) return;
+    this.context = { ...this.context, ...found, isUninstalled };
+    this.decision = await policyDecision(this.context, this.survey, this.api);
+  }
+
+  /** Returns when the keys for start scripts expire, by description. */
+  expiries(): Record<string, string> {
+    return expiriesOf(this.classKeys());
+  }
+
+  /** Returns what a person has to do after the run: renew keys, or add a rule after an uninstall. */
+  closingNotices(end: RunEnd): Notice[] {
+    const { start, survey, team, decision } = this;
+    const remedy = "set a new one as tailscale:apiKey, or use an OAuth client";
+    const keys = [
+      { name: "Tailscale's API key", end: survey.ownExpiry, remedy },
+      ...replacedKeys(this.classKeys(), this.context.previous.classKeys),
+    ];
+    const devices = "value" in survey.devices ? survey.devices.value : [];
+    return [
+      ...(this.api ? unreadNotices(survey) : []),
+      ...this.revocation.notices,
+      ...renewalNotices(keys, start.now),
+      ...nodeKeyNotices(start, end, devices, team.hosts),
+      ...uninstallNotices(start, end, team, decision && expectedPolicy(survey, decision)),
+    ];
+  }
+
+  private classKeys(): WantedKey[] {
+    const canCreateKey = (tags: readonly string[]): boolean =>
+      this.api !== null && this.whyNoKey(tags) === undefined;
+    return wantedKeys(this.context, this.survey, canCreateKey, this.revocation.isDue);
+  }
+
+  /** Returns the tools and services that the host needs for the tailnet. */
+  part(host: DeployHostPlan, machine: Machine | undefined): HostPart {
+    const { settings, config } = this.context;
+    return tailnetPart(host, machine, { ...settings, mirror: config.mirror });
+  }
+
+  join(host: DeployHostPlan): JoinSpec {
+    const { settings, plan } = this.context;
+    return { ...joinSpec(host, settings.loginServer, plan.fleetId), ...this.team.ownLogin(host) };
+  }
+
+  get writesPolicy(): boolean {
+    return this.decision?.kind === "write";
+  }
+
+  /** Leaves the policy unchanged in this run, so that the hosts' changes are judged by the present one. */
+  holdPolicy(howLong: string): void {
+    if (!this.writesPolicy) return;
+    const why = `the tailnet's policy is left unchanged ${howLong}`;
+    this.decision = { kind: "held", why };
+  }
+
+  /** Holds the changes that would cut somebody off, and returns the tasks that may go ahead. */
+  async review(tasks: readonly Task[], mayRevoke: boolean): Promise<readonly Task[]> {
+    const allTasks = tasks.map((task) => this.postponeIfNoKey(task));
+    // A host whose login has to wait needs its old tag after this run too. The others need theirs only during it.
+    const lasting = await this.withOldTagsOf(allTasks.filter((task) => !isJoining(task)));
+    if (lasting) [this.context, this.decision] = [lasting.context, lasting.decision];
+    const interim = await this.withOldTagsOf(allTasks);
+    if (interim?.decision?.kind === "held") this.decision = interim.decision;
+
+    const { start, context, api, survey, team, decision: final } = this;
+    const reviewed = await reviewChanges(allTasks, final, {
+      start,
+      context,
+      api,
+      survey,
+      team,
+      mayRevoke,
+    });
+    this.decision = reviewed.decision;
+    this.notices = reviewed.notices;
+    if (interim && final?.kind === "write" && reviewed.decision === final) {
+      this.decision = interim.decision;
+      this.retagging = beginRetagging(interim, final, survey);
+    }
+    return reviewed.tasks;
+  }
+
+  private async withOldTagsOf(tasks: readonly Task[]): Promise<InterimPolicy | undefined> {
+    if (!this.writesPolicy) return undefined;
+    return decideWithOldTags(tasks, this.team.hosts, this.context, this.survey, this.api);
+  }
+
+  /** Removes the rules of the tags that this run has replaced on their last devices. */
+  async removeOldTags(end: RunEnd): Promise<void> {
+    const { retagging, api, context } = this;
+    if (!retagging || !api || pulumi.runtime.isDryRun()) return;
+    if (await finishRetagging(retagging, end, api, context.config.scope.nonce))
+      this.decision = retagging.final;
+  }
+
+  /** Revokes the keys that are due, and registers the resources. */
+  async register(tasks: readonly Task[]): Promise<Task[]> {
+    const { context, api, survey, decision, checkedKeys, team } = this;
+    const allTasks = tasks.map((task) => this.postponeIfNoKey(task));
+    await this.revocation.revoke(context, api);
+    const snapshot = { context, api, survey, decision, checkedKeys, team };
+    this.registered = await registerTailnet(snapshot, tasks, allTasks, this.classKeys());
+    return this.registered.tasks;
+  }
+
+  private whyNoKey(tags: readonly string[]): string | undefined {
+    const { manage } = this.context.settings.policy;
+    return whyNoKey(tags, this.survey, this.decision, manage);
+  }
+
+  /** Postpones a join whose key cannot be created, with the reason. */
+  private postponeIfNoKey(task: Task): Task {
+    if (!isJoining(task) || this.context.config.tailnetAuthKey) return task;
+    const why = this.whyNoKey(task.join.spec.tags);
+    return why === undefined ? task : waitingFor(task, why);
+  }
+
+  async outputs(): Promise<TailnetOutputs> {
+    const { previous } = this.context;
+    const isPreview = pulumi.runtime.isDryRun();
+    const registeredKeys = (await this.registered?.keys.registeredClassKeys()) ?? [];
+    const newest = registeredKeys.filter(
+      ({ key, expires }) => key.isNewest && (isPreview || expires),
+    );
+    const keys = newest.map(({ key, resource }) => [key.class, resource.key] as const);
+    const classKeys = [
+      ...registeredKeys.map(({ key, expires, id }) => ({
+        class: key.class,
+        generation: key.generation,
+        id,
+        expires,
+      })),
+      ...this.revocation.unrevoked,
+    ];
+    const state = this.decision && "memory" in this.decision ? this.decision.memory : null;
+    return {
+      tailnet: {
+        joinKeys: this.registered?.keys.hosts() ?? [],
+        classKeys,
+        ...(classKeys.length > 0 && { startGeneration: this.revocation.generation }),
+        policy: state ?? previous.policy,
+        dns: this.registered?.dns?.memory ?? null,
+      },
+      startKeys: pulumi.secret(pulumi.all(Object.fromEntries(keys))),
+    };
+  }
+}

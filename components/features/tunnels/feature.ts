@@ -1,0 +1,90 @@
+/** Gives every node a Cloudflare tunnel and a DNS name. */
+
+import { type Feature, type FeatureRun, type RunStart } from "../../fleet/run/hooks";
+import { isUnattended } from "../../fleet/unattended";
+import { isChangeHeld, membershipFeature } from "../../fleet/membership/feature";
+import { revocationsIn } from "../identity/resources/revoked";
+import { renewalNotices } from "../credentials/renewals/notice";
+import { cloudflareApi } from "./resources/connections";
+import { withEntryTurns } from "./entryTurns";
+import { openFleetTunnels } from "./resources/fleetTunnels";
+import { hasRunFailed } from "../../fleet/resources/stackRun";
+import { keepWorkingTokens } from "./resources/holds";
+import { TUNNEL_REFUSED } from "./conditions";
+
+interface TunnelsRun extends FeatureRun {
+  accessToken(): string | null;
+  missingUrls(): string[];
+}
+
+const tunnelsAmong = (runs: readonly FeatureRun[]) =>
+  runs.find((run): run is TunnelsRun => "accessToken" in run);
+
+/** Returns the planned URLs that lead to no tunnel, as far as the run knows by now. */
+export function missingUrlsOf(runs: readonly FeatureRun[]): string[] {
+  return tunnelsAmong(runs)?.missingUrls() ?? [];
+}
+
+/** Returns the Access service token, which the fleet's other stacks need too. It is null without Access. */
+export function accessTokenOf(runs: readonly FeatureRun[]): string | null {
+  return tunnelsAmong(runs)?.accessToken() ?? null;
+}
+
+export const tunnelsFeature: Feature = async (start, before = []): Promise<TunnelsRun> => {
+  const { config, previous } = start;
+  const [tunnels, apiEnd] = await Promise.all([
+    openFleetTunnels(config, start, previous.tunnels),
+    apiTokenExpiry(start),
+  ]);
+  const end = tunnels.access?.expiresAt;
+  const expiries: Readonly<Record<string, string>> =
+    end === undefined ? {} : { "the fleet's service token at Cloudflare": end };
+  const next = (config.cloudflare?.access?.generation ?? 0) + 1;
+  const credentials = [
+    {
+      name: "the fleet's service token",
+      end,
+      remedy: `set p2p:cloudflare.accessGeneration to ${next}`,
+    },
+    {
+      name: "Cloudflare's API token",
+      end: apiEnd,
+      remedy: "extend it, or set a new one as cloudflare:apiToken",
+    },
+  ];
+  return {
+    expiries,
+    part: (host) => tunnels.part(host),
+    extend: (options) => ({
+      ...options,
+      waits: (node) => {
+        const detail = tunnels.whyWaiting(node);
+        return detail === undefined ? undefined : { code: TUNNEL_REFUSED.code, detail };
+      },
+    }),
+    publish: (seen) => tunnels.publish(seen, isChangeHeld(before)),
+    missingUrls: () => tunnels.missingUrls(),
+    register: async (tasks) => withEntryTurns(await keepWorkingTokens(tasks, tunnels)),
+    async finish(end) {
+      const revocationOf = await revocationsIn(start, before, end);
+      const isRevoked = (node: string): boolean => revocationOf(node) === "now";
+      const isKept = (node: string): boolean => isUnattended() || end.mayStillRun(node);
+      await tunnels.close((node) => isKept(node) && !isRevoked(node), isRevoked);
+    },
+    accessToken: () => tunnels.access?.secret()?.content ?? null,
+    notices: () => [...tunnels.notices(), ...renewalNotices(credentials, start.now)],
+    addresses: () => tunnels.urls(),
+    async outputs() {
+      // The engine deletes nothing after a failed run, so revoked nodes' tunnels are deleted through the API.
+      if (hasRunFailed()) await tunnels.deleteClosed();
+      const state = tunnels.memory();
+      return state ? { tunnels: state } : {};
+    },
+  };
+};
+tunnelsFeature.needs = [membershipFeature];
+
+async function apiTokenExpiry({ config }: RunStart): Promise<string | undefined> {
+  if (!config.cloudflare) return undefined;
+  return (await cloudflareApi(config.scope))?.tokenExpiry(config.cloudflare.accountId);
+}

@@ -1,0 +1,58 @@
+/** Handles our tunnels that no state has and no host needs, which a killed run or a lost state leaves behind. */
+
+import * as pulumi from "@pulumi/pulumi";
+import { isGone } from "../../../../hosts/plan/action";
+import { matchesLimit } from "../../../fleet/limit";
+import { announce } from "../../../fleet/plan/resources/previewLog";
+import { hostList } from "../../../shared/hostList";
+import { type Notice } from "../../../fleet/report/notice";
+import { noteOwnWork } from "../../../fleet/resources/stackRun";
+import { nodeOfKey } from "../../../fleet/state/tunnels";
+import { targetOf, type UnstoredTunnel } from "../owner";
+import { deleteWithNames } from "./connections";
+import { type TunnelOwnership } from "./ownership";
+import { type TunnelsArgs } from "../runTypes";
+
+/**
+ * Deletes those whose host the inventory retires. The others are only named, because a missing entry may be an
+ * oversight, or another shard may still have their IDs.
+ * @param isKept whether this run has to leave a node's tunnel alone
+ */
+export async function closeLeftovers(
+  args: TunnelsArgs,
+  ownership: TunnelOwnership,
+  isKept: (node: string) => boolean,
+): Promise<Notice[]> {
+  const { api, plan, others, settings, partial, limit = [], isRemoval } = args;
+  const { survey, owners } = ownership;
+  if (!api || !survey) return [];
+  const wanted = new Set(ownership.wanted().map(({ hostname }) => hostname));
+  const nodeOf = ({ key }: UnstoredTunnel): string => nodeOfKey(key ?? "") ?? "";
+  const isLeftOver = (tunnel: UnstoredTunnel): boolean => {
+    if (wanted.has(tunnel.name)) return false;
+    const host = plan.hosts.get(nodeOf(tunnel));
+    if (host) return isRemoval || isGone(host);
+    // What belongs to no shard's host is named by the stack with the voters.
+    return others?.accessToken === undefined && !others?.plan.hosts.has(nodeOf(tunnel));
+  };
+  const isDue = (node: string): boolean =>
+    plan.hosts.has(node) && matchesLimit(node, limit) && !partial.leavesOut(node) && !isKept(node);
+  const leftovers = [...owners.unstored.values()].filter(isLeftOver);
+  const due = leftovers.filter(
+    (tunnel) => owners.ownerOf({ tunnel }) === "ours" && isDue(nodeOf(tunnel)),
+  );
+  for (const { id, name } of due) {
+    announce(`p2p:cloudflare: the leftover tunnel ${name} is deleted with its DNS name`);
+    noteOwnWork();
+    const record = survey.records.find(
+      (one) => targetOf(one) === id && owners.ownerOf({ record: one }) === "ours",
+    );
+    if (!pulumi.runtime.isDryRun())
+      await deleteWithNames(api, settings.accountId, survey.zoneId, [
+        { id, record: record?.id ?? null },
+      ]);
+  }
+  const names = leftovers.flatMap((one) => (due.includes(one) ? [] : one.name)).sort();
+  const reason = `tunnels that no host needs are left at Cloudflare: ${hostList(names, 8)}; run fleet orphans --remove`;
+  return names.length === 0 ? [] : [{ light: "green", reason }];
+}

@@ -1,0 +1,185 @@
+/**
+ * Manages the fleet's tunnels during one run. `open` registers them, `publish` adds Access and the DNS names once the
+ * hosts have been probed, and `close` cleans up after the rollout.
+ */
+
+import * as pulumi from "@pulumi/pulumi";
+import { type DeployHostPlan } from "../../../../hosts/plan/types";
+import { type Facts } from "../../../host/facts";
+import { type HostPart } from "../../../host/spec";
+import { type Secret, TUNNEL_TOKEN, tunnelPart } from "../part";
+import {
+  ENTRY_KEY,
+  nodeKey,
+  nodeOfKey,
+  type RememberedTunnel,
+  type TunnelState,
+} from "../../../fleet/state/tunnels";
+import { allAccept, readAccess } from "../survey";
+import { stateEntries } from "./engineState";
+import { type TunnelAccessControl } from "./fleetAccess";
+import { deleteWithNames } from "./connections";
+import { missingUrls } from "./missingNames";
+import { checkMove } from "./move";
+import { TunnelRegistry } from "./registry";
+import { disconnect, releaseObsolete } from "./cleanup";
+import { urlsOf } from "../otherStacks";
+import { reportProblem, TunnelOwnership } from "./ownership";
+import { type FleetTunnels, type TunnelsArgs } from "../runTypes";
+import { accessControl } from "./sharedAccess";
+import { leaveOut } from "../../../fleet/plan/resources/previewLog";
+import { closeLeftovers } from "./leftovers";
+import { refuseCopy } from "./copy";
+import { type Notice } from "../../../fleet/report/notice";
+
+/** Registers the tunnels, and resolves once every tunnel's ID is known or has failed. */
+export async function openTunnels(args: TunnelsArgs): Promise<FleetTunnels> {
+  const tunnels = new Tunnels(args, new TunnelOwnership(args, await stateEntries(args.scope)));
+  await tunnels.open();
+  return tunnels;
+}
+
+class Tunnels implements FleetTunnels {
+  private revoked: RememberedTunnel[] = [];
+  private keepsAll = false;
+  private leftovers: Notice[] = [];
+  readonly access: TunnelAccessControl;
+  private readonly registry: TunnelRegistry;
+
+  constructor(
+    private readonly args: TunnelsArgs,
+    private readonly ownership: TunnelOwnership,
+  ) {
+    this.registry = new TunnelRegistry(args, ownership);
+    this.access = accessControl(args, ownership);
+  }
+
+  async open(): Promise<void> {
+    const { ownership } = this;
+    await ownership.inspect();
+    checkMove(this.args, ownership);
+    refuseCopy(ownership.owners);
+    if (ownership.outage !== undefined) {
+      reportProblem(ownership.outage);
+      leaveOut("tunnels, DNS names and Access", ownership.outage);
+    }
+    await this.registry.registerAll();
+    // Access stays for as long as a name is served that this run will not delete.
+    const isServing = ownership
+      .servedRecords()
+      .some(({ id }) => !ownership.objects.has("record", id));
+    if (this.registry.registered.size > 0 || (isServing && this.args.previous?.access))
+      await this.access.open();
+  }
+
+  /** Returns the host's connectors and their secrets. Without a tunnel, it still needs the token for the others' names. */
+  part(host: DeployHostPlan): HostPart | undefined {
+    const { settings, mirror, tunnels, plan } = this.args;
+    if (!plan.hosts.has(host.name)) return undefined;
+    const key = nodeKey(host.name);
+    const isRefused = this.registry.refused.has(key);
+    const token = isRefused ? undefined : this.registry.tokenOf(key);
+    const servesEntry =
+      (token !== undefined || isRefused) && tunnels.entry?.nodes.includes(host.name);
+    // In `up`, a value that is still unknown was lost; it must not be written as an empty one.
+    const unlessLost = (secret: Secret | null | undefined) =>
+      secret === null && !pulumi.runtime.isDryRun() ? undefined : secret;
+    return tunnelPart({
+      ...settings.cloudflared,
+      mirror,
+      protocol: settings.protocol,
+      user: host.connection.user,
+      container: host.container,
+      token,
+      entryToken: servesEntry ? unlessLost(this.registry.tokenOf(ENTRY_KEY)) : undefined,
+      accessToken: this.access.isOn ? unlessLost(this.access.secret()) : undefined,
+    });
+  }
+
+  whyWaiting(node: string): string | undefined {
+    const refused = this.registry.refused.get(nodeKey(node));
+    return refused === undefined ? undefined : `tunnel: ${refused}`;
+  }
+
+  /** Registers access control, then the names. */
+  async publish(seen: ReadonlyMap<string, Facts | undefined>, keepsAll = false): Promise<void> {
+    const { registered, maker } = this.registry;
+    this.keepsAll = keepsAll;
+    if (keepsAll) this.registry.keep(Object.entries(this.ownership.remembered()));
+    const deployed = [...this.args.plan.hosts.values()].filter(({ action }) => action === "deploy");
+    const withTunnel = [...registered.keys()].flatMap((key) => nodeOfKey(key) ?? []);
+    const nodes = [...withTunnel, ...deployed.map(({ name }) => name)];
+    const names = [...registered.values()].map(({ spec }) => spec.hostname);
+    const guards = await this.access.apply(names, nodes, seen);
+    await Promise.all(
+      [...registered].map(async ([key, entry]) => {
+        const { hostname } = entry.spec;
+        const registration = await maker.record(key, hostname, entry, this.access.guards(hostname));
+        const digest = seen.get(nodeOfKey(key) ?? "")?.secrets[TUNNEL_TOKEN]?.digest;
+        // The host already has the current token, so its connector need not be disconnected.
+        if (entry.mayBeTakenOver && digest && digest === this.registry.tokenOf(key)?.digest)
+          entry.mayHaveOldConnectors = false;
+        entry.record = registration?.id ?? null;
+        const guard = this.access.guards(hostname) ? guards.get(hostname) : null;
+        entry.tunnel.publish(guard, registration);
+      }),
+    );
+  }
+
+  async close(
+    mayRun: (node: string) => boolean,
+    isRevoked: (node: string) => boolean = () => false,
+  ): Promise<void> {
+    const obsolete = await releaseObsolete(this.registry, mayRun);
+    this.revoked = obsolete
+      .filter(([key]) => key !== ENTRY_KEY && isRevoked(nodeOfKey(key) ?? ""))
+      .map(([, tunnel]) => tunnel);
+    const isKept = (node: string): boolean => this.keepsAll || mayRun(node);
+    this.leftovers = await closeLeftovers(this.args, this.ownership, isKept);
+    await disconnect(this.registry, obsolete, isRevoked);
+  }
+
+  async deleteClosed(): Promise<void> {
+    const { api, settings } = this.args;
+    if (api && this.registry.zoneId && !pulumi.runtime.isDryRun())
+      await deleteWithNames(api, settings.accountId, this.registry.zoneId, this.revoked);
+  }
+
+  /** Returns the URLs of the entry and of all nodes whose tunnel exists or will be created. */
+  urls(): { readonly nodes: Readonly<Record<string, string>>; readonly entry: string | null } {
+    const { tunnels, others } = this.args;
+    return urlsOf(tunnels, others, (key) => this.registry.registered.has(key));
+  }
+
+  missingUrls(): string[] {
+    const published = [...this.registry.registered.values()].flatMap(({ wanted }) =>
+      wanted && !this.registry.maker.unpublished.has(wanted.hostname) ? wanted.hostname : [],
+    );
+    return missingUrls(this.args, this.ownership, published);
+  }
+
+  isUnchecked(node: string): boolean {
+    return this.registry.unchecked.has(nodeKey(node));
+  }
+
+  async acceptsToken(): Promise<boolean> {
+    const { api, settings } = this.args;
+    if (!settings.access) return true;
+    const found =
+      api && this.ownership.survey && (await readAccess(api, settings.accountId).catch(() => null));
+    if (!found) return false;
+    const apps = found.apps.filter((access) => this.ownership.isOurs({ access }));
+    return allAccept({ ...found, apps }, this.access.secret()?.content);
+  }
+
+  notices(): Notice[] {
+    return [this.access.exposure() ?? [], this.registry.maker.notices(), this.leftovers].flat();
+  }
+
+  memory(): TunnelState | null {
+    const { zoneId } = this.registry;
+    if (zoneId === undefined) return this.args.previous;
+    const { accountId } = this.args.settings;
+    return { accountId, zoneId, tunnels: this.registry.memory(), access: this.access.memory() };
+  }
+}

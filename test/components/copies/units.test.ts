@@ -1,5 +1,0 @@
-import { declarePythonTests } from "../../payload/unittest";
-
-describe("the copier's modules", () => {
-  declarePythonTests("copies");
-});

@@ -1,0 +1,113 @@
+/** `p2p:standby`, and what commands say about its copy. */
+
+import { describeMove } from "../../../../cli/leader/data";
+import { copyTable } from "../../../../cli/status/pageRound";
+import { hostRound, judgeRound } from "../../../../cli/status/round";
+import { copyLines } from "../../../../cli/status/roundText";
+import { renderRules } from "../../../../components/features/copies/part";
+import { isFresh } from "../../../../components/features/copies/standbyCopy";
+import { standbyRules } from "../../../../components/features/copies/standbyRules";
+import { whyNoStandby } from "../../../../components/fleet/settings/features/standby";
+import { readSettings } from "../../../../components/fleet/settings/fleetSettings";
+import { type Facts } from "../../../../components/host/facts";
+import { type StandbyCopy } from "../../../../components/host/facts/transfers";
+import { loadInventory } from "../../../../hosts/inventory";
+
+function read(standby: unknown, more: Record<string, string> = {}) {
+  const text = typeof standby === "string" ? standby : JSON.stringify(standby);
+  const all: Record<string, string> = { standby: text, ...more };
+  return readSettings({ names: Object.keys(all), get: (name) => all[name] });
+}
+
+const STANDBY = read("b").settings.standby!;
+const COPY: StandbyCopy = {
+  source: "a",
+  term: 1,
+  ageSeconds: 40,
+  maxAgeSeconds: 600,
+  error: null,
+  generations: 2,
+};
+
+describe("the setting", () => {
+  it("is a name or a mapping, and off by default", () => {
+    expect(read({ host: "b" }).settings.standby).toEqual(STANDBY);
+    expect(STANDBY).toMatchObject({ host: "b", games: false, maxAge: 600 });
+    expect(read("")).toMatchObject({ settings: { standby: null }, mistakes: [], missing: [] });
+  });
+
+  it.each([
+    [{ games: true }, "p2p:standby.host: expected the name of a host"],
+    [{ host: "b", game: true }, 'did you mean "games"?'],
+    [{ host: "b", interval: 400 }, "p2p:standby.maxAge: expected at least twice the interval"],
+    [{ host: "b", databases: ["logs/a.db"] }, "expected a pattern below models/ or data/"],
+    ["b c", "p2p:standby: expected the name of a host"],
+  ])("refuses %j", (value, mistake) => {
+    expect(read(value).mistakes).toEqual([expect.stringContaining(mistake)]);
+  });
+
+  it("needs transfers", () => {
+    expect(read("b").missing).toEqual([expect.stringMatching(/^p2p:standby: needs transfers: /)]);
+  });
+
+  it("takes a voter that does not train", () => {
+    const host = (n: number, more = "") =>
+      `{ ssh_host: 192.0.2.${n}, p2p_public_host: 192.0.2.${n}, ringrift_path: /r/ai-service, p2p_enabled: true${more} }`;
+    const hosts = [host(1, ", role: coordinator"), host(2), host(3, ", gpu: H100"), host(4)];
+    const entries = hosts.map((one, at) => `  ${"abcd"[at]}: ${one}\n`).join("");
+    const { plan } = loadInventory(`p2p_voters: [a, b, c]\nhosts:\n${entries}`, "hosts.yaml");
+    expect(["a", "b", "c", "d", "nobody"].map((name) => whyNoStandby(name, plan!))).toEqual([
+      expect.stringMatching(/^a leads/),
+      undefined,
+      expect.stringMatching(/^c trains/),
+      expect.stringMatching(/^d is not an effective voter/),
+      "the inventory has no host nobody",
+    ]);
+  });
+
+  it("changes only the rules of the standby and the leader", () => {
+    const rules = standbyRules(STANDBY, []);
+    const has = (name: string) => renderRules({ name, coordinator: name === "a" }, {}, rules);
+    expect(["a", "b", "c"].map((name) => has(name) !== null)).toEqual([true, true, false]);
+  });
+});
+
+describe("the copy", () => {
+  it("is fresh if it was so when its leader was last there", () => {
+    const old = { ...COPY, ageSeconds: 1000 };
+    expect([isFresh(COPY, "a"), isFresh(old, "a", 900)]).toEqual([true, true]);
+    const never = { ...COPY, ageSeconds: null };
+    expect([isFresh(old, "a"), isFresh(COPY, "c"), isFresh(never, "a")]).not.toContain(true);
+  });
+
+  it("is in the status, and a problem once it is stale", () => {
+    const hostsWith = (standby: StandbyCopy) => {
+      const facts = { transfers: { copies: { running: true, rules: [], standby } } };
+      return [{ host: "b", ...hostRound({ ...facts, teamServices: {} } as unknown as Facts) }];
+    };
+    const fresh = hostsWith(COPY);
+    expect(copyLines(fresh, 100)).toContain("standby  b: its copy of a's data is 40 s old");
+    expect(judgeRound(fresh, new Map(), undefined, {})).toEqual({});
+    const stale = hostsWith({ ...COPY, ageSeconds: 1200, error: "<full>" });
+    expect(judgeRound(stale, new Map(), undefined, {}).problems).toEqual([
+      { kind: "standby-stale", host: "b", text: "its copy of a's data is 20 min old: <full>" },
+    ]);
+    expect(copyTable(stale)).toMatch(/<p class="ill">Standby b: .* 20 min old: &.*full/);
+    const kept = { files: 1, bytes: 1 };
+    const deletion = { ...kept, paths: ["games.db"], seconds: 5 };
+    const behind = { files: 1, seconds: 700, error: "elo.db: too large" };
+    const lacking = hostsWith({ ...COPY, kept, deletion, behind });
+    expect(copyLines(lacking, 100).join()).toContain("it keeps 1 deleted file");
+    expect(judgeRound(lacking, new Map(), undefined, {}).problems).toMatchObject([
+      { kind: "large-deletion", text: expect.stringContaining("games.db") as string },
+      { kind: "standby-behind", text: expect.stringContaining("elo.db") as string },
+    ]);
+  });
+
+  it("is described by fleet leader NAME, or what stays behind", () => {
+    expect(describeMove("a", "b", STANDBY, COPY)).toContain("its copy of a's data is 40 s old");
+    expect(describeMove("a", "b", STANDBY, null)).toContain("could not be asked");
+    expect(describeMove("a", "c", STANDBY, null)).toContain("only the standby b has them");
+    expect(describeMove("a", "b", null, null)).toContain("and games stay behind on a");
+  });
+});

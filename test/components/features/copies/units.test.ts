@@ -1,0 +1,5 @@
+import { declarePythonTests } from "../../../payload/unittest";
+
+describe("the copier's modules", () => {
+  declarePythonTests("copies");
+});

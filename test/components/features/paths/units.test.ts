@@ -1,0 +1,5 @@
+import { declarePythonTests } from "../../../payload/unittest";
+
+describe("the forwarder's modules", () => {
+  declarePythonTests("forwarder");
+});
