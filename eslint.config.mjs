@@ -66,20 +66,10 @@ const throughConnector = {
     }),
 };
 
-/** The layers of components/, lowest first. A path belongs to the first one that matches, or else to the features. */
-const FEATURES = { name: "the features" };
-const LAYERS = [
-  { name: "the files directly in components/", path: /^components\/[^/]+$/ },
-  { name: "components/ringrift/", path: /^components\/ringrift\// },
-  { name: "components/ssh/", path: /^components\/ssh\// },
-  { name: "components/host/", path: /^components\/host\// },
-  { name: "components/fleet/", path: /^components\/fleet\// },
-  FEATURES,
-  { name: "components/program/", path: /^components\/program\// },
-  { name: "cli/", path: /^cli\// },
-];
+/** The folders of components/, lowest first, and above them the command. */
+const LAYERS = ["shared", "ringrift", "ssh", "host", "fleet", "features", "program", "cli"];
 
-const layerOf = (file) => LAYERS.find(({ path }) => path?.test(file)) ?? FEATURES;
+const layerOf = (file) => /^(?:components\/)?([^/]+)/.exec(file)[1];
 
 const layers = {
   meta: {
@@ -91,7 +81,7 @@ const layers = {
       if (!/^(components|cli)\//.test(target)) return;
       const other = layerOf(target);
       if (LAYERS.indexOf(other) > LAYERS.indexOf(own))
-        context.report({ node, messageId: "higher", data: { own: own.name, other: other.name } });
+        context.report({ node, messageId: "higher", data: { own, other } });
     });
   },
 };
@@ -170,6 +160,7 @@ export default tseslint.config(
       "components/**/{feature,resources}.ts",
       "components/**/resources/**",
       "components/program/**",
+      "components/fleet/pulumiTypes.ts",
     ],
   },
   only(["hosts/**"], NO_PULUMI, NOTHING_ELSE),
@@ -181,7 +172,9 @@ export default tseslint.config(
       "**/hosts/plan/*",
       "**/components/*",
       "**/cli/*",
-      "!**/components/pulumiFiles",
+      "!**/components/shared",
+      "**/components/shared/*",
+      "!**/components/shared/pulumiFiles",
     ],
     message:
       "The engine and its providers import only components/shared/pulumiFiles/ of the product, and no simulated fleet.",

@@ -103,8 +103,8 @@ describe("imports", () => {
     expect(ofLab.filter((file) => file.startsWith("cli/"))).toEqual([]);
   });
 
-  it("has no cycle between the folders of components/", () => {
-    const folderOf = (file: string) => /^components\/([^/]+)/.exec(file)?.slice(1) ?? [];
+  it("has no cycle between layers, or between features", () => {
+    const folderOf = (file: string) => /^components\/((?:features\/)?[^/]+)/.exec(file)?.slice(1) ?? [];
     const folders = new Map<string, string[]>();
     for (const [file, imported] of projectImports())
       for (const own of folderOf(file)) {
@@ -117,6 +117,25 @@ describe("imports", () => {
 });
 
 describe("folders", () => {
+  it("of components/ are the layers, with at most 24 features", () => {
+    const layers = ["features", "fleet", "host", "program", "ringrift", "shared", "ssh"];
+    expect(readdirSync(join(ROOT, "components")).sort()).toEqual(["README.md", ...layers]);
+    expect(readdirSync(join(ROOT, "components/features")).length).toBeLessThanOrEqual(24);
+  });
+
+  it("named resources hold only what needs Pulumi, itself or through its imports", () => {
+    const imports = projectImports();
+    const usesSdk = (file: string) =>
+      /(from|import\() ?"@pulumi\//.test(readFileSync(join(ROOT, file), "utf8"));
+    const found = [...imports.keys()].filter((file) => !/pulumiTypes/.test(file) && usesSdk(file));
+    const needing = new Set(found);
+    for (const one of needing)
+      for (const [file, imported] of imports) if (imported.includes(one)) needing.add(file);
+    const inside = [...imports.keys()].filter((file) => /^components.*\/resources\b/.test(file));
+    expect(inside.length).toBeGreaterThan(50);
+    expect(inside.filter((file) => !needing.has(file))).toEqual([]);
+  });
+
   it.each(["components", "payload", "cli", "hosts"])("in %s/ have at most 40 files", (top) => {
     const crowded = (folder: string): string[] => {
       // Each version of Python that a test has used leaves its own compiled files.
@@ -173,15 +192,15 @@ describe("the linter", () => {
     ["ssh", 3],
     ["host", 4],
     ["fleet", 5],
-    ["tailnet", 7],
+    ["features", 7],
   ])("refuses imports of higher layers in components/%s/, also of types", (folder, first) => {
     const targets = [
-      "http",
+      "shared/http",
       "ssh/a",
       "host/a",
       "fleet/leader/a",
-      "tailnet/a",
-      "relay/a",
+      "features/tailnet/a",
+      "features/relay/a",
       "program/a",
       "../cli/a",
     ];
@@ -190,4 +209,14 @@ describe("the linter", () => {
       lines.map((_, index) => index + 1).slice(first - 1),
     );
   });
+});
+
+it("gives no two exported types one name", () => {
+  const names = sources()
+    .filter((file) => /^(components|cli|hosts|policy)\//.test(file))
+    .flatMap((file) => [
+      ...readFileSync(join(ROOT, file), "utf8").matchAll(/^export (?:interface|type|class) (\w+)/gm),
+    ])
+    .map(([, name]) => name);
+  expect(names.filter((name, index) => names.indexOf(name) !== index)).toEqual([]);
 });

@@ -63,7 +63,7 @@ def broker_command(kind, root, folder, port):
         "RABBITMQ_CONFIG_FILE": write(os.path.join(folder, "rabbitmq.conf"), config),
         "ERL_EPMD_PORT": str(port + 10), "RABBITMQ_DIST_PORT": str(port + 11),
     }
-    return ["sh", os.path.join(ROOT, "components", "relay", "rabbitmq.sh"), root], environment
+    return ["sh", os.path.join(ROOT, "components", "features", "relay", "rabbitmq.sh"), root], environment
 
 
 def certificate(folder):

@@ -38,8 +38,8 @@ const SHARED: Record<string, Record<string, unknown>> = {
   "agent.takeover.old_loops": { LOOP: textIn("host/notes/loop.ts", /LOOP = \/(.*)\/;/) },
   "copies.copy_space": { CAP_PERCENT, CLEAN_UP_PERCENT },
   "exporter.alert_endings": {
-    GROUP_BY: jsonIn("monitoring/alertmanager.ts", /group_by: (.*),/),
-    LATE_LABEL: { ending: jsonIn("monitoring/alertmanager.ts", /'ending!=(.*)'/) },
+    GROUP_BY: jsonIn("features/monitoring/alertmanager.ts", /group_by: (.*),/),
+    LATE_LABEL: { ending: jsonIn("features/monitoring/alertmanager.ts", /'ending!=(.*)'/) },
   },
   "exporter.repair_watch": { "NOTE.rpartition('/')[0]": NOTES_FOLDER },
   "forwarder.transfers.fatal_words": {
@@ -69,7 +69,7 @@ it("has the same values in Python as in TypeScript", () => {
 });
 
 it.each([
-  ["start/become.py", textIn("rentals/startScript.ts", /^boot=(.*)/m)],
+  ["start/become.py", textIn("features/rentals/startScript.ts", /^boot=(.*)/m)],
   [
     "agent/phases/activate.py",
     textIn("fleet/report/warnings.ts", /"not started at boot: (there .*)"/),
