@@ -104,7 +104,8 @@ describe("imports", () => {
   });
 
   it("has no cycle between layers, or between features", () => {
-    const folderOf = (file: string) => /^components\/((?:features\/)?[^/]+)/.exec(file)?.slice(1) ?? [];
+    const folderOf = (file: string) =>
+      /^components\/((?:features\/)?[^/]+)/.exec(file)?.slice(1) ?? [];
     const folders = new Map<string, string[]>();
     for (const [file, imported] of projectImports())
       for (const own of folderOf(file)) {
@@ -215,7 +216,9 @@ it("gives no two exported types one name", () => {
   const names = sources()
     .filter((file) => /^(components|cli|hosts|policy)\//.test(file))
     .flatMap((file) => [
-      ...readFileSync(join(ROOT, file), "utf8").matchAll(/^export (?:interface|type|class) (\w+)/gm),
+      ...readFileSync(join(ROOT, file), "utf8").matchAll(
+        /^export (?:interface|type|class) (\w+)/gm,
+      ),
     ])
     .map(([, name]) => name);
   expect(names.filter((name, index) => names.indexOf(name) !== index)).toEqual([]);

@@ -1,6 +1,9 @@
 /** Runs a preview in CI, and posts the result in the pull request or the issue. */
 
-import { previewedState, withShownInputs } from "../../components/features/confirmation/shownInputs";
+import {
+  previewedState,
+  withShownInputs,
+} from "../../components/features/confirmation/shownInputs";
 import { engineEnvironment } from "../../components/fleet/engineCommand";
 import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

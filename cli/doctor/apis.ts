@@ -3,7 +3,10 @@
 import { apiAccess, TAILSCALE_SETTINGS } from "../../components/features/tailnet/credentials";
 import { TailnetApiError, TailnetHttp } from "../../components/features/tailnet/http";
 import { type TailnetSettings } from "../../components/fleet/settings/features/tailnet";
-import { CLOUDFLARE_SETTINGS, cloudflareCredentials } from "../../components/features/tunnels/credentials";
+import {
+  CLOUDFLARE_SETTINGS,
+  cloudflareCredentials,
+} from "../../components/features/tunnels/credentials";
 import { CloudflareApi } from "../../components/features/tunnels/api";
 import {
   CloudflareError,

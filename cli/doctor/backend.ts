@@ -6,7 +6,12 @@ import * as z from "zod";
 import { expandHome } from "../../components/ssh/keyFile";
 import { secretsCommandLine } from "../init/next";
 import { parseJson } from "../pin/site";
-import { describeLock, findLocks, hereNow, isStale } from "../../components/shared/pulumiFiles/locks";
+import {
+  describeLock,
+  findLocks,
+  hereNow,
+  isStale,
+} from "../../components/shared/pulumiFiles/locks";
 import { storedLogin } from "../stack/login";
 import { findStack, listArguments, namesakesOf } from "../stack/name";
 import { type Check, failed, ok, reasonOf, skipped, warning } from "./check";

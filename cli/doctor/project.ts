@@ -16,7 +16,11 @@ import { readInventory } from "../inventoryFile";
 import { currentPin, isComplete, isInUse, programsInUse, type SettingTexts } from "../pin/pins";
 import { needsOf } from "../secrets/needs";
 import { readStackFiles } from "../stack/files";
-import { findProjectFile, isRecord, parseYaml } from "../../components/shared/pulumiFiles/projectFile";
+import {
+  findProjectFile,
+  isRecord,
+  parseYaml,
+} from "../../components/shared/pulumiFiles/projectFile";
 import { readOf } from "../stack/settings";
 import { type Check, failed, ok, reasonOf, warning } from "./check";
 

@@ -1,7 +1,11 @@
 /** Does a rollback's work on busy workers: it drains them first, and at its end arms their way back. */
 
 import { awaitedBy } from "../../components/features/busy/awaited";
-import { awaitRun, PENDING_HOURS, type PendingRequest } from "../../components/features/busy/request";
+import {
+  awaitRun,
+  PENDING_HOURS,
+  type PendingRequest,
+} from "../../components/features/busy/request";
 import { type Connector } from "../../components/host/connector";
 import { type Deploy } from "../../components/host/facts/deploys";
 import { isArmed, targetOf } from "../../components/host/facts/pending";

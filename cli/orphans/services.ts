@@ -6,7 +6,10 @@ import { type FleetSettings } from "../../components/fleet/settings/fleetSetting
 import { TailnetApi } from "../../components/features/tailnet/api";
 import { apiAccess, TAILSCALE_SETTINGS } from "../../components/features/tailnet/credentials";
 import { CloudflareApi } from "../../components/features/tunnels/api";
-import { CLOUDFLARE_SETTINGS, cloudflareCredentials } from "../../components/features/tunnels/credentials";
+import {
+  CLOUDFLARE_SETTINGS,
+  cloudflareCredentials,
+} from "../../components/features/tunnels/credentials";
 import { askHosts } from "../../components/host/probe/askHosts";
 import { withSsh } from "../../components/host/sshConnector";
 import { cloudflareOrphans, type CloudflareScope, removeFromCloudflare } from "./cloudflare";

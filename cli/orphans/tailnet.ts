@@ -11,7 +11,11 @@ import { withSsh } from "../../components/host/sshConnector";
 import { type AuthKey, type Device, type TailnetApi } from "../../components/features/tailnet/api";
 import { fleetsIn } from "../../components/features/tailnet/otherFleets";
 import { mayBeMissed } from "../../components/features/tailnet/ownership/departures";
-import { examineEntries, needsHosts, shortName } from "../../components/features/tailnet/ownership/entries";
+import {
+  examineEntries,
+  needsHosts,
+  shortName,
+} from "../../components/features/tailnet/ownership/entries";
 import {
   type TailnetEvidence,
   fleetMarks,
@@ -19,8 +23,15 @@ import {
   recordedDevices,
   writtenAddress,
 } from "../../components/features/tailnet/ownership/evidence";
-import { type KnownDevice, knownDevices } from "../../components/features/tailnet/ownership/knownDevices";
-import { type FleetMarks, mayDelete, ownerOf } from "../../components/features/tailnet/ownership/owner";
+import {
+  type KnownDevice,
+  knownDevices,
+} from "../../components/features/tailnet/ownership/knownDevices";
+import {
+  type FleetMarks,
+  mayDelete,
+  ownerOf,
+} from "../../components/features/tailnet/ownership/owner";
 import { apiResultOf } from "../../components/features/tailnet/survey";
 import { deployedHosts } from "../../components/features/tailnet/tags";
 import { fromApi, matchDevices } from "../sync/match";

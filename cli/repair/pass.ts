@@ -13,7 +13,11 @@ import {
 import { PROGRAM, programDigest } from "../../components/features/repair/programDigest";
 import { NOT_CONFIRMED, unconfirmed, whyPaused } from "../../components/features/repair/refusal";
 import { readState } from "../../components/fleet/state/read";
-import { type PassRefusal, type RepairState, repairStateIn } from "../../components/features/repair/state";
+import {
+  type PassRefusal,
+  type RepairState,
+  repairStateIn,
+} from "../../components/features/repair/state";
 import { tellMonitors } from "../monitors/tell";
 import { interruptibly } from "../operate/approval";
 import { HostSelection } from "../operate/hostSelection";

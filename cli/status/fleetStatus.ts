@@ -23,7 +23,12 @@ import { findNoContact, type NoContact } from "../../components/fleet/report/noC
 import { isAlive, isWitnessed } from "../../components/fleet/quorum";
 import { type NodeStatus, stateOf, withRemarks } from "../../components/fleet/report/state";
 import { whyTooNew, type WrittenBy } from "../../components/shared/version";
-import { type FleetCost, fleetCost, type Price, priceOf } from "../../components/features/monitoring/cost/cost";
+import {
+  type FleetCost,
+  fleetCost,
+  type Price,
+  priceOf,
+} from "../../components/features/monitoring/cost/cost";
 import { describeDrain } from "../../components/features/drain/text";
 import { type GpuStatus, gpuStatus } from "../../components/host/facts/gpu";
 import { failedChecks } from "../../components/fleet/checks/judge";

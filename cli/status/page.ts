@@ -2,7 +2,12 @@
 
 import { describeCheck } from "../../components/fleet/checks/text";
 import { type FleetCost } from "../../components/features/monitoring/cost/cost";
-import { describeSum, hasPrices, PRICE_REMEDY, unusedSums } from "../../components/features/monitoring/cost/text";
+import {
+  describeSum,
+  hasPrices,
+  PRICE_REMEDY,
+  unusedSums,
+} from "../../components/features/monitoring/cost/text";
 import { hostList } from "../../components/shared/hostList";
 import { describeVoters } from "../../components/fleet/report/report";
 import { isBroken } from "../../components/fleet/leader/leadership";

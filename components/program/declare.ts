@@ -7,7 +7,12 @@ import { isGone } from "../../hosts/plan/action";
 import { type DeployHostPlan } from "../../hosts/plan/types";
 import { confirmationFeature } from "../features/confirmation/feature";
 import { beforePauses } from "../features/declared/pausedHosts";
-import { type Declaration, type Declare, type DeclaredHost, type Sources } from "../features/declared/types";
+import {
+  type Declaration,
+  type Declare,
+  type DeclaredHost,
+  type Sources,
+} from "../features/declared/types";
 import { readConfig } from "../fleet/resources/config";
 import { goalOptions } from "../fleet/resources/converge";
 import { type Feature, Features, type RunStart } from "../fleet/run/hooks";

@@ -137,7 +137,10 @@ function writeConfiguration(folder: string, count: number, ports: Ports): void {
     routes.replaceAll(SLACK_WEBHOOK, "webhook").replaceAll(DISCORD_WEBHOOK, "webhook"),
   );
   writeFileSync(join(folder, "webhook"), `http://127.0.0.1:${ports.nodes}/\n`);
-  cpSync(join(projectRoot(), "components/features/monitoring/messages.tmpl"), join(folder, "messages.tmpl"));
+  cpSync(
+    join(projectRoot(), "components/features/monitoring/messages.tmpl"),
+    join(folder, "messages.tmpl"),
+  );
 }
 
 function startAlertmanager(folder: string, cache: string, port: number): ChildProcess {

@@ -1,6 +1,9 @@
 /** In CI, one job previews, a person approves, and another job deploys. */
 
-import { previewedState, withShownInputs } from "../../components/features/confirmation/shownInputs";
+import {
+  previewedState,
+  withShownInputs,
+} from "../../components/features/confirmation/shownInputs";
 import { SimulatedStack, sourceAt, withoutWaiting } from "./stack";
 
 withoutWaiting();

@@ -5,12 +5,7 @@ import { isDeployed } from "../../fleet/deploys/runDeploy";
 import { matchesLimit } from "../../fleet/limit";
 import { type Notice } from "../../fleet/report/notice";
 import { failureOf } from "../../fleet/run/commandResult";
-import {
-  type Feature,
-  type FeatureRun,
-  type RunEnd,
-  type RunStart,
-} from "../../fleet/run/hooks";
+import { type Feature, type FeatureRun, type RunEnd, type RunStart } from "../../fleet/run/hooks";
 import { noteOwnWork } from "../../fleet/resources/stackRun";
 import { isActivated, type Task, type TaskResult } from "../../fleet/run/task";
 import { isUnattended } from "../../fleet/unattended";

@@ -6,7 +6,11 @@ import { withDaemonPython } from "../../host/names";
 import { type HostPart, type TeamService } from "../../host/spec";
 import { FORWARDER_STATE } from "../../fleet/leader/part";
 import { NODES } from "../../host/forwarderNames";
-import { type Services, type ServiceSettings, runsOn } from "../../fleet/settings/features/services";
+import {
+  type Services,
+  type ServiceSettings,
+  runsOn,
+} from "../../fleet/settings/features/services";
 
 /** @param isFenced `p2p:failover.fence` */
 export function servicesPart(services: Services, host: DeployHostPlan, isFenced = false): HostPart {

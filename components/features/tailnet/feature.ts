@@ -4,12 +4,7 @@ import { isGone } from "../../../hosts/plan/action";
 import { isChangeHeld, membershipFeature } from "../../fleet/membership/feature";
 import { revocationsIn } from "../identity/resources/revoked";
 import { openAuthorities } from "../identity/resources/authorities";
-import {
-  type Feature,
-  type FeatureRun,
-  type RunEnd,
-  type RunStart,
-} from "../../fleet/run/hooks";
+import { type Feature, type FeatureRun, type RunEnd, type RunStart } from "../../fleet/run/hooks";
 import { type DeviceOutput } from "../../fleet/run/outputs";
 import { type PreviousRun } from "../../fleet/run/previousRun";
 import { type Task } from "../../fleet/run/task";

@@ -7,7 +7,12 @@ import { readShardSettings } from "../shard/sharedSettings";
 import { readSettings } from "../settings/fleetSettings";
 import { type SecretName, secretsInClear } from "../settings/secrets";
 import { isUnattended, withoutRisks } from "../unattended";
-import { TOP_LEVEL, type ConfigSource, type SecretSetting, type FleetConfig } from "../run/fleetConfig";
+import {
+  TOP_LEVEL,
+  type ConfigSource,
+  type SecretSetting,
+  type FleetConfig,
+} from "../run/fleetConfig";
 import { stackSource } from "./source";
 
 const SECRET_IN_CLEAR =

@@ -18,7 +18,12 @@ import {
   writersOf,
 } from "../record";
 import { type Connector } from "../../host/connector";
-import { allowsDowngrade, DOWNGRADE_VARIABLE, STACK_ADVICE, whyDowngrade } from "../../shared/version";
+import {
+  allowsDowngrade,
+  DOWNGRADE_VARIABLE,
+  STACK_ADVICE,
+  whyDowngrade,
+} from "../../shared/version";
 import { type FleetConfig, type ConfigSource } from "../run/fleetConfig";
 import { type CommonOutputs, type Feature } from "../run/hooks";
 import { convergeFleet } from "./converge";

@@ -23,9 +23,11 @@ let secret = "the fleet's secret of a test";
 async function render() {
   const { renderActivate, renderPrepare, renderSecrets } =
     await import("../../../components/host/render");
-  const { forwarderContents, forwarderPart } = await import("../../../components/features/paths/part");
+  const { forwarderContents, forwarderPart } =
+    await import("../../../components/features/paths/part");
   const { leaderPart, starterProgram } = await import("../../../components/fleet/leader/part");
-  const { watchdogPart, watchdogProgram } = await import("../../../components/features/machine/watchdog/part");
+  const { watchdogPart, watchdogProgram } =
+    await import("../../../components/features/machine/watchdog/part");
   const plan = { ...host.plan, forwarded: true, coordinator: true };
   const nodes = JSON.stringify({
     methods: ["direct"],

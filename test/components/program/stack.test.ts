@@ -3,7 +3,10 @@
 import * as pulumi from "@pulumi/pulumi";
 import { parse } from "jsonc-parser";
 import { withoutWaiting } from "../../simulation/stack";
-import { type FakeCloudflare, startFakeCloudflare } from "../features/tunnels/resources/fakeCloudflare";
+import {
+  type FakeCloudflare,
+  startFakeCloudflare,
+} from "../features/tunnels/resources/fakeCloudflare";
 import { exampleStack, SECRET } from "./exampleStack";
 
 const accountId = "a".repeat(32);

@@ -11,7 +11,13 @@ import { FleetResource } from "../../../components/fleet/resources/fleetResource
 import { argumentSource } from "../../../components/fleet/resources/source";
 import { makeGoals } from "../../../components/fleet/run/goals";
 import { makeTask } from "../../../components/fleet/run/tasks";
-import { FORMAT, THIS_VERSION, VERSION, whyDowngrade, whyTooNew } from "../../../components/shared/version";
+import {
+  FORMAT,
+  THIS_VERSION,
+  VERSION,
+  whyDowngrade,
+  whyTooNew,
+} from "../../../components/shared/version";
 import { type Facts } from "../../../components/host/facts";
 import { loadInventory } from "../../../hosts/inventory";
 import { inventoryOf } from "../../bench/syntheticInventory";

@@ -8,7 +8,10 @@ import {
   type AlertmanagerOptions,
   renderAlertmanager,
 } from "../../../components/features/monitoring/alertmanager";
-import { renderPrometheus, renderTargets } from "../../../components/features/monitoring/prometheus";
+import {
+  renderPrometheus,
+  renderTargets,
+} from "../../../components/features/monitoring/prometheus";
 import { renderRules } from "../../../components/features/monitoring/rules";
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { daemonRuleTests } from "../../components/fleet/report/daemonCases";

@@ -3,12 +3,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { type CommandResult, failureOf } from "../../run/commandResult";
 import { type HostParent, P2pHost } from "../../resources/p2pHost";
-import {
-  type Runner,
-  type Task,
-  type TaskResult,
-  type ActivateOptions,
-} from "../../run/task";
+import { type Runner, type Task, type TaskResult, type ActivateOptions } from "../../run/task";
 import { type CommandDecision } from "../../commandDecision";
 import { LIMITED } from "../../conditions/probe";
 import { holdTask } from "../../conditions/holdTask";

@@ -28,7 +28,9 @@ const ANSWERS: Record<string, object> = {
 jest.mock("../../../../components/features/tunnels/resources/connections");
 jest.mock("../../../../components/features/tunnels/resources/fleetTunnels", () => {
   type Module = typeof fleetTunnels;
-  const real = jest.requireActual<Module>("../../../../components/features/tunnels/resources/fleetTunnels");
+  const real = jest.requireActual<Module>(
+    "../../../../components/features/tunnels/resources/fleetTunnels",
+  );
   const withToken = { access: { expiresAt: "2027-01-01T12:00:00Z" }, notices: () => [] };
   return {
     openFleetTunnels: (...given: Parameters<Module["openFleetTunnels"]>) =>

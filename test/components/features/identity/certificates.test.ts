@@ -1,5 +1,8 @@
 import { X509Certificate } from "node:crypto";
-import { authorityOf, nodeCertificate } from "../../../../components/features/identity/certificates";
+import {
+  authorityOf,
+  nodeCertificate,
+} from "../../../../components/features/identity/certificates";
 import { whyUnusableSecret } from "../../../../components/features/identity/keys";
 
 const SECRET = "a".repeat(32);

@@ -1,4 +1,8 @@
-import { describePaths, type Electorate, pathsOf } from "../../../../components/features/paths/health";
+import {
+  describePaths,
+  type Electorate,
+  pathsOf,
+} from "../../../../components/features/paths/health";
 import { type Facts } from "../../../../components/host/facts";
 
 type Watched = NonNullable<Facts["paths"]>["watched"];

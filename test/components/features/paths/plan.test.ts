@@ -1,8 +1,16 @@
 import { loadInventory } from "../../../../hosts/inventory";
 import { type DeployHostPlan, type FleetPlan } from "../../../../hosts/plan/types";
 import { renderNodes } from "../../../../components/fleet/nodes/list";
-import { forwarderContents, forwarderPart, type PartOptions } from "../../../../components/features/paths/part";
-import { FLEET_CERTIFICATES, FLEET_SECRET, NODES } from "../../../../components/host/forwarderNames";
+import {
+  forwarderContents,
+  forwarderPart,
+  type PartOptions,
+} from "../../../../components/features/paths/part";
+import {
+  FLEET_CERTIFICATES,
+  FLEET_SECRET,
+  NODES,
+} from "../../../../components/host/forwarderNames";
 import { sha256 } from "../../../../components/host/digest";
 import { forwarderProgram } from "../../../../components/features/paths/forwarder";
 import { CLUSTER_TOKEN, RELEASE_FILE } from "../../../../components/host/names";

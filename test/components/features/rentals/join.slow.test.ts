@@ -6,10 +6,20 @@ import * as http from "node:http";
 import { join } from "node:path";
 import { sha256 } from "../../../../components/host/digest";
 import { readSource } from "../../../../components/host/sources";
-import { authorityOf, issue, type Issued } from "../../../../components/features/identity/certificates";
-import { guestIssuer, joinCertificate } from "../../../../components/features/rentals/joinCertificates";
+import {
+  authorityOf,
+  issue,
+  type Issued,
+} from "../../../../components/features/identity/certificates";
+import {
+  guestIssuer,
+  joinCertificate,
+} from "../../../../components/features/rentals/joinCertificates";
 import { CLIENT_VERSIONS, joinClients } from "../../../../components/features/rentals/joinClient";
-import { type JoinPolicy, renderJoinPolicy } from "../../../../components/features/rentals/joinPart";
+import {
+  type JoinPolicy,
+  renderJoinPolicy,
+} from "../../../../components/features/rentals/joinPart";
 import {
   briefKey,
   joinSecretOf,

@@ -3,7 +3,10 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { describeUnmanaged, unmanagedNodes } from "../../../../components/features/rentals/unmanaged";
+import {
+  describeUnmanaged,
+  unmanagedNodes,
+} from "../../../../components/features/rentals/unmanaged";
 import { loadInventory } from "../../../../hosts/inventory";
 
 const FILE = `hosts:

@@ -1,4 +1,8 @@
-import { renderActivate, type RenderOptions, renderPrepare } from "../../../../components/host/render";
+import {
+  renderActivate,
+  type RenderOptions,
+  renderPrepare,
+} from "../../../../components/host/render";
 import { servicesPart } from "../../../../components/features/services/part";
 import {
   type Services,

@@ -19,7 +19,8 @@ import { specsWith } from "./read";
 jest.setTimeout(900_000);
 
 const FOLDER = "/srv/checkout/ai-service";
-const fixture = (name: string) => readFileSync(join(__dirname, "../../host/fixtures", name), "utf8");
+const fixture = (name: string) =>
+  readFileSync(join(__dirname, "../../host/fixtures", name), "utf8");
 
 /** The service of each commit records its commit and its package's version. */
 const REPOSITORY = `set -e

@@ -1,4 +1,7 @@
-import { decidePolicy, type PolicyQuestion } from "../../../../components/features/tailnet/decidePolicy";
+import {
+  decidePolicy,
+  type PolicyQuestion,
+} from "../../../../components/features/tailnet/decidePolicy";
 import { mergePolicy } from "../../../../components/features/tailnet/mergePolicy";
 import { policyPart } from "../../../../components/features/tailnet/policy";
 import { fleetOf, OPTIONS } from "./plan";

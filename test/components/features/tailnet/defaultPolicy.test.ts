@@ -2,7 +2,10 @@
 
 import { parse } from "jsonc-parser";
 import { type Peer, subnetPeer } from "../../../../components/features/tailnet/access/selectors";
-import { decidePolicy, type PolicyQuestion } from "../../../../components/features/tailnet/decidePolicy";
+import {
+  decidePolicy,
+  type PolicyQuestion,
+} from "../../../../components/features/tailnet/decidePolicy";
 import { policyPart } from "../../../../components/features/tailnet/policy";
 import { fleetOf, OPTIONS } from "./plan";
 

@@ -1,7 +1,11 @@
 import fc from "fast-check";
 import * as jsonc from "jsonc-parser";
 import { applyEdits, format, parse } from "jsonc-parser";
-import { canonical, formatDigest, PolicyTextError } from "../../../../components/features/tailnet/hujson";
+import {
+  canonical,
+  formatDigest,
+  PolicyTextError,
+} from "../../../../components/features/tailnet/hujson";
 import { mergePolicy, otherOwners } from "../../../../components/features/tailnet/mergePolicy";
 import { policyPart } from "../../../../components/features/tailnet/policy";
 import { fleetOf, OPTIONS } from "./plan";

@@ -1,4 +1,7 @@
-import { foreignApplication, type CloudflareSurvey } from "../../../../components/features/tunnels/survey";
+import {
+  foreignApplication,
+  type CloudflareSurvey,
+} from "../../../../components/features/tunnels/survey";
 import * as fc from "fast-check";
 import {
   DOMAINS_PER_APPLICATION,

@@ -7,7 +7,10 @@ import {
 } from "../../../../components/features/tunnels/drift";
 import { ingressRules } from "../../../../components/features/tunnels/ingress";
 import { wantedRecord } from "../../../../components/features/tunnels/make";
-import { type FoundAccess, type CloudflareSurvey } from "../../../../components/features/tunnels/survey";
+import {
+  type FoundAccess,
+  type CloudflareSurvey,
+} from "../../../../components/features/tunnels/survey";
 
 const HOST = "g1.example.com";
 const LEFT = {

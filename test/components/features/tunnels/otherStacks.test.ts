@@ -1,8 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
-import {
-  type OtherStacks,
-  otherStacks,
-} from "../../../../components/features/tunnels/otherStacks";
+import { type OtherStacks, otherStacks } from "../../../../components/features/tunnels/otherStacks";
 import { PartialRun } from "../../../../components/fleet/run/leftOut";
 import { openTunnels } from "../../../../components/features/tunnels/resources/tunnels";
 import { type TunnelsArgs } from "../../../../components/features/tunnels/runTypes";

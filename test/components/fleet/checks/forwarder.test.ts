@@ -1,6 +1,13 @@
 import { checksFact, type ForwarderReport } from "../../../../components/host/facts/checks";
 import { eventually } from "../../../eventually";
-import { ask, cleanUp, type Forwarder, link, type Link, pair } from "../../features/paths/forwarders";
+import {
+  ask,
+  cleanUp,
+  type Forwarder,
+  link,
+  type Link,
+  pair,
+} from "../../features/paths/forwarders";
 import { itUnless, NEEDS_LOOPBACK_RANGE } from "../../../skip";
 
 const it = itUnless(NEEDS_LOOPBACK_RANGE);

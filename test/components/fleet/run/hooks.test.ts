@@ -1,11 +1,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import {
-  type Feature,
-  Features,
-  type RunStart,
-} from "../../../../components/fleet/run/hooks";
+import { type Feature, Features, type RunStart } from "../../../../components/fleet/run/hooks";
 import { readSettings } from "../../../../components/fleet/settings/fleetSettings";
 import { quietly } from "../../mocks";
 import { sha256, shortened } from "../../../../components/host/digest";

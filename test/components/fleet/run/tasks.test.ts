@@ -1,9 +1,5 @@
 import { inventoryOf } from "../../../bench/syntheticInventory";
-import {
-  correctedGoal,
-  makeGoals,
-  type GoalOptions,
-} from "../../../../components/fleet/run/goals";
+import { correctedGoal, makeGoals, type GoalOptions } from "../../../../components/fleet/run/goals";
 import { makeTask } from "../../../../components/fleet/run/tasks";
 import { readConfig } from "../../../../components/fleet/resources/config";
 import { loadInventory } from "../../../../hosts/inventory";

@@ -1,7 +1,10 @@
 /** What proves code, what rejects it, and whom one host's trouble may hold. */
 
 import { setImmediate } from "node:timers/promises";
-import { previewedState, withShownInputs } from "../../../../components/features/confirmation/shownInputs";
+import {
+  previewedState,
+  withShownInputs,
+} from "../../../../components/features/confirmation/shownInputs";
 import { withoutWaiting } from "../../stack";
 import { ReleasingFleet, type Up } from "./fleet";
 import { expectSoundSequence } from "./walk";

@@ -7,7 +7,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { hangFact } from "../../../../../components/host/facts/hang";
-import { starterScript, watchdogProgram } from "../../../../../components/features/machine/watchdog/part";
+import {
+  starterScript,
+  watchdogProgram,
+} from "../../../../../components/features/machine/watchdog/part";
 import { eventually } from "../../../../eventually";
 import { cleanUp, freePort } from "../../paths/forwarders";
 

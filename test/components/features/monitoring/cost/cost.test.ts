@@ -1,4 +1,8 @@
-import { fleetCost, type SeenHost, unusedKindOf } from "../../../../../components/features/monitoring/cost/cost";
+import {
+  fleetCost,
+  type SeenHost,
+  unusedKindOf,
+} from "../../../../../components/features/monitoring/cost/cost";
 import { describeCost } from "../../../../../components/features/monitoring/cost/text";
 import { loadInventory } from "../../../../../hosts/inventory";
 

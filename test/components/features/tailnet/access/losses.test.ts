@@ -2,7 +2,11 @@
 
 import { findLosses } from "../../../../../components/features/tailnet/access/losses";
 import { TailnetPolicy } from "../../../../../components/features/tailnet/access/policy";
-import { INTERNET, type Peer, subnetPeer } from "../../../../../components/features/tailnet/access/selectors";
+import {
+  INTERNET,
+  type Peer,
+  subnetPeer,
+} from "../../../../../components/features/tailnet/access/selectors";
 import { lossLine } from "../../../../../components/features/tailnet/access/text";
 
 const PEERS: Peer[] = [

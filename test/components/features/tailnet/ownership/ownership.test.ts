@@ -5,7 +5,10 @@ import { type Revocation } from "../../../../../components/fleet/membership/revo
 import { previousRun } from "../../../../../components/fleet/run/previousRun";
 import { TailnetPolicy } from "../../../../../components/features/tailnet/access/policy";
 import { type Device, type TailnetApi } from "../../../../../components/features/tailnet/api";
-import { fateOf, recordsToKeep } from "../../../../../components/features/tailnet/ownership/departures";
+import {
+  fateOf,
+  recordsToKeep,
+} from "../../../../../components/features/tailnet/ownership/departures";
 import { examineEntries } from "../../../../../components/features/tailnet/ownership/entries";
 import {
   type TailnetEvidence,

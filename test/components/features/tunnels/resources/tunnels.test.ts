@@ -4,7 +4,11 @@ import { openTunnels } from "../../../../../components/features/tunnels/resource
 import { type TunnelsArgs } from "../../../../../components/features/tunnels/runTypes";
 import { type FleetPlan, type SkipKind } from "../../../../../hosts/plan/types";
 import { type Facts } from "../../../../../components/host/facts";
-import { ACCESS_TOKEN, ENTRY_TOKEN, TUNNEL_TOKEN } from "../../../../../components/features/tunnels/part";
+import {
+  ACCESS_TOKEN,
+  ENTRY_TOKEN,
+  TUNNEL_TOKEN,
+} from "../../../../../components/features/tunnels/part";
 import { type CloudflareSettings } from "../../../../../components/fleet/settings/features/tunnels";
 import { ingressRules } from "../../../../../components/features/tunnels/ingress";
 import { wantedRecord } from "../../../../../components/features/tunnels/make";

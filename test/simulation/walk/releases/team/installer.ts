@@ -7,7 +7,10 @@ import {
   type PreparePresent,
   type SecretFile,
 } from "../../../../../components/host/spec";
-import { MANIFEST, type NodeFolder } from "../../../../../components/features/selfManaged/packedFolder";
+import {
+  MANIFEST,
+  type NodeFolder,
+} from "../../../../../components/features/selfManaged/packedFolder";
 import { type Answer } from "../../../../../lab/simulation/host";
 
 interface Manifest {
