@@ -30,8 +30,16 @@ export function runPythonTests(folder: string, tier = "unit"): Record<string, Py
   return results;
 }
 
-/** Declares the tests of a folder below this one. They run at once, because only that tells which are skipped. */
-export function declarePythonTests(folder: string, tier?: "slow"): void {
+/**
+ * Declares the tests of a folder below this one. They run at once, because only that tells which are skipped.
+ * @param unless is the reason for which this machine can run none of them
+ */
+export function declarePythonTests(
+  folder: string,
+  tier: "unit" | "slow" = "unit",
+  unless: Parameters<typeof itUnless>[0] = null,
+): void {
+  if (unless) return itUnless(unless)("pass their own tests", () => runPythonTests(folder, tier));
   for (const [name, { failures, skipped }] of Object.entries(runPythonTests(folder, tier)))
     itUnless(failures.length === 0 && (skipped ?? null))(name, () => {
       if (failures.length > 0) throw new Error(failures.join("\n"));

@@ -14,11 +14,10 @@ import { renderAbsent } from "../../../components/host/render";
 import { elevated, startFile } from "../../../components/host/shell";
 import { listPythonFiles, readSource } from "../../../components/host/sources";
 import { declarePythonTests } from "../../payload/unittest";
-import { itUnless, NEEDS_LINUX } from "../../skip";
+import { NEEDS_LINUX } from "../../skip";
 
 describe("the agent's modules", () => {
-  if (NEEDS_LINUX) itUnless(NEEDS_LINUX)("pass their own tests", () => declarePythonTests("agent"));
-  else declarePythonTests("agent");
+  declarePythonTests("agent", "unit", NEEDS_LINUX);
 
   it("are all packed", () => {
     const packed = packPython("agent.boot").map(([path]) => path);

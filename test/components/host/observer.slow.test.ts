@@ -1,6 +1,4 @@
-import { expectPythonTestsToPass } from "../../payload/unittest";
-import { itUnless, NEEDS_LINUX } from "../../skip";
+import { declarePythonTests } from "../../payload/unittest";
+import { NEEDS_LINUX } from "../../skip";
 
-itUnless(NEEDS_LINUX)("the observer records the stalls of real programs", () =>
-  expectPythonTestsToPass("agent", "slow"),
-);
+describe("the observer in real programs", () => declarePythonTests("agent", "slow", NEEDS_LINUX));
