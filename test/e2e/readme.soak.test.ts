@@ -32,7 +32,7 @@ onLab("the README", () => {
     writeFileSync(join(reader.project, "distributed_hosts.yaml"), own);
     Object.assign(reader.replacements, {
       "example.com --account ACCOUNT_ID": `${zone} --account ${accountId} --mirror ${MIRROR}`,
-      "pulumi up": "pulumi up --yes",
+      "pulumi up --suppress-outputs": "pulumi up --suppress-outputs --yes",
     });
     // Without a terminal, nobody is asked for the credentials.
     Object.assign(reader.environment, {
