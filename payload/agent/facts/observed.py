@@ -7,19 +7,21 @@ import os
 import time
 
 from agent.observer.observer_files import is_on, read_record
-from agent.observer.observer_memory import outcome_of
+from agent.observer.observer_memory import with_outcomes
 from agent.observer.observer_stalls import HOURS, LONG_SECONDS, with_stall
 from agent.paths import OBSERVER
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from typing import Any
+    from typing import Any, Mapping
+
+    from agent.observer.observer_memory import Shortage
 
 # The daemon's user writes the records, so they may have any shape.
 DAMAGE = (ArithmeticError, AttributeError, LookupError, TypeError, ValueError)
 
 
-def is_running(record: dict[str, Any]) -> bool:
+def is_running(record: Mapping[str, Any]) -> bool:
     try:
         os.kill(record["pid"], 0)
     except PermissionError:
@@ -29,9 +31,10 @@ def is_running(record: dict[str, Any]) -> bool:
     return True
 
 
-def stalls_of(program: str) -> list[dict[str, Any]]:
+def stalls_of(program: str) -> list[Mapping[str, Any]]:
     """Lists the places at which a program has stalled in the last 24 hours."""
-    record, now, found = read_record(f"{OBSERVER}/{program}.json"), time.time(), []
+    record, now = read_record(f"{OBSERVER}/{program}.json"), time.time()
+    found: list[Mapping[str, Any]] = []
     with contextlib.suppress(*DAMAGE):
         places, current = record["places"], record["current"]
         if current:
@@ -46,11 +49,10 @@ def stalls_of(program: str) -> list[dict[str, Any]]:
     return found
 
 
-def shortages() -> list[dict[str, Any]]:
+def shortages() -> list[Shortage]:
     record = read_record(OBSERVER + "/memory.json")
     with contextlib.suppress(*DAMAGE):
-        has_ended = not is_running(record)
-        return [dict(one, outcome=outcome_of(one, has_ended)) for one in record["shortages"]]
+        return with_outcomes(record["shortages"], not is_running(record))
     return []
 
 

@@ -17,7 +17,30 @@ from agent.system.packages import which
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from typing import Any, Callable, Iterator
+    from typing import Any, Callable, Iterator, Mapping, TypedDict
+
+    class Request(TypedDict, total=False):
+        """Lists the fields of a probe's request that the checks read."""
+
+        aiServicePath: str
+        source: str | None
+        commit: str
+        interpreter: str
+        user: str
+        manager: str | None
+        python: Mapping[str, Any]
+        files: list[Mapping[str, str]]
+        firewall: object
+
+    class Firewall(TypedDict):
+        able: bool
+        backend: str | None
+
+    class Facts(TypedDict, total=False):
+        source: Mapping[str, object] | None
+        jobs: Mapping[str, object]
+        firewall: Firewall | None
+
 
 NEEDED_BYTES = 64 << 20
 
@@ -41,30 +64,30 @@ def check_service(path: str) -> None:
         raise Failed(f"{path} does not exist; correct ringrift_path, or let p2p:source bring it")
 
 
-def check_python(spec: dict[str, Any], service: str, has_changes: bool) -> None:
+def check_python(spec: Mapping[str, Any], service: str, has_changes: bool) -> None:
     """Starts the wanted interpreter only if `prepare` would, so most probes start none."""
     path = spec["interpreter"]
-    is_gone = path.startswith("/") and not os.path.exists(path) and not venv.is_unchanged(spec)
+    is_gone = (
+        path.startswith("/") and not os.path.exists(path) and not venv.is_unchanged(dict(spec))
+    )
     if has_changes or is_gone or not os.path.exists(PYTHON):
         from agent.python import runtime_build
 
-        runtime_build.inspect_python(runtime.Wanted(spec, service))
+        runtime_build.inspect_python(runtime.Wanted(dict(spec), service))
 
 
-def check_firewall(found: dict[str, Any] | None) -> None:
+def check_firewall(found: Firewall | None) -> None:
     """`prepare` installs nftables where it is missing, so only one that is there can be judged."""
     has_none = found and found["able"] and not found["backend"]
     if has_none and which("nft") and not firewall.works("iptables"):
         raise Failed(firewall.NO_BACKEND)
 
 
-def checks(
-    request: dict[str, Any], facts: dict[str, Any]
-) -> Iterator[tuple[str, Callable[[], object]]]:
+def checks(request: Request, facts: Facts) -> Iterator[tuple[str, Callable[[], object]]]:
     """Yields the checks that apply, each with the name of its step in `prepare`."""
     service, source, checkout = request["aiServicePath"], request["source"], facts["source"]
     # `fleet status` does not send the settings, so it learns only of the disk and the interpreter.
-    spec = request.get("python") or {key: request[key] for key in ("interpreter", "user")}
+    spec = request.get("python") or {"interpreter": request["interpreter"], "user": request["user"]}
     has_changes = bool(facts.get("jobs", {}).get("changes"))
     yield "disk", lambda: check_room("/opt")
     if source and not os.path.lexists(source + "/.git"):
@@ -78,7 +101,7 @@ def checks(
     if not source or (checkout and checkout["commit"] == request["commit"]):
         yield "ai-service", lambda: check_service(service)
         if os.path.isdir(service) and "file" in spec.get("requirements", {}):
-            yield "requirements", runtime.Wanted(spec, service).requirements
+            yield "requirements", runtime.Wanted(dict(spec), service).requirements
     for path in (one["path"] for one in request["files"]):
         if not path.startswith(BASE):
             yield path, lambda path=path: files.check_replaceable(path)  # type: ignore[misc]
@@ -86,7 +109,7 @@ def checks(
         yield "firewall", lambda: check_firewall(facts["firewall"])
 
 
-def fact(request: dict[str, Any], facts: dict[str, Any]) -> list[dict[str, str]]:
+def fact(request: Request, facts: Facts) -> list[dict[str, str]]:
     found = []
     for step, check in checks(request, facts):
         try:

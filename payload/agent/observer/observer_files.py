@@ -10,7 +10,7 @@ import os
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from typing import Any
+    from typing import Any, Mapping
 
 MAX_RECORD_BYTES = 1 << 18
 
@@ -29,8 +29,8 @@ def is_on(folder: str) -> bool:
     return "on" in read_text(folder + "/switch").splitlines()
 
 
-def read_record(path: str) -> dict[str, Any]:
-    """Returns a record. A damaged one counts as empty."""
+def read_record(path: str) -> Mapping[str, Any]:
+    """Returns a record, whose values may have any shape. One that is no JSON counts as empty."""
     try:
         record = json.loads(read_text(path))
         # NaN would make the agent's whole report invalid JSON.
@@ -40,7 +40,7 @@ def read_record(path: str) -> dict[str, Any]:
     return record if isinstance(record, dict) else {}
 
 
-def write_record(path: str, record: dict[str, Any]) -> None:
+def write_record(path: str, record: dict[str, object]) -> None:
     """Replaces a record in one step, so that a kill leaves the old one or the new one."""
     with open(path + ".new", "w") as stream:
         stream.write(json.dumps(record))

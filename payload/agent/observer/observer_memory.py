@@ -10,7 +10,21 @@ from agent.observer.observer_files import read_record, read_text, write_record
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from typing import Any, Iterator
+    from typing import Iterator, TypedDict
+
+    class Tree(TypedDict):
+        name: str
+        bytes: int
+        processes: int
+
+    class Shortage(TypedDict):
+        at: int
+        percent: int
+        totalBytes: int
+        trees: list[Tree]
+        outcome: str
+        kills: int  # The kernel had killed this many processes before the shortage.
+
 
 SHORT_PERCENT, RESCAN_SECONDS, MAX_TREES, MAX_SHORTAGES = 90, 60, 5, 4
 PROC, CGROUPS = "/proc", "/sys/fs/cgroup"
@@ -94,25 +108,30 @@ def process_rows() -> Iterator[tuple[int, int, int, str]]:
             yield int(pid), int(fields[1]), int(fields[21]) * os.sysconf("SC_PAGE_SIZE"), name
 
 
-def largest_trees() -> list[dict[str, Any]]:
+def largest_trees() -> list[Tree]:
     """Adds up the processes by name. A Python without a script is a worker of its parent."""
     rows = {row[0]: row for row in process_rows()}
-    trees: dict[str, dict[str, Any]] = {}
+    trees: dict[str, Tree] = {}
     for _, parent, size, name in rows.values():
         above = rows.get(parent, (0, 0, 0, ""))[3]
         name = above if name.lower() == "python" and "." in above else name
         tree = trees.setdefault(name, {"name": name[:80], "bytes": 0, "processes": 0})
-        tree.update(bytes=tree["bytes"] + size, processes=tree["processes"] + 1)
+        tree["bytes"] += size
+        tree["processes"] += 1
     return sorted(trees.values(), key=lambda tree: -tree["bytes"])[:MAX_TREES]
 
 
-def outcome_of(shortage: dict[str, Any], has_ended: bool) -> str:
+def outcome_of(shortage: Shortage, has_ended: bool) -> str:
     """Says what has followed a shortage. `has_ended` says that its daemon no longer runs."""
     if shortage["outcome"] != "lasts":
-        return str(shortage["outcome"])
+        return shortage["outcome"]
     if has_ended and time.time() - time.clock_gettime(time.CLOCK_MONOTONIC) > shortage["at"]:
         return "reboot"
     return "kill" if oom_kills() > shortage["kills"] else "exit" if has_ended else "lasts"
+
+
+def with_outcomes(shortages: list[Shortage], has_ended: bool) -> list[Shortage]:
+    return [{**one, "outcome": outcome_of(one, has_ended)} for one in shortages]
 
 
 class MemoryWatch:
@@ -120,12 +139,11 @@ class MemoryWatch:
 
     def __init__(self, path: str) -> None:
         self.path = path
-        self.shortages: list[dict[str, Any]] = []
+        self.shortages: list[Shortage] = []
 
     def begin(self) -> None:
         try:
-            found = read_record(self.path)["shortages"]
-            self.shortages = [dict(one, outcome=outcome_of(one, True)) for one in found]
+            self.shortages = with_outcomes(read_record(self.path)["shortages"], True)
         except (KeyError, TypeError, ValueError):
             self.shortages = []
         self.save()
@@ -142,9 +160,16 @@ class MemoryWatch:
         if last and (outcome == "kill" or percent < SHORT_PERCENT - 2):
             last["outcome"] = "kill" if outcome == "kill" else "eased"
         elif trees:
-            new = {"at": int(time.time()), "percent": percent, "totalBytes": total, "trees": trees}
+            new: Shortage = {
+                "at": int(time.time()),
+                "percent": percent,
+                "totalBytes": total,
+                "trees": trees,
+                "outcome": "lasts",
+                "kills": kills,
+            }
             kept = [one for one in self.shortages if one["outcome"] not in ("lasts", "eased")]
-            self.shortages = [dict(new, outcome="lasts", kills=kills), *kept][:MAX_SHORTAGES]
+            self.shortages = [new, *kept][:MAX_SHORTAGES]
         else:
             return
         self.save()

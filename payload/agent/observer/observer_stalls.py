@@ -12,12 +12,30 @@ from agent.observer.observer_stacks import cpu_by_thread, take_stacks
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from asyncio import AbstractEventLoop
-    from typing import Any, Tuple
+    from typing import Any, Tuple, TypedDict
 
     from agent.observer.observer_stacks import Stack
 
     # A sample has the cause, the stack, and the name and the stack of a thread that is busy.
     Sample = Tuple[str, Stack, str, Stack]
+
+    class Stall(TypedDict):
+        at: int
+        seconds: int
+        percent: int  # This share of the samples was at its place.
+        cause: str
+        stack: Stack
+        thread: str
+        threadStack: Stack
+
+    class Place(Stall, total=False):
+        """Has the last stall at a place, and what is known of the earlier ones."""
+
+        firstAt: int
+        hours: list[list[int]]  # Each row has an hour, its count of stalls, and the longest.
+        fatalAt: int
+        long: list[int]  # This is the time and the length of the last long stall.
+
 
 TICK_SECONDS, STALL_SECONDS, SAVE_SECONDS, LONG_SECONDS = 0.25, 3, 2, 60
 # If a tick is this late, the observer could not run either.
@@ -33,27 +51,30 @@ def place_of(cause: str, stack: Any, thread_stack: Any) -> tuple[object, ...]:
     return (cause, *next((one for one in frames if one[1]), frames[0] if frames else ())[:2])
 
 
-def with_stall(places: list[Any], stall: dict[str, Any], is_fatal: bool = False) -> list[Any]:
+def with_stall(places: list[Place], stall: Stall, is_fatal: bool = False) -> list[Place]:
     """Adds a stall to its place. If there are too many places, the old and the short ones go."""
 
-    def key(one: dict[str, Any]) -> object:
+    def key(one: Stall) -> object:
         return place_of(one["cause"], one["stack"], one["threadStack"])
 
     at, seconds = stall["at"], stall["seconds"]
-    known: dict[str, Any] = next((one for one in places if key(one) == key(stall)), {})
+    first: Place = {**stall, "firstAt": at - seconds}
+    known = next((one for one in places if key(one) == key(stall)), first)
     hours = {hour: counts for hour, *counts in known.get("hours", []) if hour > at // 3600 - HOURS}
     count, longest = hours.get(at // 3600, (0, 0))
     hours[at // 3600] = [count + 1, max(longest, seconds)]
-    place = {"firstAt": at - seconds, **known, **stall}
+    place: Place = {**first, **known, **stall}
     place["hours"] = [[hour, *counts] for hour, counts in hours.items()][-HOURS:]
-    place.update({"fatalAt": at} if is_fatal else {})
-    place.update({"long": [at, seconds]} if seconds >= LONG_SECONDS else {})
+    if is_fatal:
+        place["fatalAt"] = at
+    if seconds >= LONG_SECONDS:
+        place["long"] = [at, seconds]
     others = [one for one in places if one is not known]
     others.sort(key=lambda one: (at - one["at"] > HOURS * 3600, -max(h[2] for h in one["hours"])))
     return [place, *others[: MAX_PLACES - 1]]
 
 
-def summary(samples: dict[Sample, float], seconds: float) -> dict[str, Any]:
+def summary(samples: dict[Sample, float], seconds: float) -> Stall:
     """Describes a stall by its most frequent place. `samples` has the seconds of each sample."""
     by_place: dict[object, list[Sample]] = {}
     for one in samples:
@@ -112,7 +133,7 @@ class StallWatch:
         self.seen = self.saved = time.monotonic()
         self.follow(None)
         self.samples: dict[Sample, float] = {}
-        self.places: list[Any] = []
+        self.places: list[Place] = []
 
     def follow(self, loop: AbstractEventLoop | None) -> None:
         # One tuple keeps the other thread from pairing a loop with the answer of another.
@@ -162,7 +183,7 @@ class StallWatch:
             del self.samples[min(self.samples, key=self.samples.__getitem__)]
         self.samples[sample] = self.samples.get(sample, 0) + seconds
 
-    def save(self, current: dict[str, Any] | None) -> None:
+    def save(self, current: Stall | None) -> None:
         try:
             write_record(self.path, {"pid": os.getpid(), "places": self.places, "current": current})
         finally:

@@ -44,7 +44,8 @@ class Wanted:
         self.environment = image.environment() if is_container else {}
         interpreter = spec["interpreter"]
         if not interpreter.startswith("/"):
-            found = choose_python(image.pythons(self.environment), spec) if is_container else None
+            paths = image.pythons(self.environment) if is_container else []
+            found = choose_python(paths, spec["user"], bool(spec.get("trains"))) if paths else None
             interpreter = found or venv.resolve(interpreter) or interpreter
         self.interpreter: str = interpreter
         self.spec: dict[str, Any] = dict(spec, interpreter=interpreter)
@@ -71,19 +72,19 @@ def fitness(python: str, user: str) -> tuple[bool, bool]:
     return runs, runs and has_torch(python, user)
 
 
-def choose_python(paths: list[str], spec: dict[str, Any]) -> str | None:
+def choose_python(paths: list[str], user: str, trains: bool) -> str | None:
     """
     Returns the fittest of an image's interpreters, or the first of equals. A change restarts the
     daemon, so the one in use stays, unless the host should train and only another one has torch.
     """
     if len(paths) < 2:
         return next(iter(paths), None)
-    user, record = spec["user"], load(VENV)
+    record = load(VENV)
     recorded = record.get("interpreter") or record["base"].get("path")
     version = record["base"].get("version")
     if recorded not in paths or (version and is_too_old(version)):
         return max(paths, key=lambda path: fitness(path, user))
-    if not spec.get("trains") or has_torch(PYTHON, user):
+    if not trains or has_torch(PYTHON, user):
         return str(recorded)
     return next((one for one in paths if one != recorded and all(fitness(one, user))), recorded)
 
@@ -155,19 +156,18 @@ def daemon_variables() -> dict[str, str]:
     return image.process_variables(min(pids)) if pids else {}
 
 
-def recorded_variables(wanted: Wanted, record: dict[str, Any]) -> dict[str, str]:
+def recorded_variables(wanted: Wanted, recorded: dict[str, str]) -> dict[str, str]:
     """
     Returns a record's variables for a comparison. Older agents also recorded library folders that
     the image removes. That alone is not worth a restart, so those stay until the next new venv.
     """
-    recorded: dict[str, str] = record["environment"]
     if image.libraries_of(recorded) == image.libraries_of(wanted.environment):
         return recorded
     return image.without_libraries(recorded, image.removed_libraries(image.container_processes()))
 
 
 def variable_changes(wanted: Wanted, record: dict[str, Any]) -> list[dict[str, str]]:
-    found, recorded = wanted.environment, recorded_variables(wanted, record)
+    found, recorded = wanted.environment, recorded_variables(wanted, record["environment"])
     names = sorted(name for name in {*found, *recorded} if found.get(name) != recorded.get(name))
     # Skip values that the daemon has already, as after a container restart with different GPUs.
     running = daemon_variables() if names else {}

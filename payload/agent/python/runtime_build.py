@@ -68,12 +68,13 @@ def converge(
         keep_venv(wanted)
     elif not run.step("new venv", build, wanted, changes, mirror):
         return True
-    report_torch(run, spec, ai_service)
+    report_torch(run, wanted, ai_service)
     return True
 
 
-def report_torch(run: Run, spec: dict[str, Any], ai_service: str) -> None:
+def report_torch(run: Run, wanted: runtime.Wanted, ai_service: str) -> None:
     """Notes whether the venv on which the daemon is going to run can train."""
+    spec = wanted.spec
     folder = NEXT_VENV if runtime_switch.is_pending() else VENV
     lacks_torch = spec.get("trains") and not runtime.has_torch(folder + "/bin/python", spec["user"])
     if lacks_torch:
@@ -228,7 +229,7 @@ def reusable_record(wanted: runtime.Wanted) -> dict[str, Any] | None:
         )
     except (Failed, ValueError):
         return None
-    compared = dict(record, environment=runtime.recorded_variables(wanted, record))
+    compared = dict(record, environment=runtime.recorded_variables(wanted, record["environment"]))
     if any(compared.get(key) != fresh[key] for key in fresh if key != "searchPath"):
         return None
     modules = next_venv.needed_modules(wanted)

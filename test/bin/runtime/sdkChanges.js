@@ -11,7 +11,7 @@ const source = require("node:fs").readFileSync(near.resolve("@pulumi/pulumi/runt
 const hasPositions = /function registerResource\((\w+, ){2}t, (\w+, ){5}opts\b/.test(source);
 const changes = {
   hidesOutputs:
-    hasPositions && String(sdk("runtime/resource.js").registerResource).includes("hideDiffs: LONG"),
+    hasPositions && String(sdk("runtime/resource.js").registerResource).includes("hideDiffs:"),
   frames: traceOf(0).length,
   skipsDebug: sdk("log").debug.length === 0,
   heavyModules: Object.keys(require.cache).filter((file) => /\/(pacote|typescript)\//.test(file)),

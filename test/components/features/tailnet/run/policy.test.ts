@@ -94,10 +94,10 @@ describe("a base policy of the team's own", () => {
 });
 
 describe("the policy of a fleet with a skipped host", () => {
-  async function written(reason: string | undefined, tags = ["tag:vast-nodes"]) {
-    const plan = fleet(reason !== undefined);
-    const idle = { ...plan.hosts.get("g1"), action: "skip", reason } as HostPlan;
-    const hosts = reason === undefined ? plan.hosts : new Map([...plan.hosts, ["g1", idle]]);
+  async function written(skipKind: HostPlan["skipKind"], tags = ["tag:vast-nodes"]) {
+    const plan = fleet(skipKind !== undefined);
+    const idle = { ...plan.hosts.get("g1"), action: "skip", skipKind } as HostPlan;
+    const hosts = skipKind === undefined ? plan.hosts : new Map([...plan.hosts, ["g1", idle]]);
     const policy = { ...OPTIONS, manage: true, base: null, existing: "adopt" };
     const settings = { policy, classes: {} } as unknown as TailnetSettings;
     const context = { settings, plan: { ...plan, hosts }, previous: NO_TAILNET_STATE };
@@ -106,13 +106,13 @@ describe("the policy of a fleet with a skipped host", () => {
   }
 
   it("is the same as with the host deployed", async () => {
-    expect(await written("status: maintenance")).toContain("tag:vast-nodes");
-    expect(await written("status: maintenance")).toBe(await written(undefined));
+    expect(await written("inactive")).toContain("tag:vast-nodes");
+    expect(await written("inactive")).toBe(await written(undefined));
   });
 
   it("loses the tag of a host that is gone, and gets none for one that never joined", async () => {
-    expect(await written("status: destroyed")).not.toContain("tag:vast-nodes");
-    expect(await written("status: stopped", [])).not.toContain("tag:vast-nodes");
-    expect(await written("status: stopped", ["tag:admin"])).not.toContain("tag:admin");
+    expect(await written("gone")).not.toContain("tag:vast-nodes");
+    expect(await written("inactive", [])).not.toContain("tag:vast-nodes");
+    expect(await written("inactive", ["tag:admin"])).not.toContain("tag:admin");
   });
 });
