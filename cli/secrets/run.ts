@@ -1,4 +1,4 @@
-/** Creates the stack if asked to, and sets its missing random secrets. */
+/** Creates the stack if asked to, and sets its missing random secrets. A new stack also gets forwarders and API credentials. */
 
 import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";

@@ -1,4 +1,4 @@
-/** Judges whether the work goes round: the queue, the team's services, copies and results. Pure. */
+/** Judges whether each step from games to a promoted model works: the queue, the team's services, copies and results. Pure. */
 
 import { describeAge } from "../../components/shared/age";
 import { type Lag, lagOf } from "../../components/features/copies/lag";

@@ -22,12 +22,12 @@ function stoppedPhases(
   scope: Hold["scope"],
 ): readonly Phase[] {
   if (scope !== "join" && isReplaced(facts)) return PHASES.host;
-  // When paths are turned off, `prepare` removes the daemon's forwarder.
+  // On a new leader, `prepare` names it the leader. When paths are turned off, it removes the daemon's forwarder.
   const isJoint = scope === "restart" && (handover === "to" || together === "paths");
   return isJoint ? [...PHASES.lead, "secrets"] : PHASES[scope];
 }
 
-/** Returns whether a command would run but for its holds. That is not known of a host that was not probed or meant. */
+/** Returns whether a command would run but for its holds. That is unknown for a host that is unreachable, or outside the limit. */
 export const isHeldBack = (decision: CommandDecision): decision is Waiting =>
   decision.kind === "waiting" && ["held", "deferred", "blocked"].includes(decision.cause);
 

@@ -8,7 +8,8 @@ import { type Recap } from "./report";
 type Notes = Pick<Recap, "notes" | "notices">;
 
 /**
- * Returns the texts of the recap's standing notes. A note that has spread to another host is new.
+ * Returns the texts of the recap's standing notes. A note is about single hosts, and is new once it has spread to
+ * another. A notice is about the fleet.
  * @param remarks the notes and notices of this run, as their sources have marked them
  * @param last the recap of the last `up`
  */

@@ -45,6 +45,7 @@ def put_in_place(digest: str, service: Any) -> tuple[str, str] | None:
 
 
 def stop(service: Any) -> None:
+    """Stops the daemon, and returns the evaluations that this ends to the leader's queue."""
     with ended_jobs.returned():
         handover.reclaim(service)
         service.halt()

@@ -1,4 +1,7 @@
-/** The guests of a run: who is admitted, and what voters need to admit more. */
+/**
+ * Plans the admission of guests, which are machines that join by a start script and are not in the inventory. Each
+ * voter gets a certificate with which it issues theirs.
+ */
 
 import { type RunStart } from "../../../fleet/run/hooks";
 import { sha256 } from "../../../host/digest";
@@ -40,7 +43,7 @@ export async function planGuests(start: RunStart): Promise<GuestPlan> {
     const servesOldScripts = last.servesOldScripts || trust.mode === "off";
     return { guests: { ...last, issuers: {}, client: null, retired, servesOldScripts } };
   }
-  // Only the newest: nothing that derives from a replaced secret may buy anything of the new one.
+  // Only the newest root counts, or a start key of a replaced secret could get a certificate of the new one.
   const [authority] = trust.authorities;
   const root = authority.root.fingerprint;
   const issuers = await issuersOf(start, authority);

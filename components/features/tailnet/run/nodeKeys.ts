@@ -28,7 +28,8 @@ export function nodeKeyNotices(
   const facts = new Map(hosts.map(({ name }) => [name, tasks.get(name)?.facts]));
   const addresses = new Map([...hostDevices].map(([name, { peer }]) => [name, peer.addresses[0]]));
   const teamDevices = previous.tailnet.teamDevices ?? {};
-  // The devices that runs have joined are tagged, and so their keys do not expire by default.
+  // The devices that runs have joined are tagged, and so their keys do not expire by default. The team's own may:
+  // the probe tells that, or else the inventory for a Mac, or else an earlier run for a host that is unreachable.
   const mayExpire = (host: HostPlan): boolean => {
     const { name } = host;
     const found = facts.get(name);
