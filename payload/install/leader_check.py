@@ -1,6 +1,7 @@
 """
 Checks that a leader serves its workers' claims for work after an installation, by the counts of its
-forwarder. No worker can try that part of a release. A run does this in components/features/releaseChecks/.
+forwarder. No worker can try that part of a release. A run does this in
+components/features/releaseChecks/.
 """
 
 from __future__ import annotations

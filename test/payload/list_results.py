@@ -12,7 +12,7 @@ class Results(unittest.TestResult):
         self.buffer = True
         self.names = []
 
-    def startTest(self, test):  # noqa: N802
+    def startTest(self, test):
         super().startTest(test)
         self.names.append(test.id())
 

@@ -13,7 +13,7 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Iterator
 
-# components/features/machine/storage/feature.ts writes the host's `storage_paths` here, one on each line.
+# components/features/machine/storage/feature.ts writes `storage_paths` here, one on each line.
 STORAGE_PATHS = BASE + "/storage-paths"
 # The search for links is bounded, because a leader has hundreds of thousands of games.
 MAX_FOLDERS, MAX_ENTRIES, MAX_ENTRIES_OF_FOLDER, MAX_LINKS_OF_FOLDER = 1000, 100_000, 10_000, 100

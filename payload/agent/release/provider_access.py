@@ -1,7 +1,8 @@
 """
 Keeps a rollback from changing the daemon's access to cloud providers' commands and API keys, with
 which it could rent or destroy machines.
-Access is withheld by stub commands on PATH and by blank keys (components/features/credentials/providerAccess/part.ts).
+Access is withheld by stub commands on PATH and by blank keys
+(components/features/credentials/providerAccess/part.ts).
 """
 
 from __future__ import annotations

@@ -63,4 +63,11 @@ def alterations(service: Any, holders: list[int | None]) -> list[dict[str, str]]
     daemons = [pid for pid in holders if pid and inspection.is_daemon(inspection.argv_of(pid))]
     if service.manager in ("systemd", "launchd") or all(map(service.supervises, daemons)):
         return []
-    return [{"what": "process", "want": "supervised", "is": "has outlived its supervisord", "fault": "unsupervised"}]
+    return [
+        {
+            "what": "process",
+            "want": "supervised",
+            "is": "has outlived its supervisord",
+            "fault": "unsupervised",
+        }
+    ]

@@ -13,8 +13,8 @@ from typing import Any, Mapping, NamedTuple
 
 from forwarder.auth import guests
 
-# A key is PROVIDER-GENERATION-EXPIRY:HMAC (components/features/rentals/startKey.ts). Raising the fleet's
-# generation revokes all earlier keys.
+# A key is PROVIDER-GENERATION-EXPIRY:HMAC (components/features/rentals/startKey.ts). Raising the
+# fleet's generation revokes all earlier keys.
 START_KEY = re.compile(r"(([a-z]{1,16})-([0-9]{1,6})-([0-9]{8})):([0-9a-f]{64})")
 NO_EXPIRY = "99991231"
 HOUR = 3600.0
@@ -30,7 +30,10 @@ class JoinRefusedError(Exception):
 
 
 class Policy(NamedTuple):
-    """Holds the join.json that `pulumi up` writes to a voter (components/features/rentals/joinPart.ts)."""
+    """
+    Holds the join.json that `pulumi up` writes to a voter
+    (components/features/rentals/joinPart.ts).
+    """
 
     generation: int
     keys_expire: bool

@@ -164,7 +164,10 @@ def _context(identity_file: str) -> ssl.SSLContext:
 
 
 def _bundle_for(guest: Guest, policy: Policy, bundle_file: str) -> bytes:
-    """Returns the compressed bundle (components/features/rentals/bundle.ts) with its secrets filled in."""
+    """
+    Returns the compressed bundle (components/features/rentals/bundle.ts) with its secrets filled
+    in.
+    """
     with open(bundle_file, encoding="utf-8") as stream:
         bundle = json.load(stream)
     for secret in bundle["secrets"]["files"]:

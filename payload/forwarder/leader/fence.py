@@ -20,7 +20,10 @@ CONTACT_SECONDS = 20.0
 
 
 class Terms(NamedTuple):
-    """Holds the fence's settings. components/features/failover/fence.ts puts them in the list of nodes."""
+    """
+    Holds the fence's settings. components/features/failover/fence.ts puts them in the list of
+    nodes.
+    """
 
     # The services stop once `quorum` witnesses may have been without the leader for this long.
     seconds: float

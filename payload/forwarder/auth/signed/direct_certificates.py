@@ -30,7 +30,9 @@ class Contexts(NamedTuple):
 
 
 def seed_of(secret: bytes) -> bytes:
-    """Returns the Ed25519 seed that components/features/paths/certificates.ts derives from a secret."""
+    """
+    Returns the Ed25519 seed that components/features/paths/certificates.ts derives from a secret.
+    """
     return hmac.new(secret, b'["p2p relay certificate","direct"]', hashlib.sha256).digest()
 
 
