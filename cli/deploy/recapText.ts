@@ -10,6 +10,8 @@ import { problemsOf, short, titleOf } from "./lines";
 import { clip, wrap } from "../../components/shared/columns";
 import { lightOf } from "../../components/fleet/plan/outlook";
 import { counted } from "../../components/fleet/plan/text";
+import { awaitedJobs } from "../../components/fleet/report/awaitedJobs";
+import { type RunRecap } from "../../components/fleet/report/commits";
 import { type Recap } from "../../components/fleet/report/report";
 import { SPLITS_FLEET } from "../../components/fleet/rollout/holds";
 import { CLAIMS_REFUSED } from "../../components/fleet/work/conditions";
@@ -46,7 +48,18 @@ export function renderEnding(
   const notes = (recap?.releaseNotices ?? [])
     .filter((text) => ending.pin === "new" || !recap?.noticesForPin?.includes(text))
     .flatMap((text) => wrap(`Note: ${text}`, width, "", "  "));
-  return `${[...head, ...problems, ...notes, ...advice].join("\n")}\n`;
+  const jobs = recap
+    ? jobLines(recap, MOST_ROWS - rows - problems.length - notes.length, width)
+    : [];
+  return `${[...head, ...problems, ...jobs, ...notes, ...advice].join("\n")}\n`;
+}
+
+/** Gives the ages of the jobs that defer hosts, as far as rows are left. A job that may hang is always named. */
+function jobLines(recap: RunRecap, spareRows: number, width: number): string[] {
+  return awaitedJobs(recap).flatMap(([text, command], index) => {
+    if (command !== undefined) return [...wrap(text, width, "  ", "    "), `    ${command}`];
+    return index < spareRows ? clip(`  ${text}`, width) : [];
+  });
 }
 
 /** Returns the way back if the commit has proved bad after the canary. */

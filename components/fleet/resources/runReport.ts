@@ -8,7 +8,6 @@ import { FATAL_NAME, NO_QUORUM, NO_SINGLE_LEADER } from "../conditions/run";
 import { exposedHosts } from "../run/exposed";
 import { forDeploy, hostCommits } from "../run/hostCommits";
 import { type FleetConfig } from "../run/fleetConfig";
-import { awaitedJobs } from "../report/awaitedJobs";
 import { findBadCommit, type CommitAttempt } from "../report/badCommit";
 import { commitOf } from "../../host/restart";
 import { isolatedNodes, withIsolated } from "../report/isolation";
@@ -200,13 +199,7 @@ export async function report(
   const last = readState(config.scope.lastOutputs, "recap").recap;
   const standing = findStanding(recap, remarks, last);
   const whole = { ...recap, ...planned, wanted, commits, standing, ...(hasChanged && { times }) };
-  const jobs = awaitedJobs(whole).map((parts): Notice => ({
-    light: "green",
-    reason: parts.join(" "),
-    isAboutRelease: true,
-    isAboutSwitch: true,
-  }));
-  writeRecap({ ...whole, ...forDeploy(end, [...notices, ...jobs], wanted) }, outputs, config.scope);
+  writeRecap({ ...whole, ...forDeploy(end, notices, wanted) }, outputs, config.scope);
   return outputs;
 }
 

@@ -98,7 +98,7 @@ def checks(request: Request, facts: Facts) -> Iterator[tuple[str, Callable[[], o
     if "python" not in request:
         return
     # Another commit may bring the files that the checkout lacks.
-    if not source or (checkout and checkout["commit"] == request["commit"]):
+    if not source or (checkout and request.get("commit") in (None, checkout["commit"])):
         yield "ai-service", lambda: check_service(service)
         if os.path.isdir(service) and "file" in spec.get("requirements", {}):
             yield "requirements", runtime.Wanted(dict(spec), service).requirements

@@ -34,7 +34,10 @@ print(json.dumps([bool(a and b) and start_of(a["release"]) != start_of(b["releas
 }
 
 export function effectsSince(before: ReturnType<typeof snapshot>, stack: SimulatedStack): Effect[] {
-  const effects: Effect[] = stack.hosts.started.map((name) => ["Restarts", name, ""]);
+  const effects: Effect[] = stack.hosts.started.map((name) => {
+    const hasRun = before.some((host) => host.name === name && host.active);
+    return [hasRun ? "Restarts" : "First installations", name, ""];
+  });
   const lose = (host: string, text: string) => effects.push(["Cannot be undone", host, text]);
   const after = snapshot(
     stack,
