@@ -166,8 +166,9 @@ hosts:
 
   it("accept the documented commands", async () => {
     const names = { "gpu-7": "v1", HOST: "v1" };
-    const history = commandsToRun("fleet", "status", names).filter((words) =>
-      words.includes("--history"),
+    // Without a host, the history comes from the hosts and not from the monitors.
+    const history = commandsToRun("fleet", "status", names).filter(
+      (words) => words.includes("--history") && words.includes("v1"),
     );
     for (const [, ...words] of [...commandsToRun("fleet", "silence", names), ...history]) {
       const { code, stderr } = await fleet(...words);

@@ -127,6 +127,7 @@ if (obstacle !== null) {
         "ok",
         "ok",
         "ok",
+        "ok",
         "changed",
         "changed",
         "ok",
