@@ -219,7 +219,7 @@ describe("the component, with hosts that cannot be logged in to", () => {
     expect(await stack.mustUp()).toMatch(/Resources:\n\s+\+ 1 created\n\s+\d+ unchanged/);
     expect(await stack.changes()).toEqual([]);
     expect(await stack.urns()).toHaveLength(before.length + 2);
-    const reworded = JSON.stringify(debt).replaceAll("fleet trust", "npx fleet trust");
+    const reworded = JSON.stringify(debt).replace(/fleet trust h\d/g, "npx fleet trust --all");
     expect((await records()).get("prod")?.["debt"]).toEqual(JSON.parse(reworded));
   });
 });

@@ -46,7 +46,9 @@ describe("a fleet", () => {
     for (const name of fleet.workers) fleet.hosts.faults.set(name, "busy");
     const { said, recap } = await fleet.up();
     expect([recap.light, fleet.hostsOn(commit)]).toEqual(["red", []]);
-    expect(said).toMatch(/rejected on w1\. .* idle canary asks for work.*SKIP_CHECKS/);
+    expect(said).toMatch(
+      /rejected on w1\. .* idle canary follows the leader and asks.*SKIP_CHECKS/,
+    );
     fleet.hosts.faults.delete("w4");
     expect([await canaries(), lacking()]).toEqual([["w4"], []]);
   });
