@@ -28,7 +28,11 @@ describe("the README", () => {
       /^```bash\n([^`]*)/m.exec(readme.split("## Your own fleet")[1] ?? "") ?? [];
     const lines = block.trimEnd().split("\n");
     expect(lines.length).toBeLessThanOrEqual(9);
-    expect(lines.slice(-3)).toEqual(["pulumi preview", "pulumi up", "pulumi stack output peers"]);
+    expect(lines.slice(-3).map((line) => line.replace(/ +#.*/, ""))).toEqual([
+      "pulumi preview",
+      "pulumi up --suppress-outputs",
+      "pulumi stack output peers",
+    ]);
   });
 
   it("links to each part of the manual", () => {
