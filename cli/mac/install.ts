@@ -2,7 +2,6 @@
 
 import { factsOf } from "../../components/fleet/commandDecision";
 import { hostList } from "../../components/shared/hostList";
-import { shellWord } from "../../hosts/shellWord";
 import { type Connector } from "../../components/host/connector";
 import { withSsh } from "../../components/host/sshConnector";
 import { lockedFacts } from "../../components/host/sudoPassword";
@@ -13,6 +12,7 @@ import { readFolder } from "../nodeFolder";
 import { HostSelection, partition } from "../operate/hostSelection";
 import { INTERRUPTED, tell } from "../operate/results";
 import { findTarget, type InventoryOptions, type Target } from "../remote/target";
+import { stackFlagOf } from "../stack/flag";
 import { readOutputs } from "../stack/outputs";
 import { UsageError } from "../usageError";
 import { commitIn, hostsLeftBehind, whyTakenBack } from "./code";
@@ -81,8 +81,7 @@ export async function install(name: string, options: InstallOptions): Promise<nu
   return code;
 }
 
-const upCommand = ({ stack }: InstallOptions): string =>
-  `npx fleet up${stack === undefined ? "" : ` --stack ${shellWord(stack)}`}`;
+const upCommand = (options: InstallOptions): string => `npx fleet up${stackFlagOf(options)}`;
 
 /** Runs the installer, prints what it has said, and returns the exit code of `fleet install`. */
 export async function sendFolder(

@@ -4,8 +4,8 @@ import { type Deploys } from "../../components/fleet/deploys/deploys";
 import { operatorName } from "../../components/fleet/operator";
 import { hostList } from "../../components/shared/hostList";
 import { trainingOf } from "../../components/host/facts/jobs";
-import { shellWord } from "../../hosts/shellWord";
 import { lockedMacs, planForMac, withMacsRolledBack } from "../mac/rollback";
+import { stackFlagOf } from "../stack/flag";
 import { UsageError } from "../usageError";
 import { deploysIn } from "./fleetDeploys";
 import {
@@ -113,16 +113,15 @@ function refuseIfLastIsUnseen(
   { settings }: HostSelection,
   deploys: Deploys,
   unusable: readonly HostResult[],
-  { stack }: RollbackOptions,
+  options: RollbackOptions,
 ): void {
   const [pin, { last }] = [settings.source?.commit, deploys];
   const silent = unusable.flatMap(({ host, outcome }) => (outcome === "unreachable" ? host : []));
   if (!pin || last?.action !== "up" || !isCommitId(last.to.commit) || silent.length === 0) return;
   if (deploys.knows(pin)) return;
-  const flag = stack === undefined ? "" : ` --stack ${shellWord(stack)}`;
   throw new UsageError(
     `the stack pins ${pin.slice(0, 7)}, which only ${hostList(silent, 6)} may have got, and no answer comes from there; nothing was changed`,
-    `to take that commit back: npx fleet deploy ${last.to.commit}${flag}`,
+    `to take that commit back: npx fleet deploy ${last.to.commit}${stackFlagOf(options)}`,
   );
 }
 

@@ -4,6 +4,7 @@ import { type Deploys } from "../../components/fleet/deploys/deploys";
 import { hostList } from "../../components/shared/hostList";
 import { shellWord } from "../../hosts/shellWord";
 import { canAsk } from "../confirm";
+import { stackFlagOf } from "../stack/flag";
 import { type HostSelection, type Reached } from "./hostSelection";
 import { offerPin } from "./offerPin";
 import { type RollbackOptions } from "./options";
@@ -111,9 +112,6 @@ const hostsForRun = ({ steps }: RollbackPlan): string[] =>
 
 const stranded = ({ hosts }: OperationReport): string[] =>
   hosts.flatMap(({ host, needsRun }) => (needsRun ? host : []));
-
-const stackFlagOf = ({ stack }: RollbackOptions): string =>
-  stack === undefined ? "" : ` --stack ${shellWord(stack)}`;
 
 /** @param commit is undefined if the operator has to restore the settings first */
 function adviceForRun(
