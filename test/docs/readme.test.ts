@@ -51,7 +51,7 @@ describe("the README", () => {
   it("has the figures of the benchmark, with the version that was measured", () => {
     const speed = readme.split("\n## Speed\n")[1]?.split("\n## ")[0] ?? "";
     const figures = speed.match(/\d+(\.\d s| MB)/g) ?? [];
-    const measured = read("docs/reference/performance.md") + read("test/bench/README.md");
+    const measured = read("docs/reference/performance.md");
     expect(figures).toHaveLength(8);
     expect(speed).toContain(`Version ${/p2p-fleet ([\d.]+) on/.exec(measured)?.[1]} `);
     expect(figures.filter((figure) => !measured.includes(` ${figure} |`))).toEqual([]);

@@ -6,6 +6,7 @@ import { median } from "../median";
 import { type Measured } from "./measure";
 import { PROFILE, profileOf } from "./profile";
 import { OURS, type Result } from "./result";
+import { ROLLOUT } from "./rolloutSection";
 
 /** A line of a table, as it is written there. */
 interface Row extends Required<Omit<Result, "runs">> {
@@ -128,14 +129,15 @@ function merge(known: readonly Row[], measured: readonly Row[]): Row[] {
 }
 
 /**
- * @param before the page so far; one with another version or number of cores is dropped
+ * @param before the page so far; with another version or number of cores, only the section of the rollout stays
  * @param results of one scenario in one lab
  */
 export function reportOf(
   before: string,
   results: readonly Result[],
 ): { readonly page: string; readonly picture: string } {
-  const [tables = "", profile = ""] = before.includes(LABEL) ? before.split(PROFILE) : [];
+  const [own = "", rollout] = before.split(ROLLOUT);
+  const [tables = "", profile = ""] = own.includes(LABEL) ? own.split(PROFILE) : [];
   const floor = Math.min(...results.map(secondsOf));
   const all = merge(
     rowsOf(tables),
@@ -155,7 +157,7 @@ export function reportOf(
     : "";
   const head = `# Performance
 
-Run times of ${LABEL}, with the Pulumi CLI, beside other tools. \`npm run bench -- fleet\` measures them and writes this page. The picture shows previews at the lowest latency.
+Run times of ${LABEL}, with the Pulumi CLI, beside other tools. \`npm run bench -- fleet\` measures them and writes their tables. The picture shows previews at the lowest latency.
 
 ![Seconds to check all hosts when there is nothing to change](performance.svg)
 
@@ -163,7 +165,6 @@ Run times of ${LABEL}, with the Pulumi CLI, beside other tools. \`npm run bench 
 
 - The controller and all lab hosts share one machine, and the hosts run systemd. All tools apply the same configuration, take turns on the same hosts, and check at least 50 at a time. Plain ssh only logs in and runs \`true\`.
 - Real daemons do not use the controller's cores. So the lab's daemons call each other less often, and a run starts when they are idle. The quick daemon stops at once.
-- With a daemon that takes 23 s to restart, a deploy to 28 hosts took 180.7 s, and 305.7 s with pyinfra. These are single runs, in which the nine voters restarted three at a time. \`test/bench/README.md\` in the repository has the details.
 - For a new commit, every host fetches from a repository on its own disk. Both tools restart one worker first, then the five voters one at a time and the workers eight at a time. p2p-fleet restarts workers during the voters' turns, and pyinfra after them.
 - pyinfra's script only fetches, checks out, restarts and waits for an answer. It has no probe, no check of the quorum or of running training, and no rollback, and a failed canary does not stop it.
 - The row "p2p-fleet" is Pulumi with the settings of \`fleet up\`, without a preview. \`fleet up --yes\` and \`fleet deploy\` make a preview first. None has the canary's soak, which by default adds 60 s.
@@ -176,7 +177,12 @@ Run times of ${LABEL}, with the Pulumi CLI, beside other tools. \`npm run bench 
   );
   const lowest = Math.min(...previews.map(({ latency }) => latency));
   return {
-    page: [head, ...parts, profileOf(profile, results)].join("\n\n"),
+    page: [
+      head,
+      ...parts,
+      profileOf(profile, results),
+      ...(rollout ? [ROLLOUT + rollout] : []),
+    ].join("\n\n"),
     picture: picture(previews.filter(({ latency }) => latency === lowest)),
   };
 }

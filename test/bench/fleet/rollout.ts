@@ -5,15 +5,17 @@
  *
  * CHECKOUT has a release since 0.9.0 with its node_modules. That release installs the fleet, and deploys with the voters in
  * groups. This version then upgrades the fleet, which must restart no daemon. It deploys in the same groups and with one
- * voter at a time, and so does pyinfra. No run has the canary's soak.
+ * voter at a time, and so does pyinfra. No run has the canary's soak. The results go into docs/reference/performance.md.
  */
 
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
+import { format } from "prettier";
 import { parseDocument } from "yaml";
 import { projectRoot } from "../../../components/shared/projectRoot";
+import { VERSION } from "../../../components/shared/version";
 import { silent } from "../../../lab/fleet/progress";
 import { ensurePulumi } from "../../../lab/fleet/pulumiCli";
 import { allRunLatest, publishCommit, useRealisticDaemon, useRepository } from "./commits";
@@ -21,22 +23,37 @@ import { type Contender, fleetDeploy, installTools, ours, pyinfra } from "./cont
 import { withLatency } from "./distance";
 import { type BenchLab, onHosts, startLab } from "./hosts";
 import { measure, settled } from "./measure";
+import { type Shipped, withRollout } from "./rolloutSection";
 
 const SHAPE = { hosts: 28, voters: 9, latency: 80 };
 /** Six of nine voters are a majority plus one. */
 const GROUP = 3;
 
+const deployOf = (version: string): string => `\`fleet deploy\` of ${version}`;
 const say = (text: string): void => void process.stdout.write(`${text}\n`);
 
-/** Ships a new commit, and returns the seconds. @throws Error unless every daemon then runs it */
-async function ship(bench: BenchLab, name: string, contender: Contender): Promise<number> {
+/** Ships a new commit. @throws Error unless every daemon then runs it */
+async function ship(
+  bench: BenchLab,
+  tool: string,
+  voters: number,
+  contender: Contender,
+): Promise<Shipped> {
   publishCommit(bench);
   await settled(bench.lab);
   const { seconds, memory, others } = await measure(bench.lab, contender.ship?.() ?? []);
   await allRunLatest(bench);
   const busy = `other programs used ${Math.round(others * 100)} % of the cores`;
-  say(`${name}: ${seconds.toFixed(1)} s, ${Math.round(memory / 2 ** 20)} MB; ${busy}`);
-  return seconds;
+  say(
+    `${tool}, ${voters} at a time: ${seconds.toFixed(1)} s, ${Math.round(memory / 2 ** 20)} MB; ${busy}`,
+  );
+  return { tool, voters, seconds, memory };
+}
+
+async function writeSection(runs: readonly Shipped[]): Promise<void> {
+  const file = join(projectRoot(), "docs", "reference", "performance.md");
+  const page = withRollout(readFileSync(file, "utf8"), runs);
+  writeFileSync(file, await format(page, { parser: "markdown" }));
 }
 
 function setVoterRestarts(bench: BenchLab, value: "groups" | "serial"): void {
@@ -60,6 +77,9 @@ async function compare(checkout: string): Promise<void> {
   // A checkout bundles its CLI at the first start after an edit, which an installed package never does.
   for (const root of [checkout, projectRoot()])
     execFileSync(process.execPath, [join(root, "bin", "fleet.js"), "--version"]);
+  const { version } = JSON.parse(readFileSync(join(checkout, "package.json"), "utf8")) as {
+    version: string;
+  };
   const folder = mkdtempSync(join(tmpdir(), "bench-rollout-"));
   const bench = await startLab(folder, SHAPE.hosts, "systemd", SHAPE.voters);
   try {
@@ -69,20 +89,20 @@ async function compare(checkout: string): Promise<void> {
     await measure(bench.lab, ours(bench, cli, { checkout }).apply());
     say("the earlier release has installed the fleet");
     await withLatency(bench.lab, SHAPE.latency, async () => {
-      const earlier = await ship(bench, "earlier release", fleetDeploy(bench, cli, checkout));
+      const earlier = await ship(
+        bench,
+        deployOf(version),
+        GROUP,
+        fleetDeploy(bench, cli, checkout),
+      );
       await upgrade(bench, cli);
-      const own = await ship(bench, "this version, groups", fleetDeploy(bench, cli));
+      const own = await ship(bench, deployOf(VERSION), GROUP, fleetDeploy(bench, cli));
+      say(`this version / earlier release: ${(own.seconds / earlier.seconds).toFixed(2)}`);
       setVoterRestarts(bench, "serial");
-      const ownSerial = await ship(bench, "this version, serial", fleetDeploy(bench, cli));
-      const grouped = await ship(bench, "pyinfra, groups", pyinfra(bench, tools, GROUP));
-      const serial = await ship(bench, "pyinfra, serial", pyinfra(bench, tools));
-      const ratios = {
-        "groups / earlier release": own / earlier,
-        "groups / pyinfra, groups": own / grouped,
-        "groups / pyinfra, serial": own / serial,
-        "serial / pyinfra, serial": ownSerial / serial,
-      };
-      for (const [name, ratio] of Object.entries(ratios)) say(`${name}: ${ratio.toFixed(2)}`);
+      const ownSerial = await ship(bench, deployOf(VERSION), 1, fleetDeploy(bench, cli));
+      const grouped = await ship(bench, "pyinfra", GROUP, pyinfra(bench, tools, GROUP));
+      const serial = await ship(bench, "pyinfra", 1, pyinfra(bench, tools));
+      await writeSection([own, earlier, grouped, ownSerial, serial]);
     });
   } finally {
     await bench.lab.down();
