@@ -9,6 +9,7 @@ import { DEFAULT_INVENTORY, INVENTORY_ARGUMENT, readInventory } from "./inventor
 import { stackOption, loadStackContext } from "./stack/settings";
 import { printJson, tableWidth } from "./terminal";
 import { shownAction } from "../hosts/plan/selfManaged";
+import { counted } from "../components/fleet/report/amounts";
 
 export interface CheckSummary {
   readonly hosts: number;
@@ -89,11 +90,10 @@ export function renderCheck(
 
 function renderSummary(summary: CheckSummary, findings: readonly Finding[]): string {
   const notes = findings.length - summary.errors - summary.warnings;
-  const many = (n: number, word: string) => `${n} ${word}${n === 1 ? "" : "s"}`;
   const members = summary.member === undefined ? "" : `${summary.member} member, `;
   return (
-    `${many(summary.hosts, "host")}: ${summary.deploy} deploy, ${members}${summary.skip} skip, ` +
-    `${summary.refused} refused; ${many(summary.errors, "error")}, ` +
-    `${many(summary.warnings, "warning")}, ${notes} info`
+    `${counted(summary.hosts, "host")}: ${summary.deploy} deploy, ${members}${summary.skip} skip, ` +
+    `${summary.refused} refused; ${counted(summary.errors, "error")}, ` +
+    `${counted(summary.warnings, "warning")}, ${notes} info`
   );
 }

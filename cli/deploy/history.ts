@@ -1,7 +1,7 @@
 /** Compares the commit of `fleet deploy` with those that the hosts run. Pure. */
 
 import { matchesLimit } from "../../components/fleet/limit";
-import { counted } from "../../components/fleet/plan/text";
+import { counted } from "../../components/fleet/report/amounts";
 import { type RunRecap } from "../../components/fleet/report/commits";
 import { groupBy } from "../../components/shared/groupBy";
 import { hostList } from "../../components/shared/hostList";

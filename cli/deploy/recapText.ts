@@ -9,7 +9,7 @@ import { waitCommands } from "./waitText";
 import { problemsOf, short, titleOf } from "./lines";
 import { clip, wrap } from "../../components/shared/columns";
 import { lightOf } from "../../components/fleet/plan/outlook";
-import { counted } from "../../components/fleet/plan/text";
+import { counted } from "../../components/fleet/report/amounts";
 import { awaitedJobs } from "../../components/fleet/report/awaitedJobs";
 import { type RunRecap } from "../../components/fleet/report/commits";
 import { type Recap } from "../../components/fleet/report/report";

@@ -3,7 +3,8 @@
 import { readFileSync } from "node:fs";
 import { relative } from "node:path";
 import { comparePlans } from "../../components/features/declared/compare";
-import { counted, planLines } from "../../components/fleet/plan/text";
+import { planLines } from "../../components/fleet/plan/text";
+import { counted } from "../../components/fleet/report/amounts";
 import { type ChangePlan } from "../../components/fleet/plan/types";
 import { hostList } from "../../components/shared/hostList";
 import { programFiles } from "../../components/features/repair/programDigest";

@@ -10,6 +10,7 @@ import { isSelfManaged } from "../../hosts/plan/selfManaged";
 import { type Connection, type FleetPlan } from "../../hosts/plan/types";
 import { findExecutable } from "../../components/shared/pulumiFiles/executables";
 import { type Check, failed, ok, reasonOf, skipped, warning } from "./check";
+import { counted } from "../../components/fleet/report/amounts";
 
 /** By default, sshd hangs up after this many keys. */
 const MAX_AUTH_TRIES = 6;
@@ -44,11 +45,9 @@ async function checkAgent(): Promise<Check> {
 }
 
 function contentsOf({ keys, certified, hasFido }: Identities): string {
-  const count = ({ length }: readonly unknown[], noun: string): string =>
-    `${length} ${noun}${length === 1 ? "" : "s"}`;
   return [
-    count(keys, "usable key"),
-    ...(certified.length > 0 ? [count(certified, "certificate")] : []),
+    counted(keys.length, "usable key"),
+    ...(certified.length > 0 ? [counted(certified.length, "certificate")] : []),
     ...(hasFido ? [FIDO_KEY] : []),
   ].join(" and ");
 }

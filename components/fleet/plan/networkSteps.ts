@@ -6,7 +6,7 @@ import { nameInUrn } from "../record";
 import { groupBy } from "../../shared/groupBy";
 import { hostList } from "../../shared/hostList";
 import { type PlannedStep, stepEntries } from "./steps";
-import { counted } from "./text";
+import { counted } from "../report/amounts";
 import { type PlanEntry } from "./types";
 
 /** More alike names than this are shown as one pattern. */

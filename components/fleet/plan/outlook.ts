@@ -12,7 +12,8 @@ import { type RetryWith } from "../report/advice";
 import { foldStanding } from "../report/standing";
 import { awaitedJobLines } from "../report/awaitedJobs";
 import { renderText } from "../report/text";
-import { counted, planLines } from "./text";
+import { planLines } from "./text";
+import { counted } from "../report/amounts";
 import { type ChangePlan } from "./types";
 
 /** Hosts with these outcomes need nobody's attention. */

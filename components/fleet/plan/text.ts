@@ -5,6 +5,7 @@ import { singleLine } from "../../shared/untrusted";
 import { groupBy } from "../../shared/groupBy";
 import { hostList } from "../../shared/hostList";
 import { type ChangePlan, type SharedChange, type Section, SECTIONS } from "./types";
+import { counted } from "../report/amounts";
 
 const SHOWN_HOSTS = 6;
 /** Without `--details`, a change has at most this many further lines, and a line at most this many columns. */
@@ -15,9 +16,6 @@ const SHOWN_VARIANTS = 3;
 
 /** These sections name every host, however many there are. */
 const NEVER_SHORTENED: readonly Section[] = ["irreversible", "installs", "restarts", "off"];
-
-export const counted = (count: number, noun: string): string =>
-  `${count} ${noun}${count === 1 ? "" : "s"}`;
 
 /** Returns the hosts that have an entry in one of these sections. */
 function hostsIn({ entries }: ChangePlan, ...sections: Section[]): string[] {

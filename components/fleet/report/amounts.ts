@@ -1,8 +1,11 @@
 /** Puts counts and sizes into words. */
 
-export function plural(count: number, noun: string): string {
-  return count === 0 ? "" : `${count} ${noun}${count === 1 ? "" : "s"}`;
-}
+export const counted = (count: number, noun: string): string =>
+  `${count} ${noun}${count === 1 ? "" : "s"}`;
+
+/** Is empty for a count of zero, so that a list can leave it out. */
+export const plural = (count: number, noun: string): string =>
+  count === 0 ? "" : counted(count, noun);
 
 export function size(bytes: number): string {
   const units = ["B", "KiB", "MiB", "GiB", "TiB"];

@@ -9,7 +9,7 @@ import { type Scope } from "../run/fleetConfig";
 import { stackRun } from "./stackRun";
 import { wrap } from "../../shared/columns";
 import { renderRun } from "../plan/outlook";
-import { counted } from "../plan/text";
+import { counted } from "../report/amounts";
 import { groupBy } from "../../shared/groupBy";
 import { hostList } from "../../shared/hostList";
 import { type CommonOutputs } from "../run/hooks";

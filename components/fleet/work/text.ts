@@ -5,6 +5,7 @@ import { hostList } from "../../shared/hostList";
 import { GPU_STALLED_PERCENT, jobCount } from "./judge";
 import { type NoWorkCause, type WorkStatus } from "./types";
 import { OBSTACLES } from "./obstacles";
+import { counted } from "../report/amounts";
 
 const SHOWN_HOSTS = 6;
 
@@ -85,10 +86,6 @@ export function summarizeWork(
     );
     return names.length === 0 ? [] : [`${activity}: ${hostList(names, SHOWN_HOSTS)}`];
   });
-  const total = `${plural(jobs, "job")} on ${busy} of ${plural(known.length, "node")}`;
+  const total = `${counted(jobs, "job")} on ${busy} of ${counted(known.length, "node")}`;
   return [total, ...groups].join("; ");
-}
-
-function plural(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? "" : "s"}`;
 }

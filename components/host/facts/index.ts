@@ -353,7 +353,6 @@ export type FileFact = z.infer<typeof fileFact>;
 export type TailnetFact = z.infer<typeof tailnetFact>;
 export type OldDaemon = z.infer<typeof oldDaemon>;
 export type Competitor = z.infer<typeof competitor>;
-export type ServiceFact = z.infer<typeof service>;
 export type SupportFact = z.infer<typeof support>;
 export type Alteration = z.infer<typeof alteration>;
 export type ToolFact = z.infer<typeof tool>;

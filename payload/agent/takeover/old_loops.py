@@ -70,10 +70,6 @@ def role_of(argv: list[str]) -> str | None:
     return None if "--status" in argv else role_in(" ".join(running_jobs.programs_of(argv) or own))
 
 
-def is_loop(argv: list[str]) -> bool:
-    return role_of(argv) == "loop"
-
-
 def may_start(line: str) -> bool:
     is_mention = line.lstrip().startswith(("Description=", "Documentation=", "alias "))
     return old_lines.is_code(line) and not is_mention and "--status" not in line

@@ -9,7 +9,7 @@ import { singleLine } from "../../../shared/untrusted";
 import { groupBy } from "../../../shared/groupBy";
 import { hostList } from "../../../shared/hostList";
 import { type Outcome, type OutcomeKind } from "../../report/outcome";
-import { counted } from "../text";
+import { counted } from "../../report/amounts";
 import { type Change, type PlanEntry } from "../types";
 import { withFlags } from "../../overrides";
 import { isRunByFleet } from "../../report/recapFile";
