@@ -1,2 +1,3 @@
-const { bundle } = require("../../bin/runtime/bundle.js");
-require(bundle("test/bench/transfers.ts", ["ssh2"]));
+require("../../bin/runtime/transpile.js");
+// The tests' stacks need this secrets provider.
+void require("../vault.js")().then(() => require("./transfers.ts"));
