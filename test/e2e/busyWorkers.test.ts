@@ -1,103 +1,53 @@
 /** Deploys to a busy fleet: a Mac leads, a container trains, and a worker with sudo evaluates behind NAT. */
 
-import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { projectRoot } from "../../components/shared/projectRoot";
 import { until } from "../../lab/fleet/until";
-import { Repository } from "../cli/deploy/repository";
 import { onLab } from "../onLab";
 import { REPOSITORY, serveRepository } from "./gitServer";
 import { LabFleet } from "./labFleet";
+import { JOB_SETTINGS, NotedJobs } from "./notedJobs";
 import { preferLab } from "./preferLab";
 import { smallLab } from "./smallLab";
 
 const [MAC, CANARY, EVALUATOR, TRAINER] = ["h1", "h5", "h4", "c2"];
 const HOSTS = [MAC, CANARY, EVALUATOR, TRAINER];
 const BUSY = [EVALUATOR, TRAINER];
-/** A job notes the commit on which it begins, and lasts until the test ends it. */
-const JOB = `__import__("os").system("git log -1 --format=%s >> data/begun; until rm data/end 2> /dev/null; do sleep 1; done")`;
 
 onLab("p2p:busyWorkers: drain", () => {
   let folder: string;
   let fleet: LabFleet;
-  let repository: Repository;
+  let jobs: NotedJobs;
   let endServer: (() => void) | undefined;
-
-  function insert(name: string, before: string, line: string): void {
-    const file = join(repository.folder, "ai-service", "scripts", name);
-    const text = readFileSync(file, "utf8");
-    expect(text).toContain(before);
-    writeFileSync(file, text.replace(before, `${line}\n${before}`));
-  }
-
-  function commit(subject: string, line = `# ${subject}`): string {
-    insert("p2p/worker.py", "LOG = ", line);
-    repository.git("add", "--all");
-    return repository.commit(subject);
-  }
 
   async function run(words: string): Promise<string> {
     const { code, stdout, stderr } = await fleet.command(...`${words} --stack lab`.split(" "));
     return `${code}: ${stdout} ${stderr}`.replace(/\s+/g, " ");
   }
 
-  const on = (host: string, script: string) => fleet.on(host, `cd ringrift/ai-service; ${script}`);
-
-  /** Waits for a host's next job, and returns the commits of all that have begun since the last call. */
-  async function nextJob(host: string): Promise<string> {
-    await until(async () => (await on(host, "cat data/begun || :")) !== "", 240_000, 2000);
-    return on(host, "cat data/begun && rm data/begun");
-  }
-
-  async function afterJob(host: string): Promise<string> {
-    await on(host, "touch data/end");
-    return nextJob(host);
-  }
-
   beforeAll(async () => {
     folder = mkdtempSync(join(tmpdir(), "busy-"));
-    repository = new Repository(join(folder, "ringrift"));
-    const service = join(repository.folder, "ai-service");
-    cpSync(join(projectRoot(), "lab", "daemon"), service, { recursive: true });
-    insert("p2p/evaluation.py", "    kind = board_and_players", `    ${JOB}`);
-    insert("train_model.py", "    done.wait", `    ${JOB}`);
     fleet = await LabFleet.up(
       smallLab(folder, { hosts: HOSTS, voters: [MAC], mac: MAC, nat: [EVALUATOR] }),
     );
     preferLab(fleet.lab.id);
+    jobs = new NotedJobs(fleet, folder);
     endServer = serveRepository(fleet.lab, folder);
     for (const host of HOSTS) await fleet.on(host, "rm -r ringrift");
     await fleet.setSecret("p2p:identitySecret", "0123456789abcdef".repeat(4));
     for (const key of ["training_enabled", "gauntlet_enabled"])
       fleet.edit(["hosts", CANARY, key], false);
-    fleet.configure("p2p:source", { repository: REPOSITORY, commit: commit("First") });
+    fleet.configure("p2p:source", { repository: REPOSITORY, commit: jobs.commit("First") });
     fleet.configure("p2p:busyWorkers", "drain");
     fleet.configure("p2p:relay", "on");
     fleet.configure("p2p:allowQuorumLoss", true);
     fleet.configure("p2p:rollout", { soakSeconds: 2 });
-    fleet.configure("p2p:env", {
-      RINGRIFT_STANDIN_STOP_SECONDS: "1",
-      RINGRIFT_STANDIN_CLAIM_SECONDS: "2",
-      RINGRIFT_STANDIN_TRAINING_SECONDS: "1",
-      RINGRIFT_STANDIN_JOBS_SECONDS: "9999",
-      RINGRIFT_STANDIN_JOB_WAIT_SECONDS: "30000",
-    });
+    fleet.configure("p2p:env", JOB_SETTINGS);
     await fleet.mustUp();
-    const files = "models/candidate_hex8_2p.pth > data/training/hex8_2p.npz";
-    for (const host of [MAC, ...BUSY])
-      await on(host, `mkdir -p models data/training; head -c 99999 /dev/zero | tee ${files}`);
-    for (const [work_type, target_node] of Object.entries({
-      gauntlet: EVALUATOR,
-      training: TRAINER,
-    })) {
-      const candidate_model = "models/candidate_hex8_2p.pth";
-      const config = { board_type: "hex8", num_players: 2, target_node, candidate_model };
-      const add = `curl -sf 127.0.0.1:8770/work/add -d '${JSON.stringify({ work_type, config })}'`;
-      await fleet.on(MAC, `for i in 1 2 3 4 5 6; do ${add}; done`);
-    }
-    expect(await Promise.all(BUSY.map(nextJob))).toEqual(["First", "First"]);
+    await jobs.queue(MAC, { gauntlet: EVALUATOR, training: TRAINER });
+    expect(await Promise.all(BUSY.map(jobs.next))).toEqual(["First", "First"]);
   });
   afterAll(async () => {
     endServer?.();
@@ -106,14 +56,14 @@ onLab("p2p:busyWorkers: drain", () => {
   });
 
   it("lets both jobs finish, and begins the next ones on the new commit", async () => {
-    expect(await run(`deploy ${commit("Second")} --yes`)).toMatch(
+    expect(await run(`deploy ${jobs.commit("Second")} --yes`)).toMatch(
       /^0: .*to 2 of 4 hosts.*c2, h4: .*switches by itself/,
     );
     expect(await run("status --json")).toMatch(
       /running: evaluation [^"]*switches to \w+ when its job/,
     );
     expect(await run("status --full")).toContain("idle: h5;");
-    expect(await Promise.all(BUSY.map(afterJob))).toEqual(["Second", "Second"]);
+    expect(await Promise.all(BUSY.map(jobs.after))).toEqual(["Second", "Second"]);
     expect(JSON.parse(await fleet.on(MAC, "curl -s 127.0.0.1:8770/work/status"))).toMatchObject({
       stats: { total_completed: 2, total_failed: 0 },
     });
@@ -123,7 +73,7 @@ onLab("p2p:busyWorkers: drain", () => {
   it("hands out an evaluation again that a restart has ended", async () => {
     expect(await run(`restart ${EVALUATOR} --yes`)).toMatch(/^3: .*deferred/);
     expect(await run(`restart ${EVALUATOR} --yes --end-jobs`)).toMatch(/^0: /);
-    expect(await nextJob(EVALUATOR)).toBe("Second");
+    expect(await jobs.next(EVALUATOR)).toBe("Second");
   });
 
   it("waits for a Mac with a password, keeps the switch over a rejection, and goes back", async () => {
@@ -134,43 +84,44 @@ onLab("p2p:busyWorkers: drain", () => {
       expect(await fleet.commandWith("sesame\n", ...words.split(" "))).toMatchObject({ code: 0 });
     };
     await asRoot(`echo team:sesame | chpasswd; ${sudoers("ALL")}`);
-    const deployed = await run(`deploy ${commit("Third")} --yes`);
+    const deployed = await run(`deploy ${jobs.commit("Third")} --yes`);
     expect(deployed).toMatch(/^0: .*c2, h4: claims nothing new.*60 minutes/);
 
-    const crashing = commit("Crashing", "raise SystemExit(1)");
+    const crashing = jobs.commit("Crashing", "raise SystemExit(1)");
     expect(await run(`deploy ${crashing} --yes`)).toMatch(/^1: .*Not deployed.*pins \w+ again\. /);
-    repository.git("revert", "--no-edit", "HEAD");
-    await on(TRAINER, "touch data/end");
+    jobs.repository.git("revert", "--no-edit", "HEAD");
+    await jobs.on(TRAINER, "touch data/end");
     await sleep(60_000);
-    expect(await on(TRAINER, "cat data/begun || :")).toBe("");
+    expect(await jobs.on(TRAINER, "cat data/begun || :")).toBe("");
     await follow(deployed, "To install");
-    expect(await nextJob(TRAINER)).toBe("Third");
+    expect(await jobs.next(TRAINER)).toBe("Third");
 
     const back = await run("rollback --yes --write");
     expect(back).toMatch(/^3: .*c2 deferred .*goes back by itself after its job/);
     await follow(back, "To roll back");
-    expect(await Promise.all(BUSY.map(afterJob))).toEqual(["Second", "Second"]);
+    expect(await Promise.all(BUSY.map(jobs.after))).toEqual(["Second", "Second"]);
     expect(await run("status --history")).toMatch(/^0: .* rollback .* wanted .* up .* withdrawn/);
     await asRoot(sudoers("NOPASSWD: ALL"));
     expect(await run("up --yes --skip-preview")).toMatch(/^0: .*Fleet: green/);
   });
 
   it("takes no release that was rolled back, even on a host that the rollback leaves out", async () => {
-    await run(`deploy ${commit("Withdrawn")} --yes`);
+    await run(`deploy ${jobs.commit("Withdrawn")} --yes`);
     expect(await run(`rollback ${MAC} ${CANARY} --yes --write`)).toMatch(/^0: /);
-    expect(await afterJob(EVALUATOR)).toBe("Second");
+    expect(await jobs.after(EVALUATOR)).toBe("Second");
     expect(await run("rollback --yes")).toMatch(/^0: .*c2.*cancelled/);
-    expect(await afterJob(TRAINER)).toBe("Second");
+    expect(await jobs.after(TRAINER)).toBe("Second");
     expect(await run("status --json")).not.toContain("switches to");
   });
 
   it("switches after a reboot, and rolls back by itself where the release fails", async () => {
     const fails = `assert "${TRAINER}" not in __import__("sys").argv, "not on this host"`;
-    await run(`deploy ${commit("Picky", fails)} --yes`);
+    await run(`deploy ${jobs.commit("Picky", fails)} --yes`);
     await fleet.lab.restart(EVALUATOR);
-    expect(await afterJob(TRAINER)).toBe("Second");
+    expect(await jobs.after(TRAINER)).toBe("Second");
     // The lost evaluation's claim keeps the next one away, so only the checkout shows the switch.
-    const hasSwitched = async () => (await on(EVALUATOR, "git log -1 --format=%s")) === "Picky";
+    const hasSwitched = async () =>
+      (await jobs.on(EVALUATOR, "git log -1 --format=%s")) === "Picky";
     expect(await until(hasSwitched, 240_000, 2000)).toBe(true);
     const status = await run("status --json");
     expect(status).toMatch(/pending switch to \w+ has failed/);

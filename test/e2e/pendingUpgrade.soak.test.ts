@@ -1,0 +1,110 @@
+/** Upgrades a fleet of 0.10.0 while its trainer waits for a switch, takes that deploy back, and returns to 0.10.0. */
+
+import { VERSION } from "../../components/shared/version";
+import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
+import { hasCommit } from "../history";
+import { describeUnless } from "../skip";
+import { REPOSITORY, serveRepository } from "./gitServer";
+import { JOB_SETTINGS, NotedJobs } from "./notedJobs";
+import { SETTINGS } from "./releasedFleet";
+import { HOSTS, ReleasedTailnet } from "./releasedTailnet";
+import { COMMIT_ALL, wayBack } from "./wayBack";
+
+const RELEASE = { version: "0.10.0", commit: "5aa86236" };
+const [LEADER, TRAINER] = ["h1", "c2"];
+
+const why = whyNoLab(machineFacts()) ?? (!hasCommit(RELEASE.commit) && "needs the released commit");
+jest.setTimeout(1_200_000);
+
+describeUnless(why)(
+  `a fleet of ${RELEASE.version} with the team's devices, tunnels and a relay`,
+  () => {
+    let lab: ReleasedTailnet;
+    let jobs: NotedJobs;
+    let endServer: (() => void) | undefined;
+    let first: string;
+    let upgraded: string;
+
+    async function run(words: string): Promise<string> {
+      const { code, stdout, stderr } = await lab.project.run("sh", "-c", `npx fleet ${words}`);
+      return `${code}: ${stdout} ${stderr}`.replace(/\s+/g, " ");
+    }
+
+    /** Returns the commits of h1, c2 and x1. */
+    const checkedOut = () =>
+      Promise.all(HOSTS.map((host) => jobs.on(host, "git log -1 --format=%s")));
+
+    beforeAll(async () => {
+      lab = new ReleasedTailnet();
+      const gpu = { gpu: "RTX 4090", gpu_vram_gb: 24, memory_gb: 64 };
+      await lab.start(RELEASE.commit, ["tailnet", "cloudflare"], gpu);
+      jobs = new NotedJobs(lab.fleet, lab.files);
+      endServer = serveRepository(lab.fleet.lab, lab.files);
+      for (const host of HOSTS) await lab.fleet.on(host, "rm -r ringrift");
+      first = jobs.commit("First");
+      lab.configure({
+        "p2p:source": { repository: REPOSITORY, commit: first },
+        "p2p:busyWorkers": "drain",
+        "p2p:allowQuorumLoss": true,
+        "p2p:rollout": { soakSeconds: 2 },
+        "p2p:env": JOB_SETTINGS,
+      });
+      await lab.deployWithTunnelsAndRelay();
+      await lab.expectSettledOn(RELEASE.version);
+      await jobs.queue(LEADER, { training: TRAINER });
+      expect(await jobs.next(TRAINER)).toBe("First");
+      expect(await run(`deploy ${jobs.commit("Second")} --yes`)).toMatch(
+        /^0: .*to 2 of 3 hosts.*c2: .*switches by itself/,
+      );
+      await lab.sh(`echo state/ >> .gitignore; ${COMMIT_ALL}`);
+    });
+    afterAll(async () => {
+      endServer?.();
+      await lab.down();
+    });
+
+    it("upgrades with no daemon restarted, and keeps the pending switch", async () => {
+      const before = await lab.kept();
+      expect(Object.values(before.daemons)).not.toContain(null);
+      upgraded = await lab.sh(`npx fleet upgrade ${lab.packageIn("new")}`);
+      expect(await lab.up()).toContain(`Version: p2p-fleet ${VERSION}`);
+      await lab.expectOn(VERSION);
+      expect(await lab.kept()).toEqual(before);
+      expect(await checkedOut()).toEqual(["Second", "First", "Second"]);
+      expect(await run("status --json")).toMatch(/switches to \w+ when its job/);
+    });
+
+    it("begins the trainer's next job on the commit that the release has deployed", async () => {
+      expect(await jobs.after(TRAINER)).toBe("Second");
+      expect(await lab.up()).toMatch(/healthy +3 c2, h1, x1/);
+    });
+
+    it("takes that deploy back, on the trainer after its job", async () => {
+      expect(await run("rollback --yes --write")).toMatch(
+        /^3: .*c2 deferred .*goes back by itself after its job/,
+      );
+      expect(lab.project.read(SETTINGS)).toContain(`commit: ${first}`);
+      expect(await jobs.after(TRAINER)).toBe("First");
+      expect(await checkedOut()).toEqual(["First", "First", "First"]);
+      await lab.up();
+      await lab.expectSettledOn(VERSION);
+    });
+
+    it("goes back as the manual says, with no daemon restarted and no job ended", async () => {
+      const before = await lab.kept();
+      const [restore = "", ...rest] = wayBack(upgraded);
+      await lab.sh(restore);
+      // The manual asks for this step, because the restored file pins the commit that was rolled back.
+      lab.configure({ "p2p:source": { repository: REPOSITORY, commit: first } });
+      await lab.sh(rest.join("\n"));
+      await lab.expectSettledOn(RELEASE.version);
+      expect(await lab.kept()).toEqual(before);
+      expect(await jobs.after(TRAINER)).toBe("First");
+      expect(
+        JSON.parse(await lab.fleet.on(LEADER, "curl -s 127.0.0.1:8770/work/status")),
+      ).toMatchObject({
+        stats: { total_completed: 3, total_failed: 0 },
+      });
+    });
+  },
+);

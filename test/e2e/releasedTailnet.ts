@@ -1,0 +1,125 @@
+/** A lab that a release sets up with its own code, on a tailnet with devices of the team. */
+
+import { cpSync, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { cloudflareSettings } from "../../lab/fleet/cloudflare";
+import { labEngine } from "../../lab/fleet/labEngine";
+import { type LabOptions } from "../../lab/fleet/options";
+import { tailnetSettings } from "../../lab/fleet/tailnet";
+import { until } from "../../lab/fleet/until";
+import { unpackCommit } from "../history";
+import { installPackage } from "../package/installed";
+import { LabFleet } from "./labFleet";
+import { MeshLab } from "./meshLab";
+import { editYaml } from "./printedSteps";
+import { INVENTORY, SETTINGS } from "./releasedFleet";
+import { type LabDevice, tailnetFiles, TailnetLab } from "./tailnetLab";
+import { TeamProject } from "./teamProject";
+import { type CloudflareState } from "./tunnelLab";
+import { writePrograms } from "./wayBack";
+
+export const HOSTS = ["h1", "c2", "x1"];
+
+export class ReleasedTailnet {
+  readonly files = mkdtempSync(join(tmpdir(), "tailnet-upgrade-"));
+  fleet!: LabFleet;
+  tailnet!: TailnetLab;
+  project!: TeamProject;
+
+  packageIn = (name: string) => join(this.files, name, "node_modules", "p2p-fleet");
+  sh = (line: string) => this.project.must("sh", "-ec", line);
+  up = () => this.sh("npx fleet up --stack prod");
+
+  /**
+   * Boots a lab on whose tailnet the team has x1, and prepares a project with this release for its first `up`.
+   * @param container further keys of c2 in the inventory
+   */
+  async start(release: string, services: LabOptions["with"], container = {}): Promise<void> {
+    const { files } = this;
+    const lab = tailnetFiles(files, [...HOSTS, "h3"]);
+    for (const [key, value] of Object.entries(container))
+      editYaml(lab.inventory, ["hosts", "c2", key], value);
+    this.fleet = await LabFleet.up({ ...lab, with: services });
+    this.tailnet = new TailnetLab(this.fleet);
+    this.project = await TeamProject.make(this.fleet, join(files, "project"));
+    const { config, env } = tailnetSettings(this.fleet.lab.directory);
+    const path = labEngine(this.fleet.lab.directory).env["PATH"] ?? process.env["PATH"];
+    this.project.environment = { ...env, PATH: `${writePrograms(join(files, "bin"))}:${path}` };
+    await unpackCommit(release, join(files, "source"));
+    installPackage(join(files, "old"), join(files, "source"));
+    cpSync(this.packageIn("project"), this.packageIn("new"), { recursive: true });
+    await this.sh(`npm install ${this.packageIn("old")}`);
+
+    this.configure({ ...config, "p2p:takeover": true, "p2p:paths": { enabled: true } });
+    this.project.edit(INVENTORY, ["hosts", "x1", "p2p_enabled"], true);
+    await this.sh("npx fleet secrets --stack prod");
+    await this.joinByHand("x1");
+  }
+
+  /** Makes the leader a device of the team and the relay of c2, and deploys the fleet with tunnels. */
+  async deployWithTunnelsAndRelay(): Promise<void> {
+    const { project } = this;
+    await this.joinByHand("h1");
+    for (const [host, address] of Object.entries(await this.tailnet.addresses()))
+      project.edit(INVENTORY, ["hosts", host, "tailscale_ip"], address);
+    project.edit(INVENTORY, ["hosts", "h1", "relay_capable"], true);
+    project.edit(INVENTORY, ["hosts", "c2", "nat_blocked"], true);
+    const { config, env } = cloudflareSettings(this.fleet.lab.directory);
+    Object.assign(project.environment, env);
+    this.configure({ ...config, "p2p:relay": "on" });
+    await this.sh(`pulumi config set --secret p2p:cloudflareSecret ${"c".repeat(64)}`);
+    for (let run = 0; run < 2; run++) await this.up();
+  }
+
+  async joinByHand(host: string): Promise<void> {
+    await this.tailnet.joinByHand(host);
+    await this.fleet.on(host, "ln -s /root/tailscale /usr/local/bin");
+  }
+
+  configure(settings: object): void {
+    for (const [name, value] of Object.entries(settings))
+      this.project.edit(SETTINGS, ["config", name], value);
+  }
+
+  /** Returns what neither an upgrade nor the way back may change. A new login would give a device another node key. */
+  async kept() {
+    const { tailnet } = this;
+    const url = `${this.fleet.lab.cloudflare()?.adminUrl}/state`;
+    const state = JSON.parse(await this.project.must("curl", "-sf", url)) as CloudflareState;
+    const ids = (objects: readonly unknown[]) => objects.map((one) => (one as { id: string }).id);
+    const devices = (await tailnet.devices()) as Record<string, LabDevice & { nodeKey?: string }>;
+    return {
+      tunnels: ids(state.tunnels.filter(({ deletedAt }) => !deletedAt)),
+      records: ids(state.records),
+      access: ids([...state.applications, ...state.policies, ...state.serviceTokens]),
+      policy: await tailnet.policy(),
+      nodeKeys: HOSTS.map((host) => devices[host]?.nodeKey),
+      tags: HOSTS.map((host) => devices[host]?.tags ?? []),
+      ...(await tailnet.standing(HOSTS)),
+    };
+  }
+
+  /** Expects that this version has written every host, and that c2 is connected to its relay. */
+  async expectOn(version: string): Promise<void> {
+    const mesh = new MeshLab(this.fleet, HOSTS, ["h1"]);
+    const relays = async () => (await mesh.summary("c2"))?.relays;
+    await until(async () => (await relays())?.["h1"] === null, 120_000, 1_000);
+    expect(await relays()).toEqual({ h1: null });
+    for (const host of HOSTS) {
+      const record = await this.fleet.on(host, "cat /opt/ringrift-p2p/state/state.json");
+      expect(JSON.parse(record)).toMatchObject({ writtenBy: { version } });
+    }
+  }
+
+  async expectSettledOn(version: string): Promise<void> {
+    await this.expectOn(version);
+    const preview = await this.sh("npx fleet preview --expect-no-changes");
+    expect(preview).toMatch(/healthy +3 c2, h1, x1/);
+  }
+
+  async down(): Promise<void> {
+    await (this.fleet as LabFleet | undefined)?.lab.down();
+    rmSync(this.files, { recursive: true });
+  }
+}
