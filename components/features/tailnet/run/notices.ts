@@ -48,7 +48,7 @@ const CREDENTIALS_REFUSED = condition({
   light: "yellow",
   text: "Tailscale's API refuses the credentials, so no host can join, and none loses its device.",
   remedy:
-    "pulumi config set --secret tailscale:apiKey (or tailscale:oauthClientSecret) with a new one, and run up",
+    "store a new one with pulumi config set --secret tailscale:apiKey (or tailscale:oauthClientSecret), and run up",
 });
 
 /** Says that the API could not be read. An outage passes by itself, so it is only a note. */
