@@ -79,10 +79,10 @@ def report_torch(run: Run, wanted: runtime.Wanted, ai_service: str) -> None:
     lacks_torch = spec.get("trains") and not runtime.has_torch(folder + "/bin/python", spec["user"])
     if lacks_torch:
         run.note(runtime.NO_TORCH)
-    warning = torch_gpu.check(torch_gpu.Torch(folder, runtime.load(folder), spec["user"]))
+    warning, fails = torch_gpu.check(torch_gpu.Torch(folder, runtime.load(folder), spec["user"]))
     if warning:
         run.note(warning)
-    if warning or (lacks_torch and runtime.needs_torch(ai_service)):
+    if fails or (lacks_torch and runtime.needs_torch(ai_service)):
         run.more["cannotTrain"] = True
 
 

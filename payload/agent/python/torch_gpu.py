@@ -215,11 +215,11 @@ def hold_if_lost(record: dict[str, Any], user: str) -> None:
     raise Held(f"jobs would lose the GPU: {cause}; {remedy(old)}")
 
 
-def check(torch: Torch) -> str | None:
-    """Returns a warning if the NVIDIA driver works, but torch cannot use the GPU or NumPy."""
+def check(torch: Torch) -> tuple[str | None, bool]:
+    """Returns a warning, if any, and whether torch is known to fail although the driver works."""
     driver = ask_driver()[0] if torch.path else None
     fault = torch.fault(driver) if driver else None
-    return torch.warning(fault, driver) if fault and driver else None
+    return (torch.warning(fault, driver), fault != UNFINISHED) if fault else (None, False)
 
 
 def refresh() -> None:

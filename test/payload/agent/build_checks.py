@@ -287,7 +287,9 @@ class Builds(unittest.TestCase):
     def test_an_import_that_timed_out_is_tried_again_by_the_next_run(self):
         text, cold = self.slow_torch(VENV)
         self.put_into_image("torch", "1", text)
-        self.assertRegex(self.prepare().notes[0], "could not be checked: .* next up tries again")
+        run = self.prepare()
+        self.assertRegex(run.notes[0], "could not be checked: .* next up tries again")
+        self.assertNotIn("cannotTrain", run.verdict())
         state.update(good="digest")
         self.assertEqual(torch_gpu.fact("root", "570.1"), {"isChecked": False, "problem": None})
         cold.unlink()
