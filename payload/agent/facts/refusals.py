@@ -64,7 +64,7 @@ def check_service(path: str) -> None:
         raise Failed(f"{path} does not exist; correct ringrift_path, or let p2p:source bring it")
 
 
-def check_python(spec: Mapping[str, Any], service: str, has_changes: bool) -> None:
+def check_python(spec: Mapping[str, Any], service: str, has_changes: bool, is_mac: bool) -> None:
     """Starts the wanted interpreter only if `prepare` would, so most probes start none."""
     path = spec["interpreter"]
     is_gone = (
@@ -73,7 +73,7 @@ def check_python(spec: Mapping[str, Any], service: str, has_changes: bool) -> No
     if has_changes or is_gone or not os.path.exists(PYTHON):
         from agent.python import runtime_build
 
-        runtime_build.inspect_python(runtime.Wanted(dict(spec), service))
+        runtime_build.inspect_python(runtime.Wanted(dict(spec, isMac=is_mac), service))
 
 
 def check_firewall(found: Firewall | None) -> None:
@@ -88,20 +88,21 @@ def checks(request: Request, facts: Facts) -> Iterator[tuple[str, Callable[[], o
     service, source, checkout = request["aiServicePath"], request["source"], facts["source"]
     # `fleet status` does not send the settings, so it learns only of the disk and the interpreter.
     spec = request.get("python") or {"interpreter": request["interpreter"], "user": request["user"]}
+    is_mac = request["manager"] == "launchd"
     has_changes = bool(facts.get("jobs", {}).get("changes"))
     yield "disk", lambda: check_room("/opt")
     if source and not os.path.lexists(source + "/.git"):
         yield "source", lambda: check_new_checkout(source)
     # On a Mac, the installer chooses the interpreter unless the inventory names one.
-    if request["manager"] != "launchd" or spec["interpreter"].startswith("/"):
-        yield "venv", lambda: check_python(spec, service, has_changes)
+    if not is_mac or spec["interpreter"].startswith("/"):
+        yield "venv", lambda: check_python(spec, service, has_changes, is_mac)
     if "python" not in request:
         return
     # Another commit may bring the files that the checkout lacks.
     if not source or (checkout and request.get("commit") in (None, checkout["commit"])):
         yield "ai-service", lambda: check_service(service)
         if os.path.isdir(service) and "file" in spec.get("requirements", {}):
-            yield "requirements", runtime.Wanted(dict(spec), service).requirements
+            yield "requirements", runtime.Wanted(dict(spec, isMac=is_mac), service).requirements
     for path in (one["path"] for one in request["files"]):
         if not path.startswith(BASE):
             yield path, lambda path=path: files.check_replaceable(path)  # type: ignore[misc]

@@ -67,13 +67,13 @@ class Host:
         self.patch(firewall, "run_program", return_value=(1, ""))
         self.patch(firewall.packages, "install")
 
-    def foretold(self):
+    def foretold(self, manager="systemd"):
         request = {
             "aiServicePath": self.service,
             "source": self.source and self.source["path"],
             "commit": COMMIT,
             "python": self.python,
-            "manager": "systemd",
+            "manager": manager,
             "files": [{"path": self.file}],
             "firewall": self.firewall,
         }
@@ -161,6 +161,14 @@ class Refusals(unittest.TestCase):
             host.use_python("#!/bin/sh\nexit 1")
             host.patch(refusals, "PYTHON", sys.executable)
             self.assertEqual(host.foretold(), [])
+
+    def test_a_mac_is_not_searched_for_the_environment_of_a_container(self):
+        with contextlib.ExitStack() as stack:
+            host = Host(stack)
+            host.require("numpy")
+            host.patch(runtime.inspection, "init", return_value="launchd")
+            self.assertEqual(host.foretold("launchd"), [])
+            image.environment.assert_not_called()
 
 
 class LastRun(unittest.TestCase):
