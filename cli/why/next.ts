@@ -107,12 +107,11 @@ export function nextStep(
   if (explanation.status.staleKeys) return applyEdit;
   if (explanation.status.newErrors)
     return step("to see whether the new errors matter", commands.onHost("logs"));
-  if (explanation.status.observed?.stalls.length)
-    return selfManaged
-      ? step("it has stalled; to see whether other hosts do too", commands.fleet("status"))
-      : step("to see what it logged around its stalls", commands.onHost("logs"));
+  const hasStalled = Boolean(explanation.status.observed?.stalls.length);
   if (selfManaged)
-    return step("nothing is known to be wrong; to see the whole fleet", commands.fleet("status"));
+    return hasStalled
+      ? step("it has stalled; to see whether other hosts do too", commands.fleet("status"))
+      : step("nothing is known to be wrong; to see the whole fleet", commands.fleet("status"));
   const { work } = explanation.status;
   const [leader] = explanation.leader?.leaders ?? [];
   if (work?.idle && explanation.lostClaims)
@@ -127,6 +126,7 @@ export function nextStep(
           commands.inVotersStack().withStack("preview"),
         )
       : step("no limit keeps jobs away; read the leader's log", commands.fleet("logs", leader));
+  if (hasStalled) return step("to see what it logged around its stalls", commands.onHost("logs"));
   return step("nothing keeps it from its work; to watch it", commands.onHost("logs", "-f"));
 }
 

@@ -84,6 +84,15 @@ it("takes a host's records for text, and ignores damaged ones", async () => {
   expect(stdout).not.toMatch(/\[2J|suspects/);
 });
 
+it("lets no earlier stall hide the advice for an idle host", async () => {
+  record([STALL]);
+  hosts.change("w1", {
+    work: { ...WORKING, selfplayJobs: 0, trainingJobs: 0, gpuPercent: 0 },
+    leftClaims: [{ workId: "a1", kind: "training" }],
+  });
+  expect(await flat("why", "w1")).toMatch(/count_jobs.* Next: the leader still counts the job a1/);
+});
+
 it("offers to end a training whose GPU is idle, also on a drained host", async () => {
   const job = { pid: 812, kind: "training", program: "app.training.train", startedAt: "" } as const;
   hosts.change("w1", {
