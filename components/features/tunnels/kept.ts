@@ -45,7 +45,8 @@ export function stillConnected(
 ): string[] {
   const mayStillRunConnector = (node: string): boolean => {
     const host = plan.hosts.get(node);
-    const isVisited = host?.action === "deploy" || (host?.action === "skip" && host.leaving);
+    const isVisited =
+      host?.action === "deploy" ? !host.selfManaged : host?.leaving && host.connection !== null;
     return !isVisited || isRevoked(node);
   };
   return tunnelsOfNodes(Object.entries(remembered), mayStillRunConnector)

@@ -2,7 +2,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { MockMonitor } from "@pulumi/pulumi/runtime/mocks";
 import { openTunnels } from "../../../../../components/features/tunnels/resources/tunnels";
 import { type TunnelsArgs } from "../../../../../components/features/tunnels/runTypes";
-import { type FleetPlan, type SkipKind } from "../../../../../hosts/plan/types";
+import { type FleetPlan, type HostPlan, type SkipKind } from "../../../../../hosts/plan/types";
 import { type Facts } from "../../../../../components/host/facts";
 import {
   ACCESS_TOKEN,
@@ -603,10 +603,18 @@ describe("tunnels of removed hosts", () => {
     expect([listOf(registered), fake.changes]).toEqual([CREATED, [takenDown, dropped]]);
   });
 
-  it("are deleted at once while the connector of a dropped host runs", async () => {
+  it.each([
+    ["a dropped host", []],
+    [
+      "an uninstalled fleet's self-managed host",
+      [["h3", { ...planOf({ name: "h3" }), selfManaged: true }]],
+    ],
+    ["a retired self-managed host", [idle("h3", "skip", true)]],
+  ] as const)("are deleted at once while the connector of %s runs", async (_, hosts) => {
     await startCloudflareMocks(false, stand(previous));
     fake.tunnels = fake.tunnels.map((tunnel) => ({ ...tunnel, status: "healthy" }));
-    await runThrough({ previous });
+    const plan = fleet(new Map<string, HostPlan>(hosts));
+    await runThrough({ previous, plan, tunnels: planTunnels(fleet(), SETTINGS) });
     expect(fake.calls.filter((call) => call.startsWith("DELETE"))).toEqual([
       `DELETE accounts/${ACCOUNT}/cfd_tunnel/h3-tunnel-id?cascade=true`,
     ]);
