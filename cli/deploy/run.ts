@@ -15,6 +15,7 @@ import { deployToMacs } from "../mac/deploy";
 import { interruptibly } from "../operate/approval";
 import { INTERRUPTED } from "../operate/results";
 import { stackForPulumi } from "../stack/choice";
+import { stackFlagOf } from "../stack/flag";
 import { loadStackContext } from "../stack/settings";
 import { tableWidth } from "../terminal";
 import { UsageError } from "../usageError";
@@ -96,7 +97,7 @@ async function planAndShip(
   const given = {
     pinned: pin.commit,
     file: pin.file,
-    stackFlag: options.stack === undefined ? "" : ` --stack ${options.stack}`,
+    stackFlag: stackFlagOf(options),
     limit: limit === undefined ? null : splitPatterns(limit),
     hasYes: options.yes,
     hasRepair: settings.repair !== null,
