@@ -1,7 +1,7 @@
 /** `fleet destroy` uninstalls every host, and then deletes the stack's resources. */
 
 import { Command } from "commander";
-import { ALLOW_CUT_OFF, END_JOBS, WAIT_FOR_JOBS } from "../../components/fleet/overrides";
+import { DESTROY_OVERRIDES } from "../../components/fleet/overrides";
 import { notes } from "../helpText";
 import { withOverrideOptions } from "../overrideOptions";
 import { type DestroyOptions } from "./run";
@@ -25,5 +25,5 @@ export function destroyCommand(): Command {
       const { destroy } = await import("./run");
       process.exitCode = await destroy(options);
     });
-  return withOverrideOptions(command, [WAIT_FOR_JOBS, END_JOBS, ALLOW_CUT_OFF]);
+  return withOverrideOptions(command, DESTROY_OVERRIDES);
 }

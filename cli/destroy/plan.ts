@@ -42,6 +42,19 @@ export function obstaclesIn({ groups }: Pick<Recap, "groups">): DestroyObstacle[
     .map((group) => ({ kind: group.kind, hosts: group.hosts, why: reasonOf(group) }));
 }
 
+/**
+ * Returns whether the last run has left nothing to uninstall, although there are obstacles now. An uninstall can end the
+ * only way to log in, so a host that was clean then need not answer again.
+ */
+export function wasLeftClean(last: Recap, now: Recap): boolean {
+  const hostsOf = ({ groups }: Recap, wanted: DestroyObstacle["kind"]) =>
+    groups.flatMap(({ kind, hosts }) => (kind === wanted ? hosts : []));
+  const blocked = obstaclesIn(now).flatMap(({ hosts }) => hosts);
+  const clean = last.isUninstall && obstaclesIn(last).length === 0 ? hostsOf(last, "absent") : [];
+  const open = [...blocked, ...hostsOf(now, "planned")];
+  return blocked.length > 0 && open.every((name) => clean.includes(name));
+}
+
 /** Returns the Macs for which the last run has left an installer's folder in the stack. An uninstall leaves none. */
 export function installedMacs(plan: FleetPlan, last: Recap | undefined): string[] {
   if (!last || last.isUninstall) return [];

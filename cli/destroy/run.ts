@@ -3,7 +3,13 @@
 import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { readRefusal, withShownInputs } from "../../components/features/confirmation/shownInputs";
-import { END_JOBS, isSet, WAIT_FOR_JOBS } from "../../components/fleet/overrides";
+import {
+  DESTROY_OVERRIDES,
+  END_JOBS,
+  flagOf,
+  isSet,
+  WAIT_FOR_JOBS,
+} from "../../components/fleet/overrides";
 import { type RunRecap } from "../../components/fleet/report/commits";
 import { hostList } from "../../components/shared/hostList";
 import { type Division } from "../../components/fleet/shard/parts";
@@ -17,6 +23,7 @@ import { planOrErrors, readInventory } from "../inventoryFile";
 import { writeSetting } from "../pin/edit";
 import { stackForDeleting } from "../stack/choice";
 import { requireEnvironment } from "../stack/files";
+import { stackFlagOf } from "../stack/flag";
 import { recordedOutputs } from "../stack/fleetOutputs";
 import { shortName, siblingOf } from "../stack/name";
 import { choosePulumi } from "../stack/pulumi";
@@ -25,7 +32,7 @@ import { exportState, type StackState } from "../stack/state";
 import { printJson } from "../terminal";
 import { replaceFile } from "../trust/replaceFile";
 import { UsageError } from "../usageError";
-import { type DestroyPlan, installedMacs, obstaclesIn, planDestroy } from "./plan";
+import { type DestroyPlan, installedMacs, obstaclesIn, planDestroy, wasLeftClean } from "./plan";
 import { obstacleLines, planLines } from "./text";
 
 export interface DestroyOptions {
@@ -56,7 +63,6 @@ class Destruction {
   /** The text of the stack's file, as it is and with `p2p:state: absent`. */
   private readonly before: string;
   private readonly after: string;
-  private readonly stackFlag: string;
 
   constructor(
     private readonly stack: string,
@@ -68,7 +74,6 @@ class Destruction {
     const after = writeSetting(this.before, "state", [[[], "absent"]]);
     if (after === undefined) throw new UsageError(`${this.file} cannot be edited safely`, BY_HAND);
     this.after = after;
-    this.stackFlag = options.stack === undefined ? "" : ` --stack ${stack}`;
   }
 
   async run(): Promise<number> {
@@ -91,10 +96,7 @@ class Destruction {
       );
     const [outputs = {}] = recordedOutputs(state).values();
     const last = readState(outputs, "recap").recap;
-    // An uninstall can end the only way to log in, so a host that was clean then need not answer now.
-    const wasClean =
-      this.before === this.after && last?.isUninstall && obstaclesIn(last).length === 0;
-    const skipsUp = wasClean === true && obstaclesIn(recap).length > 0;
+    const skipsUp = this.before === this.after && last !== undefined && wasLeftClean(last, recap);
     const macs = installedMacs(inventory.plan, last);
     const plan = planDestroy(skipsUp ? last : recap, state.resources, macs);
     const { code, destroyed = false } = await this.carryOut(plan, recap, state, skipsUp);
@@ -134,7 +136,7 @@ class Destruction {
     // The next step drops the installers' folders from the stack.
     for (const name of plan.macs)
       if ((await this.uninstallMac(name)) !== 0)
-        return this.stop(`${name} is not uninstalled; ${this.again} tries again`);
+        return this.stop(`${name} is not uninstalled; ${this.again()} tries again`);
     if (this.after !== this.before) replaceFile(this.file, this.before, this.after);
     if (!skipsUp && !(await this.uninstall())) return this.unfinished();
     if ((await this.deleteResources()) !== 0) return this.unfinished();
@@ -175,17 +177,19 @@ class Destruction {
     return foreground([command, ...words, "--suppress-outputs"], { env, stdout: 2 });
   }
 
-  private get again(): string {
-    return `npx fleet destroy${this.stackFlag}`;
-  }
+  /** Returns this command with its overrides, and with one more if that is given. */
+  private readonly again = (more?: string): string => {
+    const flags = DESTROY_OVERRIDES.filter((name) => name === more || isSet(name)).map(flagOf);
+    return ["npx fleet destroy", ...flags].join(" ") + stackFlagOf(this.options);
+  };
 
   private get restore(): string {
-    return `pulumi config set p2p:state present --stack ${shortName(this.stack)} && npx fleet up${this.stackFlag}`;
+    return `pulumi config set p2p:state present --stack ${shortName(this.stack)} && npx fleet up${stackFlagOf(this.options)}`;
   }
 
   private unfinished(): Ending {
     return this.stop(
-      `not finished; ${this.again} goes on from here. To keep the fleet instead:\n  ${this.restore}`,
+      `not finished; ${this.again()} goes on from here. To keep the fleet instead:\n  ${this.restore}`,
     );
   }
 

@@ -1,5 +1,6 @@
 /** Renders the screens of `fleet destroy`. Pure. */
 
+import { WAIT_FOR_JOBS } from "../../components/fleet/overrides";
 import { type PlanEntry } from "../../components/fleet/plan/types";
 import { plural } from "../../components/fleet/report/amounts";
 import { hostList } from "../../components/shared/hostList";
@@ -54,8 +55,11 @@ export function planLines(
   ];
 }
 
-/** @param again is this command for the same stack */
-export function obstacleLines(obstacles: readonly DestroyObstacle[], again: string): string[] {
+/** @param again returns this command for the same stack, with a further override */
+export function obstacleLines(
+  obstacles: readonly DestroyObstacle[],
+  again: (override?: string) => string,
+): string[] {
   const has = (...kinds: DestroyObstacle["kind"][]): boolean =>
     obstacles.some(({ kind }) => kinds.includes(kind));
   const reasons = obstacles.map(({ hosts, why }) => `${hostList(hosts, SHOWN)}: ${why}`);
@@ -65,7 +69,7 @@ export function obstacleLines(obstacles: readonly DestroyObstacle[], again: stri
       ? ["If a machine is gone for good, write status: terminated in its entry."]
       : []),
     ...(has("deferred")
-      ? ["To let the jobs finish first (--end-jobs ends them):", `  ${again} --wait-for-jobs`]
-      : ["When that is settled:", `  ${again}`]),
+      ? ["To let the jobs finish first (--end-jobs ends them):", `  ${again(WAIT_FOR_JOBS)}`]
+      : ["When that is settled:", `  ${again()}`]),
   ];
 }

@@ -31,6 +31,8 @@ export const OVERRIDES: Readonly<Record<string, string>> = {
   [INSTALLED_VARIABLE]: "confirm that these self-managed nodes have installed their folder",
 };
 
+export const DESTROY_OVERRIDES = [WAIT_FOR_JOBS, END_JOBS, ALLOW_CUT_OFF];
+
 export const flagOf = (variable: string): string =>
   variable.replace("P2P_", "--").replaceAll("_", "-").toLowerCase();
 

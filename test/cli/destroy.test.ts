@@ -159,6 +159,28 @@ it("repeats a failed last step although the uninstall has ended the logins", asy
   expect([(await destroy("--yes")).code, read("destroyed")]).toEqual([0, "prod\nprod\n"]);
 });
 
+it("does not take a host for clean that the first attempt has skipped", async () => {
+  write("busy", "");
+  stack.edit("w1", { status: "stopped" });
+  expect((await destroy("--yes")).code).toBe(1);
+  rmSync(join(folder, "busy"));
+  stack.edit("w1", { status: "ready" });
+  train();
+  expect([(await destroy("--yes")).code, read("destroyed")]).toEqual([1, "prod\n"]);
+  expect([(await destroy("--yes", "--end-jobs")).code, installed()]).toEqual([0, []]);
+});
+
+it("keeps its flags in the commands that it prints", async () => {
+  train();
+  expect((await destroy("--yes", "--allow-cut-off")).stdout).toContain(
+    "npx fleet destroy --wait-for-jobs --allow-cut-off\n",
+  );
+  meanwhile = () => void stack.hosts.faults.set("w1", "off");
+  expect((await destroy("--yes", "--wait-for-jobs", "--stack", "prod")).stderr).toContain(
+    "npx fleet destroy --wait-for-jobs --stack prod goes on",
+  );
+});
+
 it("uninstalls a Mac with a sudo password first, while the stack has its folder", async () => {
   stack.edit("h1", { p2p_managed: "installer", supervisor: "launchd" });
   stack.hosts.moreFacts = (name) => (name === "h1" ? { init: "launchd" } : {});
