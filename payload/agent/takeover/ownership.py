@@ -117,11 +117,10 @@ def give_own_files(spec: dict[str, Any], former: str | None) -> tuple[str, str] 
     """Makes the daemon's new user the owner of p2p-fleet's service folders and secret files."""
     user = spec["python"]["user"]
     uid = shell.account(user).pw_uid
-    # Each folder that a service writes to is declared by a README that the service's user owns.
+    # The user owns a README or the observer's switch in each folder that it writes to.
     owned = [one["path"] for one in spec["files"] if one["owner"] == user]
-    roots = [
-        os.path.dirname(one) for one in owned if one.startswith(BASE) and one.endswith("/README")
-    ]
+    marks = ("/README", "/observer/switch")
+    roots = [os.path.dirname(one) for one in owned if one.startswith(BASE) and one.endswith(marks)]
     roots = [root for root in roots if os.path.isdir(root) and os.stat(root).st_uid != uid]
     if former not in (None, user):
         other_secrets = [one["secrets"] for one in spec["services"] if one["user"] != user]

@@ -205,6 +205,16 @@ class Successors(InFolder):
         owners = [os.stat(path).st_uid for path in (events.parent, events, identity, token)]
         self.assertEqual(owners, [pwd.getpwnam("nobody").pw_uid] * 3 + [0])
 
+    @needs_root
+    def test_get_the_observers_records(self):
+        record = Path(paths.OBSERVER, "daemon.json.lock")
+        record.parent.mkdir(parents=True, exist_ok=True)
+        self.addCleanup(files.remove_tree, paths.OBSERVER)
+        record.touch()
+        switch = {"path": paths.OBSERVER + "/switch", "owner": "nobody"}
+        ownership.give_own_files({"python": {"user": "nobody"}, "files": [switch]}, None)
+        self.assertEqual([record.parent.owner(), record.owner()], ["nobody"] * 2)
+
 
 SERVER = """import http.server
 class Health(http.server.BaseHTTPRequestHandler):
