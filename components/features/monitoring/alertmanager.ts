@@ -48,12 +48,6 @@ const INHIBITIONS = [
     target_matchers: ['alertname="DaemonNotRunning"'],
     equal: ["node"],
   },
-  // The stall comes first, and names the place.
-  {
-    source_matchers: ['alertname="LongStall"', 'program="daemon"'],
-    target_matchers: ['alertname="DaemonHung"'],
-    equal: ["node"],
-  },
   // These say why the GPU is idle.
   {
     source_matchers: ['alertname=~"NodeGetsNoWork|JobsStalled|GpuUnavailable|DaemonSeesNoGpu"'],

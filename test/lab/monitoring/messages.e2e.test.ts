@@ -93,10 +93,9 @@ onLab(title, () => {
     hosts: readonly string[],
     seconds = 3600,
     provider = "vast",
-    more: Record<string, string> = {},
   ) => {
     const alerts = hosts.map((node) => ({
-      labels: { alertname: name, provider, node, severity: "warning", scope: "node", ...more },
+      labels: { alertname: name, provider, node, severity: "warning", scope: "node" },
       annotations: {
         summary: "no monitor reaches the host",
         runbook_url: "https://example.com/r",
@@ -194,14 +193,6 @@ onLab(title, () => {
     await tell("NodeDown", ["h1"], 3600, "hetzner");
     expect(await heard("/slack", "1 × NodeDown at hetzner")).toBe(true);
     expect(chats.titles("/slack")).not.toContainEqual(expect.stringContaining("NodeDown at aws"));
-  });
-
-  it("are one for a hung daemon whose stall is known, which a stalled loop does not explain", async () => {
-    await tell("LongStall", ["d1"], 3600, "hung", { program: "daemon" });
-    await tell("LongStall", ["d2"], 3600, "hung", { program: "loop" });
-    await tell("DaemonHung", ["d1", "d2"], 3600, "hung");
-    expect(await heard("/slack", "1 × DaemonHung at hung")).toBe(true);
-    expect(await heard("/slack", "2 × LongStall at hung")).toBe(true);
   });
 
   it.each([429, 500, "never"] as const)(
