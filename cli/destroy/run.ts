@@ -11,7 +11,6 @@ import {
   WAIT_FOR_JOBS,
 } from "../../components/fleet/overrides";
 import { type RunRecap } from "../../components/fleet/report/commits";
-import { hostList } from "../../components/shared/hostList";
 import { type Division } from "../../components/fleet/shard/parts";
 import { readState } from "../../components/fleet/state/read";
 import { projectRoot } from "../../components/shared/projectRoot";
@@ -33,7 +32,7 @@ import { printJson } from "../terminal";
 import { replaceFile } from "../trust/replaceFile";
 import { UsageError } from "../usageError";
 import { type DestroyPlan, installedMacs, obstaclesIn, planDestroy, wasLeftClean } from "./plan";
-import { obstacleLines, planLines } from "./text";
+import { obstacleLines, planLines, waitLines } from "./text";
 
 export interface DestroyOptions {
   readonly stack?: string;
@@ -99,7 +98,8 @@ class Destruction {
     const skipsUp = this.before === this.after && last !== undefined && wasLeftClean(last, recap);
     const macs = installedMacs(inventory.plan, last);
     const plan = planDestroy(skipsUp ? last : recap, state.resources, macs);
-    const { code, destroyed = false } = await this.carryOut(plan, recap, state, skipsUp);
+    const leadingMac = macs.find((name) => name === inventory.plan.coordinator);
+    const { code, destroyed = false } = await this.carryOut(plan, recap, state, skipsUp, leadingMac);
     if (options.json) printJson({ stack, ...plan, destroyed });
     return code;
   }
@@ -109,6 +109,7 @@ class Destruction {
     recap: RunRecap,
     state: StackState,
     skipsUp: boolean,
+    leadingMac: string | undefined,
   ): Promise<Ending> {
     const mayWait = isSet(WAIT_FOR_JOBS);
     const obstacles = plan.obstacles.filter(({ kind }) => kind !== "deferred" || !mayWait);
@@ -125,8 +126,7 @@ class Destruction {
       this.say(...obstacleLines(obstacles, this.again));
       return this.stop("nothing was changed");
     }
-    if (trainers.length > 0)
-      this.say(`${hostList(trainers, 12)}: uninstalled once the job has ended.`);
+    if (trainers.length > 0) this.say(...waitLines(trainers, leadingMac, stackFlagOf(this.options)));
     if (this.options.dryRun) return { code: 0 };
     const { yes, json } = this.options;
     const asks = !yes && !json && canAsk();

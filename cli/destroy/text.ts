@@ -55,6 +55,21 @@ export function planLines(
   ];
 }
 
+/** @param leadingMac is uninstalled before the wait, so it receives no result of these jobs */
+export function waitLines(
+  trainers: readonly string[],
+  leadingMac: string | undefined,
+  stackFlag: string,
+): string[] {
+  const wait = `${hostList(trainers, SHOWN)}: uninstalled once the job has ended.`;
+  if (leadingMac === undefined) return [wait];
+  return [
+    wait,
+    `The leader ${leadingMac} goes first, so the models of these jobs stay on their hosts. To let them reach it, first run:`,
+    `  npx fleet drain ${trainers.join(" ")}${stackFlag}`,
+  ];
+}
+
 /** @param again returns this command for the same stack, with a further override */
 export function obstacleLines(
   obstacles: readonly DestroyObstacle[],

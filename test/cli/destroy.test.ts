@@ -194,6 +194,12 @@ it("uninstalls a Mac with a sudo password first, while the stack has its folder"
   stack.hosts.run = () => Promise.resolve(refusal);
   await stack.up();
   saveState();
+  const { moreFacts } = stack.hosts;
+  stack.hosts.moreFacts = (name) => (name === "w1" ? { runningJobs: [TRAINING] } : moreFacts(name));
+  expect((await destroy("--dry-run", "--wait-for-jobs")).stdout).toMatch(
+    /The leader h1 goes first[^]*npx fleet drain w1\n/,
+  );
+  stack.hosts.moreFacts = moreFacts;
   const run = jest.mocked(foreground);
   run.mockClear().mockResolvedValueOnce(255);
   expect((await destroy("--yes")).code).toBe(1);
