@@ -27,7 +27,7 @@ function isLeaderDone(name: string, { results }: RunEnd): boolean {
 }
 
 export function armRequest(
-  { prepare, activate: { spec }, facts }: Task,
+  { name, prepare, activate: { spec }, facts }: Task,
   start: RunStart,
   end: RunEnd,
 ): ArmRequest | undefined {
@@ -35,6 +35,8 @@ export function armRequest(
   if (spec.state === "absent" || prepare.spec.state === "absent" || !facts) return undefined;
   const [commit, leader] = [commitOf(spec.release), plan.coordinator ?? ""];
   const { deploy, earlier } = end.wish ?? {};
+  const seconds = PENDING_HOURS * 3600;
+  const usualWait = leaderStateOf(start, end) === "awaited" ? LEADER_MINUTES * 60 : 0;
   return {
     action: "arm",
     spec: { ...spec, keepsClaims: true, operator: operatorName(), runStart: now, deploy },
@@ -45,9 +47,9 @@ export function armRequest(
     leader,
     hasOwnLeader: shardPlan.hosts.has(leader),
     isLeaderDone: isLeaderDone(leader, end),
-    leaderSeconds: leaderStateOf(start, end) === "awaited" ? LEADER_MINUTES * 60 : 0,
+    leaderSeconds: earlier?.runsWithdrawn(name) ? seconds : usualWait,
     release: facts.release.current,
     runSeconds: Math.max(0, Date.now() - Date.parse(now)) / 1000,
-    seconds: PENDING_HOURS * 3600,
+    seconds,
   };
 }

@@ -81,7 +81,7 @@ export function workerAfter(
   const hasLostCode = hasTried || (hasStagedSwitch(task) && !result.keepsStaged);
   return {
     runsWanted: needsNoRestart(task),
-    runsWithdrawn: deploys?.isWithdrawn(deploys.releaseOn(task.name)) ?? false,
+    runsWithdrawn: deploys?.runsWithdrawn(task.name) ?? false,
     isReady: isWanted && waitsForJob(result) && isPrepared(task, result),
     pending: task.facts?.pendingSwitch,
     hasLostCode,

@@ -205,6 +205,7 @@ class BusyRun implements FeatureRun {
     const waiting = canWait ? deferred.filter((name) => !isSettled(name)).sort() : [];
     const hosts = {
       pending,
+      withdrawn: pending.filter((name) => end.wish?.earlier.runsWithdrawn(name)),
       kept: new Map(
         kept.flatMap(({ name, facts }) =>
           facts?.pendingSwitch ? [[name, facts.pendingSwitch]] : [],

@@ -23,6 +23,8 @@ const SHOWN_HOSTS = 6;
 export interface BusyHosts {
   /** These hosts switch by themselves. */
   readonly pending: readonly string[];
+  /** Those of them that run a withdrawn release, and so do not work on while the leader is behind. */
+  readonly withdrawn: readonly string[];
   /** These hosts keep the switch that an earlier command has armed. */
   readonly kept: ReadonlyMap<string, PendingSwitch>;
   /** These hosts are drained, until another run gives them the wanted release. */
@@ -60,13 +62,15 @@ export function busyNotices(hosts: BusyHosts, stack: string, limit: readonly str
   const limitFlag = limit.length > 0 ? ` --limit ${shellWord(limit.join())}` : "";
   const command = `npx fleet up ${flagOf(WAIT_FOR_JOBS)}${limitFlag} --stack ${shellWord(stack)}`;
   const because = hosts.distrust === undefined ? "" : `, because ${hosts.distrust}`;
+  const waitOf = (name: string) => describeWait(hosts.leader, hosts.withdrawn.includes(name));
   return [
     ...[...hosts.failures].map(([host, why]) => notice(SWITCH_UNSETTLED, `${host}: ${why}`)),
     ...about(hosts.cancelled, "the pending switch is cancelled"),
-    ...about(
-      hosts.pending,
-      `${describeWait(hosts.leader)}; this expires after ${PENDING_HOURS} hours`,
-    ).map((one) => ({ ...one, pendingHosts: hosts.pending })),
+    ...groupBy(hosts.pending, waitOf, ([first], alike) =>
+      about(alike, `${waitOf(first)}; this expires after ${PENDING_HOURS} hours`),
+    )
+      .flat()
+      .map((one) => ({ ...one, pendingHosts: hosts.pending })),
     ...groupBy(
       [...hosts.kept],
       ([, pending]) => targetOf(pending),
@@ -92,11 +96,11 @@ export function busyNotices(hosts: BusyHosts, stack: string, limit: readonly str
   ];
 }
 
-function describeWait({ name, state }: BusyHosts["leader"]): string {
+function describeWait({ name, state }: BusyHosts["leader"], runsWithdrawn: boolean): string {
+  const switches = "claims nothing new, and switches by itself once its job has ended";
+  if (state === "ready") return switches;
+  if (runsWithdrawn) return `${switches} and ${name} runs this code`;
   if (state === "behind")
     return `works on with its old code until the leader ${name} runs the new one, and then switches by itself after its job`;
-  const switches = "claims nothing new, and switches by itself once its job has ended";
-  return state === "ready"
-    ? switches
-    : `${switches} and ${name} runs this code; after its job it waits ${LEADER_MINUTES} minutes for that installation, and then works on with its old code`;
+  return `${switches} and ${name} runs this code; after its job it waits ${LEADER_MINUTES} minutes for that installation, and then works on with its old code`;
 }

@@ -95,6 +95,10 @@ export class Deploys {
     );
   }
 
+  runsWithdrawn(name: string): boolean {
+    return this.isWithdrawn(this.releaseOn(name));
+  }
+
   /** Returns whether the commit has failed on a canary, or after it. One that is proven with some packages has not. */
   isRejected(commit: string | null): boolean {
     const own = this.verdicts.filter((one) => commit !== null && one.commit === commit);

@@ -65,6 +65,11 @@ describe("a rollback", () =>
       "w2 rests; deploy good; deploy good; deploy good; w3 finishes; roll back with a run; install the Mac",
     ],
     [
+      "keeps a trainer off the withdrawn commit while the fix waits for the Mac",
+      3,
+      `${DEPLOYED}; w1 finishes; roll back; install the Mac; deploy good; w1 finishes; two hours pass`,
+    ],
+    [
       "goes no further when it is repeated",
       1,
       `${DEPLOYED}; w1 finishes; w2 finishes; roll back; install the Mac; up; w1 finishes; roll back`,
