@@ -1,9 +1,11 @@
 /** Stops the spread of code that a Mac has switched to, and that has then failed the installer's check. */
 
+import { awaitRun, PENDING_HOURS } from "../../components/features/busy/request";
 import { hostList } from "../../components/shared/hostList";
 import { isArmed } from "../../components/host/facts/pending";
 import { withSsh } from "../../components/host/sshConnector";
 import { type NodeFolder } from "../../components/features/selfManaged/packedFolder";
+import { deploysIn } from "../operate/fleetDeploys";
 import { type HostSelection, partition, type Reached, runAgent } from "../operate/hostSelection";
 import { tell } from "../operate/results";
 import { commitIn, doubtsOf } from "./code";
@@ -27,19 +29,28 @@ export async function disarmWorkers(
     !pendingSwitch?.isRollback &&
     pendingSwitch?.commit === commitIn(folder);
   const hosts = partition(managed, probes).reached.filter((one) => awaitsIt(one) || one.host.voter);
+  const deploys = deploysIn(selection, probes);
+  const staysDrained = (one: Reached) => awaitsIt(one) && deploys.runsWithdrawn(one.host.name);
+  const requestFor = (one: Reached) => {
+    const host = { node: one.host.name, release: one.facts.release.current, leader: name };
+    return staysDrained(one) ? awaitRun(host, deploys.last) : { action: "cancel", verdicts };
+  };
   const results = await withSsh((connector) =>
     Promise.all(
-      hosts.map(({ host, facts }) =>
-        runAgent(host, facts, "pending", { action: "cancel", verdicts }, connector),
-      ),
+      hosts.map((one) => runAgent(one.host, one.facts, "pending", requestFor(one), connector)),
     ),
   );
   const isDone = results.map((result) => result.kind === "verdict" && result.verdict.ok);
-  const say = (done: boolean, words: string): void => {
-    const some = hosts.filter((one, index) => awaitsIt(one) && isDone[index] === done);
+  const say = (done: boolean, words: string, fits = awaitsIt): void => {
+    const some = hosts.filter((one, index) => fits(one) && isDone[index] === done);
     const names = some.map(({ host }) => host.name);
-    if (names.length > 0) tell(hostList(names, 6), `the pending switch to this code ${words}`);
+    if (names.length > 0) tell(hostList(names, 6), words);
   };
-  say(true, "is cancelled");
-  say(false, "could not be cancelled; fleet rollback tries again");
+  say(true, "the pending switch to this code is cancelled");
+  say(
+    true,
+    `runs withdrawn code, and claims nothing new for at most ${PENDING_HOURS} hours`,
+    staysDrained,
+  );
+  say(false, "the pending switch to this code could not be cancelled; fleet rollback tries again");
 }

@@ -25,7 +25,7 @@ function rest(name: string): void {
 /** Runs a command, and then the one that it prints for the Mac. */
 async function runWithMac(line: string) {
   const ended = await operator.project.run(line.split(" "));
-  const [, forMac] = /npx fleet (install h1.*)/.exec(ended.text) ?? [];
+  const [, forMac] = /h1: npx fleet (install h1.*)/.exec(ended.text) ?? [];
   if (forMac) await run(forMac.trim());
   operator.fleet.wait(1);
   return { ...ended, text: ended.text.replace(/\s+/g, " ") };
@@ -50,6 +50,31 @@ function answer(...answers: boolean[]): string[] {
     return Promise.resolve(answers.shift() ?? false);
   });
   return asked;
+}
+
+/** Pushes a commit that passes the canary, and makes h2 a second leader. */
+function pushSplit(): string {
+  const { fleet } = operator;
+  const [bad, more] = [fleet.push("good"), fleet.hosts.moreFacts];
+  fleet.hosts.moreFacts = (name, facts) => ({
+    ...more?.(name, facts),
+    ...(name === "h2" &&
+      facts.health &&
+      fleet.commitOn(name) === bad && {
+        health: { ...facts.health, role: "leader", leaderId: name, uptimeSeconds: 5 },
+      }),
+  });
+  return bad;
+}
+
+/** Makes the Mac's installer fail once it has switched to the commit with this number. */
+function failOnMac(commit: number): void {
+  const { hosts } = operator.fleet;
+  const runScript = hosts.run.bind(hosts);
+  hosts.run = async (...request) => {
+    const result = await runScript(...request);
+    return result.ok && runsOn("h1") === commit ? { ...result, code: 1 } : result;
+  };
 }
 
 beforeEach(async () => {
@@ -193,6 +218,15 @@ describe("a rollback while w1 and w2 train on the withdrawn commit", () => {
     expect(nextJobsOn("w2")).toEqual([1]);
   });
 
+  it("keeps them drained if the fix fails on the Mac", async () => {
+    await runWithMac("rollback --yes --write");
+    failOnMac(3);
+    await runWithMac(`deploy ${operator.fleet.push("good")} --yes`);
+    expect([runsOn("h1"), ...nextJobsOn("w1")]).toEqual([3]);
+    await run("rollback --yes --write");
+    expect([runsOn("w1"), ...nextJobsOn("w2")]).toEqual([1, 1, 1]);
+  });
+
   it("refuses if the only host of the last deploy does not answer", async () => {
     const { fleet } = operator;
     await run(`deploy ${fleet.push("good")} --yes --limit w3`);
@@ -220,16 +254,7 @@ it("ships no withdrawn setting in a rollback's run, and keeps that run part of t
 it("does not roll back to a commit that has split the fleet", async () => {
   const { fleet } = operator;
   rest("w3");
-  const [bad, more] = [fleet.push("good"), fleet.hosts.moreFacts];
-  fleet.hosts.moreFacts = (name, facts) => ({
-    ...more?.(name, facts),
-    ...(name === "h2" &&
-      facts.health &&
-      fleet.commitOn(name) === bad && {
-        health: { ...facts.health, role: "leader", leaderId: name, uptimeSeconds: 5 },
-      }),
-  });
-  const { text } = await run(`deploy ${bad} --yes`);
+  const { text } = await run(`deploy ${pushSplit()} --yes`);
   expect(text).toContain("held h1: the run has ended with splits-fleet");
   expect(text).not.toContain("gets the release from its installer");
   await runWithMac(`deploy ${fleet.push("good")} --yes`);
@@ -240,11 +265,7 @@ it("disarms the trainers if the Mac fails its check after its switch", async () 
   const { fleet, project } = operator;
   rest("w3");
   const { text } = await project.run(["deploy", fleet.push("good"), "--yes"]);
-  const runScript = fleet.hosts.run.bind(fleet.hosts);
-  fleet.hosts.run = async (...request) => {
-    const result = await runScript(...request);
-    return result.ok && runsOn("h1") === 2 ? { ...result, code: 1 } : result;
-  };
+  failOnMac(2);
   const ended = await run(/npx fleet (install h1.*)/.exec(text)?.[1]?.trim() ?? "");
   expect([ended.code, runsOn("h1"), ...nextJobsOn("w1", "w2")]).toEqual([1, 2, 1, 1]);
   expect(ended.text).toContain("w1, w2: the pending switch to this code is cancelled");
