@@ -15,11 +15,13 @@ import { bringsNewCode, commitOf, hasFailedBefore } from "../../host/restart";
  * @param checks what the checks of the release have reported
  */
 export function whyDistrusted(
-  { tasks, results, watch }: RunEnd,
+  { tasks, results, trials, watch }: RunEnd,
   leaderName: string | null,
   checks: readonly Notice[],
 ): string | undefined {
-  const failed = [...tasks.values()].find((task) => hasFailed(task, results.get(task.name)));
+  const failed = [...tasks.values()].find((task) =>
+    hasFailed(task, results.get(task.name), trials),
+  );
   if (failed) return `the release has failed on ${failed.name}`;
   if (watch?.finding?.kind === "leads") return "the release splits the fleet";
   if (checks.some(({ code }) => code === CLAIMS_REFUSED.code)) return "the leader refuses claims";
@@ -32,7 +34,7 @@ const getsRelease = (result: TaskResult | undefined): boolean =>
   isActivated(result) || isPlanned(result);
 
 /** A first installation, a repair, a daemon that was down or a host's own trouble says nothing about the release. */
-function hasFailed(task: Task, result: TaskResult | undefined): boolean {
+function hasFailed(task: Task, result: TaskResult | undefined, trials: RunEnd["trials"]): boolean {
   const { name, facts, activate } = task;
   const { spec } = activate;
   if (spec.state === "absent" || !facts?.release.good) return false;
@@ -44,7 +46,15 @@ function hasFailed(task: Task, result: TaskResult | undefined): boolean {
     answer?.kind === "verdict" &&
     failureOf(answer) !== undefined &&
     blameFor(answer.verdict, false) === "change";
-  return (isNew && failsNow) || (!getsRelease(result) && hasFailedBefore(spec, facts));
+  // Its failure as a canary is a verdict on the code, which a later canary can clear.
+  const wasCanary = facts.release.verdicts?.some(
+    ({ commit, state, hosts }) =>
+      commit === commitOf(spec.release) && state === "rejected" && hosts?.includes(name),
+  );
+  const isCleared = wasCanary && trials?.verdictFor(name)?.state === "proven";
+  return (
+    (isNew && failsNow) || (!getsRelease(result) && !isCleared && hasFailedBefore(spec, facts))
+  );
 }
 
 /** A worker sees only the leader's commit, and so could not wait for its packages. */

@@ -128,6 +128,17 @@ describe("a deploy while every worker trains", () => {
     expect([pinned(), runsOn("h2"), runsOn("w1")]).toEqual([2, 2, 2]);
   });
 
+  it("arms the trainers once a second canary has cleared the first one's rejection", async () => {
+    const { fleet } = operator;
+    const commit = fleet.push("crashing");
+    await run(`deploy ${commit} --yes --wait-for-canary`);
+    fleet.wait(10);
+    fleet.qualities.set(commit, "good");
+    await runWithMac(`deploy ${commit} --yes --wait-for-canary`);
+    await run("up --yes --skip-preview");
+    expect(nextJobsOn("w1", "w2", "w3")).toEqual([2, 2, 2]);
+  });
+
   it("drains a worker again whose drain a colleague's run has ended", async () => {
     const { fleet } = operator;
     const drained: string[][] = [];
