@@ -108,7 +108,9 @@ class BusyRun implements FeatureRun {
     const { isTrusted, isTaken } = release;
     const isLeft = isLeftByPass(task, rules);
     const worker = workerAfter(task, result, isTrusted && !isLeft, wish?.earlier);
-    if (isLeft && worker.pending?.isRollback) return "earlier switch";
+    // What a pass changes on another host may count as a new deploy, which this switch does not name.
+    const isSound = isTrusted && isArmed(worker.pending) && !worker.hasLostCode;
+    if (isLeft && (isSound || worker.pending?.isRollback)) return "earlier switch";
     // After an attempt that no host has taken, or that has proved bad, the release before is the newest proven one.
     const earlier = watch?.finding
       ? wish?.deploy?.from

@@ -194,6 +194,22 @@ describe("a pass", () => {
     });
   });
 
+  it("keeps a pending switch when it brings the settings to a host that was off", async () => {
+    Object.assign(settings, { paths: { enabled: true }, fleetSecret: "f".repeat(40) });
+    settings["busyWorkers"] = "drain";
+    await up();
+    settings["env"] = { STEP: "1" };
+    hosts.faults.set("h4", "off").set("h5", "training");
+    await up();
+    edit("h6", {});
+    await up();
+    hosts.faults.delete("h4");
+    expect(await pass()).toEqual(["h4"]);
+    hosts.faults.clear();
+    hosts.host("h5").lookAtPendingSwitch();
+    expect(hosts.host("h5").setting("STEP")).toBe("1");
+  });
+
   it("keeps the quorum, whatever the settings allow", async () => {
     settings = { ...settings, source: source(2), allowQuorumLoss: true };
     hosts.faults.set("h2", "no SSH");
