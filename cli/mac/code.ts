@@ -1,6 +1,8 @@
 /** Says what the stack and the other hosts know of the code in a Mac's folder. Pure. */
 
 import { Deploys } from "../../components/fleet/deploys/deploys";
+import { leads } from "../../components/fleet/leader/leadership";
+import { type Deploy } from "../../components/host/facts/deploys";
 import { awaitsRun, isArmed } from "../../components/host/facts/pending";
 import { codeOf, doubted, verdictOn } from "../../components/fleet/rollout/verdicts";
 import { collectVerdicts } from "../../components/fleet/rollout/verdictSources";
@@ -15,16 +17,16 @@ export interface FolderEvidence {
   readonly folder: NodeFolder;
   /** The outputs of the stack's last run. */
   readonly outputs: object;
-  readonly plan: Pick<FleetPlan, "hosts" | "voters">;
+  readonly plan: Pick<FleetPlan, "hosts" | "voters" | "coordinator">;
   readonly facts: FleetFacts;
 }
 
-const specOf = ({ files }: NodeFolder): PreparePresent =>
-  (JSON.parse(files[MANIFEST]?.text ?? "") as { prepare: PreparePresent }).prepare;
+const manifestOf = ({ files }: NodeFolder) =>
+  JSON.parse(files[MANIFEST]?.text ?? "") as { prepare: PreparePresent; deploy?: Deploy };
 
 /** No canary has the Mac's interpreter, so this is the verdict on its commit and requirements with any host's. */
 function verdictsOf({ folder, outputs, plan, facts }: FolderEvidence) {
-  const spec = specOf(folder);
+  const spec = manifestOf(folder).prepare;
   const witnesses = [...plan.hosts.values()].flatMap((host) => {
     if (host.action !== "deploy") return [];
     const python = { ...spec.python, interpreter: host.interpreter.path };
@@ -39,9 +41,6 @@ function verdictsOf({ folder, outputs, plan, facts }: FolderEvidence) {
   return { known, own: verdictOn({ commit: spec.source?.commit ?? null }, fitting) };
 }
 
-const stateOf = (evidence: FolderEvidence): CodeVerdict["state"] =>
-  verdictsOf(evidence).own?.state ?? "untried";
-
 /** Returns the verdict that makes the folder's code untried after it has failed on this Mac, if it was proven. */
 export function doubtsOf(evidence: FolderEvidence, name: string): CodeVerdict[] {
   const { known, own } = verdictsOf(evidence);
@@ -49,14 +48,17 @@ export function doubtsOf(evidence: FolderEvidence, name: string): CodeVerdict[] 
 }
 
 export const commitIn = (folder: NodeFolder): string | null =>
-  specOf(folder).source?.commit ?? null;
+  manifestOf(folder).prepare.source?.commit ?? null;
 
 /** Returns why the folder must not be installed even by hand, or undefined. */
 export function whyTakenBack(evidence: FolderEvidence): string | undefined {
-  const [state, commit] = [stateOf(evidence), specOf(evidence.folder).source?.commit];
-  if (state === "rejected") return "a canary has rejected the code in its folder";
-  if (state === "proven" || commit === undefined) return undefined;
-  const left = [...evidence.facts].find(
+  const { folder, plan, facts } = evidence;
+  const [{ own }, commit] = [verdictsOf(evidence), commitIn(folder)];
+  if (own?.state === "rejected") return "a canary has rejected the code in its folder";
+  if (own?.state === "proven" || commit === null) return undefined;
+  const rival = own?.hosts?.find((one) => one !== plan.coordinator && leads(one, facts.get(one)));
+  if (rival) return `with the code in its folder, ${rival} has made itself a second leader`;
+  const left = [...facts].find(
     ([, { release }]) => release.rolledBackFrom?.commit === commit && release.goodCommit !== commit,
   );
   // Jobs may have kept every host from going back so far.
@@ -87,8 +89,9 @@ export function whyUnproven(evidence: FolderEvidence, skipsChecks = false): stri
     (host) => host.action === "deploy" && !host.selfManaged,
   );
   const takenBack = whyTakenBack(evidence);
-  if (takenBack || others.length === 0 || stateOf(evidence) === "proven") return takenBack;
-  const commit = specOf(folder).source?.commit;
+  const isProven = verdictsOf(evidence).own?.state === "proven";
+  if (takenBack || others.length === 0 || isProven) return takenBack;
+  const commit = manifestOf(folder).prepare.source?.commit;
   const canTry =
     facts.size === 0 || [...facts.values()].some(({ release }) => release.goodCommit !== commit);
   if (canTry) return "no canary has proven this code";

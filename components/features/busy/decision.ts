@@ -27,7 +27,7 @@ export function maySwitchAlone(task: Task, { isOn, voters }: Rules): boolean {
 }
 
 /** Returns whether the host has a switch, armed or ended, to the release that this run wants. */
-function hasSameSwitch({ prepare, activate, facts }: Task): boolean {
+export function hasSameSwitch({ prepare, activate, facts }: Task): boolean {
   const pending = facts?.pendingSwitch;
   if (!pending || prepare.spec.state === "absent" || activate.spec.state === "absent") return false;
   const isSame =

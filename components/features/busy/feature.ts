@@ -20,6 +20,7 @@ import { awaitRun, type PendingRequest } from "./request";
 import { armRequest, leaderStateOf } from "./arming";
 import {
   beforeRollout,
+  hasSameSwitch,
   hasStagedSwitch,
   isLeftByPass,
   maySwitchAlone,
@@ -81,7 +82,9 @@ class BusyRun implements FeatureRun {
     await Promise.all(
       this.tasks.map(async (task) => {
         const result = end.results.get(task.name);
-        if (!result || !this.includes(task)) return;
+        // No limit keeps a switch to code that has proved bad.
+        if (!result || !(this.includes(task) || (end.watch?.finding && hasSameSwitch(task))))
+          return;
         // A failed request is made up for now, unless an activation has replaced what was pending.
         const isUnsettled = this.failures.delete(task.name);
         if (isActivated(result) && !(isUnsettled && task.keepsRunning)) return;

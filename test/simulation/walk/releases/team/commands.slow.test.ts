@@ -272,6 +272,22 @@ it("does not roll back to a commit that has split the fleet", async () => {
   expect((await run("rollback --yes --write")).text).toMatch(/3aaaaaa to commit 1aaaaaa/);
 });
 
+it("installs no commit on the Mac with which the fleet is split", async () => {
+  rest("w3");
+  await run(`deploy ${pushSplit()} --yes`);
+  const { code, text } = await run("install h1");
+  expect([code, runsOn("h1")]).toEqual([1, 1]);
+  expect(text).toContain("h2 has made itself a second leader");
+});
+
+it("cancels the switches to a commit that splits the fleet, also outside the limit", async () => {
+  rest("w3");
+  await runWithMac(`deploy ${pushSplit()} --yes --limit w*,h1`);
+  const { text } = await run("up --yes --skip-preview --limit h2,h3");
+  expect([runsOn("h1"), ...nextJobsOn("w1", "w2")]).toEqual([2, 1, 1]);
+  expect(text).toContain("w1, w2: the pending switch is cancelled");
+});
+
 it("disarms the trainers if the Mac fails its check after its switch", async () => {
   const { fleet, project } = operator;
   rest("w3");
