@@ -71,13 +71,16 @@ export function whyTakenBack(evidence: FolderEvidence): string | undefined {
 const deploysOf = ({ facts, plan }: FolderEvidence): Deploys =>
   new Deploys(facts, plan.voters.declared);
 
-/** Returns the hosts that have other code than the folder, and no pending switch. Those rolled back by name stay back. */
+/** Returns the hosts that have other code than the folder, and no switch to its deploy. Those rolled back by name stay back. */
 export function hostsLeftBehind(evidence: FolderEvidence): string[] {
   const [deploys, commit] = [deploysOf(evidence), commitIn(evidence.folder)];
+  const id = manifestOf(evidence.folder).deploy?.to.id ?? "";
   return [...evidence.facts].flatMap(([name, { release, pendingSwitch }]) => {
     const isBack = release.rolledBackFrom && !release.rolledBackFrom.ofFleet;
     const hasCode = deploys.isSameCode(release.goodCommit ?? null, commit);
-    const switches = isArmed(pendingSwitch) && !awaitsRun(pendingSwitch);
+    // A leader with a later deploy keeps a switch from happening.
+    const isWanted = (pendingSwitch?.deploy ?? id) >= id;
+    const switches = isWanted && isArmed(pendingSwitch) && !awaitsRun(pendingSwitch);
     return hasCode || isBack || switches ? [] : name;
   });
 }

@@ -288,6 +288,31 @@ it("cancels the switches to a commit that splits the fleet, also outside the lim
   expect(text).toContain("w1, w2: the pending switch is cancelled");
 });
 
+describe("fleet install names the trainers whose switch does not follow it", () => {
+  beforeEach(async () => {
+    rest("w3");
+    await run(`deploy ${operator.fleet.push("good")} --yes`);
+  });
+
+  it("after a deploy that has missed one", async () => {
+    const { fleet } = operator;
+    fleet.hosts.withoutSsh.add("w1");
+    await run(`deploy ${fleet.push("good")} --yes`);
+    fleet.hosts.withoutSsh.clear();
+    const { text } = await run("install h1");
+    expect(nextJobsOn("w1", "w2")).toEqual([1, 3]);
+    expect(text).toContain(" w1: runs other code, and will not switch by itself");
+  });
+
+  it("after a run that has changed only another host", async () => {
+    operator.fleet.edit("w3", { p2p_port: 8799 });
+    await run("up --yes --skip-preview --limit w3");
+    expect((await run("install h1")).text).toContain("w1, w2: runs other code");
+    await run("up --yes --skip-preview");
+    expect(nextJobsOn("w1", "w2")).toEqual([2, 2]);
+  });
+});
+
 it("disarms the trainers if the Mac fails its check after its switch", async () => {
   const { fleet, project } = operator;
   rest("w3");
