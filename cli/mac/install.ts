@@ -9,8 +9,12 @@ import { runInstaller } from "../../components/features/selfManaged/installer";
 import { type NodeFolder } from "../../components/features/selfManaged/packedFolder";
 import { clean } from "../../components/shared/untrusted";
 import { readFolder } from "../nodeFolder";
+import { deploysIn } from "../operate/fleetDeploys";
 import { HostSelection, partition } from "../operate/hostSelection";
+import { surveyWithVoters } from "../operate/restart";
 import { INTERRUPTED, tell } from "../operate/results";
+import { moveOf } from "../operate/rollbackPlan";
+import { stepByName } from "../operate/rollbackSteps";
 import { findTarget, type InventoryOptions, type Target } from "../remote/target";
 import { stackFlagOf } from "../stack/flag";
 import { readOutputs } from "../stack/outputs";
@@ -111,11 +115,17 @@ async function rollBack(name: string, options: InstallOptions): Promise<number> 
       `${name} does not have p2p_managed: installer`,
       `npx fleet rollback ${name}`,
     );
-  const probes = await selection.survey([name]);
+  // The other voters know of the rollbacks that the Mac has missed.
+  const probes = await surveyWithVoters(selection);
   const facts = factsOf(probes.get(name)) ?? lockedFacts(probes.get(name));
   if (!facts) {
     for (const { detail } of partition([host], probes).unusable) tell(name, detail);
     return NO_LOGIN;
+  }
+  const step = moveOf(facts) && stepByName(facts, deploysIn(selection, probes));
+  if (step?.kind === "refuse") {
+    tell(name, `nothing was changed, because ${step.why}`);
+    return 1;
   }
   return withRoot(host, async (asRoot) => {
     const { outcome, detail } = await rollBackMac(selection, { host, facts }, asRoot, options);

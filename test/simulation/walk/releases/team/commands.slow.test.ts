@@ -229,6 +229,14 @@ describe("a rollback while w1 and w2 train on the withdrawn commit", () => {
     expect(nextJobsOn("w2")).toEqual([1]);
   });
 
+  it("refuses the Mac's printed rollback once it has got the fix", async () => {
+    expect((await run("rollback --yes --write")).text).toContain("npx fleet install h1 --rollback");
+    await runWithMac(`deploy ${operator.fleet.push("good")} --yes`);
+    const { code, text } = await run("install h1 --rollback");
+    expect([code, runsOn("h1"), ...nextJobsOn("w1", "w2")]).toEqual([1, 3, 3, 3]);
+    expect(text).toContain("its previous release was withdrawn");
+  });
+
   it("keeps them drained if the fix fails on the Mac", async () => {
     await runWithMac("rollback --yes --write");
     failOnMac(3);
