@@ -57,7 +57,8 @@ export async function install(name: string, options: InstallOptions): Promise<nu
   const isOverruled = force && options.folder === undefined;
   const selection =
     check || uninstall || isOverruled ? undefined : HostSelection.open([name], options);
-  const facts = selection && factsIn(await surveyAll(selection));
+  const probes = selection && (await surveyAll(selection));
+  const facts = probes && factsIn(probes);
   const why = facts && whyTakenBack({ folder, outputs, plan: selection.plan, facts });
   if (why !== undefined) {
     tell(name, `nothing was changed, because ${why}`);
@@ -67,10 +68,11 @@ export async function install(name: string, options: InstallOptions): Promise<nu
   const given = { check, uninstall, force, "end-jobs": endJobs, "allow-downgrade": allowDowngrade };
   const flags = Object.entries(given).flatMap(([flag, isSet]) => (isSet ? [`--${flag}`] : []));
   const [mac] = selection?.chosen ?? [];
-  const hasCommit = async () => mac && (await releaseOn(mac))?.goodCommit === commitIn(folder);
-  const hadCommit = await hasCommit();
+  const before = factsOf(probes?.get(name)) ?? lockedFacts(probes?.get(name));
+  const isNewCommit = before?.release.goodCommit !== commitIn(folder);
   const code = await withRoot(target, (asRoot) => sendFolder(asRoot, target, folder, flags));
-  if (code === 1 && selection && !hadCommit && (await hasCommit()))
+  const after = code === 1 && mac && isNewCommit ? await releaseOn(mac) : undefined;
+  if (selection && after?.goodCommit === commitIn(folder))
     await disarmWorkers(selection, name, folder, outputs);
   const behind =
     code === 0 && facts

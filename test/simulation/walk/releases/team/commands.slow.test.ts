@@ -321,6 +321,11 @@ describe("fleet install names the trainers whose switch does not follow it", () 
   });
 });
 
+it("probes the fleet once for an installation that succeeds", async () => {
+  const probe = jest.spyOn(operator.fleet.hosts, "probe");
+  expect([(await run("install h1")).code, probe.mock.calls.length]).toEqual([0, 1]);
+});
+
 it("disarms the trainers if the Mac fails its check after its switch", async () => {
   const { fleet, project } = operator;
   rest("w3");
