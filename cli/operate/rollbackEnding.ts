@@ -33,7 +33,8 @@ export async function endRollback(
   options: RollbackOptions,
 ): Promise<void> {
   const { selection, plan, deploys, hosts } = ended;
-  const report = { ...given, hosts: given.hosts.map((one) => withMove(one, plan.steps)) };
+  const results = given.confirmed ? given.hosts.map(heldIfMissed) : given.hosts;
+  const report = { ...given, hosts: results.map((one) => withMove(one, plan.steps)) };
   // The results come before the question.
   if (!options.json) printReport(report, options);
   const hasPlan = report.hosts.some(({ outcome }) => outcome === "planned");
@@ -72,6 +73,12 @@ export async function endRollback(
   } else if (advice.length > 0) process.stdout.write(`\n${advice.join("\n")}\n`);
   if (runs && target) await runFor(lacking, target, report, options);
   if (options.write && old !== undefined && old !== commit) process.exitCode ||= 1;
+}
+
+/** The probe after the question may find a host without its switch, or not at all. */
+function heldIfMissed(result: HostResult): HostResult {
+  const detail = "it has changed since the plan, or no longer answers";
+  return result.outcome === "planned" ? { ...result, outcome: "held", detail } : result;
 }
 
 function withMove(result: HostResult, steps: RollbackPlan["steps"]) {

@@ -270,6 +270,21 @@ it("ships no withdrawn setting in a rollback's run, and keeps that run part of t
   expect(nextJobsOn("w1", "w2")).toEqual([2, 2]);
 });
 
+it("holds a trainer that switches, or stops answering, while a rollback asks", async () => {
+  const { fleet } = operator;
+  rest("w3");
+  await runWithMac(`deploy ${fleet.push("good")} --yes`);
+  answer();
+  const module = jest.requireMock<typeof prompts>("../../../../../cli/confirm");
+  jest.spyOn(module, "confirm").mockImplementationOnce(() => {
+    fleet.hosts.withoutSsh.add("w2");
+    return Promise.resolve(nextJobsOn("w1")[0] === 2);
+  });
+  const { code, text } = await run("rollback --write");
+  expect(text).toMatch(/RESULT.* w1 held it has changed since the plan.* w2 held/);
+  expect([code, text]).toEqual([1, expect.stringContaining("To try again later on w1, w2")]);
+});
+
 it("does not roll back to a commit that has split the fleet", async () => {
   const { fleet } = operator;
   rest("w3");
