@@ -121,7 +121,7 @@ function refuseIfLastIsUnseen(
   if (deploys.knows(pin)) return;
   throw new UsageError(
     `the stack pins ${pin.slice(0, 7)}, which only ${hostList(silent, 6)} may have got, and no answer comes from there; nothing was changed`,
-    `to take that commit back: npx fleet deploy ${last.to.commit}${stackFlagOf(options)}`,
+    `if your checkout is out of date, pull first; to take that commit back: npx fleet deploy ${last.to.commit}${stackFlagOf(options)}`,
   );
 }
 
