@@ -9,8 +9,12 @@ import { runInstaller } from "../../components/features/selfManaged/installer";
 import { type NodeFolder } from "../../components/features/selfManaged/packedFolder";
 import { clean } from "../../components/shared/untrusted";
 import { readFolder } from "../nodeFolder";
+import { deploysIn } from "../operate/fleetDeploys";
 import { HostSelection, partition } from "../operate/hostSelection";
+import { surveyWithVoters } from "../operate/restart";
 import { INTERRUPTED, tell } from "../operate/results";
+import { moveOf } from "../operate/rollbackPlan";
+import { stepByName } from "../operate/rollbackSteps";
 import { findTarget, type InventoryOptions, type Target } from "../remote/target";
 import { stackFlagOf } from "../stack/flag";
 import { readOutputs } from "../stack/outputs";
@@ -53,7 +57,8 @@ export async function install(name: string, options: InstallOptions): Promise<nu
   const isOverruled = force && options.folder === undefined;
   const selection =
     check || uninstall || isOverruled ? undefined : HostSelection.open([name], options);
-  const facts = selection && factsIn(await surveyAll(selection));
+  const probes = selection && (await surveyAll(selection));
+  const facts = probes && factsIn(probes);
   const why = facts && whyTakenBack({ folder, outputs, plan: selection.plan, facts });
   if (why !== undefined) {
     tell(name, `nothing was changed, because ${why}`);
@@ -63,10 +68,11 @@ export async function install(name: string, options: InstallOptions): Promise<nu
   const given = { check, uninstall, force, "end-jobs": endJobs, "allow-downgrade": allowDowngrade };
   const flags = Object.entries(given).flatMap(([flag, isSet]) => (isSet ? [`--${flag}`] : []));
   const [mac] = selection?.chosen ?? [];
-  const hasCommit = async () => mac && (await releaseOn(mac))?.goodCommit === commitIn(folder);
-  const hadCommit = await hasCommit();
+  const before = factsOf(probes?.get(name)) ?? lockedFacts(probes?.get(name));
+  const isNewCommit = before?.release.goodCommit !== commitIn(folder);
   const code = await withRoot(target, (asRoot) => sendFolder(asRoot, target, folder, flags));
-  if (code === 1 && selection && !hadCommit && (await hasCommit()))
+  const after = code === 1 && mac && isNewCommit ? await releaseOn(mac) : undefined;
+  if (selection && after?.goodCommit === commitIn(folder))
     await disarmWorkers(selection, name, folder, outputs);
   const behind =
     code === 0 && facts
@@ -111,11 +117,17 @@ async function rollBack(name: string, options: InstallOptions): Promise<number> 
       `${name} does not have p2p_managed: installer`,
       `npx fleet rollback ${name}`,
     );
-  const probes = await selection.survey([name]);
+  // The other voters know of the rollbacks that the Mac has missed.
+  const probes = await surveyWithVoters(selection);
   const facts = factsOf(probes.get(name)) ?? lockedFacts(probes.get(name));
   if (!facts) {
     for (const { detail } of partition([host], probes).unusable) tell(name, detail);
     return NO_LOGIN;
+  }
+  const step = moveOf(facts) && stepByName(facts, deploysIn(selection, probes));
+  if (step?.kind === "refuse") {
+    tell(name, `nothing was changed, because ${step.why}`);
+    return 1;
   }
   return withRoot(host, async (asRoot) => {
     const { outcome, detail } = await rollBackMac(selection, { host, facts }, asRoot, options);

@@ -20,6 +20,7 @@ import { awaitRun, type PendingRequest } from "./request";
 import { armRequest, leaderStateOf } from "./arming";
 import {
   beforeRollout,
+  hasSameSwitch,
   hasStagedSwitch,
   isLeftByPass,
   maySwitchAlone,
@@ -81,7 +82,9 @@ class BusyRun implements FeatureRun {
     await Promise.all(
       this.tasks.map(async (task) => {
         const result = end.results.get(task.name);
-        if (!result || !this.includes(task)) return;
+        // No limit keeps a switch to code that has proved bad.
+        if (!result || !(this.includes(task) || (end.watch?.finding && hasSameSwitch(task))))
+          return;
         // A failed request is made up for now, unless an activation has replaced what was pending.
         const isUnsettled = this.failures.delete(task.name);
         if (isActivated(result) && !(isUnsettled && task.keepsRunning)) return;
@@ -108,7 +111,9 @@ class BusyRun implements FeatureRun {
     const { isTrusted, isTaken } = release;
     const isLeft = isLeftByPass(task, rules);
     const worker = workerAfter(task, result, isTrusted && !isLeft, wish?.earlier);
-    if (isLeft && worker.pending?.isRollback) return "earlier switch";
+    // What a pass changes on another host may count as a new deploy, which this switch does not name.
+    const isSound = isTrusted && isArmed(worker.pending) && !worker.hasLostCode;
+    if (isLeft && (isSound || worker.pending?.isRollback)) return "earlier switch";
     // After an attempt that no host has taken, or that has proved bad, the release before is the newest proven one.
     const earlier = watch?.finding
       ? wish?.deploy?.from
@@ -205,6 +210,7 @@ class BusyRun implements FeatureRun {
     const waiting = canWait ? deferred.filter((name) => !isSettled(name)).sort() : [];
     const hosts = {
       pending,
+      withdrawn: pending.filter((name) => end.wish?.earlier.runsWithdrawn(name)),
       kept: new Map(
         kept.flatMap(({ name, facts }) =>
           facts?.pendingSwitch ? [[name, facts.pendingSwitch]] : [],

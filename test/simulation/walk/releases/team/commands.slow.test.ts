@@ -25,7 +25,7 @@ function rest(name: string): void {
 /** Runs a command, and then the one that it prints for the Mac. */
 async function runWithMac(line: string) {
   const ended = await operator.project.run(line.split(" "));
-  const [, forMac] = /npx fleet (install h1.*)/.exec(ended.text) ?? [];
+  const [, forMac] = /h1: npx fleet (install h1.*)/.exec(ended.text) ?? [];
   if (forMac) await run(forMac.trim());
   operator.fleet.wait(1);
   return { ...ended, text: ended.text.replace(/\s+/g, " ") };
@@ -50,6 +50,31 @@ function answer(...answers: boolean[]): string[] {
     return Promise.resolve(answers.shift() ?? false);
   });
   return asked;
+}
+
+/** Pushes a commit that passes the canary, and makes h2 a second leader. */
+function pushSplit(): string {
+  const { fleet } = operator;
+  const [bad, more] = [fleet.push("good"), fleet.hosts.moreFacts];
+  fleet.hosts.moreFacts = (name, facts) => ({
+    ...more?.(name, facts),
+    ...(name === "h2" &&
+      facts.health &&
+      fleet.commitOn(name) === bad && {
+        health: { ...facts.health, role: "leader", leaderId: name, uptimeSeconds: 5 },
+      }),
+  });
+  return bad;
+}
+
+/** Makes the Mac's installer fail once it has switched to the commit with this number. */
+function failOnMac(commit: number): void {
+  const { hosts } = operator.fleet;
+  const runScript = hosts.run.bind(hosts);
+  hosts.run = async (...request) => {
+    const result = await runScript(...request);
+    return result.ok && runsOn("h1") === commit ? { ...result, code: 1 } : result;
+  };
 }
 
 beforeEach(async () => {
@@ -101,6 +126,17 @@ describe("a deploy while every worker trains", () => {
     const { text } = await run(`deploy ${fleet.push("good")} --yes --wait-for-canary`);
     expect(text).toContain("Planning again");
     expect([pinned(), runsOn("h2"), runsOn("w1")]).toEqual([2, 2, 2]);
+  });
+
+  it("arms the trainers once a second canary has cleared the first one's rejection", async () => {
+    const { fleet } = operator;
+    const commit = fleet.push("crashing");
+    await run(`deploy ${commit} --yes --wait-for-canary`);
+    fleet.wait(10);
+    fleet.qualities.set(commit, "good");
+    await runWithMac(`deploy ${commit} --yes --wait-for-canary`);
+    await run("up --yes --skip-preview");
+    expect(nextJobsOn("w1", "w2", "w3")).toEqual([2, 2, 2]);
   });
 
   it("drains a worker again whose drain a colleague's run has ended", async () => {
@@ -193,6 +229,23 @@ describe("a rollback while w1 and w2 train on the withdrawn commit", () => {
     expect(nextJobsOn("w2")).toEqual([1]);
   });
 
+  it("refuses the Mac's printed rollback once it has got the fix", async () => {
+    expect((await run("rollback --yes --write")).text).toContain("npx fleet install h1 --rollback");
+    await runWithMac(`deploy ${operator.fleet.push("good")} --yes`);
+    const { code, text } = await run("install h1 --rollback");
+    expect([code, runsOn("h1"), ...nextJobsOn("w1", "w2")]).toEqual([1, 3, 3, 3]);
+    expect(text).toContain("its previous release was withdrawn");
+  });
+
+  it("keeps them drained if the fix fails on the Mac", async () => {
+    await runWithMac("rollback --yes --write");
+    failOnMac(3);
+    await runWithMac(`deploy ${operator.fleet.push("good")} --yes`);
+    expect([runsOn("h1"), ...nextJobsOn("w1")]).toEqual([3]);
+    await run("rollback --yes --write");
+    expect([runsOn("w1"), ...nextJobsOn("w2")]).toEqual([1, 1, 1]);
+  });
+
   it("refuses if the only host of the last deploy does not answer", async () => {
     const { fleet } = operator;
     await run(`deploy ${fleet.push("good")} --yes --limit w3`);
@@ -217,34 +270,82 @@ it("ships no withdrawn setting in a rollback's run, and keeps that run part of t
   expect(nextJobsOn("w1", "w2")).toEqual([2, 2]);
 });
 
+it("holds a trainer that switches, or stops answering, while a rollback asks", async () => {
+  const { fleet } = operator;
+  rest("w3");
+  await runWithMac(`deploy ${fleet.push("good")} --yes`);
+  answer();
+  const module = jest.requireMock<typeof prompts>("../../../../../cli/confirm");
+  jest.spyOn(module, "confirm").mockImplementationOnce(() => {
+    fleet.hosts.withoutSsh.add("w2");
+    return Promise.resolve(nextJobsOn("w1")[0] === 2);
+  });
+  const { code, text } = await run("rollback --write");
+  expect(text).toMatch(/RESULT.* w1 held it has changed since the plan.* w2 held/);
+  expect([code, text]).toEqual([1, expect.stringContaining("To try again later on w1, w2")]);
+});
+
 it("does not roll back to a commit that has split the fleet", async () => {
   const { fleet } = operator;
   rest("w3");
-  const [bad, more] = [fleet.push("good"), fleet.hosts.moreFacts];
-  fleet.hosts.moreFacts = (name, facts) => ({
-    ...more?.(name, facts),
-    ...(name === "h2" &&
-      facts.health &&
-      fleet.commitOn(name) === bad && {
-        health: { ...facts.health, role: "leader", leaderId: name, uptimeSeconds: 5 },
-      }),
-  });
-  const { text } = await run(`deploy ${bad} --yes`);
+  const { text } = await run(`deploy ${pushSplit()} --yes`);
   expect(text).toContain("held h1: the run has ended with splits-fleet");
   expect(text).not.toContain("gets the release from its installer");
   await runWithMac(`deploy ${fleet.push("good")} --yes`);
   expect((await run("rollback --yes --write")).text).toMatch(/3aaaaaa to commit 1aaaaaa/);
 });
 
+it("installs no commit on the Mac with which the fleet is split", async () => {
+  rest("w3");
+  await run(`deploy ${pushSplit()} --yes`);
+  const { code, text } = await run("install h1");
+  expect([code, runsOn("h1")]).toEqual([1, 1]);
+  expect(text).toContain("h2 has made itself a second leader");
+});
+
+it("cancels the switches to a commit that splits the fleet, also outside the limit", async () => {
+  rest("w3");
+  await runWithMac(`deploy ${pushSplit()} --yes --limit w*,h1`);
+  const { text } = await run("up --yes --skip-preview --limit h2,h3");
+  expect([runsOn("h1"), ...nextJobsOn("w1", "w2")]).toEqual([2, 1, 1]);
+  expect(text).toContain("w1, w2: the pending switch is cancelled");
+});
+
+describe("fleet install names the trainers whose switch does not follow it", () => {
+  beforeEach(async () => {
+    rest("w3");
+    await run(`deploy ${operator.fleet.push("good")} --yes`);
+  });
+
+  it("after a deploy that has missed one", async () => {
+    const { fleet } = operator;
+    fleet.hosts.withoutSsh.add("w1");
+    await run(`deploy ${fleet.push("good")} --yes`);
+    fleet.hosts.withoutSsh.clear();
+    const { text } = await run("install h1");
+    expect(nextJobsOn("w1", "w2")).toEqual([1, 3]);
+    expect(text).toContain(" w1: runs other code, and will not switch by itself");
+  });
+
+  it("after a run that has changed only another host", async () => {
+    operator.fleet.edit("w3", { p2p_port: 8799 });
+    await run("up --yes --skip-preview --limit w3");
+    expect((await run("install h1")).text).toContain("w1, w2: runs other code");
+    await run("up --yes --skip-preview");
+    expect(nextJobsOn("w1", "w2")).toEqual([2, 2]);
+  });
+});
+
+it("probes the fleet once for an installation that succeeds", async () => {
+  const probe = jest.spyOn(operator.fleet.hosts, "probe");
+  expect([(await run("install h1")).code, probe.mock.calls.length]).toEqual([0, 1]);
+});
+
 it("disarms the trainers if the Mac fails its check after its switch", async () => {
   const { fleet, project } = operator;
   rest("w3");
   const { text } = await project.run(["deploy", fleet.push("good"), "--yes"]);
-  const runScript = fleet.hosts.run.bind(fleet.hosts);
-  fleet.hosts.run = async (...request) => {
-    const result = await runScript(...request);
-    return result.ok && runsOn("h1") === 2 ? { ...result, code: 1 } : result;
-  };
+  failOnMac(2);
   const ended = await run(/npx fleet (install h1.*)/.exec(text)?.[1]?.trim() ?? "");
   expect([ended.code, runsOn("h1"), ...nextJobsOn("w1", "w2")]).toEqual([1, 2, 1, 1]);
   expect(ended.text).toContain("w1, w2: the pending switch to this code is cancelled");
