@@ -99,7 +99,13 @@ class Destruction {
     const macs = installedMacs(inventory.plan, last);
     const plan = planDestroy(skipsUp ? last : recap, state.resources, macs);
     const leadingMac = macs.find((name) => name === inventory.plan.coordinator);
-    const { code, destroyed = false } = await this.carryOut(plan, recap, state, skipsUp, leadingMac);
+    const { code, destroyed = false } = await this.carryOut(
+      plan,
+      recap,
+      state,
+      skipsUp,
+      leadingMac,
+    );
     if (options.json) printJson({ stack, ...plan, destroyed });
     return code;
   }
@@ -126,7 +132,8 @@ class Destruction {
       this.say(...obstacleLines(obstacles, this.again));
       return this.stop("nothing was changed");
     }
-    if (trainers.length > 0) this.say(...waitLines(trainers, leadingMac, stackFlagOf(this.options)));
+    if (trainers.length > 0)
+      this.say(...waitLines(trainers, leadingMac, stackFlagOf(this.options)));
     if (this.options.dryRun) return { code: 0 };
     const { yes, json } = this.options;
     const asks = !yes && !json && canAsk();

@@ -3,6 +3,7 @@
 import { canAsk, confirm } from "../confirm";
 import { readPin, withCommit, writeCommit } from "../deploy/sourcePin";
 import { UsageError } from "../usageError";
+import { stackFlagOf } from "../stack/flag";
 import { type HostSelection } from "./hostSelection";
 import { type RollbackOptions } from "./options";
 
@@ -22,7 +23,7 @@ export async function offerPin(
     const question = `\nPut ${commit.slice(0, 7)} back into ${pin.file}, so that the next up keeps it?`;
     if (!options.write && !(await confirm(question))) return undefined;
     writeCommit(pin, commit);
-    const up = `npx fleet up${options.stack === undefined ? "" : ` --stack ${options.stack}`}`;
+    const up = `npx fleet up${stackFlagOf(options)}`;
     const advice = [
       `${pin.file} pins ${commit.slice(0, 7)} again. Commit and push it.`,
       ...(settings.repair ? [`fleet repair and failover are suspended until you run: ${up}`] : []),

@@ -5,6 +5,7 @@ import { groupBy } from "../../components/shared/groupBy";
 import { hostList } from "../../components/shared/hostList";
 import { shortCommit } from "../../components/fleet/report/versions";
 import { shellWord } from "../../hosts/shellWord";
+import { stackFlagOf } from "../stack/flag";
 
 export interface ReleaseName {
   readonly release: string;
@@ -72,7 +73,7 @@ export function adviceWithoutMove(
   hosts: ReadonlyMap<string, HostRecord>,
   { stack, file }: { readonly stack?: string; readonly file?: string },
 ): string[] {
-  const stackFlag = stack === undefined ? "" : ` --stack ${stack}`;
+  const stackFlag = stackFlagOf({ stack });
   const fileFlag = file === undefined ? "" : ` --file ${shellWord(file)}`;
   const possible = [...hosts].flatMap(([name, facts]) => {
     const move = moveOf(facts);
@@ -98,7 +99,7 @@ export function adviceWithoutMove(
  */
 export function adviceAfter(moves: ReadonlyMap<string, ReleaseMove>, state: StackPin): string[] {
   if (moves.size === 0 && state.target === undefined) return [];
-  const flag = state.stack === undefined ? "" : ` --stack ${state.stack}`;
+  const flag = stackFlagOf(state);
   const all = [...moves];
   const names = (some: typeof all) =>
     hostList(
