@@ -167,7 +167,7 @@ Run times of ${LABEL}, with the Pulumi CLI, beside other tools. \`npm run bench 
 - Real daemons do not use the controller's cores. So the lab's daemons call each other less often, and a run starts when they are idle. The quick daemon stops at once.
 - For a new commit, every host fetches from a repository on its own disk. Both tools restart one worker first, then the five voters one at a time and the workers eight at a time. p2p-fleet restarts workers during the voters' turns, and pyinfra after them.
 - pyinfra's script only fetches, checks out, restarts and waits for an answer. It has no probe, no check of the quorum or of running training, and no rollback, and a failed canary does not stop it.
-- The row "p2p-fleet" is Pulumi with the settings of \`fleet up\`, without a preview. \`fleet up --yes\` and \`fleet deploy\` make a preview first. None has the canary's soak, which by default adds 60 s.
+- The row "p2p-fleet" is Pulumi with the settings of \`fleet up\`, without a preview. \`fleet deploy\` makes a preview first. No row has the canary's soak, which by default adds 60 s.
 - Where hosts are some milliseconds away, a relay delays every frame between the controller and a host, for all tools alike. It runs on the same cores, with real-time priority, and loses nothing. Hosts reach each other at once. "Round trip" has the median and the longest of five measurements a second during the runs.
 - With the quick daemon, both cores are busy nearly all the time, so latency hardly shows. p2p-fleet loses there, because it probes each host twice and checks more.
 - The ratio compares a median with the fastest one of the same scenario and table. The machine's speed varies, so do not compare two tables.${earlier}
