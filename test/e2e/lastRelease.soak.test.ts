@@ -7,7 +7,7 @@ import { HOSTS, releasedFleet } from "./releasedFleet";
 import { hasReleased } from "./teamProject";
 import { wayBack } from "./wayBack";
 
-const RELEASE = { version: "0.9.0", commit: "542777d1" };
+const RELEASE = { version: "0.10.0", commit: "5aa86236" };
 
 const why = whyNoLab(machineFacts()) ?? (!hasReleased() && "needs the released commit");
 jest.setTimeout(1_800_000);
