@@ -253,7 +253,7 @@ python3 -m zipfile -e /tmp/wheels/torch-2.9-*.whl $site`);
     expect(run("prepare", { ...prepare, python })).toMatchObject({ ok: true, notes: [] });
     const installed = box.sh(`ls ${VENV}.next/lib/*/site-packages`);
     expect(installed).toContain("tqdm");
-    expect(installed).not.toMatch(/torch|(?<!guard)\.pth/);
+    expect(installed).not.toMatch(/torch|^(?!p2p_fleet_).*\.pth$/m);
     // The next run removes a venv that is no longer wanted.
     up({ requirements: { list: ["tqdm==5.0"] } });
     expect(box.sh(`ls -d ${VENV}*`)).toBe(`${VENV}\n`);
