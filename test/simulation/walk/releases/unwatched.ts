@@ -54,7 +54,8 @@ export class Unwatched {
       if (!detail.includes("it keeps its pending switch")) confirmed.delete(host);
       if (outcome === "deferred" && detail.includes("goes back by itself"))
         confirmed.set(host, new Map([[this.ranBefore.get(host) ?? "", Date.now()]]));
-      if (detail.includes("until then it claims nothing new")) this.awaitsRun.set(host, Date.now());
+      if (/until (then|a run,) it claims nothing new/.test(detail))
+        this.awaitsRun.set(host, Date.now());
     }
   }
 

@@ -18,6 +18,7 @@ it.each([
   "good commit and up; idle commit and up; roll back w2; pin 2; up; pin 3; lose the leader; up",
   "w1 cannot fetch; w2 has local work; good commit and up",
   "w3 has local work; good commit and up; good commit and up; roll back and pin; edit a setting; up; lose the leader; up",
+  "good commit and up; w3 has local work; roll back and pin",
   "good commit and up on w1; break a setting; up; edit a setting; up",
   "good commit and up; w1 dies; roll back; w1 returns; up killed after 1; up",
   "good commit and up; roll back w1; up",
