@@ -278,11 +278,17 @@ class Conditions(unittest.TestCase):
 
 class OwnLoops(unittest.TestCase):
     def test_command_lines(self):
-        self.assertEqual(old_loops.role_of(["/v/bin/python3", "-u", "/a/scripts/master_loop.py"]), "loop")
+        self.assertEqual(
+            old_loops.role_of(["/v/bin/python3", "-u", "/a/scripts/master_loop.py"]), "loop"
+        )
         self.assertEqual(old_loops.role_of(["python", "-m", "scripts.master_loop"]), "loop")
         self.assertNotEqual(old_loops.role_of(["vim", "scripts/master_loop.py"]), "loop")
-        self.assertNotEqual(old_loops.role_of(["python", "scripts/master_loop.py", "--status"]), "loop")
-        self.assertNotEqual(old_loops.role_of(["python", "scripts/master_loop_watchdog.py"]), "loop")
+        self.assertNotEqual(
+            old_loops.role_of(["python", "scripts/master_loop.py", "--status"]), "loop"
+        )
+        self.assertNotEqual(
+            old_loops.role_of(["python", "scripts/master_loop_watchdog.py"]), "loop"
+        )
 
     def test_files_and_their_variables(self):
         self.addCleanup(shutil.rmtree, WORK)
