@@ -15,6 +15,7 @@ const HOSTS = ["h1", "h2", "h3", "h4", "h5"];
 
 class Stack extends SimulatedStack {
   commit = 1;
+  hasFailed = false;
   readonly retired = new Set<string>();
 
   constructor(voters: readonly string[]) {
@@ -28,8 +29,15 @@ class Stack extends SimulatedStack {
       this.edit(name, { status: this.retired.has(name) ? "retired" : "ready" });
     const preview = await this.preview();
     const up = await this.up();
+    // Only an `up` can show that the cause of an earlier failure is gone, so the preview warns of it.
+    const codes = preview.recap.conditions
+      ?.map(({ code }) => code)
+      .filter((one) => one !== "limited");
+    const onlyWarns = this.hasFailed && String(codes) === "step-failed-before";
+    this.hasFailed ||= up.recap.groups.some(({ kind }) => kind === "failed");
     expect({
       ...courseOf(preview.recap),
+      ...(onlyWarns && { light: "green" }),
       starts: plannedStarts(preview.recap),
       commands: commandsOf(preview),
     }).toEqual({
