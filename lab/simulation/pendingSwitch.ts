@@ -124,7 +124,8 @@ export class PendingSwitch {
     const state = stateOf(armed, view);
     if (state !== this.state) [this.state, this.since] = [state, Date.now()];
     if (!view.hasJob) armed.idleAt ??= Date.now();
-    if (state === "leader-silent") this.drain(this.isDrained && Date.now() - this.since < 600_000);
+    const outlastsSilence = Date.now() - this.since < 600_000 || !!withdrawnOf(armed);
+    if (state === "leader-silent") this.drain(this.isDrained && outlastsSilence);
     else if (state === "leader-differs") this.drain(awaitsInstallation(armed, view.leader));
     else this.drain(!ENDED.includes(state));
     return state;
@@ -134,12 +135,16 @@ export class PendingSwitch {
 const leaderSeconds = ({ request }: Armed): number =>
   "leaderSeconds" in request ? request.leaderSeconds : 0;
 
+const withdrawnOf = ({ request }: Armed): ArmRequest["withdrawn"] =>
+  "withdrawn" in request ? request.withdrawn : undefined;
+
 const hasLaterDeploy = ({ lastDeploy }: Armed, leader: Leader): boolean =>
   lastDeploy !== undefined && (leader.deploy ?? "") > lastDeploy;
 
-const isWantedAgain = (armed: Armed, leader: Leader): boolean =>
+const isWantedAgain = (armed: Armed, leader: Leader | undefined, commit: string | null): boolean =>
+  leader?.name === armed.request.leader &&
   hasLaterDeploy(armed, leader) &&
-  [null, leader.commit].includes(armed.request.spec.deploy?.from.commit ?? null);
+  [null, leader.commit].includes(commit);
 
 const hasSameDeploy = ({ request }: Armed, leader: Leader): boolean =>
   leader.deploy === request.spec.deploy?.to.id;
@@ -161,13 +166,17 @@ function awaitsInstallation(armed: Armed, leader: Leader | undefined): boolean {
 function leaderObstacle(armed: Armed, leader: Leader | undefined): Fact["state"] | undefined {
   const { request } = armed;
   if (armed.isWayBack || "returnsTo" in request)
-    return leader?.name === request.leader && isWantedAgain(armed, leader)
+    return isWantedAgain(armed, leader, request.spec.deploy?.from.commit ?? null)
       ? "leader-differs"
       : undefined;
   if (!leader) return "leader-silent";
+  const { withdrawn } = request;
+  if (isSuperseded(armed, leader))
+    return !withdrawn || isWantedAgain(armed, leader, withdrawn.commit)
+      ? "leader-differs"
+      : "run-awaited";
   const hasCode = [request.commit, ...request.sameAs].includes(leader.commit);
-  const isReady = !isSuperseded(armed, leader) && (hasCode || hasSameDeploy(armed, leader));
-  return isReady ? undefined : "leader-differs";
+  return hasCode || hasSameDeploy(armed, leader) ? undefined : "leader-differs";
 }
 
 function stateOf(armed: Armed, view: View): Fact["state"] {

@@ -37,6 +37,7 @@ export function armRequest(
   const { deploy, earlier } = end.wish ?? {};
   const seconds = PENDING_HOURS * 3600;
   const usualWait = leaderStateOf(start, end) === "awaited" ? LEADER_MINUTES * 60 : 0;
+  const withdrawn = earlier?.runsWithdrawn(name) && { commit: earlier.releaseOn(name).commit };
   return {
     action: "arm",
     spec: { ...spec, keepsClaims: true, operator: operatorName(), runStart: now, deploy },
@@ -47,7 +48,8 @@ export function armRequest(
     leader,
     hasOwnLeader: shardPlan.hosts.has(leader),
     isLeaderDone: isLeaderDone(leader, end),
-    leaderSeconds: earlier?.runsWithdrawn(name) ? seconds : usualWait,
+    leaderSeconds: withdrawn ? seconds : usualWait,
+    ...(withdrawn && { withdrawn }),
     release: facts.release.current,
     runSeconds: Math.max(0, Date.now() - Date.parse(now)) / 1000,
     seconds,

@@ -49,6 +49,8 @@ export interface ArmRequest extends Switch {
   readonly isLeaderDone: boolean;
   /** The host stays drained this long after its job, although the leader lacks the code. */
   readonly leaderSeconds: number;
+  /** The host's release, if that was withdrawn. It then stays drained, unless a later deploy has that commit again. */
+  readonly withdrawn?: { readonly commit: string | null };
   /** The time since the run began. */
   readonly runSeconds: number;
 }

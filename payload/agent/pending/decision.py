@@ -14,7 +14,7 @@ QUIET_SECONDS = 8
 REPORT_SECONDS = 90
 # The daemon gives up an upload after 600 s.
 UPLOAD_SECONDS = 630
-# The drain outlasts a restart of the leader, but not a long silence.
+# The drain outlasts a restart of the leader, and on withdrawn code also a long silence.
 SILENCE_SECONDS = 600
 # The leader's clock and ours may drift apart by this much while a switch waits.
 DRIFT_SECONDS = 5
@@ -71,10 +71,11 @@ def has_later_deploy(pending: Pending, release: LeaderRelease) -> bool:
     return bool(pending["lastDeploy"]) and release.get("deploy", "") > (pending["lastDeploy"] or "")
 
 
-def is_wanted_again(pending: Pending, release: LeaderRelease) -> bool:
-    """Tells whether a later deploy has the commit that the rollback has taken back."""
-    withdrawn = (pending["spec"].get("deploy") or {}).get("from", {}).get("commit")
-    return has_later_deploy(pending, release) and withdrawn in (None, release.get("commit"))
+def is_wanted_again(pending: Pending, release: LeaderRelease | None, commit: str | None) -> bool:
+    """Tells whether a later deploy has this commit, which a rollback has taken back."""
+    if release is None:
+        return False
+    return has_later_deploy(pending, release) and commit in (None, release.get("commit"))
 
 
 def has_same_deploy(pending: Pending, release: LeaderRelease) -> bool:
@@ -97,11 +98,14 @@ def is_superseded(pending: Pending, release: LeaderRelease, now: float) -> bool:
 def leader_obstacle(pending: Pending, seen: Observed) -> str | None:
     release = leader_release(pending, seen)
     if pending["isWayBack"]:
-        return "leader-differs" if release and is_wanted_again(pending, release) else None
+        left = (pending["spec"].get("deploy") or {}).get("from", {}).get("commit")
+        return "leader-differs" if is_wanted_again(pending, release, left) else None
     if seen.leader is None or seen.leader.get("daemon") != "up":
         return "leader-silent"
     if release is None or is_superseded(pending, release, seen.now):
-        return "leader-differs"
+        withdrawn = pending["withdrawn"]
+        may_work = withdrawn is None or is_wanted_again(pending, release, withdrawn["commit"])
+        return "leader-differs" if may_work else "run-awaited"
     if release.get("isInDoubt"):
         return "leader-silent"
     has_code = release.get("commit") in (pending["commit"], *pending["sameAs"])
@@ -119,7 +123,8 @@ def awaits_installation(pending: Pending, seen: Observed) -> bool:
 def drains(pending: Pending, seen: Observed, is_drained: bool) -> bool:
     """Tells whether the host keeps new jobs away in its present state."""
     if pending["state"] == "leader-silent":
-        return is_drained and seen.now - pending["since"] < SILENCE_SECONDS
+        is_brief = seen.now - pending["since"] < SILENCE_SECONDS
+        return is_drained and (is_brief or pending["withdrawn"] is not None)
     if pending["state"] == "leader-differs":
         return awaits_installation(pending, seen)
     # A daemon that comes back, as after a reboot, must not claim before the next look.

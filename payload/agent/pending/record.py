@@ -17,6 +17,9 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, TypedDict
 
+    class Withdrawn(TypedDict):
+        commit: str | None
+
     class Pending(TypedDict):
         # This is the input of `activate`, or of `rollback` if the next key is set.
         spec: dict[str, Any]
@@ -30,6 +33,8 @@ if TYPE_CHECKING:
         lastDeploy: str | None
         # The fleet has been rolled back to the release, so the leader need not have it.
         isWayBack: bool
+        # This is the release in use, if the fleet has been rolled back from it.
+        withdrawn: Withdrawn | None
         # The host stays idle this long for a leader that has to be installed, from that time on.
         leaderSeconds: float
         idleAt: float | None
@@ -59,6 +64,7 @@ DEFAULTS: dict[str, object] = {
     "deploy": None,
     "lastDeploy": None,
     "isWayBack": False,
+    "withdrawn": None,
     "leaderSeconds": 0,
     "idleAt": None,
 }

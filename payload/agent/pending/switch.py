@@ -26,7 +26,7 @@ from agent.source import next_source
 from agent.system import files, inspection, machine, shell
 
 if TYPE_CHECKING:
-    from agent.pending.record import Pending
+    from agent.pending.record import Pending, Withdrawn
     from agent.release.deploys import Deploy
     from agent.release.verdicts import Verdict
 
@@ -44,6 +44,7 @@ class Request(TypedDict, total=False):
     commit: str | None
     sameAs: list[str]
     leaderSeconds: float
+    withdrawn: Withdrawn
     hasOwnLeader: bool
     code: str
     leader: str
@@ -126,6 +127,7 @@ def arm(request: Request) -> None:
             "deploy": deploy and deploy["to"]["id"],
             "lastDeploy": deploy["id"] if deploy and request.get("hasOwnLeader", True) else None,
             "isWayBack": is_rollback or bool(deploy and deploy["action"] == "rollback"),
+            "withdrawn": request.get("withdrawn"),
             "code": request.get("code", ""),
             "leader": request["leader"],
             "leaderSeconds": request.get("leaderSeconds", 0),

@@ -340,6 +340,24 @@ class WantedRelease(Armed):
         self.leader["release"]["commit"] = "fix"
         self.assertEqual(self.switch_within(200).phase, "rollback")
 
+    def test_claims_nothing_on_withdrawn_code_unless_a_later_deploy_has_that_again(self):
+        self.arm(withdrawn={"commit": "bad"})
+        for other in (
+            {"release": {"commit": "later", "deploy": "day 3"}},
+            {"release": {"commit": "bad", "deploy": "day 1", "rollbackAgeSeconds": 1}},
+            {"release": None},
+            {"node": "standby"},
+        ):
+            self.leader = {"node": "hub", "daemon": "up", **other}
+            self.assert_waits(100, "run-awaited", True)
+        self.leader = None
+        self.assert_waits(1000, "leader-silent", True)
+        again = {"commit": "bad", "deploy": "day 4"}
+        self.leader = {"node": "hub", "daemon": "up", "release": again}
+        self.assert_waits(100, "leader-differs", False)
+        self.leader = None
+        self.assert_waits(100, "leader-silent", False)
+
     def test_without_a_release_to_return_to_it_is_drained_until_it_expires(self):
         self.arm_way_back("")
         self.assert_waits(7190, "run-awaited", True)

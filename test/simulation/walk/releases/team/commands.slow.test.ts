@@ -246,6 +246,27 @@ describe("a rollback while w1 and w2 train on the withdrawn commit", () => {
     expect([runsOn("w1"), ...nextJobsOn("w2")]).toEqual([1, 1, 1]);
   });
 
+  it("keeps a trainer drained if a later deploy misses it, and overtakes the fix", async () => {
+    const { fleet } = operator;
+    await runWithMac("rollback --yes --write");
+    await runWithMac(`deploy ${fleet.push("good")} --yes`);
+    fleet.hosts.withoutSsh.add("w1");
+    await runWithMac(`deploy ${fleet.push("good")} --yes`);
+    expect([runsOn("h1"), ...nextJobsOn("w1")]).toEqual([4]);
+    fleet.hosts.withoutSsh.delete("w1");
+    await run("up --yes --skip-preview");
+    expect(nextJobsOn("w1")).toEqual([4]);
+  });
+
+  it("keeps them drained if the Mac alone goes back from the fix", async () => {
+    await runWithMac("rollback --yes --write");
+    await runWithMac(`deploy ${operator.fleet.push("good")} --yes`);
+    await run("install h1 --rollback");
+    expect([runsOn("h1"), ...nextJobsOn("w1")]).toEqual([1]);
+    await run("rollback --yes --write");
+    expect(nextJobsOn("w1", "w2")).toEqual([1, 1]);
+  });
+
   it("refuses if the only host of the last deploy does not answer", async () => {
     const { fleet } = operator;
     await run(`deploy ${fleet.push("good")} --yes --limit w3`);
