@@ -9,6 +9,7 @@ import {
   unusedSums,
 } from "../../components/features/monitoring/cost/text";
 import { hostList } from "../../components/shared/hostList";
+import { counted } from "../../components/fleet/report/amounts";
 import { describeVoters } from "../../components/fleet/report/report";
 import { isBroken } from "../../components/fleet/leader/leadership";
 import { describeLeadership } from "../../components/fleet/leader/leadershipText";
@@ -49,7 +50,7 @@ export function renderPage(
 ): string {
   const { hosts, cost, problems = [] } = status;
   const healthy = hosts.filter(({ state }) => state === "HEALTHY").length;
-  const count = `, ${problems.length} problem${problems.length === 1 ? "" : "s"}`;
+  const count = `, ${counted(problems.length, "problem")}`;
   const title = `${healthy} of ${hosts.length} nodes healthy${problems.length === 0 ? "" : count}`;
   const concerns = adviser ? concernsOf({ ...status, problems: [] }, adviser) : [];
   const isIll = healthy < hosts.length || status.lostContact?.isLeaderCutOff;

@@ -11,7 +11,7 @@ import {
   isFresh,
   diskSpaceNotes,
 } from "../../components/features/copies/standbyCopy";
-import { plural, size } from "../../components/fleet/report/amounts";
+import { counted, plural, size } from "../../components/fleet/report/amounts";
 import { type Facts } from "../../components/host/facts";
 import { describeStorage, type StorageProblem } from "../../components/host/facts/storage";
 import { displacedNotes } from "../../components/host/notes/displaced";
@@ -127,7 +127,7 @@ function problemsOf(round: RoundHost): Problem[] {
 
 /** Returns a text such as `training-loop crashed, 3 exits in 10 min: exit code 1: KeyError`. */
 export function describeService({ name, state, restarts, detail }: ServiceStatus): string {
-  const exits = restarts === 0 ? "" : `, ${restarts} exit${restarts === 1 ? "" : "s"} in 10 min`;
+  const exits = restarts === 0 ? "" : `, ${counted(restarts, "exit")} in 10 min`;
   return `${name} ${state}${exits}${detail === "" ? "" : `: ${detail}`}`;
 }
 
@@ -172,7 +172,7 @@ export function copyRows(hosts: readonly RoundHost[]): { summary: string; behind
   const behind = all
     .filter(({ text }) => text !== "current")
     .sort((a, b) => b.failing.length - a.failing.length || b.seconds - a.seconds);
-  const receivers = `${all.length} receiver${all.length === 1 ? "" : "s"}`;
+  const receivers = counted(all.length, "receiver");
   const summary = all.length === 0 ? "" : `${all.length - behind.length} of ${receivers} current`;
   const rules = all.flatMap((row) => row.rules);
   const deferred = rules.reduce((sum, { deferredFiles = 0 }) => sum + deferredFiles, 0);

@@ -7,6 +7,7 @@ import {
   describeStall,
   stackLines,
 } from "../../components/fleet/report/observedText";
+import { counted } from "../../components/fleet/report/amounts";
 import { minute } from "../../components/fleet/report/text";
 import { shortCommit } from "../../components/fleet/report/versions";
 import { actionOf } from "../../components/host/facts/history";
@@ -143,7 +144,7 @@ function describeLogin({ login, plan }: Explanation): string {
 function describeService({ service, release }: Explanation): string | null {
   if (service === null) return release && "not installed";
   const { manager, detail, state, restarts } = service;
-  const again = restarts === 0 ? "" : `; ${restarts} automatic restart${restarts === 1 ? "" : "s"}`;
+  const again = restarts === 0 ? "" : `; ${counted(restarts, "automatic restart")}`;
   return `${manager === "own" ? "own supervisord" : manager}: ${detail || state}${again}`;
 }
 
