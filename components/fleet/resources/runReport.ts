@@ -1,4 +1,4 @@
-/** Turns the results of a run into every host's outcome, the recap and the stack's outputs. */
+/** Judges a finished run, and makes its recap and the stack's outputs. */
 
 import * as pulumi from "@pulumi/pulumi";
 import { checkFleet, networkNotices } from "../checks/resources";
@@ -7,31 +7,21 @@ import { NOBODY_ASKED, type NoContact } from "../report/noContact";
 import { FATAL_NAME, NO_QUORUM, NO_SINGLE_LEADER } from "../conditions/run";
 import { exposedHosts } from "../run/exposed";
 import { forDeploy, hostCommits } from "../run/hostCommits";
-import { type FleetConfig } from "../run/fleetConfig";
 import { findBadCommit, type CommitAttempt } from "../report/badCommit";
 import { commitOf } from "../../host/restart";
-import { isolatedNodes, withIsolated } from "../report/isolation";
 import { renderMarkdown } from "../report/markdown";
 import { debtsOf, type Outcome } from "../report/outcome";
 import { judge, type Judgement, worsen } from "../report/policy";
 import { makeRecap } from "../report/report";
 import { findStanding } from "../report/standing";
 import { THIS_VERSION, VERSION } from "../../shared/version";
-import { versionNotes } from "../report/versions";
 import { votersAlive, whyNoQuorum } from "../run/liveVoters";
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { VOTERS_UNSAFE } from "../membership/messages";
 import { machineOf } from "../../host/machine";
-import {
-  type CommonOutputs,
-  type Features,
-  type Members,
-  type RunEnd,
-  type RunStart,
-} from "../run/hooks";
-import { TOKEN_MISSING } from "./fleetToken";
+import { type CommonOutputs, type Features, type RunEnd, type RunStart } from "../run/hooks";
 import { judgeLeader, type LeaderVerdict } from "../leader/resources/recap";
-import { outcomesOf, withMember, standingNotes } from "../run/outcomes";
+import { standingNotes } from "../run/outcomes";
 import { type FleetOutputs, planOutputs } from "../run/outputs";
 import { fatalCommandWarnings } from "../report/fatalCommands";
 import { predictLeader, repeatNotices, retryNotices } from "./predictedEnd";
@@ -39,7 +29,7 @@ import { type PreviousRun } from "../run/previousRun";
 import { runProgress } from "./progress";
 import { storageNotices } from "../conditions/storage";
 import { writeRecap } from "./recapOutput";
-import { type Task, type TaskResult } from "../run/task";
+import { type Task } from "../run/task";
 import { shownAction } from "../../../hosts/plan/selfManaged";
 import { hasWork } from "./stage";
 import { failRun, logError } from "./stackRun";
@@ -56,64 +46,7 @@ import { overrideLimit } from "./partialRun";
 import { PARTIAL_RUN } from "../run/leftOut";
 import { PROBE_OFF } from "../conditions/probe";
 import { readState } from "../state/read";
-
-const NOT_CHECKED = "hosts are not checked, because p2p:probe is off";
-
-export interface FleetEnd extends RunEnd {
-  readonly outcomes: readonly Outcome[];
-}
-
-/**
- * Collects the tasks, results and outcomes of a finished rollout.
- * @param missing hosts that do not have the cluster token yet
- */
-export function endOfRun(
-  start: RunStart,
-  list: readonly Task[],
-  results: ReadonlyMap<string, TaskResult>,
-  missing: readonly string[],
-  members: Members = new Map(),
-): FleetEnd {
-  const tasks = new Map(list.map((task) => [task.name, task]));
-  const outcomes = outcomesOfRun(start, tasks, results, missing)
-    .map((outcome) => withMember(outcome, members.get(outcome.host), start.plan))
-    .map((outcome) =>
-      start.config.probe ? outcome : unprobedOutcome(outcome, members.has(outcome.host)),
-    );
-  const mayStillRun = mayHold(start.plan, start.config, outcomes);
-  return { tasks, results, members, outcomes, mayStillRun };
-}
-
-/**
- * With `p2p:probe: off`, a preview knows nothing of self-managed hosts either. An update counts its hosts as unreachable,
- * so that a job which has deployed nothing does not pass.
- */
-function unprobedOutcome(outcome: Outcome, isSelfManaged: boolean): Outcome {
-  if (!pulumi.runtime.isDryRun())
-    return outcome.kind === "unchecked"
-      ? { ...outcome, kind: "unreachable", detail: `unreachable: ${outcome.detail}` }
-      : outcome;
-  return isSelfManaged
-    ? { ...outcome, kind: "unchecked", code: PROBE_OFF.code, detail: NOT_CHECKED }
-    : outcome;
-}
-
-function outcomesOfRun(
-  { config, shardPlan }: RunStart,
-  tasks: ReadonlyMap<string, Task>,
-  results: ReadonlyMap<string, TaskResult>,
-  missing: readonly string[],
-): Outcome[] {
-  const checkouts = new Map([...tasks].map(([name, { facts }]) => [name, facts?.source ?? null]));
-  const versions = config.source === null ? versionNotes(checkouts) : new Map<string, string>();
-  const ended = outcomesOf(shardPlan, tasks, results, (host) =>
-    [versions.get(host), missing.includes(host) ? TOKEN_MISSING : undefined].filter(
-      (note) => note !== undefined,
-    ),
-  );
-  const seen = new Map([...tasks].map(([name, { facts }]) => [name, facts]));
-  return withIsolated(ended, isolatedNodes(seen));
-}
+import { type FleetEnd, NOT_CHECKED } from "./endOfRun";
 
 /** Checks the fleet, prints the recap, and returns the stack's outputs. */
 export async function report(
@@ -266,19 +199,6 @@ function judgeRun(
   // Not in a preview. A failure would also keep the engine from deleting removed resources.
   if (judgement.light === "red" && !pulumi.runtime.isDryRun()) failRun();
   return judgement;
-}
-
-/** Returns a test for whether our software may still run on a leaving host, because no probe has found it clean. */
-function mayHold(plan: FleetPlan, { state }: FleetConfig, outcomes: readonly Outcome[]) {
-  const kinds = new Map(outcomes.map(({ host, kind }) => [host, kind]));
-  return (node: string): boolean => {
-    const host = plan.hosts.get(node);
-    const isLeft =
-      host?.action === "deploy" ? state === "absent" : host?.action === "skip" && host.leaving;
-    return (
-      isLeft === true && !["absent", "planned", "skipped"].includes(kinds.get(node) ?? "skipped")
-    );
-  };
 }
 
 function hostOutputs(
