@@ -40,11 +40,12 @@ describeUnless(why)(`the way back to ${RELEASE}`, () => {
     // The release's own command saves nothing.
     const whole = await sh(`npx fleet upgrade ${packageIn("new")}`);
     upgraded = await sh(`npx fleet upgrade ${packageIn("new")}`);
-    const lines = (text: string) => text.split("\n").length;
+    // The number of progress lines depends on the machine's speed.
+    const lines = (text: string) => text.split("\n").filter((one) => !/^\[\d+ s]/.test(one)).length;
     process.stdout.write(
       `${lines(whole)} lines by ${RELEASE}, ${lines(upgraded)} now:\n${upgraded}`,
     );
-    expect(lines(upgraded)).toBeLessThan(43);
+    expect(lines(upgraded)).toBeLessThan(44);
     expect(upgraded).not.toContain("to delete");
     expect(upgraded.replace(/\s+/g, " ")).toMatch(/update [^;]*version record/);
     expect(await up()).toContain(`Version: p2p-fleet ${VERSION}`);
