@@ -16,6 +16,14 @@ export function isAlive(node: string, facts: Facts | undefined): boolean {
   return hasDaemon(facts) && facts?.health?.status === 200 && facts.health.nodeId === node;
 }
 
+/**
+ * Returns whether the daemon listens. The port's owners alone do not tell: a forwarder has the same port at other
+ * addresses.
+ */
+export function listens({ health, port }: Facts): boolean {
+  return port.length > 0 && !health?.error?.includes("Connection refused");
+}
+
 /** Returns whether a restart may interrupt a working daemon, also one that is silent or has another ID. */
 export function mayBeWorking(node: string, facts: Facts | undefined): boolean {
   return isAlive(node, facts) || isSilent(facts) || Boolean(facts?.oldDaemon);

@@ -32,16 +32,22 @@ export function startDigest(release: Release): string {
  * the same rule: `needs_restart` in payload/agent/phases/activate.py.
  */
 export function restartsDaemon(spec: ActivateSpec, facts: Facts): boolean {
-  if (spec.state === "absent" || facts.oldDaemon) return true;
-  const { release, service, health } = facts;
+  const { service, health } = facts;
   const isUp =
     service?.state === "running" && health?.status === 200 && health.nodeId === spec.node;
+  return !isUp || restartsHealthyDaemon(spec, facts);
+}
+
+/** Returns whether the switch restarts the daemon even if that is up by then. */
+export function restartsHealthyDaemon(spec: ActivateSpec, facts: Facts): boolean {
+  if (spec.state === "absent" || facts.oldDaemon) return true;
+  const { release } = facts;
   const isAsInstalled =
     (release.intact || release.current === spec.digest) &&
     !switchesCode(spec.release, facts) &&
     release.runs !== false &&
     !runsOnEdits(spec.release, facts);
-  return !isUp || !isAsInstalled || startsOtherwise(spec.release, facts);
+  return !isAsInstalled || startsOtherwise(spec.release, facts);
 }
 
 /** Returns whether the release starts the daemon otherwise than the one in use does. */

@@ -21,6 +21,45 @@ async function install(settings: object = {}, hosts = HOSTS): Promise<void> {
 
 withoutWaiting();
 
+describe("a voter that does not listen yet behind its forwarder, while no vote is spare", () => {
+  /** Only the run's first probe finds h2 like this. It is up by the time of its turn. */
+  const probedWith = (error: string): void => {
+    let isFirst = true;
+    stack.hosts.moreFacts = (name, { health }) => {
+      if (name !== "h2" || !health || !isFirst) return {};
+      isFirst = false;
+      const port = [{ pid: 9, ours: true, name: "pid 9 (forwarder)" }];
+      return { port, status: null, health: { ...health, status: 0, nodeId: null, error } };
+    };
+  };
+  const REFUSED = "[Errno 111] Connection refused";
+
+  beforeEach(async () => {
+    await install(PATHS);
+    stack.hosts.faults.set("h3", "off");
+  });
+
+  it("is neither held nor restarted if it comes up by itself", async () => {
+    probedWith(REFUSED);
+    const { recap, said } = await stack.up();
+    expect(said).not.toContain("held:");
+    expect(recap.light).not.toBe("red");
+    expect(started()).toEqual([]);
+  });
+
+  it("is held if its new settings need a restart, because it may vote by then", async () => {
+    probedWith(REFUSED);
+    stack.edit("h2", { p2p_env: { A: "1" } });
+    expect((await stack.up()).said).toContain("held: restarting voter h2 would leave 1 of 2");
+    expect(started()).toEqual([]);
+  });
+
+  it("differs from one that listens and answers late, which is held", async () => {
+    probedWith("timed out");
+    expect((await stack.up()).said).toContain("held: restarting voter h2 would leave 1 of 2");
+  });
+});
+
 describe("a run", () => {
   beforeEach(() => install({ clusterToken: "planted-token" }));
 

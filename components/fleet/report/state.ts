@@ -11,7 +11,7 @@ import { type ProbeResult } from "../../host/probe/types";
 import { hangRemark } from "./hangRemark";
 import { workRemark } from "../work/text";
 import { type WorkStatus } from "../work/types";
-import { CRASH_LOOP, isAlive, isSilent } from "../quorum";
+import { CRASH_LOOP, isAlive, isSilent, listens } from "../quorum";
 import { refusalOf } from "./work";
 
 export type NodeState =
@@ -96,14 +96,6 @@ function isPastStart(facts: Facts): boolean {
   if (service?.state !== "running") return false;
   const age = service.startedAt ? Date.parse(at) / 1000 - service.startedAt : 0;
   return (listens(facts) && isSilent(facts)) || age > START_SECONDS;
-}
-
-/**
- * Returns whether the daemon listens. The port's owners alone do not tell: a forwarder has the same port at other
- * addresses.
- */
-function listens({ health, port }: Facts): boolean {
-  return port.length > 0 && !health?.error?.includes("Connection refused");
 }
 
 function whyNoAnswer(facts: Facts): string {

@@ -1,12 +1,12 @@
 /** Describes hosts for the choice of a canary and the order of restarts, from their tasks. Pure. */
 
 import { evaluationsOf, trainingOf } from "../../host/facts/jobs";
-import { hasFailedBefore } from "../../host/restart";
+import { hasFailedBefore, restartsHealthyDaemon } from "../../host/restart";
 import { follows, leads } from "../leader/leadership";
 import { type CanaryHost } from "./canary";
 import { matchesLimit } from "../limit";
 import { formerId } from "../../host/oldDaemon";
-import { mayBeWorking } from "../quorum";
+import { listens, mayBeWorking } from "../quorum";
 import { type Restart } from "./waves";
 import { type RolloutOptions } from "./rolloutOptions";
 import { type Task } from "../run/task";
@@ -19,12 +19,14 @@ import { type ActivatePresent } from "../../host/spec";
 import { withDaemonPython } from "../../host/names";
 
 export function restartOf(task: Task, { declared = [], leader }: RolloutOptions): Restart {
-  const { name, facts } = task;
+  const { name, facts, activate } = task;
+  // The host restarts such a daemon only if it is still down, so no vote is at risk.
+  const needsOnlyStart = facts && !listens(facts) && !restartsHealthyDaemon(activate.spec, facts);
   return {
     name,
     isVoter: task.isVoter || declared.includes(name),
     // A daemon that does not answer is restarted like a live one: alone, and with a check of the quorum.
-    isAlive: mayBeWorking(name, facts),
+    isAlive: mayBeWorking(name, facts) && !needsOnlyStart,
     isMisnamed: formerId(name, facts) !== undefined,
     killsDaemons: task.killsDaemons,
     keepsRunning: task.keepsRunning ?? false,
