@@ -40,7 +40,7 @@ export function restartsDaemon(spec: ActivateSpec, facts: Facts): boolean {
 
 /** Returns whether the switch restarts the daemon even if that is up by then. */
 export function restartsHealthyDaemon(spec: ActivateSpec, facts: Facts): boolean {
-  if (spec.state === "absent" || facts.oldDaemon) return true;
+  if (spec.state === "absent" || spec.restart || facts.oldDaemon) return true;
   const { release } = facts;
   const isAsInstalled =
     (release.intact || release.current === spec.digest) &&

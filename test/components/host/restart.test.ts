@@ -67,6 +67,11 @@ describe("restartsDaemon", () => {
     expect(restartsDaemon(wanted, { ...found, ...facts })).toBe(false);
   });
 
+  it("is true where a run forces the restart of a daemon that is in order", () => {
+    expect(restartsDaemon(wanted, found)).toBe(false);
+    expect(restartsDaemon({ ...wanted, restart: true }, found)).toBe(true);
+  });
+
   it("is false where only files beside a running daemon change", () => {
     expect(restartsDaemon({ ...wanted, release: earlier() }, found)).toBe(false);
   });
