@@ -47,10 +47,10 @@ class Exchange:
         # A small body that has arrived already goes in one piece with its head.
         if self.sending is None and not self.body.done and 0 < len(client.buffer) <= KEPT:
             self._send_to(None)
+        upstream.reset_on_close(not self.body.done)
         upstream.send(head + bytes(self.kept) if self.kept else head)
         if self.body.done:
             return
-        upstream.reset_on_close(True)
         if self.sending is None:
             self._send_to(upstream)
         else:
@@ -131,13 +131,11 @@ class Exchange:
         self.answered, self.status = True, response.status
         self.upstream.patience = self.stall
         outgoing = reframe(self.request, response, body)
+        self.client.reset_on_close(not body.done)
         self.client.send(write_head(outgoing.first, [*outgoing.lines, *extra]))
         if body.done:
             return
-        sending = self.upstream.pump(body, self.client, tee=None if self.answer_start is None else self._keep_start, recode=outgoing.recode)
-        if not body.done:
-            self.client.reset_on_close(True)
-        await sending
+        await self.upstream.pump(body, self.client, tee=None if self.answer_start is None else self._keep_start, recode=outgoing.recode)
         if outgoing.end:
             self.client.send(outgoing.end)
 
