@@ -28,9 +28,9 @@ describe("a deploy", () =>
 
 describe("a trainer's switch", () =>
   days([
-    ["waits for the Mac's installation", 2, "w3 rests; deploy good; w1 finishes"],
+    ["does not wait for the Mac", 2, "w3 rests; deploy good; w1 finishes"],
     [
-      "follows a Mac that is installed after hours",
+      "is not disturbed by a Mac that is installed after hours",
       2,
       "w3 rests; deploy good; w1 finishes; two hours pass; install the Mac",
     ],
@@ -60,12 +60,12 @@ describe("a rollback", () =>
     ["takes back the deploy before a rejected fix", 1, `${DEPLOYED}; deploy idle; up; roll back`],
     ["takes back the deploy before a first installation", 1, `${DEPLOYED}; rent w4; up; roll back`],
     [
-      "keeps an idle worker drained whose switch it cancels",
+      "brings the target to an idle worker whose switch it cancels",
       3,
       "w2 rests; deploy good; deploy good; deploy good; w3 finishes; roll back with a run; install the Mac",
     ],
     [
-      "keeps a trainer off the withdrawn commit while the fix waits for the Mac",
+      "keeps a trainer off the withdrawn commit while nobody installs the fix on the Mac",
       3,
       `${DEPLOYED}; w1 finishes; roll back; install the Mac; deploy good; w1 finishes; two hours pass`,
     ],

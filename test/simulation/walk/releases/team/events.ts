@@ -23,7 +23,10 @@ export function changes(operator: Operator): Weighted<Event>[] {
   const { resting, broken } = fleet;
   const sound = fleet.workers.filter((name) => fleet.commitOn(name) && !broken.has(name));
   const busy = sound.filter((name) => fleet.hasJob(name));
-  const rental = fleet.workers.length < MOST_WORKERS ? [`w${fleet.workers.length + 1}`] : [];
+  const next = `w${fleet.workers.length + fleet.retired.size + 1}`;
+  const rental = fleet.workers.length < MOST_WORKERS ? [next] : [];
+  const { withoutSsh } = fleet.hosts;
+  const retirable = sound.length > 2 && fleet.retired.size === 0 ? sound : [];
   const rest = (name: string): void => {
     resting.add(name);
     fleet.endJob(name);
@@ -45,7 +48,7 @@ export function changes(operator: Operator): Weighted<Event>[] {
     ],
     [4, each(busy, "HOST finishes", (name) => fleet.endJob(name))],
     [
-      6,
+      3,
       when(
         mayInstall,
         event("install the Mac", () => operator.installMac()),
@@ -55,6 +58,9 @@ export function changes(operator: Operator): Weighted<Event>[] {
     [1, [event("half a day passes", () => operator.wait(12 * 60))]],
     [1, each(rental, "rent HOST", (name) => fleet.edit(name, {}))],
     [1, each(breakable, "HOST never starts", breakHost)],
+    [3, each(withoutSsh.size === 0 ? sound : [], "HOST loses SSH", (name) => withoutSsh.add(name))],
+    [2, each([...withoutSsh], "HOST answers again", (name) => withoutSsh.delete(name))],
+    [1, each(retirable, "retire HOST", (name) => fleet.retire(name))],
   ];
 }
 
@@ -71,7 +77,10 @@ export function commands(operator: Operator): Weighted<Event>[] {
   const earlier = commits.all.filter(
     (commit) => commit !== project.pin.commit && qualities.get(commit) === "good",
   );
-  const sound = fleet.workers.filter((name) => fleet.commitOn(name) && !fleet.broken.has(name));
+  const sound = fleet.workers.filter(
+    (name) => fleet.commitOn(name) && !fleet.broken.has(name) && fleet.isReachable(name),
+  );
+  const limits = [...sound, ...sound.map((name) => `${name},h2`).slice(-1), "w*"];
   const step = String(operator.labels.length + 1);
   const rollback = ["rollback", "--write"];
   const deployReadme = event("deploy README", () => deploy(fleet.push("README")));
@@ -82,7 +91,7 @@ export function commands(operator: Operator): Weighted<Event>[] {
       [event("deploy crashing and stop", () => operator.type(["deploy", fleet.push("crashing")]))],
     ],
     [2, when(qualities.get(commits.head) === "good", deployReadme)],
-    [1, each(sound, "deploy good on HOST", (name) => deploy(fleet.push("good"), "--limit", name))],
+    [3, each(limits, "deploy good on HOST", (name) => deploy(fleet.push("good"), "--limit", name))],
     [1, earlier.map((one) => event(`deploy ${parseInt(one)} again`, () => deploy(one)))],
     [2, [event("up", () => upWith({}))]],
     [1, each(sound, "up on HOST", (name) => operator.type(["up", "--limit", name]))],
@@ -98,5 +107,24 @@ export function commands(operator: Operator): Weighted<Event>[] {
     [1, [event("roll back with a run", () => operator.follow([...rollback, "--deploy"]))]],
     [1, [event("roll back and stop", () => operator.type(rollback))]],
     [1, each(sound, "roll back HOST", (name) => operator.type(["rollback", name]))],
+    [1, [event("deploy good and stop", () => operator.type(["deploy", fleet.push("good")]))]],
+    [
+      1,
+      [event("a colleague deploys", () => operator.asColleague(() => deploy(fleet.push("good"))))],
+    ],
+    [
+      1,
+      [
+        event("a colleague rolls back", () =>
+          operator.asColleague(() => operator.follow(rollback)),
+        ),
+      ],
+    ],
+    [
+      4,
+      operator.printed.map((words) =>
+        event(`run the printed ${words[0]}`, () => operator.runPrinted(words)),
+      ),
+    ],
   ];
 }

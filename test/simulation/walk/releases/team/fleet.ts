@@ -9,7 +9,7 @@ import { addMac, MAC, MAC_ENTRY } from "./mac";
 export const MINUTE = 60_000;
 const DAEMON_PATHS = ["ai-service"];
 /** The hosts look at their switches at this interval, which is shorter than a drain's lease. */
-const LOOK_MINUTES = 5;
+export const LOOK_MINUTES = 5;
 /** While a command waits, a training ends after every so many of its pauses. */
 const PAUSES_PER_JOB = 5;
 const MOST_PAUSES = 500;
@@ -23,10 +23,7 @@ export interface Version {
 export interface Job {
   readonly host: string;
   readonly runs: Version;
-  readonly leaderRuns: Version | undefined;
   readonly at: number;
-  /** The worker has had no job for this long. */
-  readonly idleMinutes: number;
 }
 
 export class TeamFleet extends ReleasingFleet {
@@ -37,7 +34,8 @@ export class TeamFleet extends ReleasingFleet {
   readonly broken = new Set<string>();
   /** Has every job that has begun, the oldest first. */
   readonly jobs: Job[] = [];
-  private readonly freeSince = new Map<string, number>();
+  /** These workers were given back, and have no entry any more. */
+  readonly retired = new Set<string>();
   private readonly adapted = new Set<SimulatedHost>();
   private pauses = 0;
 
@@ -74,11 +72,16 @@ export class TeamFleet extends ReleasingFleet {
     this.hosts.faults.set(name, "stopped");
   }
 
+  retire(name: string): void {
+    this.retired.add(name);
+    this.hosts.faults.set(name, "off");
+    delete this.entries[name];
+  }
+
   /** The daemon asks for its next job before the agent looks at the switch again. */
   endJob(name: string): void {
     if (!this.hasJob(name)) return;
     this.hosts.faults.delete(name);
-    this.freeSince.set(name, Date.now());
     this.giveWork();
   }
 
@@ -89,10 +92,8 @@ export class TeamFleet extends ReleasingFleet {
       if (!runs || this.hasJob(host) || this.resting.has(host)) continue;
       const { answers, pending } = this.hosts.host(host);
       if (!answers || pending.isDrained || this.qualities.get(runs.commit) === "idle") continue;
-      const at = Date.now();
-      const idleMinutes = (at - (this.freeSince.get(host) ?? at)) / MINUTE;
       this.hosts.faults.set(host, "training");
-      this.jobs.push({ host, runs, leaderRuns: this.versionOn(MAC), at, idleMinutes });
+      this.jobs.push({ host, runs, at: Date.now() });
     }
   }
 

@@ -1,11 +1,11 @@
 /** Types commands, follows what they print, and has the oracle judge each. */
 
 import { type Failure } from "../../search";
-import { TeamFleet } from "./fleet";
+import { LOOK_MINUTES, TeamFleet } from "./fleet";
 import { MAC } from "./mac";
 import { Oracle } from "./oracle";
 import { type Ended, Project } from "./project";
-import { commandsIn, includes } from "./screen";
+import { commandsIn, includes, isForOneDeploy } from "./screen";
 
 /** The operator ends no job, lifts no check, and does not keep the stack locked for hours. */
 const AVOIDED = /^--(end-jobs|skip-checks|allow-|wait-for-jobs)/;
@@ -18,6 +18,13 @@ const CONSENT: Readonly<Record<string, readonly string[]>> = {
 /** The operator follows at most this many printed commands in a row. */
 const PATIENCE = 3;
 
+/** A screen has printed this command, and nobody has run it yet. */
+interface Note {
+  readonly words: readonly string[];
+  readonly deploysOnVoters: number;
+  readonly changes: number;
+}
+
 export class Operator {
   readonly fleet = new TeamFleet();
   readonly project = new Project(this.fleet);
@@ -25,6 +32,7 @@ export class Operator {
   failure: Failure | undefined;
   /** The last command that a screen has printed for the Mac. It waits until somebody has the password at hand. */
   forMac: readonly string[] | undefined;
+  private notes: Note[] = [];
   private oracle = new Oracle(this.fleet, this.project);
   private last = { command: "", lines: [] as string[] };
 
@@ -45,8 +53,38 @@ export class Operator {
   }
 
   wait(minutes: number): void {
-    this.fleet.wait(minutes);
-    this.check(this.oracle.look());
+    for (let left = minutes; left > 0; left -= LOOK_MINUTES) {
+      this.fleet.wait(Math.min(left, LOOK_MINUTES));
+      this.check(this.oracle.look());
+    }
+  }
+
+  /** Returns the printed commands that are still right, or that a deploy on the voters has overtaken. */
+  get printed(): (readonly string[])[] {
+    const { wishes } = this.oracle;
+    return this.notes
+      .filter(
+        (one) => one.changes === wishes.changes || one.deploysOnVoters < wishes.deploysOnVoters,
+      )
+      .map(({ words }) => words);
+  }
+
+  /** Runs a command that a screen has printed some time ago. */
+  async runPrinted(words: readonly string[]): Promise<void> {
+    const note = this.notes.find((one) => one.words === words);
+    this.notes = this.notes.filter((one) => one !== note);
+    const writing = words[0] === "rollback" ? [...words, "--write"] : words;
+    if (note?.changes === this.oracle.wishes.changes) return void (await this.type(writing));
+    const judge = this.oracle.watchOutdated();
+    this.check(judge(await this.run(writing)));
+  }
+
+  /** A colleague works in another checkout, which is up to date, and does not push. */
+  async asColleague(work: () => Promise<unknown>): Promise<void> {
+    const { pin } = this.project;
+    this.project.pin = this.oracle.wishes.wanted;
+    await work();
+    this.project.pin = pin;
   }
 
   /** Runs a command, and then those that it prints, unless it is a plain `up` or has succeeded. */
@@ -69,10 +107,7 @@ export class Operator {
     const { oracle, project } = this;
     const { wanted } = oracle.wishes;
     const judge = oracle.watch(words);
-    const ended = await project.run(withConsent(words));
-    this.last = { command: `fleet ${words.join(" ")}`, lines: ended.text.split("\n") };
-    if (process.env["WALK_LOG"])
-      process.stderr.write(`\n== ${this.last.command}: exit code ${ended.code}\n${ended.text}`);
+    const ended = await this.run(words);
     this.check(judge(ended));
     const { step } = oracle.wishes.wanted;
     // No command edits the settings, so the operator reverts them, and leaves their folder alone.
@@ -80,13 +115,33 @@ export class Operator {
       project.pin = { ...project.pin, step };
       this.forMac = undefined;
     }
-    // A folder with withdrawn code has to be refused, but the Mac cannot know that a rollback is outdated.
+    // From now on, an earlier rollback of the Mac is run only as one of the printed commands.
     if (!oracle.wishes.isSame(wanted, oracle.wishes.wanted) && this.forMac?.includes("--rollback"))
       this.forMac = undefined;
-    const printed = commandsIn(ended.text).filter(([verb]) => verb === "install");
-    if (includes(words, MAC)) this.forMac = printed.at(-1) ?? this.forMac;
+    const printed = commandsIn(ended.text);
+    if (includes(words, MAC))
+      this.forMac = printed.filter(([verb]) => verb === "install").at(-1) ?? this.forMac;
+    this.keepForLater(ended.code === 2 ? [] : printed.filter(isForOneDeploy));
     this.wait(1);
     return ended;
+  }
+
+  private async run(words: readonly string[]): Promise<Ended> {
+    const ended = await this.project.run(withConsent(words));
+    this.last = { command: `fleet ${words.join(" ")}`, lines: ended.text.split("\n") };
+    if (process.env["WALK_LOG"])
+      process.stderr.write(`\n== ${this.last.command}: exit code ${ended.code}\n${ended.text}`);
+    return ended;
+  }
+
+  /** The operator keeps the last command of each kind. */
+  private keepForLater(commands: readonly (readonly string[])[]): void {
+    const { deploysOnVoters, changes } = this.oracle.wishes;
+    for (const words of commands)
+      this.notes = [
+        ...this.notes.filter((one) => one.words[0] !== words[0]),
+        { words, deploysOnVoters, changes },
+      ];
   }
 
   async installMac(): Promise<void> {
@@ -95,9 +150,8 @@ export class Operator {
     if (words) await this.type(words);
   }
 
-  /** Installs the Mac and lets every job end, after which the screens' promises have to be kept. */
-  async settle(): Promise<void> {
-    if (!this.failure && this.isPinDeployed) await this.installMac();
+  /** Lets every job end, after which the screens' promises have to be kept. Nobody installs the Mac for that. */
+  settle(): void {
     this.fleet.resting.clear();
     this.wait(10);
     for (const name of this.fleet.workers) this.fleet.endJob(name);

@@ -1,14 +1,16 @@
 /**
- * Judges the team's commands by what the operator asked for and was told, and by what the hosts run. It reads none of
- * the product's records. Its rules are these:
- * 1. The pin is the last commit that was asked for and not taken back. Code stays withdrawn until a run asks for it
- *    again, and is then untried.
- * 2. No job begins on withdrawn code, or on old code once the leader has the new, unless a screen has said so.
- * 3. Exit code 0 means that the wish is met, or will be, or that the missing command was printed.
+ * Judges the team's commands by what the operators asked for and were told, and by what the hosts run. It reads none of
+ * the product's records, and knows only the manual's five promises:
+ * 1. A rollback of code returns to the commit that most voters ran before that deploy, and never to rejected or withdrawn
+ *    code. A deploy that reached fewer can be taken back, but is no target.
+ * 2. A worker that a rollback has reached begins no job on the withdrawn code for 12 hours.
+ * 3. Once no command runs, an idle worker is kept from work for over 25 minutes only on withdrawn code.
+ * 4. A printed command for one deploy refuses after a later deploy.
+ * 5. What a screen says of a host's drain and switch is what that host does.
+ * Besides, the pin is what was deployed last, and exit code 0 means that the wish is met, or the missing command printed.
  */
 
 import { type TeamFleet, type Version } from "./fleet";
-import { MAC } from "./mac";
 import { type Ended, type Project, type Run } from "./project";
 import { Promises } from "./promises";
 import { commandsIn, includes, statementsIn } from "./screen";
@@ -20,10 +22,11 @@ type Versions = ReadonlyMap<string, Version | undefined>;
 export class Oracle {
   readonly wishes: Wishes;
   private readonly promises: Promises;
-  /** This code was withdrawn and asked for again, and no canary has passed it since. */
+  /** The voters have gone back from this code. It was asked for again, and no canary has passed it since. */
   private readonly untried = new Set<string>();
-  private readonly rejected = new Set<string>();
-  private readonly sentBack = new Set<string>();
+  private readonly leftByVoters = new Set<string>();
+  /** No command has reached these hosts since the last rollback, so they may still take what it has withdrawn. */
+  private readonly unaware = new Set<string>();
   private seen: Versions;
   private judgedJobs = 0;
 
@@ -38,92 +41,126 @@ export class Oracle {
 
   /** Call this before a command, and the returned function after it. */
   watch(words: Words): (ended: Ended) => string[] {
-    const { wishes, promises, project } = this;
-    const [pin, before, wanted] = [project.pin, this.versions(), wishes.wanted];
+    const { fleet, wishes, promises, project } = this;
+    const [pin, before, changes] = [project.pin, this.versions(), wishes.changes];
     const [verb, name = "--"] = words;
     const named = verb !== "deploy" && !name.startsWith("--") ? name : undefined;
+    const isRollback = verb === "rollback" && !named;
+    const included = fleet.names.filter((host) => (named ? host === named : includes(words, host)));
     return (ended) => {
+      if (ended.code === 2) return this.judgeRefusal(words, pin, before, ended);
       // These jobs began while the command waited, and so before it had changed the wish.
-      const faults = [...this.judgeJobs(), ...ended.runs.flatMap((run) => this.follow(run))];
-      if (verb === "rollback" && !named) faults.push(...this.afterRollback(pin));
-      else faults.push(...this.afterOthers(words, pin, before, ended));
-      const isNewWish = !wishes.isSame(wanted, wishes.wanted);
-      if (isNewWish) promises.forget();
-      if (isNewWish) this.sentBack.clear();
-      if (verb !== "deploy" || ended.runs.length > 0)
-        for (const [host, statement] of statementsIn(ended.text)) promises.hear(host, statement);
-      const included = this.fleet.names.filter((host) =>
-        named ? host === named : includes(words, host),
-      );
-      for (const host of this.fleet.names)
-        if (isNewWish && !included.includes(host)) promises.leftOut.add(host);
-      if (ended.runs.length > 0) for (const host of included) promises.leftOut.delete(host);
-      if (verb === "rollback" && named) this.sendBack(named);
-      const unmet = ended.code === 0 ? included.filter((host) => !this.isMet(words, host)) : [];
+      const faults = [...this.judgeJobs(), ...(isRollback ? this.afterRollback(pin, before) : [])];
+      faults.push(...ended.runs.flatMap((run) => this.follow(run)));
+      if (!isRollback) faults.push(...this.afterOthers(words, pin, before, ended));
+      if (wishes.changes > changes) promises.forget();
+      const hasActed = verb !== "deploy" || ended.runs.length > 0;
+      const reached = hasActed ? included.filter((host) => fleet.isReachable(host)) : [];
+      for (const host of fleet.names)
+        if (reached.includes(host)) this.unaware.delete(host);
+        else if (isRollback) this.unaware.add(host);
+      promises.afterCommand(reached, isRollback);
+      for (const [host, statement] of hasActed ? statementsIn(ended.text) : [])
+        promises.hear(host, statement);
+      const unmet = ended.code === 0 ? reached.filter((host) => !this.isMet(words, host)) : [];
       const unsaid = unmet.filter((host) => !this.isProvidedFor(host, ended));
       if (unsaid.length > 0)
         faults.push(`exit code 0 although the wish is unmet: ${unsaid.join()}`);
-      if (ended.code === 2) faults.push("a command is refused as wrong usage: see its error");
-      return [...faults, ...this.look()];
+      return [...faults, ...this.judgeReturns()];
     };
   }
 
-  /** Judges what the hosts have done since the last look. */
+  /** Call this before a printed command that a later deploy has overtaken, and the returned function after it. */
+  watchOutdated(): (ended: Ended) => string[] {
+    const [pin, before] = [this.project.pin, this.versions()];
+    return ({ code }) =>
+      code === 0 || this.hasChanged(pin, before) ? ["promise 4, an outdated command acts"] : [];
+  }
+
+  /** Judges what the hosts have done by themselves since the last look. */
   look(): string[] {
-    const [before, now] = [this.seen, (this.seen = this.versions())];
-    const returned = [...now].filter(
-      ([host, runs]) =>
-        runs && this.wishes.isWithdrawn(runs) && !this.wishes.hasSameCode(before.get(host), runs),
+    const { promises, wishes, fleet } = this;
+    const switches = [...this.seen].flatMap(([host, ran]) =>
+      ran && host in fleet.entries && !wishes.isSame(fleet.versionOn(host), ran)
+        ? promises.judgeSwitch(host, ran)
+        : [],
     );
-    return [...returned.map(([host]) => `withdrawn code returns: ${host}`), ...this.judgeJobs()];
+    return [...switches, ...this.judgeReturns(), ...this.judgeJobs(), ...promises.judgeDrains()];
   }
 
   /** Call this once every job has ended, and the workers have had the time to switch. */
   brokenPromises(): string[] {
-    const { fleet, wishes } = this;
-    if (!wishes.isSame(fleet.versionOn(MAC), wishes.wanted)) return [];
+    const { fleet } = this;
     return fleet.workers
       .filter((host) => this.promises.willSwitch(host) && !fleet.broken.has(host))
-      .filter((host) => !this.promises.leftOut.has(host))
-      .filter((host) => !wishes.isSame(fleet.versionOn(host), wishes.wanted))
-      .map((host) => `a promised switch does not happen: ${host}`);
+      .map((host) => `promise 5, a promised switch does not happen: ${host}`);
   }
 
   private versions(): Versions {
     return new Map(this.fleet.names.map((host) => [host, this.fleet.versionOn(host)]));
   }
 
+  private hasChanged(pin: Version, before: Versions): boolean {
+    return (
+      JSON.stringify([pin, ...before]) !== JSON.stringify([this.project.pin, ...this.versions()])
+    );
+  }
+
+  private judgeReturns(): string[] {
+    const [before, now] = [this.seen, (this.seen = this.versions())];
+    return [...now].flatMap(([host, runs]) => {
+      const isNew = runs && !this.wishes.hasSameCode(before.get(host), runs);
+      const returns = isNew && this.wishes.isWithdrawn(runs) && !this.unaware.has(host);
+      return returns ? `promise 1, withdrawn code returns: ${host}` : [];
+    });
+  }
+
   private judgeJobs(): string[] {
     const jobs = this.fleet.jobs.slice(this.judgedJobs);
     this.judgedJobs += jobs.length;
-    return jobs.flatMap((job) => this.promises.judge(job, this.project.pin));
+    return jobs.flatMap((job) => this.promises.judgeJob(job));
+  }
+
+  /** Only a rollback may refuse, while a host is missing. It then changes nothing, and prints both ways on. */
+  private judgeRefusal([verb]: Words, pin: Version, before: Versions, { text }: Ended): string[] {
+    const { fleet } = this;
+    const isMissing = fleet.retired.size > 0 || fleet.names.some((one) => !fleet.isReachable(one));
+    if (verb !== "rollback" || !isMissing || this.hasChanged(pin, before))
+      return ["a command is refused as wrong usage: see its error"];
+    const verbs = commandsIn(text).map(([first]) => first);
+    return verbs.includes("rollback") && verbs.includes("deploy")
+      ? []
+      : ["a refusal has no way on"];
   }
 
   /** Learns from one run what has become of its code. */
   private follow({ asked, activations }: Run): string[] {
     const { commits } = this.fleet;
     const code = commits.codeOf(asked.commit);
-    if (this.wishes.withdrawn.delete(code)) this.untried.add(code);
+    this.wishes.withdrawn.delete(code);
+    if (this.leftByVoters.delete(code)) this.untried.add(code);
     return activations.flatMap(({ host, from, isSoaked, outcome }) => {
-      if (from === undefined || commits.codeOf(from) === code) return [];
-      if (outcome === "rolled-back") this.rejected.add(code);
-      if (outcome !== "ok") return [];
-      if (isSoaked) for (const set of [this.untried, this.rejected]) set.delete(code);
+      if (from === undefined || commits.codeOf(from) === code || outcome !== "ok") return [];
+      if (isSoaked) this.untried.delete(code);
       return this.untried.has(code) ? [`withdrawn code returns without a canary: ${host}`] : [];
     });
   }
 
-  private afterRollback(before: Version): string[] {
+  private afterRollback(old: Version, before: Versions): string[] {
     const { wishes, fleet } = this;
-    const isRejected = this.rejected.has(fleet.commits.codeOf(before.commit));
-    const targets = wishes.targets(!wishes.isSame(before, wishes.wanted) && !isRejected);
+    const [targets, { pin }, voter] = [wishes.targets(), this.project, fleet.versionOn("h3")];
     const [usual = wishes.wanted] = targets;
-    const { commit } = this.project.pin;
     // Without a deploy to take back, the pin may stay as it is.
-    if (usual === wishes.wanted && commit === before.commit) return [];
-    const target = targets.find((one) => one.commit === commit);
-    wishes.rolledBack(target ?? usual);
-    return target ? [] : [wrongPin("a rollback", commit, usual.commit)];
+    if (wishes.isSame(usual, wishes.wanted) && pin.commit === old.commit && !wishes.isTrial)
+      return (wishes.rolledBack(usual), []);
+    const fitting = targets.filter((one) => wishes.hasSameCode(one, pin));
+    const target = fitting.find((one) => wishes.isSame(voter, one)) ?? fitting[0];
+    const ran = before.get("h3");
+    if (ran && !wishes.hasSameCode(voter, ran))
+      this.leftByVoters.add(fleet.commits.codeOf(ran.commit));
+    wishes.rolledBack({ ...(target ?? usual), commit: (target ? pin : usual).commit });
+    if (!target) return [`promise 1, ${wrongPin("a rollback", pin.commit, usual.commit)}`];
+    return wishes.hasSameCode(voter, target) ? [] : ["promise 1, a voter has not gone back"];
   }
 
   private afterOthers(words: Words, old: Version, before: Versions, ended: Ended): string[] {
@@ -132,33 +169,28 @@ export class Oracle {
     const commit = (verb === "deploy" ? fleet.commits.find(ref) : undefined) ?? old.commit;
     const asked = { ...old, commit };
     const isAsked = (one?: Version) => one?.commit === commit && one.step === asked.step;
-    const hasArrived = [...before].some(
-      ([host, ran]) => ran && !isAsked(ran) && isAsked(fleet.versionOn(host)),
-    );
-    if (hasArrived && ended.runs.length > 0) this.wishes.deployed(asked);
     const attempts = ended.runs.flatMap((run) => (isAsked(run.asked) ? run.activations : []));
+    const hasArrived = attempts.some(
+      ({ host }) =>
+        before.get(host) && !isAsked(before.get(host)) && isAsked(fleet.versionOn(host)),
+    );
     const isRejected = attempts.some(({ outcome }) => outcome === "rolled-back");
     const pinned = project.pin.commit;
+    const isPromised =
+      pinned === commit && /switches by itself/.test(ended.text.replace(/\s+/g, " "));
+    if (hasArrived || (isPromised && attempts.length > 0))
+      this.wishes.deployed(asked, [fleet.versionOn("h2"), fleet.versionOn("h3")]);
     const right = hasArrived ? [commit] : isRejected ? [old.commit] : [commit, old.commit];
     if (!right.includes(pinned))
       return [wrongPin(isRejected ? "a rejection" : "a deploy", pinned, right[0] ?? "")];
     const hasFailed = isRejected || attempts.some(({ outcome }) => outcome === "failed");
     const ships = ([first, second = ""]: Words) => first === "deploy" && commit.startsWith(second);
-    return pinned === commit || hasFailed || commandsIn(ended.text).some(ships)
+    const isBlocked = fleet.names.some((one) => includes(words, one) && !fleet.isReachable(one));
+    return pinned === commit || hasFailed || isBlocked || commandsIn(ended.text).some(ships)
       ? []
       : [
           `a deploy is dropped: no host has tried commit ${parseInt(commit)}, and no command ships it`,
         ];
-  }
-
-  private sendBack(host: string): void {
-    const { fleet, wishes, sentBack } = this;
-    this.promises.leftOut.add(host);
-    sentBack.add(host);
-    const staying = fleet.names.filter(
-      (one) => !sentBack.has(one) && wishes.isSame(fleet.versionOn(one), wishes.wanted),
-    );
-    if (sentBack.size >= staying.length) wishes.doubt();
   }
 
   private isMet([verb, name = ""]: Words, host: string): boolean {
@@ -167,10 +199,8 @@ export class Oracle {
     if (verb === "up") return wishes.isSame(runs, this.project.pin);
     if (verb === "deploy")
       return wishes.isSame(runs, { ...this.project.pin, commit: fleet.commits.find(name) ?? "" });
-    if (verb === "rollback" && name === host)
-      return wishes.isRolledBack || !wishes.isSame(runs, wishes.wanted);
-    // A host without a release has nothing to take back.
-    return !runs || wishes.isSame(runs, wishes.wanted);
+    // A rollback only has to take hosts off what is withdrawn, and the Mac gets the folder that it was given.
+    return verb === "install" || name === host || !runs || !wishes.isWithdrawn(runs);
   }
 
   /** Returns whether the host changes by itself, or by a command on this screen. */

@@ -1,12 +1,13 @@
-/** Remembers what the screens have said of each worker, and judges the jobs that begin by that. */
+/** Judges what the workers do between commands, by the promises about drains and switches. */
 
 import { type Job, MINUTE, type TeamFleet, type Version } from "./fleet";
-import { MAC } from "./mac";
 import { type Statement } from "./screen";
 import { type Wishes } from "./wishes";
 
 /** A stated time may be missed by this much, because a command takes time too. */
 const SLACK_MINUTES = 2;
+const DRAIN_MINUTES = 12 * 60 - SLACK_MINUTES;
+const IDLE_MINUTES = 25;
 
 interface Told extends Statement {
   readonly at: number;
@@ -14,60 +15,86 @@ interface Told extends Statement {
   readonly runs: Version | undefined;
 }
 
+const minutesSince = (time: number, now = Date.now()): number => (now - time) / MINUTE;
+
 export class Promises {
   private readonly told = new Map<string, Told>();
-  /** The operator has left these hosts out, or sent them back by name, and no run has included them since. */
-  readonly leftOut = new Set<string>();
-  /** Has the release with which each worker went back to work, after its stated wait for the Mac. */
-  private readonly hasWaited = new Map<string, Version>();
+  /** Says for each worker when a rollback has reached it last, and which code was withdrawn then. */
+  private readonly reached = new Map<string, { readonly at: number; readonly runs: Version }>();
+  /** These workers ran withdrawn code when a command reached them last, and have heard of nothing since. */
+  private readonly heldOn = new Map<string, Version>();
+  private readonly idleSince = new Map<string, number>();
 
   constructor(
     private readonly fleet: TeamFleet,
     private readonly wishes: Wishes,
   ) {}
 
-  /** What was said of an earlier wish excuses nothing. */
+  /** What was said of an earlier wish no longer holds. */
   forget(): void {
     this.told.clear();
-    this.leftOut.clear();
   }
 
   hear(host: string, statement: Statement): void {
-    const runs = this.fleet.versionOn(host);
-    // That a host has missed one run takes back nothing that was said before.
-    if (statement.kind === "late" && this.about(host, runs)) return;
-    this.told.set(host, { ...statement, at: Date.now(), runs });
+    this.told.set(host, { ...statement, at: Date.now(), runs: this.fleet.versionOn(host) });
+  }
+
+  /** Notes that a command has ended, and which workers it could reach. */
+  afterCommand(reached: readonly string[], isRollback: boolean): void {
+    this.idleSince.clear();
+    for (const host of reached) {
+      const runs = this.fleet.versionOn(host);
+      if (runs && this.wishes.isWithdrawn(runs)) this.heldOn.set(host, runs);
+      else this.heldOn.delete(host);
+      if (!runs || !this.wishes.isWithdrawn(runs)) this.reached.delete(host);
+      else if (isRollback) this.reached.set(host, { at: Date.now(), runs });
+    }
   }
 
   /** Returns whether the host was said to switch by itself, and still has the time for that. */
   willSwitch(host: string): boolean {
     const told = this.about(host, this.fleet.versionOn(host));
-    return told?.kind === "drained" && !told.isHeld && !hasExpired(told, Date.now());
+    return !!told?.switches && minutesSince(told.at) < DRAIN_MINUTES;
   }
 
-  /** @param pin a job may always begin on the code that the operator asks for at present */
-  judge(job: Job, pin: Version): string[] {
-    const { wishes } = this;
-    const { host, runs, leaderRuns, at } = job;
-    const told = this.about(host, runs);
-    if (this.leftOut.has(host)) return [];
-    if (told && (told.kind === "stays" || hasExpired(told, at))) return [];
+  judgeJob({ host, runs, at }: Job): string[] {
     const place = `${host} on commit ${parseInt(runs.commit)}`;
-    if (wishes.isWithdrawn(runs)) return [`a job begins on withdrawn code: ${place}`];
-    if (wishes.isSame(runs, wishes.wanted) || wishes.isSame(runs, pin)) return [];
-    if (!wishes.isSame(leaderRuns, wishes.wanted))
-      return told?.kind === "drained" && !this.hasWaitedForMac(job, told)
-        ? [`a drained worker claims while the Mac is behind: ${place}`]
-        : [];
-    const isOld = !wishes.hasSameCode(runs, wishes.wanted);
-    return told?.kind === "drained" || (isOld && !told)
-      ? [`a job begins on old code: ${place}, although ${MAC} has the new`]
+    const [reached, told] = [this.reached.get(host), this.about(host, runs)];
+    const isWithdrawn =
+      this.wishes.isWithdrawn(runs) && this.wishes.hasSameCode(reached?.runs, runs);
+    if (reached && isWithdrawn && minutesSince(reached.at, at) < DRAIN_MINUTES)
+      return [`promise 2, a job begins on withdrawn code: ${place}`];
+    const isSaidToWait = told?.isDrained && minutesSince(told.at, at) < DRAIN_MINUTES;
+    return isSaidToWait
+      ? [`promise 5, a job begins although the screen said drained: ${place}`]
       : [];
   }
 
-  private hasWaitedForMac({ host, runs, idleMinutes }: Job, { minutes }: Told): boolean {
-    if (idleMinutes >= minutes - SLACK_MINUTES) this.hasWaited.set(host, runs);
-    return this.wishes.isSame(this.hasWaited.get(host), runs);
+  /** Judges a worker's change of its release while no command ran. */
+  judgeSwitch(host: string, from: Version | undefined): string[] {
+    const isSaidToStay = this.about(host, from)?.switches === false;
+    return isSaidToStay ? [`promise 5, a host switches although the screen said not: ${host}`] : [];
+  }
+
+  /** Judges the drains. Call this at every look of the hosts. */
+  judgeDrains(): string[] {
+    const { fleet, wishes, idleSince } = this;
+    return fleet.workers.flatMap((host) => {
+      const runs = fleet.versionOn(host);
+      const isKeptIdle =
+        runs &&
+        !fleet.hasJob(host) &&
+        fleet.hosts.host(host).answers &&
+        fleet.drained.includes(host);
+      if (!isKeptIdle) return (idleSince.delete(host), []);
+      if (this.about(host, runs)?.isDrained === false)
+        return `promise 5, a host is drained although the screen said that it works: ${host}`;
+      if (!idleSince.has(host)) idleSince.set(host, Date.now());
+      const mayBeIdle = wishes.isWithdrawn(runs) || wishes.isSame(this.heldOn.get(host), runs);
+      return mayBeIdle || minutesSince(idleSince.get(host) ?? 0) <= IDLE_MINUTES
+        ? []
+        : `promise 3, an idle worker is kept from work: ${host} on commit ${parseInt(runs.commit)}`;
+    });
   }
 
   private about(host: string, runs: Version | undefined): Told | undefined {
@@ -75,6 +102,3 @@ export class Promises {
     return told && runs && this.wishes.isSame(told.runs, runs) ? told : undefined;
   }
 }
-
-const hasExpired = ({ at, hours }: Told, now: number): boolean =>
-  now >= at + (hours * 60 - SLACK_MINUTES) * MINUTE;

@@ -5,68 +5,52 @@ export const RUN_BEGINS = "Updating (stack):";
 
 const HOST = String.raw`[hw]\d+`;
 const HOSTS = `${HOST}(?:, ${HOST})*`;
-const OUTCOME = "failed|unreachable|held|deferred";
 
-const PROMISE = "claims nothing new";
-const STAYS = /^(failed|unreachable)|will not switch by itself|works on with an older release/;
-
-/** Each of these matches some hosts, and what is said of them. A later one says more than an earlier one. */
-const RECAP_LINE = new RegExp(
-  String.raw`^ *(?<said>${OUTCOME}) +(?:\d+ )?(?<hosts>${HOSTS})`,
-  "gm",
-);
+/** Each of these matches some hosts, and what is said of them. */
 const TABLE_ROW = new RegExp(
-  String.raw`^(?<hosts>${HOST}) +(?<said>(?:done|${OUTCOME})\b.*(?:\n +.*)*)`,
+  String.raw`^(?<hosts>${HOST}) +(?<said>(?:done|unchanged|failed|held|deferred)\b.*(?:\n +.*)*)`,
   "gm",
 );
-const NOTICE = new RegExp(`(?<hosts>${HOSTS}): (?<said>${PROMISE}|will not switch by itself)`, "g");
-const EXPIRY = /\b(\d+) hours\b/;
-const WAIT_FOR_MAC = /\b(\d+) minutes\b/;
+const NOTICE = new RegExp(
+  `(?<hosts>${HOSTS}): (?<said>(?:claims nothing|will not switch|keeps its pending|the pending switch is|works on with)[^;]*)`,
+  "g",
+);
+const DRAINED = /claims nothing new/;
+const SWITCHES = /(switches|goes back) by itself|keeps its pending switch/;
+const WORKS = /works on|will not switch by itself|is cancelled/;
 
-const FLAG = String.raw` --(?:limit|stack|folder) [\w,'*-]+| --[\w-]+`;
-const COMMAND = new RegExp(String.raw`npx fleet (up|install \w+|deploy \w+)\b((?:${FLAG})*)`, "g");
-const WAY_BACK = /^To go back\b.*$/gm;
+const FLAG = String.raw` --(?:limit|stack|folder|for) [\w,'*:.-]*[\w*']| --[\w-]+`;
+const COMMAND = new RegExp(
+  String.raw`npx fleet (up|rollback(?: ${HOST})*|install \w+|deploy \w+)\b((?:${FLAG})*)`,
+  "g",
+);
+const WAY_BACK = /^To (go|take) back\b.*$/gm;
 const PLACEHOLDER = "COMMIT";
 
+/** Either field is undefined if the screen does not say. */
 export interface Statement {
-  /**
-   * `drained`: it takes no job on its present release. `stays`: it goes on with that release. `late`: it has not changed
-   * yet, and nothing more is said.
-   */
-  readonly kind: "drained" | "stays" | "late";
-  /** It needs another command to change. */
-  readonly isHeld: boolean;
-  /** The drain ends after this time. */
-  readonly hours: number;
-  /** The drain waits this long for the Mac's installation. */
-  readonly minutes: number;
+  /** The host takes no job on its present release. */
+  readonly isDrained: boolean | undefined;
+  /** It leaves that release without another command. */
+  readonly switches: boolean | undefined;
 }
 
-/** Returns what a screen says of each host that it names. */
+/** Returns what a screen says of each host's drain and switch. A later sentence replaces an earlier one. */
 export function statementsIn(text: string): Map<string, Statement> {
-  const ending = text.replace(/^Plan:[^]*/m, sinceRun);
-  const flowing = inOneLine(ending);
-  const numberOf = (phrase: RegExp) => Number(phrase.exec(flowing)?.[1] ?? Infinity);
-  const limits = { hours: numberOf(EXPIRY), minutes: numberOf(WAIT_FOR_MAC) };
-  const found = [
-    ...ending.matchAll(TABLE_ROW),
-    ...ending.matchAll(RECAP_LINE),
-    ...flowing.matchAll(NOTICE),
-  ];
+  const ending = text
+    .replace(/^Plan:[^]*/m, sinceRun)
+    .replace(/^HOST +PLAN[^]*^(?=HOST +RESULT)/m, "");
+  const found = [...ending.matchAll(TABLE_ROW), ...inOneLine(ending).matchAll(NOTICE)];
   const statements = new Map<string, Statement>();
   for (const { hosts = "", said = "" } of found.map(({ groups }) => groups ?? {})) {
-    const kind = kindOf(inOneLine(said));
-    const isHeld = said.startsWith("held");
-    if (kind)
-      for (const host of hosts.split(", ")) statements.set(host, { kind, isHeld, ...limits });
+    const [isDrained, switches, works] = [DRAINED, SWITCHES, WORKS].map((one) =>
+      one.test(inOneLine(said)),
+    );
+    if (!isDrained && !switches && !works) continue;
+    for (const host of hosts.split(", "))
+      statements.set(host, { isDrained: isDrained || (switches ? undefined : false), switches });
   }
   return statements;
-}
-
-function kindOf(said: string): Statement["kind"] | undefined {
-  if (said.includes(PROMISE)) return "drained";
-  if (STAYS.test(said)) return "stays";
-  return said.startsWith("done") ? undefined : "late";
 }
 
 const inOneLine = (text: string): string => text.replace(/\s+/g, " ");
@@ -81,6 +65,12 @@ export function commandsIn(text: string): string[][] {
     .map(([, verb, flags]) => `${verb}${flags}`.replaceAll("'", "").split(" "))
     .filter((words) => !words.includes(PLACEHOLDER));
 }
+
+/** Returns whether a printed command is one of those that have to refuse after a later deploy. */
+export const isForOneDeploy = ([verb, ...words]: readonly string[]): boolean =>
+  verb === "rollback" ||
+  words.includes("--rollback") ||
+  (verb === "deploy" && (words.includes("--limit") || words.includes("--wait-for-canary")));
 
 /** Returns whether a command's `--limit`, if it has one, includes the host. */
 export function includes(words: readonly string[], host: string): boolean {

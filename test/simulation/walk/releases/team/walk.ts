@@ -25,7 +25,7 @@ const search = new Search<Operator, Event>({
         operator.wait(10);
         if (operator.failure) break;
       }
-      await operator.settle();
+      operator.settle();
       return operator.failure;
     } finally {
       operator.project.remove();

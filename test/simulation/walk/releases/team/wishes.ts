@@ -1,40 +1,41 @@
-/** Remembers what the operator has deployed and taken back, and so what the fleet should run. */
+/** Remembers what the operators have deployed and taken back, and so what the fleet should run. */
 
 import { type Commits } from "./commits";
 import { type Version } from "./fleet";
 
 interface Deploy {
   version: Version;
-  /** So many hosts were rolled back from it by name that it may count as taken back. */
-  isDoubtful?: boolean;
+  /** Most voters ran this before it. */
+  readonly before: Version;
+  isOnVoters: boolean;
+  /** A later run has asked for what the voters run, so a rollback may pass over it, or not. */
+  isReverted?: boolean;
 }
 
 export class Wishes {
   /** The code that was taken back, and that no run has asked for since. */
   readonly withdrawn = new Set<string>();
-  /** The first installation is at the bottom, and the wanted release at the top. */
-  private readonly deploys: Deploy[];
-  /** Says whether another rollback repeats the last one. After a commit to the README, it may do either. */
-  private repeats: "yes" | "no" | "either" = "no";
+  wanted: Version;
+  /** Counts the deploys that have reached a voter. */
+  deploysOnVoters = 0;
+  /** Counts every change of the wish. */
+  changes = 0;
+  /** The deploys since the last rollback, the oldest first. Without any, another rollback repeats the last one. */
+  private deploys: Deploy[] = [];
+  /** Most voters have run this last. */
+  private usual: Version;
 
   constructor(
     private readonly commits: Commits,
     first: Version,
   ) {
-    this.deploys = [{ version: first }];
+    this.wanted = this.usual = first;
   }
 
-  get wanted(): Version {
-    return this.top.version;
-  }
-
-  /** This is true from a rollback of the fleet until the next deploy. */
-  get isRolledBack(): boolean {
-    return this.repeats !== "no";
-  }
-
-  private get top(): Deploy {
-    return this.deploys.at(-1) as Deploy;
+  /** This is true if the last deploy has reached only workers. */
+  get isTrial(): boolean {
+    const last = this.deploys.at(-1);
+    return !!last && !last.isOnVoters && !last.isReverted;
   }
 
   hasSameCode(one: Version | undefined, other: Version): boolean {
@@ -50,42 +51,47 @@ export class Wishes {
     return this.withdrawn.has(this.commits.codeOf(commit));
   }
 
-  /** Notes that a host which had another release has taken this one. */
-  deployed(version: Version): void {
-    if (!this.isSame(version, this.wanted)) {
-      this.deploys.push({ version });
-      this.repeats = "no";
-    } else if (version.commit !== this.wanted.commit) {
-      this.top.version = version;
-      if (this.repeats === "yes") this.repeats = "either";
-    }
-  }
-
-  doubt(): void {
-    this.top.isDoubtful = true;
-  }
-
   /**
-   * Returns the releases that a rollback may lead to. The first is the usual one.
-   * @param isWaiting true if the pin has reached no host yet, so that taking only the pin back is right too
+   * Notes that a host which had another release has taken this one, or is going to.
+   * @param voters has what each voter runs now
    */
-  targets(isWaiting: boolean): Version[] {
-    const earlier: Version[] = [];
-    for (const { version, isDoubtful } of this.deploys.slice(0, -1).reverse()) {
-      if (!this.isWithdrawn(version)) earlier.push(version);
-      if (earlier.length > 0 && !isDoubtful) break;
+  deployed(version: Version, voters: readonly (Version | undefined)[]): void {
+    const having = voters.filter((one) => this.isSame(one, version)).length;
+    if (!this.isSame(version, this.wanted)) {
+      this.changes++;
+      if (this.isSame(version, this.usual))
+        for (const one of this.unfinished()) one.isReverted = true;
+      else this.deploys.push({ version, before: this.usual, isOnVoters: false });
     }
-    if (this.repeats === "yes" || earlier.length === 0) return [this.wanted];
-    return [...earlier, ...(isWaiting || this.repeats === "either" ? [this.wanted] : [])];
+    const last = this.deploys.at(-1);
+    if (last && having > 0 && this.isSame(last.version, version) && !last.isOnVoters) {
+      last.isOnVoters = true;
+      this.deploysOnVoters++;
+    }
+    this.wanted = version;
+    if (having * 2 > voters.length) this.usual = version;
+  }
+
+  /** Returns the releases that a rollback may lead to: what most voters ran before the last deploy. */
+  targets(): Version[] {
+    const standing = this.deploys.filter(({ isReverted }) => !isReverted).at(-1);
+    const last = this.deploys.at(-1);
+    const candidates = [standing?.before ?? this.usual, ...(last?.isReverted ? [this.usual] : [])];
+    return candidates.filter((one) => !this.isWithdrawn(one));
   }
 
   /** @param target one of `targets` */
   rolledBack(target: Version): void {
-    while (this.wanted !== target) {
-      if (!this.hasSameCode(this.wanted, target))
-        this.withdrawn.add(this.commits.codeOf(this.wanted.commit));
-      this.deploys.pop();
-      this.repeats = "yes";
-    }
+    const last = this.deploys.filter(({ before }) => this.isSame(before, target)).at(-1);
+    if (last && !this.hasSameCode(last.version, target))
+      this.withdrawn.add(this.commits.codeOf(last.version.commit));
+    if (!this.isSame(target, this.wanted)) this.changes++;
+    [this.wanted, this.usual, this.deploys] = [target, target, []];
+  }
+
+  /** Returns the last deploys, as far as most voters have not got them. */
+  private unfinished(): Deploy[] {
+    const reached = this.deploys.map(({ version }) => this.isSame(version, this.usual));
+    return this.deploys.slice(reached.lastIndexOf(true) + 1);
   }
 }
