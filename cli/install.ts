@@ -1,9 +1,11 @@
 /** `fleet install` runs the installer on a Mac, and asks for the password that its sudo needs. */
 
 import { Command, Option } from "commander";
+import { forOption } from "./forOption";
 import { notes } from "./helpText";
 import { type InstallOptions } from "./mac/install";
 import { inventoryOption, stackOption } from "./stack/settings";
+import { UsageError } from "./usageError";
 
 export function installCommand(): Command {
   return new Command("install")
@@ -22,6 +24,7 @@ export function installCommand(): Command {
         "force",
       ]),
     )
+    .addOption(forOption())
     .option("--force", "go ahead even if the folder's code was rejected or rolled back")
     .addOption(
       new Option(
@@ -42,6 +45,8 @@ export function installCommand(): Command {
       ),
     )
     .action(async (host: string, options: InstallOptions) => {
+      if (options.for !== undefined && !options.rollback)
+        throw new UsageError("--for needs --rollback; an installation has --folder instead");
       const { install } = await import("./mac/install");
       process.exitCode = await install(host, options);
     });

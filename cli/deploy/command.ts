@@ -1,6 +1,7 @@
 /** `fleet deploy` ships a branch, a tag or a commit. */
 
 import { Command } from "commander";
+import { forOption } from "../forOption";
 import { notes } from "../helpText";
 import { limitOption } from "../limitOption";
 import { type DeployOptions } from "./run";
@@ -13,6 +14,7 @@ export function deployCommand(): Command {
     .option("-n, --dry-run", "only show the plan")
     .option("--wait-for-canary", "if every worker is busy, wait for the first free one")
     .addOption(limitOption())
+    .addOption(forOption())
     .option("--details", "show every changed value and line in the plan")
     .option("-s, --stack <name>", "the stack (default: the selected one, or the only one)")
     .addHelpText(

@@ -27,11 +27,23 @@ export interface Deployment {
   readonly lockedMacs?: readonly string[];
   /** True if the run belongs to a rollback, and the stack has other settings than that has restored. */
   readonly hasOtherSettings?: boolean;
+  /** The ID of the deploy, for the `--for` of the commands that are printed before its run. */
+  readonly deployId?: string;
   /** True if the user has given `--yes`. @default false */
   readonly hasYes?: boolean;
   readonly hasRepair: boolean;
   /** Other stacks take their commit from this one (`p2p:shard`). */
   readonly hasOtherStacks: boolean;
+}
+
+export interface Deployed {
+  readonly code: number;
+  /** The hosts that run the commit in the end. It is undefined if there was no run. */
+  readonly updated?: readonly string[];
+  /** Set if no host has got the commit, because those that seemed free have failed, and these were busy. */
+  readonly stillBusy?: { readonly commit: string; readonly hosts: readonly string[] };
+  /** True if `keepsSettings` has prevented the run. */
+  readonly hasOtherSettings?: boolean;
 }
 
 /** Says how a deployment has ended. `pin` is the commit that the stack's file has in the end. */
@@ -78,9 +90,11 @@ export function hostsOn(commit: string, recap: RunRecap | undefined): string[] {
   return (recap?.commits ?? []).filter((one) => one.commit === commit).map(({ host }) => host);
 }
 
-/** Returns whether the commit was not rejected, and runs on some host, or will after a job. */
+/** Returns whether the commit was neither rejected nor rolled back, and runs on some host, or will after a job. */
 export const hasArrived = (commit: string, recap: RunRecap | undefined): boolean =>
-  !recap?.isRejected && hostsOn(commit, recap).length + (recap?.pendingHosts?.length ?? 0) > 0;
+  !recap?.isRejected &&
+  !recap?.isRolledBack &&
+  hostsOn(commit, recap).length + (recap?.pendingHosts?.length ?? 0) > 0;
 
 /** Returns the hosts whose jobs alone keep the commit from its trial. */
 export const busyCanaries = (hosts: readonly HostCommit[] = []): string[] =>

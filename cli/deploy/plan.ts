@@ -32,15 +32,19 @@ interface PlanRequest {
   readonly busy?: readonly string[];
 }
 
+/** Has the deployment with what its plan adds, or the exit code if there is no plan. */
+export type Planned =
+  | { readonly deployment: Deployment; readonly code?: undefined }
+  | { readonly deployment?: undefined; readonly code: number };
+
 /**
  * Previews the deployment, and prints its plan.
- * @returns the deployment with what the plan adds, or an exit code if there is no plan
  * @throws UsageError if it would take commits back although the user has named no ref
  */
 export async function showPlan(
   { stack, pin, compare, isNamed, mayWait, busy }: PlanRequest,
   deployment: Deployment,
-): Promise<Deployment | number> {
+): Promise<Planned> {
   const { target, stackFlag, limit } = deployment;
   tell(`Previewing ${target.commit.slice(0, 7)} on the hosts...`);
   const previewOnce = () =>
@@ -49,14 +53,14 @@ export async function showPlan(
       return signal.aborted ? INTERRUPTED : result;
     });
   const first = await previewOnce();
-  if (typeof first === "number") return first;
+  if (typeof first === "number") return { code: first };
   const awaited = busy ?? (mayWait ? busyCanaries(first?.commits) : []);
   const previewed = awaited[0] === undefined ? first : await asIfFree(awaited[0], previewOnce);
-  if (typeof previewed === "number") return previewed;
+  if (typeof previewed === "number") return { code: previewed };
   if (previewed === undefined) {
     checkLimit(stack, limit ?? []);
     tell("fleet: the preview has failed; nothing was changed");
-    return 1;
+    return { code: 1 };
   }
   if (previewed.wanted !== target.commit)
     throw new UsageError(
@@ -79,10 +83,11 @@ export async function showPlan(
   }
   const { leaving, entries: shown } = previewed.plan ?? {};
   const lockedMacs = macsToInstall(previewed, limit);
-  const [found, { hasOtherSettings }] = [first?.commits, previewed];
-  const planned = { ...deployment, leaving, shown, found, awaited, lockedMacs, hasOtherSettings };
+  const { hasOtherSettings, deployId } = previewed;
+  const learned = { leaving, shown, found: first?.commits, awaited, lockedMacs };
+  const planned = { ...deployment, ...learned, hasOtherSettings, deployId };
   if (awaited.length > 0) process.stdout.write(`${busyLines(planned, tableWidth()).join("\n")}\n`);
-  return planned;
+  return { deployment: planned };
 }
 
 /** The plan has to show what the user confirms, which is the run after the wait. */

@@ -1,12 +1,11 @@
 /** Renders the lines with which `fleet deploy` ends: the verdict, the problems, and what is left to do. */
 
-import { withOverrides, withFlags } from "../../components/fleet/overrides";
+import { withFlags } from "../../components/fleet/overrides";
 import { hostList } from "../../components/shared/hostList";
 import { describeTimes } from "../../components/fleet/report/progress";
-import { isCommitId } from "../operate/rollbackPlan";
-import { busyCanaries, type Deployment, type Ending, hasArrived, hostsOn } from "./deployment";
-import { waitCommands } from "./waitText";
-import { problemsOf, short, titleOf } from "./lines";
+import { adviceOf } from "./advice";
+import { type Deployment, type Ending, hasArrived, hostsOn } from "./deployment";
+import { problemsOf, titleOf } from "./lines";
 import { clip, wrap } from "../../components/shared/columns";
 import { lightOf } from "../../components/fleet/plan/outlook";
 import { counted } from "../../components/fleet/report/amounts";
@@ -103,6 +102,8 @@ function headline(deployment: Deployment, ending: Ending): string {
   if (ending.pin === "undecided") return describeUnfinished(deployment, ending.switching ?? []);
   const running = hostsOn(target.commit, ending.result);
   const count = running.length;
+  if (ending.result?.isRolledBack)
+    return `Not deployed: somebody has rolled back during the run of ${title}.`;
   if (count > 0 && ending.result?.isRejected)
     return `Not deployed: a canary has rejected ${title}. It still runs on ${hostList(running, 6)}.`;
   if (count === 0 && hasArrived(target.commit, ending.result))
@@ -130,62 +131,4 @@ function fit(problems: readonly string[], rows: number, width: number): string[]
   }
   const spare = problems.length < rows ? width : 0;
   return problems.map((line, index) => clip(line, width + (index === 0 ? spare : 0)));
-}
-
-function adviceOf(deployment: Deployment, ending: Ending, macs: readonly MacResult[]): string[] {
-  const { target, pinned, file, stackFlag, limit, hasRepair, hasOtherStacks } = deployment;
-  // What was allowed for some hosts must not reach all of them unasked.
-  const up = limit
-    ? `npx fleet up${stackFlag}`
-    : withFlags(withOverrides(`npx fleet up${stackFlag}`));
-  const [isNew, commit] = [target.commit !== pinned, short(target.commit)];
-  const when = (condition: boolean, line: string): string[] => (condition ? [line] : []);
-  const suspended = (until: string, applies = true): string[] =>
-    when(hasRepair && applies, `fleet repair and failover are suspended until ${until}.`);
-
-  if (ending.pin === "undecided")
-    return [
-      `${file} pins ${commit}. To go on: ${up}`,
-      ...when(isNew, `To go back: npx fleet deploy ${short(pinned)}${stackFlag}`),
-      ...suspended("one of these has run", isNew),
-    ];
-  const wait = busyCanaries(ending.result?.commits).length > 0 ? waitCommands(deployment) : [];
-  if (ending.pin === "old") {
-    const { unconfirmed } = ending;
-    const back = `${file} pins ${short(pinned)} again`;
-    if (unconfirmed === null)
-      return [`${back}${hasRepair && ending.result ? ", and fleet repair goes on" : ""}.`, ...wait];
-    const why =
-      typeof unconfirmed === "string" ? unconfirmed : `it would change ${hostList(unconfirmed, 2)}`;
-    return [
-      `${back}. That is not applied, because ${why}.`,
-      ending.wanted && isCommitId(ending.wanted)
-        ? `To pin the commit that it has gone back to: npx fleet deploy ${ending.wanted}${stackFlag}`
-        : `To see the changes and apply them: ${up}`,
-      ...wait,
-      ...suspended("then"),
-    ];
-  }
-  const { commits = [], members, pendingHosts = [] } = ending.result;
-  if (ending.result.isRejected)
-    return [`${file} pins rejected code. To replace it: npx fleet deploy COMMIT${stackFlag}`];
-  const back = `To go back: npx fleet rollback${stackFlag}`;
-  if (macs.some(({ hasSwitched }) => hasSwitched)) return [back];
-  if (macs.some(({ outcome }) => outcome === "failed"))
-    return [`${file} pins ${commit}. To go on: npx fleet deploy ${commit}${stackFlag}`, back];
-  const isBehind = commits.some(
-    (one) =>
-      one.commit !== target.commit && !members?.[one.host] && !pendingHosts.includes(one.host),
-  );
-  // `up` does not ask for a Mac's password.
-  const holdsMac = macs.some(({ outcome }) => outcome === "held");
-  const again = holdsMac ? `npx fleet deploy ${commit}${stackFlag}` : up;
-  return [
-    ...(wait.length > 0 ? wait : when(isBehind || holdsMac, `To update the other hosts: ${again}`)),
-    ...when(hasOtherStacks, "The fleet's other stacks get the commit with their next up."),
-    ...when(isNew, `Commit and push ${file}, or an up from another checkout takes ${commit} back.`),
-    ...(limit
-      ? suspended("an up without a limit", isNew)
-      : suspended("it is pushed, and their checkout has fetched it", isNew)),
-  ];
 }

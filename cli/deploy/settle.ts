@@ -15,7 +15,7 @@ export interface Settling {
   readonly edits: Edits;
 }
 
-/** Puts the old pin back if the new commit was rejected, or no host runs it. */
+/** Puts the old pin back if the new commit was rejected or rolled back, or no host runs it. */
 export async function settle(
   settling: Settling,
   { result: recap, code, interrupted = [] }: ProgramRun,
@@ -38,7 +38,8 @@ export async function settle(
   const pin = readPin(stack);
   const now = await preview(stack, pin.file, withCommit(pin, pinned));
   if (isAborted() || !(now ?? recap)) return { pin: "undecided" };
-  const arrived = recap?.isRejected ? undefined : lateArrival(target.commit, recap, now);
+  const arrived =
+    recap?.isRejected || recap?.isRolledBack ? undefined : lateArrival(target.commit, recap, now);
   if (arrived) return arrived;
   writeCommit(pin, pinned);
   // A run that has not finished has confirmed nothing.

@@ -3,6 +3,7 @@
 import { clip, wrap } from "../../components/shared/columns";
 import { flagOf, WAIT_FOR_JOBS, withOverrides } from "../../components/fleet/overrides";
 import { IDLE_GPU } from "../../components/fleet/report/awaitedJobs";
+import { forFlag } from "../../components/host/facts/deploys";
 import { hostList } from "../../components/shared/hostList";
 import { singleLine } from "../../components/shared/untrusted";
 import { shellWord } from "../../hosts/shellWord";
@@ -41,8 +42,8 @@ export function busyLines(
 }
 
 /** Returns the commands that ship the commit although the hosts are busy. */
-export function waitCommands({ target, limit, stackFlag, hasYes }: Deployment): string[] {
-  const rest = `${limit ? ` --limit ${shellWord(limit.join())}` : ""}${stackFlag}${hasYes ? " --yes" : ""}`;
+export function waitCommands({ target, limit, deployId, stackFlag, hasYes }: Deployment): string[] {
+  const rest = `${limit ? ` --limit ${shellWord(limit.join())}` : ""}${forFlag(deployId)}${stackFlag}${hasYes ? " --yes" : ""}`;
   const command = (flag: string) =>
     withOverrides(`npx fleet deploy ${target.commit} ${flag}${rest}`);
   return [

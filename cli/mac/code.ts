@@ -5,7 +5,8 @@ import { leads } from "../../components/fleet/leader/leadership";
 import { type Deploy } from "../../components/host/facts/deploys";
 import { awaitsRun, isArmed } from "../../components/host/facts/pending";
 import { codeOf, doubted, verdictOn } from "../../components/fleet/rollout/verdicts";
-import { collectVerdicts } from "../../components/fleet/rollout/verdictSources";
+import { FleetEvidence } from "../../components/fleet/membership/fleetEvidence";
+import { collectVerdicts, failuresOnWorkers } from "../../components/fleet/rollout/verdictSources";
 import { readState } from "../../components/fleet/state/read";
 import { type CodeVerdict } from "../../components/host/facts/verdicts";
 import { type PreparePresent } from "../../components/host/spec";
@@ -36,9 +37,14 @@ function verdictsOf({ folder, outputs, plan, facts }: FolderEvidence) {
       code: codeOf({ ...spec, python }, undefined),
     };
   });
-  const known = collectVerdicts(readState(outputs, "verdicts").verdicts, witnesses).code;
-  const fitting = witnesses.flatMap(({ code }) => verdictOn(code, known) ?? []);
-  return { known, own: verdictOn({ commit: spec.source?.commit ?? null }, fitting) };
+  const sources = { hosts: witnesses, evidence: evidenceOf({ plan, facts }) };
+  const known = collectVerdicts(readState(outputs, "verdicts").verdicts, sources).code;
+  const among = (verdicts: readonly CodeVerdict[]) =>
+    verdictOn(
+      { commit: spec.source?.commit ?? null },
+      witnesses.flatMap(({ code }) => verdictOn(code, verdicts) ?? []),
+    );
+  return { known, own: among(failuresOnWorkers(known, sources)) ?? among(known) };
 }
 
 /** Returns the verdict that makes the folder's code untried after it has failed on this Mac, if it was proven. */
@@ -54,7 +60,8 @@ export const commitIn = (folder: NodeFolder): string | null =>
 export function whyTakenBack(evidence: FolderEvidence): string | undefined {
   const { folder, plan, facts } = evidence;
   const [{ own }, commit] = [verdictsOf(evidence), commitIn(folder)];
-  if (own?.state === "rejected") return "a canary has rejected the code in its folder";
+  if (own?.state === "rejected")
+    return `a canary has rejected the code in its folder, on ${own.hosts?.join(" and ") ?? "a worker"}`;
   if (own?.state === "proven" || commit === null) return undefined;
   const rival = own?.hosts?.find((one) => one !== plan.coordinator && leads(one, facts.get(one)));
   if (rival) return `with the code in its folder, ${rival} has made itself a second leader`;
@@ -62,14 +69,16 @@ export function whyTakenBack(evidence: FolderEvidence): string | undefined {
     ([, { release }]) => release.rolledBackFrom?.commit === commit && release.goodCommit !== commit,
   );
   // Jobs may have kept every host from going back so far.
-  const who = left?.[0] ?? (deploysOf(evidence).isWithdrawn({ id: "", commit }) && "the fleet");
+  const who = left?.[0] ?? (deploysOf(evidence).fleet.isWithdrawnCode(commit) && "the fleet");
   return who
     ? `its folder has the commit ${commit.slice(0, 7)}, from which ${who} was rolled back`
     : undefined;
 }
 
-const deploysOf = ({ facts, plan }: FolderEvidence): Deploys =>
-  new Deploys(facts, plan.voters.declared);
+const evidenceOf = ({ plan, facts }: Pick<FolderEvidence, "plan" | "facts">): FleetEvidence =>
+  new FleetEvidence(plan, new Map([...facts].filter(([, { release }]) => release.good)));
+
+const deploysOf = (evidence: FolderEvidence): Deploys => new Deploys(evidenceOf(evidence));
 
 /** Returns the hosts that have other code than the folder, and no switch to its deploy. Those rolled back by name stay back. */
 export function hostsLeftBehind(evidence: FolderEvidence): string[] {
@@ -77,7 +86,7 @@ export function hostsLeftBehind(evidence: FolderEvidence): string[] {
   const id = manifestOf(evidence.folder).deploy?.to.id ?? "";
   return [...evidence.facts].flatMap(([name, { release, pendingSwitch }]) => {
     const isBack = release.rolledBackFrom && !release.rolledBackFrom.ofFleet;
-    const hasCode = deploys.isSameCode(release.goodCommit ?? null, commit);
+    const hasCode = deploys.on(name).isSameCode(release.goodCommit ?? null, commit);
     // A leader with a later deploy keeps a switch from happening.
     const isWanted = (pendingSwitch?.deploy ?? id) >= id;
     const switches = isWanted && isArmed(pendingSwitch) && !awaitsRun(pendingSwitch);

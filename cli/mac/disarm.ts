@@ -30,11 +30,11 @@ export async function disarmWorkers(
     pendingSwitch?.commit === commitIn(folder);
   const hosts = partition(managed, probes).reached.filter((one) => awaitsIt(one) || one.host.voter);
   const deploys = deploysIn(selection, probes);
-  const staysDrained = (one: Reached) => awaitsIt(one) && deploys.runsWithdrawn(one.host.name);
-  const requestFor = (one: Reached) => {
-    const host = { node: one.host.name, release: one.facts.release.current, leader: name };
-    return staysDrained(one) ? awaitRun(host, deploys.last) : { action: "cancel", verdicts };
-  };
+  const staysDrained = (one: Reached) => awaitsIt(one) && deploys.runsWithdrawnCode(one.host.name);
+  const requestFor = (one: Reached) =>
+    staysDrained(one)
+      ? awaitRun(one.host.name, deploys, selection.shardPlan)
+      : { action: "cancel", verdicts };
   const results = await withSsh((connector) =>
     Promise.all(
       hosts.map((one) => runAgent(one.host, one.facts, "pending", requestFor(one), connector)),

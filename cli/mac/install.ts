@@ -8,10 +8,10 @@ import { lockedFacts } from "../../components/host/sudoPassword";
 import { runInstaller } from "../../components/features/selfManaged/installer";
 import { type NodeFolder } from "../../components/features/selfManaged/packedFolder";
 import { clean } from "../../components/shared/untrusted";
+import { type ForOptions } from "../forOption";
 import { readFolder } from "../nodeFolder";
-import { deploysIn } from "../operate/fleetDeploys";
+import { deploysIn, refuseIfOvertaken } from "../operate/fleetDeploys";
 import { HostSelection, partition } from "../operate/hostSelection";
-import { surveyWithVoters } from "../operate/restart";
 import { INTERRUPTED, tell } from "../operate/results";
 import { moveOf } from "../operate/rollbackPlan";
 import { stepByName } from "../operate/rollbackSteps";
@@ -25,7 +25,7 @@ import { rollBackMac } from "./rollback";
 import { factsIn, releaseOn, surveyAll } from "./turn";
 import { NOT_UNLOCKED, unlock } from "./unlock";
 
-export interface InstallOptions extends InventoryOptions {
+export interface InstallOptions extends InventoryOptions, ForOptions {
   readonly check?: boolean;
   readonly uninstall?: boolean;
   readonly rollback?: boolean;
@@ -117,25 +117,31 @@ async function rollBack(name: string, options: InstallOptions): Promise<number> 
       `${name} does not have p2p_managed: installer`,
       `npx fleet rollback ${name}`,
     );
-  // The other voters know of the rollbacks that the Mac has missed.
-  const probes = await surveyWithVoters(selection);
+  // The other hosts know of the deploys and rollbacks that the Mac has missed.
+  const probes = await surveyAll(selection);
   const facts = factsOf(probes.get(name)) ?? lockedFacts(probes.get(name));
   if (!facts) {
     for (const { detail } of partition([host], probes).unusable) tell(name, detail);
     return NO_LOGIN;
   }
-  const step = moveOf(facts) && stepByName(facts, deploysIn(selection, probes));
-  if (step?.kind === "refuse") {
-    tell(name, `nothing was changed, because ${step.why}`);
+  const deploys = deploysIn(selection, probes);
+  refuseIfOvertaken(deploys, options, true);
+  const [move, step] = [moveOf(facts), stepByName(facts, deploys.on(name))];
+  const isOvertaken = options.for !== undefined && deploys.keepsLaterDeploy(name, options.for);
+  const why = isOvertaken ? "it has a later deploy" : move && step.kind === "refuse" && step.why;
+  if (why) {
+    tell(name, `nothing was changed, because ${why}`);
     return 1;
   }
+  const pinned = selection.settings.source?.commit;
+  const agrees = move?.to.commit === pinned && move?.from.commit !== pinned;
+  const next = agrees
+    ? `The stack's file agrees with the rollback. To renew the folder: ${upCommand(options)}`
+    : "The next run renews it; restore the stack's commit and settings before that.";
   return withRoot(host, async (asRoot) => {
     const { outcome, detail } = await rollBackMac(selection, { host, facts }, asRoot, options);
     tell(name, detail);
-    if (outcome === "done")
-      process.stdout.write(
-        `Its folder in the stack is unchanged. Once the stack's settings agree with the rollback: ${upCommand(options)}\n`,
-      );
+    if (outcome === "done") process.stdout.write(`Its folder in the stack is unchanged. ${next}\n`);
     return outcome === "done" ? 0 : 1;
   });
 }

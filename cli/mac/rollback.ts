@@ -8,7 +8,7 @@ import { type RestartOptions } from "../operate/options";
 import { type HostResult, type OperationReport, resultOf, tell } from "../operate/results";
 import { restartRequest } from "../operate/restart";
 import { describeMove } from "../operate/rollbackPlan";
-import { type RollbackStep } from "../operate/rollbackSteps";
+import { type RollbackPlan, type RollbackStep } from "../operate/rollbackSteps";
 import { installCommandLine, NEEDS_PASSWORD, releaseOn, takeTurn, type MacResult } from "./turn";
 
 /** Returns the chosen Macs that need a password and have a release, with the facts that a probe gets without root. */
@@ -24,7 +24,8 @@ export function planForMac(
   { host: { name: host }, facts }: Reached,
   step: RollbackStep,
 ): HostResult {
-  if (step.kind === "stay") return { host, outcome: "unchanged", detail: step.why };
+  if (step.kind === "stay" || step.kind === "leave")
+    return { host, outcome: "unchanged", detail: step.why };
   // If a version before 0.10.0 has installed it, only root can read which release it had before.
   const isUnknown = !facts.history?.length;
   if (step.kind === "return" || isUnknown) {
@@ -57,11 +58,11 @@ export async function withMacsRolledBack(
   selection: HostSelection,
   macs: readonly Reached[],
   report: OperationReport,
-  deploy: Deploy | undefined,
+  { rollback: deploy, id }: RollbackPlan,
   options: RestartOptions,
 ): Promise<OperationReport> {
   if (!report.confirmed) return report;
-  const flags = ["--rollback", ...(options.endJobs ? ["--end-jobs"] : [])];
+  const flags = ["--rollback", "--for", id, ...(options.endJobs ? ["--end-jobs"] : [])];
   const hosts: MacResult[] = [];
   const isInterrupted = (): boolean => report.interrupted || hosts.some((one) => one.interrupted);
   for (const row of report.hosts) {

@@ -2,6 +2,7 @@
 
 import { Command, Option } from "commander";
 import { splitPatterns } from "../../components/fleet/limit";
+import { forOption } from "../forOption";
 import { notes } from "../helpText";
 import { applyLimit, limitOption } from "../limitOption";
 import { inventoryOption, stackOption } from "../stack/settings";
@@ -46,6 +47,7 @@ export function rollbackCommand(): Command {
     )
     .argument("[hosts...]", `${HOSTS} (default: the hosts of the last deploy)`)
     .option("--end-jobs", END_JOBS)
+    .addOption(forOption())
     .option("--write", "put the old commit back into the stack's file without asking")
     .addOption(
       new Option("--deploy", "also deploy the old commit to hosts that lack it; implies --write")
@@ -55,7 +57,7 @@ export function rollbackCommand(): Command {
     .addHelpText(
       "after",
       notes(
-        "Hosts that still have the earlier release return at once; the others need a run, which a terminal offers. With p2p:busyWorkers: drain, a worker that trains goes back after its job. Repeating the command finishes the same rollback.",
+        "Hosts that still have the earlier release return at once; the others need a run, which a terminal offers. With p2p:busyWorkers: drain, a worker that trains goes back after its job. A deploy that only workers have is taken back only there. Repeating the command finishes the same rollback. To go back to a given commit, use fleet deploy COMMIT.",
         "The next `up` undoes the rollback, unless the stack's settings agree with it. On a terminal, the command offers to put the old commit back into the stack's file; --yes alone edits nothing.",
         WAVES,
         EXIT_CODES,

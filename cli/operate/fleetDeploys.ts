@@ -1,15 +1,42 @@
-/** Reads the fleet's deploys from a command's probes. */
+/** Reads the fleet's deploys from a command's probes, and checks a command's `--for` against them. */
 
 import { factsOf } from "../../components/fleet/commandDecision";
 import { Deploys } from "../../components/fleet/deploys/deploys";
+import { overtakenBy } from "../../components/fleet/deploys/wayBack";
+import { FleetEvidence } from "../../components/fleet/membership/fleetEvidence";
+import { minute } from "../../components/fleet/report/text";
 import { lockedFacts } from "../../components/host/sudoPassword";
+import { singleLine } from "../../components/shared/untrusted";
+import { stackFlagOf } from "../stack/flag";
+import { UsageError } from "../usageError";
 import { type HostSelection, type Probes } from "./hostSelection";
 
 /** Each stack has deploys of its own. A Mac shows its record without the password. */
-export function deploysIn({ plan, shardPlan }: HostSelection, probes: Probes): Deploys {
-  const records = [...probes].flatMap(([name, probe]) => {
+export function deploysIn({ shardPlan }: HostSelection, probes: Probes): Deploys {
+  const installed = [...probes].flatMap(([name, probe]) => {
     const facts = factsOf(probe) ?? lockedFacts(probe);
     return facts?.release.current && shardPlan.hosts.has(name) ? [[name, facts] as const] : [];
   });
-  return new Deploys(new Map(records), plan.voters.declared);
+  return new Deploys(new FleetEvidence(shardPlan, new Map(installed)));
+}
+
+/**
+ * Refuses a command whose `--for` is older than the voters' last deploy or rollback.
+ * @param isRollback true for a command that may finish the rollback of that very deploy
+ * @throws UsageError
+ */
+export function refuseIfOvertaken(
+  deploys: Deploys,
+  options: { readonly for?: string; readonly stack?: string },
+  isRollback: boolean,
+): void {
+  const later = options.for === undefined ? undefined : overtakenBy(deploys, options.for);
+  if (!later || (isRollback && later.action === "rollback" && later.from.id === options.for))
+    return;
+  const what = later.action === "up" ? "deploy" : "rollback";
+  const who = later.operator ? ` by ${singleLine(later.operator)}` : "";
+  throw new UsageError(
+    `this command is out of date, because there has been a ${what}${who} at ${minute(later.id)}; nothing was changed`,
+    `to see what has happened: npx fleet status --history${stackFlagOf(options)}`,
+  );
 }

@@ -42,7 +42,7 @@ export class HostSelection {
     /** The hosts that the command is about. */
     readonly chosen: readonly DeployHostPlan[],
     /** The plan with this stack's hosts only. */
-    readonly shardPlan: FleetPlan,
+    public shardPlan: FleetPlan,
     /** This is undefined outside a project. */
     readonly stack: string | undefined,
   ) {}
@@ -51,6 +51,7 @@ export class HostSelection {
    * Reads the inventory and the stack's settings, and chooses the hosts.
    * @param patterns if there are none, every deployed host of the stack within `p2p:limit` is chosen
    * @param needs the command's settings, besides those that choose the hosts
+   * @param otherHint advises on a pattern that resembles no host
    * @returns undefined, with errors printed and exit code 1 set, if the inventory is unusable
    * @throws UsageError for a pattern that matches no deployed host
    */
@@ -58,6 +59,7 @@ export class HostSelection {
     patterns: readonly string[],
     options: OperateOptions,
     needs: readonly Setting[] = [],
+    otherHint?: (pattern: string) => string,
   ): HostSelection | undefined {
     const { stack, file, planOptions, settings, divide } = loadStackContext(options.file, options, [
       ...(patterns.length > 0 ? [] : ["limit" as const]),
@@ -77,7 +79,7 @@ export class HostSelection {
     if (useless !== undefined)
       throw new UsageError(
         `${JSON.stringify(useless)} matches no deployed host of ${file}`,
-        hintFor(useless, plan),
+        hintFor(useless, plan) ?? otherHint?.(useless),
       );
     for (const { name, action } of shardPlan.hosts.values())
       if (action === "refused" && matchesLimit(name, wanted))
@@ -92,6 +94,7 @@ export class HostSelection {
     const probes = await this.probe(names, () => progress.one(), more);
     progress.end();
     this.plan = withProbedLockedMacs(this.plan, probes);
+    this.shardPlan = withProbedLockedMacs(this.shardPlan, probes);
     return probes;
   }
 

@@ -1,3 +1,4 @@
+import { type ForOptions } from "../forOption";
 import { type LimitOptions } from "../limitOption";
 import { type InventoryOptions } from "../remote/target";
 
@@ -14,7 +15,7 @@ export interface RestartOptions extends OperateOptions {
   readonly service?: string;
 }
 
-export interface RollbackOptions extends RestartOptions {
+export interface RollbackOptions extends RestartOptions, ForOptions {
   readonly write?: boolean;
   /** Gives the release by a run to hosts that lack it. */
   readonly deploy?: boolean;

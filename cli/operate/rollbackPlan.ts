@@ -1,6 +1,7 @@
 /** Describes a host's way back, and how the stack's settings have to change after it. Pure. */
 
 import { type HostRecord } from "../../components/fleet/deploys/hostRecord";
+import { forFlag, isCommitId } from "../../components/host/facts/deploys";
 import { groupBy } from "../../components/shared/groupBy";
 import { hostList } from "../../components/shared/hostList";
 import { shortCommit } from "../../components/fleet/report/versions";
@@ -47,17 +48,13 @@ export interface StackPin {
   readonly commit: string | null;
   /** True if `p2p:requirements` names a file of the repository, which goes back with the commit. @default false */
   readonly hasRequirementsFile?: boolean;
-  /** A rollback of a deploy has one commit for all hosts. @default each host's own */
+  /** The commit to pin. It is undefined if the hosts have gone back to one that the voters do not name. */
   readonly target?: string;
   /** True if the deploy has left the daemon's code as it was. @default false */
   readonly isOfSettings?: boolean;
 }
 
 const SHOWN_HOSTS = 6;
-
-/** A commit comes from a host, and ends up in the stack's file, or in a command that the operator pastes. */
-export const isCommitId = (commit: string | null): commit is string =>
-  /^[0-9a-f]{40}$/.test(commit ?? "");
 
 const changesCommit = ({ from, to }: ReleaseMove): boolean =>
   to.commit !== from.commit && isCommitId(to.commit);
@@ -68,13 +65,32 @@ export function commitAfter(moves: readonly ReleaseMove[]): string | undefined {
   return others.length === 0 ? (commit ?? undefined) : undefined;
 }
 
+interface Place {
+  readonly stack?: string;
+  readonly file?: string;
+  readonly limit?: readonly string[];
+}
+
+/** Returns a rollback for later, which refuses after a deploy that is later than the one with this ID. */
+export function rollbackCommandLine(hosts: readonly string[], id: string, place: Place): string {
+  const { file, limit = [] } = place;
+  const words = [
+    ...hosts,
+    ...(limit.length > 0 ? ["--limit", limit.join()] : []),
+    ...(file === undefined ? [] : ["--file", file]),
+  ];
+  return (
+    ["npx fleet rollback", ...words.map(shellWord)].join(" ") + forFlag(id) + stackFlagOf(place)
+  );
+}
+
 /** Says which commands would take the hosts back, after a rollback that has found nothing to do. */
 export function adviceWithoutMove(
   hosts: ReadonlyMap<string, HostRecord>,
-  { stack, file }: { readonly stack?: string; readonly file?: string },
+  id: string,
+  { stack, file }: Omit<Place, "limit">,
 ): string[] {
   const stackFlag = stackFlagOf({ stack });
-  const fileFlag = file === undefined ? "" : ` --file ${shellWord(file)}`;
   const possible = [...hosts].flatMap(([name, facts]) => {
     const move = moveOf(facts);
     if (!move) return [];
@@ -84,7 +100,11 @@ export function adviceWithoutMove(
     possible,
     ({ way }) => way,
     ([{ way }], alike) =>
-      `To go back ${way}: npx fleet rollback ${alike.map(({ name }) => shellWord(name)).join(" ")}${fileFlag}${stackFlag}`,
+      `To go back ${way}: ${rollbackCommandLine(
+        alike.map(({ name }) => name),
+        id,
+        { stack, file },
+      )}`,
   );
   return [
     "Nothing was rolled back.",
@@ -107,26 +127,17 @@ export function adviceAfter(moves: ReadonlyMap<string, ReleaseMove>, state: Stac
       SHOWN_HOSTS,
     );
   const moved = all.filter(([, move]) => changesCommit(move) && !state.isOfSettings);
-  const commits = state.target
-    ? [{ commit: state.target, hosts: "" }]
-    : groupBy(
-        moved,
-        ([, { to }]) => to.commit ?? "",
-        ([[, { to }]], members) => ({ commit: to.commit, hosts: names([...members]) }),
-      );
-  const setCommit = commits
-    .filter(({ commit }) => commits.length > 1 || commit !== state.commit)
-    .map(({ commit, hosts }) => {
-      const command = `  pulumi config set --path p2p:source.commit ${commit}${flag}`;
-      return commits.length > 1 ? `${command}   # as on ${hosts}` : command;
-    });
+  const needsPin = state.target !== undefined && state.target !== state.commit;
+  const unpinned = state.target ? [] : moved.filter(([, { to }]) => to.commit !== state.commit);
   const packages = all.filter(
     ([, move]) => move.otherPackages && !(state.hasRequirementsFile && changesCommit(move)),
   );
   const settings = all.filter((one) => !moved.includes(one) && !packages.includes(one));
   const steps = [
-    ...(commits.length > 1 ? ["  Choose one commit; the stack has one for all hosts:"] : []),
-    ...setCommit,
+    ...(needsPin ? [`  pulumi config set --path p2p:source.commit ${state.target}${flag}`] : []),
+    ...(unpinned.length > 0
+      ? [`  Choose one commit for all hosts, or leave ${names(unpinned)} out of runs with a limit.`]
+      : []),
     ...(packages.length > 0
       ? [
           `  Restore p2p:requirements and the inventory's venv_activate as they were for ${names(packages)}.`,

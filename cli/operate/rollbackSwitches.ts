@@ -1,15 +1,14 @@
-/** Does a rollback's work on busy workers: it drains them first, and at its end arms their way back. */
+/** Does a rollback's work beside the restarts: it tells the voters, drains the workers, and at its end arms their way back. */
 
-import { awaitedBy } from "../../components/features/busy/awaited";
 import {
   awaitRun,
   PENDING_HOURS,
   type PendingRequest,
 } from "../../components/features/busy/request";
 import { type Connector } from "../../components/host/connector";
-import { type Deploy } from "../../components/host/facts/deploys";
-import { isArmed, targetOf } from "../../components/host/facts/pending";
+import { awaitsRun, isArmed, targetOf } from "../../components/host/facts/pending";
 import { sshConnector } from "../../components/host/sshConnector";
+import { hostList } from "../../components/shared/hostList";
 import {
   type HostSelection,
   partition,
@@ -18,24 +17,18 @@ import {
   runAgent,
 } from "./hostSelection";
 import { type RestartPlan, restartRequest } from "./restart";
-import { type HostResult, resultOf } from "./results";
-import { keepsSwitch, nameOf, type RollbackStep } from "./rollbackSteps";
-
-export interface RollbackPlan {
-  readonly isNamed: boolean;
-  /** This is undefined for named hosts, and if there is no deploy to take back. */
-  readonly rollback: Deploy | undefined;
-  /** The hosts record this. A rollback within a limit is not the fleet's, and has none. */
-  readonly recorded: Deploy | undefined;
-  readonly steps: ReadonlyMap<string, RollbackStep>;
-}
+import { type HostResult, resultOf, tell } from "./results";
+import { type ReleaseMove, rollbackCommandLine } from "./rollbackPlan";
+import { keepsSwitch, nameOf, type RollbackPlan, type RollbackStep } from "./rollbackSteps";
 
 const DRAINED = `for at most ${PENDING_HOURS} hours`;
 
 export class RollbackSwitches {
+  /** @param surveyed has the probes of all hosts, also of those that are not chosen */
   constructor(
     private readonly selection: HostSelection,
     private readonly plan: RollbackPlan,
+    private readonly surveyed: Probes,
   ) {}
 
   /** Returns whether the host can be drained, and can go back by itself. */
@@ -45,10 +38,23 @@ export class RollbackSwitches {
     return isFree && facts.tracksJobs === true;
   }
 
-  losesSwitch({ facts }: Reached): boolean {
-    const { isNamed, rollback } = this.plan;
-    if (!isNamed && !rollback) return false;
-    return isArmed(facts.pendingSwitch) && !keepsSwitch(facts, rollback);
+  /** Returns whether the rollback ends what the host waits for. A drain on withdrawn code stays. */
+  private losesSwitch(one: Reached): boolean {
+    const { pendingSwitch } = one.facts;
+    if (!isArmed(pendingSwitch) || ["leave", "refuse"].includes(this.stepOf(one)?.kind ?? ""))
+      return false;
+    return awaitsRun(pendingSwitch)
+      ? !this.staysDrained(one)
+      : !keepsSwitch(one.facts, this.plan.rollback);
+  }
+
+  /** Returns whether the host may begin no job while it has its present release. */
+  private staysDrained(one: Reached): boolean {
+    return this.isWorker(one) && this.plan.deploys.runsWithdrawnCode(one.host.name);
+  }
+
+  private stepOf({ host }: Reached): RollbackStep | undefined {
+    return this.plan.steps.get(host.name);
   }
 
   /** Returns the plan's row for a host whose daemon is not restarted. */
@@ -57,18 +63,16 @@ export class RollbackSwitches {
     if (step.kind === "run") return { host, outcome: "planned", detail: this.describeRun(one) };
     if (this.losesSwitch(one))
       return { host, outcome: "planned", detail: `only cancels ${switchOf(one)}${worksOn(step)}` };
-    const kept = isArmed(one.facts.pendingSwitch) ? `; it keeps ${switchOf(one)}` : worksOn(step);
-    return {
-      host,
-      outcome: step.kind === "stay" ? "unchanged" : "failed",
-      detail: step.why + kept,
-    };
+    const isKept = step.kind === "stay" && keepsSwitch(one.facts, this.plan.rollback);
+    const detail = step.why + (isKept ? `; it keeps ${switchOf(one)}` : worksOn(step));
+    return { host, outcome: step.kind === "refuse" ? "failed" : "unchanged", detail };
   }
 
   /** Runs the restarts between the two parts of this work, and returns the results of both. */
   readonly around: NonNullable<RestartPlan["around"]> = async (probes, restart, signal) => {
     const connector = sshConnector(this.selection.settings.probeParallel);
     try {
+      await this.record(connector);
       const hosts = this.hostsIn(probes);
       const begun = await Promise.all(hosts.map((one) => this.begin(one, connector)));
       const early = begun.flatMap((result) => result ?? []);
@@ -91,99 +95,101 @@ export class RollbackSwitches {
     return reached.filter(({ host }) => this.plan.steps.has(host.name));
   }
 
-  private leaves({ host }: Reached): boolean {
-    return ["return", "run"].includes(this.plan.steps.get(host.name)?.kind ?? "");
+  /** Tells the voters of the rollback before any host moves, so that a repeat and a colleague's run find it. */
+  private async record(connector: Connector): Promise<void> {
+    const { rollback: deploy, deploys } = this.plan;
+    if (!deploy) return;
+    const { voters, hosts, hasVoters } = deploys.evidence;
+    const keepers = [...this.selection.shardPlan.hosts.values()].flatMap((host) => {
+      const known = (hasVoters ? voters : hosts).get(host.name)?.release;
+      const lacksIt = known && !known.deploys?.some(({ id }) => id === deploy.id);
+      return host.action === "deploy" && lacksIt ? host : [];
+    });
+    const sent = partition(keepers, this.surveyed).reached.map(async (one) => {
+      const { outcome, detail } = await send(one, { action: "record", deploy }, connector);
+      if (outcome !== "done") tell(one.host.name, `the rollback could not be recorded: ${detail}`);
+    });
+    await Promise.all(sent);
+  }
+
+  private leaves(one: Reached): boolean {
+    return ["return", "run"].includes(this.stepOf(one)?.kind ?? "");
   }
 
   /** Cancels a switch that is no longer wanted, and drains a worker that is going to leave its release. */
   private async begin(one: Reached, connector: Connector): Promise<HostResult | undefined> {
-    const { recorded: deploy, steps } = this.plan;
-    const step = steps.get(one.host.name);
+    const [{ rollback: deploy }, step] = [this.plan, this.stepOf(one)];
     const cancelled = this.losesSwitch(one) ? await this.cancel(one, connector) : undefined;
     if (cancelled?.outcome === "failed") return cancelled;
-    const hasSwitch = !cancelled && isArmed(one.facts.pendingSwitch);
-    if (this.leaves(one) && this.isWorker(one))
-      await send(one, { action: "hold", deploy }, connector);
-    else if (step?.kind === "run") await send(one, { action: "cancel", deploy }, connector);
-    else if (hasSwitch && deploy) await send(one, { action: "release", deploy }, connector);
+    const isDrained = step?.kind === "return" ? this.isWorker(one) : this.staysDrained(one);
+    if (this.leaves(one) && isDrained) await send(one, { action: "hold", deploy }, connector);
+    // The leader's own rollback must not veto a switch that leads to the target.
+    else if (deploy && keepsSwitch(one.facts, deploy))
+      await send(one, { action: "release", deploy }, connector);
     if (step?.kind !== "run") return cancelled;
     return { host: one.host.name, outcome: "held", detail: this.describeRun(one) };
   }
 
   private async cancel(one: Reached, connector: Connector): Promise<HostResult> {
     const { host, facts } = one;
-    const request = { action: "cancel", deploy: this.plan.recorded };
+    const request = { action: "cancel", deploy: this.plan.rollback };
     const result = await runAgent(host, facts, "pending", request, connector);
-    const done = `${switchOf(one)} is cancelled${worksOn(this.plan.steps.get(host.name))}`;
+    const done = `${switchOf(one)} is cancelled${worksOn(this.stepOf(one))}`;
     const ended = resultOf(host.name, result, done);
     if (result.kind === "lost" || ended.outcome !== "done")
       return { ...ended, detail: `${switchOf(one)} could not be cancelled: ${ended.detail}` };
     // During a switch, `current` is the new release already.
     if (result.verdict.release === facts.release.good) return ended;
-    const detail = `it has switched meanwhile; run fleet rollback ${host.name}`;
+    const again = rollbackCommandLine([host.name], this.plan.id, { stack: this.selection.stack });
+    const detail = `it has switched meanwhile; run ${again}`;
     return { ...ended, outcome: "failed", detail };
   }
 
-  /** Leaves a worker that has not gone back with what it waits for. After Ctrl-C, no host is to begin anything. */
+  /**
+   * Leaves a worker that has not gone back with what it waits for: its way back if only a job is in the way, or else a
+   * run. After Ctrl-C, no host is to switch by itself.
+   */
   private async end(
     one: Reached,
     result: HostResult,
     connector: Connector,
     isInterrupted: boolean,
   ): Promise<HostResult> {
+    const step = this.stepOf(one);
     if (!this.leaves(one) || !this.isWorker(one) || result.outcome === "done") return result;
-    const step = this.plan.steps.get(one.host.name);
-    const isStranded =
-      step?.kind === "return" &&
-      result.outcome === "failed" &&
-      !!this.plan.rollback &&
-      !isInterrupted;
-    const worker = {
-      runsWanted: false,
-      runsWithdrawn: isStranded || (step?.kind === "run" && result.outcome === "held"),
-      isReady: result.outcome === "deferred" && !isInterrupted,
-      pending: undefined,
-    };
-    const awaited = awaitedBy(worker, { id: "", commit: null });
-    const request =
-      awaited === "nothing"
-        ? { action: "release" as const }
-        : this.wayBack(one, isStranded ? undefined : step);
-    const ended = await send(one, request, connector);
-    if (awaited === "nothing") return result;
-    if (isStranded) {
-      const drained = `; until a run, it claims nothing new, ${DRAINED}`;
-      const detail = result.detail + (ended.outcome === "done" ? drained : "");
-      return { ...result, detail, needsRun: true };
+    const isReady = step?.kind === "return" && result.outcome === "deferred" && !isInterrupted;
+    const needsRun = step?.kind === "return" && result.outcome === "failed" && !!this.plan.rollback;
+    const ended = { ...result, ...(needsRun && !isInterrupted && { needsRun }) };
+    if (!isReady && !this.staysDrained(one)) {
+      await send(one, { action: "release" }, connector);
+      return ended;
     }
-    if (ended.outcome !== "done")
-      return {
-        ...ended,
-        outcome: "failed",
-        detail: `it works on with its release: ${ended.detail}`,
-      };
+    const armed = await send(one, this.wayBack(one, isReady ? step.move : undefined), connector);
+    if (armed.outcome !== "done") {
+      const detail = `${result.detail}; it could not be drained, and works on with its release: ${armed.detail}`;
+      return { ...ended, outcome: "failed", detail };
+    }
+    if (step?.kind === "run") return ended;
     const goesBack = `; it claims nothing new, and goes back by itself after its job, ${DRAINED}`;
-    return awaited === "run"
-      ? result
-      : { ...result, detail: result.detail + goesBack, isArmed: true };
+    return isReady
+      ? { ...ended, detail: result.detail + goesBack, isArmed: true }
+      : { ...ended, detail: `${result.detail}; until a run, it claims nothing new, ${DRAINED}` };
   }
 
-  private wayBack({ host, facts }: Reached, step: RollbackStep | undefined): PendingRequest {
+  /** @param move is undefined if the host has to wait for a run */
+  private wayBack({ host }: Reached, move: ReleaseMove | undefined): PendingRequest {
     const { selection, plan } = this;
-    const { coordinator: leader } = selection.plan;
-    const waiting = {
-      ...awaitRun({ node: host.name, release: facts.release.current, leader }, plan.recorded),
-      hasOwnLeader: selection.shardPlan.hosts.has(leader ?? ""),
-    };
-    if (step?.kind !== "return") return { ...waiting, commit: plan.rollback?.to.commit ?? null };
-    const spec = { ...restartRequest(selection, host, plan.recorded), keepsClaims: true };
-    return { ...waiting, spec, returnsTo: step.move.to.release, commit: step.move.to.commit };
+    const waiting = awaitRun(host.name, plan.deploys, selection.shardPlan);
+    if (!move) return waiting;
+    const spec = { ...restartRequest(selection, host, plan.rollback), keepsClaims: true };
+    return { ...waiting, spec, returnsTo: move.to.release, commit: move.to.commit };
   }
 
   private describeRun(one: Reached): string {
     const { rollback } = this.plan;
     const lacks = `it does not have ${rollback ? nameOf(rollback.to) : "the release"}, and needs a run`;
-    return `${lacks}; until then it ${this.isWorker(one) ? `claims nothing new, ${DRAINED}` : "works on"}`;
+    const meanwhile = this.staysDrained(one) ? `claims nothing new, ${DRAINED}` : "works on";
+    return `${lacks}; until then it ${meanwhile}`;
   }
 }
 
@@ -201,20 +207,27 @@ async function send(
   return resultOf(host.name, await runAgent(host, facts, "pending", request, connector), "");
 }
 
-/** Names the workers that may have a pending switch which this command cannot see. */
+/** Names the workers that the rollback leaves with a switch to what it takes back, or may leave with one. */
 export function unseenSwitches(
   { settings, plan }: HostSelection,
-  reached: readonly Reached[],
+  { deploys, steps }: RollbackPlan,
   unusable: readonly HostResult[],
 ): string[] {
-  if (settings.busyWorkers !== "drain" && !reached.some(({ facts }) => facts.tracksJobs)) return [];
-  const names = unusable
-    .filter(
-      ({ host, outcome }) => outcome === "unreachable" && !plan.voters.declared.includes(host),
-    )
-    .map(({ host }) => host);
-  if (names.length === 0) return [];
-  return [
-    `A switch may still be pending on ${names.join(", ")}, which could not be reached. It does not happen once the leader is rolled back.`,
-  ];
+  const answering = [...deploys.evidence.hosts];
+  if (settings.busyWorkers !== "drain" && !answering.some(([, one]) => one.tracksJobs)) return [];
+  const silent = unusable.flatMap(({ host, outcome }) =>
+    outcome === "unreachable" && !plan.voters.declared.includes(host) ? host : [],
+  );
+  const outside = answering.flatMap(([name, { pendingSwitch }]) => {
+    const awaited = { id: pendingSwitch?.deploy ?? "", commit: pendingSwitch?.commit ?? null };
+    const awaitsIt = isArmed(pendingSwitch) && deploys.on(name).isWithdrawn(awaited);
+    return awaitsIt && !steps.has(name) ? name : [];
+  });
+  const say = (names: readonly string[], why: string): string[] =>
+    names.length === 0
+      ? []
+      : [
+          `A switch may still be pending on ${hostList(names, 12)}, ${why}. Such a worker may take the withdrawn release after its job; the next run takes it back.`,
+        ];
+  return [...say(silent, "which could not be reached"), ...say(outside, "outside the limit")];
 }

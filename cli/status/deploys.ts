@@ -2,11 +2,12 @@
 
 import { oneLine } from "../../components/features/drain/text";
 import { factsOf } from "../../components/fleet/commandDecision";
-import { type Deploys } from "../../components/fleet/deploys/deploys";
+import { type History } from "../../components/fleet/deploys/history";
+import { deploysOfWorkers } from "../../components/fleet/deploys/wayBack";
 import { hostList } from "../../components/shared/hostList";
 import { minute } from "../../components/fleet/report/text";
 import { shortCommit } from "../../components/fleet/report/versions";
-import { type Deploy, type WantedRelease } from "../../components/host/facts/deploys";
+import { type Deploy, KEPT_DEPLOYS, type WantedRelease } from "../../components/host/facts/deploys";
 import { lockedFacts } from "../../components/host/sudoPassword";
 import { deploysIn } from "../operate/fleetDeploys";
 import { HostSelection } from "../operate/hostSelection";
@@ -26,24 +27,34 @@ export async function showDeploys(options: OperateOptions): Promise<void> {
     process.stderr.write(`${hostList(silent, 6)}: no answer, so deploys may be missing\n`);
   if (silent.length === probes.size) return void (process.exitCode = 1);
   const deploys = deploysIn(selection, probes);
-  const rows = deploys.all.map((one) => rowOf(one, deploys)).reverse();
+  const { fleet } = deploys;
+  const history = fleet.with(deploysOfWorkers(deploys, undefined));
+  const rows = history.all.map((one) => rowOf(one, history, !fleet.find(one.id))).reverse();
   if (options.json) return printJson(rows);
   process.stdout.write(rows.length > 0 ? `${render(rows)}\n` : "deploys: none recorded\n");
+  if (fleet.all.length >= KEPT_DEPLOYS)
+    process.stdout.write(
+      `Hosts keep only the last ${KEPT_DEPLOYS}. The git log of the stack's file has the earlier commits.\n`,
+    );
 }
 
-function rowOf(deploy: Deploy, deploys: Deploys) {
+function rowOf(deploy: Deploy, history: History, isOnlyOnWorkers: boolean) {
   const { id: at, action, operator, from, to } = deploy;
-  const isUndone = deploys.all.some((one) => one.action === "rollback" && one.from.id === at);
-  const state = deploy === deploys.last ? "wanted" : isUndone ? "withdrawn" : "replaced";
-  const changes = deploys.changesCode(deploy) ? "code" : "settings";
-  return { at, action, operator, from: from.commit, to: to.commit, changes, state };
+  const isUndone = history.all.some((one) => one.action === "rollback" && one.from.id === at);
+  const isWanted = deploy === history.last || deploy === history.lastOfVoters;
+  const state = isUndone ? "withdrawn" : isWanted ? "wanted" : "replaced";
+  const isOfSettings = !history.changesCode(deploy) && !(deploy.ofWorkers && from.commit === null);
+  const changes = isOfSettings ? "settings" : "code";
+  const row = { at, action, operator, from: from.commit, to: to.commit, changes, state };
+  return { ...row, ...((isOnlyOnWorkers || deploy.ofWorkers) && { onlyWorkers: true }) };
 }
 
 function render(rows: readonly ReturnType<typeof rowOf>[]): string {
   const header = ["TIME", "ACTION", "FROM", "TO", "CHANGES", "OPERATOR", "STATE"];
   const short = (commit: WantedRelease["commit"]): string => shortCommit(commit ?? "-");
-  const cells = rows.map(({ at, action, from, to, changes, operator, state }) =>
-    [minute(at), action, short(from), short(to), changes, operator ?? "-", state].map(oneLine),
-  );
+  const cells = rows.map(({ at, action, from, to, changes, operator, state, onlyWorkers }) => {
+    const what = onlyWorkers ? `${changes}, on workers` : changes;
+    return [minute(at), action, short(from), short(to), what, operator ?? "-", state].map(oneLine);
+  });
   return renderTable([header.map((name) => colour.bold(name)), ...cells], tableWidth());
 }

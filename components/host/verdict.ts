@@ -75,6 +75,8 @@ export const verdictSchema = z
     soaked: z.number().optional(),
     /** Maps `claims`, `heartbeats` and `following` to the reason for which the soak has not shown that they go on. */
     notShown: record(text(120), 3).optional(),
+    /** Names the training that the new daemon had begun, and that going back has ended. */
+    endedTraining: text(200).optional(),
     /** The canary has rejected its code. These checks have failed, now or in an earlier trial. */
     failedChecks: list(check, 8).optional(),
     newErrors: newErrorsFact,

@@ -28,7 +28,9 @@ export function factsOf(host: SimulatedHost, request: FactsRequest, around: Surr
   if (!request.daemonOnly) return all;
   const { node, service, port, health, status, paths } = all;
   const nothing = factsSchema.parse({ ...SOUND_HOST, ...NOTHING_FOUND, node, error: null });
-  return { ...nothing, service, port, health, status, paths };
+  const { deploys, rolledBackFrom } = all.release;
+  const release = { ...nothing.release, deploys, rolledBackFrom };
+  return { ...nothing, release, service, port, health, status, paths };
 }
 
 function allFacts(host: SimulatedHost, request: FactsRequest, around: Surroundings): Facts {
@@ -54,11 +56,17 @@ function allFacts(host: SimulatedHost, request: FactsRequest, around: Surroundin
     obstacles: obstacle === undefined ? [] : [{ text: obstacle, isCertain: true }],
     daemonCode: daemonCodeOf(host, request),
     lastRun: host.lastRun,
+    ...(request.wayBack && { listedNodes: listedOn(host) }),
     history: host.releases.history,
     ...(host.fault === "full disk" && { disk: [{ path: "/", freeBytes: 0, totalBytes: 1e9 }] }),
     // A probe of a leaving host does not look at its daemon.
     ...(request.manager === null && { service: null, port: [], health: null, status: null }),
   });
+}
+
+function listedOn(host: SimulatedHost): string[] {
+  const { nodes = {} } = JSON.parse(host.text(NODES) ?? "{}") as { nodes?: object };
+  return Object.keys(nodes).sort();
 }
 
 function daemonCodeOf(

@@ -111,6 +111,8 @@ export class SimulatedHost {
   startedWith: ManagedFile["readAtStart"];
   releases = new Releases();
   readonly pending = new PendingSwitch();
+  /** As a leader, it says so in its answers to pings. */
+  refusesClaims = false;
   /** A `prepare` that fails, and every switch, discards the staged commit. */
   private isStaged = false;
   private switchedAt = -Infinity;
@@ -202,6 +204,7 @@ export class SimulatedHost {
         deploy: leader.releases.deploy,
         rolledBackAt: leader.rolledBackAt,
         switchedAt: leader.switchedAt,
+        isInDoubt: leader.refusesClaims,
       },
     };
   }
@@ -290,6 +293,7 @@ export class SimulatedHost {
 
   private setPending(request: PendingRequest): Answer {
     const isOutdated = request.action === "arm" && !this.tracksJobs;
+    if ("needsCommit" in request && !request.needsCommit) this.discardStagedCommit();
     const refusal = isOutdated
       ? "its forwarder is outdated"
       : this.pending.receive(request, this.view);
@@ -297,6 +301,15 @@ export class SimulatedHost {
     this.releases.record(request.action === "arm" ? request.spec.deploy : request.deploy);
     if (request.action === "cancel") this.releases.keep(request.verdicts ?? []);
     return { ok: true, release: this.active?.digest };
+  }
+
+  private discardStagedCommit(): void {
+    const { prepared, commit } = this;
+    if (!prepared?.source || commit === null) return;
+    [this.prepared, this.isStaged] = [
+      { ...prepared, source: { ...prepared.source, commit } },
+      false,
+    ];
   }
 
   private prepare(given: PrepareSpec & { readonly keepsStaged?: boolean }): Answer {
@@ -368,7 +381,11 @@ export class SimulatedHost {
       if (keepsClaims && !this.pending.facts().pendingSwitch) this.pending.drain(true);
       return { ok: true, outcome: "deferred", job };
     }
-    this.setPending({ action: "cancel" });
+    return this.pending.during(() => this.switchTo(spec, restarts, sameAs));
+  }
+
+  private switchTo(spec: ActivateSpec, restarts: boolean, sameAs: string | undefined): Answer {
+    const { active } = this;
     if (spec.state === "absent")
       return { ...this.remove(), oldDaemonAnswers: spec.oldDaemon && this.oldDaemonStarts };
     const lacking = Object.entries(spec.release.secrets).find(
@@ -391,14 +408,18 @@ export class SimulatedHost {
   }
 
   private rollBack({ endJobs, ofFleet, deploy }: Partial<RestartRequest>): Answer {
-    const { active, releases } = this;
+    const { releases } = this;
     this.rolledBackAt = Date.now();
     releases.record(deploy);
     if (releases.previous && this.fault === "training" && !endJobs) {
       this.pending.remove();
       return { ok: true, outcome: "deferred" };
     }
-    this.setPending({ action: "cancel" });
+    return this.pending.during(() => this.returnToPrevious(ofFleet));
+  }
+
+  private returnToPrevious(ofFleet: string | undefined): Answer {
+    const { active, releases } = this;
     if (!active || !releases.previous) return failed("there is no previous healthy release");
     const target = withLeadership(releases.previous, active);
     const obstacle = this.obstacleTo(commitOf(target.release));

@@ -9,6 +9,7 @@ import { type Facts } from "../../components/host/facts";
 import { type PendingSwitch as Fact } from "../../components/host/facts/pending";
 
 const LEASE_SECONDS = 1200;
+const SILENCE_MILLISECONDS = 600_000;
 const ENDED = ["expired", "outdated", "failed"];
 
 interface Leader {
@@ -17,6 +18,8 @@ interface Leader {
   readonly deploy: string | null;
   readonly rolledBackAt: number;
   readonly switchedAt: number;
+  /** True if it is switching, or refuses claims. */
+  readonly isInDoubt: boolean;
 }
 
 /** Says what a host sees of itself, and of the leader if that answers. */
@@ -31,17 +34,18 @@ export interface View {
 }
 
 interface Armed {
-  readonly request: ArmRequest | WayBackRequest;
+  request: ArmRequest | WayBackRequest;
   readonly at: number;
   isWayBack: boolean;
   lastDeploy: string | undefined;
-  idleAt?: number;
+  /** The leader's last answer holds the switch in this state. */
+  veto?: { readonly state: Fact["state"]; readonly at: number };
+  silentSince?: number;
 }
 
 export class PendingSwitch {
   private armed: Armed | undefined;
   private state: Fact["state"] = "job";
-  private since = 0;
   private drainedUntil = 0;
   private heldUntil = 0;
 
@@ -62,13 +66,18 @@ export class PendingSwitch {
   /** Carries out a request, or returns why it is refused. */
   receive(request: PendingRequest, view: View): string | undefined {
     if (request.action === "arm") return this.arm(request, view);
+    if (request.action === "record") return undefined;
     const seconds = request.action === "hold" ? (request.seconds ?? LEASE_SECONDS) : 0;
     this.heldUntil = Date.now() + Math.min(seconds, LEASE_SECONDS) * 1000;
     const hasEnded = !this.armed || ENDED.includes(this.state);
     if (request.action === "cancel" || (request.action === "hold" && hasEnded)) this.remove();
     if (request.action !== "release") return undefined;
     if (this.armed && request.deploy)
-      Object.assign(this.armed, { isWayBack: true, lastDeploy: request.deploy.id });
+      Object.assign(this.armed, {
+        isWayBack: true,
+        lastDeploy: request.deploy.id,
+        veto: undefined,
+      });
     if (hasEnded) this.drain(false);
     else this.update(view);
     return undefined;
@@ -79,8 +88,28 @@ export class PendingSwitch {
     const { armed } = this;
     if (!armed || ENDED.includes(this.state) || this.update(view) !== "report") return;
     const { heldUntil } = this;
-    if (!perform(armed.request)) [this.armed, this.state] = [armed, "failed"];
+    if (!perform(armed.request) && !this.armed) [this.armed, this.state] = [armed, "failed"];
     this.heldUntil = heldUntil;
+  }
+
+  /** Runs a change of the release, which ends the switch. If it fails on withdrawn code, the host stays drained. */
+  during<Result extends Readonly<Record<string, unknown>>>(change: () => Result): Result {
+    const { armed } = this;
+    const wasArmed = armed && !ENDED.includes(this.state);
+    this.remove();
+    this.heldUntil = 0;
+    const result = change();
+    if (wasArmed && armed.request.withdrawn && result["ok"] !== true) this.awaitRun(armed);
+    return result;
+  }
+
+  private awaitRun(armed: Armed): void {
+    const request = { ...armed.request, returnsTo: "" };
+    [this.armed, this.state] = [
+      { ...armed, request, isWayBack: true, veto: undefined },
+      "run-awaited",
+    ];
+    this.drain(true);
   }
 
   facts(): Pick<Facts, "pendingSwitch" | "hasDrainLease"> {
@@ -92,9 +121,7 @@ export class PendingSwitch {
       "returnsTo" in request
         ? { digest: request.returnsTo, code: "", isRollback: true }
         : { digest: request.spec.digest, code: request.code };
-    const isAwaited = this.state === "leader-differs" && hasDrainLease && leaderSeconds(armed) > 0;
-    const waits = isAwaited ? "leader-awaited" : this.state;
-    const state = secondsLeft === 0 && !ENDED.includes(waits) ? "expired" : waits;
+    const state = secondsLeft === 0 && !ENDED.includes(this.state) ? "expired" : this.state;
     const [commit, deploy] = [request.commit, request.spec.deploy?.to.id];
     const pendingSwitch = { ...target, commit, deploy, state, error: null, secondsLeft };
     return { hasDrainLease, pendingSwitch };
@@ -110,7 +137,9 @@ export class PendingSwitch {
     if (!isRollback && request.code !== view.code) return "other code has been prepared there";
     const { deploy } = request.spec;
     const isWayBack = isRollback || deploy?.action === "rollback";
-    const lastDeploy = request.hasOwnLeader === false ? undefined : deploy?.id;
+    const runStart = isRollback ? undefined : request.spec.runStart;
+    const newest = deploy && [deploy.id, runStart ?? ""].sort()[1];
+    const lastDeploy = request.hasOwnLeader === false ? undefined : newest;
     this.armed = { request, at: Date.now(), isWayBack, lastDeploy };
     this.state = isRollback && request.returnsTo === "" ? "run-awaited" : "job";
     this.heldUntil = 0;
@@ -121,28 +150,31 @@ export class PendingSwitch {
   /** Brings the state and the drain up to date, and returns the state. */
   private update(view: View): Fact["state"] {
     const armed = this.armed as Armed;
+    noteAnswer(armed, view.leader);
     const state = stateOf(armed, view);
-    if (state !== this.state) [this.state, this.since] = [state, Date.now()];
-    if (!view.hasJob) armed.idleAt ??= Date.now();
-    const outlastsSilence = Date.now() - this.since < 600_000 || !!withdrawnOf(armed);
-    if (state === "leader-silent") this.drain(this.isDrained && outlastsSilence);
-    else if (state === "leader-differs") this.drain(awaitsInstallation(armed, view.leader));
-    else this.drain(!ENDED.includes(state));
+    const hasTarget = !("returnsTo" in armed.request) || armed.request.returnsTo !== "";
+    const staysWithdrawn = armed.request.withdrawn && view.release === armed.request.release;
+    if (state === "outdated" && hasTarget && staysWithdrawn)
+      return (this.awaitRun(armed), this.state);
+    this.state = state;
+    const isBrief = Date.now() - (armed.veto?.at ?? Date.now()) < SILENCE_MILLISECONDS;
+    if (state === "leader-silent") this.drain(isBrief);
+    else this.drain(state !== "leader-differs" && !ENDED.includes(state));
     return state;
   }
 }
 
-const leaderSeconds = ({ request }: Armed): number =>
-  "leaderSeconds" in request ? request.leaderSeconds : 0;
-
-const withdrawnOf = ({ request }: Armed): ArmRequest["withdrawn"] =>
-  "withdrawn" in request ? request.withdrawn : undefined;
+function noteAnswer(armed: Armed, leader: Leader | undefined): void {
+  armed.silentSince = leader ? undefined : (armed.silentSince ?? Date.now());
+  const state = leader ? vetoOf(armed, leader) : armed.veto?.state;
+  if (state !== armed.veto?.state) armed.veto = state && { state, at: Date.now() };
+}
 
 const hasLaterDeploy = ({ lastDeploy }: Armed, leader: Leader): boolean =>
   lastDeploy !== undefined && (leader.deploy ?? "") > lastDeploy;
 
-const isWantedAgain = (armed: Armed, leader: Leader | undefined, commit: string | null): boolean =>
-  leader?.name === armed.request.leader &&
+const isWantedAgain = (armed: Armed, leader: Leader, commit: string | null): boolean =>
+  leader.name === armed.request.leader &&
   hasLaterDeploy(armed, leader) &&
   [null, leader.commit].includes(commit);
 
@@ -158,25 +190,15 @@ function isSuperseded(armed: Armed, leader: Leader): boolean {
   return hasLaterDeploy(armed, leader) || isRolledBack || hasSwitched;
 }
 
-function awaitsInstallation(armed: Armed, leader: Leader | undefined): boolean {
-  if (!leader || armed.isWayBack || isSuperseded(armed, leader)) return false;
-  return Date.now() - (armed.idleAt ?? Date.now()) < leaderSeconds(armed) * 1000;
-}
-
-function leaderObstacle(armed: Armed, leader: Leader | undefined): Fact["state"] | undefined {
-  const { request } = armed;
-  if (armed.isWayBack || "returnsTo" in request)
-    return isWantedAgain(armed, leader, request.spec.deploy?.from.commit ?? null)
-      ? "leader-differs"
-      : undefined;
-  if (!leader) return "leader-silent";
-  const { withdrawn } = request;
-  if (isSuperseded(armed, leader))
-    return !withdrawn || isWantedAgain(armed, leader, withdrawn.commit)
-      ? "leader-differs"
-      : "run-awaited";
-  const hasCode = [request.commit, ...request.sameAs].includes(leader.commit);
-  return hasCode || hasSameDeploy(armed, leader) ? undefined : "leader-differs";
+function vetoOf(armed: Armed, leader: Leader): Fact["state"] | undefined {
+  const { withdrawn, spec } = armed.request;
+  if (armed.isWayBack) {
+    const left = withdrawn ?? spec.deploy?.from;
+    return isWantedAgain(armed, leader, left?.commit ?? null) ? "leader-differs" : undefined;
+  }
+  if (!isSuperseded(armed, leader)) return leader.isInDoubt ? "leader-silent" : undefined;
+  const mayWork = !withdrawn || isWantedAgain(armed, leader, withdrawn.commit);
+  return mayWork ? "leader-differs" : "run-awaited";
 }
 
 function stateOf(armed: Armed, view: View): Fact["state"] {
@@ -187,7 +209,15 @@ function stateOf(armed: Armed, view: View): Fact["state"] {
       ? ["", view.previous].includes(request.returnsTo)
       : view.code === request.code;
   if (view.release !== request.release || !hasTarget) return "outdated";
-  if ("returnsTo" in request && request.returnsTo === "") return "run-awaited";
+  const { veto, silentSince = -Infinity } = armed;
+  if ("returnsTo" in request && request.returnsTo === "") return veto ? "outdated" : "run-awaited";
   if (!view.isUp) return "out-of-service";
-  return leaderObstacle(armed, view.leader) ?? (view.hasJob ? "job" : "report");
+  if (veto) {
+    const isLasting =
+      veto.state === "leader-silent" && Date.now() - veto.at >= SILENCE_MILLISECONDS;
+    return isLasting && request.withdrawn ? "run-awaited" : veto.state;
+  }
+  if (view.hasJob) return "job";
+  const isWaiting = Date.now() - silentSince < SILENCE_MILLISECONDS;
+  return isWaiting && !armed.isWayBack ? "leader-silent" : "report";
 }

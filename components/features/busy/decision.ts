@@ -81,10 +81,9 @@ export function workerAfter(
   const hasLostCode = hasTried || (hasStagedSwitch(task) && !result.keepsStaged);
   return {
     runsWanted: needsNoRestart(task),
-    runsWithdrawn: deploys?.runsWithdrawn(task.name) ?? false,
+    runsWithdrawnCode: deploys?.runsWithdrawnCode(task.name) ?? false,
     isReady: isWanted && waitsForJob(result) && isPrepared(task, result),
-    pending: task.facts?.pendingSwitch,
-    hasLostCode,
+    pending: hasLostCode ? undefined : task.facts?.pendingSwitch,
   };
 }
 

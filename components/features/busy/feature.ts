@@ -17,7 +17,7 @@ import { whyDowngrade } from "../../shared/version";
 import { type Awaited, awaitedBy } from "./awaited";
 import { busyNotices, isOverdue } from "./notices";
 import { awaitRun, type PendingRequest } from "./request";
-import { armRequest, leaderStateOf } from "./arming";
+import { armRequest } from "./arming";
 import {
   beforeRollout,
   hasSameSwitch,
@@ -52,7 +52,7 @@ class BusyRun implements FeatureRun {
   ) {
     const { config, plan } = start;
     this.rules = {
-      isOn: config.busyWorkers === "drain" && !config.rollout.endJobs && plan.coordinator !== null,
+      isOn: config.busyWorkers === "drain" && plan.coordinator !== null,
       isPass: isUnattended(),
       voters: [...plan.voters.declared, plan.coordinator ?? ""],
     };
@@ -76,8 +76,9 @@ class BusyRun implements FeatureRun {
   }
 
   async finish(end: RunEnd): Promise<void> {
+    if (end.watch?.rolledBackOn !== undefined) return this.endOwnDrains(end);
     const checks = this.checks.flatMap((run) => run.notices?.() ?? []);
-    const distrust = whyDistrusted(end, this.start.plan.coordinator, checks);
+    const distrust = whyDistrusted(end, checks);
     const isTaken = !!end.wish && isDeployed(end.wish, end.tasks.values(), end.results);
     await Promise.all(
       this.tasks.map(async (task) => {
@@ -91,9 +92,34 @@ class BusyRun implements FeatureRun {
         const isTrusted = distrust === undefined && !end.trials?.needsCanary(task.name);
         const awaited = this.decide(task, result, end, { isTrusted, isTaken });
         await this.apply(task, result, end, awaited, isUnsettled);
+        await this.endWithdrawal(task, end);
       }),
     );
     this.said = this.noticesAfter(end, distrust);
+  }
+
+  /** After a rollback during the run, whatever a host waits for is the rollback's, and stays. */
+  private async endOwnDrains({ results }: RunEnd): Promise<void> {
+    const drained = this.tasks.filter(
+      (task) =>
+        this.hasDrained(task, results.get(task.name)) && !isActivated(results.get(task.name)),
+    );
+    await Promise.all(drained.map((task) => this.send(task, { action: "release" })));
+  }
+
+  /** Returns whether this run has drained the host. An agent that defers its restart does that too. */
+  private hasDrained(task: Task, result: TaskResult | undefined): boolean {
+    const hasDeferred = result?.activate.kind === "verdict" && waitsForJob(result);
+    const isHeld = this.includes(task) && beforeRollout(task, this.rules) === "hold";
+    return isHeld || (this.rules.isOn && hasDeferred);
+  }
+
+  /** Tells a voter that has never left withdrawn code that a run has asked for it again, which no restart does. */
+  private async endWithdrawal(task: Task, end: RunEnd): Promise<void> {
+    const { deploy, earlier } = end.wish ?? {};
+    const isAskedAgain = task.activate.decision.kind === "in-order" && !end.trials?.rejection();
+    if (deploy && isAskedAgain && task.isVoter && earlier?.runsWithdrawnCode(task.name))
+      await this.send(task, { action: "record", deploy });
   }
 
   /**
@@ -104,27 +130,26 @@ class BusyRun implements FeatureRun {
     task: Task,
     result: TaskResult,
     { wish, watch }: RunEnd,
-    release: { readonly isTrusted: boolean; readonly isTaken: boolean },
+    { isTrusted, isTaken }: { readonly isTrusted: boolean; readonly isTaken: boolean },
   ): Awaited {
     const { rules } = this;
     if (!maySwitchAlone(task, rules)) return "nothing";
-    const { isTrusted, isTaken } = release;
     const isLeft = isLeftByPass(task, rules);
     const worker = workerAfter(task, result, isTrusted && !isLeft, wish?.earlier);
-    // What a pass changes on another host may count as a new deploy, which this switch does not name.
-    const isSound = isTrusted && isArmed(worker.pending) && !worker.hasLostCode;
-    if (isLeft && (isSound || worker.pending?.isRollback)) return "earlier switch";
+    if (isLeft && ((isTrusted && isArmed(worker.pending)) || worker.pending?.isRollback))
+      return "earlier switch";
+    const commit = this.start.config.source?.commit ?? null;
+    const own = wish?.deployOn(task.name)?.to ?? { id: "", commit };
     // After an attempt that no host has taken, or that has proved bad, the release before is the newest proven one.
-    const earlier = watch?.finding
-      ? wish?.deploy?.from
-      : isTaken
-        ? undefined
-        : wish?.earlier.last?.to;
-    const own = wish?.deploy?.to ?? { id: "", commit: this.start.config.source?.commit ?? null };
+    const unchanged = isTaken ? undefined : wish?.earlier.on(task.name).last?.to;
+    const earlier = watch?.finding ? wish?.deploy?.from : unchanged;
     const wanted = isTrusted && (isTaken || worker.isReady) ? own : earlier;
-    return awaitedBy({ ...worker, runsWithdrawn: worker.runsWithdrawn && !rules.isPass }, wanted);
+    // A pass of `fleet repair` begins no drain.
+    const runsWithdrawnCode = worker.runsWithdrawnCode && !rules.isPass;
+    return awaitedBy({ ...worker, runsWithdrawnCode }, wanted);
   }
 
+  /** Arms what the host waits for, or else ends its switch and the drains of this run. */
   private async apply(
     task: Task,
     result: TaskResult,
@@ -134,23 +159,18 @@ class BusyRun implements FeatureRun {
   ): Promise<void> {
     const { name, facts } = task;
     const before = beforeRollout(task, this.rules);
-    const release = facts?.release.current ?? null;
-    const leader = this.start.plan.coordinator;
     const request =
       awaited === "wanted release"
         ? armRequest(task, this.start, end)
-        : awaited === "run" && awaitRun({ node: name, release, leader }, end.wish?.earlier.last);
+        : awaited === "run" && end.wish && awaitRun(name, end.wish.earlier, this.start.shardPlan);
     const isKept = awaited === "earlier switch";
     if (isKept && before === "hold") await this.send(task, { action: "release" });
     if (isKept || (request && (await this.send(task, request))))
       return void this.awaited.set(name, awaited);
-    // An agent that defers its restart drains the host.
-    const hasDeferred =
-      this.rules.isOn && result.activate.kind === "verdict" && waitsForJob(result);
     const isArmedStill = before === undefined && isArmed(facts?.pendingSwitch);
     // A pass keeps the record of a switch that has ended, or the next pass would arm it again.
     const action = isLeftByPass(task, this.rules) && !isArmedStill ? "release" : "cancel";
-    if (isUnsettled || request || before === "hold" || hasDeferred || isArmedStill)
+    if (isUnsettled || request || this.hasDrained(task, result) || isArmedStill)
       await this.send(task, { action });
     this.awaited.set(name, "nothing");
   }
@@ -193,7 +213,7 @@ class BusyRun implements FeatureRun {
   }
 
   private noticesAfter(end: RunEnd, distrust: string | undefined): Notice[] {
-    const { config, plan } = this.start;
+    const { config } = this.start;
     const awaiting = (what: Awaited): Task[] =>
       this.tasks.filter(({ name }) => this.awaited.get(name) === what && !this.failures.has(name));
     const namesOf = (tasks: readonly Task[]): string[] => tasks.map(({ name }) => name).sort();
@@ -210,7 +230,6 @@ class BusyRun implements FeatureRun {
     const waiting = canWait ? deferred.filter((name) => !isSettled(name)).sort() : [];
     const hosts = {
       pending,
-      withdrawn: pending.filter((name) => end.wish?.earlier.runsWithdrawn(name)),
       kept: new Map(
         kept.flatMap(({ name, facts }) =>
           facts?.pendingSwitch ? [[name, facts.pendingSwitch]] : [],
@@ -222,7 +241,6 @@ class BusyRun implements FeatureRun {
       overdue: namesOf(
         this.tasks.filter(({ name, facts }) => deferred.includes(name) && isOverdue(facts)),
       ),
-      leader: { name: plan.coordinator ?? "", state: leaderStateOf(this.start, end) },
       distrust,
       failures: this.failures,
     };

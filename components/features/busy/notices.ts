@@ -9,7 +9,7 @@ import { type Notice, notice } from "../../fleet/report/notice";
 import { type Facts } from "../../host/facts";
 import { evaluationsOf, trainingOf } from "../../host/facts/jobs";
 import { type PendingSwitch, targetOf } from "../../host/facts/pending";
-import { LEADER_MINUTES, PENDING_HOURS } from "./request";
+import { PENDING_HOURS } from "./request";
 
 const SWITCH_UNSETTLED = condition({
   code: "switch-unsettled",
@@ -23,14 +23,11 @@ const SHOWN_HOSTS = 6;
 export interface BusyHosts {
   /** These hosts switch by themselves. */
   readonly pending: readonly string[];
-  /** Those of them that run a withdrawn release, and so do not work on while the leader is behind. */
-  readonly withdrawn: readonly string[];
   /** These hosts keep the switch that an earlier command has armed. */
   readonly kept: ReadonlyMap<string, PendingSwitch>;
-  /** These hosts are drained, until another run gives them the wanted release. */
+  /** These hosts run withdrawn code, and are drained until another run gives them the wanted release. */
   readonly needRun: readonly string[];
   readonly cancelled: readonly string[];
-  readonly leader: { readonly name: string; readonly state: "ready" | "awaited" | "behind" };
   /** These hosts wait for a job, and need another run. */
   readonly waiting: readonly string[];
   /** These hosts wait for a job that is older than `PENDING_HOURS`. */
@@ -62,15 +59,13 @@ export function busyNotices(hosts: BusyHosts, stack: string, limit: readonly str
   const limitFlag = limit.length > 0 ? ` --limit ${shellWord(limit.join())}` : "";
   const command = `npx fleet up ${flagOf(WAIT_FOR_JOBS)}${limitFlag} --stack ${shellWord(stack)}`;
   const because = hosts.distrust === undefined ? "" : `, because ${hosts.distrust}`;
-  const waitOf = (name: string) => describeWait(hosts.leader, hosts.withdrawn.includes(name));
   return [
     ...[...hosts.failures].map(([host, why]) => notice(SWITCH_UNSETTLED, `${host}: ${why}`)),
     ...about(hosts.cancelled, "the pending switch is cancelled"),
-    ...groupBy(hosts.pending, waitOf, ([first], alike) =>
-      about(alike, `${waitOf(first)}; this expires after ${PENDING_HOURS} hours`),
-    )
-      .flat()
-      .map((one) => ({ ...one, pendingHosts: hosts.pending })),
+    ...about(
+      hosts.pending,
+      `claims nothing new, and switches by itself once its job has ended; this expires after ${PENDING_HOURS} hours`,
+    ).map((one) => ({ ...one, pendingHosts: hosts.pending })),
     ...groupBy(
       [...hosts.kept],
       ([, pending]) => targetOf(pending),
@@ -94,13 +89,4 @@ export function busyNotices(hosts: BusyHosts, stack: string, limit: readonly str
       `its job has run for more than ${PENDING_HOURS} hours; fleet why shows whether it still uses the GPU`,
     ),
   ];
-}
-
-function describeWait({ name, state }: BusyHosts["leader"], runsWithdrawn: boolean): string {
-  const switches = "claims nothing new, and switches by itself once its job has ended";
-  if (state === "ready") return switches;
-  if (runsWithdrawn) return `${switches} and ${name} runs this code`;
-  if (state === "behind")
-    return `works on with its old code until the leader ${name} runs the new one, and then switches by itself after its job`;
-  return `${switches} and ${name} runs this code; after its job it waits ${LEADER_MINUTES} minutes for that installation, and then works on with its old code`;
 }

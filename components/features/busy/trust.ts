@@ -16,7 +16,6 @@ import { bringsNewCode, commitOf, hasFailedBefore } from "../../host/restart";
  */
 export function whyDistrusted(
   { tasks, results, trials, watch }: RunEnd,
-  leaderName: string | null,
   checks: readonly Notice[],
 ): string | undefined {
   const failed = [...tasks.values()].find((task) =>
@@ -24,10 +23,8 @@ export function whyDistrusted(
   );
   if (failed) return `the release has failed on ${failed.name}`;
   if (watch?.finding?.kind === "leads") return "the release splits the fleet";
-  if (checks.some(({ code }) => code === CLAIMS_REFUSED.code)) return "the leader refuses claims";
-  const leader = tasks.get(leaderName ?? "");
-  const isBehind = leader && !getsRelease(results.get(leader.name)) && lacksOnlyPackages(leader);
-  return isBehind ? "the leader lacks the new packages" : undefined;
+  const isRefusing = checks.some(({ code }) => code === CLAIMS_REFUSED.code);
+  return isRefusing ? "the leader refuses claims" : undefined;
 }
 
 const getsRelease = (result: TaskResult | undefined): boolean =>
@@ -55,11 +52,4 @@ function hasFailed(task: Task, result: TaskResult | undefined, trials: RunEnd["t
   return (
     (isNew && failsNow) || (!getsRelease(result) && !isCleared && hasFailedBefore(spec, facts))
   );
-}
-
-/** A worker sees only the leader's commit, and so could not wait for its packages. */
-function lacksOnlyPackages({ activate: { spec }, facts }: Task): boolean {
-  if (!facts || spec.state === "absent") return false;
-  const hasCommit = (facts.release.goodCommit ?? null) === commitOf(spec.release);
-  return hasCommit && bringsNewCode(spec, facts);
 }

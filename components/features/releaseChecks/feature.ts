@@ -9,7 +9,12 @@ import { runProgress } from "../../fleet/resources/progress";
 import { isActivated, restarts, type Task, type TaskResult } from "../../fleet/run/task";
 import { UNSKIPPABLE } from "../../fleet/rollout/trials";
 import { DEFAULT_SOAK } from "../../fleet/settings/rollout";
-import { asksForWork, describeRefusals, LEADER_SECONDS } from "../../fleet/work/activity";
+import {
+  asksForWork,
+  describeRefusals,
+  hasGotJob,
+  LEADER_SECONDS,
+} from "../../fleet/work/activity";
 import { CLAIMS_REFUSED } from "../../fleet/work/conditions";
 import { type Facts } from "../../host/facts";
 import { daemonOnly, type ProbeTarget, withoutGpuCheck } from "../../host/probe/types";
@@ -22,11 +27,16 @@ import {
   newestErrors,
   rejectionNotice,
   remark,
+  rememberedNotice,
+  rolledBackNotices,
   splitNotices,
   wayBackFor,
 } from "./notices";
 
 const SKIPPED = "the checks of the release are skipped: nothing shows that the work goes on";
+
+/** If more hosts than this were asking for work, one of them is taken to be free still. */
+const FEW_ASKERS = 16;
 
 export const releaseChecksFeature: Feature = (start) => {
   let notices: Notice[] = [];
@@ -48,7 +58,11 @@ const verdictsAfter = ({ trials }: RunEnd) =>
 function rejections(end: RunEnd): Notice[] {
   const rejection = end.trials?.rejection(verdictsAfter(end)?.code);
   const isSkippable = rejection?.checks?.some((one) => !UNSKIPPABLE.includes(one));
-  return rejection && isSkippable ? [rejectionNotice(rejection)] : [];
+  const remembered = end.trials?.failureOnWorker;
+  return [
+    ...(remembered ? [rememberedNotice(remembered)] : []),
+    ...(rejection && isSkippable ? [rejectionNotice(rejection)] : []),
+  ];
 }
 
 const getsNewCode = (task: Task): boolean =>
@@ -74,14 +88,14 @@ async function check(start: RunStart, end: RunEnd): Promise<Notice[]> {
   ];
 }
 
-/** Takes the last look at the hosts with new code, and reports what any look has found. */
-async function lateNotices({ watch, tasks }: RunEnd): Promise<Notice[]> {
-  await watch?.look({ isLast: true });
-  const { kind, host = "" } = watch?.finding ?? {};
-  const before = tasks.get(host)?.facts;
-  if (kind !== "leads" || !before) return [];
-  const after = (await watch?.probe([host]))?.get(host);
-  return splitNotices(host, wayBackFor(before, after, pulumi.getStack()));
+/** Takes the last look, before any worker is left a switch, and reports what any look has found. */
+async function lateNotices({ watch, tasks, wish }: RunEnd): Promise<Notice[]> {
+  if ([...tasks.values()].some(restarts)) await watch?.look({ isLast: true });
+  if (watch?.rolledBackOn) return rolledBackNotices(watch.rolledBackOn, pulumi.getStack());
+  if (watch?.finding?.kind !== "leads") return [];
+  const { host } = watch.finding;
+  const after = (await watch.probe([host])).get(host);
+  return splitNotices(host, wayBackFor(wish?.deploy, after, pulumi.getStack()));
 }
 
 /** Judges a leader that gets no new code, so that repeating a red run does not end green. */
@@ -104,12 +118,23 @@ function mayStillAsk({ activate, facts }: Task, result: TaskResult | undefined):
   return activate.spec.state === "present" && asksForWork(facts) && !isQuiet;
 }
 
+/** Returns whether any host can ask the leader for work now. One that has got a job since the probe cannot. */
+async function canAnyClaim(leader: string, { tasks, results, watch }: RunEnd): Promise<boolean> {
+  const askers = [...tasks.values()]
+    .filter((task) => task.name !== leader && mayStillAsk(task, results.get(task.name)))
+    .map(({ name }) => name);
+  if (!watch || askers.length === 0 || askers.length > FEW_ASKERS) return askers.length > 0;
+  const found = await watch.probe(askers, "daemon");
+  return askers.some((name) => !hasGotJob(found.get(name)));
+}
+
 /** Watches the leader, and returns its notices, and its facts with the errors of its log. */
 async function checkLeader(
   { name, facts: before, target }: Task,
-  { config, connector }: RunStart,
-  { tasks, results, watch }: RunEnd,
+  { config, connector, plan }: RunStart,
+  end: RunEnd,
 ): Promise<{ notices: Notice[]; after?: Facts }> {
+  const { tasks, watch, wish } = end;
   if (!before || !target) return { notices: [] };
   const options = { longest: config.probeSeconds * 1000 };
   const probe = async (one: ProbeTarget) => {
@@ -117,12 +142,14 @@ async function checkLeader(
     watch?.observe(new Map([[name, facts]]));
     return facts;
   };
-  const isAsking = (task: Task): boolean =>
-    task.name !== name && mayStillAsk(task, results.get(task.name));
+  const hasOtherHosts = [...plan.hosts.values()].some(
+    (host) => host.action === "deploy" && !tasks.has(host.name),
+  );
   runProgress.begin("leader");
   const until = Date.now() + LEADER_SECONDS * 1000;
   runProgress.waitFor([{ what: "it to serve a claim", hosts: [name], end: until }]);
-  const result = await watchLeader(before, [...tasks.values()].some(isAsking), {
+  const result = await watchLeader(before, await canAnyClaim(name, end), {
+    knowsAllWorkers: !hasOtherHosts,
     probe: () => probe(daemonOnly(target)),
     sleep: (seconds) => sleep(seconds * 1000),
     now: () => performance.now() / 1000,
@@ -131,7 +158,7 @@ async function checkLeader(
   runProgress.begin("checks");
   const request = { ...target.request, newErrors: true };
   const after = await probe(withoutGpuCheck({ ...target, request }));
-  const wayBack = wayBackFor(before, after, pulumi.getStack());
+  const wayBack = wayBackFor(wish?.deploy, after, pulumi.getStack());
   const isSeen = watch?.finding?.kind === "refuses" && result.kind !== "refuses";
   const why = "has refused every claim for work";
   const notices = leaderNotices(name, isSeen ? { kind: "refuses", why } : result, wayBack);

@@ -13,6 +13,8 @@ const UNPROBED = "it could not be probed";
 const AT_CAPACITY = "it found no worker with the capacity for a job (HTTP 429)";
 
 export interface WatchEffects {
+  /** True if the run has probed every host that may claim, so that claims before the restart say nothing. @default false */
+  readonly knowsAllWorkers?: boolean;
   /** Returns the leader's facts, or undefined if its host does not answer. */
   readonly probe: () => Promise<Facts | undefined>;
   readonly sleep: (seconds: number) => Promise<void>;
@@ -32,12 +34,12 @@ const claimsOf = (facts: Facts | undefined): Answers | undefined => facts?.paths
 /**
  * Watches the leader, whose daemon has restarted.
  * @param before the leader's facts at the start of the run
- * @param wereWorkersAsking true if a worker asked for work then. One that has just restarted pauses for 30 s.
+ * @param wereWorkersAsking true if a worker asked for work then, and has got no job since. One that has just restarted pauses for 30 s.
  */
 export async function watchLeader(
   before: Facts,
   wereWorkersAsking: boolean,
-  { probe, sleep, now }: WatchEffects,
+  { knowsAllWorkers, probe, sleep, now }: WatchEffects,
 ): Promise<LeaderResult> {
   const end = now() + LEADER_SECONDS;
   let isAsked = wereWorkersAsking;
@@ -48,7 +50,8 @@ export async function watchLeader(
     if (facts && !facts.paths?.error && !claims)
       return inconclusive("only a forwarder counts claims (p2p:paths)");
     if (isSinceStart(claims?.servedAgeSeconds, facts)) return { kind: "serves" };
-    isAsked ||= isRecent(claims?.lastAgeSeconds);
+    const age = claims?.lastAgeSeconds;
+    isAsked ||= isRecent(age) && (!knowsAllWorkers || isSinceStart(age, facts));
     if (!isAsked) return inconclusive(claims ? "no worker was asking for work" : UNPROBED);
     const isFull = claims?.lastStatus === NO_CAPACITY && isSinceStart(claims.lastAgeSeconds, facts);
     if (isFull && isAtCapacity(before)) return inconclusive(AT_CAPACITY);

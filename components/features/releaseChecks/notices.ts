@@ -4,9 +4,10 @@ import { shellWord } from "../../../hosts/shellWord";
 import { withOverrides } from "../../fleet/overrides";
 import { groupBy } from "../../shared/groupBy";
 import { type Notice, notice } from "../../fleet/report/notice";
-import { SPLITS_FLEET } from "../../fleet/rollout/holds";
+import { ROLLED_BACK, SPLITS_FLEET } from "../../fleet/rollout/holds";
 import { CLAIMS_REFUSED } from "../../fleet/work/conditions";
 import { type Facts } from "../../host/facts";
+import { type Deploy, forFlag, isCommitId } from "../../host/facts/deploys";
 import { releasesIn } from "../../host/facts/history";
 import { type NewError, quoteError } from "../../host/facts/newErrors";
 import { type CanaryCheck, type CodeVerdict } from "../../host/facts/verdicts";
@@ -30,7 +31,7 @@ export function errorNotices(errors: ReadonlyMap<string, readonly NewError[]>): 
 }
 
 /** Returns the notices for a host's verdict. Only a canary's has any. */
-export function canaryNotices(host: string, { notShown = {} }: Verdict): Notice[] {
+export function canaryNotices(host: string, { notShown = {}, endedTraining }: Verdict): Notice[] {
   const { following, ...requests } = notShown;
   const gaps = groupBy(
     Object.entries(requests),
@@ -38,7 +39,11 @@ export function canaryNotices(host: string, { notShown = {} }: Verdict): Notice[
     ([[, why]], alike) => `that its ${alike.map(([kind]) => kind).join(" and ")} go on: ${why}`,
   );
   if (following !== undefined) gaps.push(`that it follows the leader: ${following}`);
-  return gaps.map((gap) => remark(`inconclusive: the canary ${host} has not shown ${gap}`));
+  const ended = `${host} had begun a training with the new release (${endedTraining}), which going back has ended. The leader keeps its claim until that expires; POST /work/cancel there frees it`;
+  return [
+    ...gaps.map((gap) => remark(`inconclusive: the canary ${host} has not shown ${gap}`)),
+    ...(endedTraining === undefined ? [] : [remark(ended)]),
+  ];
 }
 
 const TO_PASS: Readonly<Record<CanaryCheck, string>> = {
@@ -57,6 +62,12 @@ export function rejectionNotice({ commit, hosts = [], checks = [] }: CodeVerdict
     `${code} was rejected on ${hosts.join(" and ")}. A later up ships it if an idle canary ${passes} with it; if the check is wrong, P2P_SKIP_CHECKS=true ships the release`,
   );
 }
+
+/** Names the worker on whose word alone the run's code needs a canary. */
+export const rememberedNotice = ({ hosts = [] }: CodeVerdict): Notice =>
+  remark(
+    `only ${hosts.join(" and ")} remembers that this code has failed, as after a killed run. It needs a canary that passes, or a run without that host in the inventory`,
+  );
 
 /** Returns the errors that the host's newest release has brought. */
 export function newestErrors({ history, newErrors = [] }: Facts): NewError[] {
@@ -92,12 +103,27 @@ export function splitNotices(host: string, wayBack: string): Notice[] {
   ];
 }
 
-/** Returns the way back. A host keeps no previous release after a change of the token, for example. */
-export function wayBackFor(before: Facts, after: Facts | undefined, stack: string): string {
-  // The commit comes from a host, and ends up in a command that the operator pastes.
-  const commit = before.release.goodCommit?.match(/^[0-9a-f]{40}$/)?.[0];
+export function rolledBackNotices(host: string, stack: string): Notice[] {
+  const command = `npx fleet status --history --stack ${shellWord(stack)}`;
+  return [
+    notice(ROLLED_BACK, `${host} has recorded a rollback during this run`),
+    {
+      light: "green",
+      reason: "No further host has got the release. To see who rolled back:",
+      command,
+    },
+  ];
+}
+
+/**
+ * Returns the command that takes the run's deploy back.
+ * @param after the facts of the host at fault. It keeps no previous release after a change of the token, for example.
+ */
+export function wayBackFor(deploy: Deploy | undefined, after: Facts | undefined, stack: string) {
+  const commit = deploy?.action === "up" ? deploy.from.commit : null;
   const isKept = !after || after.release.previous;
-  const words = isKept || !commit ? "rollback" : `deploy ${commit} --skip-checks`;
+  const words = isKept || !isCommitId(commit) ? "rollback" : `deploy ${commit} --skip-checks`;
   const { P2P_ALLOW_QUORUM_LOSS } = process.env;
-  return withOverrides(`npx fleet ${words} --stack ${shellWord(stack)}`, { P2P_ALLOW_QUORUM_LOSS });
+  const command = `npx fleet ${words}${forFlag(deploy?.id)} --stack ${shellWord(stack)}`;
+  return withOverrides(command, { P2P_ALLOW_QUORUM_LOSS });
 }

@@ -6,7 +6,7 @@ import { type HostGoal } from "../../fleet/run/goals";
 import { THIS_VERSION } from "../../shared/version";
 import { packAgent } from "../../host/agent";
 import { canonicalJson, sha256, shortDigest } from "../../host/digest";
-import { type Deploy } from "../../host/facts/deploys";
+import { type Deploy, forFlag } from "../../host/facts/deploys";
 import { LAUNCHD_LABEL, SERVICE, supportName } from "../../host/names";
 import { installCommands, phaseText } from "../../host/remoteText";
 import { listPythonFiles, readSource } from "../../host/sources";
@@ -80,8 +80,12 @@ export function withDeploy(folder: NodeFolder, deploy: Deploy | undefined): Node
   const file = folder.files[MANIFEST];
   if (!deploy || !file) return folder;
   // The keys are sorted, so that the next run makes the same text from the hosts' records.
-  const added = { deploy: JSON.parse(canonicalJson(deploy)) as unknown };
-  const text = `${JSON.stringify({ ...(JSON.parse(file.text) as object), ...added }, null, 2)}\n`;
+  const manifest = JSON.parse(file.text) as Pick<FolderContext, "wayBack">;
+  const added = {
+    deploy: JSON.parse(canonicalJson(deploy)) as unknown,
+    wayBack: manifest.wayBack?.replace(" --stack", `${forFlag(deploy.id)} --stack`),
+  };
+  const text = `${JSON.stringify({ ...manifest, ...added }, null, 2)}\n`;
   return { ...folder, files: { ...folder.files, [MANIFEST]: { ...file, text } } };
 }
 

@@ -1,199 +1,237 @@
-/** Puts the hosts' records together: the fleet's deploys, its one wanted release, and the way back. Pure. */
+/**
+ * Puts the hosts' records together. The fleet's history is the voters'. What another host has recorded is added only to
+ * that host's own view of it. Pure.
+ */
 
+import { type Facts } from "../../host/facts";
+import { hasSameCode } from "../../host/facts/daemonCode";
 import { type Deploy, type WantedRelease } from "../../host/facts/deploys";
 import { type CodeVerdict } from "../../host/facts/verdicts";
 import { groupBy } from "../../shared/groupBy";
-import { inForce, isDoubted } from "../rollout/verdicts";
-import {
-  type UnrecordedChange,
-  equalCommits,
-  type HostRecord,
-  type HostRecords,
-  idAfter,
-  movesWithoutRestart,
-  runningCommit,
-  unrecordedChanges,
-  usualValue,
-} from "./hostRecord";
+import { type FleetEvidence } from "../membership/fleetEvidence";
+import { inForce } from "../rollout/verdicts";
+import { History, type KnownCode } from "./history";
+import { mostCommon, movesWithoutRestart, runningCommit } from "./hostRecord";
+import { type UnrecordedChange, unrecordedChanges, withChange } from "./unrecorded";
 
-/** A run knows more about code than the hosts do. */
+/** A worker's record that is further in the future than this is damaged, and no deploy. */
+const CLOCK_MILLISECONDS = 86_400_000;
+
+/** A run knows more than the hosts do. */
 export interface Knowledge {
   readonly verdicts?: readonly CodeVerdict[];
-  /** Each group has commits that are the same code for the daemon. */
-  readonly sameCode?: readonly (readonly string[])[];
+  /** The run's commit, with which the hosts have compared their code. */
+  readonly commit?: string | null;
+  /** Has the commit that each host ran at the end of the last run. */
+  readonly stored?: Readonly<Record<string, { readonly commit?: string | null }>>;
 }
 
 export class Deploys {
-  /** The oldest comes first. */
-  readonly all: Deploy[];
-  private readonly verdicts: readonly CodeVerdict[];
-  private readonly sameCode: readonly (readonly string[])[];
-  private readonly changes: readonly UnrecordedChange[];
+  readonly fleet: History;
+  private readonly changes: ReadonlyMap<string, UnrecordedChange>;
+  private readonly views = new Map<string, History>();
 
   constructor(
-    private readonly hosts: HostRecords,
-    private readonly voters: readonly string[],
-    { verdicts = [], sameCode = [] }: Knowledge = {},
+    readonly evidence: FleetEvidence,
+    private readonly knowledge: Knowledge = {},
+    /** A rollback that the hosts have not recorded yet. */
+    planned?: Deploy,
   ) {
-    const records = [...hosts.values()];
-    this.verdicts = inForce([...verdicts, ...records.flatMap((one) => one.release.verdicts ?? [])]);
-    const byContent = groupBy(
-      this.verdicts.filter(({ content }) => content),
-      ({ content = "" }) => content,
-      (_, alike) => alike.flatMap(({ commit }) => commit ?? []),
-    );
-    const groups = [...sameCode, ...byContent, ...records.flatMap(movesWithoutRestart)];
-    this.sameCode = [...new Map(groups.map((group) => [group.join(), group])).values()];
-    this.changes = unrecordedChanges(hosts).sort((a, b) => a.id.localeCompare(b.id));
-    this.all = recordedOn(records);
-    this.addRollbackByName();
-    for (const change of this.changes) this.addUnrecorded(change);
+    this.changes = unrecordedChanges(new Map([...evidence.voters, ...evidence.hosts]));
+    this.fleet = this.fleetHistory().with(planned ? [planned] : []);
   }
 
-  /** The fleet's wanted release is the `to` of this deploy. It is undefined until a first release has been replaced. */
-  get last(): Deploy | undefined {
-    return this.all.at(-1);
+  /** Returns the deploys as they will be once this rollback has begun. */
+  after(rollback: Deploy): Deploys {
+    return new Deploys(this.evidence, this.knowledge, rollback);
   }
 
-  /** Returns the commits that are the same code for the daemon as this one, which comes first. */
-  equalTo(commit: string): string[] {
-    return equalCommits(commit, this.sameCode);
-  }
-
-  /** An unknown commit differs from none, because a release without one leaves the checkout as it is. */
-  isSameCode(one: string | null, other: string | null): boolean {
-    return one === null || other === null || one === other || this.equalTo(one).includes(other);
-  }
-
-  changesCode({ from, to }: Pick<Deploy, "from" | "to">): boolean {
-    return !this.isSameCode(from.commit, to.commit);
+  /** Returns the fleet's history with one host's own records. It may decide only about that host. */
+  on(name: string): History {
+    const view = this.views.get(name) ?? this.hostHistory(name);
+    this.views.set(name, view);
+    return view;
   }
 
   /** Returns the release that a host runs. */
   releaseOn(name: string): WantedRelease {
-    const facts = this.hosts.get(name);
-    const unrecorded = this.changes.find(({ host, isUndone }) => host === name && !isUndone);
-    const id = facts?.release.deploy ?? unrecorded?.id ?? "";
+    const [facts, change] = [this.evidence.hosts.get(name), this.changes.get(name)];
+    const id = facts?.release.deploy ?? (change?.isUndone === false ? change.id : "");
     return { id, commit: facts ? runningCommit(facts) : null };
   }
 
-  /** Returns whether a release has what this deploy has brought, or what this rollback has taken back. */
-  isConcerned({ id, commit }: WantedRelease, deploy: Deploy): boolean {
-    const brought = deploy.action === "up" ? deploy.to : deploy.from;
-    if (!this.changesCode(deploy)) return id !== "" && id === brought.id;
-    return commit !== null && this.isSameCode(commit, brought.commit);
-  }
-
-  /** Returns whether a rollback has taken this release back, and no deploy has asked for it since. */
-  isWithdrawn(release: WantedRelease): boolean {
-    const isAskedFor = ({ to }: Deploy) => to.commit && this.isSameCode(release.commit, to.commit);
-    return this.all.some(
-      (one, index) =>
-        one.action === "rollback" &&
-        this.isConcerned(release, one) &&
-        !(this.changesCode(one) && this.all.slice(index + 1).some(isAskedFor)),
-    );
-  }
-
-  runsWithdrawn(name: string): boolean {
-    return this.isWithdrawn(this.releaseOn(name));
-  }
-
-  /** Returns whether the commit has failed on a canary, or after it. One that is proven with some packages has not. */
-  isRejected(commit: string | null): boolean {
-    const own = this.verdicts.filter((one) => commit !== null && one.commit === commit);
-    const hasFailed = own.some((one) => one.state === "rejected" || isDoubted(one));
-    return hasFailed && !own.some(({ state }) => state === "proven");
-  }
-
-  /** Returns whether the hosts have a record of the commit: it was part of a deploy, or has failed. */
-  knows(commit: string): boolean {
-    const commits = this.all.flatMap(({ from, to }) => [from.commit, to.commit]);
-    return this.isRejected(commit) || commits.some((one) => one && this.isSameCode(commit, one));
+  runsWithdrawnCode(name: string): boolean {
+    return this.on(name).isWithdrawnCode(this.releaseOn(name).commit);
   }
 
   /** Returns whether a host was told of the release, and has not got it. */
   hasMissed(name: string, { id }: WantedRelease): boolean {
-    const told = this.hosts.get(name)?.release.deploys ?? [];
+    const told = this.evidence.hosts.get(name)?.release.deploys ?? [];
     return this.releaseOn(name).id < id && told.some((one) => one.id === id);
   }
 
-  /** Returns whether a release is older than the settings of the wanted one. Those need not have concerned its host. */
-  mayLackSettings(release: WantedRelease, wanted: WantedRelease): boolean {
-    const brought = this.all.find(({ id }) => id === wanted.id);
-    return brought !== undefined && !this.changesCode(brought) && release.id < wanted.id;
+  /**
+   * Is the release that most voters run, and so the way back from the next deploy. Without such a majority, or if that
+   * release was withdrawn, it is the one that most voters had last.
+   */
+  get ofMostVoters(): WantedRelease {
+    const { fleet, evidence } = this;
+    const { last } = fleet;
+    if (last && !evidence.hasVoters) return last.to;
+    const commit = this.commitOfMost();
+    if (!last) return { id: "", commit: commit ?? null };
+    if (commit === undefined || fleet.isWithdrawnCode(commit))
+      return last.action === "up" ? last.from : last.to;
+    const brought = fleet.all.filter(({ to }) => fleet.isSameCode(to.commit, commit)).at(-1);
+    return brought?.to ?? { id: "", commit };
   }
 
   /**
-   * Returns the rollback that takes the last deploy back. If that has begun already, it is returned as it is.
-   * @returns undefined if there is no deploy, or no release before it that may run
+   * Returns the last deploy of a host that is not among the voters' deploys, and is later than the given one. The host
+   * runs it, waits for it, or was rolled back from it by name.
    */
-  rollback(now: string, operator: string | null): Deploy | undefined {
-    const { last } = this;
-    if (last?.action !== "up") return last;
-    let to: WantedRelease | undefined = last.from;
-    while (to && !this.mayReturnTo(to, last)) to = this.before(to);
-    if (!to) return undefined;
-    const digest = this.all.find(({ id }) => id === to.id)?.digest ?? null;
-    const id = idAfter(last.id, now);
-    return { id, action: "rollback", operator, from: last.to, to, revision: 0, digest };
+  laterDeployOn(name: string, than: string): Deploy | undefined {
+    const [view, facts] = [this.on(name), this.evidence.hosts.get(name)];
+    const own = view.all.filter(({ id, action }) => action === "up" && !this.fleet.find(id)).at(-1);
+    if (!facts || !own || own.id <= than) return undefined;
+    const isCatchingUp =
+      view.changesCode(own) && view.isSameCode(own.to.commit, this.ofMostVoters.commit);
+    const awaited = { id: facts.pendingSwitch?.deploy ?? "", commit: null };
+    const releases = [this.releaseOn(name), awaited, this.leftBy(name)];
+    const hasIt = releases.some((one) => one && (one.id === own.id || view.isConcerned(one, own)));
+    return hasIt && !isCatchingUp ? own : undefined;
   }
 
-  private mayReturnTo(to: WantedRelease, left: Deploy): boolean {
-    const keepsCode = this.isSameCode(to.commit, left.to.commit);
-    return keepsCode || !(this.isRejected(to.commit) || this.isWithdrawn(to));
+  /** Returns whether a host has a later deploy of its own, which nobody has taken back. */
+  keepsLaterDeploy(name: string, than: string): boolean {
+    const own = this.laterDeployOn(name, than);
+    return !!own && !this.on(name).isWithdrawn(own.to) && this.leftBy(name)?.id !== own.id;
   }
 
-  private before({ id }: WantedRelease): WantedRelease | undefined {
-    return this.all.find((one) => one.id === id && one.from.id < id)?.from;
-  }
-
-  /** Adds the deploy that a change shows, unless the host has only caught up with the last one. */
-  private addUnrecorded({ id, operator, from, to }: UnrecordedChange): void {
-    const { last } = this;
-    const isCaughtUp = !this.isSameCode(from, to) && last && this.isSameCode(to, last.to.commit);
-    if (isCaughtUp || id <= (last?.id ?? "")) return;
-    const earlier = this.changes.flatMap((one) =>
-      one.id >= id && this.isSameCode(one.to, to) && !this.isSameCode(one.from, to)
-        ? [[one.host, one.from] as const]
-        : [],
+  /** A voter that does not answer counts with the commit that the stack has stored for it. */
+  private commitOfMost(): string | null | undefined {
+    const { evidence, fleet } = this;
+    const stored = evidence.silentVoters.flatMap(
+      (one) => this.knowledge.stored?.[one]?.commit ?? [],
     );
-    const sound = earlier.filter(([, commit]) => !this.isRejected(commit));
-    const commit = this.isSameCode(from, to) ? from : (usualValue(sound, this.voters) ?? from);
-    const before = {
-      id: last && this.isSameCode(commit, last.to.commit) ? last.to.id : "",
-      commit,
-    };
-    const rest = { revision: 0, digest: null };
-    this.all.push({ id, action: "up", operator, from: before, to: { id, commit: to }, ...rest });
-    this.addRollbackByName();
+    const commits = [...evidence.onMost(runningCommit), ...stored];
+    const isUsual = (commit: string | null): boolean =>
+      evidence.hasVoters
+        ? commits.filter((one) => fleet.isSameCode(one, commit)).length * 2 > commits.length
+        : evidence.onMost((facts) => runningCommit(facts) === commit || undefined).length > 0;
+    return [...new Set(commits)].find(isUsual);
   }
 
-  /** Takes the last deploy back if at least half of its hosts have left it, or an older version has rolled it back. */
-  private addRollbackByName(): void {
-    const { last } = this;
-    if (last?.action !== "up") return;
-    const left = [...this.hosts].flatMap(([name, { release }]) => {
-      const { rolledBackFrom: from } = release;
-      const change = this.changes.find(({ host, isUndone }) => host === name && isUndone);
-      const id = from?.deploy ?? change?.id ?? "";
-      const isLater = id >= last.id;
-      return from && isLater && this.isConcerned({ id, commit: from.commit }, last) ? from : [];
+  /** Returns the release from which a host was rolled back, if that was its last change. */
+  private leftBy(name: string): WantedRelease | undefined {
+    const left = this.evidence.hosts.get(name)?.release.rolledBackFrom;
+    const id = left?.deploy ?? this.changes.get(name)?.id ?? "";
+    return left ? { id, commit: left.commit } : undefined;
+  }
+
+  private fleetHistory(): History {
+    const { evidence, knowledge } = this;
+    const recorded = evidence.agreed(({ release }) => release.deploys ?? []);
+    const code = knownCode(
+      [...(knowledge.verdicts ?? []), ...evidence.agreed(({ release }) => release.verdicts ?? [])],
+      evidence.agreed((facts) => this.sameCodeOn(facts)),
+    );
+    const changes = evidence
+      .agreed((_, name) => [this.changes.get(name) ?? []].flat())
+      .sort((a, b) => a.id.localeCompare(b.id));
+    return changes.reduce(
+      (history, change) => this.withRollbackByName(withChange(history, change, changes)),
+      this.withRollbackByName(this.withoutTrialAsTarget(new History(recorded, code))),
+    );
+  }
+
+  /** Version 0.11.0 may have recorded a trial on a worker as the release before a deploy. The voters know what they ran. */
+  private withoutTrialAsTarget(history: History): History {
+    const { lastOfVoters: last, all, code } = history;
+    if (last?.action !== "up" || !last.from.id || history.find(last.from.id)) return history;
+    const ranBefore = [...this.evidence.voters].flatMap(([name, { release }]) => {
+      const running = this.releaseOn(name);
+      return (history.isConcerned(running, last) ? release.previous : running)?.commit ?? [];
     });
-    const staying = [...this.hosts].filter(([name, { release }]) =>
-      [this.releaseOn(name), { id: "", commit: release.previous?.commit ?? null }].some((one) =>
-        this.isConcerned(one, last),
-      ),
+    const commit = mostCommon(ranBefore) ?? null;
+    if (history.isSameCode(commit, last.from.commit)) return history;
+    const brought = all.filter(({ id, to }) => id < last.id && to.commit === commit).at(-1);
+    const mended = { ...last, from: brought?.to ?? { id: "", commit } };
+    return new History([...all, mended], code);
+  }
+
+  /** Takes the last deploy back if most voters have left it by name, or an older version has rolled the fleet back. */
+  private withRollbackByName(history: History): History {
+    const { evidence } = this;
+    const { last } = history;
+    if (last?.action !== "up") return history;
+    const leaving = ({ release }: Facts, name: string) => {
+      const left = this.leftBy(name);
+      const hasLeft = left && left.id >= last.id && history.isConcerned(left, last);
+      return (hasLeft && release.rolledBackFrom) || undefined;
+    };
+    const [time] = [
+      ...evidence.agreed((facts, name) => [leaving(facts, name)?.ofFleet ?? []].flat()),
+      ...evidence.onMost((facts, name) => leaving(facts, name)?.at).sort(),
+    ];
+    const rollback = time === undefined ? undefined : history.rollback(time, null);
+    return history.with(rollback ? [rollback] : []);
+  }
+
+  private hostHistory(name: string): History {
+    const { fleet } = this;
+    const [facts, change] = [this.evidence.hosts.get(name), this.changes.get(name)];
+    if (!facts || this.evidence.voters.has(name)) return fleet;
+    const isPlausible = ({ id }: { readonly id: string }): boolean =>
+      Date.parse(id) < Date.now() + CLOCK_MILLISECONDS;
+    const code = {
+      verdicts: [...fleet.code.verdicts, ...(facts.release.verdicts ?? [])],
+      sameCode: [...fleet.code.sameCode, ...this.sameCodeOn(facts)],
+    };
+    const recorded = new History(fleet.all, code).with(
+      (facts.release.deploys ?? []).filter(isPlausible),
     );
-    const first = left.find(({ ofFleet }) => ofFleet) ?? (left.length >= staying.length && left[0]);
-    const rollback = first && this.rollback(first.ofFleet ?? first.at, null);
-    if (rollback) this.all.push(rollback);
+    // A later rollback must not hide the change that it has taken back.
+    const earlier = new History(
+      recorded.all.filter((one) => !(one.ofWorkers && change && one.id > change.id)),
+      recorded.code,
+    );
+    const unrecorded =
+      change && isPlausible(change) ? withChange(earlier, change, [change]).all : [];
+    return this.withOwnWithdrawals(recorded.with(unrecorded));
+  }
+
+  /**
+   * Makes each rollback of workers name the deploy that it has taken from this host. That is the deploy which the rollback
+   * names, or else the host's trial of other code before it.
+   */
+  private withOwnWithdrawals(view: History): History {
+    const all = view.all.map((one, index) => {
+      const before = view.all
+        .slice(0, index)
+        .filter(({ id }) => id <= one.from.id)
+        .at(-1);
+      if (!one.ofWorkers || before?.action !== "up" || this.fleet.find(before.id)) return one;
+      const isTaken =
+        before.id === one.from.id || !view.isSameCode(before.to.commit, one.to.commit);
+      return isTaken ? { ...one, from: before.to } : one;
+    });
+    return new History(all, view.code);
+  }
+
+  private sameCodeOn(facts: Facts): string[][] {
+    const [wanted, running] = [this.knowledge.commit, runningCommit(facts)];
+    const isSame = wanted && running && hasSameCode(facts);
+    return [...movesWithoutRestart(facts), ...(isSame ? [[wanted, running]] : [])];
   }
 }
 
-function recordedOn(hosts: readonly HostRecord[]): Deploy[] {
-  const all = hosts
-    .flatMap(({ release }) => release.deploys ?? [])
-    .sort((a, b) => a.id.localeCompare(b.id) || a.revision - b.revision);
-  return [...new Map(all.map((one) => [one.id, one])).values()];
+function knownCode(recorded: readonly CodeVerdict[], groups: readonly string[][]): KnownCode {
+  const verdicts = inForce(recorded);
+  const byContent = groupBy(
+    verdicts.filter(({ content }) => content),
+    ({ content = "" }) => content,
+    (_, alike) => alike.flatMap(({ commit }) => commit ?? []),
+  );
+  return { verdicts, sameCode: [...groups, ...byContent] };
 }

@@ -1,71 +1,80 @@
-/** Decides which deploy a run belongs to: a new one, or the last one, which it brings to more hosts. Pure. */
+/** Decides which deploy a run belongs to: a new one, or an earlier one, which it brings to more hosts. Pure. */
 
 import { changesServices } from "../../host/compareServices";
 import { shortDigest } from "../../host/digest";
-import { hasSameCode } from "../../host/facts/daemonCode";
 import { type Deploy, type WantedRelease } from "../../host/facts/deploys";
 import { codeDigest } from "../../host/facts/prepared";
-import { type CodeVerdict } from "../../host/facts/verdicts";
 import { bringsNewCode, startsOtherwise } from "../../host/restart";
 import { LIMITED } from "../conditions/probe";
-import { restarts, type Task, type TaskResult, isActivated } from "../run/task";
 import { isPlanned } from "../rollout/forecast";
-import { Deploys } from "./deploys";
-import { idAfter, runningCommit, usualValue } from "./hostRecord";
+import { isActivated, restarts, type Task, type TaskResult } from "../run/task";
+import { type Deploys } from "./deploys";
+import { idAfter } from "./hostRecord";
 
 export interface RunOfDeploy {
   readonly commit: string | null;
   readonly now: string;
   readonly operator: string | null;
-  readonly voters: readonly string[];
-  readonly verdicts: readonly CodeVerdict[];
-  /** What the hosts of another fleet have recorded does not count. */
-  readonly fleetId: string | undefined;
+  /** True for a pass of `fleet repair`, which only restores what was confirmed. */
+  readonly isRepair: boolean;
+  /** Says whether the last run has left a host without its release. */
+  readonly wasLeftBehind: (name: string) => boolean;
 }
 
 export interface RunDeploy {
   /** The deploys as the run has found them. */
   readonly earlier: Deploys;
-  /** Hosts record this with the run's release. It is undefined if no host has ever had another one. */
+  /** The run belongs to this deploy. It is undefined if no host has ever had another release. */
   readonly deploy: Deploy | undefined;
   readonly isNew: boolean;
+  /** Returns the deploy that a host records with the run's release. New settings of a few workers are no deploy for the rest. */
+  readonly deployOn: (name: string) => Deploy | undefined;
   /** True if the run finishes a rollback, although hosts outside its limit have gone back to other settings. */
   readonly hasOtherSettings?: boolean;
 }
 
-export function deployOf(tasks: readonly Task[], run: RunOfDeploy): RunDeploy {
-  const { commit, voters, verdicts, fleetId } = run;
-  const hosts = new Map(
-    tasks.flatMap(({ name, facts }) =>
-      facts?.release.good && (facts.fleetId ?? fleetId) === fleetId ? [[name, facts] as const] : [],
-    ),
-  );
-  const same = [...hosts.values()].flatMap((one) => (hasSameCode(one) && runningCommit(one)) || []);
-  const sameCode = commit === null ? [] : [[commit, ...same]];
-  const earlier = new Deploys(hosts, voters, { verdicts, sameCode });
-  const { last } = earlier;
-  const running = [...hosts].map(([name, facts]) => [name, runningCommit(facts)] as const);
-  const from = last?.to ?? { id: "", commit: usualValue(running, voters) ?? null };
+export function deployOf(tasks: readonly Task[], earlier: Deploys, run: RunOfDeploy): RunDeploy {
+  const { fleet, evidence, ofMostVoters } = earlier;
+  const { last } = fleet;
+  const wanted = last?.to ?? ofMostVoters;
   const digest = shortDigest(tasks.map(releaseOf));
-  const changing =
-    digest === last?.digest ? [] : tasks.filter((task) => getsNewSettings(task, earlier, from));
+  const hasNewCode = !fleet.isSameCode(run.commit, wanted.commit);
+  const mayHaveNewSettings = digest !== last?.digest && !run.isRepair;
+  const changing = tasks.filter(
+    (task) => mayHaveNewSettings && getsNewSettings(task, earlier, wanted, run),
+  );
   const finishesRollback = last?.action === "rollback" && changing.every(isOutsideLimit);
-  const isNew =
-    !earlier.isSameCode(commit, from.commit) || (changing.length > 0 && !finishesRollback);
-  const hasOtherSettings = changing.length > 0;
-  if (!isNew) return { earlier, isNew, deploy: last && withCommit(last, commit), hasOtherSettings };
-  const id = idAfter(last?.id, run.now);
-  const to = { id, commit };
-  const deploy = {
-    id,
-    action: "up",
-    operator: run.operator,
-    from,
-    to,
-    revision: 0,
-    digest,
-  } as const;
-  return { earlier, isNew, deploy };
+  const continued = last && withCommit(last, run.commit);
+  if (!hasNewCode && (changing.length === 0 || finishesRollback)) {
+    const hasOtherSettings = changing.length > 0;
+    return {
+      earlier,
+      isNew: false,
+      deploy: continued,
+      deployOn: () => continued,
+      hasOtherSettings,
+    };
+  }
+
+  const begun = begunOnWorkers(earlier, digest, run.now);
+  const id = begun ?? idAfter(last?.id, run.now);
+  const way = { from: ofMostVoters, to: { id, commit: run.commit } };
+  const deploy: Deploy = { id, action: "up", operator: run.operator, ...way, revision: 0, digest };
+  const names = changing.map(({ name }) => name);
+  const isOfFleet =
+    hasNewCode || evidence.onMost((_, name) => names.includes(name) || undefined).length > 0;
+  const deployOn = (name: string) => (isOfFleet || names.includes(name) ? deploy : continued);
+  return { earlier, isNew: begun === undefined, deploy, deployOn };
+}
+
+/**
+ * Returns the ID under which a run with a limit has begun this very deploy, so that the switches which it has armed stay
+ * wanted. A worker can supply nothing but a time between the voters' last deploy and now.
+ */
+function begunOnWorkers({ fleet, evidence }: Deploys, digest: string, now: string) {
+  const recorded = [...evidence.hosts.values()].flatMap(({ release }) => release.deploys ?? []);
+  const isOpen = ({ id }: Deploy): boolean => (fleet.last?.id ?? "") < id && id <= now;
+  return recorded.find((one) => one.action === "up" && one.digest === digest && isOpen(one))?.id;
 }
 
 const isOutsideLimit = ({ activate: { decision } }: Task): boolean =>
@@ -77,19 +86,22 @@ function releaseOf({ name, prepare, activate }: Task): unknown[] {
 }
 
 /** Returns whether a host that has the wanted release would get another. A move of the leader is no release. */
-function getsNewSettings(task: Task, deploys: Deploys, wanted: WantedRelease): boolean {
+function getsNewSettings(task: Task, deploys: Deploys, wanted: WantedRelease, run: RunOfDeploy) {
   const { name, facts, activate, handover } = task;
-  if (!facts?.release.good || activate.spec.state === "absent" || handover) return false;
-  const running = deploys.releaseOn(name);
-  const isBehind =
-    !deploys.isSameCode(running.commit, wanted.commit) ||
+  if (!facts || !deploys.evidence.hosts.has(name) || activate.spec.state === "absent" || handover)
+    return false;
+  const [history, running] = [deploys.on(name), deploys.releaseOn(name)];
+  const catchesUp =
+    !history.isSameCode(running.commit, wanted.commit) ||
     deploys.hasMissed(name, wanted) ||
-    deploys.isWithdrawn(running);
-  if (isBehind) return false;
-  const isOther = facts.release.good !== activate.spec.digest;
+    history.isWithdrawn(running) ||
+    (run.wasLeftBehind(name) && history.mayLackSettings(running, wanted));
+  const isRepaired = facts.jobs.changes.some(({ fault }) => fault === "damaged");
+  if (catchesUp) return false;
   const hasOtherSettings =
-    startsOtherwise(activate.spec.release, facts) || changesServices(activate.spec, facts);
-  return (isOther && hasOtherSettings) || bringsNewCode(activate.spec, facts);
+    facts.release.good !== activate.spec.digest &&
+    (startsOtherwise(activate.spec.release, facts) || changesServices(activate.spec, facts));
+  return hasOtherSettings || (bringsNewCode(activate.spec, facts) && !isRepaired);
 }
 
 /** A commit that leaves the daemon's code as it is belongs to the deploy before it. */

@@ -47,6 +47,10 @@ export interface RunRecap extends Recap {
   readonly noticesForPin?: readonly string[];
   /** True if a canary has rejected the run's code, now or earlier. */
   readonly isRejected?: boolean;
+  /** The ID of the deploy that the run belongs to, for the `--for` of printed commands. */
+  readonly deployId?: string;
+  /** True if somebody has rolled back during the run. */
+  readonly isRolledBack?: boolean;
   /** The fleet was rolled back from the run's commit to this one. */
   readonly withdrawnFor?: string;
   /** True if the run finishes a rollback with other settings than that has restored. */

@@ -8,7 +8,9 @@ import { planFirewall } from "../../../hosts/plan/firewall";
 import { withRelayModes } from "../../../hosts/relayMode";
 import { type Connector } from "../../host/connector";
 import { reportWaitsTo, withConnectionPool, withSsh } from "../../host/sshConnector";
-import { deployOf } from "../deploys/runDeploy";
+import { Deploys } from "../deploys/deploys";
+import { deployOf, type RunDeploy } from "../deploys/runDeploy";
+import { FleetEvidence } from "../membership/fleetEvidence";
 import { operatorName } from "../operator";
 import { isUnattended } from "../unattended";
 import { factsOf } from "../commandDecision";
@@ -72,42 +74,70 @@ export function convergeFleet(
 async function converge(start: RunStart, all: readonly Feature[]): Promise<CommonOutputs> {
   const features = await Features.begin(all, start);
   const probedFleet = await probeFleetForGoals(start, features);
-  const tasks = await makeTasks(start, features, probedFleet);
+  const { tasks, content } = await makeTasks(start, features, probedFleet);
   prepareForLargeRollout(tasks.filter(hasWork).length);
-  const trials = new Trials(tasks, {
+  const evidence = evidenceOf(start, tasks);
+  const trials = new Trials(tasks, evidence, {
     stored: start.previous.verdicts,
     ofVoters: start.config.fromVoters?.verdicts,
-    fleetId: start.plan.fleetId,
+    content,
     skipChecks: start.config.rollout.skipChecks,
   });
   const options = rolloutOptions(start, probedFleet.goals, tasks);
-  const wish = deployOf(tasks, {
-    commit: start.config.source?.commit ?? null,
-    now: start.now,
-    operator: options.operator ?? null,
-    voters: start.plan.voters.declared,
-    verdicts: trials.atStart.code,
-    fleetId: start.plan.fleetId,
-  });
-  const deploy = options.runStart === undefined ? undefined : wish.deploy;
-  const watch = watchOf(start, tasks, trials, options.probe);
+  const wish = wishOf(start, tasks, evidence, trials);
+  const deployOn = options.runStart === undefined ? undefined : wish.deployOn;
+  const watch = watchOf(start, tasks, wish.earlier, trials, options.probe);
   const probe = watch?.probe ?? options.probe;
-  const results = await rollOut(tasks, { ...options, deploy, watch, probe }, trials);
+  const results = await rollOut(tasks, { ...options, deployOn, watch, probe }, trials);
   const ended = endOfRun(start, tasks, results, probedFleet.missing, features.members);
   const end = { ...ended, trials, wish, watch };
   await features.finish(end);
   return report(start, features, end, await checkContact(start, probedFleet, results));
 }
 
-/** A preview has only what an earlier run has found, and without a planned leader any host may lead. */
+/** Collects the facts of the hosts that have a release of this fleet. What another fleet has recorded does not count. */
+function evidenceOf({ plan, shardPlan }: RunStart, tasks: readonly Task[]): FleetEvidence {
+  const installed = tasks.flatMap(({ name, facts }) =>
+    facts?.release.good && (facts.fleetId ?? plan.fleetId) === plan.fleetId
+      ? [[name, facts] as const]
+      : [],
+  );
+  return new FleetEvidence(shardPlan, new Map(installed));
+}
+
+/** Returns the deploy that the run belongs to. */
+function wishOf(
+  { config, previous, now }: RunStart,
+  tasks: readonly Task[],
+  evidence: FleetEvidence,
+  trials: Trials,
+): RunDeploy {
+  const commit = config.source?.commit ?? null;
+  const knowledge = { verdicts: trials.atStart.code, commit, stored: previous.hosts };
+  const isWriting = !pulumi.runtime.isDryRun() && tasks.some(hasWork);
+  return deployOf(tasks, new Deploys(evidence, knowledge), {
+    commit,
+    now,
+    operator: isWriting ? operatorName() : null,
+    isRepair: isUnattended(),
+    wasLeftBehind: (name) => !["healthy", "changed"].includes(previous.hosts[name]?.state ?? ""),
+  });
+}
+
+/**
+ * Returns what watches the fleet during the rollout. It does not judge the new code if the checks are skipped, or if no
+ * leader is planned, so that any host may lead. A preview looks at nothing, and needs a watch only to report the split
+ * that has stopped an earlier run.
+ */
 function watchOf(
   { config, plan }: RunStart,
   tasks: readonly Task[],
+  deploys: Deploys,
   trials: Trials,
   probe: RolloutOptions["probe"],
 ): ReleaseWatch | undefined {
-  if (config.rollout.skipChecks || plan.coordinator === null) return undefined;
-  const watch = new ReleaseWatch(tasks, plan.coordinator, trials, probe);
+  const leader = config.rollout.skipChecks ? undefined : (plan.coordinator ?? undefined);
+  const watch = new ReleaseWatch(tasks, leader, trials, probe, deploys);
   return pulumi.runtime.isDryRun() && !watch.finding ? undefined : watch;
 }
 
@@ -157,12 +187,15 @@ async function probeFleetForGoals(start: RunStart, features: Features): Promise<
   return { ...settled, probes: pulumi.runtime.isDryRun() ? withFreeCanary(probes) : probes };
 }
 
-/** Compares each host with its goal to get its task. An update also copies the agent to the hosts that have work. */
+/**
+ * Compares each host with its goal to get its task. An update also copies the agent to the hosts that have work.
+ * @returns the tasks, and the digest of `p2p:daemonPaths` in the wanted commit
+ */
 async function makeTasks(
   start: RunStart,
   features: Features,
   probedFleet: ProbedFleet,
-): Promise<readonly Task[]> {
+): Promise<{ readonly tasks: readonly Task[]; readonly content?: string }> {
   const { config, connector, plan, partial } = start;
   runProgress.begin("planning");
   const decide = (
@@ -176,7 +209,7 @@ async function makeTasks(
     const onePerMachine = onOwnMachines(installed, plan);
     return holdIfFleetWouldSplit(onePerMachine, partial);
   };
-  const probes = await withWantedCode(probedFleet.probes, start, () =>
+  const { probes, content } = await withWantedCode(probedFleet.probes, start, () =>
     decide(probedFleet, probedFleet.probes),
   );
   const remake = async (): Promise<readonly Task[]> => {
@@ -193,8 +226,8 @@ async function makeTasks(
   );
   const isPreview = pulumi.runtime.isDryRun();
   const guarded = await guardHeldHosts(registered, connector, { limit: config.limit, isPreview });
-  if (isPreview) return guarded;
-  return stageAll(guarded, connector, config.commandRunner === "plugin");
+  if (isPreview) return { tasks: guarded, content };
+  return { tasks: await stageAll(guarded, connector, config.commandRunner === "plugin"), content };
 }
 
 /** Holds all tasks if daemons have to change together, but the run leaves some of them out: they would lose contact. */

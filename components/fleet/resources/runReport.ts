@@ -60,7 +60,12 @@ export async function report(
   const switched = [...tasks.values()].flatMap(({ name, activate: { spec }, facts }) =>
     spec.state === "present" && facts?.release.good === spec.digest ? name : [],
   );
-  const debt = debtsOf(outcomes, previous.debt, now, switched);
+  // A host that has switched by itself since the last run has caught up, whatever it waits for now.
+  const stillOwed = Object.entries(previous.debt).filter(([name]) => {
+    const release = tasks.get(name)?.facts?.release.good;
+    return (release ?? previous.releases[name]) === (previous.releases[name] ?? release);
+  });
+  const debt = debtsOf(outcomes, Object.fromEntries(stillOwed), now, switched);
   runProgress.begin("checks");
   const failedChecks = await checkFleet(start, end);
   const { leader, reason } = await leaderAfter(start, end, noContact);

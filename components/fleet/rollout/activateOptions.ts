@@ -20,9 +20,10 @@ export function activateOptions(
   rollout: RolloutOptions,
   trials: Trials,
 ): ActivateOptions {
-  const { settings, operator, runStart, deploy } = rollout;
+  const { settings, operator, runStart } = rollout;
+  const deploy = rollout.deployOn?.(name);
   const isStaying = activate.spec.state === "present";
-  const verdicts = isStaying ? trials.forHosts : [];
+  const verdicts = isStaying ? trials.toRecordOn(name) : [];
   return {
     soakSeconds: trial?.soakSeconds ?? 0,
     drainSeconds,

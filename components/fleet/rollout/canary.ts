@@ -18,7 +18,7 @@ export interface CanaryHost {
   readonly isAlive: boolean;
   /** True if it trains or evaluates. */
   readonly isTraining: boolean;
-  /** True if the leader answers its claims and its entry is unchanged, so that the soak can compare. @default false */
+  /** True if the leader answers its claims and its settings stay, so that the soak can compare. @default false */
   readonly hasBaseline?: boolean;
   /** True if it follows the planned leader, so that the soak can see it leave. @default false */
   readonly followsLeader?: boolean;

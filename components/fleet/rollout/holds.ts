@@ -70,6 +70,13 @@ export const VOTE_NEEDED = condition({
     "bring back or replace the voter that is down, or accept the interruption with --allow-quorum-loss",
 });
 
+export const ROLLED_BACK = condition({
+  code: "rolled-back-meanwhile",
+  light: "red",
+  text: "Somebody has run fleet rollback during this run.",
+  remedy: "run fleet rollback again, for the hosts that this run has changed since",
+});
+
 export const SPLITS_FLEET = condition({
   code: "splits-fleet",
   light: "red",

@@ -33,10 +33,10 @@ export interface RolloutOptions extends VoterWatchOptions, Runner {
   readonly operator?: string;
   /** When the run started, in ISO 8601. @default unknown */
   readonly runStart?: string;
-  /** Stops the rollout if the new code proves bad after the canary. @default nobody looks */
+  /** Stops the rollout if the new code proves bad after the canary, or somebody rolls back. @default nobody looks */
   readonly watch?: ReleaseWatch;
-  /** Hosts record this deploy with their release. @default none */
-  readonly deploy?: ActivatePresent["deploy"];
+  /** Returns the deploy that a host records with its release. @default none */
+  readonly deployOn?: (name: string) => ActivatePresent["deploy"];
   /** @default the newest */
   readonly stateFormat?: StateFormat;
   /**

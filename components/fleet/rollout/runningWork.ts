@@ -107,13 +107,17 @@ function leaderNotes(task: Task, tasks: readonly Task[]): string[] {
   ];
 }
 
-function rollbackNotes({ activate, prepare, facts }: Task): string[] {
+/** The commit that a worker names goes into no command, because the stack would give it to every host. */
+function rollbackNotes({ activate, prepare, facts, isVoter }: Task): string[] {
   if (!facts || !undoesRollback(activate.spec, facts)) return [];
   const running = facts.source?.commit;
   const wanted = prepare.spec.state === "present" ? prepare.spec.source?.commit : undefined;
+  const pin = isVoter
+    ? `pulumi config set --path p2p:source.commit ${running}`
+    : "pin the earlier commit again, or leave this host out with a limit";
   const advice =
     running && wanted && running !== wanted
-      ? `pulumi config set --path p2p:source.commit ${running}`
+      ? pin
       : "revert the change of the settings or the inventory that was rolled back";
   return [`up would undo the rollback that fleet rollback made here; to keep it: ${advice}`];
 }

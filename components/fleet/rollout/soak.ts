@@ -1,7 +1,12 @@
 /** Describes hosts for the choice of a canary and the order of restarts, from their tasks. Pure. */
 
 import { evaluationsOf, trainingOf } from "../../host/facts/jobs";
-import { hasFailedBefore, restartsHealthyDaemon } from "../../host/restart";
+import {
+  hasFailedBefore,
+  restartsHealthyDaemon,
+  startsOtherwise,
+  withCommit,
+} from "../../host/restart";
 import { follows, leads } from "../leader/leadership";
 import { type CanaryHost } from "./canary";
 import { matchesLimit } from "../limit";
@@ -57,6 +62,7 @@ export function canaryHosts(
       isTraining: trainingOf(facts).length + evaluationsOf(facts).length > 0,
       hasBaseline:
         asksForWork(facts) &&
+        keepsSettings(task) &&
         facts?.paths?.activity?.lastClaim !== "refused" &&
         !facts?.staleKeys?.afterPrepare.some((key) => key.startsWith(`hosts.${name}.`)),
       followsLeader: !!facts?.paths && follows(name, facts) === options.leader,
@@ -66,6 +72,13 @@ export function canaryHosts(
       obstacle: obstacleOf(task, options),
     };
   });
+}
+
+/** Other settings excuse whatever a canary stops doing, so one that has missed a change of them shows less. */
+function keepsSettings({ facts, activate: { spec } }: Task): boolean {
+  if (!facts || spec.state === "absent") return false;
+  const commit = facts.release.goodCommit;
+  return !startsOtherwise(commit ? withCommit(spec.release, commit) : spec.release, facts);
 }
 
 /** Returns what the canary checks besides its health. */

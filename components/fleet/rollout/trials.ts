@@ -4,13 +4,14 @@ import { canonicalJson } from "../../host/digest";
 import { type CanaryCheck, type CodeVerdict } from "../../host/facts/verdicts";
 import { bringsNewCode } from "../../host/restart";
 import { type Verdict } from "../../host/verdict";
+import { type FleetEvidence } from "../membership/fleetEvidence";
 import { isAlive } from "../quorum";
 import { type Task } from "../run/task";
 import { type VerdictsState } from "../state/verdicts";
 import { type Code, codeOf, doubted, inForce, isDoubted, nextSerial, verdictOn } from "./verdicts";
 import {
   collectVerdicts,
-  contentOf,
+  failuresOnWorkers,
   runtimesOf,
   withEqualCommits,
   type Witness,
@@ -25,8 +26,8 @@ export interface TrialOptions {
   readonly stored?: VerdictsState;
   /** The verdicts of the stack with the voters. Its rejections hold here too, but each stack has its own canary. */
   readonly ofVoters?: VerdictsState;
-  /** What the hosts of another fleet have recorded does not count. */
-  readonly fleetId?: string;
+  /** The digest of `p2p:daemonPaths` in the run's commit, if it is known. */
+  readonly content?: string;
   readonly skipChecks?: boolean;
 }
 
@@ -51,8 +52,12 @@ const servicesOf = ({ activate: { spec } }: Task): string[] =>
 export class Trials {
   /** The verdicts as the run has found them. */
   readonly atStart: VerdictsState;
+  /** The run needs a canary for this failure of its code, which only a worker remembers. */
+  readonly failureOnWorker: CodeVerdict | undefined;
   private own: readonly CodeVerdict[];
   private readonly inherited: readonly CodeVerdict[];
+  /** Only workers remember these failures. They count until this run has made its own trial, and are never stored. */
+  private ofWorkers: readonly CodeVerdict[];
   private readonly hosts: ReadonlyMap<string, Host>;
   private readonly saved: ReadonlySet<string>;
   /** Has the names of the team's services that each host is to run. */
@@ -62,18 +67,23 @@ export class Trials {
 
   constructor(
     tasks: readonly Task[],
+    evidence: FleetEvidence,
     private readonly options: TrialOptions = {},
   ) {
-    const { stored, ofVoters, fleetId } = options;
+    const { stored, ofVoters, content } = options;
     const hosts = tasks.map(hostOf);
     this.hosts = new Map(hosts.map((host) => [host.name, host]));
     this.services = new Map(tasks.map((task) => [task.name, servicesOf(task)]));
-    const ours = hosts.filter(({ facts }) => (facts?.fleetId ?? fleetId) === fleetId);
-    this.atStart = collectVerdicts(stored, ours);
+    const sources = { hosts, evidence, content };
+    this.atStart = collectVerdicts(stored, sources);
     this.own = this.atStart.code;
-    this.inherited = withEqualCommits(ofVoters?.code ?? [], ours).filter(
+    this.ofWorkers = failuresOnWorkers(this.own, sources);
+    this.inherited = withEqualCommits(ofVoters?.code ?? [], sources).filter(
       ({ state }) => state === "rejected",
     );
+    this.failureOnWorker = hosts.flatMap(
+      ({ code, gets }) => (gets && code && verdictOn(code, this.ofWorkers)) ?? [],
+    )[0];
     this.saved = new Set(stored?.code.map(canonicalJson));
   }
 
@@ -83,18 +93,25 @@ export class Trials {
   }
 
   /**
-   * Hosts record these verdicts: those that the stack would lack if the run were killed now, and late failures, to which
-   * no rollback may return.
+   * Returns the verdicts that a host records: those that the stack would lack if the run were killed now, late failures,
+   * to which no rollback may return, and whatever has replaced a failure that the host remembers.
    */
-  get forHosts(): CodeVerdict[] {
-    const isNeeded = (one: CodeVerdict) => isDoubted(one) || !this.saved.has(canonicalJson(one));
+  toRecordOn(name: string): CodeVerdict[] {
+    const remembered = inForce(this.hosts.get(name)?.facts?.release.verdicts ?? []);
+    const clearsFailure = ({ commit, serial }: CodeVerdict): boolean =>
+      remembered.some(
+        (one) => one.commit === commit && one.state !== "proven" && one.serial < serial,
+      );
+    const isNeeded = (one: CodeVerdict): boolean =>
+      isDoubted(one) || !this.saved.has(canonicalJson(one)) || clearsFailure(one);
     return this.own.filter(isNeeded).slice(0, ON_HOSTS);
   }
 
   /** Returns the verdict on the code that this host is to run. */
   verdictFor(name: string, own = this.own): CodeVerdict | undefined {
     const code = this.hosts.get(name)?.code;
-    return code && verdictOn(code, [...own, ...this.inherited]);
+    if (!code) return undefined;
+    return verdictOn(code, this.ofWorkers) ?? verdictOn(code, [...own, ...this.inherited]);
   }
 
   /** Returns the rejection of code that some host would get, if there is one. */
@@ -151,7 +168,7 @@ export class Trials {
     const last = standing(name);
     const { commit } = this.hosts.get(name)?.code as Code;
     const alike = [...this.hosts.values()].filter((host) => standing(host.name) === last);
-    const content = contentOf([...this.hosts.values()]);
+    const { content } = this.options;
     return {
       commit,
       ...(content && { content }),
@@ -198,5 +215,6 @@ export class Trials {
 
   private add(verdict: CodeVerdict): void {
     this.own = inForce([...this.own, verdict]);
+    this.ofWorkers = [];
   }
 }

@@ -1,10 +1,14 @@
-/** Collects the verdicts that a run starts from: the stack's, the hosts', and those that follow from rollbacks. Pure. */
+/**
+ * Collects the verdicts that a run starts from: the stack's, the voters', and those that follow from rollbacks. What only
+ * a worker remembers is kept apart, because it may call for a canary, but proves nothing and is never stored. Pure.
+ */
 
-import { hasSameCode } from "../../host/facts/daemonCode";
 import { type Facts } from "../../host/facts";
+import { hasSameCode } from "../../host/facts/daemonCode";
 import { type CanaryCheck, type CodeVerdict } from "../../host/facts/verdicts";
+import { type FleetEvidence } from "../membership/fleetEvidence";
 import { type VerdictsState } from "../state/verdicts";
-import { type Code, inForce, nextSerial, verdictOn } from "./verdicts";
+import { type Code, inForce, isDoubted, nextSerial, verdictOn } from "./verdicts";
 
 const KEPT_ROLLBACKS = 20;
 
@@ -15,10 +19,19 @@ export interface Witness {
   readonly code: Code | undefined;
 }
 
+export interface Sources {
+  readonly hosts: readonly Witness[];
+  readonly evidence: FleetEvidence;
+  /** The digest of `p2p:daemonPaths` in the wanted commit, if a voter or this machine's git knows it. */
+  readonly content?: string;
+}
+
 const distinct = <T>(items: readonly T[]): T[] => [...new Set(items)].sort();
 
 export const runtimesOf = (hosts: readonly Pick<Witness, "code">[]): string[] =>
   distinct(hosts.flatMap(({ code }) => code?.runtime ?? []));
+
+const recordedOn = ({ release }: Facts): readonly CodeVerdict[] => release.verdicts ?? [];
 
 /** Describes a host's last rollback, which may still wait for the end of a job, or for a run. */
 interface Rollback {
@@ -29,14 +42,12 @@ interface Rollback {
   readonly otherPackages?: boolean;
 }
 
-function rollbacksOf({
-  release: { rolledBackFrom, goodCommit = null, deploys },
-}: Facts): Rollback[] {
-  const last = deploys?.at(-1);
-  const recorded: Rollback[] =
-    last?.action === "rollback"
-      ? [{ id: last.id, from: last.from.commit, to: last.to.commit, isOfFleet: true }]
-      : [];
+/** Returns the rollback that the host has made last, and those that it has recorded since its last deploy. */
+function rollbacksOf({ release }: Facts): Rollback[] {
+  const { rolledBackFrom, goodCommit = null, deploys = [] } = release;
+  const recorded = deploys
+    .slice(deploys.map(({ action }) => action).lastIndexOf("up") + 1)
+    .map(({ id, from, to }) => ({ id, from: from.commit, to: to.commit, isOfFleet: true }));
   if (!rolledBackFrom) return recorded;
   const { ofFleet, at, commit: from, otherPackages } = rolledBackFrom;
   const made = { id: ofFleet ?? at, from, to: goodCommit, isOfFleet: !!ofFleet, otherPackages };
@@ -52,35 +63,30 @@ export function rollbacksOn(hosts: Iterable<Facts | undefined>): string[] {
 
 export function collectVerdicts(
   stored: VerdictsState | undefined,
-  hosts: readonly Witness[],
+  sources: Sources,
 ): VerdictsState {
+  const { evidence } = sources;
   const last = stored ?? { code: [], rollbacks: [] };
-  const probed = hosts.flatMap(({ facts }) => facts ?? []);
-  const known = inForce([...last.code, ...recordedOn(probed)]);
-  const added = known.length === 0 ? adopted(hosts) : withdrawn(known, last, probed);
-  if (!stored && known.length > 0) added.push(...adoptedAgain(known, hosts));
-  const present = rollbacksOn(probed);
+  const known = inForce([...last.code, ...evidence.agreed(recordedOn)]);
+  const added = known.length === 0 ? adopted(sources) : withdrawn(known, last, evidence);
+  if (!stored && known.length > 0) added.push(...adoptedAgain(known, sources));
+  const present = evidence.agreed((facts) => rollbacksOn([facts]));
   const earlier = last.rollbacks.filter((time) => !present.includes(time)).slice(-KEPT_ROLLBACKS);
   return {
-    code: withEqualCommits([...known, ...added], hosts),
+    code: withEqualCommits([...known, ...added], sources),
     rollbacks: distinct([...earlier, ...present]),
   };
 }
 
-/** Returns the digest of `p2p:daemonPaths` in the wanted commit, if it is known. */
-export const contentOf = (hosts: readonly Witness[]): string | undefined =>
-  hosts.flatMap(({ facts }) => facts?.daemonCode?.wanted ?? [])[0];
-
 /** Gives the wanted commit the verdicts on other commits that are the same code for the daemon. */
 export function withEqualCommits(
   verdicts: readonly CodeVerdict[],
-  hosts: readonly Witness[],
+  { hosts, evidence, content }: Sources,
 ): CodeVerdict[] {
   const [commit] = hosts.flatMap(({ code }) => code?.commit ?? []);
-  const content = contentOf(hosts);
   if (!commit || !content) return inForce(verdicts);
-  const running = hosts.flatMap(({ facts }) =>
-    facts && hasSameCode(facts) ? facts.release.goodCommit : [],
+  const running = evidence.agreed((facts) =>
+    hasSameCode(facts) ? [facts.release.goodCommit] : [],
   );
   const shared = verdicts.filter((one) => one.content === content || running.includes(one.commit));
   return inForce([
@@ -92,8 +98,32 @@ export function withEqualCommits(
   ]);
 }
 
-const recordedOn = (hosts: readonly Facts[]): CodeVerdict[] =>
-  hosts.flatMap(({ release }) => release.verdicts ?? []);
+/**
+ * Returns the failures of code that only workers remember, as after a killed run, each with the worker that does. They
+ * hold new code back, but not the way back: neither proven code, nor what the voters run or were rolled back to.
+ */
+export function failuresOnWorkers(known: readonly CodeVerdict[], sources: Sources): CodeVerdict[] {
+  const { evidence } = sources;
+  const wayBack = evidence.agreed((facts) => [
+    ...(facts.release.goodCommit ? [facts.release.goodCommit] : []),
+    ...rollbacksOf(facts).map(({ to }) => to),
+  ]);
+  const reported = [...evidence.hosts].flatMap(([name, facts]) => {
+    const failures = [...inForce(recordedOn(facts)), ...unrecordedFailures(facts, known, sources)];
+    const hasFailed = (one: CodeVerdict) => one.state === "rejected" || isDoubted(one);
+    return failures.filter(hasFailed).map((one) => ({ ...one, hosts: [name] }));
+  });
+  const counts = ({ commit, state, serial }: CodeVerdict, runtime: string): boolean => {
+    const verdict = verdictOn({ commit, runtime }, known);
+    if (!verdict) return true;
+    const isCleared = state === "rejected" && verdict.state === "proven";
+    return serial > verdict.serial && !isCleared && !wayBack.includes(commit);
+  };
+  return withEqualCommits(reported, sources).map((one) => ({
+    ...one,
+    runtimes: one.runtimes.filter((runtime) => counts(one, runtime)),
+  }));
+}
 
 /** Returns whether the rollback takes a host off this code, and not only off some settings. */
 function leaves(verdict: CodeVerdict, known: readonly CodeVerdict[], rollback: Rollback): boolean {
@@ -108,84 +138,87 @@ function leaves(verdict: CodeVerdict, known: readonly CodeVerdict[], rollback: R
   return otherPackages === true && before !== undefined && verdict === newest;
 }
 
-/** Makes proven code untried after a rollback of the fleet, or of at least half of the hosts that ran it. */
+/** Makes proven code untried after a rollback of the fleet, or of most voters by name. */
 function withdrawn(
   known: readonly CodeVerdict[],
   last: VerdictsState,
-  hosts: readonly Facts[],
+  evidence: FleetEvidence,
 ): CodeVerdict[] {
   return known.flatMap((verdict): CodeVerdict[] => {
     if (verdict.state !== "proven") return [];
     const leaving = (facts: Facts) =>
       rollbacksOf(facts).filter((one) => leaves(verdict, known, one));
-    const left = hosts.filter((facts) => leaving(facts).length > 0);
-    const recent = left.filter((one) =>
-      leaving(one).some(({ id }) => !last.rollbacks.includes(id)),
+    const unseen = (facts: Facts) =>
+      leaving(facts).filter(({ id }) => !last.rollbacks.includes(id));
+    const ofFleet = evidence.agreed((facts) =>
+      unseen(facts).flatMap(({ id, isOfFleet }) => (isOfFleet ? id : [])),
     );
-    if (recent.length === 0) return [];
-    const staying = hosts.filter(
-      (one) => !left.includes(one) && (one.release.goodCommit ?? null) === verdict.commit,
-    );
-    const isOfFleet = recent.flatMap(leaving).some((one) => one.isOfFleet);
-    // A killed run may have proven the code again since. That verdict is on other hosts, and has a higher serial.
-    const serial = nextSerial([...last.code, ...recordedOn(recent)]);
-    return isOfFleet || left.length >= staying.length
-      ? [{ ...verdict, state: "untried", serial }]
-      : [];
+    const byName = evidence.onMost((facts) => (leaving(facts).length > 0 ? facts : undefined));
+    if (ofFleet.length === 0 && byName.flatMap(unseen).length === 0) return [];
+    // A killed run may have proven the code again since. That verdict is on other voters, and has a higher serial.
+    const before = evidence.agreed((facts) => (unseen(facts).length > 0 ? recordedOn(facts) : []));
+    return [{ ...verdict, state: "untried", serial: nextSerial([...last.code, ...before]) }];
   });
 }
 
-/** Gives a fleet that an older version has deployed its first verdicts, from what its hosts run and list as failed. */
-function adopted(hosts: readonly Witness[]): CodeVerdict[] {
-  const probed = hosts.flatMap(({ facts }) => facts ?? []);
+/**
+ * Gives a fleet that an older version has deployed its first verdicts, from what its voters run and list as failed.
+ * @param counts leaves hosts out
+ */
+function adopted(sources: Sources, counts = (_: Facts): boolean => true): CodeVerdict[] {
+  const { hosts, evidence } = sources;
+  const agreed = <Item>(read: (facts: Facts) => Item[]): Item[] =>
+    evidence.agreed((facts) => (counts(facts) ? read(facts) : []));
   // The wanted interpreter and requirements are known to run only where the venv has them already.
-  const settled = hosts.filter(
-    ({ facts }) => facts?.release.good && facts.jobs.changes.length === 0,
+  const isSettled = ({ release, jobs }: Facts) => release.good && jobs.changes.length === 0;
+  const runtimes = runtimesOf(hosts.filter(({ facts }) => !facts || isSettled(facts)));
+  const running = agreed((facts) => (isSettled(facts) ? [facts.release.goodCommit ?? null] : []));
+  const failed = agreed(failedCommits);
+  const left = agreed(({ release: { rolledBackFrom, goodCommit } }) =>
+    rolledBackFrom?.commit && rolledBackFrom.commit !== goodCommit ? [rolledBackFrom.commit] : [],
   );
-  const runtimes = runtimesOf([...settled, ...hosts.filter(({ facts }) => !facts)]);
-  const failed = probed
-    .flatMap(({ release }) => release.failed ?? [])
-    .flatMap((one) => one.commit ?? []);
-  const left = probed.flatMap(({ release: { rolledBackFrom, goodCommit } }) =>
-    rolledBackFrom?.commit && rolledBackFrom.commit !== goodCommit ? rolledBackFrom.commit : [],
-  );
-  const running = settled.map(({ facts }) => facts?.release.goodCommit ?? null);
   return distinct([...running, ...failed]).map((commit): CodeVerdict => {
     if (commit === null || ![...failed, ...left].includes(commit))
       return { commit, runtimes, serial: 1, state: "proven" };
-    const failures = probed.flatMap((facts) => failureOn(facts, commit));
-    // Code that most hosts run has passed a canary, wherever else it has failed.
-    if (
-      failures.length === 0 ||
-      running.filter((one) => one === commit).length * 2 > running.length
-    )
-      return { commit, runtimes, serial: 1, state: "untried" };
-    return {
-      commit,
-      runtimes: runtimesOf(hosts),
-      serial: 1,
-      state: "rejected",
-      checks: distinct(failures.map(({ check }) => check)),
-      hosts: failures.map(({ host }) => host).slice(0, 8),
-    };
+    const [failure] = agreed((facts) => failureOn(facts, commit, sources));
+    // Code that most voters run has passed a canary, wherever else it has failed.
+    const isUsual = evidence.onMost(({ release }) => release.goodCommit === commit || undefined);
+    return failure && isUsual.length === 0
+      ? failure
+      : { commit, runtimes, serial: 1, state: "untried" };
   });
 }
 
 /** Adds what an older version has done after a downgrade, which drops the stack's verdicts but not the hosts'. */
-function adoptedAgain(known: readonly CodeVerdict[], hosts: readonly Witness[]): CodeVerdict[] {
+function adoptedAgain(known: readonly CodeVerdict[], sources: Sources): CodeVerdict[] {
   // The stack also lacks verdicts if its first run was killed, and a host which that has installed proves nothing.
   const hasSwitched = ({ release: { previous, rolledBackFrom, failed = [] } }: Facts): boolean =>
     Boolean(previous ?? rolledBackFrom) || failed.length > 0;
-  return adopted(hosts.filter(({ facts }) => !facts || hasSwitched(facts)))
+  return adopted(sources, hasSwitched)
     .filter(({ commit, state }) => state === "proven" || !verdictOn({ commit }, known))
     .map((one) => ({ ...one, serial: nextSerial(known) }));
 }
 
+const failedCommits = ({ release: { failed = [] } }: Facts): string[] =>
+  failed.flatMap(({ commit }) => commit ?? []);
+
+/** Returns the rejections that follow from a host's failures with a version before 0.10.0, which recorded no verdicts. */
+function unrecordedFailures(facts: Facts, known: readonly CodeVerdict[], sources: Sources) {
+  const isOld = (commit: string): boolean =>
+    !verdictOn({ commit }, [...known, ...recordedOn(facts)]) &&
+    /^(0\.\d\.|$)/.test(facts.history?.find((one) => one.commit === commit)?.version ?? "");
+  return failedCommits(facts)
+    .filter(isOld)
+    .flatMap((commit) => failureOn(facts, commit, sources));
+}
+
 /** Older versions have recorded the failed step only as the beginning of the history's error. */
-function failureOn(facts: Facts, commit: string): { host: string; check: CanaryCheck }[] {
-  if (!facts.release.failed?.some((one) => one.commit === commit)) return [];
+function failureOn(facts: Facts, commit: string, { hosts }: Sources): CodeVerdict[] {
+  if (!failedCommits(facts).includes(commit)) return [];
   const entry = facts.history?.find((one) => one.commit === commit && one.error !== null);
   const step = entry?.error?.split(":")[0] ?? "comparison";
-  if (step === "canary command") return [{ host: facts.node, check: "command" }];
-  return [{ host: facts.node, check: step === "comparison" && facts.paths ? "claims" : "health" }];
+  const ofComparison: CanaryCheck = step === "comparison" && facts.paths ? "claims" : "health";
+  const checks = [step === "canary command" ? "command" : ofComparison] as const;
+  const where = { runtimes: runtimesOf(hosts), hosts: [facts.node] };
+  return [{ commit, serial: 1, state: "rejected", checks, ...where }];
 }

@@ -76,12 +76,12 @@ function busyCanaries({ tasks, results, trials }: RunEnd, outcomes: readonly Out
 
 /** Returns what `fleet deploy` needs to know about the run's commit and the self-managed hosts. */
 export function forDeploy(
-  { members, trials, wish }: RunEnd,
+  { members, trials, wish, watch }: RunEnd,
   notices: readonly Notice[],
   commit: string | null,
 ): Partial<RunRecap> {
   const shown = notices.filter(({ isAboutRelease }) => isAboutRelease);
-  const isWithdrawn = commit !== null && wish?.earlier.isWithdrawn({ id: "", commit });
+  const isWithdrawn = wish?.earlier.fleet.isWithdrawnCode(commit);
   return {
     members: members?.size ? Object.fromEntries(members) : undefined,
     releaseNotices: shown.map(({ reason }) => reason),
@@ -90,6 +90,8 @@ export function forDeploy(
     pendingHosts: notices.find((one) => one.pendingHosts)?.pendingHosts,
     isRejected: trials?.rejection() !== undefined,
     hasOtherSettings: wish?.hasOtherSettings || undefined,
-    withdrawnFor: (isWithdrawn && wish?.earlier.last?.to.commit) || undefined,
+    withdrawnFor: (isWithdrawn && wish?.earlier.fleet.last?.to.commit) || undefined,
+    deployId: wish?.deploy?.id,
+    isRolledBack: watch?.rolledBackOn !== undefined,
   };
 }

@@ -35,6 +35,12 @@ export function hasIdleRhythm(facts: Facts | undefined): boolean {
   return recent.length > 1 && lastClaim !== "job";
 }
 
+/** Returns whether the running daemon's last claim has brought it a job. It asks for nothing more until that has ended. */
+export function hasGotJob(facts: Facts | undefined): boolean {
+  const { claimsSent = [], lastClaim } = facts?.paths?.activity ?? {};
+  return lastClaim === "job" && isSinceStart(claimsSent.at(-1), facts);
+}
+
 export const keepsFailing = ({ failedInARow, lastAgeSeconds }: Answers): boolean =>
   failedInARow >= FAILURES_IN_A_ROW && isRecent(lastAgeSeconds);
 

@@ -22,22 +22,38 @@ export interface Deploy {
   readonly revision: number;
   /** A digest of the releases that all hosts were to get, or null if that is not known. */
   readonly digest: string | null;
+  /** This rollback takes back what only workers have got, up to the deploy `from.id`. The voters keep their release. */
+  readonly ofWorkers?: true;
 }
+
+/** A commit from a host's record may end up in the stack's file, or in a command that the operator pastes. */
+export const isCommitId = (commit: string | null | undefined): commit is string =>
+  /^[0-9a-f]{40}$/.test(commit ?? "");
+
+export const deployId = z.iso.datetime({ precision: 3 });
+
+/** Returns what a printed command needs in order to refuse after a deploy that is later than this one. */
+export const forFlag = (id: string | undefined): string =>
+  deployId.safeParse(id).success ? ` --for ${id}` : "";
 
 const wanted = z.object({ id: text(40), commit: text(64).nullable() });
 
 const deploy: z.ZodType<Deploy> = z.object({
-  id: z.iso.datetime({ precision: 3 }),
+  id: deployId,
   action: z.enum(["up", "rollback"]),
   operator: text(128).nullable(),
   from: wanted,
   to: wanted,
   revision: count,
   digest: text(64).nullable(),
+  ofWorkers: z.literal(true).optional(),
 });
 
+/** A host keeps this many deploys and rollbacks. */
+export const KEPT_DEPLOYS = 10;
+
 /** The oldest comes first. A damaged record does not hide the host's other facts. */
-export const deploysFact = list(deploy, 10).catch([]).optional();
+export const deploysFact = list(deploy, KEPT_DEPLOYS).catch([]).optional();
 
 /** Says which deploy has brought a release. Older versions have not recorded that. */
 export const deployIdFact = text(40).nullish();

@@ -7,8 +7,9 @@ import { count, text } from "../../shared/untrusted";
 const WAITS = {
   job: "when its job has ended, and claims nothing until then",
   report: "after its last job's upload and report",
-  "leader-silent": "once the leader answers and serves claims",
-  "leader-differs": "once the leader runs it, and works on until then",
+  "leader-silent": "once the leader serves claims, or has not answered for ten minutes",
+  "leader-differs": "only by a run, because the leader has changed since, and works on until then",
+  // Only an agent of 0.11.0 reports this.
   "leader-awaited": "once the leader is installed, and claims nothing for a while after its job",
   "run-awaited": "by a run, and claims nothing until then",
   "out-of-service": "once its daemon runs and fleet drain has ended",
@@ -70,5 +71,6 @@ export function describePending(pending: PendingSwitch): string {
   if (isEnding(state))
     return `its pending switch to ${targetOf(pending)} ${ENDINGS[state]}${error ? `: ${error}` : ""}`;
   const expiry = state === "switching" ? "" : ` (expires in ${describeAge(secondsLeft)})`;
-  return `switches to ${targetOf(pending)} ${WAITS[state]}${expiry}`;
+  const failure = error ? `; its own switch has failed: ${error}` : "";
+  return `switches to ${targetOf(pending)} ${WAITS[state]}${expiry}${failure}`;
 }

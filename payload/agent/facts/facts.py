@@ -126,7 +126,8 @@ def ask_daemon(facts: dict, request: dict) -> dict:
 
 
 def daemon_only(facts: dict, request: dict) -> dict:
-    """Adds only what decides whether a voter has its vote."""
+    """Adds only what decides whether a voter has its vote, and whether somebody has rolled back."""
+    guarded(facts, "release", lambda: dict(facts["release"], **versions.rollbacks_fact()))
     guarded(facts, "paths", forwarder_status.fact)
     service = service_of(facts, request)
     if service:

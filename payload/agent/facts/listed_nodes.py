@@ -20,14 +20,16 @@ def fact(request: dict[str, Any], alive: list[str]) -> list[str]:
     """
     Returns the node names in nodes.json. A host without nodes.json uses its copy of the inventory
     instead, and returns the `alive` peers that appear there. Returns [] if the file is unreadable,
-    or if the deployment described by `request` would not change it.
+    or if the deployment described by `request` would not change it. A rollback always gets the
+    names in nodes.json, which show the hosts that have left since the last run.
     """
     # `placed` and `wanted` map paths to the digests of the installed and the desired content.
     placed = state.load()["placed"]
     wanted = {one["path"]: one["digest"] for one in request["files"] if one["path"] in placed}
     inventory = f"{request['aiServicePath']}/config/distributed_hosts.yaml"
-    path = NODES if NODES in wanted else inventory
-    if path not in wanted or placed[path] == wanted[path]:
+    is_rollback = request.get("wayBack")
+    path = NODES if NODES in wanted or is_rollback else inventory
+    if not is_rollback and (path not in wanted or placed[path] == wanted[path]):
         return []
     try:
         text = files.text_of(path)

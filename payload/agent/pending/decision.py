@@ -14,7 +14,7 @@ QUIET_SECONDS = 8
 REPORT_SECONDS = 90
 # The daemon gives up an upload after 600 s.
 UPLOAD_SECONDS = 630
-# The drain outlasts a restart of the leader, and on withdrawn code also a long silence.
+# A switch waits this long for a leader that does not answer, and a drain for one that is in doubt.
 SILENCE_SECONDS = 600
 # The leader's clock and ours may drift apart by this much while a switch waits.
 DRIFT_SECONDS = 5
@@ -50,15 +50,35 @@ class Observed(NamedTuple):
 
 
 def state_of(pending: Pending, seen: Observed) -> str:
+    """Returns the switch's state. `pending` has to have taken note of the leader's answer."""
     if not pending["armedAt"] - CLOCK_SECONDS <= seen.now < pending["expiresAt"]:
         return "expired"
     if not seen.is_as_armed:
         return "outdated"
     if pending["returnsTo"] == "":
-        return "run-awaited"
+        return "outdated" if pending["veto"] else "run-awaited"
     if seen.is_out_of_service:
         return "out-of-service"
-    return leader_obstacle(pending, seen) or ("job" if seen.has_job else "report")
+    if veto := pending["veto"]:
+        is_lasting = veto == "leader-silent" and seen.now - pending["vetoedAt"] >= SILENCE_SECONDS
+        return "run-awaited" if is_lasting and pending["withdrawn"] else veto
+    if seen.has_job:
+        return "job"
+    silent_since = pending["silentSince"]
+    is_waiting = silent_since is not None and seen.now - silent_since < SILENCE_SECONDS
+    return "leader-silent" if is_waiting and not pending["isWayBack"] else "report"
+
+
+def after_ping(pending: Pending, seen: Observed) -> Pending:
+    """Returns the switch with what the leader has answered. Without an answer, a veto stays."""
+    veto = pending["veto"] if seen.leader is None else veto_of(pending, seen)
+    is_up = seen.leader is not None and seen.leader.get("daemon") == "up"
+    return {
+        **pending,
+        "veto": veto,
+        "vetoedAt": pending["vetoedAt"] if veto == pending["veto"] else seen.now,
+        "silentSince": None if is_up else pending["silentSince"] or seen.now,
+    }
 
 
 def leader_release(pending: Pending, seen: Observed) -> LeaderRelease | None:
@@ -95,38 +115,22 @@ def is_superseded(pending: Pending, release: LeaderRelease, now: float) -> bool:
     return has_later_deploy(pending, release) or is_rolled_back or has_switched
 
 
-def leader_obstacle(pending: Pending, seen: Observed) -> str | None:
-    release = leader_release(pending, seen)
+def veto_of(pending: Pending, seen: Observed) -> str | None:
+    """Returns the state in which the leader's answer holds the switch, or None if it does not."""
+    release, withdrawn = leader_release(pending, seen), pending["withdrawn"]
     if pending["isWayBack"]:
-        left = (pending["spec"].get("deploy") or {}).get("from", {}).get("commit")
-        return "leader-differs" if is_wanted_again(pending, release, left) else None
-    if seen.leader is None or seen.leader.get("daemon") != "up":
-        return "leader-silent"
+        left = withdrawn or (pending["spec"].get("deploy") or {}).get("from", {})
+        return "leader-differs" if is_wanted_again(pending, release, left.get("commit")) else None
     if release is None or is_superseded(pending, release, seen.now):
-        withdrawn = pending["withdrawn"]
         may_work = withdrawn is None or is_wanted_again(pending, release, withdrawn["commit"])
         return "leader-differs" if may_work else "run-awaited"
-    if release.get("isInDoubt"):
-        return "leader-silent"
-    has_code = release.get("commit") in (pending["commit"], *pending["sameAs"])
-    return None if has_code or has_same_deploy(pending, release) else "leader-differs"
+    return "leader-silent" if release.get("isInDoubt") else None
 
 
-def awaits_installation(pending: Pending, seen: Observed) -> bool:
-    """Tells whether the host still waits for a leader that a person has to install."""
-    release = leader_release(pending, seen)
-    if release is None or pending["isWayBack"] or is_superseded(pending, release, seen.now):
-        return False
-    return seen.now - (pending["idleAt"] or seen.now) < pending["leaderSeconds"]
-
-
-def drains(pending: Pending, seen: Observed, is_drained: bool) -> bool:
+def drains(pending: Pending, now: float) -> bool:
     """Tells whether the host keeps new jobs away in its present state."""
     if pending["state"] == "leader-silent":
-        is_brief = seen.now - pending["since"] < SILENCE_SECONDS
-        return is_drained and (is_brief or pending["withdrawn"] is not None)
-    if pending["state"] == "leader-differs":
-        return awaits_installation(pending, seen)
+        return pending["veto"] is None or now - pending["vetoedAt"] < SILENCE_SECONDS
     # A daemon that comes back, as after a reboot, must not claim before the next look.
     return pending["state"] in ("job", "report", "out-of-service", "run-awaited")
 

@@ -26,18 +26,19 @@ if TYPE_CHECKING:
         # A rollback returns to this release. It is empty if the host needs a run instead.
         returnsTo: str | None
         commit: str | None
-        # These commits are the same code for the daemon.
-        sameAs: list[str]
-        # These are the IDs of the deploy that has the release, and of the fleet's last one.
+        # This is the ID of the deploy that has the release.
         deploy: str | None
+        # A deploy whose ID is later than this one replaces the switch.
         lastDeploy: str | None
-        # The fleet has been rolled back to the release, so the leader need not have it.
+        # The fleet has been rolled back to the release, so the leader's own rollback is no veto.
         isWayBack: bool
         # This is the release in use, if the fleet has been rolled back from it.
         withdrawn: Withdrawn | None
-        # The host stays idle this long for a leader that has to be installed, from that time on.
-        leaderSeconds: float
-        idleAt: float | None
+        # The leader's last answer holds the switch in this state, and has done so since that time.
+        veto: str | None
+        vetoedAt: float
+        # The leader's daemon has not answered since this time.
+        silentSince: float | None
         code: str  # This digest also covers the interpreter and the requirements.
         leader: str
         # The run left this release in use, and this commit and venv staged.
@@ -60,13 +61,13 @@ ENDED = ("expired", "outdated", "failed")
 # A switch that an older agent has armed lacks these keys.
 DEFAULTS: dict[str, object] = {
     "returnsTo": None,
-    "sameAs": [],
     "deploy": None,
     "lastDeploy": None,
     "isWayBack": False,
     "withdrawn": None,
-    "leaderSeconds": 0,
-    "idleAt": None,
+    "veto": None,
+    "vetoedAt": 0,
+    "silentSince": None,
 }
 
 
@@ -88,8 +89,19 @@ def save(pending: Pending) -> None:
     files.write(FILE, json.dumps(pending).encode(), 0o600)
 
 
+def stays_on_withdrawn_code(pending: Pending) -> bool:
+    """Tells whether a switch away from withdrawn code has not happened."""
+    has_target = pending["returnsTo"] != ""
+    return bool(pending["withdrawn"]) and has_target and pending["release"] == release.current()
+
+
 def enter(pending: Pending, state: str, error: str | None = None) -> None:
     """Records a new state. A switch that has ended is kept only so that status can show it."""
+    if state in ("outdated", "failed") and stays_on_withdrawn_code(pending):
+        # The switch is over, but no job may begin here until a run comes.
+        pending.update({"returnsTo": "", "isWayBack": True, "veto": None, "state": state})
+        state = "run-awaited"
+        drain.renew_lease(pending["expiresAt"])
     if state in ENDED:
         drain.end_lease()
         files.remove_tree(MARKER)
@@ -118,9 +130,6 @@ def fact() -> dict[str, object] | None:
         return None
     if state not in ENDED and (left <= 0 or not os.path.exists(MARKER)):
         state = "expired" if left <= 0 else "outdated"
-    # This state is not stored, because older controllers would not understand it.
-    if state == "leader-differs" and pending["leaderSeconds"] and drain.has_lease():
-        state = "leader-awaited"
     return {
         "digest": pending["spec"].get("digest") or pending["returnsTo"],
         **({"isRollback": True} if is_rollback(pending) else {}),

@@ -42,8 +42,6 @@ class Request(TypedDict, total=False):
     spec: dict[str, Any]
     returnsTo: str
     commit: str | None
-    sameAs: list[str]
-    leaderSeconds: float
     withdrawn: Withdrawn
     hasOwnLeader: bool
     code: str
@@ -59,6 +57,7 @@ def perform(run: Run, request: Request) -> None:
     """Runs the phase `pending`."""
     actions = {
         "look": look,
+        "record": lambda: None,
         "hold": lambda: hold(request),
         "release": lambda: end_hold(request.get("deploy")),
         "arm": lambda: arm(request),
@@ -83,7 +82,7 @@ def hold(request: Request) -> None:
 def end_hold(rollback: Deploy | None) -> None:
     """`rollback` is given if the fleet has just gone back to the release of the pending switch."""
     if rollback and (pending := record.load()):
-        pending.update({"isWayBack": True, "lastDeploy": rollback["id"]})
+        pending.update({"isWayBack": True, "lastDeploy": rollback["id"], "veto": None})
         record.save(pending)
     drain.end_hold()
     due()
@@ -101,6 +100,9 @@ def check_prepared(request: Request) -> None:
     last = record.load()
     if last and last["state"] == "failed":
         raise Failed(f"it has failed during the run: {last['error']}")
+    # A cancelled switch leaves its commit staged, which a change of settings does not need.
+    if not request["needsCommit"] and not next_source.is_ready(request["commit"] or ""):
+        next_source.discard()
     if any(prepared.staged()) and (prepared.fact() or {}).get("digest") != request["code"]:
         raise Failed("other code has been prepared there")
     if request["needsCommit"] and not next_source.is_ready(request["commit"] or ""):
@@ -118,20 +120,22 @@ def arm(request: Request) -> None:
     if not is_rollback:
         check_prepared(request)
     deploy, now = request["spec"].get("deploy"), time.time()
+    # The leader may have got a trial that the voters have not. That is older than this run.
+    last_deploy = deploy and max(deploy["id"], request["spec"].get("runStart") or "")
     record.save(
         {
             "spec": request["spec"],
             "returnsTo": request.get("returnsTo"),
             "commit": request["commit"],
-            "sameAs": request.get("sameAs", []),
             "deploy": deploy and deploy["to"]["id"],
-            "lastDeploy": deploy["id"] if deploy and request.get("hasOwnLeader", True) else None,
+            "lastDeploy": last_deploy if request.get("hasOwnLeader", True) else None,
             "isWayBack": is_rollback or bool(deploy and deploy["action"] == "rollback"),
             "withdrawn": request.get("withdrawn"),
             "code": request.get("code", ""),
             "leader": request["leader"],
-            "leaderSeconds": request.get("leaderSeconds", 0),
-            "idleAt": None,
+            "veto": None,
+            "vetoedAt": now,
+            "silentSince": None,
             "release": release.current(),
             "staged": prepared.staged(),
             "isLeaderDone": request.get("isLeaderDone", False),
@@ -173,11 +177,10 @@ def due() -> Pending | None:
         record.enter(pending, "failed", "the switch was interrupted")
     elif pending["state"] not in record.ENDED:
         seen = observe(pending)
+        if (answered := decision.after_ping(pending, seen)) != pending:
+            record.save(pending := answered)
         record.enter(pending, decision.state_of(pending, seen))
-        if pending["leaderSeconds"] and not pending["idleAt"] and not seen.has_job:
-            pending["idleAt"] = seen.now
-            record.save(pending)
-        if decision.drains(pending, seen, drain.has_lease()):
+        if decision.drains(pending, seen.now):
             drain.renew_lease(pending["expiresAt"])
         else:
             drain.end_lease()
@@ -232,10 +235,17 @@ def begin(run: Run) -> dict[str, Any] | None:
 
 def settle(run: Run, is_unattended: bool) -> None:
     """Updates the pending switch after a phase `activate` or `rollback`."""
-    pending = record.load() if is_unattended else None
-    if pending and run.outcome == "deferred":
+    pending = record.load()
+    if pending and pending["state"] in record.ENDED and not is_unattended:
+        pending = None
+    stays_drained = pending and pending["withdrawn"] and pending["release"] == release.current()
+    if pending and is_unattended and run.outcome == "deferred":
         record.enter(pending, "job")
-    elif pending and run.error:
+    elif pending and run.error and stays_drained:
+        # A canary that has gone back to withdrawn code must not claim before its run has ended.
+        record.enter(pending, "run-awaited" if pending["returnsTo"] == "" else "failed", run.error)
+        drain.renew_lease(pending["expiresAt"])
+    elif pending and run.error and is_unattended:
         # If only a service has failed, the host has kept the new release.
         pending["release"] = release.current()
         record.enter(pending, "failed", run.error)

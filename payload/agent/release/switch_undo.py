@@ -91,6 +91,10 @@ def roll_back(run: Run, switch: dict[str, Any], spec: dict[str, Any], service: A
     """Undoes a failed switch, and reports the rollback's result beside the switch's error."""
     switch_error, run.error = run.error, None
     digest, began = switch["fallback"]["digest"], time.time()
+    # With a full queue, a canary claims a job during its soak. Only evaluations are returned.
+    for job in running_jobs.long_jobs({"keepsClaims": True}) if switch["restarts"] else []:
+        if job["kind"] == "training":
+            run.more["endedTraining"] = job["program"]
     is_done = undo(run, switch, service, switch["restarts"])
     is_done = is_done and run.step("rollback health", switch_steps.wait_for_health, service, spec)
     if is_done and switch["restarts"]:

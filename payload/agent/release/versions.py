@@ -162,7 +162,9 @@ def confirm(switch: dict[str, Any]) -> None:
     ):
         saved = replace_good(saved, switch.get("before", fallback["digest"]), target["digest"])
     elif fallback != target:
-        deploy = deploys.id_after(switch.get("deploy"), old_deploy)
+        # Repairing the venv of a release is no deploy, so that release keeps its ID.
+        is_same_release = fallback["digest"] == target["digest"]
+        deploy = deploys.id_after(switch.get("deploy"), None if is_same_release else old_deploy)
         fallback = dict(fallback, digest=switch.get("before", fallback["digest"]))
         saved.update(previous=None, whyNoPrevious=FIRST_RELEASE, rolledBackFrom=None)
         if release.token_of(fallback["digest"]) != release.token_of(target["digest"]):
@@ -224,6 +226,11 @@ def prune_secrets() -> None:
         os.unlink(path)
 
 
+def rollbacks_fact() -> dict[str, Any]:
+    saved = state.load()
+    return {"deploys": saved.get("deploys", []), "rolledBackFrom": saved.get("rolledBackFrom")}
+
+
 def fact() -> dict[str, Any]:
     saved, record = state.load(), rollback_target()
     content = previous_content(record) if record else None
@@ -238,8 +245,7 @@ def fact() -> dict[str, Any]:
             "deploy": record.get("deploy"),
         },
         "deploy": deploy_in_use(),
-        "deploys": saved.get("deploys", []),
-        "rolledBackFrom": saved.get("rolledBackFrom"),
+        **rollbacks_fact(),
         "failed": saved.get("failed", []),
         "verdicts": saved.get("verdicts", []),
         "unfinished": os.path.exists(SWITCH_JOURNAL),

@@ -153,12 +153,11 @@ class PendingSwitch(Armed):
         self.assert_waits(600, "report", True)
         self.assertTrue(self.switch_within(60))
 
-    def test_works_on_while_the_leader_runs_something_else(self):
+    def test_works_on_while_the_leader_vetoes(self):
         wanted = self.leader
         for other in (
             {"release": {"commit": "new", "rollbackAgeSeconds": 50}},
             {"release": {"commit": "new", "switchAgeSeconds": 50}},
-            {"release": {"commit": "old"}},
             {"release": None},
             {"node": "standby"},
         ):
@@ -173,13 +172,41 @@ class PendingSwitch(Armed):
         self.leader["release"]["switchAgeSeconds"] = 1
         self.assertTrue(self.switch_within(20))
 
-    def test_stays_drained_only_over_a_short_silence_of_the_leader(self):
+    def test_does_not_wait_for_the_leaders_code(self):
+        self.leader["release"] = {"commit": "old"}
+        self.assertTrue(self.switch_within(20))
+
+    def test_switches_after_ten_minutes_without_an_answer(self):
         self.leader = {**self.leader, "daemon": "connection refused"}
         self.assert_waits(200, "leader-silent", True)
-        self.leader.update(daemon="up", release={"commit": "new", "isInDoubt": True})
-        self.assert_waits(100, "leader-silent", True)
+        self.leader = None
+        self.assert_waits(390, "leader-silent", True)
+        self.assertTrue(self.switch_within(40))
+
+    def test_counts_the_silence_during_its_job(self):
+        self.table, self.leader = [DAEMON, TRAINING], None
+        self.assert_waits(700, "job", True)
+        self.table = [DAEMON]
+        self.assertTrue(self.switch_within(20))
+
+    def test_a_veto_outlasts_the_leaders_silence(self):
+        self.leader["release"]["rollbackAgeSeconds"] = 1
+        self.assert_waits(10, "leader-differs", False)
+        self.leader = None
+        self.assert_waits(2000, "leader-differs", False)
+
+    def test_stays_drained_for_ten_minutes_while_the_leader_is_in_doubt(self):
+        self.leader["release"]["isInDoubt"] = True
+        self.assert_waits(300, "leader-silent", True)
         self.leader = None
         self.assert_waits(400, "leader-silent", False)
+        self.leader = {"node": "hub", "daemon": "up", "release": {}}
+        self.assertTrue(self.switch_within(20))
+
+    def test_a_cancelled_switch_leaves_nothing_in_the_way_of_new_settings(self):
+        self.send("cancel")
+        self.assertIsNone(self.send("arm", commit="old", needsCommit=False, code="old code"))
+        self.assertTrue(self.switch_within(20))
 
     def test_leaves_a_stopped_or_drained_daemon_alone(self):
         self.table = []
@@ -265,9 +292,14 @@ class WantedRelease(Armed):
     def test_records_its_deploy(self):
         self.assertEqual(state.load()["deploys"], [deploy(2)])
 
-    def test_follows_a_leader_with_the_same_code_under_another_commit(self):
-        self.arm(sameAs=["readme"])
-        self.leader["release"] = {"commit": "readme"}
+    def test_a_record_changes_nothing_else(self):
+        self.send("record", deploy=deploy(5, to=1))
+        self.assertEqual(state.load()["deploys"], [deploy(2), deploy(5, to=1)])
+        self.assertTrue(drain.has_lease() and self.switch_within(20))
+
+    def test_is_not_vetoed_by_a_trial_on_the_leader_before_its_run(self):
+        self.arm(spec={**SPEC, "deploy": deploy(2), "runStart": "day 4"}, isLeaderDone=False)
+        self.leader["release"]["deploy"] = "day 3"
         self.assertTrue(self.switch_within(20))
 
     def test_follows_a_leader_that_has_moved_on_within_the_deploy(self):
@@ -284,25 +316,20 @@ class WantedRelease(Armed):
         self.assert_waits(100, "leader-differs", False)
 
     def test_learns_of_later_settings_from_a_leader_that_was_installed_late(self):
-        self.arm(isLeaderDone=False, leaderSeconds=3600)
+        self.arm(isLeaderDone=False)
         self.leader["release"]["deploy"] = "day 3"
         self.assert_waits(100, "leader-differs", False)
         self.arm(isLeaderDone=False, hasOwnLeader=False)
         self.assertTrue(self.switch_within(20))
 
-    def test_stays_drained_for_the_stated_time_after_its_job(self):
-        self.arm(isLeaderDone=False, leaderSeconds=600)
+    def test_a_switch_of_0_11_0_that_waits_for_the_mac_happens(self):
+        stored = json.loads(files.text_of(record.FILE))
+        for key in ("veto", "vetoedAt", "silentSince"):
+            del stored[key]
+        stored.update(sameAs=[], leaderSeconds=3600, idleAt=1, state="leader-differs")
+        files.write(record.FILE, json.dumps(stored).encode())
         self.leader["release"] = {"commit": "old", "deploy": "day 1"}
-        self.table = [DAEMON, TRAINING]
-        self.assert_waits(3000, "leader-awaited", True)
-        self.assertEqual(json.loads(files.text_of(record.FILE))["state"], "leader-differs")
-        self.table = [DAEMON]
-        self.assert_waits(590, "leader-awaited", True)
-        self.assert_waits(30, "leader-differs", False)
-        self.table = [DAEMON, TRAINING]
-        self.assert_waits(100, "leader-differs", False)
-        self.leader["release"] = {"commit": "new", "deploy": "day 2"}
-        self.assert_waits(10, "job", True)
+        self.assertEqual(self.switch_within(20).phase, "activate")
 
     def test_a_switch_of_an_older_agent_still_happens(self):
         stored = json.loads(files.text_of(record.FILE))
@@ -351,12 +378,44 @@ class WantedRelease(Armed):
             self.leader = {"node": "hub", "daemon": "up", **other}
             self.assert_waits(100, "run-awaited", True)
         self.leader = None
-        self.assert_waits(1000, "leader-silent", True)
+        self.assert_waits(1000, "run-awaited", True)
         again = {"commit": "bad", "deploy": "day 4"}
         self.leader = {"node": "hub", "daemon": "up", "release": again}
         self.assert_waits(100, "leader-differs", False)
         self.leader = None
-        self.assert_waits(100, "leader-silent", False)
+        self.assert_waits(100, "leader-differs", False)
+
+    def test_waits_for_a_run_on_withdrawn_code_while_the_leader_refuses_claims(self):
+        self.arm(withdrawn={"commit": "bad"})
+        self.leader["release"]["isInDoubt"] = True
+        self.assert_waits(500, "leader-silent", True)
+        self.assert_waits(500, "run-awaited", True)
+
+    def test_stays_drained_on_withdrawn_code_if_its_switch_fails(self):
+        self.arm(withdrawn={"commit": "bad"})
+        run = self.switch_within(20)
+        drain.end_for_switch(SPEC)
+        run.error, run.outcome = "service health: crash loop", "rolled-back"
+        switch.settle(run, True)
+        self.assertTrue(drain.has_lease())
+        self.assert_waits(3000, "run-awaited", True)
+        self.assertIn("crash loop", record.fact()["error"])
+
+    def test_stays_drained_on_withdrawn_code_after_a_rejection_as_the_canary(self):
+        self.arm(withdrawn={"commit": "bad"})
+        run = Run("activate", "w1")
+        drain.end_for_switch(SPEC)
+        run.error, run.outcome = "comparison: no claims", "rolled-back"
+        switch.settle(run, False)
+        self.assertTrue(drain.has_lease())
+        self.assert_waits(3000, "run-awaited", True)
+
+    def test_stays_drained_on_withdrawn_code_if_its_staged_commit_is_replaced(self):
+        self.arm(withdrawn={"commit": "bad"})
+        next_source.mark_ready("newer")
+        self.assert_waits(3000, "run-awaited", True)
+        self.leader["release"].update(commit="bad", deploy="day 4")
+        self.assert_waits(100, "outdated", False)
 
     def test_without_a_release_to_return_to_it_is_drained_until_it_expires(self):
         self.arm_way_back("")
@@ -377,8 +436,8 @@ class WantedRelease(Armed):
 
     def test_the_end_of_a_hold_leaves_only_the_drain_of_the_switch(self):
         self.table = [DAEMON, TRAINING]
-        for leader_commit, is_drained in (("new", True), ("old", False)):
-            self.leader["release"] = {"commit": leader_commit}
+        for leader_deploy, is_drained in (("day 2", True), ("day 3", False)):
+            self.leader["release"] = {"deploy": leader_deploy}
             self.send("hold")
             self.send("release")
             self.assertEqual(drain.has_lease(), is_drained)

@@ -9,7 +9,7 @@ import { previewOptions, PreviewRun } from "./previewRun";
 import { runProgress } from "../../resources/progress";
 import { type RolloutOptions } from "../rolloutOptions";
 import { type Task, type TaskResult } from "../../run/task";
-import { Trials } from "../trials";
+import { type Trials } from "../trials";
 import { Waves } from "./waves";
 import { TOP_LEVEL } from "../../run/fleetConfig";
 
@@ -20,7 +20,7 @@ import { TOP_LEVEL } from "../../run/fleetConfig";
 export async function rollOut(
   tasks: readonly Task[],
   options: RolloutOptions,
-  trials = new Trials(tasks, options.settings),
+  trials: Trials,
 ): Promise<ReadonlyMap<string, TaskResult>> {
   runProgress.begin(
     "prepare",

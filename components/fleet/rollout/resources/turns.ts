@@ -15,7 +15,6 @@ import { CODE_REJECTED, ROLLOUT_STOPPED, UNPREPARED, VOTE_NEEDED } from "../hold
 import { hold } from "../../conditions/hold";
 import { type HostRun, LEFT_OUT } from "./hostRun";
 import { runProgress } from "../../resources/progress";
-import { RollbackWatch } from "../rollbackWatch";
 import { activateOptions } from "../activateOptions";
 import { canTry, restartOf } from "../soak";
 import { withSoakClock } from "./soakClock";
@@ -55,7 +54,6 @@ export class Turns {
   readonly lastCanaries = new Set<string>();
 
   readonly voters: VoterWatch;
-  private readonly rollbacks: RollbackWatch;
   /** True if the run replaces a leader that is down. */
   private readonly isFailover: boolean;
   /** Canaries are counted apart, so that those which were replaced do not count against later hosts. */
@@ -77,7 +75,6 @@ export class Turns {
         ({ handover, activate }) => handover === "to" && activate.decision.kind === "needed",
       ) &&
       !tasks.some(({ handover, isCutOff }) => handover === "from" && !isCutOff);
-    this.rollbacks = new RollbackWatch(tasks, this.switched, options.probe);
     this.voters = new VoterWatch(
       tasks.filter((task) => task.isVoter && !task.isCutOff),
       { ...options, allowQuorumLoss: options.allowQuorumLoss || this.isFailover },
@@ -86,7 +83,6 @@ export class Turns {
 
   /** Activates one host, or holds it. It does not wait for training unless it was deferred before. */
   async take(host: HostRun, wave: Wave): Promise<ActivationResult> {
-    if (this.drainEnds.has(host.name)) await this.rollbacks.look();
     const refusal = await this.refusal(host, wave);
     if (refusal !== undefined) return this.turnAway(host, refusal);
     const result = await this.activate(host, wave);
@@ -100,7 +96,8 @@ export class Turns {
 
   private async turnAway(host: HostRun, refusal: CommandDecision): Promise<ActivationResult> {
     this.drainEnds.delete(host.name);
-    if (this.rollbacks.foundOn ?? this.options.watch?.finding) host.endDeferral(refusal);
+    const { watch } = this.options;
+    if (watch?.rolledBackOn ?? watch?.finding) host.endDeferral(refusal);
     await host.postpone(refusal);
     return refusal.kind === "waiting" && refusal.cause === "deferred" ? "deferred" : "held";
   }
@@ -206,7 +203,7 @@ export class Turns {
     return this.canaryRefusal(host) ?? this.checkHosts(host, wave);
   }
 
-  /** Checks the quorum, and the hosts that have the new code. Both at once take no longer than one. */
+  /** Checks the quorum, and looks for bad news from the other hosts. Both at once take no longer than one. */
   private async checkHosts(host: HostRun, wave: Wave): Promise<CommandDecision | undefined> {
     const look = host.task.keepsRunning ? undefined : this.options.watch?.look();
     const [refusal] = await Promise.all([this.quorumRefusal(host, wave), look]);
@@ -214,9 +211,9 @@ export class Turns {
   }
 
   private stopRefusal({ name }: HostRun, wave: Wave): CommandDecision | undefined {
-    const { foundOn } = this.rollbacks;
-    if (foundOn !== undefined)
-      return hold(ROLLOUT_STOPPED, `${foundOn} was rolled back while this run waited`);
+    const { rolledBackOn } = this.options.watch ?? {};
+    if (rolledBackOn !== undefined)
+      return hold(ROLLOUT_STOPPED, `${rolledBackOn} has recorded a rollback during this run`);
     const isHeld = wave !== "paths" || this.trials.needsCanary(name);
     return this.stopped !== undefined && isHeld ? hold(ROLLOUT_STOPPED, this.stopped) : undefined;
   }

@@ -2,9 +2,11 @@
 
 import { stepInRollback } from "../../../../cli/operate/rollbackSteps";
 import { Deploys } from "../../../../components/fleet/deploys/deploys";
+import { chooseRollback } from "../../../../components/fleet/deploys/wayBack";
 import { type Facts } from "../../../../components/host/facts";
 import { type HistoryEntry } from "../../../../components/host/facts/history";
 import { BAD, healthy, OLD, OLDER } from "../../../cli/mockFleet";
+import { evidenceOf } from "../evidence";
 
 const NAMES = { [BAD]: "BAD", [OLD]: "OLD", [OLDER]: "OLDER" };
 
@@ -50,12 +52,12 @@ function after(history: HistoryEntry[], isOfFleet = true): Facts {
 
 /** Returns the rollback's target, and what the voter `a` and the worker `b` do. */
 function planOf(a: Facts, b: Facts): string {
-  const hosts = new Map(Object.entries({ a, b }));
-  const deploys = new Deploys(hosts, ["a"]);
-  const rollback = deploys.rollback("2026-02-01T00:00:00Z", null);
+  const deploys = new Deploys(evidenceOf({ a, b }, ["a"]));
+  const request = { now: "2026-02-01T00:00:00Z", operator: null, pin: BAD, deployId: undefined };
+  const rollback = chooseRollback(deploys, request);
   if (!rollback) return "none";
-  const steps = [...hosts].map(
-    ([name, facts]) => stepInRollback(name, facts, deploys, rollback).kind,
+  const steps = Object.entries({ a, b }).map(
+    ([name, facts]) => stepInRollback(name, facts, deploys.after(rollback), rollback).kind,
   );
   return `${NAMES[rollback.to.commit ?? ""]}: ${steps.join(" ")}`;
 }
@@ -115,8 +117,12 @@ it("has the voters' previous commit as its target, which a trainer has skipped",
 
 it("goes no further after the only host of a deploy was rolled back by name", () => {
   expect(planOf(after(BEFORE), after([back(4), up(3, BAD), ...BEFORE], false))).toBe(
-    "OLD: stay stay",
+    "OLD: leave stay",
   );
+});
+
+it("takes back only from the worker what only it has got", () => {
+  expect(planOf(after(BEFORE), after([up(3, BAD), ...BEFORE]))).toBe("OLD: leave return");
 });
 
 it("does not guess without records, or after a first installation", () => {

@@ -10,7 +10,7 @@ import { tunnelPart } from "../../../../components/features/tunnels/part";
 import { planFirewall } from "../../../../hosts/plan/firewall";
 import { inventoryOf } from "../../../bench/syntheticInventory";
 import { planOutputs } from "../../../../components/fleet/run/outputs";
-import { rollOut } from "../../../../components/fleet/rollout/resources/rollout";
+import { rollOut } from "../rollout/rollOut";
 import { type Task } from "../../../../components/fleet/run/task";
 import { makeGoals, type HostGoal } from "../../../../components/fleet/run/goals";
 import { readConfig } from "../../../../components/fleet/resources/config";

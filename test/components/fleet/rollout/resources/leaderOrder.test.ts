@@ -1,5 +1,5 @@
 import { type CommandDecision } from "../../../../../components/fleet/commandDecision";
-import { rollOut } from "../../../../../components/fleet/rollout/resources/rollout";
+import { rollOut } from "../rollOut";
 import { type Task } from "../../../../../components/fleet/run/task";
 import { type Facts, NOTHING_FOUND } from "../../../../../components/host/facts";
 import { CONNECTION, dialled, ON_MOCKS, quietly, startMocks } from "../../../mocks";

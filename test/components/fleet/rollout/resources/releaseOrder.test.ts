@@ -1,6 +1,6 @@
 import { type Outcome, debtsOf } from "../../../../../components/fleet/report/outcome";
 import { judge } from "../../../../../components/fleet/report/policy";
-import { rollOut } from "../../../../../components/fleet/rollout/resources/rollout";
+import { rollOut } from "../rollOut";
 import { type RolloutOptions } from "../../../../../components/fleet/rollout/rolloutOptions";
 import { type Task } from "../../../../../components/fleet/run/task";
 import { keepRunningWork } from "../../../../../components/fleet/rollout/runningWork";

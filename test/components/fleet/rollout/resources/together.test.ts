@@ -1,5 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
-import { rollOut } from "../../../../../components/fleet/rollout/resources/rollout";
+import { rollOut } from "../rollOut";
 import { type RolloutOptions } from "../../../../../components/fleet/rollout/rolloutOptions";
 import { type Task } from "../../../../../components/fleet/run/task";
 import { type CommandDecision } from "../../../../../components/fleet/commandDecision";

@@ -1,0 +1,92 @@
+/** Ships an approved deployment: pins its commit, runs `up`, installs the Macs, and goes back if no host has taken it. */
+
+import { readRefusal, refusalText } from "../../components/features/confirmation/shownInputs";
+import { SECRET_SETTINGS } from "../../components/features/repair/programDigest";
+import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
+import { deployToMacs } from "../mac/deploy";
+import { interruptibly } from "../operate/approval";
+import { type OperateOptions } from "../operate/options";
+import { INTERRUPTED } from "../operate/results";
+import { tableWidth } from "../terminal";
+import {
+  busyCanaries,
+  type Deployed,
+  type Deployment,
+  type Ending,
+  hasArrived,
+  hostsOn,
+  withMembers,
+} from "./deployment";
+import { type Edits } from "./edits";
+import { up } from "./engine";
+import { short, tell } from "./lines";
+import { renderEnding } from "./recapText";
+import { settle } from "./settle";
+import { readPin, writeCommit } from "./sourcePin";
+
+export interface Shipment {
+  readonly stack: string;
+  readonly deployment: Deployment;
+  readonly settings: FleetSettings;
+  /** Names what has changed in the stack's file and the inventory since the plan. */
+  readonly editedFiles: Edits;
+  /** Does the same for the other inputs of the program. */
+  readonly editedInputs: Edits;
+}
+
+export async function ship(shipment: Shipment, options: OperateOptions): Promise<Deployed> {
+  const edited = shipment.editedFiles();
+  if (edited.length > 0) return refuseOutdatedPlan(edited);
+  const notice =
+    "hosts that are switching finish, those that wait for a job stop waiting, and no other begins";
+  // The second Ctrl-C ends Pulumi at once, and the verdict has to follow that.
+  return interruptibly(notice, (signal) => pinAndRun(shipment, options, signal), 3);
+}
+
+async function pinAndRun(
+  { stack, deployment, settings, editedFiles, editedInputs }: Shipment,
+  options: OperateOptions,
+  signal: AbortSignal,
+): Promise<Deployed> {
+  const { commit } = deployment.target;
+  // The file may have a new comment by now.
+  writeCommit(readPin(stack), commit);
+  tell(`Deploying ${short(commit)}...`);
+  const run = await up(stack, `fleet deploy ${short(commit)}`);
+  const changed = readRefusal();
+  if (changed) {
+    const written = readPin(stack);
+    if (written.commit === commit) writeCommit(written, deployment.pinned);
+    return refuseOutdatedPlan(changed);
+  }
+
+  const limit = deployment.limit ?? settings.limit;
+  const macs = run.result ? await deployToMacs(run.result, limit, options, signal) : [];
+  const result = run.result && withMembers(run.result, macs);
+  const edits: Edits = () => [...new Set([...editedFiles(), ...editedInputs()])];
+  // A Mac that is not held may run the commit now, or will after its command.
+  const ending: Ending =
+    result && macs.some(({ outcome }) => outcome !== "held")
+      ? { pin: "new", result }
+      : await settle({ stack, deployment, signal, edits }, { ...run, result });
+  process.stdout.write(`\n${renderEnding(deployment, ending, tableWidth(), macs)}`);
+
+  const updated = hostsOn(commit, result);
+  if (signal.aborted || macs.some(({ interrupted }) => interrupted))
+    return { code: INTERRUPTED, updated };
+  const hasFailed = run.code !== 0 || macs.some(({ outcome }) => outcome === "failed");
+  const isShipped = ending.pin === "new" && hasArrived(commit, result);
+  const hosts = isShipped || result?.isRolledBack ? [] : busyCanaries(result?.commits);
+  const stillBusy = hosts.length > 0 ? { commit, hosts } : undefined;
+  return { code: isShipped && !hasFailed ? 0 : 1, updated, stillBusy };
+}
+
+/** @param changed names the inputs that are no longer those of the plan */
+export function refuseOutdatedPlan(changed: readonly string[]): Deployed {
+  tell(`fleet: ${refusalText(changed)}`);
+  if (changed.includes(SECRET_SETTINGS))
+    tell(
+      "If ESC issues a secret anew for each run, set p2p:source.commit yourself, and run fleet up.",
+    );
+  return { code: 1 };
+}

@@ -1,0 +1,129 @@
+/** Answers questions about a sequence of deploys and rollbacks: what is wanted, what is withdrawn, and the way back. Pure. */
+
+import { type Deploy, type WantedRelease } from "../../host/facts/deploys";
+import { type CodeVerdict } from "../../host/facts/verdicts";
+import { isDoubted } from "../rollout/verdicts";
+import { equalCommits, idAfter } from "./hostRecord";
+
+/** Says which code has failed, and which commits are the same code for the daemon. */
+export interface KnownCode {
+  readonly verdicts: readonly CodeVerdict[];
+  /** Each group has commits that are the same code. */
+  readonly sameCode: readonly (readonly string[])[];
+}
+
+export class History {
+  /** The oldest comes first. */
+  readonly all: readonly Deploy[];
+
+  /** @param deploys of several with the same ID, the one with the highest revision counts */
+  constructor(
+    deploys: readonly Deploy[],
+    readonly code: KnownCode,
+  ) {
+    const sorted = [...deploys].sort((a, b) => a.id.localeCompare(b.id) || a.revision - b.revision);
+    this.all = [...new Map(sorted.map((one) => [one.id, one])).values()];
+  }
+
+  /** The wanted release is the `to` of this deploy. It is undefined until a first release has been replaced. */
+  get last(): Deploy | undefined {
+    return this.all.at(-1);
+  }
+
+  /** Is the last deploy or rollback that was not only about workers. */
+  get lastOfVoters(): Deploy | undefined {
+    return this.all.filter(({ ofWorkers }) => !ofWorkers).at(-1);
+  }
+
+  find(id: string): Deploy | undefined {
+    return this.all.find((one) => one.id === id);
+  }
+
+  /** Returns this history with those of the deploys whose IDs it lacks. */
+  with(deploys: readonly Deploy[]): History {
+    return new History([...this.all, ...deploys.filter(({ id }) => !this.find(id))], this.code);
+  }
+
+  /** Returns the commits that are the same code for the daemon as this one, which comes first. */
+  equalTo(commit: string): string[] {
+    return equalCommits(commit, this.code.sameCode);
+  }
+
+  /** An unknown commit differs from none, because a release without one leaves the checkout as it is. */
+  isSameCode(one: string | null, other: string | null): boolean {
+    return one === null || other === null || one === other || this.equalTo(one).includes(other);
+  }
+
+  changesCode({ from, to }: Pick<Deploy, "from" | "to">): boolean {
+    return !this.isSameCode(from.commit, to.commit);
+  }
+
+  /** Returns whether a release has what this deploy has brought, or what this rollback has taken back. */
+  isConcerned({ id, commit }: WantedRelease, deploy: Deploy): boolean {
+    const brought = deploy.action === "up" ? deploy.to : deploy.from;
+    if (!this.changesCode(deploy)) return id !== "" && id === brought.id;
+    return commit !== null && this.isSameCode(commit, brought.commit);
+  }
+
+  /** Returns whether a rollback has taken this release back, and no deploy has asked for it since. */
+  isWithdrawn(release: WantedRelease): boolean {
+    const isAskedFor = ({ to }: Deploy) => to.commit && this.isSameCode(release.commit, to.commit);
+    return this.all.some(
+      (one, index) =>
+        one.action === "rollback" &&
+        this.isConcerned(release, one) &&
+        !(this.changesCode(one) && this.all.slice(index + 1).some(isAskedFor)),
+    );
+  }
+
+  /** Returns the same for a commit, whatever its settings are. */
+  isWithdrawnCode(commit: string | null): boolean {
+    return this.isWithdrawn({ id: "", commit });
+  }
+
+  /** Returns whether the commit has failed on a canary, or after it. One that is proven with some packages has not. */
+  isRejected(commit: string | null): boolean {
+    const own = this.code.verdicts.filter((one) => commit !== null && one.commit === commit);
+    const hasFailed = own.some((one) => one.state === "rejected" || isDoubted(one));
+    return hasFailed && !own.some(({ state }) => state === "proven");
+  }
+
+  /** Returns whether the commit was part of a deploy, or has failed. */
+  knows(commit: string): boolean {
+    const commits = this.all.flatMap(({ from, to }) => [from.commit, to.commit]);
+    return this.isRejected(commit) || commits.some((one) => one && this.isSameCode(commit, one));
+  }
+
+  /** Returns whether a release is older than the settings of the wanted one. Those need not have concerned its host. */
+  mayLackSettings(release: WantedRelease, wanted: WantedRelease): boolean {
+    const brought = this.find(wanted.id);
+    return brought !== undefined && !this.changesCode(brought) && release.id < wanted.id;
+  }
+
+  /**
+   * Returns the rollback that takes the voters' last deploy back. If that has begun already, it is returned as it is.
+   * @returns undefined if there is no deploy, or no release before it that may run
+   */
+  rollback(now: string, operator: string | null): Deploy | undefined {
+    const left = this.lastOfVoters;
+    if (left?.action !== "up") return left;
+    let to: WantedRelease | undefined = left.from;
+    while (to && !this.mayReturnTo(to, left)) to = this.before(to);
+    return to && this.newRollback({ from: left.to, to }, now, operator);
+  }
+
+  newRollback(way: Pick<Deploy, "from" | "to">, now: string, operator: string | null): Deploy {
+    const [id, digest] = [idAfter(this.last?.id, now), this.find(way.to.id)?.digest ?? null];
+    return { id, action: "rollback", operator, ...way, revision: 0, digest };
+  }
+
+  private mayReturnTo(to: WantedRelease, left: Deploy): boolean {
+    const keepsCode = this.isSameCode(to.commit, left.to.commit);
+    return keepsCode || !(this.isRejected(to.commit) || this.isWithdrawn(to));
+  }
+
+  private before({ id }: WantedRelease): WantedRelease | undefined {
+    const from = this.find(id)?.from;
+    return from && from.id < id ? from : undefined;
+  }
+}

@@ -1,0 +1,54 @@
+/**
+ * Says what counts as known about the whole fleet. That is what a voter reports. If no voter exists or answers, it is
+ * what more than half of the stack's hosts report alike. Pure.
+ */
+
+import { canonicalJson } from "../../host/digest";
+import { type Facts } from "../../host/facts";
+import { ownVoters, type StackPlan, type VoterFacts, voterFactsOf } from "./voterFacts";
+
+export class FleetEvidence {
+  readonly voters: VoterFacts;
+  readonly silentVoters: readonly string[];
+  /** Counts the hosts that a probe could reach, whether it has or not. */
+  private readonly stackSize: number;
+
+  /** @param hosts has the facts of the stack's hosts that answer, and have a release */
+  constructor(
+    plan: StackPlan,
+    readonly hosts: ReadonlyMap<string, Facts>,
+  ) {
+    this.voters = voterFactsOf(plan, hosts);
+    this.silentVoters = ownVoters(plan).filter((name) => !hosts.has(name));
+    this.stackSize = [...plan.hosts.values()].filter(
+      (host) => host.action === "deploy" && (!host.selfManaged || host.byInstaller),
+    ).length;
+  }
+
+  get hasVoters(): boolean {
+    return this.voters.size > 0;
+  }
+
+  /** Returns the items that count, among those that `read` finds on each host. */
+  agreed<Item>(read: (facts: Facts, name: string) => readonly Item[]): Item[] {
+    const counted = new Map<string, { readonly item: Item; hosts: number }>();
+    for (const [name, facts] of this.witnesses)
+      for (const [key, item] of new Map(read(facts, name).map((one) => [canonicalJson(one), one])))
+        counted.set(key, { item, hosts: (counted.get(key)?.hosts ?? 0) + 1 });
+    return [...counted.values()].flatMap(({ item, hosts }) =>
+      this.hasVoters || hosts * 2 > this.stackSize ? [item] : [],
+    );
+  }
+
+  /** Returns what `read` finds, but only if it finds something on most voters that answer, or else on most hosts. */
+  onMost<Item>(read: (facts: Facts, name: string) => Item | undefined): Item[] {
+    const found = [...this.witnesses]
+      .map(([name, facts]) => read(facts, name))
+      .filter((item) => item !== undefined);
+    return found.length * 2 > (this.voters.size || this.stackSize) ? found : [];
+  }
+
+  private get witnesses(): ReadonlyMap<string, Facts> {
+    return this.hasVoters ? this.voters : this.hosts;
+  }
+}

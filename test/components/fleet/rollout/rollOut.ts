@@ -1,0 +1,16 @@
+/** Rolls tasks out in a stack that has no verdicts yet. */
+
+import { rollOut as run } from "../../../../components/fleet/rollout/resources/rollout";
+import { type RolloutOptions } from "../../../../components/fleet/rollout/rolloutOptions";
+import { Trials } from "../../../../components/fleet/rollout/trials";
+import { type Task } from "../../../../components/fleet/run/task";
+import { evidenceOf } from "../evidence";
+
+export function rollOut(tasks: readonly Task[], options: RolloutOptions): ReturnType<typeof run> {
+  const installed = tasks.map(
+    ({ name, facts }) => [name, facts?.release.good ? facts : undefined] as const,
+  );
+  const voters = tasks.flatMap(({ name, isVoter }) => (isVoter ? name : []));
+  const evidence = evidenceOf(Object.fromEntries(installed), voters);
+  return run(tasks, options, new Trials(tasks, evidence, options.settings));
+}
