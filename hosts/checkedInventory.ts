@@ -126,7 +126,9 @@ const LOCAL = /^(mac|macbook|local|localhost)(-|$)/;
 export function providerOf(name: string, values: HostValues): string {
   if (values.provider) return values.provider;
   const providers = Object.entries(PROVIDERS);
-  const byName = providers.find(([, { names }]) => names.test(name.toLowerCase()));
+  const byName = providers.find(([provider]) =>
+    `${name.toLowerCase()}-`.startsWith(`${provider}-`),
+  );
   if (byName) return byName[0];
   if (LOCAL.test(name.toLowerCase())) return "local";
   const byId = providers.find(([, { idKey }]) => idKey !== null && values[idKey]);

@@ -6,7 +6,8 @@
 import * as z from "zod";
 import * as is from "./fields";
 import { readPrice } from "./price";
-import { type InstanceIdKey, type Provider, PROVIDERS } from "./providers";
+import { type InstanceIdKey, PROVIDERS } from "./providers";
+import { type Provider } from "./providers/types";
 
 /** Attaches a key's documentation to its zod type. */
 function key<T extends z.ZodType>(type: T, doc: is.KeyDoc): T {
@@ -31,7 +32,7 @@ const relay = (rank: string) =>
 export const PATH_KINDS = ["tailscale", "cloudflare", "direct", "relay"] as const;
 export const SUPERVISORS = ["systemd", "supervisord", "launchd", "own"] as const;
 
-const providers = Object.entries<Provider>(PROVIDERS);
+const providers = Object.entries(PROVIDERS);
 const providersWith = (matches: (provider: Provider) => boolean, separator: string): string =>
   providers.flatMap(([name, provider]) => (matches(provider) ? [name] : [])).join(separator);
 

@@ -4,9 +4,6 @@ import { Command, Option } from "commander";
 import { type ProviderName, PROVIDERS } from "../../hosts/providers";
 import { notes } from "../helpText";
 import { inventoryOption, stackOption } from "../stack/settings";
-import { LIST_APIS } from "./fetchPages";
-import { LIST_FORMATS } from "./lists";
-import { HETZNER_CURRENCY } from "./prices";
 import { type SyncProviderOptions } from "./provider";
 import { type SyncOptions } from "./run";
 
@@ -41,11 +38,9 @@ export function syncCommand(): Command {
 }
 
 function providerCommand(name: ProviderName): Command {
-  const api = LIST_APIS[name];
+  const { title, list, api, price } = PROVIDERS[name];
   const command = new Command(name)
-    .description(
-      `Show the inventory against ${PROVIDERS[name].title}'s list of machines, as a diff.`,
-    )
+    .description(`Show the inventory against ${title}'s list of machines, as a diff.`)
     .option(
       "--from <file>",
       api
@@ -75,17 +70,17 @@ function providerCommand(name: ProviderName): Command {
           ? [`Without --from the provider's API is asked, with the key in ${api.variable}.`]
           : []),
         "Exit codes: 0 the file is current, 1 it is not, the list lacks pages or addresses, or a key was not pinned, 2 wrong usage, or there is no list.",
-        `Example: ${LIST_FORMATS[name].command} | fleet sync ${name} --from -`,
+        `Example: ${list.command} | fleet sync ${name} --from -`,
       ),
     )
     .action(async (options: SyncProviderOptions) => {
       const { runSyncProvider } = await import("./provider");
       await runSyncProvider(name, options);
     });
-  if (name === "hetzner")
+  if (price?.usualCurrency)
     command.option(
       "--currency <code>",
-      `the currency of the account's prices, which the list does not name (default: as in the file, else ${HETZNER_CURRENCY})`,
+      `the currency of the account's prices, which the list does not name (default: as in the file, else ${price.usualCurrency})`,
     );
   return command;
 }

@@ -6,8 +6,7 @@ import { PRICE_KEY } from "../../hosts/price";
 import { type ProviderName, PROVIDERS } from "../../hosts/providers";
 import { type HostEntry } from "../newHosts";
 import { gpuValues } from "./gpus";
-import { type Instance } from "./instance";
-import { LIST_FORMATS } from "./lists";
+import { type Instance } from "../../hosts/providers/instance";
 import { matchInstances } from "./matchInstances";
 import { hasOtherPublicHost, isAt, movedTo, usesPublicAddress } from "./movedTo";
 import { newEntry, type ProviderKeys } from "../../components/features/rentals/newEntry";
@@ -142,7 +141,7 @@ function updateHost(
 function isGone(host: Host, list: InstanceList, hasOurs: boolean, sync: Sync): boolean {
   if (!list.isComplete) return false;
   if (sync.unlisted !== undefined) return sync.unlisted === "mark";
-  return hasOurs && (!LIST_FORMATS[sync.provider].scope || coversHost(list.instances, host));
+  return hasOurs && (!PROVIDERS[sync.provider].list.scope || coversHost(list.instances, host));
 }
 
 function markGone(host: Host, { provider, today }: Sync): EntryUpdate {

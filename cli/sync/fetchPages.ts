@@ -2,68 +2,15 @@
 
 import { sendRequest } from "../../components/shared/http";
 import { serviceReason, whyNoAnswer } from "../../components/shared/httpErrors";
-import { type ProviderName, PROVIDERS } from "../../hosts/providers";
+import { type ProviderName, providerParts, PROVIDERS } from "../../hosts/providers";
+import { type ListApi } from "../../hosts/providers/types";
 import { UsageError } from "../usageError";
-import { isId, textAt } from "./instance";
-import { LIST_FORMATS } from "./lists";
+import { isId, textAt } from "../../hosts/providers/instance";
 import { type Paging, pagingOf } from "./paging";
 import { itemsOfPage, withoutKeys } from "./readList";
 
-interface ListEndpoint {
-  readonly path: string;
-  /** The response's key that has the machines. */
-  readonly key: string;
-}
-
-export interface ListApi {
-  /** Environment variable with the key, the same as for the provider's own client. */
-  readonly variable: string;
-  /** Scheme and host. */
-  readonly origin: string;
-  readonly lists: readonly ListEndpoint[];
-  /** Query parameter that takes the next page's token or number. */
-  readonly pageParameter: string;
-  /** Path of a single machine, before its ID; set if the list may lack addresses. */
-  readonly detailPath?: string;
-}
-
 /** Lists the providers whose API accepts a key. The others need signed requests. */
-export const LIST_APIS: Readonly<Partial<Record<ProviderName, ListApi>>> = {
-  vast: {
-    variable: "VAST_API_KEY",
-    origin: "https://console.vast.ai",
-    lists: [{ path: "/api/v1/instances/?limit=25", key: "instances" }],
-    pageParameter: "after_token",
-  },
-  runpod: {
-    variable: "RUNPOD_API_KEY",
-    origin: "https://api.runpod.io",
-    lists: [{ path: "/v2/pods?includeClusterPods=true", key: "pods" }],
-    pageParameter: "cursor",
-    detailPath: "/v2/pods/",
-  },
-  vultr: {
-    variable: "VULTR_API_KEY",
-    origin: "https://api.vultr.com",
-    lists: [
-      { path: "/v2/instances?per_page=500", key: "instances" },
-      { path: "/v2/bare-metals?per_page=500", key: "bare_metals" },
-    ],
-    pageParameter: "cursor",
-  },
-  hetzner: {
-    variable: "HCLOUD_TOKEN",
-    origin: "https://api.hetzner.cloud",
-    lists: [{ path: "/v1/servers?per_page=50", key: "servers" }],
-    pageParameter: "page",
-  },
-  lambda: {
-    variable: "LAMBDA_API_KEY",
-    origin: "https://cloud.lambda.ai",
-    lists: [{ path: "/api/v1/instances", key: "data" }],
-    pageParameter: "page_token",
-  },
-};
+export const LIST_APIS = providerParts("api");
 
 /** This is more pages than any account has. It stops a list that never ends. */
 const MAX_PAGES = 1000;
@@ -104,7 +51,7 @@ export async function fetchPages(
   if (!api || !key)
     throw new UsageError(
       "--from: the provider's list is needed",
-      `${LIST_FORMATS[provider].command} | fleet sync ${provider} --from -${api ? `, or set ${api.variable}` : ""}`,
+      `${PROVIDERS[provider].list.command} | fleet sync ${provider} --from -${api ? `, or set ${api.variable}` : ""}`,
     );
   const name = `${PROVIDERS[provider].title}'s API`;
   const send = (path: string): Promise<Response> =>
@@ -128,7 +75,7 @@ export async function fetchPages(
   }
 }
 
-async function fetchList(client: Client, { path, key }: ListEndpoint): Promise<unknown> {
+async function fetchList(client: Client, { path, key }: ListApi["lists"][0]): Promise<unknown> {
   const { provider, api, name } = client;
   const items: unknown[] = [];
   const pagings: Paging[] = [];
@@ -171,7 +118,7 @@ async function withAddresses(client: Client, items: readonly unknown[]): Promise
   if (api.detailPath === undefined) return completed;
   try {
     for (const [index, item] of items.entries()) {
-      const { id, state, endpoints } = LIST_FORMATS[provider].read(item);
+      const { id, state, endpoints } = PROVIDERS[provider].list.read(item);
       if (state !== "up" || endpoints.length > 0 || !isId(id)) continue;
       const response = await client.send(api.detailPath + id);
       // Deleted since the list was read.

@@ -2,7 +2,7 @@
 
 import { type CheckedInventory, type Host } from "../../hosts/checkedInventory";
 import { type ProviderName, PROVIDERS } from "../../hosts/providers";
-import { type Instance } from "./instance";
+import { addressInName, type Instance } from "../../hosts/providers/instance";
 import { isAt } from "./movedTo";
 
 export interface MatchedInstances {
@@ -71,9 +71,9 @@ function recordedId(host: Host, idKey: string | null): string | undefined {
 }
 
 /**
- * Returns whether an ID proves that its machine no longer exists if the list lacks it. A name in place of a numeric ID
- * does not, because somebody may have changed it. Lambda's IDs, and the public addresses that its self-joining machines
- * have as names, are only in the host's name, but their form is unambiguous.
+ * Returns whether an ID proves that its machine no longer exists if the list lacks it. A machine's name does not,
+ * because somebody may have changed it. An ID that is only part of the host's name counts if the provider has no key
+ * for IDs, and its form is unambiguous.
  */
 function isIdOf(
   provider: ProviderName,
@@ -81,8 +81,8 @@ function isIdOf(
   isRecorded: boolean,
   hasAllNames: boolean,
 ): boolean {
-  if (provider === "lambda")
-    return /^[0-9a-f]{32}$/.test(id) || (hasAllNames && /^\d+(-\d+){3}$/.test(id));
-  const isNumber = provider === "vast" || provider === "hetzner";
-  return isRecorded && (!isNumber || /^\d+$/.test(id));
+  const { idKey, idPattern, isNamedAfterAddress } = PROVIDERS[provider];
+  if (isNamedAfterAddress && addressInName(id) !== null) return hasAllNames;
+  if (idPattern === null) return isRecorded;
+  return idPattern.test(id) && (isRecorded || idKey === null);
 }

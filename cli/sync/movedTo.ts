@@ -4,7 +4,7 @@ import { isIP } from "node:net";
 import { canonicalIPv6 } from "../../hosts/fields";
 import { type Host, isLoopback } from "../../hosts/checkedInventory";
 import { isPrivate } from "../../hosts/plan/addresses";
-import { type SshEndpoint, type Instance } from "./instance";
+import { type SshEndpoint, type Instance } from "../../hosts/providers/instance";
 
 const canonical = (host: string): string => canonicalIPv6(host) ?? host.toLowerCase();
 

@@ -1,33 +1,17 @@
 /** Reads the paging data of machine lists, and finds signs of missing pages. Pure. */
 
-import { at, textAt } from "./instance";
+import { PROVIDERS } from "../../hosts/providers";
+import { at, textAt } from "../../hosts/providers/instance";
+import { type PagingKeys } from "../../hosts/providers/types";
 
-type Path = readonly string[];
+/** `fetchPages` writes these keys into the one page that it makes of an API's pages. */
+const OWN_KEYS: PagingKeys = { next: [], hasMore: ["has_more"], total: ["total"] };
 
-// Every list is searched for all of these, so that a provider that starts paging is noticed.
-const NEXT: readonly Path[] = [
-  ["next_token"], // Vast.ai
-  ["pagination", "nextCursor"], // RunPod
-  ["nextCursor"],
-  ["meta", "links", "next"], // Vultr
-  ["meta", "pagination", "next_page"], // Hetzner
-  ["NextToken"], // AWS
-  ["next_page_token"], // Nebius
-  ["nextPageToken"],
-  ["page_token"],
-];
-const HAS_MORE: readonly Path[] = [["pagination", "hasNextPage"], ["hasNextPage"], ["has_more"]];
-const TOTAL: readonly Path[] = [
-  ["total_instances"],
-  ["meta", "total"],
-  ["meta", "pagination", "total_entries"],
-  ["total"],
-];
-const PREVIOUS: readonly Path[] = [
-  ["meta", "links", "prev"],
-  ["meta", "pagination", "previous_page"],
-];
-const NUMBER: readonly Path[] = [["meta", "pagination", "page"]];
+/** Every list is searched for the keys of all providers, so that a provider that starts paging is noticed. */
+const ALL_KEYS = [...Object.values(PROVIDERS).map(({ list }) => list.paging), OWN_KEYS];
+
+const pathsOf = (field: keyof PagingKeys): string[][] =>
+  ALL_KEYS.flatMap((keys) => keys[field] ?? []).map((path) => path.split("."));
 
 export interface Paging {
   /** Token or number of the next page; empty if the page names none. */
@@ -43,18 +27,20 @@ export interface Paging {
 export function pagingOf(page: unknown): Paging {
   // vultr-cli capitalizes this key in its list of bare metal.
   const fields = at(page, "Meta") ? { meta: at(page, "Meta") } : page;
-  const text = (paths: readonly Path[]): string =>
-    paths.map((path) => textAt(fields, ...path)).find((found) => found !== "") ?? "";
-  const count = (paths: readonly Path[]): number | undefined =>
-    /^\d+$/.test(text(paths)) ? Number(text(paths)) : undefined;
+  const text = (field: keyof PagingKeys): string =>
+    pathsOf(field)
+      .map((path) => textAt(fields, ...path))
+      .find((found) => found !== "") ?? "";
+  const count = (field: keyof PagingKeys): number | undefined =>
+    /^\d+$/.test(text(field)) ? Number(text(field)) : undefined;
   // Go clients print 0 for a page number that is null.
-  const link = (paths: readonly Path[]): string => (text(paths) === "0" ? "" : text(paths));
+  const link = (field: keyof PagingKeys): string => (text(field) === "0" ? "" : text(field));
   return {
-    next: link(NEXT),
-    hasMore: link(NEXT) !== "" || HAS_MORE.some((path) => at(fields, ...path) === true),
-    hasPrevious: link(PREVIOUS) !== "",
-    total: count(TOTAL),
-    number: count(NUMBER),
+    next: link("next"),
+    hasMore: link("next") !== "" || pathsOf("hasMore").some((path) => at(fields, ...path) === true),
+    hasPrevious: link("previous") !== "",
+    total: count("total"),
+    number: count("number"),
   };
 }
 

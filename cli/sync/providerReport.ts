@@ -4,8 +4,6 @@ import { hostList } from "../../components/shared/hostList";
 import { type ProviderName, PROVIDERS, SCOPE_KEY } from "../../hosts/providers";
 import { renderHosts } from "../newHosts";
 import { type InstanceDecision } from "./decideInstances";
-import { LIST_APIS } from "./fetchPages";
-import { LIST_FORMATS } from "./lists";
 import { type InstanceList } from "./readList";
 
 export interface SyncOutcome {
@@ -63,7 +61,7 @@ export function report(
   const { changes, added, unlisted, withoutAddress, remarks } = decision;
   const isUnchanged = changes.length === 0 && added.size === 0;
   const agrees = isUnchanged && isConclusive(decision, list) && unlisted.length === 0;
-  const api = LIST_APIS[provider];
+  const { api } = PROVIDERS[provider];
   const lines = [
     ...changes.map(({ host, reason }) => `${host}: ${reason}`),
     ...[...added.keys()].map((name) => `${name}: new at ${title}`),
@@ -87,10 +85,10 @@ export function report(
 
 function gapLines(provider: ProviderName, { gaps }: InstanceList, isFetched: boolean): string[] {
   if (gaps.length === 0) return [];
-  const api = LIST_APIS[provider];
+  const { api } = PROVIDERS[provider];
   const forWhole = api
     ? `run without --from, with ${api.variable} set`
-    : `use: ${LIST_FORMATS[provider].command}`;
+    : `use: ${PROVIDERS[provider].list.command}`;
   const advice = isFetched
     ? "It may have changed while its pages were read: run the command again"
     : `For the whole list, ${forWhole}`;
@@ -110,7 +108,7 @@ function unlistedLine(
   if (unlisted.length === 0) return "";
   const names = hostList(unlisted, SHOWN_HOSTS);
   if (!isComplete) return `not on these pages, and left unchanged: ${names}`;
-  const { scope } = LIST_FORMATS[provider];
+  const { scope } = PROVIDERS[provider].list;
   const advice = scope
     ? `The list may not cover their ${scope} (${SCOPE_KEY}); if it does, --unlisted mark marks them`
     : "If it is the list of their account, --unlisted mark marks them";

@@ -3,9 +3,8 @@
 import { reasonIn } from "../../components/shared/httpErrors";
 import { type ProviderName, PROVIDERS } from "../../hosts/providers";
 import { UsageError } from "../usageError";
-import { at, type Instance, isId } from "./instance";
+import { at, type Instance, isId } from "../../hosts/providers/instance";
 import { parseJsonTexts } from "./jsonTexts";
-import { LIST_FORMATS } from "./lists";
 import { findGaps, type Gap, type Page, pagingOf } from "./paging";
 import { listedGpu } from "./gpus";
 import { listedPrice } from "./prices";
@@ -34,7 +33,7 @@ export function fromPages(
   texts: readonly unknown[],
   place: string,
 ): InstanceList {
-  const { read, kinds } = LIST_FORMATS[provider];
+  const { read, kinds } = PROVIDERS[provider].list;
   const readWhole = (item: unknown): Instance => {
     const perHour = listedPrice(provider, item);
     const gpu = listedGpu(provider, item);
@@ -76,7 +75,7 @@ export function fromPages(
 export function itemsOfPage(provider: ProviderName, page: unknown): readonly unknown[] | undefined {
   // GraphQL sends the part of a list that it has together with its errors.
   const isError = at(page, "success") === false || at(page, "error") || at(page, "errors", 0);
-  return isError ? undefined : LIST_FORMATS[provider].itemsOf(page);
+  return isError ? undefined : PROVIDERS[provider].list.itemsOf(page);
 }
 
 function refuse(provider: ProviderName, page: unknown, place: string): never {
@@ -86,7 +85,7 @@ function refuse(provider: ProviderName, page: unknown, place: string): never {
     said === ""
       ? `${place} is not a list of ${title}'s machines`
       : `${place} is an error of ${title}, not a list of machines: ${said}`,
-    `pipe from: ${LIST_FORMATS[provider].command}`,
+    `pipe from: ${PROVIDERS[provider].list.command}`,
   );
 }
 

@@ -5,21 +5,7 @@
 
 import { type Host } from "../../hosts/checkedInventory";
 import { SCOPE_KEY } from "../../hosts/providers";
-import { type Instance, isId, textAt } from "./instance";
-
-/** Returns a scope such as `123456789012/us-east-1`, without the account if a query has removed that. */
-export function awsScope(item: unknown): string | undefined {
-  // Also of local zones, such as us-west-2-lax-1a.
-  const [region] =
-    /^[a-z]+(-[a-z]+)+-\d+/.exec(textAt(item, "Placement", "AvailabilityZone")) ?? [];
-  const account = textAt(item, "OwnerId") || textAt(item, "NetworkInterfaces", 0, "OwnerId");
-  return region !== undefined && /^\d{12}$/.test(account) ? `${account}/${region}` : region;
-}
-
-export function nebiusScope(item: unknown): string | undefined {
-  const project = textAt(item, "metadata", "parent_id");
-  return isId(project) ? project : undefined;
-}
+import { type Instance } from "../../hosts/providers/instance";
 
 /** Returns whether one scope lies within another. A region without an account stands for that region in any account. */
 const isWithin = (narrow: string | undefined, wide: string): boolean =>

@@ -1,4 +1,4 @@
-import { type Instance } from "../../cli/sync/instance";
+import { type Instance } from "../../hosts/providers/instance";
 import { readInstances } from "../../cli/sync/readList";
 import { type ProviderName } from "../../hosts/providers";
 

@@ -13,9 +13,6 @@ export interface NewMachine {
   readonly user: string | undefined;
 }
 
-/** Lambda's machines do not allow root logins. */
-export const LAMBDA_USER = "ubuntu";
-
 /** Has the inventory keys that `p2p:selfProvisioning` gives each provider's machines. */
 export type ProviderKeys = Partial<
   Record<ProviderName, Readonly<Record<string, unknown>> | null>
@@ -44,8 +41,7 @@ export function newEntry(
     const values = new Set(others.map(valueOf));
     return values.size === 1 ? ([...values][0] ?? undefined) : undefined;
   };
-  const login =
-    user ?? usual(({ ssh }) => ssh.user) ?? (provider === "lambda" ? LAMBDA_USER : undefined);
+  const login = user ?? usual(({ ssh }) => ssh.user) ?? PROVIDERS[provider].user;
   const given = Object.entries(providerKeys?.[provider] ?? {})
     .filter(([key, value]) => !OWN_KEYS.test(key) && key !== idKey && typeof value !== "object")
     .map(([key, value]) => [key, String(value)] as const);

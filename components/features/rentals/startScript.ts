@@ -3,7 +3,8 @@
  */
 
 import { gzipSync } from "node:zlib";
-import { type ProviderName, PROVIDERS } from "../../../hosts/providers";
+import { providerParts, PROVIDERS, type StartProvider } from "../../../hosts/providers";
+import { type Start } from "../../../hosts/providers/types";
 import { readSource } from "../../host/sources";
 import { TAILSCALE_SITE } from "../../host/pinnedPrograms";
 import { type TailnetPartOptions } from "../tailnet/part";
@@ -28,34 +29,8 @@ export interface FleetEntryPoints {
   readonly client?: string;
 }
 
-/** How the machines of a provider get the script, and where they find their own instance id. */
-interface Start {
-  /** `script`: run at each start. `command`: takes the place of the image's own. `user-data`: run once, by cloud-init. */
-  readonly form: "script" | "command" | "user-data";
-  /** A shell expression for the instance id, which is put between double quotes. */
-  readonly id: string;
-  /** The longest script that the provider takes, in characters; null if no limit is known. */
-  readonly limit: number | null;
-}
-
-/** AWS's limit for user data, which is the smallest that any provider documents. */
-const USER_DATA_LIMIT = 16_384;
-const userData = (id = "$(cat /var/lib/cloud/data/instance-id)"): Start => ({
-  form: "user-data",
-  id,
-  limit: USER_DATA_LIMIT,
-});
-
-export const STARTS = {
-  vast: { form: "script", id: "${CONTAINER_ID:-${VAST_CONTAINERLABEL:-}}", limit: 4048 },
-  runpod: { form: "command", id: "${RUNPOD_POD_ID:-}", limit: null },
-  vultr: userData(),
-  hetzner: userData(),
-  // Nothing inside tells the id; the machine is called like its public address, 203-0-113-7, and keeps that for life.
-  lambda: userData("$(uname -n)"),
-  aws: userData(),
-} as const satisfies Readonly<Partial<Record<ProviderName, Start>>>;
-export type StartProvider = keyof typeof STARTS;
+export type { StartProvider };
+export const STARTS = providerParts("start") as Readonly<Record<StartProvider, Start>>;
 export const START_PROVIDERS = Object.keys(STARTS) as readonly StartProvider[];
 
 /** Returns whether the keys are in the script, because such machines have no variables of their provider. */
@@ -95,7 +70,7 @@ export function renderStartScript(
   keys: Readonly<Record<string, string>> = {},
   fleetId?: FleetId,
 ): string {
-  const { form, limit }: Start = STARTS[provider];
+  const { form, limit } = STARTS[provider];
   const body = [
     ...(entryPoints ? [nodeText(provider, entryPoints, fleetId)] : []),
     ...(tailnet ? [tailnetText(provider, tailnet, fleetId)] : []),

@@ -3,6 +3,7 @@
 import { factsOf } from "../../fleet/commandDecision";
 import { type CheckedInventory } from "../../../hosts/checkedInventory";
 import { type ProviderName, PROVIDERS } from "../../../hosts/providers";
+import { addressInName } from "../../../hosts/providers/instance";
 import { type Facts } from "../../host/facts";
 import { type ProbeResult } from "../../host/probe/types";
 import { newEntry, type ProviderKeys } from "./newEntry";
@@ -66,9 +67,7 @@ function entryOf(
 ): string {
   const provider = providerOf(node);
   const id = node.slice((provider?.length ?? 0) + 1);
-  // A Lambda machine's name is its public address.
-  const inName =
-    provider === "lambda" && /^\d+(-\d+){3}$/.test(id) ? id.replaceAll("-", ".") : null;
+  const inName = provider && PROVIDERS[provider].isNamedAfterAddress ? addressInName(id) : null;
   const host = inName ?? address ?? "ADDRESS";
   const values = provider
     ? newEntry(

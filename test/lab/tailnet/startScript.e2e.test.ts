@@ -4,7 +4,7 @@ import { basename, join } from "node:path";
 import { silent } from "../../../lab/fleet/progress";
 import { fillTailnetCache, labTailscaleVersion } from "../../../lab/fleet/tailnetCache";
 import { until } from "../../../lab/fleet/until";
-import { renderStartScript, STARTS } from "../../../components/features/rentals/startScript";
+import { renderStartScript } from "../../../components/features/rentals/startScript";
 import { Box } from "../../components/host/box";
 import { describeUnless } from "../../skip";
 
@@ -124,7 +124,7 @@ describeUnless(obstacle)("the start script of a rented container", () => {
       loginServer: null,
       sha256: { x86_64: "a".repeat(64), aarch64: "b".repeat(64) },
     };
-    expect(renderStartScript("vast", options).length).toBeLessThanOrEqual(STARTS.vast.limit);
+    expect(renderStartScript("vast", options).length).toBeLessThanOrEqual(4048);
     const command = renderStartScript("runpod", options);
     expect(command).toMatch(/^bash -c '[^'\n]*'\n$/);
     const text = Buffer.from(/echo (\S+)/.exec(command)?.[1] ?? "", "base64").toString();

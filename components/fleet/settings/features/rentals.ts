@@ -1,6 +1,7 @@
 /** `p2p:onboarding` and `p2p:selfProvisioning` say how rented machines join the fleet. */
 
 import * as z from "zod";
+import { providerParts, PROVIDERS, type StartProvider } from "../../../../hosts/providers";
 import { choice, count, feature, flag, isMapping, isTurnedOff, orAbsent } from "../kinds";
 
 /** Returns the schema of the inventory keys for a provider's machines. With null they do not join by themselves. */
@@ -16,13 +17,13 @@ const machines = (provider: string) =>
       unset: "off",
     });
 
+const names = Object.keys(providerParts("start")) as StartProvider[];
+const machinesByProvider = Object.fromEntries(
+  names.map((name) => [name, machines(PROVIDERS[name].title)]),
+) as Record<StartProvider, ReturnType<typeof machines>>;
+
 export const selfProvisioning = feature({
-  vast: machines("Vast.ai"),
-  runpod: machines("RunPod"),
-  vultr: machines("Vultr"),
-  hetzner: machines("Hetzner"),
-  lambda: machines("Lambda"),
-  aws: machines("AWS"),
+  ...machinesByProvider,
   generation: count(1, 999_999).meta({
     description: "Increase it to revoke every start key, and with `p2p:identity` every guest.",
   }),

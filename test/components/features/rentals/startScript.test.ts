@@ -5,7 +5,6 @@ import { gunzipSync } from "node:zlib";
 import {
   type FleetEntryPoints,
   renderStartScript,
-  STARTS,
 } from "../../../../components/features/rentals/startScript";
 
 const SUM = "0123456789abcdef".repeat(4);
@@ -31,7 +30,7 @@ function unpacked(script: string): string {
 describe("the start script of a machine that becomes a node", () => {
   it("fits into Vast.ai's limit, and runs in any shell", () => {
     const script = renderStartScript("vast", TAILNET, DOORS);
-    expect(script.length).toBeLessThanOrEqual(STARTS.vast.limit);
+    expect(script.length).toBeLessThanOrEqual(4048);
     expect(script).toMatch(/^#!\/bin\/sh\n# p2p-fleet: .* P2P_START_KEY has the key\.\n/);
     for (const text of [script, unpacked(script)])
       expect(execFileSync("sh", ["-n"], { input: text, encoding: "utf8" })).toBe("");
@@ -40,7 +39,7 @@ describe("the start script of a machine that becomes a node", () => {
   it("pins the join client in a fleet with identities, and still fits", () => {
     const client = createHash("sha256").update("a client").digest("hex");
     const script = renderStartScript("vast", TAILNET, { ...DOORS, client });
-    expect(script.length).toBeLessThanOrEqual(STARTS.vast.limit);
+    expect(script.length).toBeLessThanOrEqual(4048);
     expect(unpacked(script)).toContain(`${DOORS.port} "${DOORS.caFile ?? ""}" ${client}\n`);
     expect(unpacked(script)).not.toContain("/.p2p/start");
     expect(execFileSync("sh", ["-n"], { input: unpacked(script), encoding: "utf8" })).toBe("");

@@ -1,9 +1,9 @@
 /**
- * Describes a rented machine from its provider's list. The list's other data is dropped, because it may contain
- * secrets.
+ * Describes a rented machine from its provider's list, and has the helpers that read one. The list's other data is
+ * dropped, because it may contain secrets.
  */
 
-import { isHostAddress, isUserName } from "../../hosts/fields";
+import { isHostAddress, isUserName } from "../fields";
 
 /**
  * `up`: it runs. `coming`: it is starting. `stopped`: it can be started again, by a user or when the price allows it.
@@ -62,8 +62,40 @@ export function endpoint(host: string, port: string | null): SshEndpoint[] {
   return number >= 1 && number <= 65_535 ? [{ host, port: number }] : [];
 }
 
+/** Returns the address in a host name such as `203-0-113-7`, or null if the name has another form. */
+export const addressInName = (name: string): string | null =>
+  /^\d+(-\d+){3}$/.test(name) ? name.replaceAll("-", ".") : null;
+
 /** Returns whether an ID is safe in the file and on the terminal. */
 export const isId = (text: string): boolean => /^[\w.-]{1,100}$/.test(text);
-export const plainWord = (text: string): string => (/^[\w -]{1,40}$/.test(text) ? text : "unknown");
-export const userOf = (name: string): string | undefined =>
+const plainWord = (text: string): string => (/^[\w -]{1,40}$/.test(text) ? text : "unknown");
+const userOf = (name: string): string | undefined =>
   isUserName(name) && name !== "root" ? name : undefined;
+
+export const asList = (value: unknown): readonly unknown[] | undefined =>
+  Array.isArray(value) ? value : undefined;
+
+/** Returns the page itself if it is a list, or else the first of these keys that has a list. */
+export const itemsBelow = (page: unknown, ...keys: readonly string[]) =>
+  asList(page) ?? keys.map((key) => asList(at(page, key))).find((items) => items !== undefined);
+
+/** Holds a provider's words for each state, in lower case and separated by blanks. */
+export type States = Readonly<Partial<Record<InstanceState, string>>>;
+
+/** Translates a provider's word into a state. */
+export function stateOf(word: string, words: States): InstanceState | undefined {
+  const found = Object.entries(words).find(([, known]) =>
+    known.split(" ").includes(word.toLowerCase()),
+  );
+  return found?.[0] as InstanceState | undefined;
+}
+
+export function instance(
+  id: string,
+  word: string,
+  words: States,
+  endpoints: readonly SshEndpoint[],
+  user = "",
+): Instance {
+  return { id, state: stateOf(word, words), word: plainWord(word), endpoints, user: userOf(user) };
+}
