@@ -2,7 +2,7 @@
 
 import { PROXY, proxyVariables } from "../../../hosts/plan/environment";
 import { type DeployHostPlan } from "../../../hosts/plan/types";
-import { VOLUME } from "../../../hosts/providers";
+import { VOLUME } from "../../../hosts/providers/types";
 import { downloadUrl } from "../../host/pinnedPrograms";
 import { isForeign, type Machine } from "../../host/machine";
 import { EMPTY_PART, SOCKS_CLIENT } from "../../host/hostPart";
