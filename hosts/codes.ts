@@ -102,7 +102,7 @@ const rules = {
   },
   "value-ignored": {
     severity: "warning",
-    rule: "`p2p_managed`, `p2p_env`, `p2p_proxy`, `p2p_key_generation` and `provider_scope` have values of the documented types. Any other value is ignored, because your inventory may have used these keys before p2p-fleet did.",
+    rule: "Newer keys, such as `p2p_managed` and `p2p_env`, have values of the documented types. Any other value is ignored, because your inventory may have used these keys before p2p-fleet did.",
   },
   "price-unreadable": {
     severity: "warning",

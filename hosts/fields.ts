@@ -108,7 +108,7 @@ export function integer(minimum: number, maximum: number) {
   return field(`an integer from ${minimum} to ${maximum}`, (value) => {
     // No leading zeros and no `22:30`, which YAML 1.1 readers such as PyYAML read as other numbers.
     const trimmed = value.trim();
-    if (!/^(0|[1-9]\d{0,9})$/.test(trimmed)) return undefined;
+    if (!/^(0|-?[1-9]\d{0,9})$/.test(trimmed)) return undefined;
     const number = Number(trimmed);
     return number >= minimum && number <= maximum ? number : undefined;
   });
