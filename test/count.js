@@ -41,6 +41,8 @@ function reasonOf(suite, test) {
  * @returns the file's tests with their final status, which may be "flaky"
  */
 function merged(first, second) {
+  // A second try that was ended, or has crashed, says nothing about single tests.
+  if (second.assertionResults.length === 0) return first;
   const before = first.assertionResults;
   // Names can repeat, or contain random values.
   const isSameList = before.length === second.assertionResults.length;

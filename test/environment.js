@@ -7,6 +7,7 @@ require("./compileOnce.js");
 const { runInContext } = require("node:vm");
 const { disableStorages } = require("./asyncStorages.js");
 const { recordCpuTime } = require("./cpuTime.js");
+const { markProcesses } = require("./schedule/processes.js");
 const { TestEnvironment } = require("jest-environment-node");
 
 /**
@@ -33,7 +34,8 @@ const LOCALE = process.platform === "darwin" ? "en_US.UTF-8" : "C.UTF-8";
 
 module.exports = class PlainEnvironment extends TestEnvironment {
   constructor(...given) {
-    for (const name of ["FORCE_COLOR", "LANG", "LANGUAGE"]) delete process.env[name];
+    for (const name of ["FORCE_COLOR", "LANG", "LANGUAGE", "FLEET_TEST_STOP"])
+      delete process.env[name];
     leaveCertificatesToNpm(process.env);
     // If there is no Pulumi CLI, tests build it, and access only package registries.
     const plain = { NO_COLOR: "1", LC_ALL: LOCALE, FLEET_PULUMI_DOWNLOAD: "off" };
@@ -41,6 +43,9 @@ module.exports = class PlainEnvironment extends TestEnvironment {
     Object.assign(process.env, plain, { GOGC: "400" });
     process.env.SOAK = given[1].testPath.endsWith(".soak.test.ts") ? "1" : "";
     // The test gets a copy of the variables, but programs that it starts without one inherit the original.
+    const { workerId } = given[0].globalConfig;
+    if (workerId) process.env.JEST_WORKER_ID = String(workerId);
+    markProcesses(given[1].testPath);
     const endRecord = recordCpuTime(given[1].testPath, process.env);
     super(...given);
     // jest gives a proxy, which only Windows needs, and the YAML parser reads a variable for each token.

@@ -14,8 +14,10 @@ refuse() { echo "$1"$'\n'"$usage" >&2 && exit 2; }
 
 # attempt NAME OPTION...: runs jest, and keeps its results under that name.
 attempt() {
+  local runner=${FLEET_TEST_STOP:+limitedRunner}
+  [ "$1" != long ] || runner=runner
   results+=(".cache/results/$1.json")
-  node_modules/.bin/jest --json --outputFile=".cache/results/$1.json" "${@:2}"
+  node_modules/.bin/jest --json --outputFile=".cache/results/$1.json" ${runner:+"--runner=$PWD/test/schedule/$runner.ts"} "${@:2}"
 }
 
 # run NAME OPTION...: if at most three files fail, they run once more, alone. A test that passes only then is flaky.
@@ -80,7 +82,7 @@ for step in $steps; do
   case $suite:$step in
     :unit | all:1) run unit --selectProjects=unit --maxWorkers=100% --testTimeout=120000 ;;
     :slow | :e2e) run "$step" --selectProjects="$step" --maxWorkers=4 ;;
-    :budgeted) run long --selectProjects slow e2e --maxWorkers=4 --runner="$PWD/test/schedule/runner.ts" ;;
+    :budgeted) run long --selectProjects slow e2e --maxWorkers=4 ;;
     all:*) run "all-$step" --maxWorkers=4 --runTestsByPath $files ;;
     soak:*) run "soak-$step" --maxWorkers=3 --testTimeout=3600000 --runTestsByPath $files ;;
   esac

@@ -13,14 +13,19 @@ export class Budget {
   private recorded = 0;
   private taken = 0;
 
-  constructor(private readonly deadline: number) {}
+  /** @param stop every file that still runs at this time is ended, and fails */
+  constructor(
+    private readonly deadline: number,
+    private readonly stop = Infinity,
+  ) {}
 
   /**
    * Returns whether the file starts now, which it does if it is expected to end within its group's time. A group's
-   * first file always starts, so that a slow machine reaches the longest files too.
+   * first file starts even if it does not, so that a slow machine reaches the longest files too.
    */
   admit({ file, group, seconds }: Turn, now: number): boolean {
     if (this.hasStarted(file)) return false;
+    if (group !== "core" && !this.endsBeforeStop(seconds, now)) return false;
     const end = this.ends.get(group);
     if (end === undefined) {
       const planned = this.deadline - RESERVE - (group === "edited" ? GUARANTEED.rest : 0);
@@ -38,6 +43,11 @@ export class Budget {
 
   hasStarted(file: string): boolean {
     return this.starts.has(file);
+  }
+
+  /** Returns whether a file would end before the stop even if it took twice as long as expected, and minutes more. */
+  private endsBeforeStop(seconds: number, now: number): boolean {
+    return now + 2 * seconds * this.slowdown() + RESERVE <= this.stop;
   }
 
   /** It is at least 1, because tests that wait for timers are no quicker on a fast machine. */

@@ -2,8 +2,7 @@
 
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import tiers from "../tiers.json";
-import { secondsOf } from "./durations";
+import { secondsOf, tierOf } from "./durations";
 
 interface Suite {
   readonly tiers: readonly string[];
@@ -16,9 +15,6 @@ interface Suite {
 /** Part 1 is `npm test` and the checks. A part has to end in 30 minutes, also on a machine that is half as fast. */
 const ALL: Suite = { tiers: ["slow", "e2e"], firstPart: 2, workers: 4, minutes: 12 };
 const SOAK: Suite = { tiers: ["soak"], firstPart: 1, workers: 3, minutes: 50 };
-
-const tierOf = (file: string): string =>
-  Object.entries(tiers).find(([, pattern]) => new RegExp(pattern).test(`/${file}`))?.[0] ?? "";
 
 /** Puts each file, the longest first, into the part that is shortest so far. */
 function printParts({ tiers, firstPart, workers, minutes }: Suite): void {

@@ -1,9 +1,13 @@
 /** The order and the budget together, on four simulated workers. */
 
+import timings from "../timings.json";
 import { Budget } from "./budget";
+import { limitOf } from "./durations";
 import { orderTurns, type Turn } from "./order";
 
 const MINUTE = 60;
+/** .ci/run ends every file in this minute. */
+const STOP = 72;
 const filesOf = (name: string, count: number, seconds: number) =>
   Array.from({ length: count }, (_, index) => ({ file: `${name}-${index}`, seconds }));
 const namesOf = (files: readonly { file: string }[]) => files.map(({ file }) => file);
@@ -15,7 +19,7 @@ const FILES = [...CORE, ...LABS, ...filesOf("short", 150, 40), ...filesOf("longe
 
 /** The long files begin after `setUp` minutes, and take `slowdown` times as long as recorded. */
 function simulate({ budget = 50, setUp = 7, slowdown = 1, position = 1, edited = [] as string[] }) {
-  const decider = new Budget(budget * MINUTE);
+  const decider = new Budget(budget * MINUTE, STOP * MINUTE);
   const ran: (Turn & { start: number; end: number })[] = [];
   const running: typeof ran = [];
   let now = setUp * MINUTE;
@@ -77,6 +81,22 @@ it("reaches mostly different files with three commits in a row", () => {
 it("reaches every file in time, also one that takes over ten minutes", () => {
   const runs = Array.from({ length: 40 }, (_, position) => simulate({ budget: 0, position }));
   expect(new Set(runs.flatMap(({ files }) => files))).toEqual(new Set(namesOf(FILES)));
+});
+
+it("starts no file outside the core that the stop could end on a slow machine with cold caches", () => {
+  for (let setUp = 20; setUp <= 50; setUp += 2) {
+    const { files, minutes } = simulate({ setUp, slowdown: 2, edited: ["longest-0", "lab-1"] });
+    expect(files).toEqual(expect.arrayContaining(namesOf(CORE)));
+    expect(minutes).toBeLessThan(STOP);
+  }
+});
+
+it("gives every file time for a slow machine and cold caches, and a new file time for its tier", () => {
+  for (const [file, seconds] of Object.entries(timings))
+    expect(limitOf(file)).toBeGreaterThan(2 * seconds + 10 * MINUTE);
+  const minutesOf = (file: string) => Math.round(limitOf(file) / MINUTE);
+  const files = ["test/new.test.ts", "test/new.slow.test.ts", "test/e2e/new.test.ts"];
+  expect(files.map(minutesOf)).toEqual([15, 28, 28]);
 });
 
 it("refuses a core whose file is gone", () => {
