@@ -135,5 +135,7 @@ async function orphans(world: World, { stack, failing }: Command, print: Print):
     if (!(error instanceof UsageError)) throw error;
     print(error.message);
   });
+  // A mock remembers its calls, and would keep the hosts of every walk in memory.
+  jest.mocked(withSsh).mockClear();
   return {};
 }

@@ -155,6 +155,8 @@ export class ReleasingFleet extends SimulatedStack {
       return JSON.parse(printed) as OperationReport;
     } finally {
       for (const spy of spies) spy.mockRestore();
+      // A mock remembers what it has returned, and would keep the hosts of every walk in memory.
+      jest.mocked(sshConnector).mockClear();
       process.exitCode = exitCode;
       rmSync(folder, { recursive: true });
     }
