@@ -10,10 +10,12 @@ import {
   pagesNamedIn,
   parsePage,
   PARTS,
+  pathsInComments,
   pathsOf,
   read,
   ROOT,
 } from "./pages";
+import { exemptFiles } from "../lint/files";
 import { itUnless } from "../skip";
 
 const manual = filesIn("docs", ".md").filter((page) => !page.startsWith("docs/decisions/"));
@@ -32,6 +34,9 @@ const pages = [
 
 /** Named by workflows and messages of earlier versions; they only point to their successors. */
 const FORMER_PAGES = ["docs/install.md", "docs/pull-requests.md"];
+
+/** Comments name these files of Pulumi's repository, and this placeholder. */
+const NOT_OURS = ["pulumi/resource.ts", "sdk/nodejs/runtime/rpc.ts", "NAME.soak.test.ts"];
 
 /** @returns `file: mistake` for each */
 const mistakesIn = (files: readonly string[], find: (file: string) => readonly string[]) =>
@@ -69,6 +74,19 @@ describe("the checks", () => {
   });
 });
 
+describe("a comment", () => {
+  it("names paths and TypeScript files, which code, patterns and addresses do not", () => {
+    const text = `/** See cli/a.ts. */ read("cli/code.ts"); // b.test.ts, cli/*.ts, https://example.com/c.ts
+      """As in payload/d.py, and /opt/bin/e.""" # lab/f/`;
+    expect(pathsInComments(text).sort()).toEqual([
+      "b.test.ts",
+      "cli/a.ts",
+      "lab/f/",
+      "payload/d.py",
+    ]);
+  });
+});
+
 describe("the pages", () => {
   it("close their code fences", () => {
     expect(mistakesIn(pages, (page) => parsePage(read(page)).fenceMistakes)).toEqual([]);
@@ -98,6 +116,31 @@ describe("messages, comments and templates", () => {
       .split("\n");
     expect(files.length).toBeGreaterThan(50);
     expect(mistakesIn(files, (file) => lost(pagesNamedIn(read(file))))).toEqual([]);
+  });
+
+  inCheckout("name existing files and folders", () => {
+    const tracked = git("ls-files", "--", ".", ":!test/compat/fixtures").trimEnd().split("\n");
+    // A released join client never changes, because start scripts pin its digest.
+    const isFrozen = (file: string) => /^payload\/start\/join_client_\d+\.py$/.test(file);
+    const except = new Set([...exemptFiles(), "test/docs/links.test.ts"]);
+    const sources = tracked.filter(
+      (file) =>
+        /\.(ts|m?js|py|sh|ya?ml|go)$/.test(file) &&
+        !except.has(file) &&
+        !isFrozen(file) &&
+        leadsSomewhere(file),
+    );
+    // A comment may leave out the first folders of a TypeScript file, unless the rest looks like a path from the root.
+    const isShortened = (path: string) =>
+      path.endsWith(".ts") &&
+      pathsOf(`\`${path}\``).length === 0 &&
+      tracked.some((one) => one.endsWith(`/${path}`));
+    const missing = (file: string) =>
+      broken(pathsInComments(read(file))).filter(
+        (path) => !isShortened(path) && !NOT_OURS.includes(path),
+      );
+    expect(sources.length).toBeGreaterThan(1000);
+    expect(mistakesIn(sources, missing)).toEqual([]);
   });
 
   it("of released versions still lead to a page and its heading", () => {

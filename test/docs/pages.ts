@@ -83,3 +83,16 @@ export function pagesNamedIn(source: string): string[] {
   const text = source.replace(/https?:\/\/\S+/g, "");
   return text.match(/\bdocs\/[\w/-]+\.(?:md|png|svg)(?:#[\w-]+)?/g) ?? [];
 }
+
+const COMMENT = /\/\*\*[^]*?\*\/|"""[^]*?"""|(?:^|\s)(?:\/\/|#) .*/gm;
+const TYPESCRIPT_FILE = /(?<![\w./<>*…${}-])\w[\w./-]*\.ts\b/g;
+
+/**
+ * Returns the files and folders that a source's comments name: paths from the repository's root, and names of TypeScript
+ * files. Other short names may be those of files on a host, or of the team's programs.
+ */
+export function pathsInComments(source: string): string[] {
+  const comments = (source.match(COMMENT) ?? []).join("\n").replace(/https?:\/\/\S+/g, "");
+  const paths = [SOURCE_PATH, TYPESCRIPT_FILE].flatMap((pattern) => comments.match(pattern) ?? []);
+  return [...new Set(paths.map((path) => path.replace(/\.$/, "")))];
+}

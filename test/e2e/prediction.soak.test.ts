@@ -8,7 +8,7 @@ import { type LabFleet } from "./labFleet";
 import { withSharedLab } from "./sharedLab";
 
 const SEED = Number(process.env["SEED"] ?? 1);
-/** Ten steps have every fault and change. components/fleet/rollout/prediction.soak.test.ts has hundreds, on simulated hosts. */
+/** Ten steps have every fault and change. test/components/fleet/rollout/prediction.soak.test.ts has hundreds, on simulated hosts. */
 const STEPS = Number(process.env["STEPS"] ?? 10);
 const VOTERS = ["h1", "h2", "h3"];
 const HOSTS = [...VOTERS, "h4", "h5"];

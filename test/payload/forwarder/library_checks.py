@@ -1,4 +1,4 @@
-"""The brokers' libraries, from the wheels that libraries.test.ts names in WHEELS."""
+"""The brokers' libraries, from the wheels that libraries.slow.test.ts names in WHEELS."""
 
 import os
 import shutil
