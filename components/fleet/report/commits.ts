@@ -5,30 +5,36 @@ import { type StepTimes } from "./progress";
 import { type Recap } from "./report";
 import { type ChangePlan } from "../plan/types";
 
-export interface HostCommit {
+export interface HostCommit extends HostSwitch, HostJobs {
   readonly host: string;
   /** The commit on which it was last healthy, at the end of the run; null if it has none, or was not probed. */
   readonly commit: string | null;
   /** What `up` would do to its daemon. Only a preview has a value other than null. */
   readonly daemon: "start" | "restart" | null;
-  /** The commit of its checkout, if that is another one, as after a pull by hand or before a takeover. */
-  readonly checkout?: string;
   /** The commit that the stack's state has, if the host could not be probed. */
   readonly stored?: string;
-  /** The probe has found it in the middle of a switch to another release. */
-  readonly isSwitching?: true;
-  /** The digest of the release to which the probe has found a switch armed. */
-  readonly awaits?: string;
   /** The digest of the release that the run has for the host. */
   readonly release?: string;
-  /** Describes the jobs that defer its restart. */
+  /** It could try the run's code, which lacks a canary only because such hosts are busy. */
+  readonly isBusyCanary?: true;
+}
+
+export interface HostSwitch {
+  /** The commit of the host's checkout, if its daemon runs another, as after a pull by hand or before a takeover. */
+  readonly checkout?: string;
+  /** The probe has found it in the middle of a switch to another release. */
+  readonly isSwitching?: true;
+  /** The digest of the release to which the host switches by itself after its jobs. */
+  readonly awaits?: string;
+}
+
+export interface HostJobs {
+  /** Describes the jobs that defer the host's restart. */
   readonly jobs?: string;
   /** The age of the oldest of them. */
   readonly jobSeconds?: number;
   /** This command ends its training. It is given only if the GPU is idle. */
   readonly idleJobCommand?: string;
-  /** It could try the run's code, which lacks a canary only because such hosts are busy. */
-  readonly isBusyCanary?: true;
 }
 
 /** Adds the plan, the commits and the times to the recap. The stack's outputs lack them, because they differ in every run. */

@@ -2,12 +2,13 @@
 
 import { shellWord } from "../../../hosts/shellWord";
 import { idleTraining, killCommand } from "../work/idleTraining";
+import { type Facts } from "../../host/facts";
 import { describeJobs, evaluationsOf, trainingOf } from "../../host/facts/jobs";
 import { isArmed } from "../../host/facts/pending";
 import { LIMITED } from "../conditions/probe";
 import { TRAINS } from "../rollout/holds";
 import { commitOf } from "../../host/restart";
-import { type HostCommit, type RunRecap } from "../report/commits";
+import { type HostCommit, type HostJobs, type HostSwitch, type RunRecap } from "../report/commits";
 import { type Notice } from "../report/notice";
 import { type Outcome } from "../report/outcome";
 import { type RunEnd } from "./hooks";
@@ -15,7 +16,7 @@ import { isActivated, restarts } from "./task";
 import { type PreviousRun } from "./previousRun";
 
 /**
- * Returns the commit that each host runs after the run, and whether a planned change restarts its daemon.
+ * Describes each host that is meant to run a daemon: its commit after the run, and what keeps it from the wanted one.
  * @param previousHosts the hosts in the last run's outputs
  */
 export function hostCommits(
@@ -24,53 +25,73 @@ export function hostCommits(
   previousHosts: PreviousRun["hosts"],
   stack: string,
 ): HostCommit[] {
-  const { tasks, results } = end;
   const canaries = busyCanaries(end, outcomes);
   return outcomes.flatMap(({ host, kind }): HostCommit | [] => {
-    const task = tasks.get(host);
+    const task = end.tasks.get(host);
     if (!task || task.skipped !== undefined || task.activate.spec.state === "absent") return [];
     const { facts } = task;
+    // A host that was not probed has only the commit that the last run has stored.
     if (!facts)
       return { host, commit: null, daemon: null, stored: previousHosts[host]?.commit ?? undefined };
+
     const wantedCommit = commitOf(task.activate.spec.release);
-    const wasActivated = isActivated(results.get(host));
+    const wasActivated = isActivated(end.results.get(host));
     if (wasActivated && wantedCommit !== null) return { host, commit: wantedCommit, daemon: null };
+
+    // The run has not switched this host to a commit, so the probe's facts say where it stands.
     const commit = wasActivated ? null : (facts.release.goodCommit ?? null);
-    const jobs = [...trainingOf(facts), ...evaluationsOf(facts)];
-    const idle = idleTraining(jobs, facts.gpuPercent);
     const daemonAction = facts.service?.state === "running" ? "restart" : "start";
     return {
       host,
       commit,
       daemon: kind === "planned" && restarts(task) ? daemonAction : null,
-      ...(facts.source && facts.source.commit !== commit && { checkout: facts.source.commit }),
-      ...(facts.release.unfinished && { isSwitching: true }),
-      ...(isArmed(facts.pendingSwitch) && { awaits: facts.pendingSwitch?.digest }),
+      ...switchInProgress(facts, commit),
       release: task.activate.spec.digest,
-      ...(jobs.length > 0 && {
-        jobs: describeJobs(jobs),
-        jobSeconds: Math.max(...jobs.map(({ ageSeconds }) => ageSeconds)),
-      }),
-      ...(idle.length > 0 && {
-        idleJobCommand: `npx fleet exec --stack ${shellWord(stack)} ${shellWord(host)} -- ${killCommand(idle)}`,
-      }),
+      ...deferringJobs(facts, host, stack),
       ...(canaries.includes(host) && { isBusyCanary: true }),
     };
   });
 }
 
-/** Returns the hosts whose jobs have kept the run's code from its trial. Voters count only if no worker could try it. */
+/** Returns the signs that a host is on its way from `commit` to another release. */
+function switchInProgress(
+  { source, release, pendingSwitch }: Facts,
+  commit: string | null,
+): HostSwitch {
+  return {
+    ...(source && source.commit !== commit && { checkout: source.commit }),
+    ...(release.unfinished && { isSwitching: true }),
+    ...(isArmed(pendingSwitch) && { awaits: pendingSwitch?.digest }),
+  };
+}
+
+/** Describes the jobs that defer a host's restart. If its GPU is idle, it adds the command that ends the training. */
+function deferringJobs(facts: Facts, host: string, stack: string): HostJobs {
+  const jobs = [...trainingOf(facts), ...evaluationsOf(facts)];
+  if (jobs.length === 0) return {};
+  const idle = idleTraining(jobs, facts.gpuPercent);
+  const onHost = `npx fleet exec --stack ${shellWord(stack)} ${shellWord(host)}`;
+  return {
+    jobs: describeJobs(jobs),
+    jobSeconds: Math.max(...jobs.map(({ ageSeconds }) => ageSeconds)),
+    ...(idle.length > 0 && { idleJobCommand: `${onHost} -- ${killCommand(idle)}` }),
+  };
+}
+
+/** Returns the hosts that could have been the canary, but for their jobs. Voters count only if no worker could. */
 function busyCanaries({ tasks, results, trials }: RunEnd, outcomes: readonly Outcome[]): string[] {
-  const hasTried = [...results.values()].some(
+  const hasCanaryFailed = [...results.values()].some(
     ({ activate }) => activate.kind === "verdict" && activate.verdict.failedChecks,
   );
-  const lacking = outcomes.filter(
-    ({ host, code }) => code !== LIMITED.code && trials?.needsCanary(host) && !hasTried,
+  if (hasCanaryFailed) return [];
+  const untried = outcomes.filter(
+    ({ host, code }) => code !== LIMITED.code && trials?.needsCanary(host),
   );
-  const workers = lacking.filter(({ host }) => !tasks.get(host)?.isVoter);
-  return (workers.length > 0 ? workers : lacking).flatMap(({ host, kind, code }) => {
-    const isTraining = trainingOf(tasks.get(host)?.facts).length > 0;
-    return kind === "deferred" && (isTraining || code === TRAINS.code) ? host : [];
+  const workers = untried.filter(({ host }) => !tasks.get(host)?.isVoter);
+  const candidates = workers.length > 0 ? workers : untried;
+  return candidates.flatMap(({ host, kind, code }) => {
+    const isTraining = code === TRAINS.code || trainingOf(tasks.get(host)?.facts).length > 0;
+    return kind === "deferred" && isTraining ? host : [];
   });
 }
 
