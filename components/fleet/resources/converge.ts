@@ -99,7 +99,10 @@ async function converge(start: RunStart, all: readonly Feature[]): Promise<Commo
   return report(start, features, end, await checkContact(start, probedFleet, results));
 }
 
-/** A preview has only what an earlier run has found, and without a planned leader any host may lead. */
+/**
+ * Returns the watch that stops a rollout if new code misbehaves after the canary, as when a second host starts to lead.
+ * Without a planned leader there is none, since any host may lead. A preview gets one only to show an earlier finding.
+ */
 function watchOf(
   { config, plan }: RunStart,
   tasks: readonly Task[],
