@@ -36,7 +36,7 @@ describe.each(Object.keys(PROVIDERS) as ProviderName[])("120 machines of %s", (p
     const file = inventory(provider, [1, 121]);
     const whole = await syncAndWrite(provider, file, pagesOf(provider, range(120), 120));
     expect(whole).toMatchObject({ code: 0, gone: 1 });
-    const hasTotal = ["vast", "vultr", "hetzner"].includes(provider);
+    const hasTotal = JSON.stringify(pages[0]).includes('"total');
     expect(await syncAndWrite(provider, file, pages)).toMatchObject(
       hasTotal ? { code: 0, gone: 1 } : { code: 1, gone: 0 },
     );

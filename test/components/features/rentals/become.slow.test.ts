@@ -28,6 +28,7 @@ import { compareActivate, comparePrepare, factsRequest } from "../../../../compo
 import { probeScript } from "../../../../components/host/remoteText";
 import { parseFacts } from "../../../../components/host/verdict";
 import { readPaths } from "../../fleet/settings/readers";
+import { selfProvisioning as setting } from "../../../../components/fleet/settings/features/rentals";
 import { planOptionsOf } from "../../../../components/fleet/settings/planOptions";
 import { Box } from "../../host/box";
 import { NO_SETTINGS } from "../../noSettings";
@@ -57,17 +58,7 @@ async function fleet(text: string, changes: Partial<FleetConfig> = {}) {
     fleetSecret: pulumi.secret(SECRET),
     healthSeconds: 300,
     packageIndex: { kind: "wheelhouse", path: "/tmp/wheels" },
-    selfProvisioning: {
-      generation: 1,
-      vast: { ringrift_path: "/srv/ringrift" },
-      runpod: null,
-      vultr: null,
-      hetzner: null,
-      lambda: null,
-      aws: null,
-      joinsPerHour: 60,
-      keysExpire: true,
-    },
+    selfProvisioning: setting.parse({ vast: { ringrift_path: "/srv/ringrift" } }),
     ...changes,
   };
   const inventory = loadInventory(text, "hosts.yaml", planOptionsOf(config));
