@@ -14,8 +14,8 @@ import { loadStackContext } from "./stack/settings";
 const SMALLER_HEAP = { GOGC: "25" };
 
 /**
- * Returns variables for the CLI. The state is saved once only if the program is ours alone: after a killed run, our next
- * one finds what that had made, but what a team adds to the program could be lost.
+ * Returns the variables that speed up the Pulumi CLI for a large fleet. One makes it save the state only at the end. That
+ * is not set if the team has added to the program: we find our own resources again after a killed run, but not theirs.
  * @param stack as given on the command line
  */
 export function engineSettings(

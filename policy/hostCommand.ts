@@ -19,11 +19,11 @@ export function textsOf(props: ResourceProperties): readonly string[] {
   });
 }
 
-/** The URN contains the parent's type, which excludes a team's own command with such a name. */
+/** Returns whether a resource is one of the fleet's commands. The URN tells, because it contains the parent's type. */
 const isOurs = (type: string, urn: string): boolean =>
   type === REMOTE_COMMAND && urn.includes("p2p:components:P2pHost$");
 
-/** Whether a command connects to its host; one of the fleet's that is postponed does not. */
+/** Returns whether a command connects to its host in this update. Ours connect only if they have drift to correct. */
 export function connects({
   type,
   urn,
@@ -43,7 +43,7 @@ interface Specs {
 export interface FleetCommand<Phase extends keyof Specs> {
   readonly host: string;
   readonly urn: string;
-  /** The host's desired state, with the differences found on the host by time of the run. */
+  /** The host's desired state, with the differences that the run has found on it. */
   readonly spec: Specs[Phase] & { readonly drift?: Readonly<Record<string, object>> };
   /** Whether it runs in this update; others have no work, or are postponed. */
   readonly hasWork: boolean;

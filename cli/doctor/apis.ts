@@ -137,7 +137,7 @@ export async function checkProvider(
 }
 
 /**
- * Tries each need, and returns those that the API answers with 403.
+ * Tries each permission that the stack needs, and returns those for which the API answers with 403.
  * @throws any other error
  */
 async function forbidden<T>(needs: readonly T[], use: (need: T) => Promise<unknown>): Promise<T[]> {

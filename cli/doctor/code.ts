@@ -16,7 +16,7 @@ import { type Check, reasonOf, skipped, warning } from "./check";
 import { lastOutputs } from "./lastRuns";
 import { type PulumiCall } from "./pulumiCall";
 
-/** Returns a warning for the patch of 0.5.0, one for each fault that has an edit, and one for all others. */
+/** Returns the warnings about the team's code, with a fix for each. Faults that can only be diagnosed share one warning. */
 export async function checkCode(
   pulumi: PulumiCall,
   stack: string,

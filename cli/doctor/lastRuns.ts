@@ -18,7 +18,7 @@ export async function lastOutputs(
   return chooseFleet(await exportStateWith(pulumi, "--stack", stack), env) ?? {};
 }
 
-/** Asks the hosts that keep the passes' notes, because a pass without work leaves nothing in the backend. */
+/** Returns when `fleet repair` last ran. It asks hosts, because a pass without work leaves nothing in Pulumi's backend. */
 export async function askOfPasses(
   keepers: readonly DeployHostPlan[],
   connector?: Connector,

@@ -5,7 +5,7 @@ import { type StackResources } from "./placement";
 import { nameInUrn } from "./record";
 
 /**
- * These outputs have the nonce of a resource's last change: those of a command, the tailnet's policy and an auth key.
+ * A resource keeps its last nonce in an output: a command in `stdin`, the policy in `acl`, an auth key in `description`.
  */
 const WITH_NONCE = ["stdin", "acl", "description"];
 

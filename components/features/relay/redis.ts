@@ -20,7 +20,7 @@ const START = `${BASE}/relay-redis/start`;
 /** The limit of connections for a server whose number of users may change while it runs. */
 const MAX_CLIENTS = 4096;
 
-/** @param mirror Debian mirror; null: the host's own package sources */
+/** Describes how a host gets the server. @param mirror Debian mirror; null: the host's own package sources */
 export function redisProgram(
   version: string,
   mirror: string | null,

@@ -1,4 +1,4 @@
-/** Services that do not run although nothing is wrong with their installation, so that a restart mends nothing. Pure. */
+/** Handles the team's services that are down although they are installed correctly. A restart would not help them. Pure. */
 
 import { groupBy } from "../../shared/groupBy";
 import { hostList } from "../../shared/hostList";
@@ -10,14 +10,14 @@ import { teamName } from "../../host/serviceNames";
 import { SERVICE_DOWN } from "../../fleet/work/conditions";
 
 const SHOWN_HOSTS = 3;
-/** Exits in ten minutes, from which on a crash is no accident. */
+/** A service that has exited this often within ten minutes counts as crashing repeatedly. */
 const REPEATED = 2;
 
 interface Supervised extends TeamServiceFact {
   readonly name: string;
 }
 
-/** Returns those that their supervisor starts again after a crash, and those whose runner waits until they may run. */
+/** Returns the host's services that will start by themselves: after a crash, or once their runner lets them. */
 function supervisedServices({ activate: { spec }, facts }: Task): Supervised[] {
   if (spec.state === "absent" || facts?.release.current !== spec.digest) return [];
   return (spec.release.services ?? []).flatMap((service) => {
@@ -29,7 +29,7 @@ function supervisedServices({ activate: { spec }, facts }: Task): Supervised[] {
   });
 }
 
-/** Takes these services out of a pass's work. A restart would only erase their exits, and count as a repair. */
+/** Keeps `fleet repair` from restarting such services, which would only reset their count of exits and pass for a repair. */
 export function leaveToSupervisors(task: Task): Task {
   const { decision } = task.activate;
   const names = supervisedServices(task).map(({ name }) => name);
@@ -42,13 +42,13 @@ export function leaveToSupervisors(task: Task): Task {
     : { ...task, activate: { ...task.activate, decision: { kind: "in-order" } } };
 }
 
-/** @param isPass nobody watches the run, so these services are its problems and not only notes */
+/** Reports such services. Under `fleet repair` (`isPass`) nobody reads notes, so there they make the run yellow or red. */
 export function supervisedNotices(tasks: readonly Task[], isPass: boolean): Notice[] {
   const found = tasks.flatMap((task) =>
     supervisedServices(task).map(({ name, condition, exits, why, leaderOnly }) => {
       const keepsCrashing = condition === "crashed" && exits >= REPEATED;
       const crash = keepsCrashing ? "keeps crashing" : "has crashed";
-      // What else the run mends there, such as a stopped daemon, may have been the cause.
+      // If the run repairs something else on the host, such as a stopped daemon, that may end the crashes.
       const isLeft = task.activate.decision.kind !== "needed";
       const light: Notice["light"] = !isPass ? "green" : keepsCrashing && isLeft ? "red" : "yellow";
       return {
@@ -57,7 +57,7 @@ export function supervisedNotices(tasks: readonly Task[], isPass: boolean): Noti
         state: condition === "crashed" ? crash : "waits",
         why,
         light,
-        // A service of the leader waits for example behind the fence, and then nothing trains.
+        // While a service of the leader waits, nothing trains, so that is reported too.
         isNews: keepsCrashing || (leaderOnly && condition === "stopped"),
       };
     }),

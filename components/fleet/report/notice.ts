@@ -22,7 +22,10 @@ export function notice(
   return light === "green" ? { light, reason } : { light, reason, code: entry.code };
 }
 
-/** `short` and `isBackground` apply to green notices, as they do to a note about one host. */
+/**
+ * The recap prints every notice. The flags say who else repeats it: `fleet deploy` in its last lines, or `fleet repair`
+ * in its report and the chat. `short` and `isBackground` apply to green notices, as they do to a note about one host.
+ */
 interface Remark extends Omit<Note, "text"> {
   readonly reason: string;
   /** Says whether a background notice is old. @default true if the last `up` had the same text */

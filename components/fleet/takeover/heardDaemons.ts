@@ -29,7 +29,7 @@ export interface HeardDaemons {
 
 export const NONE_HEARD: HeardDaemons = { now: [], silent: [] };
 
-/** Returns the daemons that must not be cut off unasked. By retiring a host, the team has asked for that. */
+/** Returns the old daemons that a takeover must not cut off without permission. A retired host's daemon needs none. */
 export const toKeep = (heard: readonly HeardDaemon[]): string[] =>
   heard.flatMap(({ name, kind }) => (kind === "retired" ? [] : name));
 
@@ -80,8 +80,8 @@ function idsHeardBy({ name, facts }: Task): string[] {
 }
 
 /**
- * Returns whether a node that is heard behind a forwarder is an old daemon. Most are guests, but a daemon there may
- * still dial an old one that it knows: one from an earlier run, the controller's, or a skipped voter's.
+ * Returns whether a peer of a host with a forwarder is an old daemon, and not a machine that has joined by itself. It is
+ * if an earlier run has found it, or if it is the controller's or a skipped voter's.
  */
 function isNoGuest(name: string, earlier: readonly string[], { plan }: RunStart): boolean {
   const host = plan.hosts.get(name);
@@ -93,7 +93,7 @@ function isNoGuest(name: string, earlier: readonly string[], { plan }: RunStart)
 /** Returns whether the takeover has just restarted the daemons. They have forgotten their peers, so silence proves nothing. */
 function haveJustStarted(tasks: readonly Task[]): boolean {
   const running = tasks.filter(({ facts }) => facts?.health?.status === 200 && !facts.paths);
-  // Every node calls the voters, while a worker may never hear of it.
+  // The voters' uptime counts, because every node calls them, while a worker may never hear from an old daemon.
   const voters = running.filter(({ isVoter }) => isVoter);
   const isYoung = ({ facts }: Task) => (facts?.health?.uptimeSeconds ?? Infinity) < GRACE_SECONDS;
   return running.length > 0 && (voters.length > 0 ? voters : running).every(isYoung);
@@ -113,7 +113,7 @@ const isInstalled = (name: string, { previous }: RunStart): boolean =>
 function formerIds({ plan }: RunStart, tasks: readonly Task[]): [string, string][] {
   const leader = plan.coordinator;
   const isLeaderUnseen = !tasks.some(({ name, facts }) => name === leader && facts);
-  // A host's own word comes last, so that it prevails.
+  // The ID that a host reports for itself comes last, so that it overrides what the others call the leader.
   const pairs = [
     ...(isLeaderUnseen ? tasks : []).map(({ facts }) => [facts?.health?.leaderId, leader]),
     ...tasks.map(({ name, facts }) => [
@@ -124,7 +124,7 @@ function formerIds({ plan }: RunStart, tasks: readonly Task[]): [string, string]
   return pairs.flatMap(([id, host]) => (id && host && !plan.hosts.has(id) ? [[id, host]] : []));
 }
 
-/** Returns undefined for a daemon of ours, and for one that other steps of the takeover look after. */
+/** Returns why no run can replace a daemon. It is undefined if the daemon is ours, or if the takeover will replace it. */
 function kindOf(
   name: string,
   facts: Task["facts"],

@@ -1,4 +1,4 @@
-/** Asks hosts what they have before they have a goal, to find out whose a device or a tunnel is. */
+/** Probes hosts early in a run, to find out which of them a tailnet device or a tunnel belongs to. */
 
 import { type Connection } from "../../../hosts/plan/types";
 import { factsRequest } from "../compare";
@@ -6,7 +6,7 @@ import { type Connector } from "../connector";
 import { type Facts } from "../facts";
 import { renderAbsent } from "../render";
 
-/** Returns the facts of the hosts that answer. They include the tailnet's, and the digests of our secret files. */
+/** Returns the facts of the hosts that answer. They include each host's tailnet state, and the digests of our secret files. */
 export async function askHosts(
   hosts: readonly { readonly name: string; readonly connection: Connection }[],
   connector: Pick<Connector, "probe">,
