@@ -132,6 +132,7 @@ const RUN_BY: Readonly<Record<string, { readonly test?: string; readonly why?: s
   "npm pack": { why: "test/package packs and installs the package" },
   "npm run lab": { why: "is fleet lab up, which test/e2e/installed.test.ts runs" },
   "npm run compat:record": { why: "changes the checkout; test/compat runs what it has recorded" },
+  "npm version": { why: "changes the checkout" },
   "npm run format": { why: "changes the checkout; npm run lint checks the result" },
   "npm run bench": { why: "needs a machine without other load" },
   ...Object.fromEntries(
