@@ -1,6 +1,7 @@
 import { dirname, relative, resolve } from "node:path";
 import tseslint from "typescript-eslint";
 import prettier from "eslint-config-prettier";
+import sortedImports from "./test/lint/imports.config.mjs";
 
 /**
  * Which folder may import which: data flows one way. If several of these match a file, only the last one counts, so
@@ -88,6 +89,7 @@ const layers = {
 
 export default tseslint.config(
   { ignores: ["node_modules/", ".cache/", "coverage/", "dist/"] },
+  ...sortedImports,
   ...tseslint.configs.recommended,
   {
     files: ["**/*.ts"],
