@@ -204,6 +204,10 @@ describe("fleet restart", () => {
 });
 
 describe("fleet rollback", () => {
+  /** The voters record the rollback first, in any order. */
+  const RECORDS = ["v1 pending", "v2 pending", "v3 pending"];
+  const calls = () => [...hosts.calls.slice(0, 3).sort(), ...hosts.calls.slice(3)];
+
   beforeEach(() => {
     for (const name of NAMES) deploy(name, OLD, OLDER, "2026-01-01T00:00:00Z");
     for (const name of ["w1", "v2"]) deploy(name, BAD, OLD, "2026-01-02T00:00:00Z");
@@ -211,7 +215,7 @@ describe("fleet rollback", () => {
 
   it("leaves out the hosts that never got the newest release, and says what to set", async () => {
     const { code, stdout } = await fleet("rollback", "--yes", "--stack", "prod");
-    expect([code, hosts.calls]).toEqual([0, ["w1 rollback", "v2 rollback"]]);
+    expect([code, calls()]).toEqual([0, [...RECORDS, "w1 rollback", "v2 rollback"]]);
     expect(flat(stdout)).toContain("w1 roll back worker; from commit ccccccc to bbbbbbb");
     expect(flat(stdout)).toContain("w2 unchanged it does not run the newest release");
     expect(stdout).toContain(
@@ -224,7 +228,7 @@ describe("fleet rollback", () => {
     const failed = { ...entry("d".repeat(40), at), outcome: "rolled-back" as const };
     hosts.change("w2", { history: [failed] });
     const { stdout } = await fleet("rollback", "--yes", "--stack", "prod");
-    expect(hosts.calls).toEqual(["w1 rollback", "v2 rollback"]);
+    expect(calls()).toEqual([...RECORDS, "w1 rollback", "v2 rollback"]);
     expect(stdout).toContain("the fleet goes from commit ccccccc to commit bbbbbbb.\n");
   });
 
@@ -232,9 +236,18 @@ describe("fleet rollback", () => {
     for (const name of NAMES) hosts.change(name, { history: [] });
     const { code, stdout } = await fleet("rollback", "--yes", "--stack", "prod");
     expect([code, hosts.calls]).toEqual([1, []]);
-    expect(stdout).toContain(
-      "from commit ccccccc to bbbbbbb: npx fleet rollback v2 w1 --stack prod\n",
+    expect(stdout).toMatch(
+      /from commit ccccccc to bbbbbbb: npx fleet rollback v2 w1 --for \S+Z --stack prod\n/,
     );
+  });
+
+  it("points to fleet deploy for a commit, and refuses a --for that is no deploy", async () => {
+    const named = await fleet("rollback", "4ea56b1", "--stack", "prod");
+    expect([named.code, hosts.calls]).toEqual([2, []]);
+    expect(named.stderr).toContain("to go back to a commit: npx fleet deploy 4ea56b1 --stack prod");
+    for (const id of ["yesterday", "2099-01-01T00:00:00.000Z"])
+      expect((await fleet("rollback", "--yes", "--for", id)).code).toBe(2);
+    expect(hosts.calls).toEqual([]);
   });
 
   it("has its deploys listed by fleet status --history, the newest first", async () => {
@@ -257,7 +270,7 @@ describe("fleet rollback", () => {
     ])
       expect((await fleet("rollback", "--yes", ...wrong)).code).toBe(2);
     await fleet("rollback", "--yes", "--limit", "w*");
-    expect(hosts.calls).toEqual(["w1 rollback"]);
+    expect(calls()).toEqual([...RECORDS, "w1 rollback"]);
   });
 
   describe("and the stack's file", () => {

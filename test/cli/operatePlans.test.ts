@@ -33,10 +33,10 @@ describe("the advice after a rollback", () => {
   const advice = (moves: Record<string, ReleaseMove>, commit: string = BAD) =>
     adviceAfter(new Map(Object.entries(moves)), { stack: "prod", commit }).join("\n");
 
-  it("names each commit if the hosts went back to different ones", () => {
-    expect(advice({ a: move(OLD), b: move(OLDER) })).toContain(
-      `${OLD} --stack prod   # as on a\n  pulumi config set --path p2p:source.commit ${OLDER}`,
-    );
+  it("puts no commit into a command that only the hosts name", () => {
+    const text = advice({ a: move(OLD), b: move(OLDER) });
+    expect(text).toContain("Choose one commit for all hosts, or leave a, b out of runs");
+    expect(text).not.toMatch(/[ab]{40}/);
   });
 
   it("names packages and other settings", () => {

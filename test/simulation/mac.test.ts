@@ -185,8 +185,10 @@ describe("the folder of a Mac with a password", () => {
     await stack.up();
     expect(await refusals()).toBe(" | ");
     const rolledBackFrom = { commit: sourceAt(2).commit, at: "noon", ofFleet: "noon" };
-    const facts = { release: { goodCommit: sourceAt(1).commit, rolledBackFrom } } as Facts;
-    expect(await refusals(new Map([["h4", facts]]))).toMatch(/rolled back \| .*rolled back$/);
+    const release = { good: "r1", goodCommit: sourceAt(1).commit, rolledBackFrom };
+    const facts = { release } as Facts;
+    expect(await refusals(new Map([["h4", facts]]))).toBe(" | ");
+    expect(await refusals(new Map([["h2", facts]]))).toMatch(/rolled back \| .*rolled back$/);
   });
 
   it("is refused if the canary has rejected its commit", async () => {

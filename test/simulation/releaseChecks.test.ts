@@ -101,7 +101,7 @@ describe("a deploy", () => {
     count("h1", { claims: REFUSING }, hasBadCommit);
     const { recap } = await stack.up();
     expect([recap.light, recap.conditions?.[0]?.code]).toEqual(["red", "claims-refused"]);
-    expect(recap.next?.command).toBe("npx fleet rollback --stack test");
+    expect(recap.next?.command).toMatch(/^npx fleet rollback --for \S+Z --stack test$/);
     expect(stack.outputs.verdicts?.code[0]?.state).toBe("untried");
     expect((await stack.up()).recap.light).toBe("yellow");
     stack.settings["source"] = sourceAt(3);
@@ -113,6 +113,34 @@ describe("a deploy", () => {
     Object.assign(stack.settings, { clusterToken: "planted-token", requireAuth: true });
     const { recap } = await stack.up();
     expect(recap.next?.command).toContain(`fleet deploy ${sourceAt(1).commit} --skip-checks`);
+  });
+
+  it("does not wait for the leader to serve a claim once every host has got a job", async () => {
+    const now = new Date().toISOString();
+    const claims = {
+      ...NO_ANSWERS,
+      served: 3,
+      lastStatus: 200,
+      lastAgeSeconds: 20,
+      servedAgeSeconds: 20,
+    };
+    stack.hosts.moreFacts = (name, { paths, service }) => {
+      if (!paths?.activity || !service || !hasBadCommit()) return {};
+      const own = name === "h1" ? { claims } : { lastClaim: "job" as const };
+      const activity = { ...paths.activity, ...own };
+      const startedAt = Date.parse(now) / 1000 - 10;
+      return { at: now, service: { ...service, startedAt }, paths: { ...paths, activity } };
+    };
+    const { said } = await stack.up();
+    expect(said).toContain("was not seen to serve a claim: no worker was asking for work");
+  });
+
+  it("says that a rejection has ended the canary's training", async () => {
+    stack.hosts.idleCommits.add(sourceAt(2).commit);
+    const canary = stack.hosts.host("h4");
+    const run = canary.run.bind(canary);
+    canary.run = async (...request) => ({ ...(await run(...request)), endedTraining: "5e1f" });
+    expect((await stack.up()).said).toMatch(/h4 had begun a training .*5e1f.* keeps its claim/);
   });
 
   it("is not red for a leader that refused before", async () => {

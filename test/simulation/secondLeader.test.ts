@@ -44,7 +44,7 @@ it("begins no further host, arms nobody, and makes the code untried", async () =
   const { recap, said } = await stack.up();
   endJobs();
   expect([recap.light, updated(), stateOfCode()]).toEqual(["red", ["h2", "w1"], "untried"]);
-  expect(recap.next?.command).toBe("npx fleet rollback --stack test");
+  expect(recap.next?.command).toMatch(/^npx fleet rollback --for \S+Z --stack test$/);
   expect(said).toContain("with the new code, h2 has made itself a second leader");
   expect(said).not.toMatch(/To try again|--wait-for-jobs/);
 });
@@ -57,7 +57,7 @@ it("stops later runs and their previews too, while the split lasts", async () =>
   const { recap } = await stack.up();
   endJobs();
   expect([recap.next?.command, updated()]).toEqual([
-    "npx fleet rollback --stack test",
+    expect.stringMatching(/^npx fleet rollback --for \S+Z --stack test$/),
     ["h2", "w1"],
   ]);
   stack.settings["source"] = sourceAt(3);

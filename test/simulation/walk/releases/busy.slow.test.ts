@@ -102,10 +102,91 @@ describe("a fleet with a training on w1 and an evaluation on w2", () => {
     expect([fleet.drained, afterJobs()]).toEqual([[], fleet.names]);
   });
 
-  it("lets workers work on until the leader has the code", async () => {
+  it("lets workers switch although the leader lacks the code", async () => {
     await fleet.deploy({ limit: "w*" });
-    expect(afterJobs()).toEqual([...fleet.voters, "w1", "w2"]);
+    expect(afterJobs()).toEqual(fleet.voters);
+  });
+
+  it("keeps their switches when a later run brings the same deploy to the voters", async () => {
+    await fleet.deploy({ limit: "w*" });
     await fleet.deploy({ limit: "h*" });
+    expect(afterJobs()).toEqual([]);
+  });
+
+  it("switches after ten minutes without an answer from the leader", async () => {
+    await fleet.deploy();
+    fleet.hosts.faults.clear();
+    fleet.hosts.faults.set("h1", "off");
+    fleet.wait(1);
+    fleet.wait(9);
+    expect([fleet.drained, lacking()]).toEqual([
+      ["w1", "w2"],
+      ["w1", "w2"],
+    ]);
+    fleet.wait(2);
+    expect([fleet.drained, lacking()]).toEqual([[], []]);
+  });
+
+  it("works on after ten minutes if the leader refused claims when it answered last", async () => {
+    await fleet.deploy();
+    fleet.hosts.host("h1").refusesClaims = true;
+    fleet.wait(1);
+    fleet.hosts.faults.clear();
+    fleet.hosts.faults.set("h1", "off");
+    fleet.wait(11);
+    expect([fleet.drained, lacking()]).toEqual([[], ["w1", "w2"]]);
+  });
+
+  it("can arm a change of settings after a rollback has cancelled a switch", async () => {
+    const first = fleet.commitOn("w1") ?? "";
+    await fleet.deploy();
+    await fleet.rollBack();
+    [fleet.pinned, fleet.variables] = [first, { STEP: "7" }];
+    await fleet.deploy();
+    expect([afterJobs(), fleet.variableOn("w1", "STEP")]).toEqual([[], "7"]);
+  });
+
+  it("does not call a worker pending since a deploy with which it has caught up", async () => {
+    await fleet.deploy();
+    const first = fleet.outputs.debt?.["w1"]?.since ?? "";
+    afterJobs();
+    fleet.hosts.faults.set("w1", "training");
+    fleet.commit("good");
+    await fleet.deploy();
+    expect(Date.parse(fleet.outputs.debt?.["w1"]?.since ?? "")).toBeGreaterThan(Date.parse(first));
+  });
+
+  it.each(["the canary", "the last restart"])(
+    "stops if a colleague rolls back after %s",
+    async (when) => {
+      const { hosts, pinned } = fleet;
+      const runPhase = hosts.runPhase.bind(hosts);
+      let hasRolledBack = false;
+      hosts.runPhase = async (connection, phase, stdin) => {
+        const result = await runPhase(connection, phase, stdin);
+        const isDue = fleet.commitOn(when === "the canary" ? "w3" : "h1") === pinned;
+        if (isDue && !hasRolledBack && (hasRolledBack = true)) await fleet.rollBack();
+        return result;
+      };
+      const { recap, said } = await fleet.up();
+      expect([recap.light, afterJobs()]).toEqual(["red", fleet.names]);
+      expect(said).toContain("has recorded a rollback during this run");
+      expect(said).not.toContain("switches by itself");
+    },
+  );
+
+  it("goes on if its look at the voters fails", async () => {
+    const probe = fleet.hosts.probe.bind(fleet.hosts);
+    fleet.hosts.probe = (targets) => {
+      const isLook = targets.some(({ name, request }) => name === "w3" && request.daemonOnly);
+      return isLook ? Promise.reject(new Error("no sockets are left")) : probe(targets);
+    };
+    fleet.hosts.faults.set("h1", "busy");
+    fleet.hosts.moreFacts = (_, { paths }) =>
+      paths?.activity
+        ? { paths: { ...paths, activity: { ...paths.activity, claimsSent: [] } } }
+        : {};
+    await fleet.deploy();
     expect(afterJobs()).toEqual([]);
   });
 

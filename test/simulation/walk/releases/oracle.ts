@@ -8,7 +8,7 @@ type Standing = "untried" | "proven" | "rejected" | "unknown";
 
 export class Oracle {
   private readonly standings = new Map<string, Standing>();
-  /** Has the hosts that alone know what happened to a commit, because no run has ended since. */
+  /** Has the hosts that alone know what happened to a commit, because the stack has not recorded it. */
   private readonly witnesses = new Map<string, string[]>();
 
   constructor(private readonly fleet: ReleasingFleet) {
@@ -29,14 +29,28 @@ export class Oracle {
     const wasProven = this.standing === "proven";
     return ({ activations, recap }) => {
       const faults = activations.flatMap((one) => this.follow(one, up));
+      if (!recap) this.afterKill(activations, wasProven);
       if (!recap) return faults;
-      this.witnesses.clear();
+      // A run stores what it has seen itself and what the voters know, but not what a worker remembers.
+      const isTried = (commit: string) =>
+        commit === fleet.pinned && activations.some(({ isSoaked }) => isSoaked);
+      for (const [commit, hosts] of this.witnesses)
+        if (isTried(commit) || hosts.some((name) => fleet.voters.includes(name)))
+          this.witnesses.delete(commit);
       const waiting = recap.groups.filter(({ code }) => code === "no-canary");
       if (wasProven && waiting.length > 0) faults.push("proven code waits: it has no canary");
       const left = fleet.names.filter((name) => this.isSound(name) && !this.isConverged(name));
       if (mustArrive && left.length > 0) faults.push(`held by another's trouble: ${left.join()}`);
       return faults;
     };
+  }
+
+  /** The proof of a killed run needs a new trial, unless it has reached a voter. */
+  private afterKill(activations: readonly Activation[], wasProven: boolean): void {
+    const { fleet } = this;
+    const isOnVoter = activations.some(({ host }) => fleet.voters.includes(host));
+    if (this.standing === "proven" && !wasProven)
+      this.standings.set(fleet.pinned, isOnVoter ? "unknown" : "untried");
   }
 
   /** Call this before a rollback, and the returned function after it. */
@@ -60,7 +74,9 @@ export class Oracle {
         // Rolling a few hosts back says nothing about code that the voters go on running.
         if (names.length > 0 && fleet.voters.every((one) => fleet.commitOn(one) === commit))
           continue;
-        this.standings.set(commit, names.length > 0 ? "unknown" : "untried");
+        // Without the stack's file, only workers name the commit of their trial, and that changes no verdict.
+        const isOfVoters = fleet.voters.some((one) => before.get(one) === commit);
+        this.standings.set(commit, names.length > 0 || !isOfVoters ? "unknown" : "untried");
         this.witnesses.set(
           commit,
           moved.filter((name) => before.get(name) === commit),

@@ -87,9 +87,33 @@ describe("a fleet", () => {
     expect(await canaries()).toEqual(["w2"]);
   });
 
-  it("takes what runs at the upgrade as proven, and what has failed as rejected", async () => {
+  it("needs a new trial for a proof that only a worker remembers", async () => {
+    fleet.commit("good");
+    await fleet.deploy({ killedAfter: 1 });
+    expect([await canaries(), lacking()]).toEqual([["w2"], []]);
+  });
+
+  it("holds code back that only a worker remembers as rejected, and stores nothing of that", async () => {
+    const commit = fleet.commit("idle");
+    await fleet.deploy({ killedAfter: 1 });
+    const { said } = await fleet.up({ P2P_LIMIT: "h*" });
+    expect(fleet.hostsOn(commit)).toEqual([]);
+    expect(said).toContain("only w1 remembers that this code has failed");
+    expect(fleet.outputs.verdicts?.code.map((one) => one.commit)).not.toContain(commit);
+  });
+
+  it("prefers a canary whose settings stay", async () => {
+    fleet.hosts.faults.set("w1", "off");
+    fleet.variables = { STEP: "1" };
+    await fleet.deploy();
+    fleet.hosts.faults.clear();
+    const idle = fleet.commit("idle");
+    expect([await canaries(), fleet.hostsOn(idle)]).toEqual([["w2"], []]);
+  });
+
+  it("takes what the voters run at the upgrade as proven, and what has failed as rejected", async () => {
     const good = fleet.commit("good");
-    await fleet.deploy({ limit: "w1" });
+    await fleet.deploy({ limit: "w1,h2" });
     const idle = fleet.commit("idle");
     await fleet.deploy();
     forgetVerdicts();
@@ -261,8 +285,69 @@ describe("a fleet", () => {
       ...(isEarlier && { P2P_LIMIT: busy }),
     });
     expect([fleet.hostsOn(commit), fleet.drained]).toEqual([[], []]);
-    expect(said).toContain("was rolled back while this run waited");
+    expect(said).toContain("has recorded a rollback during this run");
     expect(said).not.toContain("switches by itself");
+  });
+
+  describe("with a worker whose report is wrong", () => {
+    const UNKNOWN = "9".padEnd(40, "a");
+    let commits: string[];
+    const recordsOf = (name: string) => fleet.hosts.host(name).releases;
+
+    beforeEach(async () => {
+      fleet.settings["busyWorkers"] = "drain";
+      fleet.settings["daemonPaths"] = ["ai-service"];
+      commits = [fleet.pinned, fleet.commit("good")];
+      await fleet.deploy();
+    });
+
+    it("rolls back to what the voters ran, whatever its record of the deploy says", async () => {
+      const last = recordsOf("w4").deploys.at(-1)!;
+      recordsOf("w4").deploys = [{ ...last, revision: 1, from: { ...last.from, commit: UNKNOWN } }];
+      const { advice } = await fleet.rollBack();
+      expect(fleet.hostsOn(commits[0]!)).toEqual(fleet.names);
+      expect(advice.join()).not.toContain(UNKNOWN);
+    });
+
+    it("prints no commit that only its previous release names", async () => {
+      fleet.hosts.moreFacts = (name, { release }) =>
+        name === "w4" && release.previous
+          ? { release: { ...release, previous: { ...release.previous, commit: UNKNOWN } } }
+          : {};
+      const { advice, hosts } = await fleet.rollBack(["w4"]);
+      expect(hosts).toMatchObject([{ host: "w4", outcome: "done" }]);
+      expect(advice.join()).not.toMatch(/source\.commit|9a{39}/);
+    });
+
+    it("goes back to a commit that it alone calls rejected", async () => {
+      fleet.commit("good");
+      await fleet.deploy();
+      const proof = recordsOf("w4").verdicts.find(({ commit }) => commit === commits[1])!;
+      recordsOf("w4").keep([{ ...proof, state: "rejected", serial: 99 }]);
+      await fleet.rollBack();
+      expect(fleet.hostsOn(commits[1]!)).toEqual(fleet.names);
+    });
+
+    it("tries a commit on a canary although it reports that as the code which it runs", async () => {
+      const idle = fleet.commit("idle");
+      const running = fleet.hosts.host("w4").daemonCodeOf(idle);
+      fleet.hosts.moreFacts = (name, { daemonCode }) =>
+        name === "w4" && daemonCode ? { daemonCode: { ...daemonCode, running } } : {};
+      await fleet.deploy();
+      expect(fleet.hostsOn(idle).filter((name) => name !== "w4")).toEqual([]);
+    });
+
+    it("drains nobody for its record of a rollback, and keeps its far future from the voters", async () => {
+      const last = recordsOf("w4").deploys.at(-1)!;
+      const id = "2099-01-01T00:00:00.000Z";
+      recordsOf("w4").record({ ...last, id, action: "rollback", from: last.to, to: last.from });
+      fleet.hosts.faults.set("w1", "training");
+      fleet.commit("crashing");
+      await fleet.deploy();
+      expect(fleet.drained).toEqual([]);
+      await fleet.rollBack();
+      expect(JSON.stringify(recordsOf("h2").deploys)).not.toContain("2099");
+    });
   });
 
   it("refuses a yes and an approval that are older than a rollback", async () => {

@@ -134,9 +134,10 @@ describe("new code", () => {
     expect((await ship([fresh()])).order).toEqual(["w0"]);
   });
 
-  it("needs no soak if a host ran it before the fleet had verdicts", async () => {
-    const first = withWork(host("w1", { commit: NEW }), { kind: "in-order" });
-    expect((await ship([first, host("w2")])).order).toEqual(["w2"]);
+  it("needs no soak if a voter ran it before the fleet had verdicts, but one after a worker", async () => {
+    const first = (name: string) => withWork(host(name, { commit: NEW }), { kind: "in-order" });
+    expect((await ship([first("v1"), host("w2")])).order).toEqual(["w2"]);
+    expect((await ship([first("w1"), host("w2")])).order).toEqual(["w2 soaks"]);
   });
 
   it("is not proven by a host that did not soak it", async () => {
@@ -275,11 +276,12 @@ describe("training", () => {
 });
 
 describe("a rollback by hand", () => {
-  it("is named, with the setting that keeps it", () => {
+  it("is named, with the setting that keeps it if a voter names that", () => {
     const release = { rolledBackFrom: { digest: "x", commit: NEW } };
-    const [task] = keepRunningWork([host("w1", { release })], ON_MOCKS.settings);
-    expect(task?.plannedNotes).toEqual([
-      expect.stringMatching(`^up would undo the rollback .* p2p:source.commit ${OLD}$`),
+    const tasks = ["v1", "w1"].map((name) => host(name, { release }));
+    expect(keepRunningWork(tasks, ON_MOCKS.settings).map((one) => one.plannedNotes)).toEqual([
+      [expect.stringMatching(`^up would undo the rollback .* p2p:source.commit ${OLD}$`)],
+      [expect.stringMatching(/^up would undo the rollback .* with a limit$/)],
     ]);
   });
 });

@@ -102,7 +102,7 @@ describe("a deploy while every worker trains", () => {
   it("changes nothing in a script without the flag", async () => {
     const { code, runs, text } = await run(`deploy ${operator.fleet.push("good")} --yes`);
     expect([code, runs, pinned(), operator.fleet.drained]).toEqual([1, [], 1, []]);
-    expect(text).toMatch(/npx fleet deploy 2a{39} --wait-for-canary --yes/);
+    expect(text).toMatch(/npx fleet deploy 2a{39} --wait-for-canary --for \S+Z --yes/);
   });
 
   it("keeps the old pin during the wait, and ends its drains after Ctrl-C", async () => {
@@ -177,7 +177,7 @@ describe("a rollback past a commit that the trainers have skipped", () => {
     const asked = answer(true, true, false);
     const { code, runs, text } = await run("rollback");
     expect(asked.map((question) => question.split(" ")[0])).toEqual(["Roll", "Put", "Deploy"]);
-    expect([code, runs, pinned(), operator.fleet.drained]).toEqual([1, [], 2, ["w1", "w2"]]);
+    expect([code, runs, pinned(), operator.fleet.drained]).toEqual([1, [], 2, []]);
     expect(text).toMatch(/To finish the rollback on w1, w2: npx fleet deploy 2a{39} --limit w1,w2/);
   });
 

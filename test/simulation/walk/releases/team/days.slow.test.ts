@@ -44,6 +44,20 @@ describe("a trainer's switch", () =>
     ["outlasts a rejected deploy", 2, `${DEPLOYED}; deploy crashing and stop; w1 finishes`],
   ]));
 
+describe("an idle worker", () =>
+  days([
+    [
+      "takes the fix after a rollback although nobody installs the Mac",
+      3,
+      `${DEPLOYED}; w1 finishes; roll back; deploy good; w1 finishes; half a day passes`,
+    ],
+    [
+      "on harmless code is not drained by a rollback that cancels its switch",
+      2,
+      "w3 rests; deploy good; deploy good; roll back and stop; w1 finishes; two hours pass; up",
+    ],
+  ]));
+
 describe("a rollback", () =>
   days([
     ["takes a trainer back after its job", 1, `${DEPLOYED}; w1 finishes; roll back`],
