@@ -136,8 +136,7 @@ export function stackForDeleting(file?: string): string | undefined {
   if (around && realPath(around.root) !== realPath(choice?.root ?? "/"))
     throw refusal(`${file} belongs to another project`, `run this in ${around.root}`);
   if (!choice) return undefined;
-  if (choice.kind === "several")
-    throw refusal(`none of the stacks ${choice.stacks.join(", ")} is selected`);
+  if (choice.kind === "several") throw refusal(noneSelected(choice.stacks));
   const name = shortName(choice.stack);
   if (!choice.hasFile) throw refusal(`the selected stack ${name} has no settings file`);
   const meant = file ?? ownInventory(choice);
@@ -179,9 +178,12 @@ function tell(choice: Choice, consequence = ""): void {
   process.stderr.write(`stack: ${escapeControls(describe(choice, consequence))}\n`);
 }
 
+const noneSelected = (stacks: readonly string[]): string =>
+  `no stack is selected, and the project has several (${stacks.join(", ")})`;
+
 function describe(choice: Choice, consequence: string): string {
   if (choice.kind === "several")
-    return `none of ${choice.stacks.join(", ")} is selected${consequence}. Choose one with --stack`;
+    return `${noneSelected(choice.stacks)}${consequence}. Choose one with --stack`;
   const why = choice.kind === "only" ? "the only one" : "selected";
   const lack = consequence === "" ? "" : ` has no settings file${consequence}`;
   return `${shortName(choice.stack)} (${why})${lack}`;

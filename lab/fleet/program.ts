@@ -22,8 +22,11 @@ import { projectRoot } from "../../components/shared/projectRoot";
 import { roundSettings } from "./roundSettings";
 import { tailnetSettings } from "./tailnet";
 
+/** Returns the file from which every lab's settings start. Beside Pulumi.yaml it would be a second stack of a clone. */
+export const labSettingsFile = (): string => join(projectRoot(), "lab", "Pulumi.lab.yaml");
+
 /**
- * The stack configuration of one lab: the project's Pulumi.lab.yaml, with this lab's inventory and services.
+ * The stack configuration of one lab: lab/Pulumi.lab.yaml, with this lab's inventory and services.
  * @param services key → value; the project's own values in an object are kept
  */
 export function stackConfig(
@@ -101,7 +104,7 @@ export function dependencyFolder(project: string): string {
 function projectFolder(lab: Lab): string {
   const folder = lab.directory.file("project");
   const source = projectRoot();
-  const settings = join(source, "Pulumi.lab.yaml");
+  const settings = labSettingsFile();
   if (!existsSync(settings))
     throw new LabError("state", `cannot converge: there is no ${settings}`);
   mkdirSync(folder, { recursive: true, mode: 0o700 });

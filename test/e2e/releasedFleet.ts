@@ -76,7 +76,7 @@ export function releasedFleet(release: string, more: object = {}) {
     await installRelease();
     const [salt] = /^encryptionsalt: .*\n/m.exec(project.read(SETTINGS)) ?? [];
     const settings = stackConfig(
-      readFileSync(join(projectRoot(), "Pulumi.lab.yaml"), "utf8"),
+      readFileSync(join(projectRoot(), "lab", "Pulumi.lab.yaml"), "utf8"),
       INVENTORY,
       {
         ...tailnet.config,

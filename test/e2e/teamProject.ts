@@ -37,7 +37,7 @@ export class TeamProject {
     await project.must("fleet", "init", "--yes");
     cpSync(fleet.lab.inventory, join(folder, "distributed_hosts.yaml"));
     // Settings that only a lab needs: its package sources, and its additional access to hosts.
-    const lab = readFileSync(join(projectRoot(), "Pulumi.lab.yaml"), "utf8");
+    const lab = readFileSync(join(projectRoot(), "lab", "Pulumi.lab.yaml"), "utf8");
     const { config } = parse(lab) as { config: Record<string, unknown> };
     for (const [key, value] of Object.entries(config))
       if (key !== "p2p:inventory") project.edit(`Pulumi.${STACK}.yaml`, ["config", key], value);

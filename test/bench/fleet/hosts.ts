@@ -64,7 +64,9 @@ const QUICK_STOP = "RINGRIFT_STANDIN_STOP_SECONDS=0";
 
 /** The lab's stack settings, but with the product's own number of scripts at a time: the lab's is for a handful of hosts. */
 function configure(lab: Lab): void {
-  const settings = parseDocument(readFileSync(join(projectRoot(), "Pulumi.lab.yaml"), "utf8"));
+  const settings = parseDocument(
+    readFileSync(join(projectRoot(), "lab", "Pulumi.lab.yaml"), "utf8"),
+  );
   settings.deleteIn(["config", "p2p:probeParallel"]);
   const folder = lab.directory.file("project");
   mkdirSync(folder, { mode: 0o700 });
