@@ -1,8 +1,13 @@
 # Settings of the stack prod; docs/reference/settings.md lists all of them. To run this checkout as your project:
 #   cp examples/distributed_hosts.yaml .    # then enter your own hosts
-#   npx fleet secrets --create-stack --stack prod
+#   pulumi login --local
+#   npx fleet init --no-takeover --repository https://HOST/RingRift.git --tailnet --zone example.com --account ACCOUNT_ID
+#   npx fleet secrets --create-stack
 #   npx fleet trust --all
 #   pulumi preview
+#   pulumi up
+# Until the stack is created, `fleet init` adds the daemon's commit and the recommended settings to this file.
+# Rented containers need --tailnet, or --zone with --account. If your daemons run already, see docs/start/takeover.md.
 config:
   # Joins every host to your tailnet, each with an auth key of its own (docs/network/tailnet.md).
   # Then run `npx fleet pin tailscale`, which adds the version and its checksums, and

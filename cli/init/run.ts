@@ -1,4 +1,4 @@
-/** Creates a new project without changing existing files. */
+/** Creates a new project, or makes one of a clone of this repository. Existing settings are never changed. */
 
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
@@ -11,6 +11,7 @@ import { printJson } from "../terminal";
 import { projectRoot } from "../../components/shared/projectRoot";
 import { parseYaml } from "../../components/shared/pulumiFiles/projectFile";
 import { UsageError } from "../usageError";
+import { addNewSettings, awaitsItsStack, forClone, hasSetting } from "./clone";
 import { dependencyFor, type PackageLocation, projectAround, whyNotInCi } from "./dependency";
 import { firstInventory, type HostChoice } from "./inventory";
 import { type NetworkOptions, networkSettings, pinPrograms } from "./network";
@@ -59,15 +60,15 @@ export async function runInit(given: string, options: InitOptions): Promise<void
   const { stack } = options;
   const folder = resolve(given);
   const before = readManifest(folder);
-  if (before?.name === PACKAGE)
-    throw new UsageError(
-      "this is p2p-fleet itself",
-      "name a folder for your own: npx fleet init FOLDER",
-    );
+  const isClone = before?.name === PACKAGE;
   const fleet = newFleet(folder, stack, options.takeover);
   const { inventoryFile } = fleet;
   checkOptions(folder, inventoryFile, options);
   const network = networkSettings(options);
+  const stackFile = `Pulumi.${basename(stack)}.yaml`;
+  const stackPath = join(folder, stackFile);
+  const completesFile = isClone && (await awaitsItsStack(stackPath, stack));
+  checkSettingOptions(stackPath, completesFile, options);
   const hosts = await firstHosts(folder, inventoryFile, options);
   const inventory = firstInventory(hosts, options);
   const source = findSource(options.repository, options.commit);
@@ -91,16 +92,24 @@ export async function runInit(given: string, options: InitOptions): Promise<void
     },
   });
   const workflow = workflowFor(folder, stack);
-  const files = new Map([...project, ...workflow.files]);
+  const main = mainFile(before?.type === "module");
+  const all = new Map([...project, ...workflow.files]);
+  const files = isClone ? forClone(all, main) : all;
+  const given = { source, ringrift, ...network.settings };
+  const added = completesFile ? addNewSettings(stackPath, given, options.tailnet === true) : [];
+  const isCompleted = added.length > 0;
   const written = [...files]
-    .filter(([path, text]) => writeNew(join(folder, path), text))
+    .filter(
+      ([path, text]) => (path === stackFile && isCompleted) || writeNew(join(folder, path), text),
+    )
     .map(([path]) => path);
-  if (managerOf(folder, ROOT) === "npm" && allowSource(folder, dependency)) written.push(NPMRC);
-  const missing = completePackages(folder, dependency, sdk, options);
-  const notInCi = whyNotInCi(dependency, folder);
-  const stackFile = `Pulumi.${basename(stack)}.yaml`;
+  const usesNpm = !isClone && managerOf(folder, ROOT) === "npm";
+  if (usesNpm && allowSource(folder, dependency)) written.push(NPMRC);
+  const missing = isClone ? undefined : completePackages(folder, dependency, sdk, options);
+  const notInCi = isClone ? undefined : whyNotInCi(dependency, folder);
   const hasNewStack = written.includes(stackFile);
-  const settings = options.takeover ? writeTakeoverSettings(join(folder, stackFile)) : [];
+  const setsPreset = completesFile ? added.includes("ringrift") : hasNewStack;
+  const settings = options.takeover ? writeTakeoverSettings(stackPath) : [];
   if (options.takeover && !hasNewStack) written.push(stackFile);
   const takeover = options.takeover ? "begun" : mayBeRunning && hasNewStack ? "offered" : undefined;
   const { programs } = network;
@@ -118,11 +127,11 @@ export async function runInit(given: string, options: InitOptions): Promise<void
       install: missing?.map(shellWord).join(" "),
     }),
     identity: [secretsCommandLine(stack)],
-    ringrift: hasNewStack ? { loop: ringrift === true } : null,
+    ringrift: setsPreset ? { loop: ringrift === true } : null,
     warnings: [
       ...inventory.warnings,
       ...workflow.warnings,
-      ...foreignProgram(folder, mainFile(before?.type === "module"), written),
+      ...(isClone ? [] : foreignProgram(folder, main, written)),
       ...(notInCi === undefined ? [] : [notInCi]),
       ...(missing?.[0] === "pnpm" && dependency.startsWith("git") ? [PNPM_BUILD] : []),
     ],
@@ -139,7 +148,7 @@ export async function runInit(given: string, options: InitOptions): Promise<void
   const notes = [
     ...(fleet.fleetId === undefined ? [] : [OWN_FLEET]),
     ...(written.includes(inventoryFile) ? about : []),
-    ...(hasNewStack ? describePreset(ringrift) : []),
+    ...(setsPreset ? describePreset(ringrift) : []),
     ...(takeover === "offered" ? [MAY_BE_RUNNING] : settings),
   ];
   process.stdout.write(renderResult(result, notes));
@@ -163,7 +172,7 @@ function foreignProgram(folder: string, main: string, written: readonly string[]
  * @throws UsageError also for an option whose file exists, because it would have no effect
  */
 function checkOptions(folder: string, inventoryFile: string, options: InitOptions): void {
-  const { stack, hosts, path, repository, takeover } = options;
+  const { stack, hosts, path, takeover } = options;
   checkStackName(folder, stack);
   const isNewProject = !existsSync(join(folder, "Pulumi.yaml"));
   if (takeover && isNewProject && !existsSync(join(folder, inventoryFile)))
@@ -176,16 +185,27 @@ function checkOptions(folder: string, inventoryFile: string, options: InitOption
       `${inventoryFile} exists, and is not changed`,
       "npx fleet enable HOSTS switches hosts on",
     );
-  const stackFile = `Pulumi.${basename(stack)}.yaml`;
-  if (!existsSync(join(folder, stackFile))) return;
+}
+
+/**
+ * Checks the options that become settings.
+ * @param mayAdd is true if the file gets the settings that it lacks
+ * @throws UsageError for an option that would have no effect
+ */
+function checkSettingOptions(file: string, mayAdd: boolean, options: InitOptions): void {
+  if (!existsSync(file)) return;
+  const isKept = (name: string): boolean => !mayAdd || hasSetting(readFileSync(file, "utf8"), name);
+  const { repository, tailnet, zone, mirror } = options;
   const advice = [
-    repository !== undefined && "set p2p:source there",
-    options.tailnet && "npx fleet pin tailscale turns the tailnet on",
-    options.zone !== undefined && "set p2p:cloudflare there: docs/network/tunnels.md",
-    options.mirror !== undefined && "set p2p:mirror there",
+    repository !== undefined && isKept("source") && "set p2p:source there",
+    tailnet && !mayAdd && "npx fleet pin tailscale turns the tailnet on",
+    zone !== undefined &&
+      isKept("cloudflare") &&
+      "set p2p:cloudflare there: docs/network/tunnels.md",
+    mirror !== undefined && isKept("mirror") && "set p2p:mirror there",
   ].filter(Boolean);
   if (advice.length > 0)
-    throw new UsageError(`${stackFile} exists, and is not changed`, advice.join("; "));
+    throw new UsageError(`${basename(file)} exists, and is not changed`, advice.join("; "));
 }
 
 /** @throws UsageError for a name that Pulumi would refuse in this project */

@@ -43,15 +43,12 @@ const OPTIONAL = `  # To set one of these, remove its comment sign. The values a
   # For alerts, a standby and failover, see docs/start/production.md.
 `;
 
-/**
- * Renders the file so that it ends with a setting. When Pulumi rewrites it, comments after the last setting lose their
- * indentation, and would be outside `config:` once they are uncommented.
- */
-export function renderStackFile(
-  stack: string,
-  given: Readonly<Partial<Record<keyof typeof MEANINGS, unknown>>> = {},
-  inventoryFile = DEFAULT_INVENTORY,
-): string {
+export type GivenSettings = Readonly<Partial<Record<keyof typeof MEANINGS, unknown>>>;
+
+/** Returns the settings with which a new stack starts. Each has its text for the file, with a comment. */
+export function newStackSettings(
+  given: GivenSettings,
+): { name: string; value: unknown; text: string }[] {
   // These are not the defaults, because they would change what existing stacks do.
   const chosen: Readonly<Record<string, unknown>> = {
     ...given,
@@ -61,12 +58,25 @@ export function renderStackFile(
     busyWorkers: "drain",
     observer: true,
   };
+  return Object.entries(MEANINGS).flatMap(([name, meaning]) => {
+    const value = chosen[name];
+    return value ? [{ name, value, text: `  # ${meaning}\n${renderSetting(name, value)}\n` }] : [];
+  });
+}
+
+/**
+ * Renders the file so that it ends with a setting. When Pulumi rewrites it, comments after the last setting lose their
+ * indentation, and would be outside `config:` once they are uncommented.
+ */
+export function renderStackFile(
+  stack: string,
+  given: GivenSettings = {},
+  inventoryFile = DEFAULT_INVENTORY,
+): string {
   return [
     `# Settings of the stack ${stack}. docs/reference/settings.md in node_modules/p2p-fleet lists all of them.`,
     "config:",
-    ...Object.entries(MEANINGS).flatMap(([name, meaning]) =>
-      chosen[name] ? [`  # ${meaning}`, renderSetting(name, chosen[name]), ""] : [],
-    ),
+    ...newStackSettings(given).map(({ text }) => text),
     OPTIONAL,
     "  # Path of the inventory, relative to this folder.",
     renderSetting("inventory", inventoryFile),

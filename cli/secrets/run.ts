@@ -9,7 +9,7 @@ import { formatFinding } from "../../hosts/finding";
 import { askPassword, canAsk } from "../confirm";
 import { stackForPulumi } from "../stack/choice";
 import { hasEnvironment, readOwnFiles, requireEnvironment } from "../stack/files";
-import { findStack, listArguments, namesakesOf } from "../stack/name";
+import { findStack, namesakesOf } from "../stack/name";
 import { parsePulumi } from "../stack/pulumi";
 import { printJson } from "../terminal";
 import { UsageError } from "../usageError";
@@ -24,7 +24,6 @@ export interface SecretsOptions {
   readonly json?: boolean;
 }
 
-const stackList = z.array(z.object({ name: z.string(), resourceCount: z.number().default(0) }));
 const configList = z.record(z.string(), z.object({ value: z.string().default("[secret]") }));
 
 export async function runSecrets(options: SecretsOptions): Promise<void> {
@@ -38,7 +37,7 @@ export async function runSecrets(options: SecretsOptions): Promise<void> {
   if (stray) throw new UsageError(formatFinding(stray), stray.hint ?? undefined);
 
   const pulumi = new PulumiSession(!/^encryptionsalt:/m.test(text));
-  const stacks = stackList.parse(parsePulumi(await pulumi.run(listArguments(stack))));
+  const stacks = await pulumi.stacks(stack);
   const found = findStack(stacks, stack);
   const [namesake] = namesakesOf(stacks, stack);
   const missing = `the backend that you are logged in to has no stack ${stack}`;
@@ -94,6 +93,7 @@ export async function runSecrets(options: SecretsOptions): Promise<void> {
       stackCreated: !found,
       created: create,
       kept: keep,
+      missingCredentials: credentials.map(({ key }) => key),
       pathsEnabled: turnsOnPaths,
       dryRun: options.dryRun === true,
     });

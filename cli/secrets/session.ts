@@ -3,13 +3,25 @@
 import { spawnSync } from "node:child_process";
 import { createInterface } from "node:readline/promises";
 import { Writable } from "node:stream";
+import * as z from "zod";
 import { canAsk } from "../confirm";
-import { choosePulumi } from "../stack/pulumi";
+import { listArguments } from "../stack/name";
+import { choosePulumi, parsePulumi } from "../stack/pulumi";
 import { UsageError } from "../usageError";
+
+const stackList = z.array(z.object({ name: z.string(), resourceCount: z.number().default(0) }));
 
 export class PulumiSession {
   /** With `isNewKey`, a passphrase would be a new one, and has to be typed twice. */
-  constructor(private readonly isNewKey: boolean) {}
+  constructor(
+    private readonly isNewKey: boolean,
+    private readonly folder?: string,
+  ) {}
+
+  /** Lists the project's stacks at the backend, with names that can be compared with this one. */
+  async stacks(like?: string): Promise<z.infer<typeof stackList>> {
+    return stackList.parse(parsePulumi(await this.run(listArguments(like))));
+  }
 
   /**
    * Runs a command, and asks for the passphrase if needed: Pulumi cannot do so while a secret is on its standard input.
@@ -19,6 +31,7 @@ export class PulumiSession {
   async run(args: readonly string[], input = ""): Promise<string> {
     const { command, env } = choosePulumi();
     const { error, status, stdout, stderr } = spawnSync(command, [...args, "--non-interactive"], {
+      cwd: this.folder,
       encoding: "utf8",
       env,
       input,
