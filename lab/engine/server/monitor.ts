@@ -13,6 +13,11 @@ import { fromStruct, toStruct } from "../wire";
 /** Supported features. The SDK refuses to use any other that it asks for. */
 const FEATURES = new Set(["secrets", "resourceHooks"]);
 
+/** Newer SDKs have a message of their own for a function's result, and their gRPC service accepts no other. */
+const FunctionResponse =
+  (proto as { ResourceInvokeResponse?: typeof InvokeResponse }).ResourceInvokeResponse ??
+  InvokeResponse;
+
 /** Serves the program's calls about resources. */
 export function monitorService(run: Run): UntypedServiceImplementation {
   const serve = <Request, Response>(work: (request: Request) => Promise<Response>) =>
@@ -99,7 +104,7 @@ async function callFunction(
       provider: request.getProvider() || undefined,
       version: request.getVersion(),
     });
-    const response = new InvokeResponse();
+    const response = new FunctionResponse();
     response.setReturn(toStruct(result));
     response.setFailuresList(
       failures.map(({ property, reason }) => {
