@@ -42,6 +42,8 @@ export interface ServiceToken {
   /** Milliseconds since 1970, null for a token that does not expire. */
   expiresAt: number | null;
   enabled: boolean;
+  /** Cloudflare has found the secret in public. The token cannot be enabled until it has a new one. */
+  isLeaked?: boolean;
   readonly createdAt: string;
 }
 

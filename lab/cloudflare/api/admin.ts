@@ -71,6 +71,12 @@ export class AdminServer {
         account.tokens.push(token);
         return { status: 200, body: token };
       }
+      case "POST /lab/leaks": {
+        const token = account.serviceTokens.get(String((await readBody())["id"]));
+        if (!token) return { status: 404, body: { error: "there is no such service token" } };
+        Object.assign(token, { enabled: false, isLeaked: true });
+        return { status: 200, body: { id: token.id } };
+      }
       case "POST /lab/edge": {
         const body = await readBody();
         if (typeof body["connectors"] === "boolean") connectors.setOpen(body["connectors"]);

@@ -1,4 +1,5 @@
 import { randomBytes, randomUUID } from "node:crypto";
+import { isDeepStrictEqual } from "node:util";
 import { type ServiceToken } from "../account/access";
 import { type Account } from "../account/account";
 import { malformed, refuse } from "./errors";
@@ -41,6 +42,7 @@ function rotate(token: ServiceToken, previousExpiresAt: number | undefined): voi
       ? null
       : { secret: token.clientSecret, expiresAt: previousExpiresAt };
   token.clientSecret = newSecret();
+  token.isLeaked = false;
 }
 
 /** /accounts/:account/access/service_tokens */
@@ -101,6 +103,9 @@ export function serviceTokenRoutes(account: Account): Route[] {
       const previousExpiresAt = readPreviousExpiry(body);
       if (version < token.secretVersion) throw malformed("client_secret_version cannot go back");
       const isRotation = version > token.secretVersion;
+      // Cloudflare has published the status of this answer, but not its code and text.
+      if (token.isLeaked && body["enabled"] === true && !isRotation)
+        throw refuse(409, 12130, "access.api.error.conflict: the service token has leaked");
       token.name = optionalText(body, "name") ?? token.name;
       if (length !== token.duration) {
         token.expiresAt = expiry(length, Date.parse(token.createdAt));
@@ -130,6 +135,13 @@ export function serviceTokenRoutes(account: Account): Route[] {
 
     route("DELETE", one, "access:edit", (request) => {
       const token = find(request);
+      const rules = [...account.policies.values()].flatMap((policy) => [
+        ...policy.include,
+        ...policy.exclude,
+        ...policy.require,
+      ]);
+      if (rules.some((rule) => isDeepStrictEqual(rule, { service_token: { token_id: token.id } })))
+        throw refuse(400, 12139, "access.api.error.service_token_in_use");
       account.serviceTokens.delete(token.id);
       return { result: showToken(token) };
     }),

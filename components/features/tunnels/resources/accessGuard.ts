@@ -17,6 +17,8 @@ import {
   type FoundPolicy,
   type FoundServiceToken,
 } from "../api";
+import { CloudflareError } from "../http";
+import { reportProblem } from "./ownership";
 import { accessDrift, type AccessDrift } from "../drift";
 import { type Kind, type KnownObjects } from "../stateEntries";
 import { hostList } from "../../../shared/hostList";
@@ -35,6 +37,14 @@ export interface GuardArgs {
   readonly scope?: Scope;
   /** The account's objects; null if they could not be read. */
   readonly found: FoundAccess | null;
+}
+
+/** Cloudflare answers 409 to enabling a token that it has found leaked. The policy and the applications are still restored. */
+function reportIfLeaked(error: unknown): void {
+  if (!(error instanceof CloudflareError) || error.status !== 409) throw error;
+  reportProblem(
+    "Cloudflare does not enable the service token again, as after a leak: raise p2p:cloudflare.accessGeneration by one, and run up",
+  );
 }
 
 export class AccessGuard {
@@ -104,7 +114,7 @@ export class AccessGuard {
       digest !== undefined && facts?.secrets[ACCESS_TOKEN]?.digest === digest;
     const { generations, missing } = validTokens(
       generation,
-      previous?.tokens ?? [],
+      (previous?.tokens ?? []).filter((one) => !this.isDisabled(one)),
       new Map([...seen].map(([host, facts]) => [host, hasCurrentToken(facts)])),
       overlap,
     );
@@ -122,6 +132,13 @@ export class AccessGuard {
       tokens: inherited,
       applications: this.applications(),
     });
+  }
+
+  /** Returns whether a token is turned off, as Cloudflare does after a leak. No host can use it, so it needs no overlap. */
+  private isDisabled(generation: number): boolean {
+    const { found, objects } = this.args;
+    const id = objects.previousId(accessResourceKey("serviceToken", `access-token-${generation}`));
+    return found?.service_tokens.find((one) => one.id === id)?.enabled === false;
   }
 
   /** Returns the accepted tokens that the state lacks. Their secret cannot be read again, so hosts get a new one. */
@@ -201,7 +218,7 @@ export class AccessGuard {
         name: this.access.nameOf(generation),
         duration: settings.duration,
         enabled: true,
-      });
+      }).catch(reportIfLeaked);
     await put("policies", policy, {
       name: this.access.nameOf(),
       decision: "non_identity",
