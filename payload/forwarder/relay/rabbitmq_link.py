@@ -22,8 +22,13 @@ FRAME_MIN = 4096  # The protocol allows no smaller frame_max.
 MAX_MESSAGE_BYTES, MAX_CACHED_BYTES = 1 << 20, 64
 # The server sends a heartbeat or other traffic at least twice in this interval.
 HEARTBEAT_SECONDS = 10
-# These capabilities make the server report why a login failed, and when our queue is deleted.
-CAPABILITIES = {"authentication_failure_close": True, "consumer_cancel_notify": True}
+# These capabilities make the server report why a login failed, when our queue is deleted, and
+# when an alarm keeps it from taking messages.
+CAPABILITIES = {
+    "authentication_failure_close": True,
+    "consumer_cancel_notify": True,
+    "connection.blocked": True,
+}
 QUEUE_ARGUMENTS = {
     # A virtual host's default may be quorum queues, which cannot be deleted automatically.
     "x-queue-type": "classic",
@@ -102,7 +107,7 @@ class RabbitLink(BrokerLink):
         self._publish(EVERYBODY, self.farewell(), is_mandatory=False)
 
     def send(self, peer: bytes, data: bytes) -> None:
-        if self.problem is None:
+        if self.is_logged_in:
             self._publish(peer.hex(), data, is_mandatory=True)
 
     def ping(self) -> None:
@@ -116,6 +121,12 @@ class RabbitLink(BrokerLink):
             self._add_content(message, frame)
         elif name == "Heartbeat":
             self.ping()
+        elif name == "Connection.Blocked":
+            # The connection stays, so that open streams go on once the alarm has ended.
+            self.problem = f"it has an alarm, and takes no messages: {frame.reason[:200]}"
+            self.fleet.events.add("relay", peer=self.relay, reason=self.problem)
+        elif name == "Connection.Unblocked":
+            self.connected(self.path)
         elif name in CLOSES:
             raise ValueError(reason_of(frame))
         elif name == "Basic.Cancel":
