@@ -8,7 +8,7 @@ from agent.phases import drain, stage
 from agent.python import guards
 from agent.release import built_on, running_jobs
 from agent.services import deadman, undo
-from agent.system import contents, files, machine
+from agent.system import contents, files, full_disk, machine
 
 # A failure stays the last run while these phases follow it, because they do not mend it.
 LATER_PHASES = {"prepare": ("secrets", "join", "disarm"), "join": ("activate", "disarm")}
@@ -139,6 +139,7 @@ def leave(run: Run, spec: dict) -> None:
 
 def guard(doing, action, request):
     """Reports an error outside the steps as an error of the run."""
+    had_error = doing.error is not None
     try:
         action(doing, contents.complete(request))
     except Failed as error:
@@ -147,6 +148,8 @@ def guard(doing, action, request):
         import traceback
         traceback.print_exc()
         doing.error = doing.error or "%s: %s" % (type(error).__name__, error)
+    if doing.error and not had_error:
+        doing.error = full_disk.explained(doing.error, request.get("aiServicePath"))
 
 
 held = []
