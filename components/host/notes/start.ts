@@ -25,7 +25,7 @@ export function startWarnings({ upkeep, service }: Pick<Facts, "upkeep" | "servi
   const isDown = service?.state === "failed" || service?.state === "restarting";
   if (changed)
     return [
-      `${isDown ? "since its last start" : "may not start again"}: ${changed}; up checks that`,
+      `${isDown ? "since its last start" : "may not start again"}: ${changed}; run up, which tests whether the daemon can start`,
     ];
   if (service?.edited) return ["the daemon's service file was changed by hand: run up"];
   const isUnsupervised = service?.alterations.some(({ fault }) => fault === "unsupervised");

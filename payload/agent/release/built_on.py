@@ -70,7 +70,7 @@ def drift(name: str, part: dict[str, Any] | None) -> list[dict[str, str]]:
         return []
     is_gone = stamp(paths[0]) is None
     first = f"{paths[0][-240:]} {'is gone' if is_gone else 'was changed'}"
-    more = f" (and {len(paths) - 1} more)" if len(paths) > 1 else ""
+    more = f", one of {len(paths)} files that differ" if len(paths) > 1 else ""
     return [{**item, "is": first + more, "startFile": "gone" if is_gone else "changed"}]
 
 
