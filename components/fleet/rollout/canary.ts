@@ -99,7 +99,7 @@ function waitFor(peers: readonly CanaryHost[]): CanaryChoice {
   const [first] = peers;
   if (!first?.obstacle) return { kind: "none" };
   const { name, role, isProbed, obstacle } = first;
-  const advice = isProbed ? "" : "; --limit without the workers makes a voter the canary";
+  const advice = isProbed ? "" : "; a limit without the workers makes a voter the canary";
   const why = obstacle.why.replace(/^held: /, "");
   return held(`the new release has to be tried on a ${role} first (${name}: ${why})${advice}`);
 }
