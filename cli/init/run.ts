@@ -95,8 +95,8 @@ export async function runInit(given: string, options: InitOptions): Promise<void
   const main = mainFile(before?.type === "module");
   const all = new Map([...project, ...workflow.files]);
   const files = isClone ? forClone(all, main) : all;
-  const given = { source, ringrift, ...network.settings };
-  const added = completesFile ? addNewSettings(stackPath, given, options.tailnet === true) : [];
+  const chosen = { source, ringrift, ...network.settings };
+  const added = completesFile ? addNewSettings(stackPath, chosen, options.tailnet === true) : [];
   const isCompleted = added.length > 0;
   const written = [...files]
     .filter(
