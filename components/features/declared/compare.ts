@@ -4,9 +4,9 @@ import { restartsForNewHosts } from "../../fleet/leader/newHosts";
 import { matchesLimit } from "../../fleet/limit";
 import { mergeEntries } from "../../fleet/plan/entries";
 import { type Change, type ChangePlan, type PlanEntry, type Section } from "../../fleet/plan/types";
-import { shownName } from "../../host/serviceNames";
+import { installationChanges } from "../../fleet/plan/installation";
 import { entries } from "./entries";
-import { hostDiff, servicesOf } from "./hostDiff";
+import { hostDiff } from "./hostDiff";
 import { DEVICE_DELETED, idleHosts, mayBeInstalled } from "./idleHosts";
 import { inventoryEntries, isEdited } from "./inventoryKeys";
 import { propertyChanges } from "./properties";
@@ -57,7 +57,7 @@ function hostEntries(
     "gets nothing until its SSH key is pinned: fleet trust";
   if (!before || !old)
     return [
-      ...entries("members", name, [...arrival(host, before), untrusted]),
+      ...entries("members", name, [...arrival(host, before, after), untrusted]),
       ...deviceEntries(host, before, after),
     ];
   const changes = Object.entries(
@@ -72,8 +72,12 @@ function hostEntries(
   ];
 }
 
-function arrival(host: DeclaredHost, before: Declaration | undefined): Change[] {
-  const { plan, prepare } = host;
+function arrival(
+  host: DeclaredHost,
+  before: Declaration | undefined,
+  after: Declaration,
+): Change[] {
+  const { plan, prepare, activate } = host;
   const role = plan.coordinator ? "the leader" : plan.voter ? "a voter" : "a worker";
   if (before?.paused.has(plan.name))
     return [
@@ -85,13 +89,9 @@ function arrival(host: DeclaredHost, before: Declaration | undefined): Change[] 
     before && mayBeInstalled(plan.name, before)
       ? "; if it was deployed before, it keeps its device and tunnel"
       : "";
-  const manager = prepare.manager === "own" ? "our own supervisord" : prepare.manager;
-  const services = ["the daemon", ...servicesOf(host).map(({ name }) => shownName(name))];
-  const open = prepare.firewall?.openPort;
   return [
     { text: `joins as ${role}${plan.selfManaged ? ", once you install its folder" : ""}${unless}` },
-    { name: `services under ${manager}`, text: services.join(", ") },
-    ...(open ? [{ name: "firewall opens to any address", text: `tcp:${open}` }] : []),
+    ...installationChanges({ prepare, release: activate.release }, after.plan),
   ];
 }
 

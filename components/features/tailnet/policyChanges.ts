@@ -1,5 +1,8 @@
 /** Lists for the plan what writing a policy changes in the one that is in force. Pure. */
 
+import { shownLine } from "../../fleet/plan/hideSecrets";
+import { TAILNET_POLICY } from "../../fleet/plan/networkSteps";
+import { lineDiff } from "../../shared/diff";
 import { type Change } from "../../fleet/plan/types";
 import { hostList } from "../../shared/hostList";
 import { fieldsOf, readRules, type Rule } from "./access/rules";
@@ -28,9 +31,12 @@ export function policyChanges(live: string, wanted: string): Change[] {
   const listed = (name: string, items: readonly string[]): Change[] =>
     items.length === 0 ? [] : [{ name, text: items.join(", ") }];
   const others = differing(was, is).filter((key) => !LISTED.includes(key));
-  const text = lines.length > 0 ? "rules that go (-) and come (+)" : "written; its rules stay";
+  const ofRules = lines.length > 0 ? "rules that go (-) and come (+)" : "written; its rules stay";
+  const text = others.length > 0 ? `${ofRules}; also changed: ${others.join(", ")}` : ofRules;
+  const shownSections = [...(tags.some((tag) => tag in oldTags) ? ["tagowners"] : []), ...others];
+  const sectionLines = shownSections.flatMap((key) => sectionDiff(key, was[key], is[key]));
   return [
-    { name: "tailnet policy", text, lines },
+    { name: TAILNET_POLICY, text, lines: [...lines, ...sectionLines] },
     ...listed(
       "new tailnet tags",
       tags.filter((tag) => !(tag in oldTags)),
@@ -39,8 +45,12 @@ export function policyChanges(live: string, wanted: string): Change[] {
       "tailnet tags that go, or get other owners",
       tags.filter((tag) => tag in oldTags),
     ),
-    ...listed("other sections of the tailnet policy that change", others),
   ];
+}
+
+function sectionDiff(key: string, before: unknown, after: unknown): string[] {
+  const textOf = (section: unknown): string => `${JSON.stringify(section ?? null, null, 1)}\n`;
+  return [`${key}:`, ...lineDiff(textOf(before), textOf(after)).split("\n").map(shownLine)];
 }
 
 /** Returns those of the rules that the others lack. A rule's place and its comments do not count. */

@@ -21,6 +21,8 @@ import { LIMITED } from "../conditions/probe";
 import { holdTask } from "../conditions/holdTask";
 import { hold } from "../conditions/hold";
 import { REMOVED } from "./entries";
+import { installationChanges } from "./installation";
+import { type FleetPlan } from "../../../hosts/plan/types";
 
 export type HostChanges = Partial<Record<Section, readonly Change[]>>;
 
@@ -77,6 +79,18 @@ export function hostChanges(task: Task, facts: Facts): HostChanges {
     values: changedValues(task, facts),
     outside: login(task, facts),
   };
+}
+
+/** Returns what a host gets that has no release of ours yet, also if an old daemon is taken over there. */
+export function firstChanges({ prepare, activate }: Task, facts: Facts, plan: FleetPlan): Change[] {
+  if (facts.release.current !== null || prepare.spec.state === "absent") return [];
+  const release =
+    isNeeded(activate) && activate.spec.state === "present" ? activate.spec.release : undefined;
+  if (!release && !isNeeded(prepare)) return [];
+  return installationChanges(
+    { prepare: prepare.spec, release, mayFilter: facts.firewall?.able },
+    plan,
+  );
 }
 
 /** Returns the section of what happens to the host's daemon. A takeover stops the old one, so it is a restart. */

@@ -9,7 +9,14 @@ import { type HostOutput } from "../run/outputs";
 import { type Task } from "../run/task";
 import { jobNotes } from "../rollout/runningWork";
 import { type ChangePlan, type PlanEntry, type Section } from "./types";
-import { hostChanges, isRemoved, plannedPart, afterTraining, sectionOf } from "./hostChanges";
+import {
+  firstChanges,
+  hostChanges,
+  isRemoved,
+  plannedPart,
+  afterTraining,
+  sectionOf,
+} from "./hostChanges";
 import { unshownInputs } from "./unshownInputs";
 
 /**
@@ -63,7 +70,7 @@ function waitsForTraining(host: string, { results }: RunEnd): boolean {
   return result?.kind === "verdict" && result.verdict.outcome === "deferred";
 }
 
-function taskEntries(task: Task, { config, previous }: RunStart, end: RunEnd): PlanEntry[] {
+function taskEntries(task: Task, { config, previous, plan }: RunStart, end: RunEnd): PlanEntry[] {
   const { name, facts, plannedNotes = [] } = task;
   if (!facts) return [entry("unprobed", name, storedState(task, previous.hosts[name]))];
   const awaitsTraining = waitsForTraining(name, end);
@@ -80,6 +87,7 @@ function taskEntries(task: Task, { config, previous }: RunStart, end: RunEnd): P
     ...Object.entries(changes).flatMap(([key, found]) =>
       found.map((change) => ({ ...change, section: key as Section, hosts: [name] })),
     ),
+    ...firstChanges(task, facts, plan).map((change) => ({ ...change, section, hosts: [name] })),
     ...remarks.map((note) => entry(section, name, note)),
   ];
 }

@@ -9,6 +9,9 @@ import { type PlannedStep, stepEntries } from "./steps";
 import { counted } from "../report/amounts";
 import { type PlanEntry } from "./types";
 
+/** The tailnet's feature announces a change of the policy under this name. */
+export const TAILNET_POLICY = "tailnet policy";
+
 /** More alike names than this are shown as one pattern. */
 const SHOWN_NAMES = 6;
 
@@ -34,8 +37,15 @@ const ownerOf = ({ urn }: PlannedStep): string =>
 /**
  * Returns the entries of a fleet's steps. A step without words of its own is listed by its resource.
  * @param steps also has the resources that stay the same, because a new DNS name may lead to an old tunnel
+ * @param announced has the features' own entries, which are not repeated
  */
-export function networkEntries(steps: readonly PlannedStep[]): PlanEntry[] {
+export function networkEntries(
+  steps: readonly PlannedStep[],
+  announced: readonly PlanEntry[] = [],
+): PlanEntry[] {
+  const hasPolicy = announced.some(({ name }) => name === TAILNET_POLICY);
+  const isAnnounced = (step: PlannedStep): boolean =>
+    hasPolicy && typeOf(step) === "Acl" && step.op === "update";
   const isOfTunnel = ({ urn }: PlannedStep): boolean => /:(Node|Entry)Tunnel\$/.test(urn);
   const tunnels = groupBy(
     steps.filter(isOfTunnel),
@@ -43,7 +53,7 @@ export function networkEntries(steps: readonly PlannedStep[]): PlanEntry[] {
     (_, parts) => ({ parts, route: routeOf(parts) }),
   );
   return [
-    ...steps.filter((step) => !isOfTunnel(step)).flatMap(otherEntries),
+    ...steps.filter((step) => !isOfTunnel(step) && !isAnnounced(step)).flatMap(otherEntries),
     ...routeEntries(tunnels.flatMap(({ route }) => route ?? [])),
     ...tunnels.flatMap(({ parts, route }) => (route ? [] : unroutedEntries(parts))),
   ];

@@ -8,7 +8,7 @@ import { type Notice } from "../report/notice";
 import { type Outcome, type OutcomeKind, allReasons } from "../report/outcome";
 import { type FleetPolicy, judge } from "../report/policy";
 import { type Recap } from "../report/report";
-import { type RetryWith } from "../report/advice";
+import { forCommand, type RetryWith } from "../report/advice";
 import { foldStanding } from "../report/standing";
 import { awaitedJobLines } from "../report/awaitedJobs";
 import { renderText } from "../report/text";
@@ -51,9 +51,10 @@ export function renderRun(
   retryWith?: RetryWith,
   details = false,
 ): string {
+  const option = forCommand("--details", retryWith);
   if (recap.plan?.awaitsTrust && !details)
-    return `${beforeTrust(recap, recap.plan, width, retryWith).join("\n")}\n`;
-  const plan = recap.plan ? [...planLines(recap.plan, width, details), AFTER_UP] : [];
+    return `${beforeTrust(recap, recap.plan, width, option, retryWith).join("\n")}\n`;
+  const plan = recap.plan ? [...planLines(recap.plan, width, details, option), AFTER_UP] : [];
   const rest = renderText(details ? recap : besidePlan(recap), width, retryWith, details);
   return [...plan, rest].join("\n");
 }
@@ -76,12 +77,13 @@ function beforeTrust(
   { light, groups }: Recap,
   plan: ChangePlan,
   width: number,
+  option: string,
   { trust = "npx fleet trust --all" }: Partial<RetryWith> = {},
 ): string[] {
   const entries = plan.entries.filter(({ section }) => section !== "unprobed");
   const count = groups.flatMap(({ kind, hosts }) => (kind === "untrusted" ? hosts : [])).length;
   return [
-    ...(entries.length > 0 ? planLines({ ...plan, entries }, width) : []),
+    ...(entries.length > 0 ? planLines({ ...plan, entries }, width, false, option) : []),
     `Fleet: ${light} (${counted(count, "untrusted host")}). To record the SSH keys: ${trust}`,
   ];
 }

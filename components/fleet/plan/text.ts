@@ -36,13 +36,14 @@ export function summarizePlan(plan: ChangePlan): string | undefined {
     "values",
   ).filter((host) => !leaving.includes(host));
   const countIn = (wanted: Section) => entries.filter(({ section }) => section === wanted).length;
-  const outside = entries.filter(
+  // These are not counted, because only a preview sees the keys and rules that a change needs, and `fleet diff` does not.
+  const hasOutside = entries.some(
     ({ section, hosts }) => section === "outside" || (section === "irreversible" && !hosts.length),
   );
   const parts = [
     changing.length > 0 && `${counted(changing.length, "host")} to change`,
     leaving.length > 0 && `${counted(leaving.length, "host")} to leave`,
-    outside.length > 0 && `${counted(outside.length, "change")} outside the hosts`,
+    hasOutside && "changes outside the hosts",
     countIn("settings") > 0 && counted(countIn("settings"), "other setting"),
     countIn("leftOut") > 0 && `${counted(countIn("leftOut"), "part")} not checked`,
   ];
@@ -52,19 +53,25 @@ export function summarizePlan(plan: ChangePlan): string | undefined {
 /**
  * Returns the plan's lines. Statements about hosts are wrapped, but values are not, so that they can be searched and copied.
  * @param details shows every value and every changed line
+ * @param option is what the reader has to add to the command to get those details
  */
-export function planLines(plan: ChangePlan, width: number, details = false): string[] {
+export function planLines(
+  plan: ChangePlan,
+  width: number,
+  details = false,
+  option = "--details",
+): string[] {
   const sections = (Object.keys(SECTIONS) as Section[]).flatMap((section) => {
     const all = plan.entries.filter((entry) => entry.section === section);
     if (all.length === 0) return [];
     const isWhole = details || NEVER_SHORTENED.includes(section);
     const blocks = groupBy(
-      isWhole ? all : foldVariants(all),
+      isWhole ? all : foldVariants(all, option),
       ({ hosts }) => hosts.join(),
       ([{ hosts }], entries) =>
         block(
           nameHosts(hosts, plan.hosts, isWhole || section === "inventory"),
-          changeLines(entries, width, details),
+          changeLines(entries, width, details, option),
           width,
         ),
     );
@@ -100,14 +107,19 @@ function nameHosts(hosts: readonly string[], fleet: readonly string[], isWhole: 
   return others.length === 0 ? `all ${hosts.length} hosts` : `all hosts except ${listed(others)}`;
 }
 
-function changeLines(entries: readonly SharedChange[], width: number, details: boolean): string[] {
+function changeLines(
+  entries: readonly SharedChange[],
+  width: number,
+  details: boolean,
+  option: string,
+): string[] {
   return entries
     .flatMap(({ hosts, name, text, lines = [] }) => {
       if (name === undefined) return hosts.length > 0 ? wrap(text, width - 4, "", "  ") : [text];
       const more = details ? 0 : lines.length - SHOWN_LINES;
       const shown =
         more > 1
-          ? [...lines.slice(0, SHOWN_LINES), `and ${more} more lines: --details shows all`]
+          ? [...lines.slice(0, SHOWN_LINES), `and ${more} more lines: ${option} shows all`]
           : lines;
       return [`${name}: ${text}`, ...shown.map((line) => `  ${line}`)];
     })
@@ -115,14 +127,14 @@ function changeLines(entries: readonly SharedChange[], width: number, details: b
 }
 
 /** Merges the entries of a value that differs from host to host, such as each host's own address. */
-function foldVariants(entries: readonly SharedChange[]): SharedChange[] {
+function foldVariants(entries: readonly SharedChange[], option: string): SharedChange[] {
   return groupBy(
     entries,
     ({ name, text }) => name ?? text,
     ([first], variants) => {
       if (variants.length <= SHOWN_VARIANTS || first.hosts.length === 0) return variants;
       const hosts = [...new Set(variants.flatMap((variant) => variant.hosts))].sort();
-      const text = `${first.text} (on ${first.hosts[0]}; --details shows the others)`;
+      const text = `${first.text} (on ${first.hosts[0]}; ${option} shows the others)`;
       return [{ ...first, hosts, text }];
     },
   ).flat();

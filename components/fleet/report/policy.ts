@@ -1,5 +1,6 @@
 /** Judges by `p2p:policy` how many hosts may be missing or failed before the run fails. */
 
+import { CODE_REJECTED, ROLLOUT_STOPPED } from "../rollout/holds";
 import { plural } from "./amounts";
 import { type Outcome, type OutcomeKind } from "./outcome";
 import { type Light, type Notice } from "./notice";
@@ -57,8 +58,18 @@ function clause(count: number, whole: string, label: string): string {
   return `${count}${whole} ${verb}${label}`;
 }
 
+/** Returns why the rollout has stopped, if that is what holds all these hosts. Another policy would not change that. */
+function stopOf(held: readonly Pick<Outcome, "code">[]): string | undefined {
+  const codes = held.map(({ code }) => code);
+  if (!codes.every((code) => code === CODE_REJECTED.code || code === ROLLOUT_STOPPED.code))
+    return undefined;
+  return codes.includes(CODE_REJECTED.code)
+    ? "a canary has rejected the new code"
+    : "another host's failure has stopped the rollout";
+}
+
 export function judge(
-  outcomes: readonly Pick<Outcome, "role" | "kind">[],
+  outcomes: readonly Pick<Outcome, "role" | "kind" | "code">[],
   policy: FleetPolicy,
 ): Judgement {
   const broken: string[] = [];
@@ -68,7 +79,11 @@ export function judge(
     const bounds = role === "voter" ? policy.voters : policy.workers;
     const count = (...kinds: OutcomeKind[]): number =>
       hosts.filter(({ kind }) => kinds.includes(kind)).length;
-    const check = (share: Share, counts: Readonly<Record<string, number>>): void => {
+    const check = (
+      share: Share,
+      counts: Readonly<Record<string, number>>,
+      cause?: string,
+    ): void => {
       const found = Object.entries(counts).filter(([, number]) => number > 0);
       if (found.length === 0) return;
       const total = found.reduce((sum, [, number]) => sum + number, 0);
@@ -77,7 +92,8 @@ export function judge(
         clause(number, index === 0 ? ` of ${plural(hosts.length, role)}` : "", label),
       );
       const but = total > limit ? "but" : "and";
-      const reason = `${parts.join(" and ")}, ${but} p2p:policy allows ${limit || "none"}`;
+      const end = cause ? `because ${cause}` : `${but} p2p:policy allows ${limit || "none"}`;
+      const reason = `${parts.join(" and ")}, ${end}`;
       (total > limit ? broken : within).push(reason);
     };
     check(bounds.maxUnreachable, {
@@ -85,10 +101,9 @@ export function judge(
       untrusted: count("untrusted"),
     });
     // A held host did not get its change either, so it counts against the same limit.
-    check(bounds.maxFailed, {
-      failed: count("failed", "blocked", "isolated"),
-      held: count("held"),
-    });
+    const failed = count("failed", "blocked", "isolated");
+    const held = hosts.filter(({ kind }) => kind === "held");
+    check(bounds.maxFailed, { failed, held: held.length }, failed > 0 ? undefined : stopOf(held));
     const deferred = count("deferred");
     if (deferred > 0)
       within.push(clause(deferred, ` of ${plural(hosts.length, role)}`, "deferred"));

@@ -158,7 +158,8 @@ async function endPreview(
   const steps = (await start.config.scope.plannedSteps?.()) ?? [];
   if (!start.config.probe)
     leaveOut("the hosts", "p2p:probe is off; fleet diff shows what a commit changes there");
-  const plan = makePlan(start, end, outputs, [...announcedChanges(), ...networkEntries(steps)]);
+  const announced = announcedChanges();
+  const plan = makePlan(start, end, outputs, [...announced, ...networkEntries(steps, announced)]);
   const values = plan.entries.flatMap(({ name, text }) => (name ? `${name}: ${text}` : []));
   logWarnings(end.outcomes, [...plan.coveredNotes, ...values]);
   return {
