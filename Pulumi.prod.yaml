@@ -1,5 +1,6 @@
 # Settings of the stack prod; docs/reference/settings.md lists all of them. To run this checkout as your project:
 #   cp examples/distributed_hosts.yaml .    # then enter your own hosts
+#   npm ci
 #   pulumi login --local
 #   npx fleet init --no-takeover --repository https://HOST/RingRift.git --tailnet --zone example.com --account ACCOUNT_ID
 #   npx fleet secrets --create-stack
