@@ -213,7 +213,7 @@ it("uninstalls a Mac with a sudo password first, while the stack has its folder"
 
 it("refuses if it cannot tell the stack, and destroys the voters' stack last", async () => {
   write("Pulumi.rentals.yaml", "config:\n  p2p:shard: { voters: prod }\n");
-  expect((await destroy("--yes")).stderr).toContain("none of the stacks prod, rentals");
+  expect((await destroy("--yes")).stderr).toContain("the project has several (prod, rentals)");
   write(FILE, `${SETTINGS}  p2p:shard: { stacks: { rentals: w* } }\n`);
   saveState("rentals");
   expect(await destroy("--yes", "--stack", "prod")).toMatchObject({

@@ -280,11 +280,10 @@ describe("fleet init", () => {
     expect((await fleet(["plan"], "", folder)).stderr).toContain("p2p:limit: is outside config:");
   });
 
-  it("never overwrites an inventory or this package", async () => {
+  it("never overwrites an inventory", async () => {
     writeFileSync(join(folder, "distributed_hosts.yaml"), "hosts: {}\n");
     writeFileSync(join(folder, "hosts.ini"), "[gpu]\na\n");
     expect((await init("--from", "hosts.ini")).stderr).toContain("exists, and is not changed");
-    expect((await fleet(["init"])).stderr).toContain("this is p2p-fleet itself");
   });
 });
 

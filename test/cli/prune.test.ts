@@ -127,7 +127,7 @@ describe("fleet prune", () => {
       ["prune", "--yes"],
       ["orphans", "--remove"],
     ])
-      expect(await refusal(folder, ...words)).toContain("none of the stacks prod, stage");
+      expect(await refusal(folder, ...words)).toContain("the project has several (prod, stage)");
     expect(inventory()).toBe(stack.inventoryText());
     rmSync(join(folder, "Pulumi.stage.yaml"));
     expect((await fleet(["prune", "-y"], "", folder, env)).stdout).toContain("2 entries deleted");

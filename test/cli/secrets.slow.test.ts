@@ -105,6 +105,7 @@ describe("a new project on the real CLI", () => {
       stackCreated: true,
       created: ["identitySecret"],
       pathsEnabled: true,
+      missingCredentials: [],
     });
     const secret = pulumi("config", "get", "p2p:identitySecret").stdout.trim();
     expect(secret).toMatch(/^[0-9a-f]{64}$/);

@@ -23,7 +23,7 @@ const PROD = `config:
 const ONLY = "stack: prod (the only one)\n";
 const SELECTED = "stack: prod (selected)\n";
 const SEVERAL =
-  "stack: none of dev, prod is selected; using the default settings. Choose one with --stack\n";
+  "stack: no stack is selected, and the project has several (dev, prod); using the default settings. Choose one with --stack\n";
 
 let top: string;
 let project: string;
@@ -144,7 +144,7 @@ describe("with several stacks", () => {
   it("names --stack if none is selected, and goes on without one", async () => {
     expect(await check()).toEqual([1, SEVERAL]);
     expect((await run(["up"])).stderr).toBe(
-      "stack: none of dev, prod is selected. Choose one with --stack\npulumi up --suppress-outputs\n",
+      "stack: no stack is selected, and the project has several (dev, prod). Choose one with --stack\npulumi up --suppress-outputs\n",
     );
   });
 

@@ -103,7 +103,7 @@ onLab("what a stack makes at Tailscale", () => {
     const preview = both(await stack.pulumi("preview"));
     expect(preview).toContain("searchPaths none → lab.example");
     expect(preview).toContain("split DNS for corp.example, more.example");
-    expect(preview).toMatch(/Outside the hosts:[^]*tailnet policy's text: updated\n +acl:/);
+    expect(preview).not.toContain("tailnet policy's text");
     expect(preview).toMatch(/come \(\+\)\n +- everybody → everybody: all ports\n/);
     await stack.mustUp();
     expect(await dns()).toEqual(edited);

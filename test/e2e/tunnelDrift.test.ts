@@ -172,6 +172,15 @@ it("is detected on every object and repaired, and foreign objects are not change
   expect(await objects.standing()).toEqual({ ...WHOLE, tokens: [`p2p ${LAB_ZONE} 2`] });
   expect(await read()).toBe(before);
 
+  // Cloudflare disables a leaked token for good. One run replaces it, although the overlap is on.
+  const [leaked] = Object.values(await objects.ours(TOKENS));
+  await stack.cloudflare.admin("POST", "/leaks", { id: leaked });
+  const refused = await stack.pulumi("up", "--yes", "--skip-preview");
+  expect(refused.stdout + refused.stderr).toContain("raise p2p:cloudflare.accessGeneration");
+  Object.assign(stack.settings, { accessGeneration: 3, accessOverlap: true });
+  await stack.mustUp();
+  expect(await objects.standing()).toEqual({ ...WHOLE, tokens: [`p2p ${LAB_ZONE} 3`] });
+
   // Already deleted when everything is destroyed.
   await objects.ask("DELETE", `${RECORDS}/${(await objects.ours(RECORDS))[name("h2")]}`);
   await objects.ask("DELETE", `${TUNNELS}/${(await objects.ours(TUNNELS))[name("h2")]}`);

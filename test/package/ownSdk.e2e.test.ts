@@ -94,6 +94,16 @@ describeUnless(newNode === null && "needs Node 24 or micromamba")("the newest SD
     expect(numPassedTests).toBeGreaterThan(100);
   });
 
+  it("runs the tour in a checkout, where nothing is bundled in advance", async () => {
+    const files = "git ls-files -z --cached --others --exclude-standard";
+    const printed = await sh(`mkdir ../checkout
+      (cd '${projectRoot()}' && ${files} | tar -c --null --ignore-failed-read -T -) | tar -x -C ../checkout
+      cd ../checkout
+      ${INSTALL} @pulumi/pulumi@${sdksOf("newest")[0]}
+      npm start -- --simulated`);
+    expect(printed).toContain("Nothing is left running");
+  }, 900_000);
+
   it("is shared with an inline program", async () => {
     expect(sdksOf("newest")).toEqual([expect.not.stringMatching(/^3\.248\./)]);
     const printed = await sh("node own.js");

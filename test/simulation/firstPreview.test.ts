@@ -45,7 +45,7 @@ describe("a fleet without a network service", () => {
   it("holds a new host that prepare would refuse, in the preview and in up", async () => {
     refuse(NO_VENV);
     const screen = await screenOf(stack);
-    expect(screen).toContain("First installations:\n  h1, w2: install\n");
+    expect(screen).toContain("First installations:\n  h1, w2:\n    install\n");
     expect(screen).not.toContain("Restarts");
     expect(screen).toMatch(new RegExp(`Fleet: red[^]*held +1 w1\\s+${NO_VENV.text}`));
     await stack.up();

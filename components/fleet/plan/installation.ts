@@ -20,11 +20,21 @@ const INTERFACE_NAMES: Readonly<Record<string, string>> = {
   tailscale0: "the tailnet",
 };
 
+/** Explains the services whose names say nothing to a newcomer. */
+const PURPOSES: Readonly<Record<string, string>> = {
+  entry: "cloudflared for the voters' shared name",
+  forwarder: "proxy between the daemons",
+  copier: "copies files between hosts",
+  exporter: "metrics",
+};
+
 /** Returns the changes without any host's own address, so that hosts which are alike share them. */
 export function installationChanges(installation: Installation, plan: FleetPlan): Change[] {
   const { prepare, release } = installation;
   const manager = prepare.manager === "own" ? "our own supervisord" : prepare.manager;
-  const support = prepare.services.map(({ name }) => name);
+  const support = prepare.services.map(({ name }) =>
+    PURPOSES[name] ? `${name} (${PURPOSES[name]})` : name,
+  );
   const services = release ? ["the daemon", ...support] : support;
   return [
     ...(services.length > 0 ? [{ text: `services under ${manager}: ${services.join(", ")}` }] : []),
@@ -40,7 +50,8 @@ export function installationChanges(installation: Installation, plan: FleetPlan)
 function firewallLines({ prepare, mayFilter }: Installation, plan: FleetPlan): string[] {
   const { firewall, python } = prepare;
   if (firewall === null) return ["firewall: no rules of ours, so no port closes"];
-  if (mayFilter === false) return ["firewall: this container may not have one, so no port closes"];
+  if (mayFilter === false)
+    return ["firewall: this container is not allowed to set rules, so no port closes"];
   const ofFleet = new Set([...sourcesIn(plan).values()].flat());
   const closes = (ports: readonly number[], { ipv4, ipv6 }: Omit<ReservedPort, "port">): string => {
     const addresses = [...ipv4, ...ipv6];

@@ -118,6 +118,16 @@ describeUnless(whyNoCloudflared())("Access at the edge", () => {
     ]);
   });
 
+  it("deletes no token that a policy uses, and enables no leaked one", async () => {
+    const token = await makeToken("fleet");
+    await protect(only(token));
+    const path = `${ACCESS}/service_tokens/${token.id}`;
+    expect((await lab.api("DELETE", path)).body.errors).toMatchObject([{ code: 12139 }]);
+    await lab.admin("POST", "/leaks", { id: token.id });
+    expect((await lab.api("PUT", path, { enabled: true })).status).toBe(409);
+    expect(await statusWith(headersOf(token))).toBe(403);
+  });
+
   it("accepts the old secret beside the new one for the configured time, and no disabled token", async () => {
     const token = await makeToken("fleet");
     await protect(only(token));

@@ -60,6 +60,16 @@ it("works over a Redis cluster, between nodes at different members, and after it
   await carries(a);
 });
 
+it("names a memory alarm of RabbitMQ", async () => {
+  const settings = ["vm_memory_high_watermark.absolute = 1MB"];
+  const { url } = await ownServer("rabbitmq", undefined, { settings });
+  const { a } = await twoNodes("rabbitmq", () => url);
+  await eventually(async () => {
+    expect((await a.ask("b")).body).toContain("takes no messages: low on memory");
+    return true;
+  });
+});
+
 // The newest at hand. RabbitMQ 4.3 denies this deprecated feature by default.
 const RABBITMQ = "4.2.5";
 const DENIED = "deprecated_features.permit.transient_nonexcl_queues = false";

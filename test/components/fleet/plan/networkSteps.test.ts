@@ -116,10 +116,28 @@ it("compares policies by their meaning, and names the other sections that change
   expect(policyChanges(live, wanted)).toEqual([
     {
       name: "tailnet policy",
-      text: "rules that go (-) and come (+)",
-      lines: ["- everybody → c: tcp:80, udp:80", "+ a → c: Tailscale SSH as root (check)"],
+      text: "rules that go (-) and come (+); also changed: groups",
+      lines: [
+        "- everybody → c: tcp:80, udp:80",
+        "+ a → c: Tailscale SSH as root (check)",
+        "groups:",
+        "-null",
+        "+{}",
+      ],
     },
     { name: "new tailnet tags", text: "tag:x" },
-    { name: "other sections of the tailnet policy that change", text: "groups" },
   ]);
+});
+
+it("shows the policy's text only if the tailnet's feature has not announced the change", () => {
+  const urn = urnOf("Tailnet", "Acl", "policy");
+  const step = { op: "update", urn, before: { acl: "a\n" }, after: { acl: "b\n" } };
+  const announced = policyChanges("{}", '{"groups": {"group:a": ["b"]}}').map((change) => ({
+    ...change,
+    section: "outside" as const,
+    hosts: [],
+  }));
+  expect(networkEntries([step])).toMatchObject([{ name: "tailnet policy's text" }]);
+  expect(networkEntries([step], announced)).toEqual([]);
+  expect(announced[0]?.lines?.join()).toContain("group:a");
 });

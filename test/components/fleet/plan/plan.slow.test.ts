@@ -86,7 +86,7 @@ it("shows a value that differs on every host once", async () => {
   const stack = await installed(8);
   for (const name of Object.keys(stack.entries)) stack.edit(name, { p2p_env: { OWN: name } });
   expect((await terminal(stack)).match(/OWN: .*/g)).toEqual([
-    "OWN: (not set) → h1 (on h1; --details shows the others)",
+    "OWN: (not set) → h1 (on h1; P2P_DETAILS=1 shows the others)",
   ]);
 });
 

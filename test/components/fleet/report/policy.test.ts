@@ -60,6 +60,21 @@ describe("judge", () => {
     });
   });
 
+  it.each([
+    [["code-rejected", "code-rejected"], "because a canary has rejected the new code"],
+    [
+      ["rollout-stopped", "rollout-stopped"],
+      "because another host's failure has stopped the rollout",
+    ],
+    [["rollout-stopped", "vote-needed"], "but p2p:policy allows none"],
+  ])("says of voters that are held with %j: %s", (codes, end) => {
+    const outcomes = codes.map((code) => ({ role: "voter", kind: "held", code }) as const);
+    expect(judge(outcomes, policy)).toEqual({
+      light: "red",
+      reasons: [`2 of 2 voters are held, ${end}`],
+    });
+  });
+
   it("is red beyond it, and counts held, blocked and failed hosts together", () => {
     const outcomes = [
       outcome("worker", "failed"),

@@ -13,7 +13,7 @@ const warnings = (want: string, is: string, startFile?: "gone") =>
 
 test("status names a file that the daemon's next start needs, and no other upkeep", () => {
   expect(warnings("known to start", "/srv/a.py is gone", "gone")).toEqual([
-    "may not start again: /srv/a.py is gone; up checks that",
+    "may not start again: /srv/a.py is gone; run up, which tests whether the daemon can start",
   ]);
   expect(warnings("known to start", "not checked yet")).toEqual([]);
   expect(warnings("500", "0")).toEqual([]);
@@ -43,6 +43,6 @@ test("a crashed daemon gets one cause, of the several that one up mends", () => 
   const service = { state: "failed", edited: true, alterations: [{ fault: "unsupervised" }] };
   const changes = [{ what: "x", want: "", is: "/srv/a.py is gone", startFile: "gone" }];
   expect(startWarnings({ service, upkeep: { changes } } as unknown as Facts)).toEqual([
-    "since its last start: /srv/a.py is gone; up checks that",
+    "since its last start: /srv/a.py is gone; run up, which tests whether the daemon can start",
   ]);
 });
