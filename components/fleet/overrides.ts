@@ -3,7 +3,6 @@
 import { shellWord } from "../../hosts/shellWord";
 import { DOWNGRADE_VARIABLE } from "../shared/version";
 import { type Selection } from "./engineCommand";
-import { DETAILS_VARIABLE } from "./report/recapFile";
 
 export const CHOWN = "P2P_CHOWN";
 export const CLAIM_HOSTS = "P2P_CLAIM_HOSTS";
@@ -45,7 +44,6 @@ const WITHOUT_PULUMI = new RegExp(`${ASSIGNMENT}(?!(?: P2P_\\S+)* (?:pulumi|npx)
 /** Replaces the variables in a hint by their flags, for users of `fleet`. Stored texts keep the variables, which work everywhere. */
 export function withFlags(hint: string): string {
   return hint
-    .replaceAll(`${DETAILS_VARIABLE}=1`, "--details")
     .replace(BEFORE_FLEET, (_, given: string, command: string) => `${command} ${given.trim()}`)
     .replace(WITHOUT_PULUMI, (assignment) => {
       const [name = "", value] = assignment.split("=");
@@ -53,15 +51,12 @@ export function withFlags(hint: string): string {
     });
 }
 
-const VARIABLE_OF_FLAG = new Map([
-  ...SWITCHES.map((name) => [flagOf(name), `${name}=true`] as const),
-  ["--details", `${DETAILS_VARIABLE}=1`],
-  ["--limit", "P2P_LIMIT"],
-]);
-
-/** Replaces the flags of `fleet up` in a fixed text by their variables, because Pulumi's own commands lack those flags. */
-export const withVariables = (hint: string): string =>
-  hint.replace(/--[a-z-]+/g, (flag) => VARIABLE_OF_FLAG.get(flag) ?? flag);
+/** Is the reverse of `withFlags`, for a remedy that is shown by Pulumi's own commands, which lack these flags. */
+export const withVariables = (remedy: string): string =>
+  SWITCHES.reduce(
+    (text, name) => text.replaceAll(flagOf(name), `${name}=true`),
+    remedy.replaceAll("--limit", "P2P_LIMIT"),
+  );
 
 /** Returns a copy of a recap in which every hint has flags. The plan and the errors quote users and hosts, and so stay as they are. */
 export function recapWithFlags<T extends { readonly groups: readonly { readonly kind: string }[] }>(

@@ -8,7 +8,7 @@ from agent.phases import drain, stage
 from agent.python import guards
 from agent.release import built_on, running_jobs
 from agent.services import deadman, undo
-from agent.system import contents, files, full_disk, machine
+from agent.system import contents, files, machine
 
 # A failure stays the last run while these phases follow it, because they do not mend it.
 LATER_PHASES = {"prepare": ("secrets", "join", "disarm"), "join": ("activate", "disarm")}
@@ -149,7 +149,8 @@ def guard(doing, action, request):
         traceback.print_exc()
         doing.error = doing.error or "%s: %s" % (type(error).__name__, error)
     if doing.error and not had_error:
-        doing.error = full_disk.explained(doing.error, request.get("aiServicePath"))
+        from agent.system import write_check
+        doing.error += write_check.sizes_after(doing.error, request.get("aiServicePath"))
 
 
 held = []

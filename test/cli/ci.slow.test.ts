@@ -164,7 +164,7 @@ describe("fleet ci", () => {
     expect(readFileSync(join(folder, "args"), "utf8")).toMatch(
       /^preview --suppress-outputs --non-interactive --color never --stack prod --event-log \S+ --policy-pack p\n$/,
     );
-    expect(readFileSync(join(folder, "summary.md"), "utf8")).toContain("red, 1 change outside");
+    expect(readFileSync(join(folder, "summary.md"), "utf8")).toContain("red, changes outside");
   });
 
   it("after the merge, lists the differences from the reviewed preview", async () => {

@@ -91,7 +91,7 @@ function arrival(
       : "";
   return [
     { text: `joins as ${role}${plan.selfManaged ? ", once you install its folder" : ""}${unless}` },
-    ...installationChanges({ prepare, release: activate.release }, after.plan),
+    ...installationChanges(prepare, activate.release, after.plan),
   ];
 }
 

@@ -87,10 +87,7 @@ export function firstChanges({ prepare, activate }: Task, facts: Facts, plan: Fl
   const release =
     isNeeded(activate) && activate.spec.state === "present" ? activate.spec.release : undefined;
   if (!release && !isNeeded(prepare)) return [];
-  return installationChanges(
-    { prepare: prepare.spec, release, mayFilter: facts.firewall?.able },
-    plan,
-  );
+  return installationChanges(prepare.spec, release, plan, facts.firewall?.able);
 }
 
 /** Returns the section of what happens to the host's daemon. A takeover stops the old one, so it is a restart. */

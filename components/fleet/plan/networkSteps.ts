@@ -37,13 +37,9 @@ const ownerOf = ({ urn }: PlannedStep): string =>
 /**
  * Returns the entries of a fleet's steps. A step without words of its own is listed by its resource.
  * @param steps also has the resources that stay the same, because a new DNS name may lead to an old tunnel
- * @param announced has the features' own entries, which are not repeated
+ * @param hasPolicy is true if the plan has the policy's change already
  */
-export function networkEntries(
-  steps: readonly PlannedStep[],
-  announced: readonly PlanEntry[] = [],
-): PlanEntry[] {
-  const hasPolicy = announced.some(({ name }) => name === TAILNET_POLICY);
+export function networkEntries(steps: readonly PlannedStep[], hasPolicy = false): PlanEntry[] {
   const isAnnounced = (step: PlannedStep): boolean =>
     hasPolicy && typeOf(step) === "Acl" && step.op === "update";
   const isOfTunnel = ({ urn }: PlannedStep): boolean => /:(Node|Entry)Tunnel\$/.test(urn);

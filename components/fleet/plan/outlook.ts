@@ -8,7 +8,8 @@ import { type Notice } from "../report/notice";
 import { type Outcome, type OutcomeKind, allReasons } from "../report/outcome";
 import { type FleetPolicy, judge } from "../report/policy";
 import { type Recap } from "../report/report";
-import { forCommand, type RetryWith } from "../report/advice";
+import { type RetryWith } from "../report/advice";
+import { DETAILS_VARIABLE } from "../report/recapFile";
 import { foldStanding } from "../report/standing";
 import { awaitedJobLines } from "../report/awaitedJobs";
 import { renderText } from "../report/text";
@@ -51,12 +52,14 @@ export function renderRun(
   retryWith?: RetryWith,
   details = false,
 ): string {
-  const option = forCommand("--details", retryWith);
+  // Without the commands of `fleet`, the text is for Pulumi's own, which have no such flag.
+  const forCommand = (text: string): string =>
+    retryWith ? text : text.replace(/--details(?=\s+(shows|says)\b)/g, `${DETAILS_VARIABLE}=1`);
   if (recap.plan?.awaitsTrust && !details)
-    return `${beforeTrust(recap, recap.plan, width, option, retryWith).join("\n")}\n`;
-  const plan = recap.plan ? [...planLines(recap.plan, width, details, option), AFTER_UP] : [];
+    return forCommand(`${beforeTrust(recap, recap.plan, width, retryWith).join("\n")}\n`);
+  const plan = recap.plan ? [...planLines(recap.plan, width, details), AFTER_UP] : [];
   const rest = renderText(details ? recap : besidePlan(recap), width, retryWith, details);
-  return [...plan, rest].join("\n");
+  return forCommand([...plan, rest].join("\n"));
 }
 
 /** Returns whether a run is red only because no host has a recorded SSH key. Its other remarks can wait until they have. */
@@ -77,13 +80,12 @@ function beforeTrust(
   { light, groups }: Recap,
   plan: ChangePlan,
   width: number,
-  option: string,
   { trust = "npx fleet trust --all" }: Partial<RetryWith> = {},
 ): string[] {
   const entries = plan.entries.filter(({ section }) => section !== "unprobed");
   const count = groups.flatMap(({ kind, hosts }) => (kind === "untrusted" ? hosts : [])).length;
   return [
-    ...(entries.length > 0 ? planLines({ ...plan, entries }, width, false, option) : []),
+    ...(entries.length > 0 ? planLines({ ...plan, entries }, width) : []),
     `Fleet: ${light} (${counted(count, "untrusted host")}). To record the SSH keys: ${trust}`,
   ];
 }

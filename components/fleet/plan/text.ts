@@ -53,25 +53,19 @@ export function summarizePlan(plan: ChangePlan): string | undefined {
 /**
  * Returns the plan's lines. Statements about hosts are wrapped, but values are not, so that they can be searched and copied.
  * @param details shows every value and every changed line
- * @param option is what the reader has to add to the command to get those details
  */
-export function planLines(
-  plan: ChangePlan,
-  width: number,
-  details = false,
-  option = "--details",
-): string[] {
+export function planLines(plan: ChangePlan, width: number, details = false): string[] {
   const sections = (Object.keys(SECTIONS) as Section[]).flatMap((section) => {
     const all = plan.entries.filter((entry) => entry.section === section);
     if (all.length === 0) return [];
     const isWhole = details || NEVER_SHORTENED.includes(section);
     const blocks = groupBy(
-      isWhole ? all : foldVariants(all, option),
+      isWhole ? all : foldVariants(all),
       ({ hosts }) => hosts.join(),
       ([{ hosts }], entries) =>
         block(
           nameHosts(hosts, plan.hosts, isWhole || section === "inventory"),
-          changeLines(entries, width, details, option),
+          changeLines(entries, width, details),
           width,
         ),
     );
@@ -107,19 +101,14 @@ function nameHosts(hosts: readonly string[], fleet: readonly string[], isWhole: 
   return others.length === 0 ? `all ${hosts.length} hosts` : `all hosts except ${listed(others)}`;
 }
 
-function changeLines(
-  entries: readonly SharedChange[],
-  width: number,
-  details: boolean,
-  option: string,
-): string[] {
+function changeLines(entries: readonly SharedChange[], width: number, details: boolean): string[] {
   return entries
     .flatMap(({ hosts, name, text, lines = [] }) => {
       if (name === undefined) return hosts.length > 0 ? wrap(text, width - 4, "", "  ") : [text];
       const more = details ? 0 : lines.length - SHOWN_LINES;
       const shown =
         more > 1
-          ? [...lines.slice(0, SHOWN_LINES), `and ${more} more lines: ${option} shows all`]
+          ? [...lines.slice(0, SHOWN_LINES), `and ${more} more lines: --details shows all`]
           : lines;
       return [`${name}: ${text}`, ...shown.map((line) => `  ${line}`)];
     })
@@ -127,14 +116,14 @@ function changeLines(
 }
 
 /** Merges the entries of a value that differs from host to host, such as each host's own address. */
-function foldVariants(entries: readonly SharedChange[], option: string): SharedChange[] {
+function foldVariants(entries: readonly SharedChange[]): SharedChange[] {
   return groupBy(
     entries,
     ({ name, text }) => name ?? text,
     ([first], variants) => {
       if (variants.length <= SHOWN_VARIANTS || first.hosts.length === 0) return variants;
       const hosts = [...new Set(variants.flatMap((variant) => variant.hosts))].sort();
-      const text = `${first.text} (on ${first.hosts[0]}; ${option} shows the others)`;
+      const text = `${first.text} (on ${first.hosts[0]}; --details shows the others)`;
       return [{ ...first, hosts, text }];
     },
   ).flat();

@@ -1,7 +1,7 @@
 /** Chooses the command with which a recap ends. */
 
 import { matchesLimit, splitPatterns } from "../limit";
-import { withFlags, withOverrides, withVariables } from "../overrides";
+import { withFlags, withOverrides } from "../overrides";
 import { hostList } from "../../shared/hostList";
 import { type NextStep, type Recap } from "./report";
 import { shellWord } from "../../../hosts/shellWord";
@@ -27,10 +27,6 @@ const limitOf = ({ overrideLimit }: Pending): readonly string[] =>
   overrideLimit ?? splitPatterns(process.env["P2P_LIMIT"] ?? "");
 
 const PLAIN: RetryWith = { up: "pulumi up", outputs: "npx fleet outputs", isPulumi: true };
-
-/** Returns a fixed text about flags of `fleet up` in the terms of the command that has started the run. */
-export const forCommand = (hint: string, { isPulumi }: RetryWith = PLAIN): string =>
-  isPulumi ? withVariables(hint) : hint;
 
 /** Returns the recap's last words and a command for copying, or null if nothing is left to do. */
 export function adviceOf(

@@ -79,11 +79,7 @@ export function judge(
     const bounds = role === "voter" ? policy.voters : policy.workers;
     const count = (...kinds: OutcomeKind[]): number =>
       hosts.filter(({ kind }) => kinds.includes(kind)).length;
-    const check = (
-      share: Share,
-      counts: Readonly<Record<string, number>>,
-      cause?: string,
-    ): void => {
+    const check = (share: Share, counts: Readonly<Record<string, number>>, why?: string): void => {
       const found = Object.entries(counts).filter(([, number]) => number > 0);
       if (found.length === 0) return;
       const total = found.reduce((sum, [, number]) => sum + number, 0);
@@ -92,7 +88,7 @@ export function judge(
         clause(number, index === 0 ? ` of ${plural(hosts.length, role)}` : "", label),
       );
       const but = total > limit ? "but" : "and";
-      const end = cause ? `because ${cause}` : `${but} p2p:policy allows ${limit || "none"}`;
+      const end = why ? `because ${why}` : `${but} p2p:policy allows ${limit || "none"}`;
       const reason = `${parts.join(" and ")}, ${end}`;
       (total > limit ? broken : within).push(reason);
     };

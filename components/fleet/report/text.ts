@@ -10,7 +10,7 @@ import { groupBy } from "../../shared/groupBy";
 import { hostList } from "../../shared/hostList";
 import { describeTimes } from "./progress";
 import { describeVoters, type Recap } from "./report";
-import { adviceOf, forCommand, type RetryWith } from "./advice";
+import { adviceOf, type RetryWith } from "./advice";
 import { foldStanding } from "./standing";
 import { type Reason } from "./outcome";
 
@@ -62,8 +62,8 @@ export function renderText(
       recap.paid.map(({ hosts, since }) => `${named(hosts)}, pending since ${minute(since)}`),
       width,
     ),
-    ...codeLines(recap, width, details, retryWith),
-    ...notesOf(details ? whole : recap, width, details, retryWith),
+    ...codeLines(recap, width, details),
+    ...notesOf(details ? whole : recap, width, details),
     ...(advice === null ? [] : [...wrap(advice.text, width, "", ""), `  ${advice.command}`]),
   ];
   return `${lines.join("\n")}\n`;
@@ -92,32 +92,19 @@ function brief(recap: Recap): Recap {
 }
 
 /** Names the codes by which the manual explains the light, or with `details` gives their remedies. */
-function codeLines(
-  { conditions = [] }: Recap,
-  width: number,
-  details: boolean,
-  retryWith?: RetryWith,
-): string[] {
+function codeLines({ conditions = [] }: Recap, width: number, details: boolean): string[] {
   if (conditions.length === 0) return [];
   if (details)
     return [
       "Codes:",
-      ...conditions.flatMap(({ code, remedy }) =>
-        wrap(`${code}: ${forCommand(remedy, retryWith)}`, width, "  ", "    "),
-      ),
+      ...conditions.flatMap(({ code, remedy }) => wrap(`${code}: ${remedy}`, width, "  ", "    ")),
     ];
   const codes = conditions.map(({ code }) => code).join(", ");
   return wrap(`Codes: ${codes} (docs/troubleshoot/reasons.md)`, width, "", "  ");
 }
 
 /** Renders the notes. Notices come last, and are never left out to shorten the list. */
-function notesOf(
-  { notes, notices = [] }: Recap,
-  width: number,
-  details: boolean,
-  retryWith?: RetryWith,
-): string[] {
-  const option = forCommand("--details", retryWith);
+function notesOf({ notes, notices = [] }: Recap, width: number, details: boolean): string[] {
   const shown = details ? notes.length : shownOf(notes, SHOWN_GROUPS);
   const entries = [
     ...notes
@@ -125,7 +112,7 @@ function notesOf(
       .map(({ note, hosts }) =>
         details ? `${named(hosts)}: ${note}` : noteLine(note, hosts, width),
       ),
-    ...(shown < notes.length ? [`and ${notes.length - shown} more: ${option} shows all`] : []),
+    ...(shown < notes.length ? [`and ${notes.length - shown} more: --details shows all`] : []),
     ...notices,
   ];
   if (entries.length === 0) return [];

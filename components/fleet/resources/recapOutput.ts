@@ -4,7 +4,7 @@ import { writeFileSync } from "node:fs";
 import * as pulumi from "@pulumi/pulumi";
 import { recapVariable, wantsDetails, isRunByFleet } from "../report/recapFile";
 import { type RunRecap } from "../report/commits";
-import { recapWithFlags } from "../overrides";
+import { recapWithFlags, withVariables } from "../overrides";
 import { type Scope } from "../run/fleetConfig";
 import { stackRun } from "./stackRun";
 import { wrap } from "../../shared/columns";
@@ -23,8 +23,12 @@ export function writeRecap(recap: RunRecap, outputs: CommonOutputs, { parent }: 
   const file = process.env[recapVariable(pulumi.runtime.isDryRun() ? "preview" : "up")];
   const isOnly = stackRun().names.size <= 1;
   if (file && isOnly) return writeFileSync(file, JSON.stringify(recap), { mode: 0o600 });
+  const conditions = recap.conditions?.map((one) => ({
+    ...one,
+    remedy: withVariables(one.remedy),
+  }));
   const text = renderRun(
-    isRunByFleet() ? recapWithFlags(recap) : recap,
+    isRunByFleet() ? recapWithFlags(recap) : { ...recap, conditions },
     WIDTH,
     undefined,
     wantsDetails(),

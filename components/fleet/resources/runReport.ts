@@ -36,7 +36,7 @@ import { failRun, logError } from "./stackRun";
 import { makePlan } from "../plan/makePlan";
 import { missingCommitNotices } from "../plan/resources/missingCommit";
 import { announcedChanges, leaveOut, logWarnings } from "../plan/resources/previewLog";
-import { networkEntries } from "../plan/networkSteps";
+import { networkEntries, TAILNET_POLICY } from "../plan/networkSteps";
 import { awaitsTrust } from "../plan/outlook";
 import { stepEntries } from "../plan/steps";
 import { type ChangePlan } from "../plan/types";
@@ -159,7 +159,8 @@ async function endPreview(
   if (!start.config.probe)
     leaveOut("the hosts", "p2p:probe is off; fleet diff shows what a commit changes there");
   const announced = announcedChanges();
-  const plan = makePlan(start, end, outputs, [...announced, ...networkEntries(steps, announced)]);
+  const hasPolicy = announced.some(({ name }) => name === TAILNET_POLICY);
+  const plan = makePlan(start, end, outputs, [...announced, ...networkEntries(steps, hasPolicy)]);
   const values = plan.entries.flatMap(({ name, text }) => (name ? `${name}: ${text}` : []));
   logWarnings(end.outcomes, [...plan.coveredNotes, ...values]);
   return {

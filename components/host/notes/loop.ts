@@ -89,5 +89,5 @@ export function loopNotes(
       : []),
     ...(commands ? [`To end it, run there: ${commands}`] : []),
   ];
-  return [{ text: sentences.join(". "), short: `${sentences[0]}; P2P_DETAILS=1 says more` }];
+  return [{ text: sentences.join(". "), short: `${sentences[0]}; --details says more` }];
 }

@@ -56,6 +56,18 @@ def try_write(folder: str) -> str | None:
     return None
 
 
+def sizes_after(error: str, checkout: str | None) -> str:
+    """Names the folders that a run writes to, and their disks' sizes, if it has lacked space."""
+    if os.strerror(errno.ENOSPC) not in error:
+        return ""
+    disks = {path: os.statvfs(path) for path in (BASE, checkout) if path and os.path.isdir(path)}
+    return "".join(
+        f"; the disk of {path} has {disk.f_bavail * disk.f_frsize >> 20} of "
+        f"{disk.f_blocks * disk.f_frsize >> 20} MiB free"
+        for path, disk in disks.items()
+    )
+
+
 def set_marker(marker_dir: str, name: str, cause: str | None) -> None:
     for one in CAUSES.values():
         marker = mark_of(marker_dir, name, one)

@@ -11,13 +11,14 @@ import private  # noqa: F401
 # isort: split
 from agent import main
 from agent.journal import Run
+from agent.paths import BASE
 
-MEGABYTES = {"/": (3, 2000), "/data": (90_000, 100_000)}
+MEBIBYTES = {BASE: (3, 2000), "/data/r": (90_000, 100_000)}
 
 
-def statvfs(mount):
-    free, total = MEGABYTES[mount]
-    return SimpleNamespace(f_frsize=10**6, f_bavail=free, f_blocks=total)
+def statvfs(folder):
+    free, total = MEBIBYTES[folder]
+    return SimpleNamespace(f_frsize=1 << 20, f_bavail=free, f_blocks=total)
 
 
 def error_after(number):
@@ -25,18 +26,18 @@ def error_after(number):
         raise OSError(number, os.strerror(number))
 
     run = Run("prepare", "h1")
-    with mock.patch("os.statvfs", statvfs), mock.patch("os.path.ismount", MEGABYTES.__contains__):
+    with mock.patch("os.statvfs", statvfs), mock.patch("os.path.isdir", MEBIBYTES.__contains__):
         main.guard(run, lambda run, _: run.step("venv", write), {"aiServicePath": "/data/r"})
         main.guard(run, lambda *_: None, {})
     return run.verdict()["error"]
 
 
 class FullDisk(unittest.TestCase):
-    def test_each_disk_is_named_once_with_its_folders(self):
-        self.assertRegex(
+    def test_each_disk_is_named_once_with_its_size(self):
+        self.assertEqual(
             error_after(errno.ENOSPC),
-            r"^venv: [^(]* \(/ has 3 of 2,000 MB free, for \S+/ringrift-p2p and /var; "
-            r"/data has 90,000 of 100,000 MB free, for /data/r\)$",
+            f"venv: [Errno 28] No space left on device; the disk of {BASE} has 3 of 2000 MiB free; "
+            "the disk of /data/r has 90000 of 100000 MiB free",
         )
 
     def test_another_error_stays_as_it_is(self):

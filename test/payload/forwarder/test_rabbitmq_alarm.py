@@ -17,7 +17,7 @@ class Alarm(unittest.TestCase):
         fleet = mock.Mock()
         fleet.name = b"a"
         link = RabbitLink(fleet, "mq")
-        link.is_logged_in = True
+        link.is_logged_in, link._message = True, None
         link.connected("rabbitmq")
         link.received(SimpleNamespace(name="Connection.Blocked", reason="low on disk"))
         self.assertIn("low on disk", link.problem)

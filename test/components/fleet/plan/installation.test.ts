@@ -34,8 +34,8 @@ it("names services, ports and packages once for alike hosts, also in the comment
     [
       "First installations: h1, h2, h3: install",
       "services under systemd: the daemon, forwarder (proxy between the daemons), copier (copies files between hosts)",
-      "firewall closes ports 4321, 7947, 8766, 8770, 8771, 8772, 8779, 8790 to everybody except the host itself, the tailnet, hosts of the fleet, 198.51.100.9",
-      "system packages, where missing: git, nftables, python3, python3-pip, python3-venv, rsync",
+      "firewall closes ports 4321, 7947, 8766, 8770, 8771, 8772, 8779, 8790 to everybody except the host itself, the tailnet, 198.51.100.9, hosts of the fleet",
+      "system packages, where missing: python3, python3-pip, python3-venv, git, nftables, rsync",
       "h1: service training-loop: /opt/ringrift-p2p/venv/bin/python scripts/master_loop.py ",
     ].join(" "),
   );
@@ -59,7 +59,7 @@ it("promises no closed port where there will be no rules", async () => {
     name === "h3" ? { firewall: { ...firewall, managers: [] } } : {};
   const text = await screen();
   expect(text).toMatch(/ h2: firewall: no rules of ours/);
-  expect(text).toMatch(/ h3: firewall: this container is not allowed to set rules/);
+  expect(text).toMatch(/ h3: firewall: this container cannot set rules/);
   expect(text.match(/firewall closes/g)).toHaveLength(1);
 });
 

@@ -132,12 +132,8 @@ it("compares policies by their meaning, and names the other sections that change
 it("shows the policy's text only if the tailnet's feature has not announced the change", () => {
   const urn = urnOf("Tailnet", "Acl", "policy");
   const step = { op: "update", urn, before: { acl: "a\n" }, after: { acl: "b\n" } };
-  const announced = policyChanges("{}", '{"groups": {"group:a": ["b"]}}').map((change) => ({
-    ...change,
-    section: "outside" as const,
-    hosts: [],
-  }));
+  const announced = policyChanges("{}", '{"groups": {"group:a": ["b"]}}');
   expect(networkEntries([step])).toMatchObject([{ name: "tailnet policy's text" }]);
-  expect(networkEntries([step], announced)).toEqual([]);
+  expect(networkEntries([step], true)).toEqual([]);
   expect(announced[0]?.lines?.join()).toContain("group:a");
 });
