@@ -51,6 +51,13 @@ export function withFlags(hint: string): string {
     });
 }
 
+/** Is the reverse of `withFlags`, for a remedy that is shown by Pulumi's own commands, which lack these flags. */
+export const withVariables = (remedy: string): string =>
+  SWITCHES.reduce(
+    (text, name) => text.replaceAll(flagOf(name), `${name}=true`),
+    remedy.replaceAll("--limit", "P2P_LIMIT"),
+  );
+
 /** Returns a copy of a recap in which every hint has flags. The plan and the errors quote users and hosts, and so stay as they are. */
 export function recapWithFlags<T extends { readonly groups: readonly { readonly kind: string }[] }>(
   recap: T,

@@ -36,13 +36,14 @@ export function summarizePlan(plan: ChangePlan): string | undefined {
     "values",
   ).filter((host) => !leaving.includes(host));
   const countIn = (wanted: Section) => entries.filter(({ section }) => section === wanted).length;
-  const outside = entries.filter(
+  // These are not counted, because only a preview sees the keys and rules that a change needs, and `fleet diff` does not.
+  const hasOutside = entries.some(
     ({ section, hosts }) => section === "outside" || (section === "irreversible" && !hosts.length),
   );
   const parts = [
     changing.length > 0 && `${counted(changing.length, "host")} to change`,
     leaving.length > 0 && `${counted(leaving.length, "host")} to leave`,
-    outside.length > 0 && `${counted(outside.length, "change")} outside the hosts`,
+    hasOutside && "changes outside the hosts",
     countIn("settings") > 0 && counted(countIn("settings"), "other setting"),
     countIn("leftOut") > 0 && `${counted(countIn("leftOut"), "part")} not checked`,
   ];
