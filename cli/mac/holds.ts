@@ -14,6 +14,7 @@ export const FLEET_HOLDS: readonly string[] = [
   "no-canary",
   "partial-run",
   "pulumi-failed",
+  "rolled-back-meanwhile",
   "rollout-stopped",
   "splits-fleet",
   "voters-unsafe",

@@ -1,6 +1,6 @@
 /** Judges by `p2p:policy` how many hosts may be missing or failed before the run fails. */
 
-import { CODE_REJECTED, ROLLOUT_STOPPED } from "../rollout/holds";
+import { CODE_REJECTED, ROLLED_BACK, ROLLOUT_STOPPED } from "../rollout/holds";
 import { plural } from "./amounts";
 import { type Outcome, type OutcomeKind } from "./outcome";
 import { type Light, type Notice } from "./notice";
@@ -61,6 +61,7 @@ function clause(count: number, whole: string, label: string): string {
 /** Returns why the rollout has stopped, if that is what holds all these hosts. Another policy would not change that. */
 function stopOf(held: readonly Pick<Outcome, "code">[]): string | undefined {
   const codes = held.map(({ code }) => code);
+  if (codes.includes(ROLLED_BACK.code)) return "somebody has rolled back";
   if (!codes.every((code) => code === CODE_REJECTED.code || code === ROLLOUT_STOPPED.code))
     return undefined;
   return codes.includes(CODE_REJECTED.code)

@@ -73,6 +73,7 @@ export const VOTE_NEEDED = condition({
 export const ROLLED_BACK = condition({
   code: "rolled-back-meanwhile",
   light: "red",
+  scope: "restart",
   text: "Somebody has run fleet rollback during this run.",
   remedy: "run fleet rollback again, for the hosts that this run has changed since",
 });

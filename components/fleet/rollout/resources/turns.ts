@@ -11,7 +11,7 @@ import { type Trials } from "../trials";
 import { VoterWatch } from "../voterWatch";
 import { type Wave } from "../waves";
 import { type CommandDecision } from "../../commandDecision";
-import { CODE_REJECTED, ROLLOUT_STOPPED, UNPREPARED, VOTE_NEEDED } from "../holds";
+import { CODE_REJECTED, ROLLED_BACK, ROLLOUT_STOPPED, UNPREPARED, VOTE_NEEDED } from "../holds";
 import { hold } from "../../conditions/hold";
 import { type HostRun, LEFT_OUT } from "./hostRun";
 import { runProgress } from "../../resources/progress";
@@ -213,7 +213,7 @@ export class Turns {
   private stopRefusal({ name }: HostRun, wave: Wave): CommandDecision | undefined {
     const { rolledBackOn } = this.options.watch ?? {};
     if (rolledBackOn !== undefined)
-      return hold(ROLLOUT_STOPPED, `${rolledBackOn} has recorded a rollback during this run`);
+      return hold(ROLLED_BACK, `${rolledBackOn} has recorded a rollback during this run`);
     const isHeld = wave !== "paths" || this.trials.needsCanary(name);
     return this.stopped !== undefined && isHeld ? hold(ROLLOUT_STOPPED, this.stopped) : undefined;
   }
