@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import argparse
 import contextlib
+import functools
 import json
 import os
 import signal
@@ -114,10 +115,11 @@ def accept_deletion(trash: Trash) -> None:
     print(f"the deletion of {names}; what {trash.path_of(DELETED)} keeps of it can now expire")
 
 
-def exit_on_signal(number: int, _frame: object) -> None:
+def exit_on_signal(command: str, number: int, _frame: object) -> None:
     for pid in list(Source.running):
         end_group(pid)
-    sys.exit(128 + number)
+    # SIGTERM is the service's ordinary end. Any other command has been cut short.
+    sys.exit(0 if command == "run" and number == signal.SIGTERM else 128 + number)
 
 
 def main(argv: list[str]) -> None:
@@ -140,7 +142,7 @@ def main(argv: list[str]) -> None:
     sender.add_argument("words", nargs="+")
     options = parser.parse_args(argv)
     for number in (signal.SIGTERM, signal.SIGINT, signal.SIGHUP):
-        signal.signal(number, exit_on_signal)
+        signal.signal(number, functools.partial(exit_on_signal, options.command))
     os.umask(0o022)
     try:
         host = Host(os.path.dirname(os.path.abspath(sys.argv[0])))

@@ -135,6 +135,16 @@ describe("from the leader", () => {
     await eventually(async () => fs.readdirSync(w.path("models")).length === 1 || undefined);
   });
 
+  it("ends with success when its supervisor stops it", async () => {
+    const { l, w } = (await startNodes("l", "w")).all;
+    l.write(MODEL, "model");
+    w.follow(MODELS);
+    const copier = w.start();
+    await w.gets(MODEL, "model");
+    await end(copier);
+    expect(copier.exitCode).toBe(0);
+  });
+
   it("stops at the disk limit, and says so", async () => {
     const { l, w } = (await startNodes("l", "w")).all;
     l.write(MODEL, "model");
