@@ -53,7 +53,7 @@ export function logsText(lines: number, follows: boolean, service?: string): str
     ...(service === undefined ? [] : [check]),
     `set --`,
     `if [ "$(id -u)" != 0 ] && ${SUDO} true 2>/dev/null; then set -- ${SUDO}; fi`,
-    `if [ -e ${UNIT_PATH} ]; then exec "$@" journalctl --no-pager --quiet --lines=${lines}${follows ? " --follow" : ""} ${units}; fi`,
+    `if [ -e ${UNIT_PATH} ]; then exec "$@" journalctl --no-pager --quiet --all --lines=${lines}${follows ? " --follow" : ""} ${units}; fi`,
     `if [ -d ${LOG_DIR} ]; then exec "$@" tail -n ${lines}${follows ? " -F" : ""} ${LOG_DIR}/${name}.log; fi`,
     `echo "there are no logs of the P2P daemon: fleet up has not set up this host" >&2`,
     `exit 1`,

@@ -51,6 +51,10 @@ describe("logsText", () => {
     expect(logsText(7, true)).toContain("tail -n 7 -F");
     expect(logsText(7, false)).not.toMatch(/--follow| -F/);
   });
+
+  it("asks the journal for lines with a progress bar or half a character too", () => {
+    expect(logsText(7, false)).toMatch(/journalctl [^;]*--all /);
+  });
 });
 
 describeUnless(NEEDS_LINUX)("new SSH host keys", () => {
