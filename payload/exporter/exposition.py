@@ -35,7 +35,7 @@ METRICS = {
     "p2p_gpus_expected": "NVIDIA GPUs that the inventory lists",
     "p2p_gpus_found": "GPUs that nvidia-smi finds; absent while it gives no list",
     "p2p_gpu_error_info": "Why the GPU check fails; only present while it does",
-    "p2p_jobs": "Running jobs, as the daemon counts them",
+    "p2p_jobs": "Running jobs: those found on the host, or the daemon's count if that is higher",
     "p2p_gpu_used_percent": "Utilization of the busiest GPU; absent without one",
     "p2p_gpu_memory_used_percent": "GPU memory in use; absent without a GPU",
     "p2p_memory_used_percent": "Memory in use, as the daemon sees it",

@@ -10,7 +10,7 @@ from typing import Any
 from agent.facts import newest, workload
 from agent.network import ports
 from agent.phases import drain
-from agent.release import health
+from agent.release import health, running_jobs
 from exporter.daemon_watch import DaemonWatch
 
 # The search for the newest output files reads at most this many directory entries.
@@ -21,11 +21,10 @@ SEARCH_INTERVAL_SECONDS = 60
 def samples_of(work: dict[str, Any], is_drained: bool) -> list[tuple[str, dict[str, str], Any]]:
     """Turns the result of `workload.describe` into samples."""
     # A drain excuses only a host without a job, because the job that it waits for may hang.
-    has_job = bool(work["selfplayJobs"] or work["trainingJobs"])
+    has_job = any(work[kind + "Jobs"] for kind in workload.JOB_KINDS)
     limits, takes_work = work["limits"], has_job or not (is_drained or drain.has_lease())
     return [
-        ("p2p_jobs", {"kind": "selfplay"}, work["selfplayJobs"]),
-        ("p2p_jobs", {"kind": "training"}, work["trainingJobs"]),
+        *[("p2p_jobs", {"kind": kind}, work[kind + "Jobs"]) for kind in workload.JOB_KINDS],
         ("p2p_gpu_used_percent", {}, work["gpuPercent"]),
         ("p2p_gpu_memory_used_percent", {}, work["gpuMemoryPercent"]),
         ("p2p_memory_used_percent", {}, work["memoryPercent"]),
@@ -68,7 +67,8 @@ class WorkWatch:
             self._inspect(daemon)
         environment = workload.with_env_file(self._environment, daemon["folder"])
         answers = {"health": daemon["health"], "self": self._node_info}
-        work = workload.describe(answers, environment, self._inventory_entry)
+        jobs = running_jobs.with_evaluation()
+        work = workload.describe(answers, environment, self._inventory_entry, jobs)
         is_drained = os.path.exists(drain.OPERATOR_FILE)
         return samples_of(work, is_drained) + self._search(daemon["folder"])
 

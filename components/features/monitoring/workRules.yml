@@ -40,7 +40,7 @@ groups:
         for: "@STALLED_SECONDS@s"
         labels: { severity: warning, scope: node }
         annotations:
-          summary: "the daemon counts {{ $value }} jobs while the GPU is below @STALLED_PERCENT@ %"
+          summary: "{{ $value }} jobs run while the GPU is below @STALLED_PERCENT@ %"
       # A leader without any such file has waited since its daemon's start. p2p_drained shows that its exporter looks for files.
       - record: p2p:result_age_seconds
         expr: >-

@@ -11,9 +11,17 @@ export function idleTraining(
   gpuPercent: number | null | undefined,
 ): RunningJob[] {
   if ((gpuPercent ?? Infinity) >= GPU_STALLED_PERCENT) return [];
-  return jobs.filter(({ kind, ageSeconds }) => kind === "training" && ageSeconds > LOADING_SECONDS);
+  const old = jobs.filter((job) => job.kind === "training" && job.ageSeconds > LOADING_SECONDS);
+  // A training that a person has started is not ended along with the daemon's.
+  const daemons = old.filter(({ endsWithDaemon }) => endsWithDaemon);
+  return daemons.length > 0 ? daemons : old;
 }
 
-/** A process that hangs may never run its handler for SIGTERM. */
-export const killCommand = (jobs: readonly RunningJob[]): string =>
-  `kill -9 ${jobs.map(({ pid }) => pid).join(" ")}`;
+/**
+ * Returns the command that ends these jobs with their workers, which would outlive them. It names each process, because
+ * a job shares its process group with the daemon. A process that hangs may never run its handler for SIGTERM.
+ */
+export function killCommand(jobs: readonly RunningJob[]): string {
+  const pids = new Set(jobs.flatMap(({ pid, workers = [] }) => [pid, ...workers]));
+  return `kill -9 ${[...pids].join(" ")}`;
+}

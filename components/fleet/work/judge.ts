@@ -4,7 +4,7 @@
  */
 
 import { type Facts } from "../../host/facts";
-import { evaluationsOf } from "../../host/facts/jobs";
+import { type RunningJob } from "../../host/facts/jobs";
 import { type WorkFact } from "../../host/facts/work";
 import { type NoWorkCause, type WorkLimits, type WorkStatus } from "./types";
 
@@ -45,26 +45,22 @@ export function judgeWork(
   const causes = causesOf(facts.work, limits).filter(
     ({ kind }) => isExpected || kind !== "memory-installed",
   );
+  const hasJob = Boolean(jobCount(figures) || facts.runningJobs?.length);
   return {
     ...figures,
     limits,
     causes,
-    idle:
-      jobCount(figures) === 0 &&
-      evaluationsOf(facts).length === 0 &&
-      (figures.gpuPercent ?? 0) < GPU_IDLE_PERCENT,
+    idle: !hasJob && jobCount(figures) !== null && (figures.gpuPercent ?? 0) < GPU_IDLE_PERCENT,
     // A drain excuses only a host without a job, because the job that it waits for may hang.
-    excused: facts.drain && !jobCount(figures) ? "drained" : isExpected ? null : switchedOff,
+    excused: facts.drain && !hasJob ? "drained" : isExpected ? null : switchedOff,
   };
 }
 
-/** Returns the number of a node's jobs, or null if the daemon reports no counts. */
-export function jobCount({
-  selfplayJobs,
-  trainingJobs,
-}: Pick<WorkStatus, "selfplayJobs" | "trainingJobs">): number | null {
-  if (selfplayJobs === null && trainingJobs === null) return null;
-  return (selfplayJobs ?? 0) + (trainingJobs ?? 0);
+/** Returns the number of a node's jobs, or null if none is seen and the daemon reports no counts. */
+export function jobCount(work: Pick<WorkStatus, `${RunningJob["kind"]}Jobs`>): number | null {
+  const { selfplayJobs, trainingJobs, evaluationJobs = 0, otherJobs = 0 } = work;
+  const total = (selfplayJobs ?? 0) + (trainingJobs ?? 0) + evaluationJobs + otherJobs;
+  return total === 0 && selfplayJobs === null && trainingJobs === null ? null : total;
 }
 
 /** The leader hands out jobs by its own settings. Over a lower limit of its own, a node reports itself as unhealthy. */

@@ -42,6 +42,8 @@ export function describeJobCounts(work: WorkStatus): string {
   const counts = [
     work.selfplayJobs ? `${work.selfplayJobs} selfplay` : "",
     work.trainingJobs ? `${work.trainingJobs} training` : "",
+    work.evaluationJobs ? `${work.evaluationJobs} evaluation` : "",
+    work.otherJobs ? `${work.otherJobs} other` : "",
   ];
   return counts.filter(Boolean).join(", ") || "no jobs";
 }

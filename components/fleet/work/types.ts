@@ -20,6 +20,9 @@ export interface WorkLimits {
 export interface WorkStatus {
   readonly selfplayJobs: number | null;
   readonly trainingJobs: number | null;
+  readonly evaluationJobs?: number | undefined;
+  /** Counts processes such as tournaments and exports. */
+  readonly otherJobs?: number | undefined;
   /** The use of the busiest GPU, or null without a GPU. */
   readonly gpuPercent: number | null;
   readonly gpuMemoryPercent: number | null;

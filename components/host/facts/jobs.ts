@@ -16,6 +16,8 @@ const job = z.object({
   accounted: z.boolean(),
   /** A restart of the daemon ends it. */
   endsWithDaemon: z.boolean(),
+  /** The IDs of all processes below a training. */
+  workers: list(count.min(2), 512).optional(),
 });
 
 export const jobsFact = list(job, 64).optional();
@@ -57,7 +59,7 @@ export function describeJobs(jobs: readonly RunningJob[]): string {
   return shown.join(", ") + (more > 0 ? ` and ${more} more` : "");
 }
 
-/** Names the evaluations, which the daemon does not count, and the jobs and claims that nobody will report. */
+/** Names the evaluations, and the jobs and claims that nobody will report. */
 export function jobRemarks(facts: JobFacts): string[] {
   const strays = (facts.runningJobs ?? []).filter(({ accounted }) => !accounted);
   const claims = (facts.leftClaims ?? []).map(({ kind, workId }) => `${kind} ${workId}`);

@@ -12,6 +12,8 @@ export const workFact = z
   .object({
     selfplayJobs: count.nullable(),
     trainingJobs: count.nullable(),
+    evaluationJobs: count.optional(),
+    otherJobs: count.optional(),
     gpuPercent: percent,
     gpuMemoryPercent: percent,
     cpuPercent: percent,

@@ -12,7 +12,9 @@ from agent.system import inspection
 # Importing `typing` at run time would slow down every status query.
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from typing import Any
+    from typing import Any, Sequence
+
+    from agent.release.running_jobs import Job
 
 # Maps each resource limit of the daemon to (environment variable, default, maximum).
 LIMITS = {
@@ -20,6 +22,8 @@ LIMITS = {
     "memoryPercent": ("RINGRIFT_P2P_MEMORY_WARNING_THRESHOLD", 75, 75),
     "minMemoryGb": ("RINGRIFT_P2P_MIN_MEMORY_GB", 64, None),
 }
+REPORTED_KINDS = ("selfplay", "training")
+JOB_KINDS = (*REPORTED_KINDS, "evaluation", "other")
 COORDINATOR_VARIABLE = "RINGRIFT_IS_COORDINATOR"
 FLAGS = {"1": True, "true": True, "yes": True, "0": False, "false": False, "no": False}
 ENV_FILE_BYTES = 1 << 16
@@ -118,8 +122,24 @@ def claim_processes() -> int:
     return training + running_jobs.is_transferring()
 
 
+def job_counts(jobs: Sequence[Job], report: dict[str, Any]) -> dict[str, int | None]:
+    """
+    Counts the host's jobs by kind. A job that we see counts, whatever /health reports. The daemon's
+    number can only add to that, because it also knows programs that we do not recognise.
+    """
+    counts = {}
+    for kind in JOB_KINDS:
+        seen, reported = sum(job["kind"] == kind for job in jobs), count(report.get(kind + "_jobs"))
+        is_unknown = not seen and reported is None and kind in REPORTED_KINDS
+        counts[kind + "Jobs"] = None if is_unknown else max(seen, reported or 0)
+    return counts
+
+
 def describe(
-    answers: dict[str, Any], environment: dict[str, str], entry: dict[str, Any]
+    answers: dict[str, Any],
+    environment: dict[str, str],
+    entry: dict[str, Any],
+    jobs: Sequence[Job] = (),
 ) -> dict[str, Any]:
     """
     Summarizes jobs, resource usage and limits. `answers` has the daemon's /health response and the
@@ -131,8 +151,7 @@ def describe(
     name = str(self_status.get("gpu_name")).upper()
     is_measured = has_gpu and "MPS" not in name and "APPLE" not in name
     return {
-        "selfplayJobs": count(report.get("selfplay_jobs")),
-        "trainingJobs": count(report.get("training_jobs")),
+        **job_counts(jobs, report),
         "gpuPercent": percent(report.get("gpu_percent")) if is_measured else None,
         "gpuMemoryPercent": percent(report.get("gpu_memory_percent")) if is_measured else None,
         "cpuPercent": percent(report.get("cpu_percent")),
@@ -152,7 +171,8 @@ def fact(
 ) -> dict[str, Any]:
     """Returns the full workload report. `pids` are the processes on the daemon's port."""
     folder = request["aiServicePath"]
-    found = describe(answers, with_env_file(process_environment(pids), folder), request["work"])
+    environment = with_env_file(process_environment(pids), folder)
+    found = describe(answers, environment, request["work"], running_jobs.with_evaluation())
     found["agesEstimated"] = False
     for kind in newest.KINDS:
         search = newest.Search(folder, kind, PROBE_BUDGET)

@@ -1,9 +1,9 @@
 """
 Finds the jobs that run on this host, and delays a restart of the daemon while one is training.
 
-Jobs are found in the process table. The daemon's own counts are only a hint: they are cached, and
-include every process that has `train_` somewhere in its command line. An evaluation has no process,
-and is known only by its claim.
+Jobs are found in the process table. The daemon's own counts are only a hint: they are cached,
+include every process that has `train_` in its command line, and miss a training from the queue. An
+evaluation has no process, and is known only by its claim.
 """
 
 from __future__ import annotations
@@ -35,11 +35,12 @@ if TYPE_CHECKING:
         program: str
         accounted: bool
         endsWithDaemon: bool
+        workers: list[int]  # These are the descendants of a training, which ending it has to end.
 
 
 DAEMON = "p2p_orchestrator"
 DRAIN_OWNER = "restart"
-MAX_JOBS = 64
+MAX_JOBS, MAX_WORKERS = 64, 512
 
 POLL_SECONDS = 1
 # After training, the daemon gets time to upload the model and to report it to the leader.
@@ -133,7 +134,15 @@ def job_of(pid: int, names: list[str], daemons: set[int]) -> Job | None:
         "accounted": under_daemon,
         # At its start, the daemon kills jobs whose parent is process 1.
         "endsWithDaemon": under_daemon or ancestors[:1] == [1] or bool(descent.daemon_of(pid)),
+        "workers": [],
     }
+
+
+def descendants_of(pid: int, parents: dict[int, int | None]) -> list[int]:
+    family = [pid]
+    for member in family:
+        family += [child for child in parents if parents[child] == member and child != pid]
+    return family[1:]
 
 
 def fact() -> list[Job]:
@@ -148,6 +157,10 @@ def fact() -> list[Job]:
         return parent is not None and parent["kind"] == job["kind"]
 
     main_jobs = [job for job in jobs.values() if not is_worker(job)]
+    trainings = [job for job in main_jobs if job["kind"] == "training"]
+    parents = {pid: inspection.stat_of(pid)[0] for pid in programs} if trainings else {}
+    for job in trainings:
+        job["workers"] = descendants_of(job["pid"], parents)[:MAX_WORKERS]
     main_jobs.sort(key=lambda job: (job["kind"] != "training", job["startedAt"], job["pid"]))
     return main_jobs[:MAX_JOBS]
 
@@ -183,10 +196,12 @@ def as_job(claim: claims.Claim) -> Job:
         **times_of(claim["beganAt"]),
         "accounted": True,
         "endsWithDaemon": True,
+        "workers": [],
     }
 
 
 def with_evaluation() -> list[Job]:
+    """Lists all jobs of this host, for status, `fleet why`, the metrics and the rollout."""
     claim = claimed_job()
     evaluations = [as_job(claim)] if claim and claim["kind"] == "evaluation" else []
     return [*evaluations, *fact()][:MAX_JOBS]

@@ -77,6 +77,11 @@ class Finding(Host):
         )
         self.assertNotIn("planted", str(jobs))
 
+    def test_a_training_has_all_its_descendants_as_workers_and_no_other_process(self):
+        spawned = (22, 21, [PYTHON, "-c", "from multiprocessing.spawn import spawn_main"])
+        self.table = [DAEMON, SELFPLAY, TRAINING, (21, 20, TRAINING[2]), spawned, (23, 10, ["aws"])]
+        self.assertEqual(running_jobs.fact()[0]["workers"], [21, 22])
+
     def test_tells_orphans_and_manual_runs_from_the_daemons_jobs(self):
         train = ["python3", "scripts/train_nnue.py"]
         self.table = [DAEMON, TRAINING, (40, 1, train), (50, 1, ["tmux"]), (51, 50, train)]

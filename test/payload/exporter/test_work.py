@@ -182,6 +182,21 @@ class Figures(InFolder):
             text = exposition.render(work_watch.samples_of(work, False))
             self.assertIn(f'p2p_work_expected{{kind="training"}} {jobs}', text)
 
+    def test_a_job_that_we_see_counts_whatever_the_daemon_says(self):
+        self.patch(work_watch.drain, "has_lease", lambda: True)
+        self.patch(work_watch.WorkWatch, "_inspect")
+        self.patch(work_watch.WorkWatch, "_search", lambda *_: [])
+        self.patch(os, "environ", {"GPUS": "1"})
+        for kind in ("training", "selfplay", "evaluation", "other"):
+            self.patch(workload.running_jobs, "with_evaluation").return_value = [{"kind": kind}]
+            for said in ({}, {"selfplay_jobs": 0, "training_jobs": 0}):
+                daemon = mock.Mock(
+                    answering={"health": said, "startedAt": 5, "folder": self.folder}
+                )
+                lines = exposition.render(work_watch.WorkWatch(daemon).look()).splitlines()
+                self.assertIn(f'p2p_jobs{{kind="{kind}"}} 1', lines)
+                self.assertIn('p2p_work_expected{kind="training"} 1', lines)
+
     def test_a_long_stall_is_exported_while_it_is_recent(self):
         self.patch(stall_watch.observed, "OBSERVER", self.folder)
         place = 'p2p_long_stall_info{program="loop",what="scan in a.py"} 1'
@@ -203,6 +218,7 @@ class Figures(InFolder):
         self.write("models/best.pth", 60)
         self.patch(work_watch.drain, "OPERATOR_FILE", self.folder + "/drain")
         self.patch(work_watch.ports, "holders", lambda _: [])
+        self.patch(workload.running_jobs, "with_evaluation", list)
         self.patch(workload, "process_environment", lambda _: {DISK: "80"})
         status = self.patch(work_watch.health, "status_fact")
         status.side_effect = lambda *_, answers: answers.update({"self": {"memory_gb": 32}})

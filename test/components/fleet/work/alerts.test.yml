@@ -70,7 +70,7 @@ tests:
         exp_alerts:
           - exp_labels: { node: v1, severity: warning, scope: node }
             exp_annotations:
-              summary: the daemon counts 3 jobs while the GPU is below 5 %
+              summary: 3 jobs run while the GPU is below 5 %
               runbook_url: https://example.com/r#jobsstalled
       - { eval_time: 14m, alertname: JobsStalled, exp_alerts: [] }
 
