@@ -26,7 +26,7 @@ from typing import IO, Any
 from agent.facts import code_faults
 from agent.paths import CURRENT, SWITCH_JOURNAL, SWITCH_TRIAL
 from agent.release import daemon_env
-from agent.services import service_record
+from agent.services import job_score, service_record
 from agent.system import mounts
 from forwarder import atomic
 from forwarder.leader import fence, leader_start, start_hold, tenure
@@ -41,8 +41,6 @@ POLL_SECONDS = 1
 FENCE_POLLS = 4
 FENCED = "fenced by p2p:failover: this leader hears neither a quorum of the voters nor its standby"
 TAIL_BYTES = 4096
-# The OOM killer should pick this service before those that keep the host reachable.
-OOM_SCORE = "500"
 
 
 class Stopped(BaseException):
@@ -253,6 +251,7 @@ def serve(name: str) -> None:
     ending = None
     while ending is None:
         release, program = wait_for_release(name)
+        job_score.set_own_score(release.get("manager"))
         folder = release["launch"]["workingDirectory"]
         if mounts.why_wait(folder):
             mounts.wait_for_mounts(folder, lambda why: report_pause(name, "waiting", why))
@@ -275,8 +274,6 @@ def serve(name: str) -> None:
 def main(_argv: list[str]) -> None:
     if os.getpgrp() != os.getpid():
         os.setpgrp()
-    with contextlib.suppress(OSError), open("/proc/self/oom_score_adj", "w") as stream:
-        stream.write(OOM_SCORE)
     for number in (signal.SIGTERM, signal.SIGINT):
         signal.signal(number, on_signal)
     try:

@@ -1,7 +1,7 @@
 """`current/run`, which every supervisor starts. It execs the daemon that release.json describes."""
 from agent.paths import BASE, PYTHON, SECRET_ENV, SWITCH, SWITCH_JOURNAL, SWITCH_TRIAL, VENV, VENV_RECORD
 from agent.release.daemon_env import ABOUT_MACHINE, SECRET_WORDS
-from agent.services import descent, oom
+from agent.services import descent, job_score, oom
 from agent.system import causes, files, mounts
 
 # Daemons from before 21 January 2026 refuse this flag, so it is only used if the checkout's sources contain it.
@@ -91,6 +91,7 @@ FORMAT_1 = BEGINNING + "os.execve(launch['argv'][0], launch['argv'], {**os.envir
 EARLIER = (FORMAT_1, FORMAT_2, FORMAT_3, FORMAT_4, FORMAT_5)
 FUTURE = "from __future__ import annotations\n"
 BEFORE_START = """\
+set_own_score(release.get('manager'))
 if release.get('manager') in ('supervisord', 'own'):
     end_orphans()
     mark(os.getpid(), os.getpid())
@@ -107,8 +108,8 @@ def with_checksum(text: str) -> str:
 
 def render() -> str:
     """Returns the launcher. It contains the modules that it uses, so that a start depends on no other file of ours."""
-    sources = [module.__loader__.get_source(module.__name__).replace(FUTURE, "") for module in (descent, mounts)]
-    text = FORMAT_5.replace("said=\n", causes.LOG_START + "\n" + FLOCK + "\nsaid=\n").replace("os.chdir(", BEFORE_START + "os.chdir(")
+    sources = [module.__loader__.get_source(module.__name__).replace(FUTURE, "") for module in (descent, job_score, mounts)]
+    text = FORMAT_4.replace("said=\n", causes.LOG_START + "\n" + FLOCK + "\nsaid=\n").replace("os.chdir(", BEFORE_START + "os.chdir(")
     return with_checksum(text.replace("\n'''\n", "\n'''\n" + "\n\n".join([FUTURE, *sources, ""])))
 
 

@@ -11,8 +11,8 @@ from agent import state
 from agent.dry_start import starters
 from agent.journal import Run
 from agent.paths import CURRENT, SERVICE
-from agent.release import launcher
-from agent.services import descent, oom, program_text, service_own, services, support
+from agent.release import launcher, release, running_jobs, versions
+from agent.services import descent, job_score, oom, program_text, service_own, services, support
 from agent.system import files, inspection, machine
 
 TYPE_CHECKING = False
@@ -77,10 +77,23 @@ def is_unprotected(name: str, pid: int | None) -> bool:
     return spec.get("manager") == "systemd" or spec.get("user") == "root"
 
 
-def is_overprotected(pid: int | None) -> bool:
-    """Tells whether a process is the daemon, and has a lower OOM score than jobs should have."""
-    score = oom.score_of(pid)
-    return score is not None and score < oom.JOBS and inspection.is_daemon(inspection.argv_of(pid))
+def wrong_job_scores() -> dict[int, tuple[str, int]]:
+    """Finds the daemon and the team's services with a wrong OOM score, and their right one."""
+    found = {}
+    for pid, argv in inspection.processes():
+        is_daemon = inspection.is_daemon(argv)
+        is_runner = versions.RUNNER in argv and inspection.is_team_process(pid)
+        if (is_daemon or is_runner) and not running_jobs.is_in_container(pid):
+            score = job_score.score_to_set(pid, installed_manager())
+            if score is not None:
+                found[pid] = "daemon" if is_daemon else inspection.service_of(pid), score
+    return found
+
+
+def installed_manager() -> str | None:
+    """Returns the service manager of the current release, by which the launcher chooses too."""
+    digest = release.current()
+    return ((release.load(digest) if digest else None) or {}).get("manager")
 
 
 def drift(name: str, want: str, found: str, what: str = "") -> dict[str, str]:
@@ -94,9 +107,10 @@ def score_changes(facts: dict[str, Any]) -> list[dict[str, str]]:
         for name, pid in pids.items()
         if is_unprotected(name, pid)
     ]
-    pid = (facts["service"] or {}).get("pid")
-    if is_overprotected(pid):
-        found.append(drift("daemon oom_score_adj", str(oom.JOBS), str(oom.score_of(pid))))
+    # The daemon's forks have its command line, and are reported with it.
+    by_name = {name: (pid, score) for pid, (name, score) in wrong_job_scores().items()}
+    for name, (pid, score) in by_name.items():
+        found.append(drift(f"{name} oom_score_adj", str(score), str(oom.score_of(pid))))
     return [] if found and state.load().get("oomRefused") == machine.start_id() else found
 
 
@@ -155,10 +169,7 @@ def repair_programs() -> tuple[str, str] | None:
 
 
 def repair_scores(run: Run) -> tuple[str, str] | None:
-    results = []
-    for pid, argv in inspection.processes():
-        if inspection.is_daemon(argv) and is_overprotected(pid):
-            results.append(oom.raise_family(pid))
+    results = [oom.set_family_score(pid, score) for pid, (_, score) in wrong_job_scores().items()]
     for name in oom.SERVICES if oom.may_lower() else ():
         spec = support.load(name)
         pid = (support.service_for(spec).fact() or {}).get("pid") if spec else None

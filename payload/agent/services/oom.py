@@ -5,19 +5,19 @@ host reachable. Raising a score needs no privilege; lowering one is not always a
 
 from __future__ import annotations
 
+from agent.services.job_score import ALL_USERS, CAP_SYS_RESOURCE, RAISED
 from agent.system import files, inspection
 
-JOBS = 500
 PROTECTED = -900
 # Keep the protected services and UNIT_LINE in sync with components/host/renderService.ts.
 SERVICES = ("forwarder", "tailscaled")
 UNIT_LINE = f"OOMScoreAdjust={PROTECTED}\n"
 LOWER = f"{{ echo {PROTECTED} > /proc/self/oom_score_adj; }} 2>/dev/null"
+# Earlier launchers have this line.
 RAISE = (
-    f'{{ read -r score < /proc/self/oom_score_adj && [ "$score" -lt {JOBS} ] &&'
-    f" echo {JOBS} > /proc/self/oom_score_adj; }} 2>/dev/null"
+    f'{{ read -r score < /proc/self/oom_score_adj && [ "$score" -lt {RAISED} ] &&'
+    f" echo {RAISED} > /proc/self/oom_score_adj; }} 2>/dev/null"
 )
-CAP_SYS_RESOURCE = 24
 
 
 def score_of(pid: int | None) -> int | None:
@@ -28,7 +28,7 @@ def score_of(pid: int | None) -> int | None:
 def may_lower() -> bool:
     """Tells whether we may lower scores, which needs CAP_SYS_RESOURCE outside user namespaces."""
     caps = files.text_of("/proc/self/status").partition("\nCapEff:")[2].split()[:1] or ["0"]
-    is_initial_namespace = files.text_of("/proc/self/uid_map").split() == ["0", "0", "4294967295"]
+    is_initial_namespace = files.text_of("/proc/self/uid_map").split() == ALL_USERS
     return bool(int(caps[0], 16) >> CAP_SYS_RESOURCE & 1) and is_initial_namespace
 
 
@@ -42,10 +42,10 @@ def set_score(pid: int, score: int) -> bool:
     return True
 
 
-def raise_family(pid: int) -> bool:
-    """Raises the daemon's score first, so that new jobs inherit it, and then its descendants'."""
-    is_done = set_score(pid, JOBS)
+def set_family_score(pid: int, score: int) -> bool:
+    """Sets a process's score first, so that new jobs inherit it, and then its descendants'."""
+    is_done = set_score(pid, score)
     for other, _ in inspection.processes():
-        if pid in inspection.lineage(other) and (score_of(other) or 0) < JOBS:
-            set_score(other, JOBS)
+        if pid in inspection.lineage(other):
+            set_score(other, score)
     return is_done

@@ -138,10 +138,8 @@ class Restarts(Host):
 
     def test_a_refused_score_is_tried_again_after_the_containers_restart(self):
         facts = {"services": {}, "service": {"pid": 5}, "bootId": "same"}
-        self.patch(upkeep, "is_overprotected", bool)
-        self.patch(upkeep.inspection, "processes", lambda: [(5, [])])
-        self.patch(upkeep.inspection, "is_daemon", lambda _: True)
-        self.patch(upkeep, "oom", mock.Mock(raise_family=lambda _: False, SERVICES=()))
+        self.patch(upkeep, "wrong_job_scores", lambda: {5: ("daemon", 500)})
+        self.patch(upkeep, "oom", mock.Mock(set_family_score=lambda *_: False, SERVICES=()))
         self.start(100)
         upkeep.repair_scores(Run("prepare", "c1"))
         self.assertEqual(upkeep.score_changes(facts), [])

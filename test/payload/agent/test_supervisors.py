@@ -3,6 +3,7 @@
 import json
 import os
 import subprocess
+import sys
 import tempfile
 import time
 import unittest
@@ -11,8 +12,15 @@ from unittest import mock
 from private import ROOT
 
 # isort: split
-from agent.release import start_check, upkeep
-from agent.services import image_supervisord, oom, program_text, service_supervisord, support
+from agent.release import launcher, start_check, upkeep
+from agent.services import (
+    image_supervisord,
+    job_score,
+    oom,
+    program_text,
+    service_supervisord,
+    support,
+)
 from agent.system import inspection
 
 
@@ -102,9 +110,53 @@ class Scores(unittest.TestCase):
             stdout=subprocess.PIPE,
         ) as daemon:
             job, own = int(daemon.stdout.readline()), oom.score_of(os.getpid())
-            self.assertTrue(oom.raise_family(daemon.pid))
+            self.assertTrue(oom.set_family_score(daemon.pid, 1000))
             scores = [oom.score_of(pid) for pid in (daemon.pid, job, os.getpid())]
-        self.assertEqual(scores, [500, max(500, own), own])
+        self.assertEqual(scores, [1000, 1000, own])
+
+    def test_size_decides_only_where_the_support_services_are_protected(self):
+        everybody, some = "0 0 4294967295", "0 100000 65536"
+        full, dockers = "000001ffffffffff", "00000000a80425fb"
+        for manager, user, capabilities, users, score, expected in (
+            ("systemd", 1000, full, everybody, 500, 0),
+            ("systemd", 0, full, everybody, -900, 0),
+            ("systemd", 0, full, everybody, 0, None),
+            ("systemd", 0, full, some, 0, 500),
+            ("supervisord", 0, full, everybody, 500, 0),
+            ("supervisord", 1000, full, everybody, 0, 500),
+            ("own", 0, dockers, everybody, -1000, 500),
+            ("own", 0, dockers, everybody, 1000, None),
+        ):
+            status = f"Uid: {user} {user} CapBnd: {capabilities}"
+            texts = {"status": status, "uid_map": users, "oom_score_adj": str(score)}
+            with mock.patch.object(job_score, "proc_words", lambda _, f, t=texts: t[f].split()):
+                self.assertEqual(job_score.score_to_set(7, manager), expected, (manager, texts))
+
+    def test_the_launcher_replaces_an_inherited_score(self):
+        with open("/proc/self/uid_map") as users:
+            if users.read().split()[2:] != ["4294967295"] or oom.score_of(os.getpid()) > 0:
+                self.skipTest("needs a process that may return to a score of 0")
+        launch = {"argv": ["/bin/cat", "/proc/self/oom_score_adj"], "environment": {}}
+        release = {"manager": "systemd", "launch": {**launch, "workingDirectory": "/"}}
+        folder = tree({"release.json": json.dumps(release), "run": launcher.TEXT})
+        inherit = 'echo 500 > /proc/self/oom_score_adj; exec "$0" -IB "$1"'
+        score = subprocess.check_output(["sh", "-c", inherit, sys.executable, folder + "/run"])
+        self.assertEqual(score, b"0\n")
+
+    def test_are_repaired_for_the_daemon_and_the_teams_services(self):
+        python = inspection.PYTHON
+        table = {
+            5: [python, "scripts/p2p_orchestrator.py"],
+            6: [python, "-IB", upkeep.versions.RUNNER],
+            7: ["less", upkeep.versions.RUNNER],
+        }
+        with mock.patch.multiple(
+            inspection, processes=table.items, service_of={6: "ringrift-p2p-team-loop"}.get
+        ), mock.patch.object(job_score, "score_to_set", return_value=0), mock.patch.object(
+            upkeep.running_jobs, "is_in_container", return_value=False
+        ):
+            found = upkeep.wrong_job_scores()
+        self.assertEqual(found, {5: ("daemon", 0), 6: ("ringrift-p2p-team-loop", 0)})
 
     def test_are_lowered_at_the_start_of_the_forwarder_and_tailscaled_only(self):
         for name, is_lowered in (("forwarder", True), ("tailscaled", True), ("relay", False)):
