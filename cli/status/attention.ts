@@ -109,10 +109,15 @@ export function newErrorRemarks(hosts: readonly HostStatus[]): string[] {
   return alike(found).map(({ text }) => text);
 }
 
-/** Says where programs have stalled and what has taken the memory, once for all hosts that are alike. */
+/** Says where programs have stalled and what has taken the memory. Stalls of running releases come first. */
 export function observedRemarks(hosts: readonly HostStatus[]): string[] {
-  const found = hosts.flatMap((one) => observedLine(one).map((text) => ({ host: one.host, text })));
-  return alike(found).map(({ text }) => text);
+  const remarks = (isEarlier: boolean) =>
+    alike(
+      hosts
+        .filter(({ observed }) => (observed?.stalls[0]?.isEarlier ?? false) === isEarlier)
+        .flatMap((one) => observedLine(one).map((text) => ({ host: one.host, text }))),
+    );
+  return [...remarks(false), ...remarks(true)].map(({ text }) => text);
 }
 
 const concern = (text: string, advice: string, command: string): Concern => ({

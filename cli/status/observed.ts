@@ -11,8 +11,14 @@ const DAY_MS = 24 * 3600 * 1000;
 export interface HostObserved {
   readonly observed?: {
     readonly isActive: boolean;
-    /** One that lasts comes first, and then the longest. `release` is the one under which its place was first seen. */
-    readonly stalls: readonly (Stall & { readonly release?: string })[];
+    /**
+     * One that lasts comes first, then those of the running release, and then those with `isEarlier`, each the longest
+     * first. `release` is the one under which its place was first seen.
+     */
+    readonly stalls: readonly (Stall & {
+      readonly release?: string;
+      readonly isEarlier: boolean;
+    })[];
     /** The newest comes first. Only those of the last 24 hours have `isRecent`. */
     readonly shortages: readonly (Shortage & { readonly isRecent: boolean })[];
   };
@@ -20,12 +26,20 @@ export interface HostObserved {
 
 export function hostObserved({ observed, history, at: now }: Facts): HostObserved {
   if (!observed) return {};
+  const releases = releasesIn(history);
+  const runningSince = releases[0]?.began ?? releases[0]?.at ?? "";
   const stalls = observed.stalls
     .map((stall) => {
-      const first = releasesIn(history).find(({ at, began = at }) => began <= stall.firstAt);
-      return { ...stall, ...(first && { release: nameRelease(history, first.at) }) };
+      const first = releases.find(({ at, began = at }) => began <= stall.firstAt);
+      const isEarlier = !stall.lasts && stall.at <= runningSince;
+      return { ...stall, isEarlier, ...(first && { release: nameRelease(history, first.at) }) };
     })
-    .sort((a, b) => Number(b.lasts) - Number(a.lasts) || b.longestSeconds - a.longestSeconds);
+    .sort(
+      (a, b) =>
+        Number(b.lasts) - Number(a.lasts) ||
+        Number(a.isEarlier) - Number(b.isEarlier) ||
+        b.longestSeconds - a.longestSeconds,
+    );
   const shortages = observed.shortages.map((one) => ({
     ...one,
     isRecent: Date.parse(now) - Date.parse(one.at) < DAY_MS,

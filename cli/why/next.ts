@@ -4,6 +4,7 @@ import { type NodeState } from "../../components/fleet/report/state";
 import { GPU_REMEDY } from "../../components/host/facts/gpu";
 import { idleTraining, killCommand } from "../../components/fleet/work/idleTraining";
 import { type Problem } from "../../components/fleet/work/types";
+import { LOOP_NAME } from "../../components/ringrift/loop";
 import { type KeyFault } from "../../components/ssh/failure";
 import { shellWord } from "../../hosts/shellWord";
 import { type InventoryOptions } from "../remote/target";
@@ -107,9 +108,9 @@ export function nextStep(
   if (explanation.status.staleKeys) return applyEdit;
   if (explanation.status.newErrors)
     return step("to see whether the new errors matter", commands.onHost("logs"));
-  const hasStalled = Boolean(explanation.status.observed?.stalls.length);
+  const [stall] = explanation.status.observed?.stalls ?? [];
   if (selfManaged)
-    return hasStalled
+    return stall
       ? step("it has stalled; to see whether other hosts do too", commands.fleet("status"))
       : step("nothing is known to be wrong; to see the whole fleet", commands.fleet("status"));
   const { work } = explanation.status;
@@ -126,7 +127,10 @@ export function nextStep(
           commands.inVotersStack().withStack("preview"),
         )
       : step("no limit keeps jobs away; read the leader's log", commands.fleet("logs", leader));
-  if (hasStalled) return step("to see what it logged around its stalls", commands.onHost("logs"));
+  if (stall) {
+    const service = stall.program === "loop" ? ["--service", LOOP_NAME] : [];
+    return step("to see what it logged around its stalls", commands.onHost("logs", ...service));
+  }
   return step("nothing keeps it from its work; to watch it", commands.onHost("logs", "-f"));
 }
 

@@ -9,7 +9,7 @@ from agent.facts import observed
 from agent.observer.observer_stalls import place_of
 
 RECENT_SECONDS = 900
-NO_PLACE = "no place was seen"
+NO_PLACE, FULL_POOL = "no place was seen", "its thread pool was full: "
 
 
 def look() -> list[tuple[str, dict[str, str], Any]]:
@@ -20,8 +20,9 @@ def look() -> list[tuple[str, dict[str, str], Any]]:
         long = [one for one in long if one["cause"] != "frozen"]
         last = max(long, key=lambda one: one["long"], default=None)
         if last and time.time() - last["long"][0] < RECENT_SECONDS:
-            _, *place = place_of(last["cause"], last["stack"], last["threadStack"])
-            what = " in ".join(str(part) for part in place if part) or NO_PLACE
+            cause, function, file, call = place_of(last)
+            what = " in ".join(part for part in (function, file) if part) or NO_PLACE
+            what = (FULL_POOL if cause == "pool" else "") + what + (call and f", calling {call}")
             samples.append(("p2p_long_stall_seconds", {"program": program}, int(last["long"][1])))
             samples.append(("p2p_long_stall_info", {"program": program, "what": what[:120]}, 1))
     return samples

@@ -77,6 +77,29 @@ it("has the worst place in status, and the others and the stack in why", async (
   expect([code, observed?.stalls.length, observed?.shortages.length]).toEqual([0, 2, 1]);
 });
 
+it("leads with the running release's stall, named by its coroutine and with its last time", async () => {
+  const frames = ["time.sleep", "read", "load", "count", "initialize", "run_once", "forever"];
+  const stack = frames.map((name, line) => [name, line === 0 ? "" : "a.py", line]);
+  const fixed = { ...STALL, longestSeconds: 138, at: NOW - 7000 };
+  record([fixed, { ...STALL, program: "loop", stack, named: 5 }]);
+  const [status, why] = [await flat("status"), await flat("why", "w1")];
+  for (const screen of [status, why])
+    expect(screen).toContain(
+      "run_once (a.py:5) in initialize (a.py:4), down to read (a.py:1) in time.sleep; last at 2026-03-02 11:59 UTC, for 5 s",
+    );
+  expect(status).not.toContain("138 s");
+  expect(why).toMatch(/before the running release, the daemon stalled .* 138 s.* 10:03 UTC/);
+  expect(why).toMatch(/npx fleet logs .*w1 --service training-loop/);
+});
+
+it("says what has filled the thread pool, if any function has", async () => {
+  const pool = { ...STALL, cause: "pool", stack: [], named: 0 };
+  record([{ ...pool, threadStack: [["scan", "a.py", 1]] }, pool]);
+  expect(await flat("why", "w1")).toMatch(
+    /pool was full, 90 % of it with scan \(a.py:1\).*pool was full, and no function stood out/,
+  );
+});
+
 it("takes a host's records for text, and ignores damaged ones", async () => {
   record([{ ...STALL, stack: [["a\u001b[2J\nb", "c.py", 1]] }], [{ ...SHORTAGE, at: 1e18 }]);
   const { stdout } = await hosts.run(["why", "w1"]);
@@ -98,7 +121,12 @@ it("offers to end a training whose GPU is idle, also on a drained host", async (
   hosts.change("w1", {
     work: { ...WORKING, trainingJobs: 1, gpuPercent: 0 },
     drain: { since: "2026-03-02T09:00:00Z", operator: "ops", forwarder: "enforcing" },
-    runningJobs: [{ ...job, ageSeconds: 90_000, accounted: true, endsWithDaemon: true }],
+    runningJobs: [
+      { ...job, ageSeconds: 90_000, accounted: true, endsWithDaemon: true, workers: [813, 820] },
+      { ...job, pid: 77, ageSeconds: 900, accounted: false, endsWithDaemon: false },
+    ],
   });
-  expect(await flat("why", "w1")).toMatch(/GPU unused.* npx fleet exec .*w1 -- kill -9 812/);
+  expect(await flat("why", "w1")).toMatch(
+    /GPU unused.* npx fleet exec .*w1 -- kill -9 812 813 820 $/,
+  );
 });

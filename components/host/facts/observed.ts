@@ -13,21 +13,23 @@ const frame = z
   .tuple([text(100), text(100), count])
   .transform(([name, file, line]) => ({ function: name, ...(file !== "" && { file, line }) }));
 
-/** Describes the stalls at one place. The stacks are those of the latest one, innermost frame first. */
+/** Describes the stalls at one place. The stacks are those of the longest one, innermost frame first. */
 const stall = z.object({
   program: z.enum(["daemon", "loop"]),
   /**
    * `blocked`: the loop ran or waited in `stack`. `starved`: `thread` kept it from running. `unseen`: C code kept the
-   * observer from running, and `stack` is from just after that. `frozen`: the process did not run at all.
+   * observer from running, and `stack` is from just after that. `frozen`: the process did not run at all. `pool`: the
+   * loop ran, but its default thread pool was full, mostly of `threadStack`.
    */
-  cause: z.enum(["blocked", "starved", "unseen", "frozen"]),
+  cause: z.enum(["blocked", "starved", "unseen", "frozen", "pool"]),
   /** This and `longestSeconds` cover the last 24 hours. */
   count,
   longestSeconds: count,
   firstAt: time,
-  /** The end of the latest stall, its length, and how much of it was spent at this place. */
+  /** The end of the latest stall, and its length. */
   at: time,
   seconds: count,
+  /** How much of the longest stall, or of the pool, this place has taken. */
   percent: count,
   lasts: z.boolean().default(false),
   /** When the process last ended during a stall at this place. */
@@ -36,6 +38,8 @@ const stall = z.object({
   /** Names another thread that was busy meanwhile, or is empty. */
   thread: text(60),
   threadStack: list(frame, 12),
+  /** The index of the blocked coroutine in `stack`, or of the thread's function in `threadStack`. Left out before 0.12.0. */
+  named: count.optional(),
 });
 
 const shortage = z.object({
@@ -52,7 +56,7 @@ export const observedFact = z
   .object({
     /** The running daemon has loaded the observer. */
     isActive: z.boolean(),
-    stalls: list(stall, 32).catch([]),
+    stalls: list(stall, 64).catch([]),
     shortages: list(shortage, 4).catch([]),
   })
   .nullable()

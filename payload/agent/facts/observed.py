@@ -32,8 +32,12 @@ def is_running(record: Mapping[str, Any]) -> bool:
 
 
 def stalls_of(program: str) -> list[Mapping[str, Any]]:
-    """Lists the places at which a program has stalled in the last 24 hours."""
-    record, now = read_record(f"{OBSERVER}/{program}.json"), time.time()
+    """Lists where a program's loop or thread pool has stalled in the last 24 hours."""
+    return [*stalls_in(f"{program}.json", program), *stalls_in(f"{program}-pool.json", program)]
+
+
+def stalls_in(file: str, program: str) -> list[Mapping[str, Any]]:
+    record, now = read_record(f"{OBSERVER}/{file}"), time.time()
     found: list[Mapping[str, Any]] = []
     with contextlib.suppress(*DAMAGE):
         places, current = record["places"], record["current"]

@@ -10,16 +10,23 @@ import time
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from types import FrameType
-    from typing import Tuple
+    from typing import Callable, Collection, Tuple, TypeVar
 
     # A frame is a function, a file and a line. A library's frame has a dotted name and no file.
     Frame = Tuple[str, str, int]
     Stack = Tuple[Frame, ...]
+    # A trace is a stack, and the index of the frame after which a stall is named.
+    Trace = Tuple[Stack, int]
+    Result = TypeVar("Result")
 
-MAX_FRAMES, MAX_NAME = 12, 100
+MAX_FRAMES, INNER_FRAMES, MAX_NAME = 12, 6, 100
 LIBRARY_FOLDER = os.path.dirname(os.__file__) + "/"
-# A thread is taken to be waiting if its innermost function uses one of these names.
-WAITING_CALLS = {"accept", "acquire", "poll", "recv", "recv_into", "select", "sleep", "wait"}
+# A stack ends where the event loop, a thread pool or a new thread has called the program.
+ENTRIES = ("asyncio.events._run", "concurrent.futures.thread.run", "threading.run")
+IDLE_LOOP = "asyncio.base_events.run_forever"
+# These are `inspect.CO_COROUTINE` and `inspect.CO_ASYNC_GENERATOR`.
+ASYNC_FLAGS = 0x80 | 0x200
+NO_TRACE: Trace = (), 0
 
 
 def describe_frame(frame: FrameType) -> Frame:
@@ -29,45 +36,44 @@ def describe_frame(frame: FrameType) -> Frame:
     return name[:MAX_NAME], path.rpartition("/ai-service/")[2][-MAX_NAME:], frame.f_lineno or 0
 
 
-def stack_of(frame: FrameType | None) -> Stack:
+def trace_of(frame: FrameType | None) -> Trace:
     """
-    Lists the frames from the innermost one up to the event loop. Of several frames of libraries in
-    a row, only the one that the program has called is kept. An idle loop has an empty stack.
+    Lists the frames, the innermost first. Of several frames of libraries in a row, only the one
+    that the program has called is kept. An idle loop has an empty stack.
+
+    The named frame is the program's innermost coroutine, because the blocking call has to be moved
+    out of that. In a stack without one, it is the program's outermost function.
     """
     frames: list[Frame] = []
-    while frame is not None and len(frames) <= MAX_FRAMES:
-        one = describe_frame(frame)
-        if one[0] in ("asyncio.events._run", "asyncio.base_events.run_forever"):
-            return tuple(frames) if one[0].endswith("._run") else ()
+    named, has_coroutine = 0, False
+    while frame is not None and (one := describe_frame(frame))[0] not in ENTRIES:
+        if one[0] == IDLE_LOOP:
+            return NO_TRACE
         if frames and not one[1] and not frames[-1][1]:
             frames.pop()
+        if one[1] and not has_coroutine:
+            named, has_coroutine = len(frames), bool(frame.f_code.co_flags & ASYNC_FLAGS)
         frames.append(one)
         frame = frame.f_back
-    return tuple(frames[:MAX_FRAMES])
+    if named >= MAX_FRAMES:
+        # A deep stack loses its middle, so that the named frame and its call stay.
+        frames[INNER_FRAMES : named - 1] = [("...", "", 0)]
+        named = INNER_FRAMES + 2
+    return tuple(frames[:MAX_FRAMES]), named
 
 
-def is_waiting(frame: FrameType) -> bool:
-    code = frame.f_code
-    # An idle worker of a thread pool waits in a method that is called `get`.
-    return code.co_name == "_worker" or not WAITING_CALLS.isdisjoint(code.co_names)
-
-
-def take_stacks(main: int, others: list[int]) -> tuple[Stack, int | None, Stack]:
-    """Returns the main thread's stack, and the first working thread of `others` with its stack."""
+def read_frames(threads: Collection[int], read: Callable[[FrameType], Result]) -> dict[int, Result]:
+    """Applies `read` to the innermost frame of each of these threads that still runs."""
     # In Python 3.11, a garbage collection inside `_current_frames` can deadlock the process.
     pauses_collector = sys.version_info[:2] == (3, 11) and gc.isenabled()
     if pauses_collector:
         gc.disable()
     try:
         frames = sys._current_frames()
-        found = [one for one in others if one in frames]
-        other = next(
-            (one for one in found if len(others) == 1 or not is_waiting(frames[one])), None
-        )
-        stacks = stack_of(frames.get(main)), other, stack_of(frames[other]) if other else ()
+        results = {one: read(frames[one]) for one in threads if one in frames}
         # The frames include this one, so they would keep themselves and the program's data alive.
         frames.clear()
-        return stacks
+        return results
     finally:
         if pauses_collector:
             gc.enable()

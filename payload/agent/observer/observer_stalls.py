@@ -3,21 +3,19 @@
 from __future__ import annotations
 
 import os
-import resource
 import time
 
 from agent.observer.observer_files import read_record, write_record
-from agent.observer.observer_stacks import cpu_by_thread, take_stacks
+from agent.observer.observer_gil import LATE_SECONDS, TICK_SECONDS, UNEXPLAINED, Usage, take_sample
+from agent.observer.observer_stacks import NO_TRACE
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from asyncio import AbstractEventLoop
-    from typing import Any, Tuple, TypedDict
+    from typing import Any, Mapping, TypedDict
 
+    from agent.observer.observer_gil import Sample
     from agent.observer.observer_stacks import Stack
-
-    # A sample has the cause, the stack, and the name and the stack of a thread that is busy.
-    Sample = Tuple[str, Stack, str, Stack]
 
     class Stall(TypedDict):
         at: int
@@ -27,9 +25,10 @@ if TYPE_CHECKING:
         stack: Stack
         thread: str
         threadStack: Stack
+        named: int  # The place is named after this frame of the stack that `place_of` chooses.
 
     class Place(Stall, total=False):
-        """Has the last stall at a place, and what is known of the earlier ones."""
+        """Has the time and the length of a place's last stall, and its longest one's stacks."""
 
         firstAt: int
         hours: list[list[int]]  # Each row has an hour, its count of stalls, and the longest.
@@ -37,103 +36,136 @@ if TYPE_CHECKING:
         long: list[int]  # This is the time and the length of the last long stall.
 
 
-TICK_SECONDS, STALL_SECONDS, SAVE_SECONDS, LONG_SECONDS = 0.25, 3, 2, 60
-# If a tick is this late, the observer could not run either.
-LATE_SECONDS = 1
-# A thread that waits for the GIL wakes up 200 times a second, and a frozen one never does.
-GIL_WAKEUPS_PER_SECOND = 40
+STALL_SECONDS, SAVE_SECONDS, LONG_SECONDS = 3, 2, 60
 MAX_PLACES, MAX_SAMPLES, HOURS = 16, 500, 24
+# A function that has filled less of a thread pool than this is not blamed for it.
+MIN_POOL_PERCENT = 25
 
 
-def place_of(cause: str, stack: Any, thread_stack: Any) -> tuple[object, ...]:
-    """Identifies a place by the program's innermost function, as other commits move its lines."""
-    frames = thread_stack if cause == "starved" else stack
-    return (cause, *next((one for one in frames if one[1]), frames[0] if frames else ())[:2])
+def place_of(stall: Mapping[str, Any]) -> tuple[str, str, str, str]:
+    """
+    Identifies a place by the cause, the named function, its file, and the function that it has
+    called. Line numbers are left out, because other commits move them.
+    """
+    frames = stall["threadStack" if stall["cause"] in ("starved", "pool") else "stack"]
+    if not frames:
+        return stall["cause"], "", "", ""
+    # Before 0.12.0, the observer named the program's innermost function, without its call.
+    innermost = next((index for index, one in enumerate(frames) if one[1]), 0)
+    function, file, _ = frames[stall.get("named", innermost)]
+    call = frames[stall["named"] - 1][0] if stall.get("named") else ""
+    return stall["cause"], function, file, call
 
 
-def with_stall(places: list[Place], stall: Stall, is_fatal: bool = False) -> list[Place]:
-    """Adds a stall to its place. If there are too many places, the old and the short ones go."""
-
-    def key(one: Stall) -> object:
-        return place_of(one["cause"], one["stack"], one["threadStack"])
-
+def with_stall(
+    places: list[Place], stall: Stall, is_fatal: bool = False, started: float = 0
+) -> list[Place]:
+    """Adds a stall to its place. `started` is the start of the process that runs now."""
     at, seconds = stall["at"], stall["seconds"]
     first: Place = {**stall, "firstAt": at - seconds}
-    known = next((one for one in places if key(one) == key(stall)), first)
+    known = next((one for one in places if place_of(one) == place_of(stall)), first)
     hours = {hour: counts for hour, *counts in known.get("hours", []) if hour > at // 3600 - HOURS}
+    is_longest = all(seconds >= longest for _, longest in hours.values())
     count, longest = hours.get(at // 3600, (0, 0))
     hours[at // 3600] = [count + 1, max(longest, seconds)]
-    place: Place = {**first, **known, **stall}
+    place: Place = {**known, **stall} if is_longest else {**known, "at": at, "seconds": seconds}
     place["hours"] = [[hour, *counts] for hour, counts in hours.items()][-HOURS:]
     if is_fatal:
         place["fatalAt"] = at
     if seconds >= LONG_SECONDS:
         place["long"] = [at, seconds]
-    others = [one for one in places if one is not known]
-    others.sort(key=lambda one: (at - one["at"] > HOURS * 3600, -max(h[2] for h in one["hours"])))
+
+    def dispensability(one: Place) -> tuple[bool, bool, int]:
+        """Expired places go first, then those that earlier processes survived, then the short."""
+        is_earlier = one["at"] < started and "fatalAt" not in one
+        return at - one["at"] > HOURS * 3600, is_earlier, -max(row[2] for row in one["hours"])
+
+    others = sorted((one for one in places if one is not known), key=dispensability)
     return [place, *others[: MAX_PLACES - 1]]
 
 
-def summary(samples: dict[Sample, float], seconds: float) -> Stall:
-    """Describes a stall by its most frequent place. `samples` has the seconds of each sample."""
-    by_place: dict[object, list[Sample]] = {}
-    for one in samples:
-        by_place.setdefault(place_of(one[0], one[1], one[3]), []).append(one)
-    top = max(by_place.values(), key=lambda group: sum(samples[one] for one in group))
-    cause, stack, thread, thread_stack = max(top, key=samples.__getitem__)
+def stall_of(sample: Sample, seconds: float = 0, percent: float = 0) -> Stall:
+    cause, (stack, named), thread, (thread_stack, thread_named) = sample
     return {
         "at": int(time.time()),
         "seconds": round(seconds),
-        "percent": round(100 * sum(samples[one] for one in top) / sum(samples.values())),
+        "percent": round(percent),
         "cause": cause,
         "stack": stack,
         "thread": thread,
         "threadStack": thread_stack,
+        "named": thread_named if cause in ("starved", "pool") else named,
     }
 
 
-class Usage:
-    """Holds what the process has used up to one moment."""
-
-    def __init__(self) -> None:
-        import threading
-
-        usage = resource.getrusage(resource.RUSAGE_SELF)
-        # A thread that is just starting has no ID yet, and may get one at any moment.
-        threads = {ident: one for one in threading.enumerate() if (ident := one.ident)}
-        self.at, self.cpu = time.monotonic(), usage.ru_utime + usage.ru_stime
-        # Waits for swapped pages also count as context switches.
-        self.wakeups = usage.ru_nvcsw - 2 * usage.ru_majflt
-        self.names = {ident: one.name[:60] for ident, one in threads.items()}
-        self.threads = cpu_by_thread({ident: one.native_id for ident, one in threads.items()})
-
-
-def take_sample(main: int, before: Usage, now: Usage) -> Sample:
-    """Says what has kept the loop from answering between two ticks."""
-    elapsed = now.at - before.at
-    is_late, is_busy = elapsed > TICK_SECONDS + LATE_SECONDS, now.cpu - before.cpu > elapsed / 10
-    if is_late and not is_busy and now.wakeups - before.wakeups < elapsed * GIL_WAKEUPS_PER_SECOND:
-        return "frozen", (), "", ()
-    used = {one: cpu - before.threads.get(one, 0) for one, cpu in now.threads.items()}
-    suspects = [max(used, key=used.__getitem__)] if used else list(now.names)
-    stack, other, other_stack = take_stacks(
-        main, [one for one in suspects if is_busy and one != main]
-    )
-    # Without the threads' CPU times, another thread is blamed only if the loop has nothing to do.
-    if other is None or (stack and not used):
-        return "unseen" if is_late or not stack else "blocked", stack, "", ()
-    return "starved" if is_late or not stack else "blocked", stack, now.names[other], other_stack
+def summary(samples: dict[Sample, float], seconds: float) -> Stall:
+    """Describes a stall by its most frequent place. `samples` has the weight of each sample."""
+    by_place: dict[object, list[Sample]] = {}
+    # A thread that has kept the GIL may move on before the observer runs, so one sighting counts.
+    has_seen_holder = any(one[0] == "starved" for one in samples)
+    for one in samples:
+        if one != UNEXPLAINED or not has_seen_holder:
+            by_place.setdefault(place_of(stall_of(one)), []).append(one)
+    top = max(by_place.values(), key=lambda group: sum(samples[one] for one in group))
+    percent = 100 * sum(samples[one] for one in top) / sum(samples.values())
+    sample = max(top, key=samples.__getitem__)
+    if sample[0] == "pool" and percent < MIN_POOL_PERCENT:
+        sample = "pool", NO_TRACE, "", NO_TRACE
+    return stall_of(sample, seconds, percent)
 
 
-class StallWatch:
+class StallRecord:
+    """Collects the samples of the current stall, and keeps the places in a file."""
+
+    def __init__(self, path: str) -> None:
+        self.path, self.started, self.saved = path, int(time.time()), time.monotonic()
+        self.samples: dict[Sample, float] = {}
+        self.places: list[Place] = []
+
+    def begin(self) -> None:
+        """Takes over the record. If it has a current stall, the last process has ended in that."""
+        record = read_record(self.path)
+        try:
+            self.places = record.get("places", [])
+            # Adding an empty stall shows whether the record is usable.
+            with_stall(self.places, stall_of(("", NO_TRACE, "", NO_TRACE)))
+            if record.get("current"):
+                self.places = with_stall(self.places, record["current"], True)
+        except (AttributeError, LookupError, TypeError, ValueError):
+            self.places = []
+        self.save(None)
+
+    def tick(self) -> None:
+        raise NotImplementedError
+
+    def add(self, sample: Sample, weight: float) -> None:
+        if sample not in self.samples and len(self.samples) >= MAX_SAMPLES:
+            del self.samples[min(self.samples, key=self.samples.__getitem__)]
+        self.samples[sample] = self.samples.get(sample, 0) + weight
+
+    def save_lasting_stall(self, seconds: float) -> None:
+        if seconds >= STALL_SECONDS and time.monotonic() - self.saved >= SAVE_SECONDS:
+            self.save(summary(self.samples, seconds))
+
+    def end_stall(self, seconds: float) -> None:
+        samples, self.samples = self.samples, {}
+        if samples and seconds >= STALL_SECONDS:
+            self.places = with_stall(self.places, summary(samples, seconds), started=self.started)
+            self.save(None)
+
+    def save(self, current: Stall | None) -> None:
+        self.saved = time.monotonic()
+        write_record(self.path, {"pid": os.getpid(), "places": self.places, "current": current})
+
+
+class StallWatch(StallRecord):
     """The main thread calls `follow` and `answer`. All else runs in the observer's thread."""
 
     def __init__(self, path: str, main: int) -> None:
-        self.path, self.main = path, main
-        self.seen = self.saved = time.monotonic()
+        super().__init__(path)
+        self.main, self.seen = main, 0.0
+        self.usage: Usage | None = None
         self.follow(None)
-        self.samples: dict[Sample, float] = {}
-        self.places: list[Place] = []
 
     def follow(self, loop: AbstractEventLoop | None) -> None:
         # One tuple keeps the other thread from pairing a loop with the answer of another.
@@ -142,50 +174,28 @@ class StallWatch:
     def answer(self) -> None:
         self.follow(self.last_answer[0])
 
-    def begin(self) -> None:
-        """Takes over the record. If it has a current stall, the last process has ended in that."""
-        self.usage = Usage()
-        record = read_record(self.path)
-        try:
-            self.places = record.get("places", [])
-            # Adding an empty stall shows whether the record is usable.
-            with_stall(self.places, summary({("", (), "", ()): 1}, 0))
-            if record.get("current"):
-                self.places = with_stall(self.places, record["current"], True)
-        except (AttributeError, LookupError, TypeError, ValueError):
-            self.places = []
-        self.seen = 0
-        self.save(None)
-
     def tick(self) -> None:
-        (loop, answered), before, now = self.last_answer, self.usage, Usage()
-        self.usage = now
+        (loop, answered), now = self.last_answer, Usage(self.usage)
+        before, self.usage = self.usage or now, now
         is_silent = loop is not None and now.at - answered > 2 * TICK_SECONDS
         # After a freeze, the loop may answer before the observer runs again.
         has_missed_stall = answered - before.at > TICK_SECONDS + LATE_SECONDS and loop is not None
-        if has_missed_stall:
-            self.add(take_sample(self.main, before, now), now.at - before.at)
+        # The sample is taken before any I/O, during which the other threads would move on.
+        sample = take_sample(self.main, before, now) if is_silent or has_missed_stall else None
+        if sample and has_missed_stall:
+            self.add(sample, now.at - before.at)
         if answered != self.seen:
-            samples, self.samples = self.samples, {}
             seconds, self.seen = answered - (self.seen or answered), answered
             if loop is not None:
                 loop.call_soon_threadsafe(self.answer)
-            if samples and seconds >= STALL_SECONDS:
-                self.places = with_stall(self.places, summary(samples, seconds))
-                self.save(None)
-        if is_silent and not has_missed_stall:
-            self.add(take_sample(self.main, before, now), now.at - before.at)
-            if now.at - answered >= STALL_SECONDS and now.at - self.saved >= SAVE_SECONDS:
-                self.save(summary(self.samples, now.at - answered))
-
-    def add(self, sample: Sample, seconds: float) -> None:
-        if sample not in self.samples and len(self.samples) >= MAX_SAMPLES:
-            del self.samples[min(self.samples, key=self.samples.__getitem__)]
-        self.samples[sample] = self.samples.get(sample, 0) + seconds
+            self.end_stall(seconds)
+        if sample and not has_missed_stall:
+            self.add(sample, now.at - before.at)
+            self.save_lasting_stall(now.at - answered)
 
     def save(self, current: Stall | None) -> None:
         try:
-            write_record(self.path, {"pid": os.getpid(), "places": self.places, "current": current})
+            super().save(current)
         finally:
             # A slow disk must not look like a frozen machine.
-            self.usage, self.saved = Usage(), time.monotonic()
+            self.usage = Usage(self.usage)

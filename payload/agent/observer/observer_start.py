@@ -10,13 +10,15 @@ import sys
 import time
 
 from agent.observer.observer_files import is_on
+from agent.observer.observer_gil import TICK_SECONDS
 from agent.observer.observer_memory import MemoryWatch
-from agent.observer.observer_stalls import TICK_SECONDS, StallWatch
+from agent.observer.observer_pool import POOL_TICK_SECONDS, PoolWatch
+from agent.observer.observer_stalls import StallRecord, StallWatch
 
 MEMORY_TICK_SECONDS, SWITCH_SECONDS = 1, 10
 
 
-def keep_watching(watch: StallWatch | MemoryWatch, interval: float) -> None:
+def keep_watching(watch: StallRecord | MemoryWatch, interval: float) -> None:
     """Runs a watch until the switch is turned off. No error reaches the program or its log."""
     with contextlib.suppress(BaseException), open(watch.path + ".lock", "w") as lock:
         # A second copy of the program waits here. Unlike flock, this lock stays out of forks.
@@ -44,8 +46,12 @@ def protect(folder: str) -> None:
         return
     is_daemon = sys.argv[0].endswith("p2p_orchestrator.py")
     owner = os.getpid(), _thread.get_ident()
-    stalls = StallWatch(f"{folder}/{'daemon' if is_daemon else 'loop'}.json", owner[1])
-    unstarted: list[tuple[StallWatch | MemoryWatch, float]] = [(stalls, TICK_SECONDS)]
+    records = f"{folder}/{'daemon' if is_daemon else 'loop'}"
+    stalls = StallWatch(records + ".json", owner[1])
+    unstarted: list[tuple[StallRecord | MemoryWatch, float]] = [
+        (stalls, TICK_SECONDS),
+        (PoolWatch(records + "-pool.json", stalls), POOL_TICK_SECONDS),
+    ]
     if is_daemon:
         unstarted.append((MemoryWatch(folder + "/memory.json"), MEMORY_TICK_SECONDS))
 

@@ -15,7 +15,9 @@ from agent.dry_start.trial import Refused
 from agent.journal import Failed
 from agent.observer import (
     observer_files,
+    observer_gil,
     observer_memory,
+    observer_pool,
     observer_stacks,
     observer_stalls,
     observer_start,
@@ -105,7 +107,15 @@ data_guard = Guard("data guard", [data_guard_hook], f"{SCRIPT} == 'disk_monitor.
 kill_guard = Guard("kill guard", [kill_guard_hook], IS_DAEMON_OR_LOOP, repr(KILL_GUARD_SWITCH))
 observer = Guard(
     "observer",
-    [observer_files, observer_stacks, observer_stalls, observer_memory, observer_start],
+    [
+        observer_files,
+        observer_stacks,
+        observer_gil,
+        observer_stalls,
+        observer_pool,
+        observer_memory,
+        observer_start,
+    ],
     IS_DAEMON_OR_LOOP,
     repr(OBSERVER),
 )

@@ -48,6 +48,27 @@ class Records(InFolder):
         # It stalls every 200 s, and the current hour has only begun.
         self.assertTrue(23 * 18 <= stalls["f0"]["count"] <= 24 * 18, stalls["f0"]["count"])
 
+    def test_a_place_keeps_the_stack_of_its_longest_stall_and_the_time_of_its_last(self):
+        places = []
+        for at, seconds, helper in ((100, 4, "a"), (200, 12, "b"), (300, 5, "c")):
+            stack = [[helper, "a.py", 1], ["scan", "a.py", 2], ["sweep", "a.py", 3]]
+            stall = {"cause": "blocked", "stack": stack, "named": 2, "at": at, "seconds": seconds}
+            places = observer_stalls.with_stall(places, stall)
+        (place,) = places
+        self.assertEqual((place["stack"][0][0], place["at"], place["seconds"]), ("b", 300, 5))
+
+    def test_long_stalls_of_earlier_processes_make_room_for_short_ones_of_this(self):
+        places = []
+        for at in range(20):
+            stall = {"cause": "blocked", "stack": [[f"f{at}", "a.py", 1]], "at": at}
+            stall["seconds"] = 138 if at < 16 else 4
+            places = observer_stalls.with_stall(places, stall, started=16 if at >= 16 else 0)
+        self.assertLessEqual({16, 17, 18, 19}, {one["at"] for one in places})
+
+    def test_no_function_is_blamed_for_a_pool_that_many_share(self):
+        samples = {("pool", ((), 0), "", (((f"f{n}", "a.py", 1),), 0)): 1 for n in range(8)}
+        self.assertEqual(observer_stalls.summary(samples, 9)["threadStack"], ())
+
     def test_damaged_records_count_as_empty_and_are_replaced(self):
         for text in (
             "",

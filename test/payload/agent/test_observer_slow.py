@@ -35,6 +35,33 @@ async def main():
 {start}
 """
 
+# The program's `main` awaits `scene`. A thread that calls `forward` keeps the GIL, and uses no CPU.
+SCENE = """
+import concurrent.futures, resource, p2p_fleet_observer as observer
+keep_gil = ctypes.PyDLL(None).usleep
+def forward(seconds):
+    keep_gil(int(seconds * 1e6))
+def play_match(calls, seconds):
+    for _ in range(calls):
+        forward(seconds)
+async def write_notes():
+    while True:
+        for _ in range(3):
+            with open(__file__ + ".notes", "a") as notes:
+                notes.write("alive")
+        await asyncio.sleep(0.1)
+def wait_in_unknown_call():
+    ctypes.CDLL(None).pause()
+def start(function):
+    threading.Thread(target=function, daemon=True).start()
+def as_on_a_mac():
+    observer.cpu_by_thread = lambda _: {{}}
+    real = resource.getrusage
+    resource.getrusage = lambda who: resource.struct_rusage((*real(who)[:14], 0, 0))
+{}
+asyncio.run(main())
+"""
+
 
 class InPrograms(InFolder):
     def setUp(self):
@@ -109,6 +136,81 @@ class InPrograms(InFolder):
         self.assertEqual((stall["cause"], stall["thread"]), ("starved", "export"))
         self.assertEqual(stall["threadStack"][0][0], "crunch")
 
+    def stalls_of_scene(self, scene):
+        return self.stalls_after("await scene()", start=SCENE.format(scene))
+
+    def test_each_coroutine_that_blocks_in_one_helper_is_a_place(self):
+        scene = """
+def open_database(depth):
+    open_database(depth - 1) if depth else time.sleep(3.5)
+async def sweep_queue(): open_database(0)
+async def count_games(): open_database(40)
+async def scene():
+    await sweep_queue(); await asyncio.sleep(1); await count_games()"""
+        stalls = self.stalls_of_scene(scene)
+        self.assertEqual(
+            [[one["stack"][one["named"] - step][0] for step in (0, 1)] for one in stalls],
+            [["count_games", "open_database"], ["sweep_queue", "open_database"]],
+        )
+
+    def test_it_names_a_thread_that_keeps_the_gil_while_it_waits(self):
+        for system, calls, seconds in (("as_on_a_mac()", 7, 1.5), ("None", 20, 0.4)):
+            scene = f"""
+{system}
+start(wait_in_unknown_call)
+async def scene():
+    task = asyncio.create_task(write_notes())
+    await asyncio.sleep(2)
+    await asyncio.to_thread(play_match, {calls}, {seconds})"""
+            with self.subTest(system=system, seconds=seconds):
+                stalls = self.stalls_of_scene(scene)
+                (self.top / "daemon.json").unlink()
+                self.assertEqual(
+                    [(one["cause"], [frame[0] for frame in one["threadStack"]]) for one in stalls],
+                    [("starved", ["forward", "play_match"])],
+                )
+
+    def test_it_blames_no_bystander_that_has_begun_to_wait_at_the_same_time(self):
+        scene = """
+as_on_a_mac()
+async def scene():
+    start(wait_in_unknown_call)
+    await asyncio.to_thread(play_match, 3, 3.2)"""
+        stalls = self.stalls_of_scene(scene)
+        self.assertTrue(stalls)
+        self.assertNotIn("wait_in_unknown_call", json.dumps(stalls))
+
+    def test_a_freeze_on_a_mac_blames_no_thread(self):
+        scene = """
+as_on_a_mac()
+async def scene():
+    start(wait_in_unknown_call)
+    await asyncio.sleep(6)"""
+        child = self.start("await scene()", start=SCENE.format(scene))
+        child.send_signal(signal.SIGSTOP)
+        time.sleep(4)
+        child.send_signal(signal.SIGCONT)
+        child.wait()
+        self.assertEqual([one["cause"] for one in observed.fact()["stalls"]], ["frozen"])
+
+    def test_it_names_what_fills_the_default_pool_and_starts_no_thread_there(self):
+        scene = """
+def read_manifest(): done.wait()
+def ask_peer(): done.wait()
+async def scene():
+    pool = concurrent.futures.ThreadPoolExecutor(4)
+    asyncio.get_running_loop().set_default_executor(pool)
+    await asyncio.sleep(2)
+    assert not pool._threads
+    calls = asyncio.gather(*map(asyncio.to_thread, [ask_peer] + [read_manifest] * 4))
+    await asyncio.sleep(6)
+    done.set(); await calls; await asyncio.sleep(1)"""
+        (stall,) = self.stalls_of_scene(scene)
+        self.assertEqual(
+            (stall["cause"], stall["percent"], stall["threadStack"][stall["named"]][0]),
+            ("pool", 75, "read_manifest"),
+        )
+
     def test_it_ignores_other_loops_forks_and_the_time_after_the_loop(self):
         start = """
 # Python warns of any fork in a process with threads.
@@ -152,9 +254,9 @@ def churn():
 def sample():
     usage, main = observer.Usage(), threading.main_thread().ident
     for _ in range(10000):
-        before, usage = usage, observer.Usage()
+        before, usage = usage, observer.Usage(usage)
         observer.take_sample(main, before, usage)
-        observer.take_stacks(main, list(usage.names))
+        observer.read_frames(usage.names, observer.trace_of)
     done.set()
 async def work():
     print("ready", flush=True)
