@@ -46,6 +46,7 @@ interface Node extends StandIn {
 }
 
 interface NodeOptions {
+  readonly port?: number;
   readonly peers?: string;
   readonly args?: readonly string[];
   readonly env?: Record<string, string>;
@@ -54,7 +55,7 @@ interface NodeOptions {
 }
 
 async function node(id: string, host: string, options: NodeOptions = {}): Promise<Node> {
-  const port = await freePort();
+  const port = options.port ?? (await freePort());
   const args = [...nodeFlags(id, host, port), "--advertise-host", host, ...(options.args ?? [])];
   if (options.peers !== undefined) args.push("--peers", options.peers);
   const { dir, python } = options;
@@ -172,6 +173,22 @@ describe("a peer that arrives from 127.0.0.1", () => {
       consecutive_failures: 0,
     });
     expect([aliveIds(status), status.alive_peers]).toEqual([["a", "far"], 2]);
+  });
+});
+
+describe("a node that is its own configured peer", () => {
+  it("does not list itself", async () => {
+    const witness = keep(await recordHttp("witness", "127.23.1.1"));
+    const port = await freePort();
+    const a = await node("a", "127.0.0.1", {
+      port,
+      peers: `127.0.0.1:${port},127.23.1.1:${witness.port}`,
+    });
+    await eventually(
+      async () =>
+        witness.requests.filter((one) => one === "POST /heartbeat").length >= 3 || undefined,
+    );
+    expect((await once(a, () => true)).all_peers).not.toHaveProperty("a");
   });
 });
 

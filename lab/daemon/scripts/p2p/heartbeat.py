@@ -149,6 +149,9 @@ class Heartbeat:
         body = self._members.describe_self()
         answer = await self._client.post(address, "/heartbeat", json=body)
         reply = answer.body
+        # The real daemon ignores itself among its configured peers, but not among recorded ones.
+        if expected is None and reply and reply.get("node_id") == self._members.own.node_id:
+            return None
         peer = self._members.peers.get(expected or "")
         self._note_refusal(expected, answer)
         try:

@@ -137,7 +137,8 @@ class HttpApi:
 
     async def _heartbeat(self, request: web.Request) -> web.Response:
         body = await self._body(request)
-        self._members.record_inbound(body, caller_address(request))
+        if body.get("node_id") != self._members.own.node_id:
+            self._members.record_inbound(body, caller_address(request))
         quorum = self._members.quorum()
         names = ("voter_node_ids", "voter_quorum_size", "voter_config_source")
         reply = {name: quorum[name] for name in names}

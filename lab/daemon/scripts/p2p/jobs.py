@@ -33,7 +33,7 @@ def fail_if_asked(work_type: str) -> None:
 
 
 class Jobs:
-    """Starts jobs, and counts the running ones for /health."""
+    """Starts jobs, and counts the running games for /health."""
 
     def __init__(self, settings: Settings, members: Members) -> None:
         self._settings = settings
@@ -121,10 +121,12 @@ class Jobs:
     async def _run(self, kind: str, python: str, program: str, *arguments: Path | str) -> None:
         fail_if_asked(kind)
         command = [python, str(AI_SERVICE / "scripts" / program), *map(str, arguments)]
-        self._running[kind] += 1
+        # The real daemon misses a training from the queue: `pgrep` takes its pattern for an option.
+        counted = int(kind != "training")
+        self._running[kind] += counted
         try:
             error = await run_command(command)
         finally:
-            self._running[kind] -= 1
+            self._running[kind] -= counted
         if error:
             raise JobError(error)

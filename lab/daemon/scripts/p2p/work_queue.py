@@ -22,6 +22,7 @@ LOG = logging.getLogger("p2p")
 FALLBACK_SECONDS = 33
 NEED_GPU = ("selfplay", "training", "gpu_cmaes")
 PENDING_SHOWN = 10
+ADDED_TIMEOUT_SECONDS = 5400
 
 Change = Callable[["dict[str, Any]"], "dict[str, Any]"]
 
@@ -86,6 +87,7 @@ class WorkQueue:
 
     def _add(self, body: dict[str, Any]) -> dict[str, Any]:
         given = {key: body[key] for key in ("priority", "timeout_seconds") if key in body}
+        given.setdefault("timeout_seconds", ADDED_TIMEOUT_SECONDS)
         item = WorkItem(body.get("work_type", "selfplay"), dict(body.get("config") or {}), **given)
         if item.work_type not in WORK_TYPES:
             raise ValueError(f"unknown work_type: {item.work_type}")
