@@ -27,7 +27,8 @@ export interface HostObserved {
 export function hostObserved({ observed, history, at: now }: Facts): HostObserved {
   if (!observed) return {};
   const releases = releasesIn(history);
-  const runningSince = releases[0]?.began ?? releases[0]?.at ?? "";
+  // A release that has not restarted the daemon has no `began`, and cannot have fixed a stall.
+  const runningSince = releases.find(({ began }) => began)?.began ?? releases[0]?.at ?? "";
   const stalls = observed.stalls
     .map((stall) => {
       const first = releases.find(({ at, began = at }) => began <= stall.firstAt);
