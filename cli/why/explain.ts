@@ -90,6 +90,8 @@ export interface Explanation {
     readonly current: string | null;
     readonly commit: string | null;
     readonly last: HistoryEntry | null;
+    /** The commit of `p2p:source`. It is left out if the host runs that. */
+    readonly pinned?: string;
   } | null;
   readonly leader: LeaderStatus | null;
   /** Is set if the leader is self-managed, so that no command reads its log. */
@@ -115,12 +117,14 @@ function hasSelfManagedLeader({ hosts, leader }: HostsStatus): boolean {
 /**
  * Explains one host.
  * @param memory the results of earlier runs of `fleet status`
+ * @param pin the commit of `p2p:source`
  */
 export function explain(
   host: HostPlan,
   observation: FleetObservation,
   findings: readonly Finding[],
   memory: StatusState,
+  pin?: string,
 ): Explanation {
   const { name } = host;
   const found = observation.status.hosts.find((one) => one.host === name);
@@ -164,7 +168,7 @@ export function explain(
     failedChecks: (observation.status.failedChecks ?? [])
       .filter(({ hosts }) => hosts.includes(name))
       .map((check) => ({ ...check, hosts: [name] })),
-    release: releaseOf(facts),
+    release: releaseOf(facts, pin),
     leader: observation.status.leader ?? null,
     follows: facts?.health?.leaderId ?? null,
     mesh: { state, witnesses },
@@ -220,10 +224,12 @@ function failingServices(facts: Facts | undefined): Record<string, string> {
   return Object.fromEntries(failing.map(([name, one]) => [name, one.lastError ?? one.detail]));
 }
 
-function releaseOf(facts: Facts | undefined): Explanation["release"] {
+function releaseOf(facts: Facts | undefined, pin: string | undefined): Explanation["release"] {
   if (!facts) return null;
   const { release, source, history } = facts;
-  return { current: release.current, commit: source?.commit ?? null, last: history?.[0] ?? null };
+  const [commit, last] = [source?.commit ?? null, history?.[0] ?? null];
+  const isOther = pin !== undefined && commit !== null && commit !== pin;
+  return { current: release.current, commit, last, ...(isOther && { pinned: pin }) };
 }
 
 /** Lists what keeps work away, the most basic first: removing a later one does not help while an earlier one lasts. */

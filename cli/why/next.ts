@@ -242,6 +242,8 @@ function forProblem(
   const remedy = REMEDIES[kind];
   if (kind === "data-lost")
     return step(`${remedy}; to see the copy`, commands.fleet("status", "--full"));
+  if (kind === "withdrawn-code")
+    return step(`${remedy}; to see what that would change`, commands.withStack("preview"));
   if (kind === "gpu-unseen") return step(remedy, commands.onHost("restart"));
   const service = explanation.status?.services?.find(({ name }) => name === named);
   if (kind === "service-down" && service)

@@ -68,7 +68,13 @@ export async function runWhy(
   }
   const alerts = settings.monitoring?.alerts;
   const observed = await observe(host, { ...inventory, plan }, { longest, alerts });
-  const explanation = explain(host, observed, findings, recall(stateFile(file)));
+  const explanation = explain(
+    host,
+    observed,
+    findings,
+    recall(stateFile(file)),
+    settings.source?.commit,
+  );
   const next = nextStep(explanation, invocationsIn(context, plan, options)(name));
   const text = () => renderWhy(explanation, next, tableWidth());
   if (show) show({ ...explanation, next }, text);

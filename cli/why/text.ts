@@ -150,9 +150,10 @@ function describeService({ service, release }: Explanation): string | null {
 
 function describeRelease({ release }: Explanation): string | null {
   if (release === null) return null;
-  const { current, commit, last } = release;
-  const running =
+  const { current, commit, last, pinned } = release;
+  const name =
     current === null || commit === null ? (current ?? "none") : `commit ${shortCommit(commit)}`;
+  const running = pinned ? `${name}, and not the pinned ${shortCommit(pinned)}` : name;
   if (last === null) return running;
   const by = last.operator === null ? "" : ` by ${last.operator}`;
   const error = last.error === null ? "" : `: ${last.error}`;

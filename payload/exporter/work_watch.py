@@ -22,7 +22,7 @@ def samples_of(work: dict[str, Any], is_drained: bool) -> list[tuple[str, dict[s
     """Turns the result of `workload.describe` into samples."""
     # A drain excuses only a host without a job, because the job that it waits for may hang.
     has_job = any(work[kind + "Jobs"] for kind in workload.JOB_KINDS)
-    limits, takes_work = work["limits"], has_job or not (is_drained or drain.has_lease())
+    limits, takes_work = work["limits"], has_job or not (is_drained or drain.awaits_switch())
     return [
         *[("p2p_jobs", {"kind": kind}, work[kind + "Jobs"]) for kind in workload.JOB_KINDS],
         ("p2p_gpu_used_percent", {}, work["gpuPercent"]),

@@ -56,25 +56,28 @@ export function deployOf(tasks: readonly Task[], earlier: Deploys, run: RunOfDep
     };
   }
 
-  const begun = begunOnWorkers(earlier, digest, run.now);
-  const id = begun ?? idAfter(last?.id, run.now);
+  const { id, isNew } = idOf(earlier, digest, run.now);
   const way = { from: ofMostVoters, to: { id, commit: run.commit } };
   const deploy: Deploy = { id, action: "up", operator: run.operator, ...way, revision: 0, digest };
   const names = changing.map(({ name }) => name);
   const isOfFleet =
     hasNewCode || evidence.onMost((_, name) => names.includes(name) || undefined).length > 0;
   const deployOn = (name: string) => (isOfFleet || names.includes(name) ? deploy : continued);
-  return { earlier, isNew: begun === undefined, deploy, deployOn };
+  return { earlier, isNew, deploy, deployOn };
 }
 
 /**
- * Returns the ID under which a run with a limit has begun this very deploy, so that the switches which it has armed stay
- * wanted. A worker can supply nothing but a time between the voters' last deploy and now.
+ * Returns the ID of a deploy that the voters do not have. If a run with a limit has begun it, it keeps its ID, so that the
+ * switches which that run has armed stay wanted. A worker can supply nothing but a time since the voters' last deploy.
  */
-function begunOnWorkers({ fleet, evidence }: Deploys, digest: string, now: string) {
+function idOf({ fleet, evidence }: Deploys, digest: string, now: string) {
   const recorded = [...evidence.hosts.values()].flatMap(({ release }) => release.deploys ?? []);
-  const isOpen = ({ id }: Deploy): boolean => (fleet.last?.id ?? "") < id && id <= now;
-  return recorded.find((one) => one.action === "up" && one.digest === digest && isOpen(one))?.id;
+  let unused = idAfter(fleet.last?.id, now);
+  // With a clock that is behind, a trial on a worker may have got this ID already.
+  while (recorded.some(({ id }) => id === unused)) unused = idAfter(unused, now);
+  const isOpen = ({ id }: Deploy): boolean => (fleet.last?.id ?? "") < id && id < unused;
+  const begun = recorded.find((one) => one.action === "up" && one.digest === digest && isOpen(one));
+  return { id: begun?.id ?? unused, isNew: begun === undefined };
 }
 
 const isOutsideLimit = ({ activate: { decision } }: Task): boolean =>

@@ -45,6 +45,7 @@ import { hasOverrides } from "../overrides";
 import { overrideLimit } from "./partialRun";
 import { PARTIAL_RUN } from "../run/leftOut";
 import { PROBE_OFF } from "../conditions/probe";
+import { releasesIn } from "../../host/facts/history";
 import { readState } from "../state/read";
 import { type FleetEnd, NOT_CHECKED } from "./endOfRun";
 
@@ -60,12 +61,7 @@ export async function report(
   const switched = [...tasks.values()].flatMap(({ name, activate: { spec }, facts }) =>
     spec.state === "present" && facts?.release.good === spec.digest ? name : [],
   );
-  // A host that has switched by itself since the last run has caught up, whatever it waits for now.
-  const stillOwed = Object.entries(previous.debt).filter(([name]) => {
-    const release = tasks.get(name)?.facts?.release.good;
-    return (release ?? previous.releases[name]) === (previous.releases[name] ?? release);
-  });
-  const debt = debtsOf(outcomes, Object.fromEntries(stillOwed), now, switched);
+  const debt = debtsOf(outcomes, stillOwed(start, tasks), now, switched);
   runProgress.begin("checks");
   const failedChecks = await checkFleet(start, end);
   const { leader, reason } = await leaderAfter(start, end, noContact);
@@ -206,6 +202,15 @@ function judgeRun(
   // Not in a preview. A failure would also keep the engine from deleting removed resources.
   if (judgement.light === "red" && !pulumi.runtime.isDryRun()) failRun();
   return judgement;
+}
+
+/** Returns the last run's debts, without those of hosts that have switched by themselves since, and so have caught up. */
+function stillOwed({ previous, now }: RunStart, tasks: FleetEnd["tasks"]): PreviousRun["debt"] {
+  const owed = Object.entries(previous.debt).filter(([name, { since }]) => {
+    const at = Date.parse(releasesIn(tasks.get(name)?.facts?.history)[0]?.at ?? "");
+    return !(Date.parse(since) < at && at <= Date.parse(now));
+  });
+  return Object.fromEntries(owed);
 }
 
 function hostOutputs(

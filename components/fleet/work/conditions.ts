@@ -72,6 +72,14 @@ export const GPU_UNSEEN = condition({
   remedy: "the daemon looks for a GPU only once: restart it",
 });
 
+export const WITHDRAWN_CODE = condition({
+  code: "withdrawn-code",
+  light: "green",
+  alert: "GpuIdle",
+  text: "A worker is drained on withdrawn code, and has nothing to switch to.",
+  remedy: "pin the commit that the fleet has gone back to, or a fix, and run up",
+});
+
 export const CANNOT_TRAIN = condition({
   code: "cannot-train",
   light: "yellow",

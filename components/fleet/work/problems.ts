@@ -7,6 +7,7 @@
 import { describeAge } from "../../shared/age";
 import { gpuStatus } from "../../host/facts/gpu";
 import { type Facts } from "../../host/facts";
+import { awaitsRun } from "../../host/facts/pending";
 import { whyNoTraining } from "../../host/notes/jobs";
 import { type WorkAlerts } from "../settings/features/monitoring";
 import { type WorkFact } from "../../host/facts/work";
@@ -19,7 +20,7 @@ export const FAILURES_IN_A_ROW = 3;
 export const START_MARGIN_SECONDS = 60;
 
 type HostFacts = Pick<Facts, "work" | "drain" | "health" | "gpu"> &
-  Partial<Pick<Facts, "jobs" | "torch">>;
+  Partial<Pick<Facts, "jobs" | "torch" | "pendingSwitch">>;
 type FleetFacts = ReadonlyMap<string, HostFacts | undefined>;
 
 export interface WorkView {
@@ -43,7 +44,12 @@ export function queueOf(facts: FleetFacts, leader: string | undefined): QueueFac
 /** Returns the problems, those of the whole fleet first. */
 export function workProblems(view: WorkView, limits: WorkAlerts): Problem[] {
   const { facts, queue } = view;
-  const rest = [...staleFiles(view, limits), ...unseenGpus(facts), ...unfitTrainers(facts)];
+  const rest = [
+    ...staleFiles(view, limits),
+    ...unseenGpus(facts),
+    ...unfitTrainers(facts),
+    ...withdrawnWorkers(facts),
+  ];
   if (queue === undefined) return rest;
   if (queue.error !== null) {
     const text = `the queue of ${queue.leader} cannot be read: ${queue.error}`;
@@ -125,6 +131,14 @@ function unseenGpus(facts: FleetFacts): Problem[] {
     .filter(([, found]) => found?.work?.seesGpu === false && !gpuStatus(found.gpu)?.problem)
     .filter(([, found]) => isExpected(found, "selfplay", "training"))
     .map(([host]) => ({ kind: "gpu-unseen", host, text }));
+}
+
+/** Finds the workers that a rollback has drained, and that only a run can put back to work. */
+function withdrawnWorkers(facts: FleetFacts): Problem[] {
+  const text = "it runs withdrawn code, and claims nothing until a run gives it other code";
+  return [...facts]
+    .filter(([, found]) => awaitsRun(found?.pendingSwitch))
+    .map(([host]) => ({ kind: "withdrawn-code", host, text }));
 }
 
 /** Finds the hosts whose training would fail for their torch. No metric shows that. */

@@ -80,6 +80,7 @@ export interface Problem {
     | "jobs-fail"
     | "job-abandoned"
     | "gpu-unseen"
+    | "withdrawn-code"
     | "cannot-train"
     | "service-down"
     | "copy-fails"

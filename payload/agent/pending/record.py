@@ -55,8 +55,7 @@ if TYPE_CHECKING:
 
 
 FILE = STATE + "/pending-switch.json"
-# While this file exists, the forwarder starts the agent at intervals.
-MARKER = drain.FOLDER + "/pending"
+MARKER = drain.PENDING
 ENDED = ("expired", "outdated", "failed")
 # A switch that an older agent has armed lacks these keys.
 DEFAULTS: dict[str, object] = {
@@ -105,6 +104,8 @@ def enter(pending: Pending, state: str, error: str | None = None) -> None:
     if state in ENDED:
         drain.end_lease()
         files.remove_tree(MARKER)
+    elif os.path.exists(MARKER) and files.text_of(MARKER) != state:
+        files.write(MARKER, state.encode())
     if state != pending["state"]:
         pending.update({"state": state, "since": time.time(), "error": error and error[:300]})
         save(pending)

@@ -27,6 +27,8 @@ LEASE = FOLDER + "/lease"
 LEASE_SECONDS = 1200
 # The lease lasts at least until the modification time of this file.
 HOLD = FOLDER + "/hold"
+# This file has the state of a pending switch. While it exists, the forwarder starts the agent.
+PENDING = FOLDER + "/pending"
 
 _locks: dict[str, int] = {}
 
@@ -80,6 +82,11 @@ def end_lease() -> None:
 
 def has_lease() -> bool:
     return _end_of(LEASE) > time.time()
+
+
+def awaits_switch() -> bool:
+    """Tells whether the lease is about to end by itself, unlike that on withdrawn code."""
+    return has_lease() and files.text_of(PENDING) != "run-awaited"
 
 
 def hold(seconds: float) -> None:

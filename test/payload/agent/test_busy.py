@@ -18,7 +18,7 @@ from agent.journal import Run
 from agent.paths import NEXT_SOURCE, NEXT_VENV, VENV_RECORD
 from agent.pending import record, switch
 from agent.phases import drain
-from agent.release import claims, ended_jobs, prepared, release, running_jobs, versions
+from agent.release import claims, ended_jobs, prepared, release, running_jobs, switch_undo, versions
 from agent.source import next_source
 from agent.system import files
 from forwarder.jobs import pending_switch
@@ -93,6 +93,17 @@ class ClaimedJobs(Worker):
         self.assertEqual(ended_jobs.left_claims(), [{"workId": "t", "kind": "training"}])
 
 
+class RejectedCanary(Worker):
+    def test_names_the_training_that_going_back_ends(self):
+        self.claims, self.table = [claim("t", "training", at=9_990)], [DAEMON, TRAINING]
+        self.patch(switch_undo, "undo", lambda *_: False)
+        self.patch(switch_undo.team_control, "remove_others")
+        run, version = Run("activate", "w1"), {"digest": "d", "commit": None}
+        attempt = {"target": version, "fallback": version, "restarts": True}
+        switch_undo.roll_back(run, attempt, {}, None)
+        self.assertEqual(run.more["endedTraining"], "app.training.train")
+
+
 class Armed(Worker):
     def setUp(self):
         super().setUp()
@@ -134,6 +145,7 @@ class PendingSwitch(Armed):
     def test_waits_for_the_job_its_upload_and_its_report(self):
         self.table, self.claims = [DAEMON, TRAINING], [claim("t", "training")]
         self.assert_waits(3000, "job", True)
+        self.assertTrue(drain.awaits_switch())
         self.table = [DAEMON, UPLOAD]
         self.assert_waits(600, "job", True)
         self.table = [DAEMON]
@@ -420,6 +432,7 @@ class WantedRelease(Armed):
     def test_without_a_release_to_return_to_it_is_drained_until_it_expires(self):
         self.arm_way_back("")
         self.assert_waits(7190, "run-awaited", True)
+        self.assertFalse(drain.awaits_switch())
         self.assert_waits(100, "expired", False)
 
     def test_a_hold_outlasts_the_switch_and_lapses(self):

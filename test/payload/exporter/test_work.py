@@ -182,6 +182,13 @@ class Figures(InFolder):
             text = exposition.render(work_watch.samples_of(work, False))
             self.assertIn(f'p2p_work_expected{{kind="training"}} {jobs}', text)
 
+    def test_a_drain_on_withdrawn_code_excuses_no_idle_gpu(self):
+        self.patch(work_watch.drain, "has_lease", lambda: True)
+        self.patch(work_watch.drain.files, "text_of", lambda _: "run-awaited")
+        work = workload.describe({"health": {"training_jobs": 0}}, {}, {"gpus": 1})
+        text = exposition.render(work_watch.samples_of(work, False))
+        self.assertIn('p2p_work_expected{kind="training"} 1', text)
+
     def test_a_job_that_we_see_counts_whatever_the_daemon_says(self):
         self.patch(work_watch.drain, "has_lease", lambda: True)
         self.patch(work_watch.WorkWatch, "_inspect")

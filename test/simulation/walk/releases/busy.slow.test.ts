@@ -149,11 +149,14 @@ describe("a fleet with a training on w1 and an evaluation on w2", () => {
   it("does not call a worker pending since a deploy with which it has caught up", async () => {
     await fleet.deploy();
     const first = fleet.outputs.debt?.["w1"]?.since ?? "";
+    fleet.wait(5);
+    await fleet.deploy();
+    expect(fleet.outputs.debt?.["w1"]?.since).toBe(first);
     afterJobs();
     fleet.hosts.faults.set("w1", "training");
     fleet.commit("good");
     await fleet.deploy();
-    expect(Date.parse(fleet.outputs.debt?.["w1"]?.since ?? "")).toBeGreaterThan(Date.parse(first));
+    expect(fleet.outputs.debt?.["w1"]?.since.localeCompare(first)).toBe(1);
   });
 
   it.each(["the canary", "the last restart"])(
