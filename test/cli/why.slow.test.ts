@@ -112,7 +112,7 @@ describe("a host with a login", () => {
 plan     deploy (status: absent, taken as ready)
 login    root@192.0.2.4:22 through gateway: ok
 service  systemd: active (running)
-release  commit bbbbbbb
+release  commit bbbbbbb, and not the pinned ccccccc
 leader   v1; this host follows v1
 mesh     in the mesh: heard by v1, v2, v3
 paths    listens: not bound

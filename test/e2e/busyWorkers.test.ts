@@ -3,7 +3,6 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { until } from "../../lab/fleet/until";
 import { onLab } from "../onLab";
 import { REPOSITORY, serveRepository } from "./gitServer";
@@ -76,7 +75,7 @@ onLab("p2p:busyWorkers: drain", () => {
     expect(await jobs.next(EVALUATOR)).toBe("Second");
   });
 
-  it("waits for a Mac with a password, keeps the switch over a rejection, and goes back", async () => {
+  it("keeps the switch over a rejection, does not wait for a Mac with a password, and goes back", async () => {
     const asRoot = (script: string) => fleet.lab.inside(MAC, ["sh", "-c", script]);
     const sudoers = (rule: string) => `echo 'team ALL=(ALL) ${rule}' > /etc/sudoers.d/90-team`;
     const follow = async (said: string, lead: string): Promise<void> => {
@@ -85,16 +84,13 @@ onLab("p2p:busyWorkers: drain", () => {
     };
     await asRoot(`echo team:sesame | chpasswd; ${sudoers("ALL")}`);
     const deployed = await run(`deploy ${jobs.commit("Third")} --yes`);
-    expect(deployed).toMatch(/^0: .*c2, h4: claims nothing new.*60 minutes/);
+    expect(deployed).toMatch(/^0: .*c2, h4: claims nothing new, and switches by itself/);
 
     const crashing = jobs.commit("Crashing", "raise SystemExit(1)");
     expect(await run(`deploy ${crashing} --yes`)).toMatch(/^1: .*Not deployed.*pins \w+ again\. /);
     jobs.repository.git("revert", "--no-edit", "HEAD");
-    await jobs.on(TRAINER, "touch data/end");
-    await sleep(60_000);
-    expect(await jobs.on(TRAINER, "cat data/begun || :")).toBe("");
+    expect(await jobs.after(TRAINER)).toBe("Third");
     await follow(deployed, "To install");
-    expect(await jobs.next(TRAINER)).toBe("Third");
 
     const back = await run("rollback --yes --write");
     expect(back).toMatch(/^3: .*c2 deferred .*goes back by itself after its job/);

@@ -1,4 +1,4 @@
-/** Upgrades a fleet of 0.10.0 while its trainer waits for a switch, takes that deploy back, and returns to 0.10.0. */
+/** Upgrades a fleet of the last release while its trainer waits for a switch, takes that deploy back, and returns to that release. */
 
 import { VERSION } from "../../components/shared/version";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
@@ -10,7 +10,7 @@ import { SETTINGS } from "./releasedFleet";
 import { HOSTS, ReleasedTailnet } from "./releasedTailnet";
 import { COMMIT_ALL, wayBack } from "./wayBack";
 
-const RELEASE = { version: "0.10.0", commit: "5aa86236" };
+const RELEASE = { version: "0.11.0", commit: "91f786fc" };
 const [LEADER, TRAINER] = ["h1", "c2"];
 
 const why = whyNoLab(machineFacts()) ?? (!hasCommit(RELEASE.commit) && "needs the released commit");

@@ -156,7 +156,7 @@ describe("after a deploy of commit 2", () => {
     expect((await rollBack()).text).toContain("also to h1, w1: npx fleet up");
   });
 
-  it("shows a worker that is drained on withdrawn code as a problem, and as behind", async () => {
+  it("shows a worker that is drained on withdrawn code as a problem", async () => {
     const { hosts } = operator.fleet;
     hosts.withoutSsh.add("w1");
     await deploy();
@@ -164,7 +164,6 @@ describe("after a deploy of commit 2", () => {
     await deploy();
     await rollBack();
     expect((await run("status")).text).toContain("w1: it runs withdrawn code");
-    expect((await run("why w1")).text).toContain("commit 4aaaaaa, and not the pinned 3aaaaaa");
   });
 
   it("says that the history ends after ten rows", async () => {
