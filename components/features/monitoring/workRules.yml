@@ -49,14 +49,15 @@ groups:
           or label_replace(time() - last_over_time(p2p_daemon_start_time_seconds[2m]), "kind", "model", "", ""))
           and on (node) last_over_time(p2p:leads[2m]) == 1 and on (node) last_over_time(p2p_drained[2m]) == 0
       # What the training loop writes. Without any such file a fleet is new, unless it has models and promotes none. The files of a
-      # self-managed leader are judged by their copies on the other hosts.
+      # self-managed leader are judged by their copies on the other hosts. A copy dated over five minutes ahead is ignored, because
+      # it would always be the newest.
       - record: p2p:loop_age_seconds
         expr: >-
           (time() - last_over_time(p2p_newest_file_timestamp_seconds{kind=~"training-file|promoted-model"}[2m])
           or label_replace(time() - last_over_time(p2p_daemon_start_time_seconds[2m]), "kind", "promoted-model", "", "")
           and on (node) last_over_time(p2p_newest_file_timestamp_seconds{kind="model"}[2m]))
           and on (node) last_over_time(p2p:leads[2m]) == 1 and on (node) last_over_time(p2p_drained[2m]) == 0
-          or on (kind) min by (kind) (time() - last_over_time(p2p_newest_file_timestamp_seconds{kind=~"training-file|promoted-model"}[2m]))
+          or on (kind) min by (kind) (time() - last_over_time(p2p_newest_file_timestamp_seconds{kind=~"training-file|promoted-model"}[2m]) > -300)
           * on () group_left (node, provider) topk(1, last_over_time(p2p:member_leads[2m]) == 1)
       - alert: NoNewResults
         expr: >-

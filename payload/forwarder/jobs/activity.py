@@ -52,7 +52,7 @@ class Answers:
     def add(self, status: int | None, is_fallback: bool = False) -> None:
         """Records an answer. `status` is None if the daemon gave none."""
         self._last_status, self._last_at = status, time.monotonic()
-        if status is not None and status // 100 == 2 and not is_fallback:
+        if _is_served(status, is_fallback):
             self._served, self._served_at = self._served + 1, self._last_at
         elif status != NO_CAPACITY:
             self._failed_in_a_row += 1
@@ -80,6 +80,9 @@ class Activity:
         self._job_claims: deque[float] = deque(maxlen=KEPT_ROUNDS)
         self._heartbeats_sent: deque[float] = deque(maxlen=KEPT_ROUNDS)
         self._claim_answers, self._start_answers = Answers(), Answers()
+        # A daemon in good order refuses hosts that it does not know, so these leave them out.
+        self._served_peers: set[str] = set()
+        self._answers_to_served_peers = Answers()
         # These show a refusing leader that nobody can log in to.
         self._leader_answers = Answers()
         self._last_claim: Exchange | None = None
@@ -109,13 +112,22 @@ class Activity:
         if route_of(exchange.request) in CLAIMS:
             exchange.answer_start = bytearray()
 
-    def answered(self, exchange: Exchange) -> None:
+    def answered(self, exchange: Exchange, peer: str) -> None:
         """Counts the response to a peer. Only one from the daemon itself can count as served."""
         route = route_of(exchange.request)
         if route in CLAIMS:
-            self._claim_answers.add(exchange.status, _is_fallback(exchange))
+            status, is_fallback = exchange.status, _is_fallback(exchange)
+            self._claim_answers.add(status, is_fallback)
+            if _is_served(status, is_fallback):
+                self._served_peers.add(peer)
+            if peer in self._served_peers:
+                self._answers_to_served_peers.add(status, is_fallback)
         elif route in JOB_STARTS and exchange.status not in (None, *BUSY):
             self._start_answers.add(exchange.status)
+
+    def refusals_of_served_peers(self) -> int:
+        """Returns how many claims in a row have failed, of peers that the daemon once served."""
+        return self._answers_to_served_peers.report()["failedInARow"]
 
     def _last_claim_outcome(self) -> str | None:
         """Classifies the last claim to the leader, unless a second one is pending or got a job."""
@@ -138,6 +150,10 @@ class Activity:
             "leaderAnswers": self._leader_answers.report(),
             "jobStarts": self._start_answers.report(),
         }
+
+
+def _is_served(status: int | None, is_fallback: bool) -> bool:
+    return status is not None and status // 100 == 2 and not is_fallback
 
 
 def _is_fallback(claim: Exchange) -> bool:

@@ -20,7 +20,7 @@ from forwarder.leader.leader_record import read_json
 
 # The agent is started less often while the daemon still waits for a job.
 IDLE_SECONDS, BUSY_SECONDS = 10.0, 45.0
-# Workers do not follow a leader that has refused this many claims in a row.
+# Workers do not follow a leader that has refused this many claims in a row, of hosts it knew.
 MAX_REFUSALS = 3
 SYSTEM_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
@@ -68,7 +68,7 @@ class PendingSwitch:
         leads = settings.leader and settings.leader.node == settings.node
         if not (leads and settings.release_file):
             return {}
-        refusals = self._fleet.activity.report()["claims"]["failedInARow"]
+        refusals = self._fleet.activity.refusals_of_served_peers()
         is_switching = os.path.exists(f"{self._base}/switch/journal.json")
         release: dict[str, object] = {
             "commit": self._commit_in(settings.release_file),

@@ -31,6 +31,12 @@ class Record(NamedTuple):
     leader: Assignment
     confirmed: bool
     deployed: Assignment  # The host's own list of nodes had this assignment; `leader` may be newer.
+    # This is set while only workers vouch for `leader`, and holds the assignment known before.
+    before_hearsay: Assignment | None = None
+
+    def without_hearsay(self) -> Record:
+        """Returns what the host knows from its list of nodes and from voters."""
+        return Record(self.before_hearsay, False, self.deployed) if self.before_hearsay else self
 
     def deposes(self, node: str) -> bool:
         return self.confirmed and self.leader.node != node
@@ -59,6 +65,9 @@ def after_deployment(record: Record | None, deployed: Assignment, own_name: str)
         return Record(deployed, False, deployed)
     if record.deployed == deployed:
         return record
+    if record.before_hearsay:
+        updated = after_deployment(record.without_hearsay(), deployed, own_name)
+        return updated if deployed.node == own_name else with_hearsay(updated, record.leader)
     known = record.leader
     if known.node == deployed.node:
         return Record(
@@ -72,7 +81,11 @@ def after_deployment(record: Record | None, deployed: Assignment, own_name: str)
 
 
 def after_hearing(record: Record, heard: Assignment, confirmed: bool, own_name: str) -> Record:
-    """Returns the record, updated for an assignment that a peer has reported."""
+    """Returns the record, updated for an assignment that a voter has reported."""
+    if record.before_hearsay:
+        updated = after_hearing(record.without_hearsay(), heard, confirmed, own_name)
+        is_settled = updated.deposes(own_name) or heard.node == own_name
+        return updated if is_settled else with_hearsay(updated, record.leader)
     known = record.leader
     if heard == known:
         return record._replace(confirmed=record.confirmed or confirmed)
@@ -81,6 +94,11 @@ def after_hearing(record: Record, heard: Assignment, confirmed: bool, own_name: 
         return record
     was_confirmed = record.confirmed and heard.node == known.node
     return Record(heard, confirmed or was_confirmed, record.deployed)
+
+
+def with_hearsay(record: Record, successor: Assignment) -> Record:
+    """Returns the record of a leader that steps down on the workers' word alone."""
+    return Record(successor, True, record.deployed, before_hearsay=record.leader)
 
 
 def read_json(path: str) -> object:
@@ -122,7 +140,8 @@ def load(state: str) -> Record | None:
     leader, deployed = assignment_in(stored), parse_assignment(stored.get("deployed"))
     if leader is None or deployed is None:
         return None
-    return Record(leader, stored.get("confirmed") is True, deployed)
+    before_hearsay = parse_assignment(stored.get("beforeHearsay"))
+    return Record(leader, stored.get("confirmed") is True, deployed, before_hearsay)
 
 
 def encode(record: Record) -> bytes:
@@ -131,4 +150,6 @@ def encode(record: Record) -> bytes:
         "confirmed": record.confirmed,
         "deployed": record.deployed._asdict(),
     }
+    if record.before_hearsay:
+        stored["beforeHearsay"] = record.before_hearsay._asdict()
     return json.dumps(stored).encode() + b"\n"

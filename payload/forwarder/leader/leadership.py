@@ -14,7 +14,6 @@ import fcntl
 import json
 import math
 import os
-import random
 import signal
 import time
 from typing import Protocol
@@ -24,13 +23,13 @@ from forwarder.events import write_whole
 from forwarder.leader import fence, leader_record, tenure
 from forwarder.leader.leader_record import Assignment, Record
 from forwarder.leader.start_hold import StartHold
+from forwarder.leader.worker_poll import WorkerPoll
 
 # SIGKILL follows SIGTERM after this time, regardless of p2p:stopSeconds, because two daemons lead
 # until the old one has stopped.
 STOP_SECONDS = 20.0
-# A leader that hears from no voter for this long asks other nodes: the voters may have changed.
+# A leader that hears from no voter for this long asks the workers: the voters may have changed.
 ALONE_SECONDS = 30.0
-MAX_EXTRA_PINGS = 2
 
 
 class EventLog(Protocol):
@@ -52,6 +51,7 @@ class Leadership:
         self._peer_named_leader = False
         self._led_term = 0
         self._voter_heard_at = time.monotonic()
+        self._poll = WorkerPoll()
         # `_contacts` holds the last response of each voter that knew of no successor.
         self._contacts: dict[str, fence.Contact] = {}
         # Track the successor's term, and when it last promised to wait (see start_hold.py).
@@ -64,9 +64,10 @@ class Leadership:
 
     def for_ping(self, asker: str | None = None) -> dict[str, object]:
         """Returns the leader fields of a ping response to `asker`, which may be the old leader."""
-        if self._record is None or not self._is_assigned:
+        # Peers take this host for a voter, so it must not repeat what only workers have told it.
+        if self._record is None or not self._is_assigned or self._record.before_hearsay:
             return {}
-        leader, confirmed, _ = self._record
+        leader, confirmed = self._record.leader, self._record.confirmed
         is_unstarted = leader.node == self._own_name and not confirmed
         # `confirmed: false` from a new leader is a promise to wait. Omit it if it cannot be kept.
         if is_unstarted and not (asker and self._hold and self._hold.promise(asker)):
@@ -74,41 +75,47 @@ class Leadership:
         return {"leader": {**leader._asdict(), "confirmed": confirmed}}
 
     def hear(self, peer: str, body: bytes, is_voter: bool, took: float = 0.0) -> None:
-        """
-        Updates the leader record from a peer's ping response. `took` is the round-trip time in
-        seconds. Peers that are not voters are believed only by a leader that no voter answers.
-        """
+        """Handles a peer's ping response. `took` is the round-trip time in seconds."""
         if is_voter:
-            self._voter_heard_at = time.monotonic()
+            self._voter_heard_at, self._poll = time.monotonic(), WorkerPoll()
         try:
             answer = json.loads(body)
         except (ValueError, RecursionError):
             return
         heard = leader_record.assignment_in(answer)
+        confirmed = answer["leader"].get("confirmed") if heard else None
         if self._hold:
             self._hold.hear(peer, heard is not None and heard.node == peer)
-        if not is_voter and not self._is_alone():
+        if not is_voter:
+            self._hear_worker(peer, heard, confirmed is True)
             return
-        if is_voter and heard and self._is_successor(heard) and heard.term >= self._newest_term:
+        if heard is None or not self._is_successor(heard):
+            missed = absence_seconds(answer, self._own_name)
+            self._contacts[peer] = fence.Contact(time.monotonic(), missed)
+        elif heard.term >= self._newest_term:
             self._newest_term = heard.term
-            if heard.node == peer and answer["leader"].get("confirmed") is False:
+            if heard.node == peer and confirmed is False:
                 self._last_promise_at = time.monotonic() - took
-        if is_voter and not self._is_successor(heard):
-            self._contacts[peer] = fence.Contact(
-                time.monotonic(), absence_seconds(answer, self._own_name)
-            )
         if heard is not None and self._record is not None:
             self._peer_named_leader = True
-            confirmed = answer["leader"].get("confirmed") is True
             self._record = leader_record.after_hearing(
-                self._record, heard, confirmed, self._own_name
+                self._record, heard, confirmed is True, self._own_name
             )
+
+    def _hear_worker(self, worker: str, heard: Assignment | None, confirmed: bool) -> None:
+        """Counts a worker's answer in the poll. Only a leader that hears no voter holds one."""
+        if self._record is None or not self._is_alone():
+            return
+        names_this_host = heard is not None and heard.node == self._own_name
+        self._peer_named_leader |= names_this_host
+        known = self._record.leader
+        is_current = heard is not None and (heard == known or heard.term > known.term)
+        is_replaced = is_current and confirmed and not names_this_host
+        self._poll.hear(worker, heard if is_replaced else None)
 
     def peers_to_ask(self, unwatched: list[str]) -> list[str]:
         """Picks some peers that are not pinged regularly, if this leader hears from no voter."""
-        if not self._is_alone():
-            return []
-        return random.sample(unwatched, min(MAX_EXTRA_PINGS, len(unwatched)))
+        return self._poll.workers_to_ask(unwatched) if self._is_alone() else []
 
     def check(self, own_name: str, deployed: Assignment | None) -> None:
         """
@@ -124,11 +131,16 @@ class Leadership:
         self._leads = pid is not None
         if self._leads and record.leader.node == own_name:
             record = record._replace(confirmed=True)
+        if self._record is None or self._record.deployed != deployed:
+            # Earlier answers were compared with another assignment.
+            self._poll = WorkerPoll()
+        if self._is_alone() and (successor := self._poll.successor()):
+            record = leader_record.with_hearsay(record, successor)
         self._record = record
         # Save before stopping the daemon, so that it restarts as a follower.
         self._save(self._state, record)
         if pid is not None:
-            self._note_term(self._state, pid, record)
+            self._note_term(self._state, pid, record.without_hearsay())
             if record.deposes(own_name):
                 self._stop(pid, record)
         if self._peer_named_leader and (self._leads or record.leader.node == own_name):
@@ -154,14 +166,13 @@ class Leadership:
         self._lease_end = min(max(current, by_voters, by_successor), now + terms.seconds)
         fence.set_lease(state, self._lease_end - now)
 
-    def _is_successor(self, heard: Assignment | None) -> bool:
+    def _is_successor(self, heard: Assignment) -> bool:
         """
         Tells whether an assignment replaces this node. An unconfirmed one counts too, because the
         successor's services may start at any moment.
         """
-        if heard is None or self._record is None:
-            return False
-        return heard.node != self._own_name and heard.term >= self._record.leader.term
+        known = self._record and self._record.without_hearsay().leader
+        return known is not None and heard.node != self._own_name and heard.term >= known.term
 
     def _note_term(self, state: str, pid: int, record: Record) -> None:
         """Saves the term in which this host leads, which can rise while the daemon runs."""
@@ -185,7 +196,10 @@ class Leadership:
             self._led_term = 0
 
     def _is_alone(self) -> bool:
-        return self._leads and time.monotonic() - self._voter_heard_at > ALONE_SECONDS
+        """Tells whether this host leads, knows of no successor, and hears no voter."""
+        is_deposed = self._record is not None and self._record.deposes(self._own_name)
+        is_cut_off = time.monotonic() - self._voter_heard_at > ALONE_SECONDS
+        return self._leads and is_cut_off and not is_deposed
 
     def _save(self, state: str, record: Record) -> None:
         if record == self._saved:

@@ -161,7 +161,7 @@ class Inbound(RequestServer):
             keeps = await self._pass(exchange, who, self._pool(source))
             # A leader in good order refuses the claims of a node that is not in the inventory.
             if who.sender in settings.peers:
-                fleet.activity.answered(exchange)
+                fleet.activity.answered(exchange, who.sender)
             return keeps
         finally:
             exchange.part("given up")

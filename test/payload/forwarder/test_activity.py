@@ -11,6 +11,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "payload"))
 
 from forwarder.jobs import activity as counts
 from forwarder.jobs.activity import Activity
+from forwarder.jobs.pending_switch import PendingSwitch
 
 
 def fate_after(status, body=b"", is_over=True):
@@ -41,6 +42,25 @@ class SecondClaim(unittest.TestCase):
     def test_explains_a_silence_while_it_waits_or_has_a_job(self):
         self.assertEqual(fate_after(None, is_over=False), "unanswered")
         self.assertEqual(fate_after(200, b'{"source": "autonomous_queue", "work": {}}'), "job")
+
+
+class LeaderInDoubt(unittest.TestCase):
+    def is_in_doubt(self, *answers):
+        activity, request = Activity(), SimpleNamespace(target=b"/work/claim")
+        for peer, status in answers:
+            claim = SimpleNamespace(request=request, status=status, answer_start=b"")
+            activity.answered(claim, peer)
+        settings = SimpleNamespace(node="a", leader=SimpleNamespace(node="a"), release_file="/no")
+        fleet = SimpleNamespace(settings=settings, activity=activity)
+        return PendingSwitch(fleet, "/no/paths").for_ping()["release"]["isInDoubt"]
+
+    def test_is_not_caused_by_a_host_that_it_has_never_served(self):
+        self.assertFalse(self.is_in_doubt(("old", 200), *[("new", 403)] * 9, ("old", 403)))
+
+    def test_lasts_from_the_third_refusal_of_served_hosts_until_it_serves_one(self):
+        refusals = [("old", 200), *[("old", 403)] * 3]
+        self.assertTrue(self.is_in_doubt(*refusals))
+        self.assertFalse(self.is_in_doubt(*refusals, ("new", 200)))
 
 
 class LeaderAnswers(unittest.TestCase):

@@ -188,6 +188,27 @@ tests:
               summary: the leader has got no new promoted model for 3d 0h 1m 0s
               runbook_url: https://example.com/r#nonewresults
 
+  - name: one copy that is dated in the future does not hide that a self-managed leader promotes nothing
+    input_series:
+      - { series: 'p2p:member_leads{node="h1",provider="local"}', values: 1x5 }
+      - {
+          series: 'p2p_newest_file_timestamp_seconds{node="v1",kind="promoted-model"}',
+          values: -259200x5,
+        }
+      - {
+          series: 'p2p_newest_file_timestamp_seconds{node="v2",kind="promoted-model"}',
+          values: 900000x5,
+        }
+      - { series: 'p2p_work_expected{node="v1",kind="training"}', values: 1x5 }
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: NoNewResults
+        exp_alerts:
+          - exp_labels: { node: h1, provider: local, kind: promoted-model, severity: warning }
+            exp_annotations:
+              summary: the leader has got no new promoted model for 3d 0h 1m 0s
+              runbook_url: https://example.com/r#nonewresults
+
   - name: a service that crashes is reported with its error; one that stands by or restarts once is not
     input_series:
       - {
