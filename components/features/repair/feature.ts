@@ -3,6 +3,7 @@
 import { writeFileSync } from "node:fs";
 import * as pulumi from "@pulumi/pulumi";
 import { isSameList } from "../../fleet/membership/lease";
+import { type StackPlan, voterFactsOf } from "../../fleet/membership/voterFacts";
 import {
   type CommonOutputs,
   type Feature,
@@ -19,11 +20,11 @@ import { allowsDowngrade, DOWNGRADE_VARIABLE } from "../../shared/version";
 import { keepersOf, type Notes, readNotes } from "./notes";
 import {
   changedInputs,
-  isStanding,
   NOT_CONFIRMED,
   refused,
   rolledBack,
   unconfirmed,
+  wasRolledBack,
   whyPaused,
 } from "./refusal";
 import {
@@ -52,7 +53,7 @@ export const repairFeature: Feature = async (start) => {
   const refusal = whyNotNow(start) ?? whyPaused(await notesOf(start), confirmed);
   if (refusal) return refuse(refusal);
   const { maxPerDay } = config.repair;
-  return new Pass({ state, maxPerDay, now, leader: plan.coordinator }, confirmed);
+  return new Pass({ state, maxPerDay, now, leader: plan.coordinator }, confirmed, start.shardPlan);
 };
 
 /** Near the end of the features: guards the work that they have added, and sees their resources and outputs. */
@@ -73,19 +74,25 @@ class Pass implements FeatureRun {
   constructor(
     private readonly rules: GuardRules,
     private readonly confirmed: Confirmation,
+    private readonly plan: StackPlan,
   ) {}
 
-  /** A rollback leaves no note if it ran with settings that lack `p2p:repair`. */
+  /**
+   * Pauses the pass for a rollback that has left no note, because it ran with settings that lack `p2p:repair`. One
+   * voter shows such a rollback. If none answers, more than half of the hosts have to.
+   */
   publish(seen: ReadonlyMap<string, Facts | undefined>): Promise<void> {
-    for (const [name, facts] of seen) {
-      const at = facts?.release.rolledBackFrom?.at;
-      if (at !== undefined && isStanding(at, this.confirmed)) refuse(rolledBack(`on ${name}`));
-    }
+    const voters = voterFactsOf(this.plan, seen);
+    const hosts = [...seen.keys()].filter((name) => wasRolledBack(seen.get(name), this.confirmed));
+    const isMost = voters.size === 0 && hosts.length > seen.size / 2;
+    const witness = hosts.find((name) => isMost || voters.has(name));
+    if (witness !== undefined) refuse(rolledBack(`on ${witness}`));
     return Promise.resolve();
   }
 
   register(tasks: readonly Task[]): Promise<readonly Task[]> {
-    return Promise.resolve(guardTasks(tasks, this.rules));
+    const voters = voterFactsOf(this.plan, new Map(tasks.map(({ name, facts }) => [name, facts])));
+    return Promise.resolve(guardTasks(tasks, this.rules, voters));
   }
 }
 

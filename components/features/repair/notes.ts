@@ -1,10 +1,11 @@
 /**
  * What `fleet repair` keeps on a few hosts instead of in the stack, which can only be written by a run with the lock.
- * Of each kind, the newest note counts.
+ * Of each kind, the newest credible note counts.
  */
 
 import * as z from "zod";
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
+import { ownVoters } from "../../fleet/membership/voterFacts";
 import { BASE } from "../../host/names";
 import { throughSh } from "../../host/remoteText";
 import { elevated } from "../../host/shell";
@@ -45,22 +46,25 @@ export type PassRecord = z.infer<typeof note>;
 export type Hindrance = NonNullable<Extract<PassRecord, { kind: "pass" }>["hindrance"]>;
 export type Notes = { readonly [Kind in PassRecord["kind"]]?: Extract<PassRecord, { kind: Kind }> };
 
+export interface Keeper extends DeployHostPlan {
+  /** True for a worker in a stack with voters. Its disk may be stale or cloned, so its notes do not count alone. */
+  readonly needsSupport?: boolean;
+}
+
 /**
- * The hosts that keep the notes: voters first, and whichever may be a monitor.
- * @param part the stack's hosts
+ * Returns the hosts that keep the notes: the voters, the leader and the monitors, and workers if those are few.
  * @param monitors `p2p:monitoring.hosts`
  */
-export function keepersOf(
-  shardPlan: FleetPlan,
-  monitors: readonly string[] = [],
-): DeployHostPlan[] {
+export function keepersOf(shardPlan: FleetPlan, monitors: readonly string[] = []): Keeper[] {
+  const hasVoters = ownVoters(shardPlan).length > 0;
   const hosts = [...shardPlan.hosts.values()]
     .filter((host): host is DeployHostPlan => host.action === "deploy" && !host.selfManaged)
     .sort((a, b) => Number(b.voter) - Number(a.voter) || (a.name < b.name ? -1 : 1));
-  return hosts.filter(
-    ({ name, voter }, index) =>
-      index < KEEPERS || voter || name === shardPlan.coordinator || monitors.includes(name),
-  );
+  return hosts.flatMap((host, index) => {
+    const isCore =
+      host.voter || host.name === shardPlan.coordinator || monitors.includes(host.name);
+    return isCore || index < KEEPERS ? [{ ...host, needsSupport: hasVoters && !isCore }] : [];
+  });
 }
 
 /** @param outputs of the hosts, with a note in each line; other lines are ignored */
@@ -88,9 +92,13 @@ export function timeAfter(former: PassRecord | undefined, now = Date.now()): str
   return new Date(Math.max(now, former ? Date.parse(former.at) + 1 : 0)).toISOString();
 }
 
-/** @returns undefined if no host answers */
+/**
+ * Reads the credible notes: those of voters, the leader and monitors, and those that most of the answering hosts have.
+ * The latter keep a pause that was set while the voters were out of reach.
+ * @returns undefined if nobody answers, or only a minority of workers
+ */
 export async function readNotes(
-  keepers: readonly DeployHostPlan[],
+  keepers: readonly Keeper[],
   connector?: Connector,
 ): Promise<Notes | undefined> {
   const outputs = await onKeepers(
@@ -98,7 +106,16 @@ export async function readNotes(
     keepers,
     `cat ${NOTES_FOLDER}/*.json 2>/dev/null; true`,
   );
-  return outputs.size === 0 ? undefined : newestNotes([...outputs.values()]);
+  const isMost = (count: number, all: number): boolean => count >= 2 && count > all / 2;
+  const trusted = keepers.flatMap(({ name, needsSupport }) =>
+    needsSupport ? [] : (outputs.get(name) ?? []),
+  );
+  if (trusted.length === 0 && !isMost(outputs.size, keepers.length)) return undefined;
+  const linesByHost = [...outputs.values()].map((output) => new Set(output.split("\n")));
+  const shared = linesByHost
+    .flatMap((lines) => [...lines])
+    .filter((line) => isMost(linesByHost.filter((lines) => lines.has(line)).length, outputs.size));
+  return newestNotes([...trusted, ...shared]);
 }
 
 /** @returns the hosts that have it now; a host without our software gets none */

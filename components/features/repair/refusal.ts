@@ -1,5 +1,6 @@
 /** Whether a pass may run at all. Pure. */
 
+import { type Facts } from "../../host/facts";
 import { type Notes } from "./notes";
 import { type Confirmation, type Inputs, type PassRefusal } from "./state";
 
@@ -20,9 +21,18 @@ export function unconfirmed(changed: readonly string[]): PassRefusal {
   );
 }
 
-/** Whether a rollback is newer than the last confirmed `up`. @param at of the rollback */
-export function isStanding(at: string, confirmed: Confirmation): boolean {
+/**
+ * Returns whether a rollback has happened since the last confirmed `up`.
+ * @param at the time of the rollback
+ */
+export function isSinceLastUp(at: string, confirmed: Confirmation): boolean {
   return Date.parse(at) > Date.parse(confirmed.at) && !confirmed.rollbacks.includes(at);
+}
+
+/** Returns whether `fleet rollback` has changed the host since the last confirmed `up`. */
+export function wasRolledBack(facts: Facts | undefined, confirmed: Confirmation): boolean {
+  const at = facts?.release.rolledBackFrom?.at;
+  return at !== undefined && isSinceLastUp(at, confirmed);
 }
 
 /** @param detail such as `on h1` */
@@ -38,14 +48,15 @@ export function whyPaused(
   notes: Notes | undefined,
   confirmed: Confirmation,
 ): PassRefusal | undefined {
-  if (!notes) return refused("none of the hosts that record a pause answers");
+  if (!notes)
+    return refused("none of the hosts that record a pause answers, or only a few workers");
   const { pause, rollback } = notes;
   if (pause?.isPaused)
     return {
       outcome: "paused",
       why: `${pause.operator} paused it at ${pause.at}; to go on: npx fleet repair --resume`,
     };
-  return rollback && isStanding(rollback.at, confirmed)
+  return rollback && isSinceLastUp(rollback.at, confirmed)
     ? rolledBack(`at ${rollback.at} (${rollback.operator})`)
     : undefined;
 }

@@ -1,6 +1,7 @@
 /** Which hosts a pass leaves alone. Pure. */
 
 import { isFlagged } from "../../../fleet/leader/handover";
+import { type VoterFacts } from "../../../fleet/membership/voterFacts";
 import { isAlive } from "../../../fleet/quorum";
 import { hasWork } from "../../../fleet/resources/stage";
 import { type Task } from "../../../fleet/run/task";
@@ -8,6 +9,7 @@ import { type Facts } from "../../../host/facts";
 import { isLeaving } from "../../../host/join";
 import { NODE_CONF } from "../../../host/names";
 import { bringsNewCode, commitOf, hasFailedBefore, undoesRollback } from "../../../host/restart";
+import { wasRolledBack } from "../refusal";
 import { type RepairState } from "../state";
 import { condition } from "../../../fleet/conditions/catalogue";
 import { holdTask } from "../../../fleet/conditions/holdTask";
@@ -65,14 +67,12 @@ export function lacksRelease({ activate: { spec }, facts }: Task): boolean {
   return !facts || facts.release.good !== spec.digest || bringsNewCode(spec, facts);
 }
 
-export function guardTasks(tasks: readonly Task[], rules: GuardRules): Task[] {
-  const failedCommits = new Map(
-    tasks.flatMap(({ name, facts }) =>
-      (facts?.release.failed ?? []).flatMap(({ commit }) => (commit ? [[commit, name]] : [])),
-    ),
-  );
+export function guardTasks(tasks: readonly Task[], rules: GuardRules, voters: VoterFacts): Task[] {
+  const failedCommits = failedCommitsOf(tasks, voters);
   // The limit must not leave the fleet with two leaders or none.
-  const isMoving = tasks.some((task) => changesRole(task, rules.leader));
+  const isMoving = tasks.some(
+    (task) => (task.isVoter || task.name === rules.leader) && changesRole(task, rules.leader),
+  );
   const within = isMoving ? { ...rules, maxPerDay: Infinity } : rules;
   return tasks.map(withoutRepeats).map((task) => {
     const { facts } = task;
@@ -80,6 +80,20 @@ export function guardTasks(tasks: readonly Task[], rules: GuardRules): Task[] {
     const decision = notOurs(task, facts) ?? needsPerson(task, facts, rules.state, failedCommits);
     return decision ? holdTask(task, decision) : withinLimit(task, task.isVoter ? within : rules);
   });
+}
+
+/** Returns each commit that has failed, with its host. A worker's failure says nothing against what most voters run. */
+function failedCommitsOf(tasks: readonly Task[], voters: VoterFacts): Map<string, string> {
+  const mostVotersRun = (commit: string): boolean =>
+    [...voters.values()].filter(({ release }) => release.goodCommit === commit).length >
+    voters.size / 2;
+  return new Map(
+    tasks.flatMap(({ name, facts }) =>
+      (facts?.release.failed ?? []).flatMap(({ commit }) =>
+        commit && (voters.has(name) || !mostVotersRun(commit)) ? [[commit, name]] : [],
+      ),
+    ),
+  );
 }
 
 function withinLimit(task: Task, { state, maxPerDay, now }: GuardRules): Task {
@@ -107,7 +121,9 @@ function needsPerson(
   failedCommits: ReadonlyMap<string, string>,
 ): Waiting | undefined {
   const { name, activate } = task;
-  if (undoesRollback(activate.spec, facts)) return hold(NEEDS_PERSON, "repair undoes no rollback");
+  const isRolledBack = state.confirmed !== null && wasRolledBack(facts, state.confirmed);
+  if (isRolledBack || undoesRollback(activate.spec, facts))
+    return hold(NEEDS_PERSON, "repair undoes no rollback");
   const failedOn = whereFailed(task, facts, state, failedCommits);
   if (failedOn !== undefined)
     return hold(

@@ -1,40 +1,20 @@
-/** What a run leaves in the stack for the next pass. Pure. */
+/**
+ * Works out what a run stores in the stack for the next pass of `fleet repair`: the inputs that a person has confirmed,
+ * how often each host was repaired, and the hosts from which the wanted release is withheld because it has failed. Pure.
+ */
 
 import { failureOf } from "../../../fleet/run/commandResult";
 import { type RunEnd } from "../../../fleet/run/hooks";
-import { isActivated, type Task, type TaskResult } from "../../../fleet/run/task";
+import { isActivated, type Task } from "../../../fleet/run/task";
 import { blameFor } from "../../../fleet/rollout/failures";
-import { changedInputs, isStanding } from "../refusal";
+import { changedInputs, isSinceLastUp } from "../refusal";
 import { type Confirmation, type Inputs, type RepairState, type TimesByHost } from "../state";
 import { countFor, lacksRelease, withinDay } from "./guard";
 
 type End = Pick<RunEnd, "tasks" | "results" | "trials">;
 
-const endingsOf = (result: TaskResult | undefined) =>
-  result ? [result.prepare, result.secrets, result.join, result.activate] : [];
-
-export function afterPass(last: RepairState, end: End, now: string): RepairState {
-  const isChanged = ({ name }: Task): boolean =>
-    endingsOf(end.results.get(name)).some(
-      (one) =>
-        one.kind === "lost" || (one.kind === "verdict" && one.verdict.outcome !== "deferred"),
-    );
-  const counted = (count: "passes" | "starts"): TimesByHost =>
-    Object.fromEntries(
-      [...end.tasks.values()].flatMap((task) => {
-        const isCounted = isChanged(task) && countFor(task) === count;
-        const times = [...withinDay(last[count]?.[task.name], now), ...(isCounted ? [now] : [])];
-        return times.length > 0 ? [[task.name, times]] : [];
-      }),
-    );
-  const withheld = { ...withheldAfter(end), ...last.withheld };
-  return {
-    confirmed: last.confirmed,
-    withheld,
-    passes: counted("passes"),
-    starts: counted("starts"),
-  };
-}
+/** Maps each host that must not get the wanted release to the host on which that release has failed. */
+type Withheld = RepairState["withheld"];
 
 export interface AttendedRun {
   readonly inputs: Inputs;
@@ -47,28 +27,60 @@ export interface AttendedRun {
   readonly rollbacks: readonly string[];
 }
 
+/** Returns the state after a pass, which counts its repairs and adds its failures, but confirms nothing. */
+export function afterPass(last: RepairState, end: End, now: string): RepairState {
+  return {
+    confirmed: last.confirmed,
+    withheld: { ...withheldByFailures(end), ...last.withheld },
+    passes: repairsOfLastDay("passes", last, end, now),
+    starts: repairsOfLastDay("starts", last, end, now),
+  };
+}
+
+/** Returns the state after an `up`, which confirms its inputs unless it has left hosts out. */
 export function afterUp(last: RepairState, end: End, run: AttendedRun): RepairState {
-  const same =
-    last.confirmed && changedInputs(last.confirmed.inputs, run.inputs).length === 0
-      ? last.confirmed
-      : null;
-  // Neither the old nor the new inputs are meant for all hosts then.
-  if (run.isPartial)
-    return { ...last, confirmed: same, withheld: { ...withheldAfter(end), ...last.withheld } };
-  // So that an `up` without changes has the same outputs.
-  const isAsBefore = same && !run.rollbacks.some((at) => isStanding(at, same));
-  const { at, rollbacks } = isAsBefore ? same : { at: run.now, rollbacks: run.rollbacks };
+  const hasSameInputs =
+    last.confirmed !== null && changedInputs(last.confirmed.inputs, run.inputs).length === 0;
+  const stillConfirmed = hasSameInputs ? last.confirmed : null;
+  if (run.isPartial) {
+    // If only some hosts got new inputs, a pass may restore neither the old nor the new ones.
+    const withheld = { ...withheldByFailures(end), ...last.withheld };
+    return { ...last, confirmed: stillConfirmed, withheld };
+  }
+  const { at, rollbacks } = timeOfConfirmation(stillConfirmed, run);
   const checkouts = run.hasSource ? {} : checkoutsOf(end, last.confirmed);
   const { inputs, stackFile } = run;
   const confirmed = { at, inputs, ...(stackFile && { stackFile }), rollbacks, checkouts };
-  // An `up` that has not reached the host with the failure has learnt nothing about the release.
-  const unseen = Object.entries(same ? last.withheld : {}).filter(
-    ([, failedOn]) => !end.tasks.get(failedOn)?.facts,
-  );
-  const withheld = { ...Object.fromEntries(unseen), ...withheldAfter(end) };
-  return { ...last, confirmed, withheld };
+  const notRetried = hasSameInputs ? withheldByUnreachableHosts(last.withheld, end) : {};
+  return { ...last, confirmed, withheld: { ...notRetried, ...withheldByFailures(end) } };
 }
 
+/** Returns when each host was repaired in the last 24 hours, for one of the two daily limits. */
+function repairsOfLastDay(
+  limit: "passes" | "starts",
+  last: RepairState,
+  end: End,
+  now: string,
+): TimesByHost {
+  return Object.fromEntries(
+    [...end.tasks.values()].flatMap((task) => {
+      const isCounted = mayHaveChanged(task, end) && countFor(task) === limit;
+      const times = [...withinDay(last[limit]?.[task.name], now), ...(isCounted ? [now] : [])];
+      return times.length > 0 ? [[task.name, times]] : [];
+    }),
+  );
+}
+
+/** Keeps the earlier time unless the run overrules a new rollback, so that an `up` without changes has the same outputs. */
+function timeOfConfirmation(
+  earlier: Confirmation | null,
+  { now, rollbacks }: AttendedRun,
+): Pick<Confirmation, "at" | "rollbacks"> {
+  const isUnchanged = earlier && !rollbacks.some((at) => isSinceLastUp(at, earlier));
+  return isUnchanged ? earlier : { at: now, rollbacks };
+}
+
+/** Returns the commit of each host's checkout. An unreachable host keeps its earlier one. */
 function checkoutsOf({ tasks }: End, last: Confirmation | null): Confirmation["checkouts"] {
   return Object.fromEntries(
     [...tasks].flatMap(([name, { facts }]) => {
@@ -78,23 +90,50 @@ function checkoutsOf({ tasks }: End, last: Confirmation | null): Confirmation["c
   );
 }
 
-/** A release that has failed is tried nowhere. A first installation may fail for reasons of its own host. */
-function withheldAfter({ tasks, results, trials }: End): Record<string, string> {
-  const hasFailed = ({ name }: Task): boolean =>
-    endingsOf(results.get(name)).some((one) => one.kind === "verdict" && failureOf(one));
-  const lacking = [...tasks.values()].filter(
-    (task) => lacksRelease(task) && !isActivated(results.get(task.name)),
+/** Returns the earlier entries that still hold, because this run could not retry the host on which the release failed. */
+function withheldByUnreachableHosts(earlier: Withheld, { tasks }: End): Withheld {
+  return Object.fromEntries(
+    Object.entries(earlier).filter(([, failedOn]) => !tasks.get(failedOn)?.facts),
   );
-  const failed = [...tasks.values()].filter((task) => lacksRelease(task) && hasFailed(task));
-  // Trouble such as local work in one checkout says nothing against proven code.
-  const failsAlone = ({ name }: Task): boolean =>
-    trials?.verdictFor(name)?.state === "proven" &&
-    endingsOf(results.get(name)).every(
-      (one) => one.kind !== "verdict" || !failureOf(one) || blameFor(one.verdict, false) === "host",
-    );
-  const canary = failed.find((task) => task.facts?.release.good && !failsAlone(task));
+}
+
+/**
+ * Withholds the release from the hosts on which it has failed in this run. If the release itself may be at fault, it is
+ * also withheld from all hosts that still lack it.
+ */
+function withheldByFailures(end: End): Withheld {
+  const updating = [...end.tasks.values()].filter(lacksRelease);
+  const failed = updating.filter((task) => failedVerdicts(task, end).length > 0);
+  const stillLacking = updating.filter(({ name }) => !isActivated(end.results.get(name)));
+  const suspect = failed.find((task) => mayBeFaultOfRelease(task, end));
   return Object.fromEntries([
-    ...(canary ? lacking.map(({ name }) => [name, canary.name] as const) : []),
+    ...(suspect ? stillLacking.map(({ name }) => [name, suspect.name] as const) : []),
     ...failed.map(({ name }) => [name, name] as const),
   ]);
+}
+
+function mayBeFaultOfRelease(task: Task, end: End): boolean {
+  // A first installation may fail for reasons of its own host.
+  if (!task.facts?.release.good) return false;
+  // Trouble such as local work in one checkout says nothing against proven code.
+  const isProven = end.trials?.verdictFor(task.name)?.state === "proven";
+  return !isProven || failedVerdicts(task, end).some((one) => blameFor(one, false) !== "host");
+}
+
+/** Returns whether a command ran on the host, or may have run before its connection was lost. */
+function mayHaveChanged(task: Task, end: End): boolean {
+  return commandResults(task, end).some(
+    (one) => one.kind === "lost" || (one.kind === "verdict" && one.verdict.outcome !== "deferred"),
+  );
+}
+
+function failedVerdicts(task: Task, end: End) {
+  return commandResults(task, end).flatMap((one) =>
+    one.kind === "verdict" && failureOf(one) ? [one.verdict] : [],
+  );
+}
+
+function commandResults({ name }: Task, { results }: End) {
+  const result = results.get(name);
+  return result ? [result.prepare, result.secrets, result.join, result.activate] : [];
 }

@@ -248,8 +248,16 @@ describe("a pass", () => {
     await up();
     expect(await pass()).toEqual([]);
     const rolledBackFrom = { digest: "other", commit: null, at: later() };
+    moreFacts["h2"] = ({ release }) => ({ release: { ...release, rolledBackFrom } });
+    await expect(pass()).rejects.toThrow("fleet rollback ran on h2");
+  });
+
+  it("leaves a worker alone that reports a rollback, and repairs the others", async () => {
+    const rolledBackFrom = { digest: "other", commit: null, at: later() };
     moreFacts["h4"] = ({ release }) => ({ release: { ...release, rolledBackFrom } });
-    await expect(pass()).rejects.toThrow("fleet rollback ran on h4");
+    for (const name of ["h1", "h4"]) hosts.faults.set(name, "stopped");
+    expect(await pass()).toEqual(["h1"]);
+    expect(detailOf("h4")).toContain("repair undoes no rollback");
   });
 
   it("does not run while it is paused, or cannot tell", async () => {
