@@ -8,6 +8,8 @@ export interface TokenHolder {
   readonly requires: string | null | undefined;
   /** The daemon is reached only through its path forwarder, which adds the token to requests. */
   readonly addsToken: boolean;
+  /** True for a host whose report decides only about itself, as long as a voter runs. @default false */
+  readonly isWorker?: boolean;
 }
 
 export interface TokenDecision {
@@ -30,16 +32,23 @@ export interface TokenDecision {
  */
 export function decideToken(wanted: string | null, hosts: readonly TokenHolder[]): TokenDecision {
   const running = hosts.filter(({ requires }) => requires !== undefined);
-  const withoutForwarder = names(running.filter(({ addsToken }) => !addsToken));
+  const voters = running.filter(({ isWorker }) => !isWorker);
+  const deciding = voters.length > 0 ? voters : running;
+  const withoutForwarder = names(deciding.filter(({ addsToken }) => !addsToken));
   const areApart = withoutForwarder.length > 0;
-  const common = mostCommon(running.map(({ requires }) => requires ?? null));
+  const common = mostCommon(
+    deciding.map(({ requires }) => requires ?? null),
+    wanted,
+  );
   // An earlier run was interrupted while all daemons changed at once: hosts that had changed no longer have the old
   // token.
-  const isHalfway = areApart && running.some(({ requires }) => requires === wanted);
+  const isHalfway = areApart && voters.some(({ requires }) => requires === wanted);
   const hasBegun = wanted === null || wanted === common || isHalfway;
   const missing = hasBegun ? [] : names(hosts.filter(({ canHave }) => !canHave));
   const requiredOf = ({ requires, canHave }: TokenHolder): string | null => {
     if (missing.length === 0) return wanted;
+    // A worker that has changed ahead of the voters cannot return to a token that it no longer has.
+    if (requires === wanted && common !== null) return wanted;
     // With forwarders, hosts with the old and the new token can still talk to each other after an interrupted switch.
     if (areApart || common === undefined) return common ?? null;
     if (requires !== undefined) return requires;
@@ -55,8 +64,14 @@ function names(hosts: readonly TokenHolder[]): string[] {
   return hosts.map(({ name }) => name).sort();
 }
 
-function mostCommon(values: readonly (string | null)[]): string | null | undefined {
+/** Returns the token that most hosts require. A tie goes against the wanted one, so that one host begins no switch. */
+function mostCommon(
+  values: readonly (string | null)[],
+  wanted: string | null,
+): string | null | undefined {
   const counts = new Map<string | null, number>();
   for (const value of values) counts.set(value, (counts.get(value) ?? 0) + 1);
-  return [...counts].sort((a, b) => b[1] - a[1])[0]?.[0];
+  return [...counts].sort(
+    (a, b) => b[1] - a[1] || Number(a[0] === wanted) - Number(b[0] === wanted),
+  )[0]?.[0];
 }

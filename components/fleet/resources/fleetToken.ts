@@ -3,6 +3,7 @@
 import { ConfigError } from "./config";
 import { type FleetConfig } from "../run/fleetConfig";
 import { matchesLimit } from "../limit";
+import { voterFactsOf } from "../membership/voterFacts";
 import { decideToken, type TokenDecision, type TokenHolder } from "../token";
 import { factsOf } from "../commandDecision";
 import { isLoopback } from "../../../hosts/checkedInventory";
@@ -63,7 +64,15 @@ export function settleToken(
 ): SettledToken {
   const { token, config } = options;
   const wanted = config.requireAuth ? (token?.digest ?? null) : null;
-  const decision = decideToken(wanted, tokenHolders(goals, probes, token?.digest ?? "", config));
+  const voters = voterFactsOf(
+    plan,
+    new Map([...probes].map(([name, one]) => [name, factsOf(one)])),
+  );
+  const holders = tokenHolders(goals, probes, token?.digest ?? "", config);
+  const decision = decideToken(
+    wanted,
+    holders.map((holder) => ({ ...holder, isWorker: !voters.has(holder.name) })),
+  );
   for (const note of tokenNotes(decision, config)) warn(note);
   const atOnce = decision.change === "at once";
   const { required, missing } = decision;

@@ -83,6 +83,30 @@ describe("decideToken without forwarders", () => {
   });
 });
 
+describe("decideToken with a worker that differs from the voters", () => {
+  const worker = (holder: TokenHolder): TokenHolder => ({ ...holder, isWorker: true });
+
+  it("begins no switch while a voter lacks the token", () => {
+    const fleet = [host("a", true, null), host("b", false), worker(host("w", true, "new"))];
+    expect(decide("new", fleet)).toMatchObject({ required: { a: null, w: null }, missing: ["b"] });
+  });
+
+  it("begins none in a stack without voters either", () => {
+    const fleet = [host("w", true, "new"), host("v", true, null), host("x", false)].map(worker);
+    expect(decide("new", fleet)).toMatchObject({ required: { v: null }, missing: ["x"] });
+  });
+
+  it("leaves the new token to a worker that no longer has the old one", () => {
+    const fleet = [host("a", true, "old"), host("b", false), worker(host("w", true, "new"))];
+    expect(decide("new", fleet).required).toEqual({ a: "old", b: "old", w: "new" });
+  });
+
+  it("does not restart the voters at once for a worker without a forwarder", () => {
+    const fleet = [lending("a", true, "old"), worker(host("w", true, "old"))];
+    expect(decide("new", fleet).change).toBe("waves");
+  });
+});
+
 describe("decideToken with forwarders that add the token", () => {
   it("enables, rotates and disables it in waves", () => {
     for (const [wanted, before] of [
