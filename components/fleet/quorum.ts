@@ -102,8 +102,12 @@ export function votesOf(
   facts: ReadonlyMap<string, Facts>,
   selfManaged: readonly string[] = [],
 ): Votes {
+  const probed = voters.filter((name) => !selfManaged.includes(name));
+  // Workers vouch for a vote only where no voter can be probed.
+  const witnesses =
+    probed.length > 0 ? new Map(probed.map((name) => [name, facts.get(name)])) : facts;
   const alive = voters.filter((name) =>
-    selfManaged.includes(name) ? isWitnessed(name, facts) : isAlive(name, facts.get(name)),
+    selfManaged.includes(name) ? isWitnessed(name, witnesses) : isAlive(name, facts.get(name)),
   );
   const isHeardOf = (name: string) =>
     alive.some((other) => (facts.get(other)?.status?.heard[name] ?? Infinity) <= LATELY);

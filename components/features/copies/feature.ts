@@ -2,6 +2,7 @@
 
 import { type Notice } from "../../fleet/report/notice";
 import { type Feature, type FeatureRun, type RunEnd } from "../../fleet/run/hooks";
+import { witnessesAmong } from "../../fleet/membership/witnesses";
 import { sha256 } from "../../host/digest";
 import { carriesTransfers } from "../../fleet/settings/transfersMode";
 import { assignLeader } from "../../fleet/state/leader";
@@ -31,8 +32,10 @@ export const copiesFeature: Feature = (start): Promise<FeatureRun> => {
     part: (host) =>
       plan.hosts.has(host.name) ? copiesPart(host, config.copies, standby) : undefined,
     register: (tasks) => {
+      if (!standby) return Promise.resolve(tasks);
       const isFailover = plan.failover !== undefined;
-      return Promise.resolve(standby ? withPrefetch(tasks, former, connector, isFailover) : tasks);
+      const witnesses = witnessesAmong(start.shardPlan, tasks);
+      return Promise.resolve(withPrefetch(tasks, former, connector, isFailover, witnesses));
     },
     finish,
     notices: () => notices,

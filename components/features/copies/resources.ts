@@ -3,7 +3,8 @@
 import * as pulumi from "@pulumi/pulumi";
 import * as z from "zod";
 import { isFlagged } from "../../fleet/leader/handover";
-import { areGone, leadsUnseen } from "../../fleet/leader/leadership";
+import { areGone, isWitnessedLeading } from "../../fleet/leader/leadership";
+import { type Witnesses } from "../../fleet/membership/witnesses";
 import { announce } from "../../fleet/plan/resources/previewLog";
 import { type Notice, notice } from "../../fleet/report/notice";
 import { type RunEnd, type RunStart } from "../../fleet/run/hooks";
@@ -44,12 +45,13 @@ export function withPrefetch(
   former: readonly string[],
   connector: Connector,
   isFailover: boolean,
+  witnesses: Witnesses,
 ): readonly Task[] {
   const seen = new Map(tasks.map(({ name, facts }) => [name, facts]));
   const living = former.filter((name) =>
     tasks.some((task) => task.name === name && task.handover === "from")
       ? true
-      : leadsUnseen(name, seen),
+      : isWitnessedLeading(name, witnesses, seen.get(name)),
   );
   if (living.length === 0 || pulumi.runtime.isDryRun()) return tasks;
   const voters = tasks.flatMap(({ name, isVoter, facts }) =>

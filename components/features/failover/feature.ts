@@ -6,6 +6,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { type Failover } from "../../../hosts/plan/types";
 import { factsOf } from "../../fleet/commandDecision";
+import { witnessesAmong } from "../../fleet/membership/witnesses";
 import { isWitnessed } from "../../fleet/quorum";
 import { type Notice, notice } from "../../fleet/report/notice";
 import { type Feature, type RunEnd, type RunStart } from "../../fleet/run/hooks";
@@ -41,7 +42,7 @@ export const failoverFeature: Feature = (start) => {
   let failover = plan.failover;
   let decision: FailoverDecision = { kind: "none" };
   return Promise.resolve({
-    register: (tasks) => Promise.resolve(plan.failover ? withCutOff(tasks) : tasks),
+    register: (tasks) => Promise.resolve(plan.failover ? withCutOff(tasks, start) : tasks),
     finish: async (end) => {
       if (!config.failover || !isUnattended()) return;
       decision = await decide(start, end, failoverSeconds(config.failover));
@@ -66,11 +67,13 @@ export const failoverFeature: Feature = (start) => {
   });
 };
 
-/** Otherwise nobody would lead while the run waits in vain for the old leader's vote. */
-function withCutOff(tasks: readonly Task[]): readonly Task[] {
-  const seen = new Map(tasks.map(({ name, facts }) => [name, facts]));
+/** Marks an old leader that no voter hears. Otherwise nobody would lead while the run waits in vain for its vote. */
+function withCutOff(tasks: readonly Task[], { shardPlan }: RunStart): readonly Task[] {
+  const witnesses = witnessesAmong(shardPlan, tasks);
   return tasks.map((task) =>
-    task.handover === "from" && !isWitnessed(task.name, seen) ? { ...task, isCutOff: true } : task,
+    task.handover === "from" && !isWitnessed(task.name, witnesses)
+      ? { ...task, isCutOff: true }
+      : task,
   );
 }
 

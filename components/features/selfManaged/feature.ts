@@ -8,6 +8,7 @@ import { type Notice, notice } from "../../fleet/report/notice";
 import { type Feature, type FeatureRun, type RunStart } from "../../fleet/run/hooks";
 import { type GoalOptions, presentGoal } from "../../fleet/run/goals";
 import { wasDeployed } from "../../fleet/membership/dropped";
+import { witnessesAmong, witnessesOf } from "../../fleet/membership/witnesses";
 import { fatalCommandWarnings } from "../../fleet/report/fatalCommands";
 import { NO_DATA_GUARD } from "../../host/notes/disk";
 import { writtenBySchema } from "../../shared/version";
@@ -20,6 +21,7 @@ import { awaitingFolders } from "./handover";
 import { contextOf } from "./resources/folderContext";
 import { withInstaller } from "./resources/macTask";
 import { splitPatterns } from "../../fleet/limit";
+import { witnessed } from "../../fleet/quorum";
 import { type Task } from "../../fleet/run/task";
 import { judgeMember, MEMBER_OUTDATED } from "./member";
 import { type Member } from "../../fleet/member";
@@ -68,8 +70,12 @@ export const selfManagedFeature: Feature = (start): Promise<FeatureRun> => {
         : undefined;
       return members;
     },
-    register: (tasks) =>
-      withInstallers(awaitingFolders(tasks, members, plan.coordinator, paths !== null)),
+    register(tasks) {
+      const witnesses = witnessesAmong(shardPlan, tasks);
+      return withInstallers(
+        awaitingFolders(tasks, members, plan.coordinator, paths !== null, witnesses),
+      );
+    },
     notices: () => [
       ...(refusals ? [notice(CLAIMS_REFUSED, refusals, "yellow")] : []),
       ...[...[...members.values()].flatMap(({ advice }) => advice ?? []), ...warnings].map(
@@ -108,20 +114,27 @@ function makeFolder(host: DeployHostPlan, goal: Goal, start: RunStart): NodeFold
   return renderFolder(host, goal, start.config, context, host.selfManaged && firstMade);
 }
 
-/** Judges a self-managed node by what the probed hosts say of it. */
+/**
+ * Judges a self-managed node by what the voters say of it. If none of them could hear it, as during a takeover, the
+ * recap shows what the other hosts say, but that proves no installation.
+ */
 function judgeBySightings(
   { name, byInstaller }: DeployHostPlan,
   goal: Goal,
   { digest }: NodeFolder,
   seen: ReadonlyMap<string, Facts | undefined>,
-  { config, previous, now }: RunStart,
+  { config, shardPlan, previous, now }: RunStart,
 ): Member {
   const probed = [...seen.values()].flatMap((facts) => facts ?? []);
   const isForwarded = config.paths !== null;
+  const witnesses = witnessesOf(shardPlan, seen);
+  const canTell = [...witnesses].some(([witness, facts]) =>
+    isForwarded ? facts?.paths : witnessed(witness, facts, name) !== undefined,
+  );
   const member = judgeMember({
     name,
     digest,
-    sighting: sightingOf(name, seen),
+    sighting: sightingOf(name, canTell ? witnesses : seen),
     isForwarded,
     last: previous.hosts[name]?.folder,
     wasSeen: wasDeployed(previous.hosts[name]),
@@ -131,7 +144,8 @@ function judgeBySightings(
     isFirstForwarded: isForwarded && probed.length > 0 && !probed.some((facts) => facts.paths),
     isPreview: pulumi.runtime.isDryRun(),
   });
-  return { ...member, needsPassword: byInstaller, lacks: goal.waits?.detail };
+  const isCurrent = canTell && member.isCurrent;
+  return { ...member, isCurrent, needsPassword: byInstaller, lacks: goal.waits?.detail };
 }
 
 function folderWarnings(goal: Goal, { config, previous }: RunStart): string[] {

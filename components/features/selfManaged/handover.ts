@@ -1,7 +1,8 @@
 /** A move of the leader from or to a self-managed node, which changes only when its team installs its folder. Pure. */
 
 import { type Task } from "../../fleet/run/task";
-import { leads, leadsUnseen } from "../../fleet/leader/leadership";
+import { isWitnessedLeading, leads } from "../../fleet/leader/leadership";
+import { type Witnesses } from "../../fleet/membership/witnesses";
 import { type Member } from "../../fleet/member";
 import { NEW_LEADER_WAITS, OLD_LEADER_WAITS } from "../../fleet/leader/handover";
 import { holdTask } from "../../fleet/conditions/holdTask";
@@ -13,6 +14,7 @@ export function awaitingFolders(
   members: ReadonlyMap<string, Pick<Member, "isCurrent">>,
   planned: string | null,
   isForwarded: boolean,
+  witnesses: Witnesses,
 ): readonly Task[] {
   if (planned === null) return tasks;
   if (members.has(planned)) {
@@ -24,8 +26,8 @@ export function awaitingFolders(
         : task,
     );
   }
-  const seen = new Map(tasks.map(({ name, facts }) => [name, facts]));
-  const [old] = [...members].find(([name, one]) => !one.isCurrent && leadsUnseen(name, seen)) ?? [];
+  const [old] =
+    [...members].find(([name, one]) => !one.isCurrent && isWitnessedLeading(name, witnesses)) ?? [];
   if (isForwarded || old === undefined) return tasks;
   const why = `the old leader ${old} has to install its new folder first`;
   return tasks.map((task) =>

@@ -1,7 +1,11 @@
-/** Keeps exactly one leader: adds its part to the hosts, orders a move, and has the stack remember it. */
+/**
+ * Keeps exactly one leader: adds its part to the hosts, orders a move, and has the stack remember it. A daemon leads if
+ * its release has the coordinator flag, `RINGRIFT_IS_COORDINATOR=true`, so a former leader matters until it loses that.
+ */
 
 import * as pulumi from "@pulumi/pulumi";
 import { isGone } from "../../../hosts/plan/action";
+import { type DeployHostPlan } from "../../../hosts/plan/types";
 import { type Notice, notice } from "../report/notice";
 import { condition } from "../conditions/catalogue";
 import { holdTask } from "../conditions/holdTask";
@@ -23,9 +27,15 @@ import { leaderPart, starterProgram } from "./part";
 import { isSpared } from "./spared";
 import { formerLeaderWarning } from "./leadershipText";
 import { sha256 } from "../../host/digest";
-import { type Feature, type RunEnd, type RunStart } from "../run/hooks";
+import { witnessesAmong } from "../membership/witnesses";
+import { type Feature, type FeatureRun, type RunEnd, type RunStart } from "../run/hooks";
 import { isActivated, type Task } from "../run/task";
-import { endQueueRestart, planQueueRestart, type QueueRestart } from "./queueRestart";
+import {
+  endQueueRestart,
+  planQueueRestart,
+  type QueueEnd,
+  type QueueRestart,
+} from "./queueRestart";
 
 const QUEUE_REFUSES = condition({
   code: "queue-refuses",
@@ -34,44 +44,76 @@ const QUEUE_REFUSES = condition({
   remedy: "run up again, or restart the leader with fleet restart",
 });
 
-export const leaderFeature: Feature = (start) => {
-  const { config, plan, previous } = start;
-  const state = assignLeader(plan.coordinator, previous.leader);
-  const hasCopy = config.inventoryCopy !== "none";
-  // Of several stacks, the one with the voters has the leader and keeps the memory.
-  const keepsState = config.state === "present" && (config.shard?.voters ?? null) === null;
-  const former = keepsState ? state.pending : [];
-  let notices: Notice[] = [];
-  let restart: QueueRestart = { tasks: [], unknown: {}, asking: [] };
-  let unknown: UnknownHosts = {};
-  return Promise.resolve({
-    staged: new Map(config.paths ? [[sha256(starterProgram()), starterProgram()]] : []),
-    // The placeholder of self-provisioned machines is not in the plan, and gets no copies.
-    part: (host) =>
-      leaderPart(host, state, hasCopy, plan.hosts.has(host.name) && isSpared(host, config)),
-    register: (tasks) => {
-      restart = planQueueRestart(withHandover(tasks, plan.coordinator, former), start);
-      return Promise.resolve(restart.tasks);
-    },
-    finish: (end) => {
-      const queue = endQueueRestart(restart, plan.coordinator, end, pulumi.runtime.isDryRun());
-      unknown = queue.unknown;
-      const light = queue.isRefusing ? "yellow" : "green";
-      notices = [
-        ...noticesOf(start, former, end).map((reason): Notice => ({ light: "green", reason })),
-        ...queue.notices.map((reason) => notice(QUEUE_REFUSES, reason, light)),
-      ];
-      return Promise.resolve();
-    },
-    notices: () => notices,
-    outputs: (end) =>
-      Promise.resolve(keepsState ? { leader: remember(start, state, unknown, end) } : {}),
-  });
-};
+export const leaderFeature: Feature = (start) => Promise.resolve(new LeaderRun(start));
 
+/** Follows the leader through one run. Its methods are the hooks, in the order in which the run calls them. */
+class LeaderRun implements FeatureRun {
+  readonly staged: ReadonlyMap<string, string>;
+  /** The leader that this run assigns, with its term. */
+  private readonly assigned: LeaderState;
+  /** Of several stacks, only the one with the voters remembers the leader. */
+  private readonly keepsState: boolean;
+  private readonly formerLeaders: readonly FormerLeader[];
+  /** `register` plans here whether the leader restarts, so that its queue learns of new hosts. */
+  private queueRestart: QueueRestart = { tasks: [], unknown: {}, asking: [] };
+  private recapNotices: Notice[] = [];
+
+  constructor(private readonly start: RunStart) {
+    const { config, plan, previous } = start;
+    this.staged = new Map(config.paths ? [[sha256(starterProgram()), starterProgram()]] : []);
+    this.assigned = assignLeader(plan.coordinator, previous.leader);
+    this.keepsState = config.state === "present" && (config.shard?.voters ?? null) === null;
+    this.formerLeaders = this.keepsState ? this.assigned.pending : [];
+  }
+
+  part(host: DeployHostPlan) {
+    const { config, plan } = this.start;
+    // The placeholder of self-provisioned machines is not in the plan, and gets no copies.
+    const outlastsMove = plan.hosts.has(host.name) && isSpared(host, config);
+    return leaderPart(host, this.assigned, config.inventoryCopy !== "none", outlastsMove);
+  }
+
+  register(tasks: readonly Task[]): Promise<readonly Task[]> {
+    const ordered = withHandover(tasks, this.start, this.formerLeaders);
+    this.queueRestart = planQueueRestart(ordered, this.start);
+    return Promise.resolve(this.queueRestart.tasks);
+  }
+
+  finish(end: RunEnd): Promise<void> {
+    const { start, formerLeaders } = this;
+    const warnings = [
+      ...formerLeaderWarnings(start, formerLeaders, end),
+      ...stepsAfterMove(start, formerLeaders),
+    ];
+    const queue = this.queueAfter(end);
+    const queueLight = queue.isRefusing ? "yellow" : "green";
+    this.recapNotices = [
+      ...warnings.map((reason): Notice => ({ light: "green", reason })),
+      ...queue.notices.map((reason) => notice(QUEUE_REFUSES, reason, queueLight)),
+    ];
+    return Promise.resolve();
+  }
+
+  notices(): Notice[] {
+    return this.recapNotices;
+  }
+
+  outputs(end: RunEnd) {
+    if (!this.keepsState) return Promise.resolve({});
+    const { unknown } = this.queueAfter(end);
+    return Promise.resolve({ leader: stateForNextRun(this.start, this.assigned, unknown, end) });
+  }
+
+  private queueAfter(end: RunEnd): QueueEnd {
+    const leader = this.start.plan.coordinator;
+    return endQueueRestart(this.queueRestart, leader, end, pulumi.runtime.isDryRun());
+  }
+}
+
+/** If the leader moves, marks the old and the new one, or holds both so that the move does not stop halfway. */
 function withHandover(
   tasks: readonly Task[],
-  planned: string | null,
+  { plan, shardPlan }: RunStart,
   former: readonly FormerLeader[],
 ): readonly Task[] {
   const hosts = tasks.map(({ name, facts, activate }) => ({
@@ -81,7 +123,7 @@ function withHandover(
     isLeaving: activate.spec.state === "absent",
   }));
   const names = former.map(({ host }) => host);
-  const handover = planHandover(hosts, planned, names);
+  const handover = planHandover(hosts, plan.coordinator, names, witnessesAmong(shardPlan, tasks));
   return handover ? tasks.map((task) => inHandover(task, handover)) : tasks;
 }
 
@@ -94,14 +136,18 @@ function inHandover(task: Task, { from, to, held }: Handover): Task {
   return holdTask(task, hold(task.name === to ? NEW_LEADER_WAITS : OLD_LEADER_WAITS, why));
 }
 
-function noticesOf(start: RunStart, former: readonly FormerLeader[], end: RunEnd): string[] {
-  const { config, plan, previous } = start;
+/** Warns of former leaders that this run could not reach, and that would therefore lead again when they return. */
+function formerLeaderWarnings(
+  { config, plan }: RunStart,
+  former: readonly FormerLeader[],
+  end: RunEnd,
+): string[] {
   const renamed = [...end.tasks.values()].map(({ formerName }) => formerName);
   const outOfReach = former.filter(
     ({ host }) =>
       !end.tasks.get(host)?.facts && !end.members?.get(host)?.isCurrent && !renamed.includes(host),
   );
-  const warnings = outOfReach.map(({ host, stepsDown }) => {
+  return outOfReach.map(({ host, stepsDown }) => {
     // The fleet no longer admits its forwarder, which therefore may never hear of the new leader.
     if (isGone(plan.hosts.get(host)))
       return `${host}, the old leader, still has its flag, but has left the fleet: if the machine returns, stop its daemon yourself`;
@@ -109,29 +155,37 @@ function noticesOf(start: RunStart, former: readonly FormerLeader[], end: RunEnd
       ? `${host}, the old leader, still has its flag; its path forwarder makes it step down when it returns`
       : formerLeaderWarning(host, true);
   });
-  const isMove = former.length > 0 && previous.leader?.node !== plan.coordinator;
-  if (!isMove || plan.coordinator === null) return warnings;
-  if (config.inventoryCopy === "none")
-    warnings.push(
-      `p2p:inventoryCopy is none: set preferred_leader to ${plan.coordinator} in the daemons' own inventory, and restart them`,
-    );
-  if (config.shard)
-    warnings.push("the leader has moved: run up on the fleet's other stacks as well");
-  return warnings;
 }
 
-function remember(
+/** Returns what the operator still has to do by hand after a move. */
+function stepsAfterMove(
+  { config, plan, previous }: RunStart,
+  former: readonly FormerLeader[],
+): string[] {
+  const isMove = former.length > 0 && previous.leader?.node !== plan.coordinator;
+  if (!isMove || plan.coordinator === null) return [];
+  const steps: string[] = [];
+  if (config.inventoryCopy === "none")
+    steps.push(
+      `p2p:inventoryCopy is none: set preferred_leader to ${plan.coordinator} in the daemons' own inventory, and restart them`,
+    );
+  if (config.shard) steps.push("the leader has moved: run up on the fleet's other stacks as well");
+  return steps;
+}
+
+/** Returns the stack's output `leader`. It keeps each former leader until that is known to have lost the flag. */
+function stateForNextRun(
   { config, shardPlan }: RunStart,
   state: LeaderState,
   unknownHosts: UnknownHosts,
   end: RunEnd,
 ): LeaderState {
-  const isCurrent = (host: string): boolean =>
+  const runsWantedRelease = (host: string): boolean =>
     end.members?.get(host)?.isCurrent === true ||
     isActivated(end.results.get(host)) ||
     end.tasks.get(host)?.activate.decision.kind === "in-order";
   const mayHaveFlag = ({ host }: FormerLeader): boolean => {
-    if (!shardPlan.hosts.has(host) || isCurrent(host)) return false;
+    if (!shardPlan.hosts.has(host) || runsWantedRelease(host)) return false;
     const task = end.tasks.get(host);
     return !task?.facts || task.activate.spec.state === "absent" || isFlagged(task.facts, false);
   };
@@ -139,7 +193,7 @@ function remember(
   return {
     node,
     term,
-    stepsDown: node !== null && isCurrent(node) ? config.paths !== null : state.stepsDown,
+    stepsDown: node !== null && runsWantedRelease(node) ? config.paths !== null : state.stepsDown,
     pending: state.pending.filter(mayHaveFlag),
     movedFrom,
     ...(Object.keys(unknownHosts).length > 0 ? { unknownHosts } : {}),

@@ -2,7 +2,8 @@
 
 import { type CommandDecision } from "../commandDecision";
 import { condition } from "../conditions/catalogue";
-import { leads, leadsUnseen } from "./leadership";
+import { type Witnesses } from "../membership/witnesses";
+import { isWitnessedLeading, leads } from "./leadership";
 import { mayBeWorking } from "../quorum";
 import { type Facts } from "../../host/facts";
 import { NODE_CONF } from "../../host/names";
@@ -44,8 +45,8 @@ export interface Handover {
 }
 
 /**
- * Returns whether a host's present release has the coordinator flag. The probe returns node.conf only where it differs
- * from the wanted one.
+ * Returns whether a host's present release has the coordinator flag, the variable that makes its daemon lead. The
+ * probe returns node.conf only where it differs from the wanted one.
  * @param wanted whether the host is to have the flag
  */
 export function isFlagged(facts: Facts, wanted: boolean): boolean {
@@ -61,9 +62,10 @@ export function planHandover(
   hosts: readonly HandoverHost[],
   planned: string | null,
   former: readonly string[],
+  witnesses: Witnesses,
 ): Handover | undefined {
   const next = hosts.find(({ name }) => name === planned);
-  if (!next || next.isLeaving || hasTakenOver(next, hosts)) return undefined;
+  if (!next || next.isLeaving || hasTakenOver(next, witnesses)) return undefined;
   const old = hosts.filter((host) => host !== next && isOldLeader(host, former));
   // The node.conf of an old daemon differs from ours in any case.
   const isPromoted = !next.facts?.oldDaemon && next.facts?.files[NODE_CONF]?.text !== undefined;
@@ -71,10 +73,10 @@ export function planHandover(
   return { to: next.name, from: old.map(({ name }) => name), held: holds(next, old) };
 }
 
-function hasTakenOver({ name, facts }: HandoverHost, hosts: readonly HandoverHost[]): boolean {
+function hasTakenOver({ name, facts }: HandoverHost, witnesses: Witnesses): boolean {
   if (facts?.oldDaemon && leads(name, facts)) return true;
   if (facts) return isFlagged(facts, true);
-  return leadsUnseen(name, new Map(hosts.map((host) => [host.name, host.facts])));
+  return isWitnessedLeading(name, witnesses);
 }
 
 /**

@@ -2,6 +2,7 @@
 
 import { type Facts } from "../../host/facts";
 import { formerId } from "../../host/oldDaemon";
+import { type Witnesses } from "../membership/witnesses";
 import { CRASH_LOOP, hasDaemon, isAlive } from "../quorum";
 
 /** Daemons get this many seconds after their start to agree on a leader. */
@@ -95,6 +96,14 @@ export function leadsUnseen(node: string, facts: LeaderObservation["facts"]): bo
   return [...facts].some(
     ([peer, found]) => reportOf(peer, found)?.follows === node && hears(found, node),
   );
+}
+
+/**
+ * Does the same as `leadsUnseen` for decisions that change hosts, in which a worker's word must not count.
+ * @param own the node's own facts, if it was probed
+ */
+export function isWitnessedLeading(node: string, witnesses: Witnesses, own?: Facts): boolean {
+  return leadsUnseen(node, new Map([...witnesses, [node, own]]));
 }
 
 /** Returns whether all of these voters answer, and none of them hears one of the leaders. */

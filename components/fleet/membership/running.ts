@@ -6,9 +6,10 @@ import { sha256 } from "../../host/digest";
 import { type Facts } from "../../host/facts";
 import { NODE_CONF } from "../../host/names";
 import { renderVoterFile, voterFilePath } from "../../host/voterFile";
-import { leads, leadsUnseen } from "../leader/leadership";
+import { isWitnessedLeading, leads } from "../leader/leadership";
 import { awaitsTakeover } from "../takeover/succession";
 import { type Running } from "./voterChange";
+import { witnessesOf } from "./witnesses";
 
 /** A peer counts as heard for four heartbeats. Daemons themselves list a dead one as alive for minutes. */
 const RECENT_SECONDS = 60;
@@ -42,18 +43,18 @@ export function runningOf(
     if (name === leader) continue;
     const facts = seen.get(name);
     if (isProbed(name, plan, seen)) {
-      if (isUp(name, seen)) lists.set(name, listOf(facts, plan) ?? assumed);
-    } else if (installed.includes(name) && isWitnessed(name, seen))
+      if (isUp(name, plan, seen)) lists.set(name, listOf(facts, plan) ?? assumed);
+    } else if (installed.includes(name) && isWitnessed(name, witnessesOf(plan, seen)))
       lists.set(name, plan.voters.declared);
-    else if (own.includes(name) && isHeard(name, seen)) lists.set(name, own);
+    else if (own.includes(name) && isHeard(name, plan, seen)) lists.set(name, own);
   }
   return { leader, lists, reached: new Set(reachedNow(leader, [...lists.keys()], plan, seen)) };
 }
 
-/** A daemon that is too busy to answer still votes as long as its peers hear from it. */
-function isUp(name: string, seen: Seen): boolean {
+/** A daemon that is too busy to answer still votes as long as other voters hear from it. */
+function isUp(name: string, plan: FleetPlan, seen: Seen): boolean {
   const facts = seen.get(name);
-  return isAlive(name, facts) || (isSilent(facts) && isHeard(name, seen));
+  return isAlive(name, facts) || (isSilent(facts) && isHeard(name, plan, seen));
 }
 
 /** Returns false for hosts that are skipped, dropped, leaving or in another stack, whose daemon is not asked. */
@@ -69,9 +70,10 @@ function findLeader(plan: FleetPlan, seen: Seen): string | undefined {
   // An unreachable leader that the inventory replaces counts as down.
   const candidates = [...named].filter((name) => name === planned || !isProbed(name, plan, seen));
   const probed = new Map([...seen].filter(([name]) => isProbed(name, plan, seen)));
-  const unseen = candidates.find((name) => leadsUnseen(name, probed));
+  const witnesses = witnessesOf(plan, probed);
+  const unseen = candidates.find((name) => isWitnessedLeading(name, witnesses, probed.get(name)));
   // A coordinator that has just started, or is busy, does not claim the role yet.
-  return unseen ?? (planned !== null && isUp(planned, seen) ? planned : undefined);
+  return unseen ?? (planned !== null && isUp(planned, plan, seen) ? planned : undefined);
 }
 
 /** Returns a daemon's voters by its own word, or else by its node.conf, whose text the probe has only if it differs. */
@@ -85,8 +87,8 @@ function listOf(facts: Facts | undefined, plan: FleetPlan): readonly string[] | 
   return names?.split(",").filter((name) => name !== "");
 }
 
-function isHeard(name: string, seen: Seen): boolean {
-  return [...seen.values()].some(
+function isHeard(name: string, plan: FleetPlan, seen: Seen): boolean {
+  return [...witnessesOf(plan, seen).values()].some(
     (facts) =>
       (facts?.status?.heard[name] ?? Infinity) <= RECENT_SECONDS &&
       facts?.paths?.watched[name]?.up.length !== 0,
@@ -110,5 +112,5 @@ function reachedNow(
     if (file?.digest === sha256(text)) return plan.voters.effective;
   }
   const rejected = new Set(plan.voters.rejected.map(({ node }) => node));
-  return alive.filter((name) => !rejected.has(name) || isHeard(name, seen));
+  return alive.filter((name) => !rejected.has(name) || isHeard(name, plan, seen));
 }

@@ -4,6 +4,7 @@ import { type Task } from "../../../../components/fleet/run/task";
 import { VoterWatch } from "../../../../components/fleet/rollout/voterWatch";
 import { type Facts } from "../../../../components/host/facts";
 import { runningOf } from "../../../../components/fleet/membership/running";
+import { type Witnesses } from "../../../../components/fleet/membership/witnesses";
 import { awaitingFolders } from "../../../../components/features/selfManaged/handover";
 import { judgeMember, type MemberInput } from "../../../../components/features/selfManaged/member";
 import { type Sighting, sightingOf } from "../../../../components/features/selfManaged/sighting";
@@ -146,7 +147,9 @@ describe("a move of the leader", () => {
     const step = { spec: { state: "present" }, decision: { kind: "needed" } };
     const task = { name: "h2", facts, prepare: step, activate: step } as unknown as Task;
     const members = new Map([["studio", { isCurrent }]]);
-    return awaitingFolders([task], members, planned, isForwarded)[0]?.activate.decision;
+    const seen: ReadonlyMap<string, Facts | undefined> = new Map([["h2", facts]]);
+    return awaitingFolders([task], members, planned, isForwarded, seen as Witnesses)[0]?.activate
+      .decision;
   }
 
   it("to it leaves the old leader running until its folder is installed", () => {

@@ -1,5 +1,6 @@
 import { type CommandDecision } from "../../../../components/fleet/commandDecision";
-import { planHandover } from "../../../../components/fleet/leader/handover";
+import { type HandoverHost, planHandover } from "../../../../components/fleet/leader/handover";
+import { type Witnesses } from "../../../../components/fleet/membership/witnesses";
 import { assignLeader, leaderStateFromNodeConf } from "../../../../components/fleet/state/leader";
 import { type Facts } from "../../../../components/host/facts";
 import { hold, waiting } from "../decisions";
@@ -16,9 +17,17 @@ const OLD = daemon("a", { leader: "a", flag: true });
 const NEW = daemon("b", { leader: "a", flag: false });
 const UNREACHABLE: CommandDecision = waiting("unreachable", "timed out");
 
+/** All hosts are voters here. */
+function plan(hosts: HandoverHost[], planned: string, former: string[]) {
+  const seen: ReadonlyMap<string, Facts | undefined> = new Map(
+    hosts.map(({ name, facts }) => [name, facts]),
+  );
+  return planHandover(hosts, planned, former, seen as Witnesses);
+}
+
 describe("a handover", () => {
   it("is found from the hosts alone, without the stack's memory", () => {
-    expect(planHandover([host("a", OLD), host("b", NEW)], "b", [])).toEqual({
+    expect(plan([host("a", OLD), host("b", NEW)], "b", [])).toEqual({
       to: "b",
       from: ["a"],
       held: new Map(),
@@ -30,18 +39,18 @@ describe("a handover", () => {
       host("a", daemon("a", { leader: "a" })),
       host("b", daemon("b", { leader: "b" })),
     ];
-    expect(planHandover(hosts, "b", [])).toBeUndefined();
+    expect(plan(hosts, "b", [])).toBeUndefined();
   });
 
   it("is not needed in a new fleet", () => {
-    expect(planHandover([host("b", { ...stopped("b"), files: {} })], "b", [])).toBeUndefined();
+    expect(plan([host("b", { ...stopped("b"), files: {} })], "b", [])).toBeUndefined();
   });
 
   it.each([
     ["unreachable", host("a", undefined, UNREACHABLE)],
     ["not running", host("a", stopped("a", { flag: true }), hold("limit"))],
   ])("does not wait for an old leader that is %s", (_, old) => {
-    expect(planHandover([old, host("b", NEW)], "b", ["a"])).toEqual({
+    expect(plan([old, host("b", NEW)], "b", ["a"])).toEqual({
       to: "b",
       from: [],
       held: new Map(),
@@ -49,12 +58,12 @@ describe("a handover", () => {
   });
 
   it("holds the new leader while the old one cannot be changed", () => {
-    const { held } = planHandover([host("a", OLD, hold("limit")), host("b", NEW)], "b", ["a"])!;
+    const { held } = plan([host("a", OLD, hold("limit")), host("b", NEW)], "b", ["a"])!;
     expect([...held]).toEqual([["b", "the old leader a has to stop first"]]);
   });
 
   it("holds the old leader while the new one cannot be reached", () => {
-    const { held } = planHandover([host("a", OLD), host("b", undefined, UNREACHABLE)], "b", [])!;
+    const { held } = plan([host("a", OLD), host("b", undefined, UNREACHABLE)], "b", [])!;
     expect([...held]).toEqual([["a", "it keeps leading until b can take over"]]);
   });
 });
