@@ -5,7 +5,6 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { isGone } from "../../../hosts/plan/action";
-import { type DeployHostPlan } from "../../../hosts/plan/types";
 import { type Notice, notice } from "../report/notice";
 import { condition } from "../conditions/catalogue";
 import { holdTask } from "../conditions/holdTask";
@@ -28,14 +27,9 @@ import { isSpared } from "./spared";
 import { formerLeaderWarning } from "./leadershipText";
 import { sha256 } from "../../host/digest";
 import { witnessesAmong } from "../membership/witnesses";
-import { type Feature, type FeatureRun, type RunEnd, type RunStart } from "../run/hooks";
+import { type Feature, type RunEnd, type RunStart } from "../run/hooks";
 import { isActivated, type Task } from "../run/task";
-import {
-  endQueueRestart,
-  planQueueRestart,
-  type QueueEnd,
-  type QueueRestart,
-} from "./queueRestart";
+import { endQueueRestart, planQueueRestart, type QueueRestart } from "./queueRestart";
 
 const QUEUE_REFUSES = condition({
   code: "queue-refuses",
@@ -44,71 +38,43 @@ const QUEUE_REFUSES = condition({
   remedy: "run up again, or restart the leader with fleet restart",
 });
 
-export const leaderFeature: Feature = (start) => Promise.resolve(new LeaderRun(start));
-
-/** Follows the leader through one run. Its methods are the hooks, in the order in which the run calls them. */
-class LeaderRun implements FeatureRun {
-  readonly staged: ReadonlyMap<string, string>;
-  /** The leader that this run assigns, with its term. */
-  private readonly assigned: LeaderState;
-  /** Of several stacks, only the one with the voters remembers the leader. */
-  private readonly keepsState: boolean;
-  private readonly formerLeaders: readonly FormerLeader[];
-  /** `register` plans here whether the leader restarts, so that its queue learns of new hosts. */
-  private queueRestart: QueueRestart = { tasks: [], unknown: {}, asking: [] };
-  private recapNotices: Notice[] = [];
-
-  constructor(private readonly start: RunStart) {
-    const { config, plan, previous } = start;
-    this.staged = new Map(config.paths ? [[sha256(starterProgram()), starterProgram()]] : []);
-    this.assigned = assignLeader(plan.coordinator, previous.leader);
-    this.keepsState = config.state === "present" && (config.shard?.voters ?? null) === null;
-    this.formerLeaders = this.keepsState ? this.assigned.pending : [];
-  }
-
-  part(host: DeployHostPlan) {
-    const { config, plan } = this.start;
+export const leaderFeature: Feature = (start) => {
+  const { config, plan, previous } = start;
+  const assigned = assignLeader(plan.coordinator, previous.leader);
+  const hasCopy = config.inventoryCopy !== "none";
+  // Of several stacks, only the one with the voters remembers the leader.
+  const keepsState = config.state === "present" && (config.shard?.voters ?? null) === null;
+  const formerLeaders = keepsState ? assigned.pending : [];
+  // `register` plans whether the leader restarts to learn of new hosts, and the later hooks ask what came of that.
+  let queueRestart: QueueRestart = { tasks: [], unknown: {}, asking: [] };
+  const queueAfter = (end: RunEnd) =>
+    endQueueRestart(queueRestart, plan.coordinator, end, pulumi.runtime.isDryRun());
+  const notices: Notice[] = [];
+  return Promise.resolve({
+    staged: new Map(config.paths ? [[sha256(starterProgram()), starterProgram()]] : []),
     // The placeholder of self-provisioned machines is not in the plan, and gets no copies.
-    const outlastsMove = plan.hosts.has(host.name) && isSpared(host, config);
-    return leaderPart(host, this.assigned, config.inventoryCopy !== "none", outlastsMove);
-  }
-
-  register(tasks: readonly Task[]): Promise<readonly Task[]> {
-    const ordered = withHandover(tasks, this.start, this.formerLeaders);
-    this.queueRestart = planQueueRestart(ordered, this.start);
-    return Promise.resolve(this.queueRestart.tasks);
-  }
-
-  finish(end: RunEnd): Promise<void> {
-    const { start, formerLeaders } = this;
-    const warnings = [
-      ...formerLeaderWarnings(start, formerLeaders, end),
-      ...stepsAfterMove(start, formerLeaders),
-    ];
-    const queue = this.queueAfter(end);
-    const queueLight = queue.isRefusing ? "yellow" : "green";
-    this.recapNotices = [
-      ...warnings.map((reason): Notice => ({ light: "green", reason })),
-      ...queue.notices.map((reason) => notice(QUEUE_REFUSES, reason, queueLight)),
-    ];
-    return Promise.resolve();
-  }
-
-  notices(): Notice[] {
-    return this.recapNotices;
-  }
-
-  outputs(end: RunEnd) {
-    if (!this.keepsState) return Promise.resolve({});
-    const { unknown } = this.queueAfter(end);
-    return Promise.resolve({ leader: stateForNextRun(this.start, this.assigned, unknown, end) });
-  }
-
-  private queueAfter(end: RunEnd): QueueEnd {
-    const leader = this.start.plan.coordinator;
-    return endQueueRestart(this.queueRestart, leader, end, pulumi.runtime.isDryRun());
-  }
-}
+    part: (host) =>
+      leaderPart(host, assigned, hasCopy, plan.hosts.has(host.name) && isSpared(host, config)),
+    register(tasks) {
+      queueRestart = planQueueRestart(withHandover(tasks, start, formerLeaders), start);
+      return Promise.resolve(queueRestart.tasks);
+    },
+    finish(end) {
+      const warnings = formerLeaderWarnings(start, formerLeaders, end);
+      for (const reason of [...warnings, ...stepsAfterMove(start, formerLeaders)])
+        notices.push({ light: "green", reason });
+      const queue = queueAfter(end);
+      for (const reason of queue.notices)
+        notices.push(notice(QUEUE_REFUSES, reason, queue.isRefusing ? "yellow" : "green"));
+      return Promise.resolve();
+    },
+    notices: () => notices,
+    outputs(end) {
+      const leader = stateForNextRun(start, assigned, queueAfter(end).unknown, end);
+      return Promise.resolve(keepsState ? { leader } : {});
+    },
+  });
+};
 
 /** If the leader moves, marks the old and the new one, or holds both so that the move does not stop halfway. */
 function withHandover(

@@ -13,9 +13,6 @@ import { countFor, lacksRelease, withinDay } from "./guard";
 
 type End = Pick<RunEnd, "tasks" | "results" | "trials">;
 
-/** Maps each host that must not get the wanted release to the host on which that release has failed. */
-type Withheld = RepairState["withheld"];
-
 export interface AttendedRun {
   readonly inputs: Inputs;
   readonly stackFile?: string;
@@ -47,12 +44,19 @@ export function afterUp(last: RepairState, end: End, run: AttendedRun): RepairSt
     const withheld = { ...withheldByFailures(end), ...last.withheld };
     return { ...last, confirmed: stillConfirmed, withheld };
   }
-  const { at, rollbacks } = timeOfConfirmation(stillConfirmed, run);
+  // The time stays unless the run overrules a new rollback, so that an `up` without changes has the same outputs.
+  const keepsTime =
+    stillConfirmed && !run.rollbacks.some((at) => isSinceLastUp(at, stillConfirmed));
+  const { at, rollbacks } = keepsTime ? stillConfirmed : { at: run.now, rollbacks: run.rollbacks };
   const checkouts = run.hasSource ? {} : checkoutsOf(end, last.confirmed);
   const { inputs, stackFile } = run;
   const confirmed = { at, inputs, ...(stackFile && { stackFile }), rollbacks, checkouts };
-  const notRetried = hasSameInputs ? withheldByUnreachableHosts(last.withheld, end) : {};
-  return { ...last, confirmed, withheld: { ...notRetried, ...withheldByFailures(end) } };
+  // A release stays withheld if this run could not reach the host on which it has failed.
+  const notRetried = Object.entries(hasSameInputs ? last.withheld : {}).filter(
+    ([, failedOn]) => !end.tasks.get(failedOn)?.facts,
+  );
+  const withheld = { ...Object.fromEntries(notRetried), ...withheldByFailures(end) };
+  return { ...last, confirmed, withheld };
 }
 
 /** Returns when each host was repaired in the last 24 hours, for one of the two daily limits. */
@@ -71,15 +75,6 @@ function repairsOfLastDay(
   );
 }
 
-/** Keeps the earlier time unless the run overrules a new rollback, so that an `up` without changes has the same outputs. */
-function timeOfConfirmation(
-  earlier: Confirmation | null,
-  { now, rollbacks }: AttendedRun,
-): Pick<Confirmation, "at" | "rollbacks"> {
-  const isUnchanged = earlier && !rollbacks.some((at) => isSinceLastUp(at, earlier));
-  return isUnchanged ? earlier : { at: now, rollbacks };
-}
-
 /** Returns the commit of each host's checkout. An unreachable host keeps its earlier one. */
 function checkoutsOf({ tasks }: End, last: Confirmation | null): Confirmation["checkouts"] {
   return Object.fromEntries(
@@ -90,18 +85,11 @@ function checkoutsOf({ tasks }: End, last: Confirmation | null): Confirmation["c
   );
 }
 
-/** Returns the earlier entries that still hold, because this run could not retry the host on which the release failed. */
-function withheldByUnreachableHosts(earlier: Withheld, { tasks }: End): Withheld {
-  return Object.fromEntries(
-    Object.entries(earlier).filter(([, failedOn]) => !tasks.get(failedOn)?.facts),
-  );
-}
-
 /**
  * Withholds the release from the hosts on which it has failed in this run. If the release itself may be at fault, it is
- * also withheld from all hosts that still lack it.
+ * also withheld from all hosts that still lack it. Each entry names the host on which it has failed.
  */
-function withheldByFailures(end: End): Withheld {
+function withheldByFailures(end: End): RepairState["withheld"] {
   const updating = [...end.tasks.values()].filter(lacksRelease);
   const failed = updating.filter((task) => failedVerdicts(task, end).length > 0);
   const stillLacking = updating.filter(({ name }) => !isActivated(end.results.get(name)));
