@@ -5,7 +5,6 @@
 
 import * as z from "zod";
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
-import { ownVoters } from "../../fleet/membership/voterFacts";
 import { BASE } from "../../host/names";
 import { throughSh } from "../../host/remoteText";
 import { elevated } from "../../host/shell";
@@ -56,10 +55,10 @@ export interface Keeper extends DeployHostPlan {
  * @param monitors `p2p:monitoring.hosts`
  */
 export function keepersOf(shardPlan: FleetPlan, monitors: readonly string[] = []): Keeper[] {
-  const hasVoters = ownVoters(shardPlan).length > 0;
   const hosts = [...shardPlan.hosts.values()]
     .filter((host): host is DeployHostPlan => host.action === "deploy" && !host.selfManaged)
     .sort((a, b) => Number(b.voter) - Number(a.voter) || (a.name < b.name ? -1 : 1));
+  const hasVoters = hosts.some(({ voter }) => voter);
   return hosts.flatMap((host, index) => {
     const isCore =
       host.voter || host.name === shardPlan.coordinator || monitors.includes(host.name);
