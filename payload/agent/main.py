@@ -139,6 +139,7 @@ def leave(run: Run, spec: dict) -> None:
 
 def guard(doing, action, request):
     """Reports an error outside the steps as an error of the run."""
+    had_error = doing.error is not None
     try:
         action(doing, contents.complete(request))
     except Failed as error:
@@ -147,6 +148,9 @@ def guard(doing, action, request):
         import traceback
         traceback.print_exc()
         doing.error = doing.error or "%s: %s" % (type(error).__name__, error)
+    if doing.error and not had_error:
+        from agent.system import write_check
+        doing.error += write_check.sizes_after(doing.error, request.get("aiServicePath"))
 
 
 held = []

@@ -9,6 +9,7 @@ import { type Outcome, type OutcomeKind, allReasons } from "../report/outcome";
 import { type FleetPolicy, judge } from "../report/policy";
 import { type Recap } from "../report/report";
 import { type RetryWith } from "../report/advice";
+import { DETAILS_VARIABLE } from "../report/recapFile";
 import { foldStanding } from "../report/standing";
 import { awaitedJobLines } from "../report/awaitedJobs";
 import { renderText } from "../report/text";
@@ -51,11 +52,14 @@ export function renderRun(
   retryWith?: RetryWith,
   details = false,
 ): string {
+  // Without the commands of `fleet`, the text is for Pulumi's own, which have no such flag.
+  const forCommand = (text: string): string =>
+    retryWith ? text : text.replace(/--details(?=\s+(shows|says)\b)/g, `${DETAILS_VARIABLE}=1`);
   if (recap.plan?.awaitsTrust && !details)
-    return `${beforeTrust(recap, recap.plan, width, retryWith).join("\n")}\n`;
+    return forCommand(`${beforeTrust(recap, recap.plan, width, retryWith).join("\n")}\n`);
   const plan = recap.plan ? [...planLines(recap.plan, width, details), AFTER_UP] : [];
   const rest = renderText(details ? recap : besidePlan(recap), width, retryWith, details);
-  return [...plan, rest].join("\n");
+  return forCommand([...plan, rest].join("\n"));
 }
 
 /** Returns whether a run is red only because no host has a recorded SSH key. Its other remarks can wait until they have. */
