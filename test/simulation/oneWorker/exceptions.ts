@@ -16,8 +16,10 @@ interface Exception {
   readonly reason: string;
   readonly situations: RegExp;
   readonly fields: RegExp;
-  /** These parts of the outcome may stay as they were before the command. Nothing may get a third value. */
-  readonly holdsBack: RegExp;
+  /** These parts of the outcome may stay as they were before the command. */
+  readonly holdsBack?: RegExp;
+  /** These parts may have any value. */
+  readonly changes?: RegExp;
 }
 
 const HOSTS = /^\w+ \w+$/;
@@ -41,6 +43,13 @@ const EXCEPTIONS: readonly Exception[] = [
     fields: /^release\.deploys/,
     holdsBack: new RegExp(`${HOSTS.source}|^pin$`),
   },
+  {
+    reason:
+      "The worker's own release is part of a deploy's digest, so a worker whose new settings still wait records them once more.",
+    situations: /^a move of the leader/,
+    fields: /^init$/,
+    changes: /^w3 deploys$/,
+  },
 ];
 
 /** Returns whether an exception covers all of the effect, and the screen names the worker. */
@@ -54,10 +63,12 @@ export function isException({
 }: Effect): boolean {
   const changed = Object.keys(honest).filter((key) => outcome[key] !== honest[key]);
   return EXCEPTIONS.some(
-    ({ situations, fields, holdsBack }) =>
+    ({ situations, fields, holdsBack, changes }) =>
       situations.test(situation) &&
       fields.test(field) &&
       screen.includes(LIAR) &&
-      changed.every((key) => holdsBack.test(key) && outcome[key] === before[key]),
+      changed.every(
+        (key) => changes?.test(key) || (holdsBack?.test(key) && outcome[key] === before[key]),
+      ),
   );
 }
