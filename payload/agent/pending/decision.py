@@ -50,7 +50,8 @@ class Observed(NamedTuple):
 
 
 def state_of(pending: Pending, seen: Observed) -> str:
-    """Returns the switch's state. `pending` has to have taken note of the leader's answer."""
+    """Returns the switch's state, given the leader's answer and the earlier ones."""
+    pending = after_ping(pending, seen)
     if not pending["armedAt"] - CLOCK_SECONDS <= seen.now < pending["expiresAt"]:
         return "expired"
     if not seen.is_as_armed:
@@ -71,13 +72,14 @@ def state_of(pending: Pending, seen: Observed) -> str:
 
 def after_ping(pending: Pending, seen: Observed) -> Pending:
     """Returns the switch with what the leader has answered. Without an answer, a veto stays."""
-    veto = pending["veto"] if seen.leader is None else veto_of(pending, seen)
+    earlier = pending.get("veto")
+    veto = earlier if seen.leader is None else veto_of(pending, seen)
     is_up = seen.leader is not None and seen.leader.get("daemon") == "up"
     return {
         **pending,
         "veto": veto,
-        "vetoedAt": pending["vetoedAt"] if veto == pending["veto"] else seen.now,
-        "silentSince": None if is_up else pending["silentSince"] or seen.now,
+        "vetoedAt": pending.get("vetoedAt", 0) if veto == earlier else seen.now,
+        "silentSince": None if is_up else pending.get("silentSince") or seen.now,
     }
 
 
@@ -127,10 +129,13 @@ def veto_of(pending: Pending, seen: Observed) -> str | None:
     return "leader-silent" if release.get("isInDoubt") else None
 
 
-def drains(pending: Pending, now: float) -> bool:
+def drains(pending: Pending, seen: Observed, is_drained: bool) -> bool:
     """Tells whether the host keeps new jobs away in its present state."""
     if pending["state"] == "leader-silent":
-        return pending["veto"] is None or now - pending["vetoedAt"] < SILENCE_SECONDS
+        # A leader in doubt lets a drain go on for a while, but begins none.
+        heard = after_ping(pending, seen)
+        is_brief = seen.now - heard["vetoedAt"] < SILENCE_SECONDS
+        return heard["veto"] is None or (is_drained and is_brief)
     # A daemon that comes back, as after a reboot, must not claim before the next look.
     return pending["state"] in ("job", "report", "out-of-service", "run-awaited")
 

@@ -180,7 +180,7 @@ def due() -> Pending | None:
         if (answered := decision.after_ping(pending, seen)) != pending:
             record.save(pending := answered)
         record.enter(pending, decision.state_of(pending, seen))
-        if decision.drains(pending, seen.now):
+        if decision.drains(pending, seen, drain.has_lease()):
             drain.renew_lease(pending["expiresAt"])
         else:
             drain.end_lease()
