@@ -66,7 +66,7 @@ export function decideOwners(evidence: TunnelEvidence): Owners {
   const { marks, unstored } = readTunnels(evidence);
   const all = [...unstored.values()];
   const isProven = isProvenByHosts(all, evidence);
-  const isEstablished = isProven || hasStanding(evidence);
+  const isEstablished = isProven || isKnownInZone(evidence);
   const isClaimed = !isEstablished && evidence.isClaimed === true;
   const disputed =
     isEstablished || isClaimed ? [] : all.filter((one) => raisesDoubt(one, evidence));
@@ -104,7 +104,7 @@ export const targetOf = ({ content }: FoundRecord): string | undefined =>
   content?.endsWith(TUNNEL_DOMAIN) ? content.slice(0, -TUNNEL_DOMAIN.length) : undefined;
 
 /** Returns whether the stack is known to be part of the fleet in this zone, whatever its hosts say. */
-export const hasStanding = ({ isShard, survey, stored, settings }: TunnelEvidence): boolean =>
+export const isKnownInZone = ({ isShard, survey, stored, settings }: TunnelEvidence): boolean =>
   isShard === true ||
   survey.tunnels.some(({ id, name }) => stored.has(id) && isInZone(name, settings.zone));
 
