@@ -14,6 +14,9 @@ import { warn } from "../../fleet/plan/resources/previewLog";
 const KEYS_EXPIRE =
   "p2p:selfProvisioning.keysExpire: has no effect without p2p:identity, because such start keys give access to the fleet's secret";
 
+/** The daemons go on listing a host for this long after it has left. */
+const PEER_TIMEOUT_MILLISECONDS = 180_000;
+
 export const rentalsFeature: Feature = async (start) => {
   const { config, inventory, previous } = start;
   const { fleet } = inventory;
@@ -33,8 +36,11 @@ export const rentalsFeature: Feature = async (start) => {
       return options;
     },
     publish: async (seen) => {
+      const justLeft = previous.leftNumbers.flatMap(({ node, since }) =>
+        Date.parse(start.now) - Date.parse(since) < PEER_TIMEOUT_MILLISECONDS ? node : [],
+      );
       for (const node of fleet ? unmanagedNodes(seen, fleet, settings) : [])
-        await pulumi.log.warn(describeUnmanaged(node));
+        if (!justLeft.includes(node.node)) await pulumi.log.warn(describeUnmanaged(node));
     },
     notices: () =>
       renewalNotices(keysExpire ? [oldestStartKey(new Date(start.now))] : [], start.now),

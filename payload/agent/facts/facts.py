@@ -181,6 +181,7 @@ def collect(request, modules, packed):
     service = service_of(facts, request)
     guarded(facts, "files", lambda: wanted_files(request, service))
     guarded(facts, "secrets", lambda: secret_facts(request["secrets"]))
+    answers = {}
     if service:
         guarded(facts, "service", service.fact)
         pid = (facts["service"] or {}).get("pid")
@@ -207,7 +208,7 @@ def collect(request, modules, packed):
     if started and request.get("newErrors"):
         from agent.logs import new_errors
         guarded(facts, "newErrors", lambda: new_errors.fact(service.manager, started))
-    guarded(facts, "unmanaged", lambda: unmanaged.find((facts["status"] or {}).get("alive", [])))
+    guarded(facts, "unmanaged", lambda: unmanaged.find((facts["status"] or {}).get("alive", []), answers.get("peers")))
     guarded(facts, "listedNodes", lambda: listed_nodes.fact(request, (facts["status"] or {}).get("alive", [])))
     guarded(facts, "tools", tools.facts)
     guarded(facts, "installed", installed.fact)

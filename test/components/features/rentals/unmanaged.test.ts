@@ -71,7 +71,7 @@ it("reports nothing when every node is in the inventory", () => {
   expect(unmanagedNodes(seen({ name: "vast-1", address: null }), fleet)).toEqual([]);
 });
 
-it("finds nodes that a host's list does not have, with the address of their device", () => {
+it("finds nodes that a host hears and its list does not have, with the address of their device", () => {
   const folder = mkdtempSync(join(tmpdir(), "unmanaged-"));
   mkdirSync(join(folder, "paths"));
   writeFileSync(join(folder, "paths", "nodes.json"), '{"nodes": {"vast-1": {}}}');
@@ -82,7 +82,8 @@ from agent.facts import unmanaged
 from agent.network import tailnet
 unmanaged.BASE = sys.argv[2]
 tailnet.ask = lambda *words: {"Peer": {"key": {"HostName": "Vast-2", "TailscaleIPs": ["100.64.0.2"]}}}
-print(json.dumps(unmanaged.find(["vast-1", "vast-2", "vast-3"])))`;
+peers = {"vast-2": {"seconds_since_heartbeat": 14}, "vast-7": {"seconds_since_heartbeat": 120}}
+print(json.dumps(unmanaged.find(["vast-1", "vast-2", "vast-3", "vast-7"], peers)))`;
   const payload = join(__dirname, "../../../../payload");
   const printed = execFileSync("python3", ["-IBc", program, payload, folder], { encoding: "utf8" });
   rmSync(folder, { recursive: true });
