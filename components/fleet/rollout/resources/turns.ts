@@ -119,9 +119,11 @@ export class Turns {
     const turn = { trial, drainSeconds, isLastCanary: this.lastCanaries.has(name) };
     const options = activateOptions(task, turn, this.options, this.trials);
     const soak = soakSeconds > 0 ? `${soakSeconds} s of health` : "a healthy daemon";
+    const [step, awaited] =
+      task.activate.spec.state === "absent" ? ["uninstall", "the removal"] : [WAVES[wave], soak];
     watch?.beginTurn(task);
     const result = await runProgress.during(
-      { host: name, wave: WAVES[wave], what: drainSeconds > 0 ? "training to end" : soak },
+      { host: name, wave: step, what: drainSeconds > 0 ? "training to end" : awaited },
       withSoakClock(task, soakSeconds, probe, host.activate(options, this.lateRefusal(host, wave))),
     );
     if (trial && result.kind === "verdict") this.trials.conclude(name, trial, result.verdict);
