@@ -13,6 +13,7 @@ import { destroyCommand } from "./destroy/command";
 import { doctorCommand } from "./doctor/command";
 import { enableCommand } from "./enable/command";
 import { execCommand } from "./exec";
+import { notes } from "./helpText";
 import { importCommand } from "./import/command";
 import { initCommand } from "./init/command";
 import { labCommand } from "./lab/command";
@@ -43,6 +44,14 @@ import { clearCommandCaches } from "./stack/commandCache";
 const WRONG_USAGE = 2;
 /** These commands can wait for minutes. */
 const LONG = ["deploy", "destroy", "drain", "install", "pin", "restart", "rollback", "upgrade"];
+
+const ADD_HOST =
+  "To add a host: write its entry in the inventory, and run fleet trust HOST, then fleet up.";
+const REMOVE_HOST =
+  "To remove a host: run fleet drain HOST --collect, set status: retired in its entry, and run fleet up. Then fleet prune deletes the entry.";
+
+/** Users try these words as commands, but hosts come and go by edits of the inventory. */
+const EDITS = new Map(Object.entries({ add: ADD_HOST, remove: REMOVE_HOST, retire: REMOVE_HOST }));
 
 /** Builds the command. The help lists each subcommand under the group above it. */
 export function fleetCommand(): Command {
@@ -102,7 +111,8 @@ export function fleetCommand(): Command {
     .addCommand(outputsCommand().summary("Print the stack's outputs, or the last recap."))
     .addCommand(ciCommand().summary("Report previews in pull requests and issues."))
     .commandsGroup("Help:")
-    .helpCommand("help [command]", "Show the arguments and options of a command.");
+    .helpCommand("help [command]", "Show the arguments and options of a command.")
+    .addHelpText("after", notes(ADD_HOST, REMOVE_HOST));
   prepare(program);
   return program;
 }
@@ -117,6 +127,8 @@ function prepare(command: Command): void {
 export async function main(argv: readonly string[]): Promise<void> {
   clearCommandCaches();
   try {
+    const edit = EDITS.get(argv[2] ?? "");
+    if (edit) throw new UsageError(`unknown command '${argv[2]}'`, edit);
     const run = () => fleetCommand().parseAsync(argv);
     await (LONG.includes(argv[2] ?? "") && !process.stderr.isTTY ? withProgressLines(run) : run());
   } catch (error) {

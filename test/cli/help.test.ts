@@ -1,5 +1,6 @@
 import { type Command } from "commander";
 import { fleetCommand } from "../../cli/main";
+import { fleet } from "./inProcess";
 
 // Only the shells call `complete`.
 const TOP = fleetCommand().commands.filter((command) => command.name() !== "complete");
@@ -33,6 +34,19 @@ describe("fleet --help", () => {
       expect(text).toMatch(new RegExp(`^  ${command.name()} .*\\.\n(?!   )`, "m"));
   });
 });
+
+it.each([
+  ["add", /To add a host: .*inventory.*fleet up/],
+  ["remove", /To remove a host: .*--collect.*status: retired/],
+  ["retire", /To remove a host: .*--collect.*status: retired/],
+])(
+  "says in the help, and to somebody who types fleet %s, which edit does that",
+  async (word, advice) => {
+    const { code, stderr } = await fleet([word, "gpu-7"]);
+    expect([code, stderr]).toEqual([2, expect.stringMatching(advice)]);
+    expect(helpOf(fleetCommand()).replace(/\s+/g, " ")).toMatch(advice);
+  },
+);
 
 describe("the help of every command", () => {
   const all = TOP.flatMap(withAll).map((command): [string, string] => [
