@@ -49,11 +49,8 @@ export async function drain(
   timeout: number,
   collects = false,
 ): Promise<void> {
-  const selection = HostSelection.open(
-    patterns,
-    options,
-    collects ? [...NETWORK, "transfers"] : [],
-  );
+  const needs = collects ? [...NETWORK, "transfers" as const] : [];
+  const selection = HostSelection.open(patterns, options, needs, true);
   if (!selection) return;
   const leader = collects ? await collectingLeader(selection) : null;
   const { reached, unusable } = await survey(selection);
@@ -83,7 +80,7 @@ export async function endDrain(
   patterns: readonly string[],
   options: OperateOptions,
 ): Promise<void> {
-  const selection = HostSelection.open(patterns, options);
+  const selection = HostSelection.open(patterns, options, [], true);
   if (!selection) return;
   const { reached, unusable } = await survey(selection);
   const known = reached.map(({ host: { name }, facts }): HostResult =>

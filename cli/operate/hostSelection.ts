@@ -11,7 +11,10 @@ import { type ProbeResult } from "../../components/host/probe/types";
 import { type Phase, stageScript } from "../../components/host/remoteText";
 import { type FactsRequest } from "../../components/host/spec";
 import { type Connector, type PhaseResult } from "../../components/host/connector";
+import { type CheckedInventory } from "../../hosts/checkedInventory";
+import { planFleet } from "../../hosts/plan/planFleet";
 import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
+import { readStatus } from "../../hosts/status";
 import { suggestFrom } from "../../hosts/suggestions";
 import { planOrErrors, readInventory } from "../inventoryFile";
 import { probeHosts } from "../probeHosts";
@@ -51,6 +54,7 @@ export class HostSelection {
    * Reads the inventory and the stack's settings, and chooses the hosts.
    * @param patterns if there are none, every deployed host of the stack within `p2p:limit` is chosen
    * @param needs the command's settings, besides those that choose the hosts
+   * @param allowsRetired is true if a retired host may be chosen by its name
    * @returns undefined, with errors printed and exit code 1 set, if the inventory is unusable
    * @throws UsageError for a pattern that matches no deployed host
    */
@@ -58,6 +62,7 @@ export class HostSelection {
     patterns: readonly string[],
     options: OperateOptions,
     needs: readonly Setting[] = [],
+    allowsRetired = false,
   ): HostSelection | undefined {
     const { stack, file, planOptions, settings, divide } = loadStackContext(options.file, options, [
       ...(patterns.length > 0 ? [] : ["limit" as const]),
@@ -66,7 +71,10 @@ export class HostSelection {
     ]);
     const planned = planOrErrors(readInventory(file), file, planOptions);
     if (!planned) return undefined;
-    const { plan, fleet } = planned;
+    const { fleet } = planned;
+    const plan = allowsRetired
+      ? planFleet(beforeRetiring(patterns, fleet), planOptions)
+      : planned.plan;
     refuseSelfManaged(patterns, fleet);
     const shardPlan = divide ? divide(plan).shardPlan : plan;
     const own = deployedHosts(shardPlan);
@@ -178,6 +186,15 @@ export function partition(
 }
 
 export const NOT_INSTALLED = "no release is installed; `fleet up` installs one";
+
+/** Returns the inventory as it was before these hosts were retired. Until the next `up`, that is what runs. */
+function beforeRetiring(names: readonly string[], fleet: CheckedInventory): CheckedInventory {
+  const hosts = new Map(fleet.hosts);
+  for (const [name, host] of fleet.hosts)
+    if (names.includes(name) && host.status.word === "retired")
+      hosts.set(name, { ...host, status: readStatus("ready") });
+  return { ...fleet, hosts };
+}
 
 /** Returns the deployed hosts that a command can log in to. */
 function deployedHosts(plan: FleetPlan): DeployHostPlan[] {

@@ -5,6 +5,7 @@ import { once } from "node:events";
 import { readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
+import { parseDocument } from "yaml";
 import { type OperationReport } from "../../cli/operate/results";
 import { type FleetStatus } from "../../cli/status/fleetStatus";
 import { FORMAT } from "../../components/shared/version";
@@ -343,6 +344,23 @@ w1: 1 model and 1 game file (20 B) exist only there; compared with v1, v2, v3, w
   models/candidate.pth (11 B)
   data/games/line break.db (9 B)
 `);
+  });
+
+  it("takes a retired host by its name, because it runs until the next up", async () => {
+    const file = join(hosts.folder, "distributed_hosts.yaml");
+    const before = readFileSync(file, "utf8");
+    const inventory = parseDocument(before);
+    inventory.setIn(["hosts", "w1", "status"], "retired");
+    writeFileSync(file, inventory.toString());
+    try {
+      hosts.write("w1", "models/best.pth", "weights");
+      expect((await json("drain", "w*", "--timeout", "0")).outcomes).toEqual({ w2: "done" });
+      const { report } = await json("drain", "w1", "--timeout", "0");
+      expect(report.hosts).toMatchObject([{ host: "w1", outcome: "done", data: { models: 1 } }]);
+      expect((await json("drain", "w1", "--end")).outcomes).toEqual({ w1: "done" });
+    } finally {
+      writeFileSync(file, before);
+    }
   });
 
   it("does not count copies on hosts that are drained with it, and says what it could not search", async () => {

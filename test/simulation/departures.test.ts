@@ -81,6 +81,30 @@ it("names the edit for a host that was given back before its uninstall", async (
   expect(await up()).toMatchObject({ isDialled: false, light: "green" });
 });
 
+it("names the command that fetches a retired host's games, as long as it can work", async () => {
+  const { stack, up } = await retiring();
+  const archive = /npx fleet ssh --stack \S+ c5 'tar -cC \/srv\/r\/ai-service .*' > c5\.tar/;
+  expect((await stack.preview()).said).toContain("Before up, run: npx fleet drain c5 --collect");
+  stack.settings["transfers"] = "off";
+  expect((await stack.preview()).said).toMatch(archive);
+  delete stack.settings["transfers"];
+  expect((await up()).said).toMatch(archive);
+});
+
+it("does not call a host that has just left a newcomer, unlike one that has joined", async () => {
+  const { stack, up } = await retiring();
+  await up();
+  delete stack.entries["c5"];
+  const unmanaged = ["c5", "vast-9"].map((name) => ({ name, address: null }));
+  stack.hosts.moreFacts = () => ({ unmanaged });
+  const newcomers = async () => (await stack.preview()).said.match(/\S+(?= is unmanaged)/g);
+  expect(await newcomers()).toEqual(["vast-9"]);
+  // If the daemons still hear it a day later, it has joined again.
+  const since = new Date(Date.now() - 86_400_000).toISOString();
+  stack.outputs["leftNumbers"] = [{ node: "c5", number: 5, since }];
+  expect(await newcomers()).toEqual(["c5", "vast-9"]);
+});
+
 it("advises fleet prune from 100 entries on, and keeps them in the daemon's copy", async () => {
   const stack = new SimulatedStack(["h1"]);
   for (let id = 1; id < 100; id++) stack.edit(`c${id}`, { status: "terminated" });

@@ -1,15 +1,20 @@
 /** Warns of games and models that exist only on a host that is being retired. */
 
 import * as pulumi from "@pulumi/pulumi";
+import { type Host } from "../../../hosts/checkedInventory";
+import { aiServicePathOf } from "../../../hosts/plan/paths";
+import { shellWord } from "../../../hosts/shellWord";
 import { type Notice } from "../../fleet/report/notice";
-import { type Feature, type FeatureRun } from "../../fleet/run/hooks";
+import { type Feature, type FeatureRun, type RunStart } from "../../fleet/run/hooks";
+import { carriesTransfers } from "../../fleet/settings/transfersMode";
 import { type Task } from "../../fleet/run/task";
 import { isAllCopied, listFiles, summarizeData } from "./text";
 import { findUniqueData, type UniqueData } from "./uniqueData";
 
 const SHOWN_FILES = 3;
 
-export const drainFeature: Feature = ({ connector, config, plan }): Promise<FeatureRun> => {
+export const drainFeature: Feature = (start): Promise<FeatureRun> => {
+  const { connector, config, plan } = start;
   // When the whole fleet leaves, no host stays to compare with.
   if (config.state === "absent" || !config.probe) return Promise.resolve({});
   const notices: Notice[] = [];
@@ -21,7 +26,7 @@ export const drainFeature: Feature = ({ connector, config, plan }): Promise<Feat
       if (leaving.length === 0) return tasks;
       for (const [name, data] of await findUniqueData(leaving, plan, connector)) {
         if (isAllCopied(data)) continue;
-        const reason = retirementWarning(name, data);
+        const reason = `${retirementWarning(name, data)} ${collectingAdvice(name, start)}`;
         void pulumi.log.warn(reason);
         // Retiring deletes no data, so the run is still green.
         notices.push({ light: "green", reason });
@@ -42,4 +47,14 @@ function retirementWarning(name: string, data: UniqueData): string {
   const files = listFiles(data, SHOWN_FILES);
   const examples = files.length > 0 ? ` Files: ${files.join(", ")}.` : "";
   return `${name} is retired, and ${summarizeData(data)}.${examples} Its data stays on its disk: copy it before you give the machine back.`;
+}
+
+/** Names the command that fetches the data. The leader can do that only while the host is still in the fleet. */
+function collectingAdvice(name: string, { config, inventory }: RunStart): string {
+  const stack = `--stack ${shellWord(pulumi.getStack())}`;
+  if (pulumi.runtime.isDryRun() && carriesTransfers(config))
+    return `Before up, run: npx fleet drain ${name} --collect ${stack}`;
+  const entry = inventory.fleet?.hosts.get(name) as Host;
+  const pack = `tar -cC ${shellWord(aiServicePathOf(entry))} --ignore-failed-read data models`;
+  return `To copy it here: npx fleet ssh ${stack} ${name} ${shellWord(pack)} > ${name}.tar`;
 }
