@@ -82,6 +82,7 @@ export function droppedNotices(
   if (dropped.length === 0) return [];
   const note: Notice = {
     light: "green",
+    leftover: "stays",
     reason: `dropped from the inventory, but not stopped: ${dropped.join(", ")}; put an entry back to restore its host, or with status: retired to remove the daemon`,
   };
   const total = Object.values(last).filter(wasDeployed).length;

@@ -75,12 +75,16 @@ export function onOwnMachines(tasks: readonly Task[], plan: FleetPlan): Task[] {
 }
 
 /**
- * Takes the work from the retired hosts that an earlier run has uninstalled. Their commands stay registered, so that the
- * run after an uninstall changes no resource.
+ * Takes the work from the hosts that an earlier run has uninstalled: retired ones, and those that no longer answer while
+ * the whole fleet is removed, because an uninstall can end the only way to log in. Their commands stay registered, so
+ * that the run after an uninstall changes no resource.
  */
-export function skipUninstalled(tasks: readonly Task[], { plan, previous }: RunStart): Task[] {
+export function skipUninstalled(tasks: readonly Task[], start: RunStart): Task[] {
+  const { config, plan, previous } = start;
+  const wasLeftClean = ({ name, facts }: Task): boolean =>
+    config.state === "absent" && !facts && previous.hosts[name]?.state === "absent";
   return tasks.map((task) =>
-    isUninstalled(plan.hosts.get(task.name), previous)
+    isUninstalled(plan.hosts.get(task.name), previous) || wasLeftClean(task)
       ? { ...withoutWork(task), skipped: "it is uninstalled", isUninstalled: true }
       : task,
   );

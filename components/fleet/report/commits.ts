@@ -1,6 +1,7 @@
 /** Describes what a run does about the commit of `p2p:source`. `fleet deploy` reads it from the recap's file. */
 
 import { type Member } from "../member";
+import { type Notice } from "./notice";
 import { type StepTimes } from "./progress";
 import { type Recap } from "./report";
 import { type ChangePlan } from "../plan/types";
@@ -53,6 +54,8 @@ export interface RunRecap extends Recap {
   readonly hasOtherSettings?: boolean;
   /** These hosts switch by themselves after their jobs. */
   readonly pendingHosts?: readonly string[];
+  /** The notices that name what an uninstall leaves. */
+  readonly leftovers?: readonly Pick<Notice, "reason" | "leftover">[];
   /** Says what `up` would do. Only a preview has it. */
   readonly plan?: ChangePlan;
   /** Where the time went. Only an update that had work on a host has it. */

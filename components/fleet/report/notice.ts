@@ -43,4 +43,6 @@ interface Remark extends Omit<Note, "text"> {
   readonly command?: string;
   /** It asks a person to renew a credential. A pass of `fleet repair` tells the chat of it. */
   readonly isRenewal?: true;
+  /** It names what an uninstall leaves: on purpose, or because a step has failed. `fleet destroy` ends with these. */
+  readonly leftover?: "stays" | "failed";
 }

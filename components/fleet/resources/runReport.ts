@@ -132,7 +132,8 @@ export async function report(
   const last = readState(config.scope.lastOutputs, "recap").recap;
   const standing = findStanding(recap, remarks, last);
   const whole = { ...recap, ...planned, wanted, commits, standing, ...(hasChanged && { times }) };
-  writeRecap({ ...whole, ...forDeploy(end, notices, wanted) }, outputs, config.scope);
+  const leftovers = recap.isUninstall ? notices.filter(({ leftover }) => leftover) : undefined;
+  writeRecap({ ...whole, ...forDeploy(end, notices, wanted), leftovers }, outputs, config.scope);
   return outputs;
 }
 

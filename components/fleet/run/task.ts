@@ -106,7 +106,7 @@ interface TaskMessages {
   readonly waits?: Reason;
   /** Says why the host is skipped, if another inventory entry owns the same machine or it is uninstalled. */
   readonly skipped?: string;
-  /** True if an earlier run has uninstalled this retired host, so that it is not dialled. @default false */
+  /** True if an earlier run has uninstalled this host, so that it need not answer. @default false */
   readonly isUninstalled?: boolean;
 }
 
