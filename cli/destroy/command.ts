@@ -16,8 +16,8 @@ export function destroyCommand(): Command {
     .addHelpText(
       "after",
       notes(
-        "Sets p2p:state to absent, runs up, and then pulumi destroy. Checkouts, games and models stay on the hosts. After an interruption, run it again.",
-        "While a host trains or cannot be reached, nothing is changed. For training, add --wait-for-jobs or --end-jobs. For a machine that is gone, set status: terminated.",
+        "Sets p2p:state to absent, runs up, and then pulumi destroy. Checkouts, games and models stay on the hosts, and it ends with all that stays. After an interruption, run it again. To remove only one host, see fleet --help.",
+        "While a host trains or cannot be reached, or an API refuses the credentials, nothing is changed. For training, add --wait-for-jobs or --end-jobs. For a machine that is gone, set status: terminated.",
         "Exit codes: 0 done, 1 not confirmed, refused or not finished, 2 wrong usage.",
       ),
     )

@@ -2,6 +2,8 @@
 
 import { IN_ORDER, reasonOf } from "../../components/fleet/plan/outlook";
 import { groupBy } from "../../components/shared/groupBy";
+import { type RunRecap } from "../../components/fleet/report/commits";
+import { type Notice } from "../../components/fleet/report/notice";
 import { type Recap } from "../../components/fleet/report/report";
 import { type FleetPlan } from "../../hosts/plan/types";
 import { type StoredResource } from "../stack/state";
@@ -27,35 +29,37 @@ export interface DestroyPlan {
   readonly untouched: readonly HostsWithReason[];
   /** The hosts that cannot be uninstalled now. */
   readonly obstacles: readonly DestroyObstacle[];
+  /** Says what else stays on purpose, each with the step that removes it. */
+  readonly stays: readonly string[];
+  /** Says what cannot be removed now, such as everything at an API that refuses the credentials. */
+  readonly failures: readonly string[];
 }
 
 /** These resources stand for nothing outside the state. */
 const BOOKKEEPING = /^(pulumi|p2p):|^command:remote:/;
-/** Deleting this resource leaves the tailnet's policy as it is. */
-const POLICY_TYPE = "tailscale:index/acl:Acl";
+/** Deleting these resources leaves the tailnet's policy and DNS settings as they are. */
+const RETAINED = /^tailscale:.*:(Acl|DnsConfiguration)$/;
 const RECORD_TYPE = "cloudflare:index/dnsRecord:DnsRecord";
 
 /** Returns the hosts on which our software may be left after a run with `p2p:state: absent`. */
-export function obstaclesIn({ groups }: Pick<Recap, "groups">): DestroyObstacle[] {
+function obstaclesIn({ groups }: Pick<Recap, "groups">): DestroyObstacle[] {
   return groups
     .filter(({ kind }) => kind !== "refused" && !IN_ORDER.includes(kind))
     .map((group) => ({ kind: group.kind, hosts: group.hosts, why: reasonOf(group) }));
 }
 
-/**
- * Returns whether the last run has left nothing to uninstall, although there are obstacles now. An uninstall can end the
- * only way to log in, so a host that was clean then need not answer again.
- */
-export function wasLeftClean(last: Recap, now: Recap): boolean {
-  const hostsOf = ({ groups }: Recap, wanted: DestroyObstacle["kind"]) =>
-    groups.flatMap(({ kind, hosts }) => (kind === wanted ? hosts : []));
-  const blocked = obstaclesIn(now).flatMap(({ hosts }) => hosts);
-  const clean = last.isUninstall && obstaclesIn(last).length === 0 ? hostsOf(last, "absent") : [];
-  const open = [...blocked, ...hostsOf(now, "planned")];
-  return blocked.length > 0 && open.every((name) => clean.includes(name));
+export const trainersIn = ({ obstacles }: DestroyPlan): string[] =>
+  obstacles.flatMap(({ kind, hosts }) => (kind === "deferred" ? hosts : []));
+
+/** Returns the texts of a run's notices about what stays on purpose, or about what has failed. */
+function leftoversIn({ leftovers = [] }: RunRecap, kind: Notice["leftover"]): string[] {
+  return leftovers.flatMap(({ reason, leftover }) => (leftover === kind ? reason : []));
 }
 
-/** Returns the Macs for which the last run has left an installer's folder in the stack. An uninstall leaves none. */
+/**
+ * Returns the Macs for which the last run has left an installer's folder in the stack. An uninstall leaves none. The
+ * leader comes last, so that the fleet still works if another Mac cannot be uninstalled.
+ */
 export function installedMacs(plan: FleetPlan, last: Recap | undefined): string[] {
   if (!last || last.isUninstall) return [];
   return last.groups
@@ -63,17 +67,18 @@ export function installedMacs(plan: FleetPlan, last: Recap | undefined): string[
     .filter((name) => {
       const host = plan.hosts.get(name);
       return host?.action === "deploy" && host.byInstaller;
-    });
+    })
+    .sort((a, b) => Number(a === plan.coordinator) - Number(b === plan.coordinator));
 }
 
 /** @param recap is that of a run with `p2p:state: absent` */
 export function planDestroy(
-  recap: Recap,
+  recap: RunRecap,
   resources: readonly StoredResource[],
   macs: readonly string[],
 ): DestroyPlan {
   const { groups } = recap;
-  const deleted = resources.filter(({ type }) => !BOOKKEEPING.test(type) && type !== POLICY_TYPE);
+  const deleted = resources.filter(({ type }) => !BOOKKEEPING.test(type) && !RETAINED.test(type));
   const counts = groupBy(
     deleted,
     ({ type }) => type,
@@ -94,5 +99,7 @@ export function planDestroy(
       }))
       .filter(({ hosts }) => hosts.length > 0),
     obstacles: obstaclesIn(recap),
+    stays: leftoversIn(recap, "stays"),
+    failures: leftoversIn(recap, "failed"),
   };
 }

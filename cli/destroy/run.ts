@@ -1,8 +1,9 @@
-/** Shows what goes, asks, and takes the three steps: the setting, the uninstall, and `pulumi destroy`. */
+/** Shows what goes, asks, uninstalls the Macs and the other hosts, runs `pulumi destroy`, and says what stays. */
 
 import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { readRefusal, withShownInputs } from "../../components/features/confirmation/shownInputs";
+import { wasDeployed } from "../../components/fleet/membership/dropped";
 import {
   DESTROY_OVERRIDES,
   END_JOBS,
@@ -31,8 +32,9 @@ import { exportState, type StackState } from "../stack/state";
 import { printJson } from "../terminal";
 import { replaceFile } from "../trust/replaceFile";
 import { UsageError } from "../usageError";
-import { type DestroyPlan, installedMacs, obstaclesIn, planDestroy, wasLeftClean } from "./plan";
-import { obstacleLines, planLines, waitLines } from "./text";
+import { describeOrphans, type SearchScope } from "./orphans";
+import { type DestroyPlan, installedMacs, planDestroy, trainersIn } from "./plan";
+import { goingLines, obstacleLines, stayingLines, waitLine } from "./text";
 
 export interface DestroyOptions {
   readonly stack?: string;
@@ -44,6 +46,18 @@ export interface DestroyOptions {
 interface Ending {
   readonly code: number;
   readonly destroyed?: boolean;
+  /** Has what is left at the end. @default what the plan has found */
+  readonly left?: DestroyPlan;
+}
+
+interface Work {
+  readonly plan: DestroyPlan;
+  /** The preview from which the plan was made. */
+  readonly recap: RunRecap;
+  readonly scope: SearchScope;
+  readonly leadingMac: string | undefined;
+  /** The hosts besides the Macs whose daemons can take jobs. */
+  readonly workers: readonly string[];
 }
 
 const BY_HAND = "take the steps by hand: docs/operate/runs.md#uninstalling-everything";
@@ -94,87 +108,112 @@ class Destruction {
         'pass state: "absent" to new Fleet, and run this again',
       );
     const [outputs = {}] = recordedOutputs(state).values();
-    const last = readState(outputs, "recap").recap;
-    const skipsUp = this.before === this.after && last !== undefined && wasLeftClean(last, recap);
+    const { recap: last, hosts = {} } = readState(outputs, "recap", "hosts");
     const macs = installedMacs(inventory.plan, last);
-    const plan = planDestroy(skipsUp ? last : recap, state.resources, macs);
+    const plan = planDestroy(recap, state.resources, macs);
     const leadingMac = macs.find((name) => name === inventory.plan.coordinator);
-    const { code, destroyed = false } = await this.carryOut(
-      plan,
-      recap,
-      state,
-      skipsUp,
-      leadingMac,
+    const workers = (recap.plan?.leaving ?? []).filter(
+      (name) => inventory.plan.hosts.has(name) && wasDeployed(hosts[name]) && !macs.includes(name),
     );
-    if (options.json) printJson({ stack, ...plan, destroyed });
+    const scope = { ...inventory, settings: context.settings };
+    const ending = await (this.isDestroyed(plan, state)
+      ? this.showWhatStays(plan, scope)
+      : this.carryOut({ plan, recap, scope, leadingMac, workers }));
+    const { code, destroyed = false, left: { stays, failures } = plan } = ending;
+    if (options.json) printJson({ stack, ...plan, stays, failures, destroyed });
     return code;
   }
 
-  private async carryOut(
-    plan: DestroyPlan,
-    recap: RunRecap,
-    state: StackState,
-    skipsUp: boolean,
-    leadingMac: string | undefined,
-  ): Promise<Ending> {
-    const mayWait = isSet(WAIT_FOR_JOBS);
-    const obstacles = plan.obstacles.filter(({ kind }) => kind !== "deferred" || !mayWait);
-    const trainers = plan.obstacles.flatMap(({ kind, hosts }) =>
-      kind === "deferred" ? hosts : [],
-    );
-    if (plan.obstacles.length + plan.uninstall.length + state.resources.length === 0) {
-      this.say("Nothing to destroy: the stack is empty, and no host has our software.");
-      return { code: 0, destroyed: true };
-    }
-    const hasTailnet = this.context.settings.tailnet !== null;
-    this.say(...planLines(plan, recap.plan?.entries ?? [], hasTailnet));
-    if (obstacles.length > 0) {
-      this.say(...obstacleLines(obstacles, this.again));
-      return this.stop("nothing was changed");
-    }
-    if (trainers.length > 0)
-      this.say(...waitLines(trainers, leadingMac, stackFlagOf(this.options)));
+  /** After a finished destroy, a host need not answer, because its uninstall may have ended the only way to log in. */
+  private isDestroyed({ uninstall, obstacles, failures }: DestroyPlan, state: StackState): boolean {
+    const isRepeat = this.before === this.after;
+    const open = [...state.resources, ...uninstall, ...failures];
+    return open.length === 0 && obstacles.every(({ kind }) => isRepeat && kind === "unreachable");
+  }
+
+  private showWhatStays(plan: DestroyPlan, scope: SearchScope): Promise<Ending> {
+    this.say("Nothing to destroy: the stack is empty, and the hosts that have answered are clean.");
+    return this.end({ ...plan, untouched: [...plan.untouched, ...plan.obstacles] }, scope);
+  }
+
+  private async carryOut(work: Work): Promise<Ending> {
+    const { plan, scope } = work;
+    if (!this.showPlan(work)) return this.stop("nothing was changed");
     if (this.options.dryRun) return { code: 0 };
     const { yes, json } = this.options;
     const asks = !yes && !json && canAsk();
     if (!(asks ? await confirm(`Destroy the stack ${shortName(this.stack)}?`) : yes))
       return this.stop(`nothing was changed${asks ? "" : "; --yes carries out the plan"}`);
 
-    // The next step drops the installers' folders from the stack.
-    for (const name of plan.macs)
-      if ((await this.uninstallMac(name)) !== 0)
-        return this.stop(`${name} is not uninstalled; ${this.again()} tries again`);
+    // The Macs go first, because the run with p2p:state: absent drops their installers' folders from the stack.
+    const whyStopped = await this.uninstallMacs(work);
+    if (whyStopped !== undefined) return this.stop(whyStopped);
     if (this.after !== this.before) replaceFile(this.file, this.before, this.after);
-    if (!skipsUp && !(await this.uninstall())) return this.unfinished();
-    if ((await this.deleteResources()) !== 0) return this.unfinished();
+    // While a host or a device is left, a repeat needs the stack's records, and the host its tunnel.
+    const { isComplete, left } = await this.uninstallHosts(plan);
+    if (!isComplete || (await this.deleteResources()) !== 0) return { ...this.unfinished(), left };
+    const ending = await this.end(left, scope);
     this.say(
       `Destroyed. ${this.file} now has p2p:state: absent, so up installs nothing. To begin anew:`,
       `  ${this.restore}`,
     );
-    return { code: 0, destroyed: true };
+    return ending;
   }
 
-  private uninstallMac(name: string): Promise<number> {
+  /** Prints the plan, and returns whether all its steps can be taken. */
+  private showPlan({ plan, recap, leadingMac }: Work): boolean {
+    const { settings } = this.context;
+    const mayWait = isSet(WAIT_FOR_JOBS);
+    const obstacles = plan.obstacles.filter(({ kind }) => kind !== "deferred" || !mayWait);
+    this.say(
+      ...goingLines(plan, recap.plan?.entries ?? [], settings),
+      ...stayingLines(plan, settings, this.again()),
+      ...obstacleLines({ ...plan, obstacles }, this.again),
+    );
+    if (obstacles.length + plan.failures.length > 0) return false;
+    const trainers = trainersIn(plan);
+    if (trainers.length > 0) this.say(waitLine(trainers, leadingMac));
+    return true;
+  }
+
+  /** Returns why the command has to stop, or undefined if every Mac is clean. */
+  private async uninstallMacs({ plan, leadingMac, workers }: Work): Promise<string | undefined> {
+    // The leader receives the jobs' results. Without a drain, it would hand out new jobs all the while.
+    const hasToWait = leadingMac !== undefined && trainersIn(plan).length > 0 && workers.length > 0;
+    if (hasToWait && (await this.runFleet("drain", ...workers, "--yes")) !== 0)
+      return `nothing is uninstalled; ${this.again()} waits again. To keep the fleet instead:\n  npx fleet drain ${workers.join(" ")} --end${stackFlagOf(this.options)}`;
+    const flags = isSet(END_JOBS) ? ["--end-jobs"] : [];
+    for (const name of plan.macs)
+      if ((await this.runFleet("install", name, "--uninstall", ...flags)) !== 0)
+        return `${name} is not uninstalled; ${this.again()} tries again`;
+    return undefined;
+  }
+
+  private runFleet(...words: string[]): Promise<number> {
     const fleet = [process.execPath, join(projectRoot(), "bin", "fleet.js")];
-    const flags = [
-      "--uninstall",
-      "--stack",
-      this.stack,
-      ...(isSet(END_JOBS) ? ["--end-jobs"] : []),
-    ];
-    return foreground([...fleet, "install", name, ...flags], { stdout: 2 });
+    return foreground([...fleet, ...words, "--stack", this.stack], { stdout: 2 });
   }
 
-  /** Returns whether every host is clean. Otherwise the others still need their tunnels and the state. */
-  private async uninstall(): Promise<boolean> {
+  /** Runs `up`, and returns what the hosts and the APIs have left after it. */
+  private async uninstallHosts(plan: DestroyPlan) {
     process.stderr.write("Uninstalling the hosts...\n");
     const { code, result } = await up(this.stack, "fleet destroy");
     if (readRefusal()) process.stderr.write("fleet: the fleet has changed since the plan\n");
-    if (!result || result.plan) return false;
-    const obstacles = obstaclesIn(result);
-    if (obstacles.length > 0) this.say(...obstacleLines(obstacles, this.again));
-    else this.say(...(result.notices ?? []).flatMap((note) => `Note: ${note}`.split("\n")));
-    return code === 0 && obstacles.length === 0;
+    if (!result || result.plan) return { isComplete: false, left: plan };
+    const left = planDestroy(result, [], plan.macs);
+    for (const note of result.notices ?? [])
+      if (!result.leftovers?.some(({ reason }) => reason === note))
+        this.say(...`Note: ${note}`.split("\n"));
+    this.say(...obstacleLines(left, this.again));
+    return { isComplete: code === 0 && left.obstacles.length + left.failures.length === 0, left };
+  }
+
+  /** Asks the APIs for what no state had, and prints everything that stays. */
+  private async end(known: DestroyPlan, scope: SearchScope): Promise<Ending> {
+    const orphans = await describeOrphans(this.stack, scope);
+    const left = { ...known, stays: [...known.stays, ...orphans] };
+    this.say(...stayingLines(left, scope.settings, this.again()));
+    return { code: 0, destroyed: true, left };
   }
 
   private deleteResources(): Promise<number> {

@@ -3,6 +3,7 @@
 import { WAIT_FOR_JOBS } from "../../components/fleet/overrides";
 import { type PlanEntry } from "../../components/fleet/plan/types";
 import { plural } from "../../components/fleet/report/amounts";
+import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
 import { hostList } from "../../components/shared/hostList";
 import { type DestroyPlan, type DestroyObstacle } from "./plan";
 
@@ -22,12 +23,11 @@ const section = (title: string, items: readonly string[]): string[] =>
   items.length === 0 ? [] : [`${title}:`, ...items.map((item) => `  ${item}`)];
 
 /** @param entries are those of the uninstall's plan, which also names the jobs that end */
-export function planLines(
-  plan: DestroyPlan,
+export function goingLines(
+  { macs, resources, dnsNames }: DestroyPlan,
   entries: readonly PlanEntry[],
-  hasTailnet: boolean,
+  { tailnet }: FleetSettings,
 ): string[] {
-  const { macs, resources, dnsNames, untouched } = plan;
   const objects = Object.entries(resources).map(([type, count]) => {
     const noun = NOUNS[type.split(":").at(-1) ?? ""];
     return noun ? plural(count, noun) : `${count} of ${type}`;
@@ -35,50 +35,53 @@ export function planLines(
   const onHosts = entries
     .filter(({ section: where, hosts }) => where === "irreversible" && hosts.length > 0)
     .map(({ hosts, text }) => `${hostList(hosts, SHOWN)}: ${text}`);
-  return [
-    ...section("This goes, and cannot be undone", [
-      ...macs.map(
-        (name) => `${name}: uninstall by its installer, which may ask for sudo's password`,
-      ),
-      ...onHosts,
-      ...(hasTailnet ? ["the devices that runs have joined to the tailnet"] : []),
-      ...(objects.length > 0 ? [objects.join(", ")] : []),
-      ...(dnsNames.length > 0 ? [`the names ${hostList(dnsNames, SHOWN)}`] : []),
-      "the stack's outputs",
-    ]),
-    ...section("This stays", [
-      "the machines, with their checkouts, games and models; rented ones still cost money",
-      ...untouched.map(({ hosts, why }) => `whatever runs on ${hostList(hosts, SHOWN)} (${why})`),
-      ...(hasTailnet ? ["the tailnet's policy, and the devices that you have joined"] : []),
-      "the empty stack, its settings and the inventory",
-    ]),
-  ];
+  return section("This goes, and cannot be undone", [
+    ...macs.map((name) => `${name}: uninstall by its installer, which may ask for sudo's password`),
+    ...onHosts,
+    ...(tailnet ? ["the devices that runs have joined to the tailnet, except those below"] : []),
+    ...(objects.length > 0 ? [objects.join(", ")] : []),
+    ...(dnsNames.length > 0 ? [`the names ${hostList(dnsNames, SHOWN)}`] : []),
+    "the stack's outputs",
+  ]);
 }
 
-/** @param leadingMac is uninstalled before the wait, so it receives no result of these jobs */
-export function waitLines(
-  trainers: readonly string[],
-  leadingMac: string | undefined,
-  stackFlag: string,
+/** Renders what stays on purpose. The plan, the ending and a repeat all have this section. */
+export function stayingLines(
+  { untouched, stays }: DestroyPlan,
+  { tailnet }: FleetSettings,
+  again: string,
 ): string[] {
-  const wait = `${hostList(trainers, SHOWN)}: uninstalled once the job has ended.`;
-  if (leadingMac === undefined) return [wait];
-  return [
-    wait,
-    `The leader ${leadingMac} goes first, so the models of these jobs stay on their hosts. To let them reach it, first run:`,
-    `  npx fleet drain ${trainers.join(" ")}${stackFlag}`,
-  ];
+  const wayToRemove = `  (to uninstall a skipped host, start it, set status: retired, and run ${again})`;
+  return section("This stays", [
+    "the machines, with their checkouts, games and models; rented ones still cost money",
+    ...untouched.map(({ hosts, why }) => `whatever runs on ${hostList(hosts, Infinity)} (${why})`),
+    ...(untouched.length > 0 ? [wayToRemove] : []),
+    ...stays,
+    ...(tailnet ? ["your own rules in the tailnet's policy, and your own devices"] : []),
+    ...(tailnet?.dns ? ["the tailnet's DNS settings; change them in the admin console"] : []),
+    "the empty stack, its settings and the inventory",
+  ]);
+}
+
+/** @param leadingMac receives the results of these jobs, so it has to wait for them */
+export function waitLine(trainers: readonly string[], leadingMac: string | undefined): string {
+  const hosts = hostList(trainers, SHOWN);
+  return leadingMac === undefined
+    ? `${hosts}: uninstalled once the job has ended.`
+    : `The hosts are drained first, and the leader ${leadingMac} stays until the jobs on ${hosts} have ended.`;
 }
 
 /** @param again returns this command for the same stack, with a further override */
 export function obstacleLines(
-  obstacles: readonly DestroyObstacle[],
+  { obstacles, failures }: DestroyPlan,
   again: (override?: string) => string,
 ): string[] {
+  if (obstacles.length + failures.length === 0) return [];
   const has = (...kinds: DestroyObstacle["kind"][]): boolean =>
     obstacles.some(({ kind }) => kinds.includes(kind));
   const reasons = obstacles.map(({ hosts, why }) => `${hostList(hosts, SHOWN)}: ${why}`);
   return [
+    ...section("These steps cannot be taken now", failures),
     ...section("These hosts cannot be uninstalled now", reasons),
     ...(has("unreachable", "untrusted")
       ? ["If a machine is gone for good, write status: terminated in its entry."]

@@ -181,34 +181,79 @@ it("keeps its flags in the commands that it prints", async () => {
   );
 });
 
-it("uninstalls a Mac with a sudo password first, while the stack has its folder", async () => {
-  stack.edit("h1", { p2p_managed: "installer", supervisor: "launchd" });
-  stack.hosts.moreFacts = (name) => (name === "h1" ? { init: "launchd" } : {});
-  const refusal = {
-    ok: true,
-    milliseconds: 1,
-    stderr: "",
-    code: SUDO_REFUSED,
-    stdout: "",
-  } as const;
-  stack.hosts.run = () => Promise.resolve(refusal);
-  await stack.up();
-  saveState();
-  const { moreFacts } = stack.hosts;
-  stack.hosts.moreFacts = (name) => (name === "w1" ? { runningJobs: [TRAINING] } : moreFacts(name));
-  expect((await destroy("--dry-run", "--wait-for-jobs")).stdout).toMatch(
-    /The leader h1 goes first[^]*npx fleet drain w1\n/,
-  );
-  stack.hosts.moreFacts = moreFacts;
+describe("with Macs whose sudo needs a password, of which h1 leads", () => {
+  const MACS = ["h1", "h2"];
   const run = jest.mocked(foreground);
-  run.mockClear().mockResolvedValueOnce(255);
+  /** Returns the `fleet` commands that were started. */
+  const started = () => run.mock.calls.map(([words]) => words.slice(2, -2).join(" "));
+  let trainer: string | undefined;
+
+  beforeEach(async () => {
+    const { hosts } = stack;
+    trainer = undefined;
+    for (const name of MACS) stack.edit(name, { p2p_managed: "installer", supervisor: "launchd" });
+    hosts.moreFacts = (name) => ({
+      ...(MACS.includes(name) && { init: "launchd" }),
+      ...(name === trainer && { runningJobs: [TRAINING] }),
+    });
+    const logIn = hosts.run.bind(hosts);
+    hosts.run = async (...given) => {
+      const result = await logIn(...given);
+      return result.ok ? { ...result, code: SUDO_REFUSED } : result;
+    };
+    await stack.up();
+    saveState();
+    run.mockClear();
+  });
+
+  it("uninstalls them while the stack has their folders, and the leader last", async () => {
+    run.mockResolvedValueOnce(255);
+    expect([(await destroy("--yes")).code, started()]).toEqual([1, ["install h2 --uninstall"]]);
+    expectUnchanged();
+    run.mockClear().mockResolvedValueOnce(0).mockResolvedValueOnce(0);
+    const { code, stdout } = await destroy("--yes");
+    expect([code, read("destroyed")]).toEqual([0, "prod\n"]);
+    expect(started().slice(0, 2)).toEqual(["install h2 --uninstall", "install h1 --uninstall"]);
+    expect(stdout).toMatch(/h1: uninstall by its installer.*This stays:(?!.*h1)/s);
+  });
+
+  it("changes nothing while one is asleep, unless it is marked as gone", async () => {
+    stack.hosts.faults.set("h2", "off");
+    const { code, stdout } = await destroy("--yes");
+    expect([code, started()]).toEqual([1, []]);
+    expect(stdout).toMatch(/cannot be uninstalled now:\n {2}h2: /);
+    expectUnchanged();
+    stack.edit("h2", { status: "terminated" });
+    run.mockResolvedValueOnce(0);
+    expect([(await destroy("--yes")).code, started()[0]]).toEqual([0, "install h1 --uninstall"]);
+  });
+
+  it("drains the workers, and keeps the leader until their jobs have ended", async () => {
+    trainer = "w1";
+    run.mockResolvedValueOnce(130);
+    const stopped = await destroy("--yes", "--wait-for-jobs");
+    expect([stopped.code, started()]).toEqual([1, ["drain h3 w1 --yes"]]);
+    expect(stopped.stdout).toContain("the leader h1 stays until the jobs on w1 have ended");
+    expect(stopped.stderr).toContain("npx fleet drain h3 w1 --end");
+    expectUnchanged();
+    meanwhile = () => void (trainer = undefined);
+    run.mockClear().mockResolvedValueOnce(0).mockResolvedValueOnce(0).mockResolvedValueOnce(0);
+    expect((await destroy("--yes", "--wait-for-jobs")).code).toBe(0);
+    expect(started().slice(0, 3)).toEqual([
+      "drain h3 w1 --yes",
+      "install h2 --uninstall",
+      "install h1 --uninstall",
+    ]);
+  });
+});
+
+it("goes on after a failed host, although the others no longer answer", async () => {
+  meanwhile = () => void stack.hosts.faults.set("w1", "off");
   expect((await destroy("--yes")).code).toBe(1);
-  expectUnchanged();
-  expect(run.mock.calls[0]?.[0].slice(2, 5)).toEqual(["install", "h1", "--uninstall"]);
-  run.mockResolvedValueOnce(0);
-  const { code, stdout } = await destroy("--yes");
-  expect([code, read("destroyed")]).toEqual([0, "prod\n"]);
-  expect(stdout).toMatch(/h1: uninstall by its installer.*This stays:(?!.*h1)/s);
+  meanwhile = () => undefined;
+  stack.hosts.faults.clear();
+  for (const name of ["h1", "h2", "h3"]) stack.hosts.faults.set(name, "off");
+  expect([(await destroy("--yes")).code, installed()]).toEqual([0, []]);
 });
 
 it("refuses if it cannot tell the stack, and destroys the voters' stack last", async () => {

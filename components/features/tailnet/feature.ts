@@ -35,10 +35,11 @@ export const tailnetFeature: Feature = async (start, before = []) => {
   const notices: Notice[] = [];
   return {
     async finish(end) {
-      // A retired host that is clean may still have devices: the team's, or one of an earlier disk.
+      // A retired host that is clean may still have devices: the team's, or one of an earlier disk. When the whole
+      // fleet is removed, the devices of terminated machines go too.
       const mayStillRun = (name: string): boolean => {
         const host = start.plan.hosts.get(name);
-        return host?.action === "skip" && host.leaving;
+        return host?.action === "skip" && (host.leaving || config.state === "absent");
       };
       const revocationOf = await revocationsIn(start, before, { ...end, mayStillRun });
       const settled = await settleDevices(start, end, tailnet.survey, revocationOf);

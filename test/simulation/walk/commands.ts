@@ -1,4 +1,4 @@
-/** Runs `up` and `fleet orphans --remove` on a stack of the world, and collects what they print. */
+/** Runs `up`, `preview`, `pulumi destroy` and `fleet orphans --remove` on a stack of the world, and collects what they print. */
 
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -21,11 +21,11 @@ import { SHARD, type World } from "./world";
 jest.mock("../../../components/host/sshConnector");
 
 export interface Command {
-  readonly verb: "up" | "orphans";
+  readonly verb: "up" | "preview" | "destroy" | "orphans";
   readonly stack: string;
   readonly variables?: Readonly<Record<string, string>>;
   /** Matches the requests, such as `GET /api/v2/…`, that fail during the command. */
-  readonly failing?: RegExp;
+  readonly failing?: Pick<RegExp, "test">;
   /** The run is killed after this many changes to hosts and APIs. */
   readonly killedAfter?: number;
   /** If this is true, a killed run leaves the state as it found it, as `fleet up` does with many hosts. */
@@ -35,6 +35,8 @@ export interface Command {
 export interface Result {
   readonly lines: readonly string[];
   readonly wasKilled?: boolean;
+  /** True if Pulumi would exit with an error. */
+  readonly isFailed?: boolean;
   /** Only a run that has come to its end has outputs. */
   readonly outputs?: CommonOutputs;
   readonly registered?: readonly Resource[];
@@ -53,7 +55,8 @@ export async function runCommand(world: World, command: Command): Promise<Result
   process.env = { ...env, ...command.variables, LAB_CLOUDFLARE_BACKOFF_MS: "1" };
   world.fleetOf(command.stack).connect();
   try {
-    return { lines, ...(await (command.verb === "up" ? up : orphans)(world, command, collect)) };
+    const run = { up, preview: up, destroy, orphans }[command.verb];
+    return { lines, ...(await run(world, command, collect)) };
   } finally {
     Object.assign(process, { env, exitCode });
     world.caller = undefined;
@@ -71,24 +74,46 @@ function configOf(world: World, stack: string): Record<string, string> {
 
 type Print = (text: string) => unknown;
 
-async function up(world: World, command: Command, print: Print): Promise<Omit<Result, "lines">> {
+/** Makes the engine for a command, which ends with the command's kill or with a provider's error. */
+function engineFor(world: World, command: Command, print: Print) {
   const { stack, failing, killedAfter = Infinity } = command;
-  const { name: fleet, hosts: connector } = world.fleetOf(stack);
+  const { name: fleet, hosts } = world.fleetOf(stack);
   const config = configOf(world, stack);
   let [changes, hasProviderFailed] = [0, false];
   const hasEnded = () => hasProviderFailed || changes > killedAfter;
   const mayChange = () => !hasEnded() && ++changes <= killedAfter;
-  world.caller = { fleet, failing, started: connector.started, mayChange };
+  world.caller = { fleet, failing, started: hosts.started, mayChange };
   const engine = new EngineRun({
     stack,
     config,
     hasEnded,
+    isPreview: command.verb === "preview",
     stateOf: (name) => world.states.get(name) ?? new Map<string, Resource>(),
     onFailure(message) {
       print(`error: ${message}`);
       hasProviderFailed = true;
     },
   });
+  /** Saves the state, and returns whether the command was killed. */
+  const end = (): boolean => {
+    const wasKilled = changes > killedAfter;
+    const isSaved = command.verb !== "preview" && !(wasKilled && command.skipsCheckpoints);
+    if (isSaved) world.states.set(stack, engine.state);
+    return wasKilled;
+  };
+  return { engine, config, hasEnded, end };
+}
+
+async function destroy(world: World, command: Command, print: Print): Promise<object> {
+  const { engine, hasEnded, end } = engineFor(world, command, print);
+  await engine.deleteLeftovers();
+  if (!hasEnded()) engine.state.clear();
+  return { wasKilled: end(), isFailed: hasEnded() };
+}
+
+async function up(world: World, command: Command, print: Print): Promise<Omit<Result, "lines">> {
+  const { engine, config, hasEnded, end } = engineFor(world, command, print);
+  const connector = world.fleetOf(command.stack).hosts;
   await engine.connect();
   pulumi.runtime.setAllConfig(
     config,
@@ -108,19 +133,19 @@ async function up(world: World, command: Command, print: Print): Promise<Omit<Re
   if (outputs) {
     print(renderText(outputs.recap, 1000));
     engine.saveOutputs(JSON.parse(JSON.stringify(value)) as ValueMap);
-    if (!isFailed) await engine.deleteLeftovers();
+    if (!isFailed && command.verb === "up") await engine.deleteLeftovers();
   }
-  const wasKilled = changes > killedAfter;
-  if (!(wasKilled && command.skipsCheckpoints)) world.states.set(stack, engine.state);
-  return hasEnded() ? { wasKilled } : { outputs, registered: engine.registered };
+  const wasKilled = end();
+  if (hasEnded()) return { wasKilled, isFailed: true };
+  return { outputs, registered: engine.registered, isFailed: isFailed || !outputs };
 }
 
 /** Stands in for `pulumi config` and `pulumi stack export`, whose last argument is the stack. */
 const PULUMI = '#!/bin/sh\nfor stack; do :; done\nexec cat "$0.$1.$stack"\n';
 
-async function orphans(world: World, { stack, failing }: Command, print: Print): Promise<object> {
-  const { name: fleet, hosts } = world.fleetOf(stack);
-  const program = (process.env["FLEET_PULUMI"] = join(world.folder, "pulumi"));
+/** Writes the program that answers for the fleet's stacks as they are now, and returns its path. */
+export function writePulumi(world: World, fleet: string): string {
+  const program = join(world.folder, "pulumi");
   writeFileSync(program, PULUMI, { mode: 0o755 });
   for (const [name, state] of world.states) {
     if (world.fleetOf(name).name !== fleet) continue;
@@ -129,6 +154,12 @@ async function orphans(world: World, { stack, failing }: Command, print: Print):
     writeFileSync(`${program}.config.${name}`, JSON.stringify(Object.fromEntries(config)));
     writeFileSync(`${program}.stack.${name}`, JSON.stringify({ deployment }));
   }
+  return program;
+}
+
+async function orphans(world: World, { stack, failing }: Command, print: Print): Promise<object> {
+  const { name: fleet, hosts } = world.fleetOf(stack);
+  process.env["FLEET_PULUMI"] = writePulumi(world, fleet);
   world.caller = { fleet, failing, started: [], mayChange: () => true };
   jest.mocked(withSsh).mockImplementation((work) => work(hosts));
   await runOrphans({ stack, remove: true }).catch((error: unknown) => {

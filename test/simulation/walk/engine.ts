@@ -42,6 +42,8 @@ interface EngineArgs {
   readonly stack: string;
   readonly config: Readonly<Record<string, string>>;
   readonly stateOf: (stack: string) => State;
+  /** A preview calls no provider. @default false */
+  readonly isPreview?: boolean;
   /** Once this returns true, resources still get an answer, so that the program ends, but nothing changes. */
   readonly hasEnded: () => boolean;
   /** Is called with a provider's error, which ends a real run. */
@@ -60,7 +62,7 @@ export class EngineRun {
 
   /** Makes this the engine of the SDK. */
   async connect(): Promise<void> {
-    const { stack, stateOf } = this.args;
+    const { stack, stateOf, isPreview = false } = this.args;
     const before = [...this.state].map(([urn, { type, outputs }]) => [urn, { type, outputs }]);
     const mocks: pulumi.runtime.Mocks = {
       // Only references to stacks arrive here.
@@ -70,7 +72,7 @@ export class EngineRun {
       }),
       call: () => ({ outputs: Object.fromEntries(before) }),
     };
-    await pulumi.runtime.setMocks(mocks, PROJECT, stack, false, "organization");
+    await pulumi.runtime.setMocks(mocks, PROJECT, stack, isPreview, "organization");
     Object.assign(pulumi.runtime.getMonitor() ?? {}, {
       registerResource: (request: RegisterResourceRequest, done: Done) =>
         this.register(request).then(({ urn, id = "", outputs }) =>
@@ -121,6 +123,7 @@ export class EngineRun {
       this.args.onFailure(`${urn} is registered twice`);
     this.registered.push(goal);
     if (!request.getCustom()) return { ...this.save(goal, old), outputs: {} };
+    if (this.args.isPreview) return old ?? goal;
     const made = await this.apply(goal, old, request.getImportid()).catch(this.fail(goal));
     return this.save({ ...goal, id: `${name}-id`, ...made }, old);
   }

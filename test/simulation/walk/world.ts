@@ -56,7 +56,7 @@ export class World {
   readonly fleets = new Map<string, Fleet>();
   readonly states = new Map<string, State>();
   /** The command that is running. Requests that match `failing` are refused. */
-  caller: (Caller & { readonly failing?: RegExp }) | undefined;
+  caller: (Caller & { readonly failing?: Pick<RegExp, "test"> }) | undefined;
 
   private readonly server = createServer((request, reply) => {
     const line = `${request.method} ${request.url}`;

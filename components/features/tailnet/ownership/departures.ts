@@ -89,26 +89,34 @@ export function hadLeft(
 
 /**
  * Returns the devices that the fleet's rules admit, although they are neither a host's nor a guest's. They remain if an
- * entry is deleted after a killed run or a lost state.
+ * entry is deleted after a killed run or a lost state. When the whole fleet is removed, guests' devices count too.
  */
-export function strayDevices(evidence: TailnetEvidence): Device[] {
+export function strayDevices(evidence: TailnetEvidence, isUninstall = false): Device[] {
   const entries = markedEntries(evidence);
   const [admitted, marks] = [entries && selectorsOf(entries), fleetMarks(evidence)];
   return devicesExcept(knownDevices(evidence), evidence).filter(
     (device) =>
-      sharesAny([...device.tags, ...device.addresses], admitted) && !looksSelfJoined(device, marks),
+      sharesAny([...device.tags, ...device.addresses], admitted) &&
+      (isUninstall || !looksSelfJoined(device, marks)),
   );
 }
 
-/** Names the devices that no host uses, in every run until they are gone. */
+/**
+ * Names the devices that no host uses, in every run until they are gone.
+ * @param isLeftAlone says whether the removal of the whole fleet is done with a host, or skips it
+ */
 export function leftOverNotices(
   known: readonly KnownDevice[],
   strays: readonly Device[],
   { plan, seen }: TailnetEvidence,
+  isLeftAlone: (host: string) => boolean = () => false,
 ): Notice[] {
   const left = known.filter(({ hasLeft }) => hasLeft);
   const former = known.filter(
     ({ host, hasLeft, isFormer }) => !hasLeft && isFormer && seen.get(host),
+  );
+  const inUse = known.filter(
+    (one) => isLeftAlone(one.host) && !one.hasLeft && one.owner !== "team",
   );
   const labels = (some: readonly KnownDevice[]) =>
     some.map(({ host, device }) => `${host} (${shortName(device)})`);
@@ -116,13 +124,14 @@ export function leftOverNotices(
     const reason = `${what} until you delete them in Tailscale's admin console: ${names.sort().join(", ")}`;
     return names.length === 0
       ? []
-      : [{ light: "green", reason, ...(isBackground && { isBackground }) }];
+      : [{ light: "green", reason, leftover: "stays", ...(isBackground && { isBackground }) }];
   };
   // The team may go on using its machines, so they leave the short recap with their entries.
   const areSettled = left.every(({ host, owner }) => owner === "team" && !plan.hosts.has(host));
   return [
     ...about("these hosts have left, and their devices stay", labels(left), areSettled),
     ...about("these hosts' former devices keep their access", labels(former)),
+    ...about("these machines may still use their devices, which stay", labels(inUse)),
     ...about("these devices belong to no host, and stay", strays.map(shortName)),
   ];
 }

@@ -42,6 +42,8 @@ export interface KnownDeviceOptions {
   readonly deployed?: readonly string[];
   /** These have logged out since. */
   readonly loggedOut?: readonly string[];
+  /** These are clean while the whole fleet is removed, so no device that a run has joined for them is in use. */
+  readonly uninstalled?: readonly string[];
   /** Another fleet or shard has these now, so this stack loses its right to delete the team's devices there. */
   readonly moved?: readonly string[];
   /** An earlier run has removed these. A name is not enough to claim what that run has left in place. */
@@ -243,13 +245,14 @@ function flagsToRecord(
   host: string,
   { device, reported, recorded }: Sighting,
   evidence: TailnetEvidence,
-  { deployed = [], loggedOut = [], moved = [] }: KnownDeviceOptions,
+  { deployed = [], loggedOut = [], uninstalled = [], moved = [] }: KnownDeviceOptions,
 ): Pick<DeviceRecord, "isRental" | "isLoggedOut"> {
   const last = recorded?.host === host ? recorded : undefined;
   const isDeployed = Boolean(evidence.seen.get(host)?.release.good) || deployed.includes(host);
   const isRental =
     last?.isRental || (reported === "team" && isDeployed && isRentedDevice(host, device, evidence));
-  const isLoggedOut = reported ? loggedOut.includes(host) : last?.isLoggedOut;
+  const isAbandoned = uninstalled.includes(host) && (reported ?? last?.owner) === "ours";
+  const isLoggedOut = isAbandoned || (reported ? loggedOut.includes(host) : last?.isLoggedOut);
   return {
     ...(isRental && !moved.includes(host) && { isRental: true }),
     ...(isLoggedOut && { isLoggedOut: true }),

@@ -54,12 +54,15 @@ export async function settleDevices(
     ...Object.keys(start.previous.hosts),
     ...(start.previous.tailnet.devices ?? []).map(({ host }) => host),
   ];
+  const isUninstall = start.config.state === "absent";
   const events = {
     loggedOut,
+    uninstalled: isUninstall ? hostsWhere(end, (task) => losesAllDevices(task, end)) : [],
     deployed: hostsWhere(end, (_, result) => isActivated(result)),
     moved: [...hostsWhere(end, isInOtherFleet), ...ofOtherShards],
-    leftEarlier: [...start.plan.hosts.keys(), ...recordedHosts].filter((host) =>
-      hadLeft(host, start),
+    // An uninstall may be repeated on an empty stack, where only a name would tie a device to its host.
+    leftEarlier: [...start.plan.hosts.keys(), ...recordedHosts].filter(
+      (host) => isUninstall || hadLeft(host, start),
     ),
   };
   const when = (host: string) => (ofOtherShards.includes(host) ? "later" : revocationOf(host));
@@ -74,16 +77,17 @@ export async function settleDevices(
     if (fate.kind === "kept" && !hadLeft(host, start))
       warn(`tailnet: ${host} has left, but keeps its device: ${fate.why}`);
   const own = remaining.filter(({ owner }) => owner !== "other-stack");
-  const strays = start.config.fromVoters ? [] : strayDevices(evidence);
+  const strays = start.config.fromVoters ? [] : strayDevices(evidence, isUninstall);
   // A device that is due and still there waits for the API, so nobody has to delete it by hand.
   const waiting = start.config.tailnet ? own.filter(isDue) : [];
   const reason = `these hosts keep their devices until a run can delete them: ${hostsOf(waiting)}`;
   const staying = own.filter((one) => !waiting.includes(one));
+  const isLeftAlone = (host: string): boolean => isUninstall && !end.mayStillRun(host);
   return {
     records: recordsToKeep(own, evidence),
     notices: [
-      ...(waiting.length > 0 ? [{ light: "green", reason } as const] : []),
-      ...leftOverNotices(staying, strays, evidence),
+      ...(waiting.length > 0 ? [{ light: "green", reason, leftover: "failed" } as const] : []),
+      ...leftOverNotices(staying, strays, evidence, isLeftAlone),
     ],
   };
 }
@@ -101,6 +105,16 @@ function hasLoggedOut({ facts, prepare }: Task, result?: TaskResult): boolean {
   if (prepare.spec.state === "absent")
     return activate.kind === "verdict" && activate.verdict.outcome === "absent";
   return prepared.kind === "verdict" && prepared.verdict.ok;
+}
+
+/**
+ * Returns whether a host is clean after this run, and has no tailscaled left that could use a device. The host's report
+ * also counts if an interrupted run has uninstalled it, and has recorded nothing.
+ */
+function losesAllDevices({ name, facts, prepare, skipped }: Task, end: RunEnd): boolean {
+  if (!facts || skipped !== undefined || end.mayStillRun(name)) return false;
+  const hasOwnTailscaled = Boolean(facts.ownTailscaled) || facts.tailnet?.ours === false;
+  return isLeaving(prepare.spec, facts) || !hasOwnTailscaled;
 }
 
 /** Of another shard's host, a stack keeps only its earlier records, and none of a device that carries that shard's SSH. */

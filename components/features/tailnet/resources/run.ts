@@ -19,7 +19,7 @@ import {
   type WantedKey,
 } from "../classKeys";
 import { type PolicyDecision } from "../decidePolicy";
-import { expectedPolicy, whyNoKey } from "../plannedKeys";
+import { whyNoKey } from "../plannedKeys";
 import { NO_TAILNET_STATE, type TailnetState } from "../../../fleet/state/tailnet";
 import { type TailnetSurvey, surveyTailnet } from "../survey";
 import { type Task } from "../../../fleet/run/task";
@@ -108,9 +108,14 @@ export class TailnetRun {
 
   /** Decides about the policy again if the probe has changed which devices it admits, or if the run completes an uninstall. */
   async updatePolicy(): Promise<void> {
+    const isAbsent = this.start.config.state === "absent";
+    // An uninstall on an empty stack must not bring back the entries that the team has deleted since.
+    if (isAbsent && this.context.previous.policy === null) {
+      this.decision = null;
+      return;
+    }
     const found = this.team.forPolicy();
-    const isUninstalled =
-      this.start.config.state === "absent" && this.team.stillInstalled().length === 0;
+    const isUninstalled = isAbsent && this.team.stillInstalled().length === 0;
     const { admitted, tagsInUse } = this.context;
     if (!isUninstalled && isDeepStrictEqual(found, { admitted, tagsInUse })) return;
     this.context = { ...this.context, ...found, isUninstalled };
@@ -122,7 +127,7 @@ export class TailnetRun {
     return expiriesOf(this.classKeys());
   }
 
-  /** Returns what a person has to do after the run: renew keys, or add a rule after an uninstall. */
+  /** Returns what a person has to do after the run: renew keys, or remove what an uninstall leaves. */
   closingNotices(end: RunEnd): Notice[] {
     const { start, survey, team, decision } = this;
     const remedy = "set a new one as tailscale:apiKey, or use an OAuth client";
@@ -136,7 +141,7 @@ export class TailnetRun {
       ...this.revocation.notices,
       ...renewalNotices(keys, start.now),
       ...nodeKeyNotices(start, end, devices, team.hosts),
-      ...uninstallNotices(start, end, team, decision && expectedPolicy(survey, decision)),
+      ...uninstallNotices(start, end, team, this.api && survey, decision),
     ];
   }
 

@@ -184,10 +184,12 @@ export class TeamDevices {
     return [...stayingDevices, ...leftOut];
   }
 
-  /** Returns the hosts on which a run that uninstalls the fleet leaves our daemon. */
+  /** Returns the hosts that a later run has to uninstall. Nothing waits for a skipped one, which may never return. */
   stillInstalled(): string[] {
     const { plan, partial } = this.start;
-    const staying = [...plan.hosts.values()].flatMap((host) => (isGone(host) ? [] : host.name));
+    const staying = [...plan.hosts.values()].flatMap((host) =>
+      isGone(host) || host.action === "skip" ? [] : host.name,
+    );
     return [...new Set([...staying, ...partial.leftOut])].filter((host) =>
       this.mayKeepDaemon(host),
     );

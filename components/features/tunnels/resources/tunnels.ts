@@ -173,7 +173,12 @@ class Tunnels implements FleetTunnels {
   }
 
   notices(): Notice[] {
-    return [this.access.exposure() ?? [], this.registry.maker.notices(), this.leftovers].flat();
+    const { outage } = this.ownership;
+    const reason = `Cloudflare cannot be read: ${outage}`;
+    const unread: Notice[] =
+      this.args.isRemoval && outage ? [{ light: "green", reason, leftover: "failed" }] : [];
+    const { maker } = this.registry;
+    return [this.access.exposure() ?? [], maker.notices(), this.leftovers, unread].flat();
   }
 
   memory(): TunnelState | null {

@@ -1,0 +1,126 @@
+/** What `fleet destroy` checks first, what it leaves on purpose, and what it says of that. */
+
+import { withoutWaiting } from "../stack";
+import { Project } from "./project";
+
+withoutWaiting();
+
+let project: Project;
+let before: Map<string, string>;
+
+beforeEach(async () => {
+  project = await new Project().start();
+  before = project.things();
+  await project.run("up");
+});
+afterEach(() => project.world.close());
+
+const isEmpty = () => project.world.states.get("prod")?.size === 0;
+const hasTests = () => project.world.tailnet.policy.includes('"deny"');
+
+it.each([
+  ["Tailscale", /api\/v2/, /the tailnet cannot be read: .*503/],
+  ["Cloudflare", /client\/v4/, /Cloudflare cannot be read: .*503/],
+])("changes nothing while %s refuses its requests", async (_, failing, reason) => {
+  const deployed = project.things();
+  for (const word of ["--dry-run", "--yes"]) {
+    const { code, stdout } = await project.destroy([word], { preview: { failing } });
+    expect([code, stdout]).toEqual([1, expect.stringMatching(reason)]);
+  }
+  expect([project.differencesFrom(deployed), project.prod.settings["state"]]).toEqual([
+    [],
+    "present",
+  ]);
+});
+
+it("names a stopped rental in the plan, the ending and a repeat, and removes it once it is back", async () => {
+  project.stop("c4");
+  for (const word of ["--dry-run", "--yes", "--yes"]) {
+    const { code, ending } = await project.destroy([word]);
+    expect(code).toBe(0);
+    expect(ending).toMatch(/runs on c4 \(status: stopped\).*status: retired/s);
+    expect(ending).toMatch(/their devices, which stay.*admin console: c4 \(c4\)/);
+    expect(ending).toMatch(/part of the tailnet's policy stays.*"p2p-fleet:".*tag:vast-nodes/);
+    expect(ending).toContain("add this rule to its grants");
+  }
+  expect(project.differencesFrom(before)).toEqual(["device c4", "policy", "software c4"]);
+  expect([isEmpty(), hasTests()]).toEqual([true, false]);
+
+  project.machine("c4").isOn = true;
+  project.prod.edit("c4", { status: "retired" });
+  const { code, ending } = await project.destroy(["--yes"]);
+  expect([code, project.differencesFrom(before), isEmpty()]).toEqual([0, ["policy"], true]);
+  expect(ending).not.toContain("c4");
+});
+
+it("deletes no device that only its name ties to a host", async () => {
+  for (const name of ["c3", "c4"]) project.stop(name);
+  await project.destroy(["--yes"]);
+  project.machine("c3").isOn = true;
+  project.prod.edit("c3", { status: "ready" });
+  for (const name of ["c4", "w2"]) project.prod.edit(name, { status: "terminated" });
+  project.world.tailnet.addDevice("w2", ["tag:vultr-nodes"]).connectedToControl = false;
+  const { code, ending } = await project.destroy(["--yes"]);
+  expect([code, project.differencesFrom(before)]).toEqual([
+    0,
+    ["device c4", "device w2", "policy", "software c4"],
+  ]);
+  expect(ending).toMatch(/their devices stay.*admin console: c4 \(c4\), w2 \(w2\)/);
+});
+
+it("deletes the device of a terminated machine, and a host's former device, also without p2p:identity", async () => {
+  project.world.close();
+  project = await new Project().start();
+  project.prod.settings = { tailnet: project.prod.settings["tailnet"] };
+  before = project.things();
+  await project.run("up");
+  project.machine("w2").rebuild();
+  await project.run("up");
+  project.machine("c4").rebuild();
+  project.prod.edit("c4", { status: "terminated" });
+  expect(project.deviceNames()).toContain("w2-1.example.ts.net");
+  expect([(await project.destroy(["--yes"])).code, project.differencesFrom(before)]).toEqual([
+    0,
+    ["policy"],
+  ]);
+});
+
+it("keeps the records of devices that it could not delete, although their hosts no longer answer", async () => {
+  const { code, stdout } = await project.destroy(["--yes", "--json"], {
+    up: { failing: /DELETE.*device/ },
+  });
+  expect([code, isEmpty()]).toEqual([1, false]);
+  expect(JSON.parse(stdout)).toMatchObject({
+    destroyed: false,
+    failures: [expect.stringContaining("c3, c4, w2")],
+  });
+  for (const machine of project.world.machines) machine.isOn = false;
+  for (const round of [1, 2])
+    expect([round, (await project.destroy(["--yes"])).code]).toEqual([round, 0]);
+  expect(project.differencesFrom(before)).toEqual(["policy"]);
+});
+
+it("names the tests that an earlier version has left, and does not bring back a policy that the team has restored", async () => {
+  const { tailnet } = project.world;
+  const withTests = tailnet.policy;
+  project.stop("c4");
+  await project.destroy(["--yes"]);
+  tailnet.policy = withTests;
+  expect((await project.destroy(["--yes"])).ending).toContain("delete its tests");
+  tailnet.policy = before.get("policy") ?? "";
+  project.machine("c4").isOn = true;
+  project.prod.edit("c4", { status: "ready" });
+  const { code, ending } = await project.destroy(["--yes"]);
+  expect([code, project.differencesFrom(before)]).toEqual([0, []]);
+  expect(ending).not.toContain("p2p-fleet:");
+});
+
+it("names what a killed run has made, and no state has", async () => {
+  project.world.states.set("prod", new Map());
+  const { code, ending } = await project.destroy(["--yes"]);
+  expect(code).toBe(0);
+  const left = project.differencesFrom(before).filter((thing) => thing !== "policy");
+  expect(left).not.toEqual([]);
+  for (const thing of left) expect(ending).toContain(thing.replace(/^\S+ /, ""));
+  expect(ending).toMatch(/delete its tests.*fleet orphans --remove/s);
+});

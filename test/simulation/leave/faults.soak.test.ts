@@ -1,0 +1,3 @@
+/** Tries every fault of a removal. */
+
+import "./faults.slow.test";
