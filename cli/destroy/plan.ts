@@ -3,7 +3,6 @@
 import { IN_ORDER, reasonOf } from "../../components/fleet/plan/outlook";
 import { groupBy } from "../../components/shared/groupBy";
 import { type RunRecap } from "../../components/fleet/report/commits";
-import { type Notice } from "../../components/fleet/report/notice";
 import { type Recap } from "../../components/fleet/report/report";
 import { type FleetPlan } from "../../hosts/plan/types";
 import { type StoredResource } from "../stack/state";
@@ -48,11 +47,16 @@ function obstaclesIn({ groups }: Pick<Recap, "groups">): DestroyObstacle[] {
     .map((group) => ({ kind: group.kind, hosts: group.hosts, why: reasonOf(group) }));
 }
 
+/** In a repeat, a host need not answer, because its uninstall may have ended the only way to log in. */
+export const isNothingLeft = (plan: DestroyPlan, isRepeat: boolean): boolean =>
+  plan.uninstall.length + plan.failures.length === 0 &&
+  plan.obstacles.every(({ kind }) => isRepeat && kind === "unreachable");
+
 export const trainersIn = ({ obstacles }: DestroyPlan): string[] =>
   obstacles.flatMap(({ kind, hosts }) => (kind === "deferred" ? hosts : []));
 
 /** Returns the texts of a run's notices about what stays on purpose, or about what has failed. */
-function leftoversIn({ leftovers = [] }: RunRecap, kind: Notice["leftover"]): string[] {
+function leftoversIn({ leftovers = [] }: RunRecap, kind: "stays" | "failed"): string[] {
   return leftovers.flatMap(({ reason, leftover }) => (leftover === kind ? reason : []));
 }
 
@@ -71,11 +75,12 @@ export function installedMacs(plan: FleetPlan, last: Recap | undefined): string[
     .sort((a, b) => Number(a === plan.coordinator) - Number(b === plan.coordinator));
 }
 
-/** @param recap is that of a run with `p2p:state: absent` */
+/** @param recap is that of a run with `p2p:state: absent`, which skips Macs that need a password, even clean ones */
 export function planDestroy(
   recap: RunRecap,
   resources: readonly StoredResource[],
   macs: readonly string[],
+  cleanMacs: readonly string[],
 ): DestroyPlan {
   const { groups } = recap;
   const deleted = resources.filter(({ type }) => !BOOKKEEPING.test(type) && !RETAINED.test(type));
@@ -94,7 +99,7 @@ export function planDestroy(
     untouched: groups
       .filter(({ kind }) => kind === "skipped" || kind === "refused")
       .map((group) => ({
-        hosts: group.hosts.filter((name) => !macs.includes(name)),
+        hosts: group.hosts.filter((name) => !macs.includes(name) && !cleanMacs.includes(name)),
         why: reasonOf(group),
       }))
       .filter(({ hosts }) => hosts.length > 0),

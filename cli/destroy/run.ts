@@ -32,8 +32,8 @@ import { exportState, type StackState } from "../stack/state";
 import { printJson } from "../terminal";
 import { replaceFile } from "../trust/replaceFile";
 import { UsageError } from "../usageError";
-import { describeOrphans, type SearchScope } from "./orphans";
-import { type DestroyPlan, installedMacs, planDestroy, trainersIn } from "./plan";
+import { cleanMacs, describeOrphans, type SearchScope } from "./search";
+import { type DestroyPlan, installedMacs, isNothingLeft, planDestroy, trainersIn } from "./plan";
 import { goingLines, obstacleLines, stayingLines, waitLine } from "./text";
 
 export interface DestroyOptions {
@@ -55,9 +55,10 @@ interface Work {
   /** The preview from which the plan was made. */
   readonly recap: RunRecap;
   readonly scope: SearchScope;
-  readonly leadingMac: string | undefined;
-  /** The hosts besides the Macs whose daemons can take jobs. */
-  readonly workers: readonly string[];
+  /** The Macs that are uninstalled already. */
+  readonly clean: readonly string[];
+  /** These hosts finish their jobs before the Macs are uninstalled. */
+  readonly drained: readonly string[];
 }
 
 const BY_HAND = "take the steps by hand: docs/operate/runs.md#uninstalling-everything";
@@ -109,35 +110,27 @@ class Destruction {
       );
     const [outputs = {}] = recordedOutputs(state).values();
     const { recap: last, hosts = {} } = readState(outputs, "recap", "hosts");
-    const macs = installedMacs(inventory.plan, last);
-    const plan = planDestroy(recap, state.resources, macs);
-    const leadingMac = macs.find((name) => name === inventory.plan.coordinator);
-    const workers = (recap.plan?.leaving ?? []).filter(
-      (name) => inventory.plan.hosts.has(name) && wasDeployed(hosts[name]) && !macs.includes(name),
-    );
     const scope = { ...inventory, settings: context.settings };
-    const ending = await (this.isDestroyed(plan, state)
-      ? this.showWhatStays(plan, scope)
-      : this.carryOut({ plan, recap, scope, leadingMac, workers }));
+    const macs = installedMacs(inventory.plan, last);
+    // Without folders, an earlier attempt may have uninstalled the Macs.
+    const clean = macs.length === 0 ? await cleanMacs(scope) : [];
+    const plan = planDestroy(recap, state.resources, macs, clean);
+    // A leading Mac receives the jobs' results. Without a drain, it would hand out new jobs all the while.
+    const hasToWait = macs.includes(scope.plan.coordinator ?? "") && trainersIn(plan).length > 0;
+    const leaving = hasToWait ? [...plan.uninstall, ...trainersIn(plan)] : [];
+    const drained = leaving.filter((name) => wasDeployed(hosts[name]) && !macs.includes(name));
+    const ending = await this.carryOut({ plan, recap, scope, drained, clean }, state);
     const { code, destroyed = false, left: { stays, failures } = plan } = ending;
     if (options.json) printJson({ stack, ...plan, stays, failures, destroyed });
     return code;
   }
 
-  /** After a finished destroy, a host need not answer, because its uninstall may have ended the only way to log in. */
-  private isDestroyed({ uninstall, obstacles, failures }: DestroyPlan, state: StackState): boolean {
-    const isRepeat = this.before === this.after;
-    const open = [...state.resources, ...uninstall, ...failures];
-    return open.length === 0 && obstacles.every(({ kind }) => isRepeat && kind === "unreachable");
-  }
-
-  private showWhatStays(plan: DestroyPlan, scope: SearchScope): Promise<Ending> {
-    this.say("Nothing to destroy: the stack is empty, and the hosts that have answered are clean.");
-    return this.end({ ...plan, untouched: [...plan.untouched, ...plan.obstacles] }, scope);
-  }
-
-  private async carryOut(work: Work): Promise<Ending> {
+  private async carryOut(work: Work, state: StackState): Promise<Ending> {
     const { plan, scope } = work;
+    if (state.resources.length === 0 && isNothingLeft(plan, this.before === this.after)) {
+      this.say("Nothing to destroy: the stack is empty, and the hosts that answer are clean.");
+      return this.end({ ...plan, untouched: [...plan.untouched, ...plan.obstacles] }, scope);
+    }
     if (!this.showPlan(work)) return this.stop("nothing was changed");
     if (this.options.dryRun) return { code: 0 };
     const { yes, json } = this.options;
@@ -150,7 +143,7 @@ class Destruction {
     if (whyStopped !== undefined) return this.stop(whyStopped);
     if (this.after !== this.before) replaceFile(this.file, this.before, this.after);
     // While a host or a device is left, a repeat needs the stack's records, and the host its tunnel.
-    const { isComplete, left } = await this.uninstallHosts(plan);
+    const { isComplete, left } = await this.uninstallHosts(work);
     if (!isComplete || (await this.deleteResources()) !== 0) return { ...this.unfinished(), left };
     const ending = await this.end(left, scope);
     this.say(
@@ -161,8 +154,7 @@ class Destruction {
   }
 
   /** Prints the plan, and returns whether all its steps can be taken. */
-  private showPlan({ plan, recap, leadingMac }: Work): boolean {
-    const { settings } = this.context;
+  private showPlan({ plan, recap, scope: { settings }, drained }: Work): boolean {
     const mayWait = isSet(WAIT_FOR_JOBS);
     const obstacles = plan.obstacles.filter(({ kind }) => kind !== "deferred" || !mayWait);
     this.say(
@@ -172,16 +164,14 @@ class Destruction {
     );
     if (obstacles.length + plan.failures.length > 0) return false;
     const trainers = trainersIn(plan);
-    if (trainers.length > 0) this.say(waitLine(trainers, leadingMac));
+    if (trainers.length > 0) this.say(waitLine(trainers, drained.length > 0));
     return true;
   }
 
   /** Returns why the command has to stop, or undefined if every Mac is clean. */
-  private async uninstallMacs({ plan, leadingMac, workers }: Work): Promise<string | undefined> {
-    // The leader receives the jobs' results. Without a drain, it would hand out new jobs all the while.
-    const hasToWait = leadingMac !== undefined && trainersIn(plan).length > 0 && workers.length > 0;
-    if (hasToWait && (await this.runFleet("drain", ...workers, "--yes")) !== 0)
-      return `nothing is uninstalled; ${this.again()} waits again. To keep the fleet instead:\n  npx fleet drain ${workers.join(" ")} --end${stackFlagOf(this.options)}`;
+  private async uninstallMacs({ plan, drained }: Work): Promise<string | undefined> {
+    if (drained.length > 0 && (await this.runFleet("drain", ...drained, "--yes")) !== 0)
+      return `nothing is uninstalled; ${this.again()} waits again. To keep the fleet instead:\n  npx fleet drain ${drained.join(" ")} --end${stackFlagOf(this.options)}`;
     const flags = isSet(END_JOBS) ? ["--end-jobs"] : [];
     for (const name of plan.macs)
       if ((await this.runFleet("install", name, "--uninstall", ...flags)) !== 0)
@@ -195,12 +185,12 @@ class Destruction {
   }
 
   /** Runs `up`, and returns what the hosts and the APIs have left after it. */
-  private async uninstallHosts(plan: DestroyPlan) {
+  private async uninstallHosts({ plan, clean }: Work) {
     process.stderr.write("Uninstalling the hosts...\n");
     const { code, result } = await up(this.stack, "fleet destroy");
     if (readRefusal()) process.stderr.write("fleet: the fleet has changed since the plan\n");
     if (!result || result.plan) return { isComplete: false, left: plan };
-    const left = planDestroy(result, [], plan.macs);
+    const left = planDestroy(result, [], plan.macs, clean);
     for (const note of result.notices ?? [])
       if (!result.leftovers?.some(({ reason }) => reason === note))
         this.say(...`Note: ${note}`.split("\n"));

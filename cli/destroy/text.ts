@@ -63,12 +63,10 @@ export function stayingLines(
   ]);
 }
 
-/** @param leadingMac receives the results of these jobs, so it has to wait for them */
-export function waitLine(trainers: readonly string[], leadingMac: string | undefined): string {
-  const hosts = hostList(trainers, SHOWN);
-  return leadingMac === undefined
-    ? `${hosts}: uninstalled once the job has ended.`
-    : `The hosts are drained first, and the leader ${leadingMac} stays until the jobs on ${hosts} have ended.`;
+/** @param isLeaderWaiting is true if the leader is a Mac, which the other hosts' run cannot uninstall after them */
+export function waitLine(trainers: readonly string[], isLeaderWaiting: boolean): string {
+  const drain = " Until then, the hosts are drained, and the leader stays to receive the results.";
+  return `${hostList(trainers, SHOWN)}: uninstalled once the job has ended.${isLeaderWaiting ? drain : ""}`;
 }
 
 /** @param again returns this command for the same stack, with a further override */

@@ -10,6 +10,7 @@ import { launchProgram } from "../../cli/runProgram";
 import { FLEET_TYPE, packRecord } from "../../components/fleet/record";
 import { type RunRecap } from "../../components/fleet/report/commits";
 import { recapVariable } from "../../components/fleet/report/recapFile";
+import { withSsh } from "../../components/host/sshConnector";
 import { SUDO_REFUSED } from "../../components/host/sudoPassword";
 import { TRAINING } from "../../lab/simulation/host";
 import { commandsToRun } from "../docs/commandsToRun";
@@ -17,6 +18,7 @@ import { SimulatedStack, withoutWaiting } from "../simulation/stack";
 import { fleet } from "./inProcess";
 
 jest.mock("../../cli/runProgram", () => ({ launchProgram: jest.fn() }));
+jest.mock("../../components/host/sshConnector");
 jest.mock("../../cli/foreground", () => ({ foreground: jest.fn() }));
 withoutWaiting();
 
@@ -66,6 +68,7 @@ beforeEach(async () => {
   await stack.up();
   saveState();
   meanwhile = () => undefined;
+  jest.mocked(withSsh).mockImplementation((work) => work(stack.hosts));
   jest
     .mocked(foreground)
     .mockImplementation(([command = "", ...args]) =>
@@ -217,6 +220,13 @@ describe("with Macs whose sudo needs a password, of which h1 leads", () => {
     expect(stdout).toMatch(/h1: uninstall by its installer.*This stays:(?!.*h1)/s);
   });
 
+  it("asks them in a repeat, and names only one that still has our software", async () => {
+    run.mockResolvedValueOnce(0).mockResolvedValueOnce(0);
+    await destroy("--yes");
+    await stack.hosts.host("h1").run("activate", { state: "absent", node: "h1" });
+    expect((await destroy("--yes")).stdout).toMatch(/^Nothing to.*whatever runs on h2 \(/s);
+  });
+
   it("changes nothing while one is asleep, unless it is marked as gone", async () => {
     stack.hosts.faults.set("h2", "off");
     const { code, stdout } = await destroy("--yes");
@@ -233,7 +243,7 @@ describe("with Macs whose sudo needs a password, of which h1 leads", () => {
     run.mockResolvedValueOnce(130);
     const stopped = await destroy("--yes", "--wait-for-jobs");
     expect([stopped.code, started()]).toEqual([1, ["drain h3 w1 --yes"]]);
-    expect(stopped.stdout).toContain("the leader h1 stays until the jobs on w1 have ended");
+    expect(stopped.stdout).toMatch(/w1: uninstalled once the job has ended.*the leader stays/);
     expect(stopped.stderr).toContain("npx fleet drain h3 w1 --end");
     expectUnchanged();
     meanwhile = () => void (trainer = undefined);

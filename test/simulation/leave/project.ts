@@ -7,12 +7,14 @@ import { foreground } from "../../../cli/foreground";
 import { launchProgram } from "../../../cli/runProgram";
 import { type RunRecap } from "../../../components/fleet/report/commits";
 import { recapVariable } from "../../../components/fleet/report/recapFile";
+import { withSsh } from "../../../components/host/sshConnector";
 import { fleet } from "../../cli/inProcess";
 import { type Command, runCommand, writePulumi } from "../walk/commands";
 import { type Machine } from "../walk/machine";
 import { World } from "../walk/world";
 
 jest.mock("../../../cli/runProgram", () => ({ launchProgram: jest.fn() }));
+jest.mock("../../../components/host/sshConnector");
 jest.mock("../../../cli/foreground", () => ({ foreground: jest.fn() }));
 
 export type Fault = Pick<Command, "failing" | "killedAfter" | "skipsCheckpoints">;
@@ -30,6 +32,8 @@ export class Project {
     const { world, prod } = this;
     await world.start();
     world.turnServicesOn(prod);
+    // The key for start scripts outlasts the uninstall, so that `pulumi destroy` has work.
+    Object.assign(prod.settings["tailnet"] as object, { classes: { "vast-nodes": { days: 90 } } });
     const providers = { h1: "local", w2: "vultr", c3: "vast", c4: "vast" };
     for (const [name, provider] of Object.entries(providers))
       world.addHost(prod, name, { provider });
@@ -114,6 +118,7 @@ export class Project {
       world.caller = { fleet: "prod", started: [], mayChange: () => true, ...faults.search };
       return isFailed ? 1 : 0;
     };
+    jest.mocked(withSsh).mockImplementation((work) => work(prod.hosts));
     jest.mocked(foreground).mockImplementation(() => step("destroy"));
     jest.mocked(launchProgram).mockImplementation(async (verb, args) => {
       prod.settings["state"] = stateIn(

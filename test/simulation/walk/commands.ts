@@ -130,10 +130,10 @@ async function up(world: World, command: Command, print: Print): Promise<Omit<Re
   const isFailed = hasRunFailed();
   const { value } = await resolveInput(outputs);
   await pulumi.runtime.disconnect();
-  if (outputs) {
+  if (outputs && command.verb === "up") {
     print(renderText(outputs.recap, 1000));
     engine.saveOutputs(JSON.parse(JSON.stringify(value)) as ValueMap);
-    if (!isFailed && command.verb === "up") await engine.deleteLeftovers();
+    if (!isFailed) await engine.deleteLeftovers();
   }
   const wasKilled = end();
   if (hasEnded()) return { wasKilled, isFailed: true };

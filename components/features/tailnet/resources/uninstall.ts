@@ -5,7 +5,8 @@ import { type RunEnd, type RunStart } from "../../../fleet/run/hooks";
 import { listed } from "../access/text";
 import { LIVE, type PolicyDecision } from "../decidePolicy";
 import { markFor } from "../edit";
-import { fleetPolicies } from "../otherFleets";
+import { type OwnedPolicy } from "../mergePolicy";
+import { fleetsIn } from "../otherFleets";
 import { expectedPolicy } from "../plannedKeys";
 import { type TailnetSurvey } from "../survey";
 import { wayBackAdvice } from "../wayBack";
@@ -16,6 +17,7 @@ const NO_CREDENTIALS =
   "the hosts' devices stay in the tailnet, because the stack has no credentials for Tailscale's API; delete them in the admin console";
 
 const stays = (reason: string): Notice => ({ light: "green", reason, leftover: "stays" });
+const failure = (reason: string): Notice => ({ light: "green", reason, leftover: "failed" });
 
 /** @param survey is null if the stack has no credentials for the API */
 export function uninstallNotices(
@@ -25,33 +27,28 @@ export function uninstallNotices(
   survey: TailnetSurvey | null,
   decision: PolicyDecision | null,
 ): Notice[] {
-  const { config, previous } = start;
+  const { config, plan, partial } = start;
   if (config.state !== "absent") return [];
   if (!survey) return [stays(NO_CREDENTIALS)];
-  const managesPolicy = config.tailnet?.policy.manage === true;
-  const hasKeys = previous.tailnet.joinKeys.length + previous.tailnet.classKeys.length > 0;
-  const needed = [survey.devices, managesPolicy && survey.policy, hasKeys && survey.keys];
-  const [why] = needed.flatMap((result) => (result && "why" in result ? result.why : []));
-  if (why)
-    return [{ light: "green", reason: `the tailnet cannot be read: ${why}`, leftover: "failed" }];
-  const policy = expectedPolicy(survey, decision);
   // The entries of a shard are those of the stack with the voters, which still needs them.
-  if (!managesPolicy || policy === null || config.fromVoters) return [];
-  return catchInvalidPolicy(() => [
-    ...(start.partial.isPartial ? [] : describeEntries(policy, start)),
-    ...describeWayBack(policy, start, end, team),
-  ]).map(stays);
+  const ownsPolicy = config.tailnet?.policy.manage === true && !config.fromVoters;
+  const needsKeys = !config.tailnetAuthKey;
+  const needed = [survey.devices, ownsPolicy && survey.policy, needsKeys && survey.keys];
+  const [why] = needed.flatMap((result) => (result && "why" in result ? result.why : []));
+  if (why) return [failure(`the tailnet cannot be read: ${why}`)];
+  const policy = ownsPolicy ? expectedPolicy(survey, decision) : null;
+  if (policy === null) return [];
+  const fleets = partial.isPartial ? [] : fleetsIn({ policy: { value: policy } });
+  const entries = fleets.find(({ fleetId }) => fleetId === plan.fleetId);
+  if (decision?.kind === "held" && entries?.tests.length)
+    return [failure(`the fleet's tests stay in the policy, because ${decision.why}`)];
+  const wayBack = catchInvalidPolicy(() => describeWayBack(policy, start, end, team));
+  return [...(entries ? [describeEntries(entries)] : []), ...wayBack].map(stays);
 }
 
 /** No run deletes the fleet's entries, because the team's devices, and its SSH to them, may depend on them by now. */
-function describeEntries(policy: string, { plan: { fleetId } }: RunStart): string[] {
-  const entries = fleetPolicies(policy, LIVE).find((one) => one.fleetId === fleetId);
-  if (!entries) return [];
-  const tags = Object.keys(entries.tagOwners).join(", ");
-  return [
-    `the fleet's part of ${LIVE} stays, because your machines may depend on it. Once none does, delete the entries whose comment begins with "${markFor(fleetId)}", and the tags ${tags}, in Tailscale's admin console`,
-  ];
-}
+const describeEntries = ({ fleetId, tagOwners }: OwnedPolicy): string =>
+  `the fleet's part of ${LIVE} stays, because your machines may depend on it. Once none does, delete the entries whose comment begins with "${markFor(fleetId)}", and the tags ${Object.keys(tagOwners).join(", ")}, in Tailscale's admin console`;
 
 /** Gives the team's rule only when no host waits for its uninstall, because on a container it leads around the forwarder. */
 function describeWayBack(

@@ -1,5 +1,8 @@
-/** Looks at Cloudflare and Tailscale after `pulumi destroy`, for what a killed run has made and no state had. */
+/** Looks for what the last run of `fleet destroy` cannot know: objects that no state had, and what is on the Macs. */
 
+import { askHosts } from "../../components/host/probe/askHosts";
+import { withSsh } from "../../components/host/sshConnector";
+import { hostsWithFolder } from "../../hosts/plan/selfManaged";
 import { MIN_AGE } from "../orphans/orphan";
 import { findAndRemove } from "../orphans/run";
 import { type OrphanServiceArgs, orphanServices } from "../orphans/services";
@@ -7,7 +10,7 @@ import { readStack } from "../orphans/stack";
 
 export type SearchScope = Pick<OrphanServiceArgs, "settings" | "fleet" | "plan">;
 
-/** Returns a line for each such object, and for each API that could not be asked. It deletes nothing. */
+/** Returns a line for each object that a killed run has left, and for each API that could not be asked. It deletes nothing. */
 export async function describeOrphans(stack: string, scope: SearchScope): Promise<string[]> {
   const settings = { ...scope.settings, state: "absent", probe: false } as const;
   // Beside a shard, the objects of the other stacks are still in use.
@@ -25,4 +28,11 @@ export async function describeOrphans(stack: string, scope: SearchScope): Promis
       .map((one) => `the unrecorded ${one.kind} ${one.name}; ${one.isOurs ? ifOurs : otherwise}`),
     ...failures.map((why) => `any unrecorded object, because the search has failed: ${why}`),
   ];
+}
+
+/** Returns the Macs that say that they are uninstalled. A run cannot ask those whose sudo needs a password. */
+export async function cleanMacs({ plan, settings }: SearchScope): Promise<string[]> {
+  const macs = hostsWithFolder(plan).filter(({ byInstaller }) => byInstaller);
+  const answers = await withSsh((connector) => askHosts(macs, connector, settings));
+  return [...answers].flatMap(([name, { release }]) => (release.current === null ? name : []));
 }
