@@ -128,7 +128,9 @@ class Destruction {
   private async carryOut(work: Work, state: StackState): Promise<Ending> {
     const { plan, scope } = work;
     if (state.resources.length === 0 && isNothingLeft(plan, this.before === this.after)) {
-      this.say("Nothing to destroy: the stack is empty, and the hosts that answer are clean.");
+      this.say(
+        "Nothing to destroy: the stack is empty, and the hosts that were checked are clean.",
+      );
       return this.end({ ...plan, untouched: [...plan.untouched, ...plan.obstacles] }, scope);
     }
     if (!this.showPlan(work)) return this.stop("nothing was changed");

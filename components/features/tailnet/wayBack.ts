@@ -44,7 +44,7 @@ export function wayBackAdvice(
   const hasTests = markedFleetPolicy(text, LIVE, plan.fleetId).tests.length > 0;
   const first = hasTests ? "delete its tests that have a p2p-fleet comment, and " : "";
   const place = base === null ? "its grants" : `the grants of ${base}, and run up`;
-  return `${LIVE} still shuts out the machines that your own scripts join with a tag, which protects containers that still have our daemon. To open SSH and the old daemons' ports again, ${first}add this rule to ${place}: ${rule}`;
+  return `${LIVE} still shuts out the machines that your own scripts join with a tag. Keep it so while a container has our daemon. To open SSH and the old daemons' ports again, ${first}add this rule to ${place}: ${rule}`;
 }
 
 /** Returns the selectors that cover present and future hosts, each with a peer that it stands for. */

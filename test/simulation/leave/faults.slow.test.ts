@@ -1,5 +1,5 @@
 /**
- * Fails each request and kills each change of a removal in turn, and then repeats the command. CI takes every fifth
+ * Fails each request and kills each change of a removal in turn, and then repeats the command. CI takes every eighth
  * fault, and the soak all of them.
  */
 
@@ -9,7 +9,7 @@ import { type Fault, Project, type Step } from "./project";
 
 withoutWaiting();
 
-const STRIDE = Number(process.env["STRIDE"] ?? (isSoak ? 1 : 5));
+const STRIDE = Number(process.env["STRIDE"] ?? (isSoak ? 1 : 8));
 const MINUTES = 60_000;
 
 /** The IDs of tunnels, records and Access objects differ from world to world. */
