@@ -45,4 +45,6 @@ interface Remark extends Omit<Note, "text"> {
   readonly isRenewal?: true;
   /** It names what an uninstall leaves: on purpose, or because a step has failed. `fleet destroy` ends with these. */
   readonly leftover?: "stays" | "failed";
+  /** Only `fleet destroy` shows this leftover, because its advice is wrong while the stack may be used again. */
+  readonly isOnlyForDestroy?: true;
 }

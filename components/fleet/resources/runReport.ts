@@ -106,8 +106,8 @@ export async function report(
     overrideLimit: hasOverrides() ? overrideLimit(config.limit) : [],
     selfManaged: [...(end.members?.keys() ?? [])],
     forOperator: notices.flatMap(({ isForOperator, reason }) => (isForOperator ? [reason] : [])),
-    notices: notices.flatMap(({ light, reason, command }) =>
-      light === "green" && !command ? [reason] : [],
+    notices: notices.flatMap(({ light, reason, command, isOnlyForDestroy }) =>
+      light === "green" && !command && !isOnlyForDestroy ? [reason] : [],
     ),
     shortForms: remarks,
     next: notices.flatMap(({ reason: text, command }) => (command ? [{ text, command }] : []))[0],

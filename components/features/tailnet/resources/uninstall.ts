@@ -43,12 +43,15 @@ export function uninstallNotices(
   if (decision?.kind === "held" && entries?.tests.length)
     return [failure(`the fleet's tests stay in the policy, because ${decision.why}`)];
   const wayBack = catchInvalidPolicy(() => describeWayBack(policy, start, end, team));
-  return [...(entries ? [describeEntries(entries)] : []), ...wayBack].map(stays);
+  return [...(entries ? [entriesNotice(entries)] : []), ...wayBack.map(stays)];
 }
 
 /** No run deletes the fleet's entries, because the team's devices, and its SSH to them, may depend on them by now. */
-const describeEntries = ({ fleetId, tagOwners }: OwnedPolicy): string =>
-  `the fleet's part of ${LIVE} stays, because your machines may depend on it. Once none does, delete the entries whose comment begins with "${markFor(fleetId)}", and the tags ${Object.keys(tagOwners).join(", ")}, in Tailscale's admin console`;
+function entriesNotice({ fleetId, tagOwners }: OwnedPolicy): Notice {
+  const tags = Object.keys(tagOwners).join(", ");
+  const reason = `the fleet's part of ${LIVE} stays, because your machines may depend on it. Once none does, delete the entries whose comment begins with "${markFor(fleetId)}", and the tags ${tags}, in Tailscale's admin console`;
+  return { ...stays(reason), isOnlyForDestroy: true };
+}
 
 /** Gives the team's rule only when no host waits for its uninstall, because on a container it leads around the forwarder. */
 function describeWayBack(
