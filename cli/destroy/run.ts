@@ -1,8 +1,9 @@
-/** Shows what goes, asks, and takes the three steps: the setting, the uninstall, and `pulumi destroy`. */
+/** Shows what goes, asks, uninstalls the Macs and the other hosts, runs `pulumi destroy`, and says what stays. */
 
 import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { readRefusal, withShownInputs } from "../../components/features/confirmation/shownInputs";
+import { wasDeployed } from "../../components/fleet/membership/dropped";
 import {
   DESTROY_OVERRIDES,
   END_JOBS,
@@ -31,8 +32,9 @@ import { exportState, type StackState } from "../stack/state";
 import { printJson } from "../terminal";
 import { replaceFile } from "../trust/replaceFile";
 import { UsageError } from "../usageError";
-import { type DestroyPlan, installedMacs, obstaclesIn, planDestroy, wasLeftClean } from "./plan";
-import { obstacleLines, planLines, waitLines } from "./text";
+import { cleanMacs, describeOrphans, type SearchScope } from "./search";
+import { type DestroyPlan, installedMacs, isNothingLeft, planDestroy, trainersIn } from "./plan";
+import { goingLines, obstacleLines, stayingLines, waitLine } from "./text";
 
 export interface DestroyOptions {
   readonly stack?: string;
@@ -44,6 +46,19 @@ export interface DestroyOptions {
 interface Ending {
   readonly code: number;
   readonly destroyed?: boolean;
+  /** Has what is left at the end. @default what the plan has found */
+  readonly left?: DestroyPlan;
+}
+
+interface Work {
+  readonly plan: DestroyPlan;
+  /** The preview from which the plan was made. */
+  readonly recap: RunRecap;
+  readonly scope: SearchScope;
+  /** The Macs that are uninstalled already. */
+  readonly clean: readonly string[];
+  /** These hosts finish their jobs before the Macs are uninstalled. */
+  readonly drained: readonly string[];
 }
 
 const BY_HAND = "take the steps by hand: docs/operate/runs.md#uninstalling-everything";
@@ -94,87 +109,103 @@ class Destruction {
         'pass state: "absent" to new Fleet, and run this again',
       );
     const [outputs = {}] = recordedOutputs(state).values();
-    const last = readState(outputs, "recap").recap;
-    const skipsUp = this.before === this.after && last !== undefined && wasLeftClean(last, recap);
+    const { recap: last, hosts = {} } = readState(outputs, "recap", "hosts");
+    const scope = { ...inventory, settings: context.settings };
     const macs = installedMacs(inventory.plan, last);
-    const plan = planDestroy(skipsUp ? last : recap, state.resources, macs);
-    const leadingMac = macs.find((name) => name === inventory.plan.coordinator);
-    const { code, destroyed = false } = await this.carryOut(
-      plan,
-      recap,
-      state,
-      skipsUp,
-      leadingMac,
-    );
-    if (options.json) printJson({ stack, ...plan, destroyed });
+    // Without folders, an earlier attempt may have uninstalled the Macs.
+    const clean = macs.length === 0 ? await cleanMacs(scope) : [];
+    const plan = planDestroy(recap, state.resources, macs, clean);
+    // A leading Mac receives the jobs' results. Without a drain, it would hand out new jobs all the while.
+    const hasToWait = macs.includes(scope.plan.coordinator ?? "") && trainersIn(plan).length > 0;
+    const leaving = hasToWait ? [...plan.uninstall, ...trainersIn(plan)] : [];
+    const drained = leaving.filter((name) => wasDeployed(hosts[name]) && !macs.includes(name));
+    const ending = await this.carryOut({ plan, recap, scope, drained, clean }, state);
+    const { code, destroyed = false, left: { stays, failures } = plan } = ending;
+    if (options.json) printJson({ stack, ...plan, stays, failures, destroyed });
     return code;
   }
 
-  private async carryOut(
-    plan: DestroyPlan,
-    recap: RunRecap,
-    state: StackState,
-    skipsUp: boolean,
-    leadingMac: string | undefined,
-  ): Promise<Ending> {
-    const mayWait = isSet(WAIT_FOR_JOBS);
-    const obstacles = plan.obstacles.filter(({ kind }) => kind !== "deferred" || !mayWait);
-    const trainers = plan.obstacles.flatMap(({ kind, hosts }) =>
-      kind === "deferred" ? hosts : [],
-    );
-    if (plan.obstacles.length + plan.uninstall.length + state.resources.length === 0) {
-      this.say("Nothing to destroy: the stack is empty, and no host has our software.");
-      return { code: 0, destroyed: true };
+  private async carryOut(work: Work, state: StackState): Promise<Ending> {
+    const { plan, scope } = work;
+    if (state.resources.length === 0 && isNothingLeft(plan, this.before === this.after)) {
+      this.say(
+        "Nothing to destroy: the stack is empty, and the hosts that were checked are clean.",
+      );
+      return this.end({ ...plan, untouched: [...plan.untouched, ...plan.obstacles] }, scope);
     }
-    const hasTailnet = this.context.settings.tailnet !== null;
-    this.say(...planLines(plan, recap.plan?.entries ?? [], hasTailnet));
-    if (obstacles.length > 0) {
-      this.say(...obstacleLines(obstacles, this.again));
-      return this.stop("nothing was changed");
-    }
-    if (trainers.length > 0)
-      this.say(...waitLines(trainers, leadingMac, stackFlagOf(this.options)));
+    if (!this.showPlan(work)) return this.stop("nothing was changed");
     if (this.options.dryRun) return { code: 0 };
     const { yes, json } = this.options;
     const asks = !yes && !json && canAsk();
     if (!(asks ? await confirm(`Destroy the stack ${shortName(this.stack)}?`) : yes))
       return this.stop(`nothing was changed${asks ? "" : "; --yes carries out the plan"}`);
 
-    // The next step drops the installers' folders from the stack.
-    for (const name of plan.macs)
-      if ((await this.uninstallMac(name)) !== 0)
-        return this.stop(`${name} is not uninstalled; ${this.again()} tries again`);
+    // The Macs go first, because the run with p2p:state: absent drops their installers' folders from the stack.
+    const whyStopped = await this.uninstallMacs(work);
+    if (whyStopped !== undefined) return this.stop(whyStopped);
     if (this.after !== this.before) replaceFile(this.file, this.before, this.after);
-    if (!skipsUp && !(await this.uninstall())) return this.unfinished();
-    if ((await this.deleteResources()) !== 0) return this.unfinished();
+    // While a host or a device is left, a repeat needs the stack's records, and the host its tunnel.
+    const { isComplete, left } = await this.uninstallHosts(work);
+    if (!isComplete || (await this.deleteResources()) !== 0) return { ...this.unfinished(), left };
+    const ending = await this.end(left, scope);
     this.say(
       `Destroyed. ${this.file} now has p2p:state: absent, so up installs nothing. To begin anew:`,
       `  ${this.restore}`,
     );
-    return { code: 0, destroyed: true };
+    return ending;
   }
 
-  private uninstallMac(name: string): Promise<number> {
+  /** Prints the plan, and returns whether all its steps can be taken. */
+  private showPlan({ plan, recap, scope: { settings }, drained }: Work): boolean {
+    const mayWait = isSet(WAIT_FOR_JOBS);
+    const obstacles = plan.obstacles.filter(({ kind }) => kind !== "deferred" || !mayWait);
+    this.say(
+      ...goingLines(plan, recap.plan?.entries ?? [], settings),
+      ...stayingLines(plan, settings, this.again()),
+      ...obstacleLines({ ...plan, obstacles }, this.again),
+    );
+    if (obstacles.length + plan.failures.length > 0) return false;
+    const trainers = trainersIn(plan);
+    if (trainers.length > 0) this.say(waitLine(trainers, drained.length > 0));
+    return true;
+  }
+
+  /** Returns why the command has to stop, or undefined if every Mac is clean. */
+  private async uninstallMacs({ plan, drained }: Work): Promise<string | undefined> {
+    if (drained.length > 0 && (await this.runFleet("drain", ...drained, "--yes")) !== 0)
+      return `nothing is uninstalled; ${this.again()} waits again. To keep the fleet instead:\n  npx fleet drain ${drained.join(" ")} --end${stackFlagOf(this.options)}`;
+    const flags = isSet(END_JOBS) ? ["--end-jobs"] : [];
+    for (const name of plan.macs)
+      if ((await this.runFleet("install", name, "--uninstall", ...flags)) !== 0)
+        return `${name} is not uninstalled; ${this.again()} tries again`;
+    return undefined;
+  }
+
+  private runFleet(...words: string[]): Promise<number> {
     const fleet = [process.execPath, join(projectRoot(), "bin", "fleet.js")];
-    const flags = [
-      "--uninstall",
-      "--stack",
-      this.stack,
-      ...(isSet(END_JOBS) ? ["--end-jobs"] : []),
-    ];
-    return foreground([...fleet, "install", name, ...flags], { stdout: 2 });
+    return foreground([...fleet, ...words, "--stack", this.stack], { stdout: 2 });
   }
 
-  /** Returns whether every host is clean. Otherwise the others still need their tunnels and the state. */
-  private async uninstall(): Promise<boolean> {
+  /** Runs `up`, and returns what the hosts and the APIs have left after it. */
+  private async uninstallHosts({ plan, clean }: Work) {
     process.stderr.write("Uninstalling the hosts...\n");
     const { code, result } = await up(this.stack, "fleet destroy");
     if (readRefusal()) process.stderr.write("fleet: the fleet has changed since the plan\n");
-    if (!result || result.plan) return false;
-    const obstacles = obstaclesIn(result);
-    if (obstacles.length > 0) this.say(...obstacleLines(obstacles, this.again));
-    else this.say(...(result.notices ?? []).flatMap((note) => `Note: ${note}`.split("\n")));
-    return code === 0 && obstacles.length === 0;
+    if (!result || result.plan) return { isComplete: false, left: plan };
+    const left = planDestroy(result, [], plan.macs, clean);
+    for (const note of result.notices ?? [])
+      if (!result.leftovers?.some(({ reason }) => reason === note))
+        this.say(...`Note: ${note}`.split("\n"));
+    this.say(...obstacleLines(left, this.again));
+    return { isComplete: code === 0 && left.obstacles.length + left.failures.length === 0, left };
+  }
+
+  /** Asks the APIs for what no state had, and prints everything that stays. */
+  private async end(known: DestroyPlan, scope: SearchScope): Promise<Ending> {
+    const orphans = await describeOrphans(this.stack, scope);
+    const left = { ...known, stays: [...known.stays, ...orphans] };
+    this.say(...stayingLines(left, scope.settings, this.again()));
+    return { code: 0, destroyed: true, left };
   }
 
   private deleteResources(): Promise<number> {

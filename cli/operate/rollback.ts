@@ -27,7 +27,7 @@ export async function rollback(
 ): Promise<void> {
   const asCommit = (word: string) =>
     `to go back to a commit: npx fleet deploy ${shellWord(word)}${stackFlagOf(options)}`;
-  const selection = HostSelection.open(patterns, options, WAVE_SETTINGS, asCommit);
+  const selection = HostSelection.open(patterns, options, WAVE_SETTINGS, { otherHint: asCommit });
   if (!selection) return;
   const isNamed = patterns.length > 0;
   // The hosts that are not chosen may be the only ones that know of the last deploy.

@@ -107,8 +107,8 @@ export async function report(
     overrideLimit: hasOverrides() ? overrideLimit(config.limit) : [],
     selfManaged: [...(end.members?.keys() ?? [])],
     forOperator: notices.flatMap(({ isForOperator, reason }) => (isForOperator ? [reason] : [])),
-    notices: notices.flatMap(({ light, reason, command }) =>
-      light === "green" && !command ? [reason] : [],
+    notices: notices.flatMap(({ light, reason, command, isOnlyForDestroy }) =>
+      light === "green" && !command && !isOnlyForDestroy ? [reason] : [],
     ),
     shortForms: remarks,
     next: notices.flatMap(({ reason: text, command }) => (command ? [{ text, command }] : []))[0],
@@ -133,7 +133,8 @@ export async function report(
   const last = readState(config.scope.lastOutputs, "recap").recap;
   const standing = findStanding(recap, remarks, last);
   const whole = { ...recap, ...planned, wanted, commits, standing, ...(hasChanged && { times }) };
-  writeRecap({ ...whole, ...forDeploy(end, notices, wanted) }, outputs, config.scope);
+  const leftovers = recap.isUninstall ? notices.filter(({ leftover }) => leftover) : undefined;
+  writeRecap({ ...whole, ...forDeploy(end, notices, wanted), leftovers }, outputs, config.scope);
   return outputs;
 }
 

@@ -1,31 +1,73 @@
-/** Builds the notice with which an uninstall hands the tailnet's policy back to the team. Pure. */
+/** Builds the notices that say what an uninstall of the whole fleet leaves in the tailnet, and how to remove it. Pure. */
 
 import { type Notice } from "../../../fleet/report/notice";
 import { type RunEnd, type RunStart } from "../../../fleet/run/hooks";
 import { listed } from "../access/text";
+import { LIVE, type PolicyDecision } from "../decidePolicy";
+import { markFor } from "../edit";
+import { type OwnedPolicy } from "../mergePolicy";
+import { fleetsIn } from "../otherFleets";
+import { expectedPolicy } from "../plannedKeys";
+import { type TailnetSurvey } from "../survey";
 import { wayBackAdvice } from "../wayBack";
 import { type TeamDevices } from "../run/teamDevices";
 import { catchInvalidPolicy } from "./warnings";
 
-/**
- * Gives the rule only when no daemon of ours is left, because on a container it would lead around the forwarder.
- * @param policy is the text after the run, or null if the stack does not manage it
- */
+const NO_CREDENTIALS =
+  "the hosts' devices stay in the tailnet, because the stack has no credentials for Tailscale's API; delete them in the admin console";
+
+const stays = (reason: string): Notice => ({ light: "green", reason, leftover: "stays" });
+const failure = (reason: string): Notice => ({ light: "green", reason, leftover: "failed" });
+
+/** @param survey is null if the stack has no credentials for the API */
 export function uninstallNotices(
-  { config, plan }: RunStart,
+  start: RunStart,
   end: RunEnd,
   team: TeamDevices,
-  policy: string | null,
+  survey: TailnetSurvey | null,
+  decision: PolicyDecision | null,
 ): Notice[] {
-  if (config.state !== "absent" || policy === null) return [];
+  const { config, plan, partial } = start;
+  if (config.state !== "absent") return [];
+  if (!survey) return [stays(NO_CREDENTIALS)];
+  // The entries of a shard are those of the stack with the voters, which still needs them.
+  const ownsPolicy = config.tailnet?.policy.manage === true && !config.fromVoters;
+  const needsKeys = !config.tailnetAuthKey;
+  const needed = [survey.devices, ownsPolicy && survey.policy, needsKeys && survey.keys];
+  const [why] = needed.flatMap((result) => (result && "why" in result ? result.why : []));
+  if (why) return [failure(`the tailnet cannot be read: ${why}`)];
+  const policy = ownsPolicy ? expectedPolicy(survey, decision) : null;
+  if (policy === null) return [];
+  const fleets = partial.isPartial ? [] : fleetsIn({ policy: { value: policy } });
+  const entries = fleets.find(({ fleetId }) => fleetId === plan.fleetId);
+  if (decision?.kind === "held" && entries?.tests.length)
+    return [failure(`the fleet's tests stay in the policy, because ${decision.why}`)];
+  const wayBack = catchInvalidPolicy(() => describeWayBack(policy, start, end, team));
+  return [...(entries ? [entriesNotice(entries)] : []), ...wayBack.map(stays)];
+}
+
+/** No run deletes the fleet's entries, because the team's devices, and its SSH to them, may depend on them by now. */
+function entriesNotice({ fleetId, tagOwners }: OwnedPolicy): Notice {
+  const tags = Object.keys(tagOwners).join(", ");
+  const reason = `the fleet's part of ${LIVE} stays, because your machines may depend on it. Once none does, delete the entries whose comment begins with "${markFor(fleetId)}", and the tags ${tags}, in Tailscale's admin console`;
+  return { ...stays(reason), isOnlyForDestroy: true };
+}
+
+/** Gives the team's rule only when no host waits for its uninstall, because on a container it leads around the forwarder. */
+function describeWayBack(
+  policy: string,
+  start: RunStart,
+  end: RunEnd,
+  team: TeamDevices,
+): string[] {
+  const devices = [...team.hosts.values()].map(({ peer }) => peer);
+  const base = start.config.tailnet?.policy.base ?? null;
+  const advice = wayBackAdvice(policy, start.plan, devices, base);
+  if (advice === undefined) return [];
   const failed = [...end.tasks.values()].flatMap(({ name, facts }) =>
     facts?.release.current && end.mayStillRun(name) ? name : [],
   );
   const remaining = [...team.stillInstalled(), ...failed];
   const later = `the tailnet rule that your own scripts need is printed once these hosts are uninstalled or retired too: ${listed(remaining)}`;
-  const devices = [...team.hosts.values()].map(({ peer }) => peer);
-  return catchInvalidPolicy(() => {
-    const advice = wayBackAdvice(policy, plan, devices, config.tailnet?.policy.base ?? null);
-    return advice === undefined ? [] : [remaining.length === 0 ? advice : later];
-  }).map((reason) => ({ light: "green", reason }));
+  return [remaining.length === 0 ? advice : later];
 }
