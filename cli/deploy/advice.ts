@@ -57,7 +57,7 @@ function afterOldPin(deployment: Deployment, ending: Extract<Ending, { pin: "old
   const { file, pinned, stackFlag, hasRepair } = deployment;
   const { unconfirmed, wanted, result } = ending;
   const back = `${file} pins ${short(pinned)} again`;
-  const wait = commandsToWait(deployment, result);
+  const wait = deployment.waitsNext ? [] : commandsToWait(deployment, result);
   if (unconfirmed === null)
     return [`${back}${hasRepair && result ? ", and fleet repair goes on" : ""}.`, ...wait];
   const why =

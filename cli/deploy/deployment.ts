@@ -29,6 +29,8 @@ export interface Deployment {
   readonly hasOtherSettings?: boolean;
   /** The ID of the deploy, for the `--for` of the commands that are printed before its run. */
   readonly deployId?: string;
+  /** True if the command plans again with a wait, should only busy workers be left to try the commit. */
+  readonly waitsNext?: boolean;
   /** True if the user has given `--yes`. @default false */
   readonly hasYes?: boolean;
   readonly hasRepair: boolean;

@@ -106,6 +106,7 @@ async function plan(
     stackFlag: stackFlagOf(options),
     limit: options.limit === undefined ? null : splitPatterns(options.limit),
     hasYes: options.yes,
+    waitsNext: options.waitForCanary === true && busy === undefined,
     hasRepair: settings.repair !== null,
     hasOtherStacks: settings.shard !== null,
   };

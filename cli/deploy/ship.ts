@@ -69,7 +69,8 @@ async function pinAndRun(
     result && macs.some(({ outcome }) => outcome !== "held")
       ? { pin: "new", result }
       : await settle({ stack, deployment, signal, edits }, { ...run, result });
-  process.stdout.write(`\n${renderEnding(deployment, ending, tableWidth(), macs)}`);
+  const shown = { ...deployment, waitsNext: deployment.waitsNext && !signal.aborted };
+  process.stdout.write(`\n${renderEnding(shown, ending, tableWidth(), macs)}`);
 
   const updated = hostsOn(commit, result);
   if (signal.aborted || macs.some(({ interrupted }) => interrupted))

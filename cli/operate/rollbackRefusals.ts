@@ -27,15 +27,18 @@ export function refuseIfUnseen(
     );
   }
   const [pin, { commit }] = [selection.settings.source?.commit, deploys.ofMostVoters];
-  if (!pin || lastKnown?.action !== "up" || !isCommitId(commit)) return;
+  if (!pin || lastKnown?.action === "rollback" || !isCommitId(commit)) return;
   const missing = missingHosts(selection, probes, deploys);
   if (missing.length === 0 || !isPinUnaccountedFor(deploys, pin)) return;
   const limit = selection.settings.limit;
+  const takeBack = (id: string): string =>
+    `to take back the last known deploy, of ${minute(id)}: ${rollbackCommandLine([], id, { ...options, limit })}`;
+  const forKnown = forFlag(lastKnown?.id ?? new Date().toISOString());
   throw new UsageError(
     `the stack pins ${pin.slice(0, 7)}, which only ${hostList(missing, 6)} may have got, and no answer comes from there; nothing was changed`,
     [
-      `to take back the last known deploy, of ${minute(lastKnown.id)}: ${rollbackCommandLine([], lastKnown.id, { ...options, limit })}`,
-      `to restore only the pin: npx fleet deploy ${commit}${forFlag(lastKnown.id)}${stackFlagOf(options)}`,
+      ...(lastKnown ? [takeBack(lastKnown.id)] : []),
+      `to restore only the pin: npx fleet deploy ${commit}${forKnown}${stackFlagOf(options)}`,
       "if your checkout is out of date, pull first",
     ].join("\n  "),
   );

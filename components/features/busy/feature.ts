@@ -4,6 +4,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { isDeployed } from "../../fleet/deploys/runDeploy";
 import { matchesLimit } from "../../fleet/limit";
 import { type Notice } from "../../fleet/report/notice";
+import { isPlanned } from "../../fleet/rollout/forecast";
 import { failureOf } from "../../fleet/run/commandResult";
 import { type Feature, type FeatureRun, type RunEnd, type RunStart } from "../../fleet/run/hooks";
 import { noteOwnWork } from "../../fleet/resources/stackRun";
@@ -88,7 +89,8 @@ class BusyRun implements FeatureRun {
           return;
         // A failed request is made up for now, unless an activation has replaced what was pending.
         const isUnsettled = this.failures.delete(task.name);
-        if (isActivated(result) && !(isUnsettled && task.keepsRunning)) return;
+        if ((isActivated(result) || isPlanned(result)) && !(isUnsettled && task.keepsRunning))
+          return;
         const isTrusted = distrust === undefined && !end.trials?.needsCanary(task.name);
         const awaited = this.decide(task, result, end, { isTrusted, isTaken });
         await this.apply(task, result, end, awaited, isUnsettled);

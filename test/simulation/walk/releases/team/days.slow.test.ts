@@ -89,3 +89,14 @@ describe("a rollback", () =>
       `${DEPLOYED}; w1 finishes; w2 finishes; roll back; install the Mac; up; w1 finishes; roll back`,
     ],
   ]));
+
+it.each([
+  [
+    "a rollback offers to restore the pin of a first trial on a silent worker",
+    "w3 finishes; deploy good on w2; w2 loses SSH; roll back and stop",
+  ],
+  [
+    "a deploy that goes on to wait for a canary prints no command for that",
+    "w1 finishes; deploy good; w1 never starts; w3 finishes; up on w2; roll back; w3 rests; up; w3 loses SSH; roll back; w2 finishes; deploy idle",
+  ],
+])("%s", async (_, sequence) => void (await expectSoundSequence(sequence)));

@@ -28,6 +28,7 @@ export class Oracle {
   /** No command has reached these hosts since the last rollback, so they may still take what it has withdrawn. */
   private readonly unaware = new Set<string>();
   private seen: Versions;
+  private readonly first: Version;
   private judgedJobs = 0;
 
   constructor(
@@ -36,7 +37,7 @@ export class Oracle {
   ) {
     this.wishes = new Wishes(fleet.commits, project.pin);
     this.promises = new Promises(fleet, this.wishes);
-    this.seen = this.versions();
+    [this.seen, this.first] = [this.versions(), project.pin];
   }
 
   /** Call this before a command, and the returned function after it. */
@@ -60,7 +61,10 @@ export class Oracle {
         if (reached.includes(host)) this.unaware.delete(host);
         else if (isRollback) this.unaware.add(host);
       promises.afterCommand(reached, isRollback);
-      for (const [host, statement] of hasActed ? statementsIn(ended.text) : [])
+      const switched = ended.runs.flatMap(({ activations }) =>
+        activations.flatMap(({ host, outcome }) => (outcome === "ok" ? host : [])),
+      );
+      for (const [host, statement] of hasActed ? statementsIn(ended.text, switched) : [])
         promises.hear(host, statement);
       const unmet = ended.code === 0 ? reached.filter((host) => !this.isMet(words, host)) : [];
       const unsaid = unmet.filter((host) => !this.isProvidedFor(host, ended));
@@ -128,7 +132,8 @@ export class Oracle {
     if (verb !== "rollback" || !isMissing || this.hasChanged(pin, before))
       return ["a command is refused as wrong usage: see its error"];
     const verbs = commandsIn(text).map(([first]) => first);
-    return verbs.includes("rollback") && verbs.includes("deploy")
+    const hasNoDeploy = this.wishes.isSame(fleet.versionOn("h3"), this.first);
+    return (verbs.includes("rollback") || hasNoDeploy) && verbs.includes("deploy")
       ? []
       : ["a refusal has no way on"];
   }
@@ -185,7 +190,10 @@ export class Oracle {
       return [wrongPin(isRejected ? "a rejection" : "a deploy", pinned, right[0] ?? "")];
     const hasFailed = isRejected || attempts.some(({ outcome }) => outcome === "failed");
     const ships = ([first, second = ""]: Words) => first === "deploy" && commit.startsWith(second);
-    const isBlocked = fleet.names.some((one) => includes(words, one) && !fleet.isReachable(one));
+    // A run with a limit changes nothing while a retirement waits for a complete run.
+    const isBlocked =
+      fleet.names.some((one) => includes(words, one) && !fleet.isReachable(one)) ||
+      (words.includes("--limit") && fleet.retired.size > 0 && attempts.length === 0);
     return pinned === commit || hasFailed || isBlocked || commandsIn(ended.text).some(ships)
       ? []
       : [

@@ -35,11 +35,21 @@ export interface Statement {
   readonly switches: boolean | undefined;
 }
 
-/** Returns what a screen says of each host's drain and switch. A later sentence replaces an earlier one. */
-export function statementsIn(text: string): Map<string, Statement> {
-  const ending = text
-    .replace(/^Plan:[^]*/m, sinceRun)
-    .replace(/^HOST +PLAN[^]*^(?=HOST +RESULT)/m, "");
+/**
+ * Returns what a screen says of each host's drain and switch. A later sentence replaces an earlier one.
+ * @param switched the hosts that the command's runs have changed, so that what it said of them before is over
+ */
+export function statementsIn(text: string, switched: readonly string[]): Map<string, Statement> {
+  const [beforeRuns = "", ...runs] = text.split(/^(?=Plan:)/m);
+
+  const earlier = statementsOf(beforeRuns.startsWith("Plan:") ? sinceRun(beforeRuns) : beforeRuns);
+  if (runs.length === 0) return earlier;
+  const standing = [...earlier].filter(([host]) => !switched.includes(host));
+  return new Map([...standing, ...statementsOf(sinceRun(runs.at(-1) ?? ""))]);
+}
+
+function statementsOf(text: string): Map<string, Statement> {
+  const ending = text.replace(/^HOST +PLAN[^]*^(?=HOST +RESULT)/m, "");
   const found = [...ending.matchAll(TABLE_ROW), ...inOneLine(ending).matchAll(NOTICE)];
   const statements = new Map<string, Statement>();
   for (const { hosts = "", said = "" } of found.map(({ groups }) => groups ?? {})) {
