@@ -19,7 +19,8 @@ export class Forecast {
   /** @param selfManaged voters that cannot be probed */
   constructor(tasks: readonly Task[], selfManaged: readonly string[] = []) {
     this.facts = new Map(tasks.flatMap(({ name, facts }) => (facts ? [[name, facts]] : [])));
-    this.witnessed = selfManaged.filter((name) => isWitnessed(name, this.facts));
+    const ofVoters = new Map(tasks.flatMap((one) => (one.isVoter ? [[one.name, one.facts]] : [])));
+    this.witnessed = selfManaged.filter((name) => isWitnessed(name, ofVoters));
   }
 
   /** Returns the hosts' facts after the activations so far. Daemons that run are assumed to reach each other. */

@@ -24,11 +24,15 @@ export class LateEvidence {
   private isLeaderUp = true;
   private isLeadersTurn = false;
 
-  /** @param before the facts from the start of the run. All times are seconds on one clock. */
+  /**
+   * @param before the facts from the start of the run. All times are seconds on one clock.
+   * @param witnesses the hosts whose word counts about a leader that cannot be probed
+   */
   constructor(
     private readonly leader: string,
     private readonly before: ReadonlyMap<string, Facts | undefined>,
     start: number,
+    private readonly witnesses: readonly string[] = [...before.keys()],
   ) {
     this.noteLeader(before, start);
   }
@@ -83,10 +87,10 @@ export class LateEvidence {
     const { leader } = this;
     if (this.isLeadersTurn) return;
     const own = found.get(leader);
-    // Other hosts tell of a leader that cannot be probed.
+    const reports = new Map([...found].filter(([name]) => this.witnesses.includes(name)));
     const isProbed = this.before.get(leader) !== undefined;
-    if (isProbed ? !found.has(leader) : ![...found.values()].some(Boolean)) return;
-    this.isLeaderUp = own ? isAlive(leader, own) : !isProbed && isWitnessed(leader, found);
+    if (isProbed ? !found.has(leader) : ![...reports.values()].some(Boolean)) return;
+    this.isLeaderUp = own ? isAlive(leader, own) : !isProbed && isWitnessed(leader, reports);
     const last = this.absences.at(-1);
     if (!this.isLeaderUp || (own && !leads(leader, own))) this.leaderLeaves(now);
     else if (last?.until === Infinity) last.until = now;

@@ -45,7 +45,7 @@ export class ReleaseWatch {
     this.knownRollbacks = [...rollbacksOn(witnesses.values()), ...fleet.all.map(({ id }) => id)];
     if (leader === undefined) return;
     const before = new Map(tasks.map(({ name, facts }) => [name, facts]));
-    this.evidence = new LateEvidence(leader, before, seconds());
+    this.evidence = new LateEvidence(leader, before, seconds(), this.witnesses);
     // The split that has stopped an earlier run stops this one too, for as long as it lasts.
     const host = trials.doubters.find((name) => name !== leader && leads(name, before.get(name)));
     if (host !== undefined) this.evidence.finding = { kind: "leads", host };

@@ -1,0 +1,23 @@
+import { LateEvidence } from "../../../../components/fleet/rollout/lateEvidence";
+import { type Facts } from "../../../../components/host/facts";
+import { daemon } from "../leader/daemons";
+
+const seesMac = (node: string, isUp: boolean, leader = "mac") =>
+  ({
+    ...daemon(node, { leader }),
+    paths: { watched: { mac: { up: isUp ? ["direct"] : [], daemon: "up" } } },
+  }) as unknown as Facts;
+
+it.each([
+  ["voter", { kind: "leads", host: "new" }],
+  ["worker", undefined],
+])("judges a host that leads while only a %s sees the leading Mac", (witness, finding) => {
+  const others = ["voter", "worker"].map(
+    (name) => [name, seesMac(name, name === witness)] as const,
+  );
+  const before = new Map([...others, ["new", seesMac("new", false)]]);
+  const evidence = new LateEvidence("mac", before, 0, ["voter"]);
+  evidence.switched.set("new", 0);
+  evidence.observe(new Map([...others, ["new", seesMac("new", false, "new")]]), 100);
+  expect(evidence.finding).toEqual(finding);
+});
