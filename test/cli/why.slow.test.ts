@@ -100,7 +100,7 @@ describe("a host with a login", () => {
     hosts.change("w1", {
       work: { ...IDLE, diskPercent: 72.4 },
       gpu: { expected: 2, found: 2, error: null },
-      source: { commit: "b".repeat(40), dirty: false },
+      source: { commit: "c".repeat(40), dirty: false },
       runningJobs: [],
     });
     const { code, stdout } = await fleet("why", "w1");
@@ -112,7 +112,7 @@ describe("a host with a login", () => {
 plan     deploy (status: absent, taken as ready)
 login    root@192.0.2.4:22 through gateway: ok
 service  systemd: active (running)
-release  commit bbbbbbb, and not the pinned ccccccc
+release  commit ccccccc, and not the pinned bbbbbbb
 leader   v1; this host follows v1
 mesh     in the mesh: heard by v1, v2, v3
 paths    listens: not bound
