@@ -33,7 +33,7 @@ interface PlanRequest {
 }
 
 /** Has the deployment with what its plan adds, or the exit code if there is no plan. */
-export type Planned =
+export type PlanOutcome =
   | { readonly deployment: Deployment; readonly code?: undefined }
   | { readonly deployment?: undefined; readonly code: number };
 
@@ -44,7 +44,7 @@ export type Planned =
 export async function showPlan(
   { stack, pin, compare, isNamed, mayWait, busy }: PlanRequest,
   deployment: Deployment,
-): Promise<Planned> {
+): Promise<PlanOutcome> {
   const { target, stackFlag, limit } = deployment;
   tell(`Previewing ${target.commit.slice(0, 7)} on the hosts...`);
   const previewOnce = () =>

@@ -14,7 +14,7 @@ import { type Deployed, type Deployment } from "./deployment";
 import { watchFiles, watchPreviews } from "./edits";
 import { limitFor } from "./forDeploy";
 import { short, tell } from "./lines";
-import { type Planned, showPlan } from "./plan";
+import { type PlanOutcome, showPlan } from "./plan";
 import { withTarget } from "./repository";
 import { refuseOutdatedPlan, ship, type Shipment } from "./ship";
 import { readPin, repositoryOf, type SourcePin } from "./sourcePin";
@@ -99,7 +99,7 @@ async function plan(
   { ref, stack, busy }: Attempt,
   { pin, settings }: { readonly pin: SourcePin } & Pick<Shipment, "settings">,
   options: DeployOptions,
-): Promise<Planned> {
+): Promise<PlanOutcome> {
   const given = {
     pinned: pin.commit,
     file: pin.file,

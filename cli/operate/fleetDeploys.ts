@@ -5,6 +5,7 @@ import { Deploys } from "../../components/fleet/deploys/deploys";
 import { overtakenBy } from "../../components/fleet/deploys/wayBack";
 import { FleetEvidence } from "../../components/fleet/membership/fleetEvidence";
 import { minute } from "../../components/fleet/report/text";
+import { askedAt } from "../../components/host/facts/deploys";
 import { lockedFacts } from "../../components/host/sudoPassword";
 import { singleLine } from "../../components/shared/untrusted";
 import { stackFlagOf } from "../stack/flag";
@@ -36,7 +37,7 @@ export function refuseIfOvertaken(
   const what = later.action === "up" ? "deploy" : "rollback";
   const who = later.operator ? ` by ${singleLine(later.operator)}` : "";
   throw new UsageError(
-    `this command is out of date, because there has been a ${what}${who} at ${minute(later.id)}; nothing was changed`,
+    `this command is out of date, because there has been a ${what}${who} at ${minute(askedAt(later))}; nothing was changed`,
     `to see what has happened: npx fleet status --history${stackFlagOf(options)}`,
   );
 }

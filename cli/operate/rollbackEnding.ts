@@ -60,9 +60,10 @@ export async function endRollback(
   const runs = mayRun && lacking.length > 0 && finish.commit === commit && !report.interrupted;
   const hasRequirementsFile = "file" in (selection.settings.requirements ?? {});
   const pin = { stack: options.stack, commit, hasRequirementsFile, target, isOfSettings };
+  const isIdle = !report.confirmed && !hasPlan && !written && lacking.length === 0;
   const advice = [
     ...(written?.advice ?? []),
-    ...(!report.confirmed && !hasPlan && lacking.length === 0 ? adviceIfIdle(ended, options) : []),
+    ...(isIdle ? adviceIfIdle(ended, options) : []),
     ...adviceAfter(moves, pin),
     ...(runs ? [] : adviceForRun("To finish the rollback on", lacking, finish)),
     ...(isFinal ? adviceForRest(ended, report, finish, commit, options) : []),

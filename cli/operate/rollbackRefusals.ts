@@ -1,7 +1,11 @@
 /** Refuses a rollback that may be meant for a deploy which no answering host has. It would take back the one before. */
 
 import { type Deploys } from "../../components/fleet/deploys/deploys";
-import { deploysOfWorkers, isPinUnaccountedFor } from "../../components/fleet/deploys/wayBack";
+import {
+  deploysOfWorkers,
+  isRollbackWithoutVoters,
+  isPinUnaccountedFor,
+} from "../../components/fleet/deploys/wayBack";
 import { minute } from "../../components/fleet/report/text";
 import { forFlag, isCommitId } from "../../components/host/facts/deploys";
 import { hostList } from "../../components/shared/hostList";
@@ -20,7 +24,8 @@ export function refuseIfUnseen(
 ): void {
   const lastKnown = deploysOfWorkers(deploys, options.for).at(-1) ?? deploys.fleet.last;
   if (options.for !== undefined) {
-    if (options.for <= (lastKnown?.id ?? "")) return;
+    if (options.for <= (lastKnown?.id ?? "") || isRollbackWithoutVoters(deploys, options.for))
+      return;
     throw new UsageError(
       `no host that answers has the deploy of ${minute(options.for)}; nothing was changed`,
       `to see the deploys: npx fleet status --history${stackFlagOf(options)}`,

@@ -69,7 +69,7 @@ export function planRollback(
     rollback,
     isRepeated: !!rollback && !!found.fleet.find(rollback.id),
     target: chosen?.to,
-    id: rollback?.id ?? idAfter(found.fleet.last?.id, now),
+    id: rollback?.id ?? idAfter(found.fleet.lastAskedAt, now),
     steps: new Map(hosts.map((one) => [one.host.name, stepOf(one)])),
   };
 }

@@ -141,8 +141,27 @@ export class RollbackSwitches {
     // During a switch, `current` is the new release already.
     if (result.verdict.release === facts.release.good) return ended;
     const again = rollbackCommandLine([host.name], this.plan.id, { stack: this.selection.stack });
-    const detail = `it has switched meanwhile; run ${again}`;
-    return { ...ended, outcome: "failed", detail };
+    const isDrained = await this.drainAfterSwitch(one, result.verdict.release ?? null, connector);
+    const drain = isDrained ? `, and claims nothing new, ${DRAINED}` : "";
+    return {
+      ...ended,
+      outcome: "failed",
+      detail: `it has switched meanwhile${drain}; run ${again}`,
+    };
+  }
+
+  /** Drains a worker that has switched to withdrawn code since the probe, and returns whether it has done so. */
+  private async drainAfterSwitch(
+    one: Reached,
+    release: string | null,
+    connector: Connector,
+  ): Promise<boolean> {
+    const [{ name }, { deploys }] = [one.host, this.plan];
+    const commit = one.facts.pendingSwitch?.commit ?? null;
+    if (!deploys.on(name).isWithdrawnCode(commit)) return false;
+    const waiting = awaitRun(name, deploys, this.selection.shardPlan);
+    const armed = await send(one, { ...waiting, release, withdrawn: { commit } }, connector);
+    return armed.outcome === "done";
   }
 
   /**

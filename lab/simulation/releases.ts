@@ -99,7 +99,9 @@ export class Releases {
     const all = [...this.deploys, ...(deploy ? [deploy] : [])].sort(
       (a, b) => a.id.localeCompare(b.id) || a.revision - b.revision,
     );
-    this.deploys = [...new Map(all.map((one) => [one.id, one])).values()].slice(-10);
+    const latest = [...new Map(all.map((one) => [one.id, one])).values()];
+    if (latest.length > 10 && latest.slice(1).every((one) => one.ofWorkers)) latest.splice(1, 1);
+    this.deploys = latest.slice(-10);
   }
 
   keep(verdicts: readonly CodeVerdict[]): void {

@@ -96,11 +96,17 @@ afterAll(async () => {
 });
 
 describe("a host with a login", () => {
+  it("is said to be behind the stack's commit", async () => {
+    hosts.change("w1", { source: { commit: "b".repeat(40), dirty: false } });
+    const { stdout } = await fleet("why", "w1", "--stack", "prod");
+    expect(stdout).toContain("commit bbbbbbb, and not the pinned ccccccc");
+  });
+
   it("is explained on one screen that ends with a command", async () => {
     hosts.change("w1", {
       work: { ...IDLE, diskPercent: 72.4 },
       gpu: { expected: 2, found: 2, error: null },
-      source: { commit: "c".repeat(40), dirty: false },
+      source: { commit: "b".repeat(40), dirty: false },
       runningJobs: [],
     });
     const { code, stdout } = await fleet("why", "w1");
@@ -112,7 +118,7 @@ describe("a host with a login", () => {
 plan     deploy (status: absent, taken as ready)
 login    root@192.0.2.4:22 through gateway: ok
 service  systemd: active (running)
-release  commit ccccccc, and not the pinned bbbbbbb
+release  commit bbbbbbb
 leader   v1; this host follows v1
 mesh     in the mesh: heard by v1, v2, v3
 paths    listens: not bound

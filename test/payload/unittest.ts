@@ -39,7 +39,8 @@ export function declarePythonTests(
   tier: "unit" | "slow" = "unit",
   unless: Parameters<typeof itUnless>[0] = null,
 ): void {
-  if (unless) return itUnless(unless)("pass their own tests", () => runPythonTests(folder, tier));
+  if (unless)
+    return itUnless(unless)("pass their own tests", () => void runPythonTests(folder, tier));
   for (const [name, { failures, skipped }] of Object.entries(runPythonTests(folder, tier)))
     itUnless(failures.length === 0 && (skipped ?? null))(name, () => {
       if (failures.length > 0) throw new Error(failures.join("\n"));

@@ -15,11 +15,13 @@ import { bringsNewCode, commitOf, hasFailedBefore } from "../../host/restart";
  * @param checks what the checks of the release have reported
  */
 export function whyDistrusted(
-  { tasks, results, trials, watch }: RunEnd,
+  { tasks, results, trials, watch, wish }: RunEnd,
   checks: readonly Notice[],
 ): string | undefined {
+  // What only a worker remembers never blocks the way back.
+  const isWayBack = wish?.deploy?.action === "rollback";
   const failed = [...tasks.values()].find((task) =>
-    hasFailed(task, results.get(task.name), trials),
+    hasFailed(task, results.get(task.name), trials, task.isVoter || !isWayBack),
   );
   if (failed) return `the release has failed on ${failed.name}`;
   if (watch?.finding?.kind === "leads") return "the release splits the fleet";
@@ -31,7 +33,12 @@ const getsRelease = (result: TaskResult | undefined): boolean =>
   isActivated(result) || isPlanned(result);
 
 /** A first installation, a repair, a daemon that was down or a host's own trouble says nothing about the release. */
-function hasFailed(task: Task, result: TaskResult | undefined, trials: RunEnd["trials"]): boolean {
+function hasFailed(
+  task: Task,
+  result: TaskResult | undefined,
+  trials: RunEnd["trials"],
+  countsEarlierRuns: boolean,
+): boolean {
   const { name, facts, activate } = task;
   const { spec } = activate;
   if (spec.state === "absent" || !facts?.release.good) return false;
@@ -49,7 +56,6 @@ function hasFailed(task: Task, result: TaskResult | undefined, trials: RunEnd["t
       commit === commitOf(spec.release) && state === "rejected" && hosts?.includes(name),
   );
   const isCleared = wasCanary && trials?.verdictFor(name)?.state === "proven";
-  return (
-    (isNew && failsNow) || (!getsRelease(result) && !isCleared && hasFailedBefore(spec, facts))
-  );
+  const failedEarlier = !getsRelease(result) && !isCleared && hasFailedBefore(spec, facts);
+  return (isNew && failsNow) || (countsEarlierRuns && failedEarlier);
 }

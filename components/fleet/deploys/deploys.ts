@@ -108,11 +108,16 @@ export class Deploys {
     return !!own && !this.on(name).isWithdrawn(own.to) && this.leftBy(name)?.id !== own.id;
   }
 
-  /** A voter that does not answer counts with the commit that the stack has stored for it. */
+  /** A voter that does not answer counts with its stored commit, or else with that of the last deploy that was no trial. */
   private commitOfMost(): string | null | undefined {
     const { evidence, fleet } = this;
+    const likely = evidence.hasVoters
+      ? fleet.last?.isTrial
+        ? fleet.last.from
+        : fleet.last?.to
+      : undefined;
     const stored = evidence.silentVoters.flatMap(
-      (one) => this.knowledge.stored?.[one]?.commit ?? [],
+      (one) => this.knowledge.stored?.[one]?.commit ?? likely?.commit ?? [],
     );
     const commits = [...evidence.onMost(runningCommit), ...stored];
     const isUsual = (commit: string | null): boolean =>

@@ -1,6 +1,6 @@
 /** Answers questions about a sequence of deploys and rollbacks: what is wanted, what is withdrawn, and the way back. Pure. */
 
-import { type Deploy, type WantedRelease } from "../../host/facts/deploys";
+import { askedAt, type Deploy, type WantedRelease } from "../../host/facts/deploys";
 import { type CodeVerdict } from "../../host/facts/verdicts";
 import { isDoubted } from "../rollout/verdicts";
 import { equalCommits, idAfter } from "./hostRecord";
@@ -28,6 +28,11 @@ export class History {
   /** The wanted release is the `to` of this deploy. It is undefined until a first release has been replaced. */
   get last(): Deploy | undefined {
     return this.all.at(-1);
+  }
+
+  /** Whatever is to count as later than this history needs an ID after this one. It is empty without a deploy. */
+  get lastAskedAt(): string {
+    return this.last ? askedAt(this.last) : "";
   }
 
   /** Is the last deploy or rollback that was not only about workers. */
@@ -113,7 +118,7 @@ export class History {
   }
 
   newRollback(way: Pick<Deploy, "from" | "to">, now: string, operator: string | null): Deploy {
-    const [id, digest] = [idAfter(this.last?.id, now), this.find(way.to.id)?.digest ?? null];
+    const [id, digest] = [idAfter(this.lastAskedAt, now), this.find(way.to.id)?.digest ?? null];
     return { id, action: "rollback", operator, ...way, revision: 0, digest };
   }
 

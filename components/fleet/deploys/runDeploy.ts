@@ -56,14 +56,16 @@ export function deployOf(tasks: readonly Task[], earlier: Deploys, run: RunOfDep
     };
   }
 
-  const { id, isNew } = idOf(earlier, digest, run.now);
+  const { id, resumedAt } = idOf(earlier, digest, run.now);
+  const isTrial = tasks.some((task) => task.isVoter && isOutsideLimit(task)) || undefined;
   const way = { from: ofMostVoters, to: { id, commit: run.commit } };
-  const deploy: Deploy = { id, action: "up", operator: run.operator, ...way, revision: 0, digest };
+  const about = { operator: run.operator, revision: 0, digest, isTrial, resumedAt };
+  const deploy: Deploy = { id, action: "up", ...way, ...about };
   const names = changing.map(({ name }) => name);
   const isOfFleet =
     hasNewCode || evidence.onMost((_, name) => names.includes(name) || undefined).length > 0;
   const deployOn = (name: string) => (isOfFleet || names.includes(name) ? deploy : continued);
-  return { earlier, isNew, deploy, deployOn };
+  return { earlier, isNew: resumedAt === undefined, deploy, deployOn };
 }
 
 /**
@@ -72,12 +74,12 @@ export function deployOf(tasks: readonly Task[], earlier: Deploys, run: RunOfDep
  */
 function idOf({ fleet, evidence }: Deploys, digest: string, now: string) {
   const recorded = [...evidence.hosts.values()].flatMap(({ release }) => release.deploys ?? []);
-  let unused = idAfter(fleet.last?.id, now);
+  let unused = idAfter(fleet.lastAskedAt, now);
   // With a clock that is behind, a trial on a worker may have got this ID already.
   while (recorded.some(({ id }) => id === unused)) unused = idAfter(unused, now);
   const isOpen = ({ id }: Deploy): boolean => (fleet.last?.id ?? "") < id && id < unused;
   const begun = recorded.find((one) => one.action === "up" && one.digest === digest && isOpen(one));
-  return { id: begun?.id ?? unused, isNew: begun === undefined };
+  return { id: begun?.id ?? unused, resumedAt: begun && unused };
 }
 
 const isOutsideLimit = ({ activate: { decision } }: Task): boolean =>

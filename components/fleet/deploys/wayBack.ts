@@ -1,7 +1,8 @@
 /** Decides what `fleet rollback` takes back. Pure. */
 
-import { type Deploy } from "../../host/facts/deploys";
+import { askedAt, type Deploy } from "../../host/facts/deploys";
 import { type Deploys } from "./deploys";
+import { idAfter } from "./hostRecord";
 
 export interface RollbackRequest {
   readonly now: string;
@@ -29,22 +30,37 @@ export function chooseRollback(deploys: Deploys, request: RollbackRequest): Depl
 /** Returns the deploys that only workers have, from the voters' last record up to the given ID. The oldest comes first. */
 export function deploysOfWorkers(deploys: Deploys, upTo: string | undefined): Deploy[] {
   return [...deploys.evidence.hosts.keys()]
-    .flatMap((name) => deploys.laterDeployOn(name, deploys.fleet.last?.id ?? "") ?? [])
+    .flatMap((name) => deploys.laterDeployOn(name, deploys.fleet.lastAskedAt) ?? [])
     .filter(({ id }) => upTo === undefined || id <= upTo)
     .sort((a, b) => a.id.localeCompare(b.id));
 }
 
-/** The voters' record names the workers' commit only if the stack does too, because it withdraws that from every host. */
+/**
+ * Returns the rollback of a deploy that only workers have. A commit in the voters' record is withdrawn from every host, so
+ * it names theirs only if the stack does too, and the voters have never had it.
+ */
 function narrowedTo({ to: left }: Deploy, deploys: Deploys, request: RollbackRequest): Deploy {
-  const from = { id: left.id, commit: left.commit === request.pin ? left.commit : null };
+  const { pin, now, operator } = request;
+  const isNamed = left.commit === pin && !deploys.fleet.knows(pin);
+  const from = { id: left.id, commit: isNamed ? pin : null };
   const way = { from, to: deploys.ofMostVoters };
-  return { ...deploys.fleet.newRollback(way, request.now, request.operator), ofWorkers: true };
+  return { ...deploys.fleet.newRollback(way, idAfter(left.id, now), operator), ofWorkers: true };
 }
 
 /** Returns the voters' deploy or rollback that has made a command for this ID out of date, if there is one. */
 export function overtakenBy({ fleet }: Deploys, deployId: string): Deploy | undefined {
   const last = fleet.lastOfVoters;
-  return last && last.id > deployId ? last : undefined;
+  return last && last.id !== deployId && askedAt(last) > deployId ? last : undefined;
+}
+
+/** Returns whether this is the ID of a rollback of the voters' last deploy, which only other hosts have recorded. */
+export function isRollbackWithoutVoters({ fleet, evidence }: Deploys, deployId: string): boolean {
+  return [...evidence.hosts.values()]
+    .flatMap(({ release }) => release.deploys ?? [])
+    .some(
+      ({ id, action, from }) =>
+        id === deployId && action === "rollback" && from.id === fleet.lastOfVoters?.id,
+    );
 }
 
 /** Returns whether no host that answers has been given the pinned commit, or has rejected it. */

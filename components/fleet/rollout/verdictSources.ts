@@ -19,7 +19,7 @@ export interface Witness {
   readonly code: Code | undefined;
 }
 
-export interface Sources {
+export interface VerdictSources {
   readonly hosts: readonly Witness[];
   readonly evidence: FleetEvidence;
   /** The digest of `p2p:daemonPaths` in the wanted commit, if a voter or this machine's git knows it. */
@@ -63,7 +63,7 @@ export function rollbacksOn(hosts: Iterable<Facts | undefined>): string[] {
 
 export function collectVerdicts(
   stored: VerdictsState | undefined,
-  sources: Sources,
+  sources: VerdictSources,
 ): VerdictsState {
   const { evidence } = sources;
   const last = stored ?? { code: [], rollbacks: [] };
@@ -81,7 +81,7 @@ export function collectVerdicts(
 /** Gives the wanted commit the verdicts on other commits that are the same code for the daemon. */
 export function withEqualCommits(
   verdicts: readonly CodeVerdict[],
-  { hosts, evidence, content }: Sources,
+  { hosts, evidence, content }: VerdictSources,
 ): CodeVerdict[] {
   const [commit] = hosts.flatMap(({ code }) => code?.commit ?? []);
   if (!commit || !content) return inForce(verdicts);
@@ -102,7 +102,10 @@ export function withEqualCommits(
  * Returns the failures of code that only workers remember, as after a killed run, each with the worker that does. They
  * hold new code back, but not the way back: neither proven code, nor what the voters run or were rolled back to.
  */
-export function failuresOnWorkers(known: readonly CodeVerdict[], sources: Sources): CodeVerdict[] {
+export function failuresOnWorkers(
+  known: readonly CodeVerdict[],
+  sources: VerdictSources,
+): CodeVerdict[] {
   const { evidence } = sources;
   const wayBack = evidence.agreed((facts) => [
     ...(facts.release.goodCommit ? [facts.release.goodCommit] : []),
@@ -165,7 +168,7 @@ function withdrawn(
  * Gives a fleet that an older version has deployed its first verdicts, from what its voters run and list as failed.
  * @param counts leaves hosts out
  */
-function adopted(sources: Sources, counts = (_: Facts): boolean => true): CodeVerdict[] {
+function adopted(sources: VerdictSources, counts = (_: Facts): boolean => true): CodeVerdict[] {
   const { hosts, evidence } = sources;
   const agreed = <Item>(read: (facts: Facts) => Item[]): Item[] =>
     evidence.agreed((facts) => (counts(facts) ? read(facts) : []));
@@ -190,7 +193,7 @@ function adopted(sources: Sources, counts = (_: Facts): boolean => true): CodeVe
 }
 
 /** Adds what an older version has done after a downgrade, which drops the stack's verdicts but not the hosts'. */
-function adoptedAgain(known: readonly CodeVerdict[], sources: Sources): CodeVerdict[] {
+function adoptedAgain(known: readonly CodeVerdict[], sources: VerdictSources): CodeVerdict[] {
   // The stack also lacks verdicts if its first run was killed, and a host which that has installed proves nothing.
   const hasSwitched = ({ release: { previous, rolledBackFrom, failed = [] } }: Facts): boolean =>
     Boolean(previous ?? rolledBackFrom) || failed.length > 0;
@@ -203,7 +206,7 @@ const failedCommits = ({ release: { failed = [] } }: Facts): string[] =>
   failed.flatMap(({ commit }) => commit ?? []);
 
 /** Returns the rejections that follow from a host's failures with a version before 0.10.0, which recorded no verdicts. */
-function unrecordedFailures(facts: Facts, known: readonly CodeVerdict[], sources: Sources) {
+function unrecordedFailures(facts: Facts, known: readonly CodeVerdict[], sources: VerdictSources) {
   const isOld = (commit: string): boolean =>
     !verdictOn({ commit }, [...known, ...recordedOn(facts)]) &&
     /^(0\.\d\.|$)/.test(facts.history?.find((one) => one.commit === commit)?.version ?? "");
@@ -213,7 +216,7 @@ function unrecordedFailures(facts: Facts, known: readonly CodeVerdict[], sources
 }
 
 /** Older versions have recorded the failed step only as the beginning of the history's error. */
-function failureOn(facts: Facts, commit: string, { hosts }: Sources): CodeVerdict[] {
+function failureOn(facts: Facts, commit: string, { hosts }: VerdictSources): CodeVerdict[] {
   if (!failedCommits(facts).includes(commit)) return [];
   const entry = facts.history?.find((one) => one.commit === commit && one.error !== null);
   const step = entry?.error?.split(":")[0] ?? "comparison";

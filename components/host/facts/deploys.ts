@@ -24,7 +24,14 @@ export interface Deploy {
   readonly digest: string | null;
   /** This rollback takes back what only workers have got, up to the deploy `from.id`. The voters keep their release. */
   readonly ofWorkers?: true;
+  /** The limit of its first run has left voters out. */
+  readonly isTrial?: true;
+  /** Only workers had it at first, and a run that began at this time has brought it further. */
+  readonly resumedAt?: string;
 }
+
+/** Returns when the operator has last asked for the deploy. What was deployed or printed before that is older. */
+export const askedAt = ({ id, resumedAt }: Deploy): string => resumedAt ?? id;
 
 /** A commit from a host's record may end up in the stack's file, or in a command that the operator pastes. */
 export const isCommitId = (commit: string | null | undefined): commit is string =>
@@ -47,6 +54,8 @@ const deploy: z.ZodType<Deploy> = z.object({
   revision: count,
   digest: text(64).nullable(),
   ofWorkers: z.literal(true).optional(),
+  isTrial: z.literal(true).optional(),
+  resumedAt: deployId.optional(),
 });
 
 /** A host keeps this many deploys and rollbacks. */

@@ -64,7 +64,6 @@ DEFAULTS: dict[str, object] = {
     "lastDeploy": None,
     "isWayBack": False,
     "withdrawn": None,
-    "veto": None,
     "vetoedAt": 0,
     "silentSince": None,
 }
@@ -73,10 +72,12 @@ DEFAULTS: dict[str, object] = {
 def load() -> Pending | None:
     try:
         pending: Pending = json.loads(files.text_of(FILE))
-        pending = {**DEFAULTS, **pending}  # type: ignore[typeddict-item]
+        # An older agent has noted a veto only as the state.
+        veto = pending["state"] if pending.get("state") == "leader-differs" else None
+        pending = {**DEFAULTS, "veto": veto, **pending}  # type: ignore[typeddict-item]
         # An older agent ignores a rollback's record, because that has no digest in its `spec`.
         return pending if is_rollback(pending) or pending["spec"]["digest"] else None
-    except (KeyError, TypeError, ValueError):
+    except (AttributeError, KeyError, TypeError, ValueError):
         return None
 
 

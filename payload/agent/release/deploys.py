@@ -34,6 +34,9 @@ def keep(deploy: Deploy | None) -> None:
         return
     ordered = sorted([*known, deploy], key=lambda one: (one["id"], one["revision"]))
     latest = list({one["id"]: one for one in ordered}.values())
+    # Rollbacks of trials must not push out the voters' last deploy.
+    if len(latest) > MAX_DEPLOYS and all(one.get("ofWorkers") for one in latest[1:]):
+        del latest[1]
     try:
         state.update(deploys=latest[-MAX_DEPLOYS:])
     except OSError as error:

@@ -304,6 +304,19 @@ class WantedRelease(Armed):
     def test_records_its_deploy(self):
         self.assertEqual(state.load()["deploys"], [deploy(2)])
 
+    def test_rollbacks_of_trials_do_not_push_out_the_last_deploy(self):
+        trials = [{**deploy(3), "id": f"day 3.{one:02}", "ofWorkers": True} for one in range(12)]
+        for trial in trials:
+            self.send("record", deploy=trial)
+        self.assertEqual(state.load()["deploys"], [deploy(2), *trials[-9:]])
+
+    def test_a_veto_that_0_11_0_has_noted_outlasts_a_silent_leader(self):
+        stored = {**record.load(), "state": "leader-differs"}
+        del stored["veto"]
+        files.write(record.FILE, json.dumps(stored).encode())
+        self.patch(switch, "ping_leader", lambda: None)
+        self.assert_waits(700, "leader-differs", False)
+
     def test_a_record_changes_nothing_else(self):
         self.send("record", deploy=deploy(5, to=1))
         self.assertEqual(state.load()["deploys"], [deploy(2), deploy(5, to=1)])
@@ -345,7 +358,7 @@ class WantedRelease(Armed):
 
     def test_a_switch_of_an_older_agent_still_happens(self):
         stored = json.loads(files.text_of(record.FILE))
-        older = {key: value for key, value in stored.items() if key not in record.DEFAULTS}
+        older = {key: value for key, value in stored.items() if key not in ("veto", *record.DEFAULTS)}
         files.write(record.FILE, json.dumps(older).encode())
         self.leader["release"]["deploy"] = "day 2"
         self.assertEqual(self.switch_within(20).phase, "activate")

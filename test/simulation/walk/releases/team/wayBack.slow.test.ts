@@ -114,6 +114,96 @@ describe("after a deploy of commit 2", () => {
     expect([pinned(), ...runs("h2")]).toEqual([1, 1]);
   });
 
+  it("finishes a rollback that only a silent voter has recorded", async () => {
+    const { withoutSsh } = operator.fleet.hosts;
+    await deploy();
+    withoutSsh.add("h3");
+    const first = await rollBack();
+    withoutSsh.clear();
+    withoutSsh.add("h2");
+    const retry = await run(`${printed(first, "To try again later")} --yes --write`);
+    expect([retry.code, pinned()]).toEqual([1, 2]);
+  });
+
+  it("does not withdraw the voters' earlier commit with a worker's trial of it", async () => {
+    const earlier = operator.project.pin.commit;
+    await deploy();
+    await run(`deploy ${earlier} --yes --limit w1`);
+    const first = await rollBack();
+    await run(`${printed(first, "To take back the voters' deploy")} --yes --write`);
+    expect([pinned(), ...runs("h2", "w2")]).toEqual([2, 2, 2]);
+  });
+
+  it("takes back a trial that has gone to all hosts after a later trial", async () => {
+    await deploy(" --limit w1");
+    const trial = operator.project.pin.commit;
+    await deploy(" --limit w2");
+    operator.fleet.hosts.withoutSsh.add("w2");
+    await run(`deploy ${trial} --yes`);
+    operator.fleet.hosts.withoutSsh.clear();
+    await rollBack();
+    expect([pinned(), ...runs("h2", "w1")]).toEqual([2, 2, 2]);
+  });
+
+  it("refuses a printed wait after an older trial has gone to all hosts", async () => {
+    await deploy(" --limit w1");
+    const trial = operator.project.pin.commit;
+    operator.fleet.resting.clear();
+    operator.fleet.wait(5);
+    const wait = printed(await deploy(), "To ship it once");
+    rest("w2");
+    await run(`deploy ${trial} --yes`);
+    expect([(await run(`${wait} --yes`)).code, pinned()]).toEqual([2, 3]);
+  });
+
+  it("takes a trial back with a clock that is behind", async () => {
+    operator.fleet.wait(30);
+    await deploy(" --limit w1");
+    jest.setSystemTime(Date.now() - 10 * 60_000);
+    await rollBack();
+    expect([pinned(), ...runs("w1")]).toEqual([2, 2]);
+  });
+
+  it("stays on the voters' commit if one of them is silent, and the Mac is behind", async () => {
+    await deploy(" --limit w1");
+    operator.fleet.hosts.withoutSsh.add("h3");
+    await rollBack();
+    expect([pinned(), ...runs("h1", "w1")]).toEqual([2, 1, 2]);
+  });
+
+  it("drains a worker that switches between the probe and the cancellation", async () => {
+    const { fleet } = operator;
+    fleet.resting.delete("w1");
+    fleet.wait(5);
+    await deploy();
+    const runPhase = fleet.hosts.runPhase.bind(fleet.hosts);
+    jest.spyOn(fleet.hosts, "runPhase").mockImplementationOnce((...args) => {
+      fleet.endJob("w1");
+      fleet.wait(2);
+      return runPhase(...args);
+    });
+    const { text } = await rollBack();
+    expect(text).toContain("it has switched meanwhile, and claims nothing new");
+    expect(fleet.drained).toEqual(["w1"]);
+  });
+
+  it("lets a trainer go back although another worker remembers a failure of that commit", async () => {
+    const { fleet, project } = operator;
+    const good = project.pin.commit;
+    await deploy();
+    await deploy(" --limit w1");
+    fleet.resting.delete("w1");
+    fleet.wait(5);
+    const trial = await rollBack();
+    await run(`${printed(trial, "To take back the voters' deploy")} --yes --write`);
+    fleet.hosts.moreFacts = (name, { release }) =>
+      name === "w3" ? { release: { ...release, failed: [{ digest: "x", commit: good }] } } : {};
+    await run(`deploy ${good} --yes --limit w1`);
+    fleet.endJob("w1");
+    fleet.wait(10);
+    expect(runs("w1")).toEqual([2]);
+  });
+
   it("prints commands that refuse after the fix", async () => {
     const { fleet } = operator;
     await run("install h1");
