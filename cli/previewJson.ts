@@ -1,6 +1,7 @@
 /** Parses what `pulumi preview --json` prints. Pure. */
 
 import * as z from "zod";
+import { parseJson } from "../components/shared/json";
 
 const state = z.object({ inputs: z.record(z.string(), z.unknown()).optional() }).nullish();
 
@@ -25,9 +26,5 @@ export type Preview = z.infer<typeof previewSchema>;
 
 /** Returns undefined if the text is no preview, as when Pulumi could not start. */
 export function parsePreview(json: string): Preview | undefined {
-  try {
-    return previewSchema.parse(JSON.parse(json));
-  } catch {
-    return undefined;
-  }
+  return previewSchema.safeParse(parseJson(json)).data;
 }

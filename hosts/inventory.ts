@@ -9,12 +9,14 @@ import { isAnsibleYaml, type OtherFormat, recogniseText } from "./otherFormats";
 import { withPathKeys } from "./pathKeys";
 import { planFleet, type PlanOptions } from "./plan/planFleet";
 import { type FleetPlan } from "./plan/types";
-import { fleetRules, hostRules, planRules } from "./rules";
+import { hostRules, planRules } from "./rules";
 import { checkPeerListSize } from "./rules/fanOut";
 import { quotedBooleanRules } from "./rules/hostNotes";
 import { readingRules } from "./rules/readings";
 import { secretRules } from "./rules/secrets";
 import { readUnvalidated } from "./unvalidated";
+import { isMapping } from "./mapping";
+import { duplicateRules } from "./rules/duplicates";
 
 export interface Inventory {
   /** Undefined if the whole file cannot be used. */
@@ -60,9 +62,7 @@ export function loadInventory(text: string, file: string, options: PlanOptions =
 
 function otherFormatOf(text: string, { document }: ParsedText): OtherFormat | undefined {
   if (isAnsibleYaml(document?.root)) return "an Ansible inventory";
-  const root = document?.root;
-  const isMapping = root !== null && typeof root === "object" && !Array.isArray(root);
-  return isMapping ? undefined : recogniseText(text);
+  return isMapping(document?.root) ? undefined : recogniseText(text);
 }
 
 function otherFormatFinding(format: OtherFormat, file: string): Finding {
@@ -92,7 +92,7 @@ function checkFleet(root: unknown, options: PlanOptions): Checked {
   const entryReports = [
     ...reports,
     ...[...raw.hosts.values()].flatMap((host) => hostRules(host, raw)),
-    ...fleetRules(raw),
+    ...duplicateRules(raw),
   ];
   const sizeError = checkPeerListSize(raw);
   if (sizeError)

@@ -1,26 +1,22 @@
 /** Finds entries that look like hosts, but are ignored because they are not directly below `hosts`. */
 
 import { type Path, quote, type Report } from "./finding";
-
-type Mapping = Readonly<Record<string, unknown>>;
+import { isMapping, type PlainMapping } from "./mapping";
 
 const ADDRESS_KEYS = ["ssh_host", "tailscale_ip"];
-
-const isMapping = (value: unknown): value is Mapping =>
-  value !== null && typeof value === "object" && !Array.isArray(value);
 
 const hasAddress = (value: unknown): boolean =>
   isMapping(value) && ADDRESS_KEYS.some((key) => typeof value[key] === "string");
 
-export function misplacedHostReports(root: Mapping, hosts: Mapping): Report[] {
+export function misplacedHostReports(root: PlainMapping, hosts: PlainMapping): Report[] {
   const entries = Object.values(hosts).filter(isMapping);
   // A YAML template that hosts merge with `<<` may have an address too. It is recognized by a host with the same
   // address.
-  const isTemplate = (body: Mapping): boolean =>
+  const isTemplate = (body: PlainMapping): boolean =>
     entries.some((host) =>
       [...ADDRESS_KEYS, "ssh_port"].every((key) => !(key in body) || body[key] === host[key]),
     );
-  const search = (parent: Mapping, parentPath: Path): Report[] =>
+  const search = (parent: PlainMapping, parentPath: Path): Report[] =>
     Object.entries(parent).flatMap(([name, body]) => {
       if (!isMapping(body)) return [];
       // A top-level section with nothing but machines, such as `old_hosts`, was put there on purpose.

@@ -1,10 +1,9 @@
 /** Recognizes an Ansible inventory or an ssh_config that was given in place of our inventory. */
 
+import { isMapping } from "./mapping";
+
 /** Names the format as it appears in messages. */
 export type OtherFormat = "an Ansible inventory" | "an ssh_config";
-
-const isMapping = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  value !== null && typeof value === "object" && !Array.isArray(value);
 
 /** Returns whether this is an Ansible inventory: groups that hold `hosts`, `children` or `vars`. */
 export function isAnsibleYaml(root: unknown): boolean {

@@ -5,6 +5,7 @@ import { type FindingCode } from "./codes";
 import { type Path, quote } from "./finding";
 import { TooComplex } from "./limits";
 import { type PlainWord, readPlainWord } from "./plainWord";
+import { isMapping } from "./mapping";
 
 const MAX_VALUES = 1_000_000;
 const MAX_DEPTH = 64;
@@ -226,8 +227,6 @@ export class Reader {
   private readMerged(node: unknown, depth: number): unknown[] {
     const value = this.read(node, depth + 1);
     const sources: unknown[] = Array.isArray(value) ? value : [value];
-    const isMapping = (source: unknown) =>
-      source !== null && typeof source === "object" && !Array.isArray(source);
     if (sources.every(isMapping)) return sources;
     this.report(
       "yaml-syntax",

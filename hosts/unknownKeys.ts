@@ -5,8 +5,7 @@ import { isManaged, toHost } from "./checkedInventory";
 import { didYouMean, type FindNear } from "./suggestions";
 import { skipKindOf } from "./plan/action";
 import { HOST_SCHEMA, type HostEntryKey, type HostValues } from "./schema";
-
-type Mapping = Readonly<Record<string, unknown>>;
+import { type PlainMapping } from "./mapping";
 
 /**
  * These keys decide whether a host is deployed (see `skipKindOf`), so misspelling one can be an error. `p2p_managed` is
@@ -49,7 +48,7 @@ const KEY_SYNONYMS: Readonly<Record<string, HostEntryKey>> = {
 };
 
 export function unknownKeyReports(
-  body: Mapping,
+  body: PlainMapping,
   path: Path,
   known: ReadonlySet<string>,
   findNear: FindNear,
@@ -65,7 +64,7 @@ export function unknownKeyReports(
  */
 export function unknownHostKeyReports(
   name: string,
-  body: Mapping,
+  body: PlainMapping,
   values: HostValues,
   known: ReadonlySet<string>,
   findNear: FindNear,

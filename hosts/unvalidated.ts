@@ -19,6 +19,7 @@ import {
   PATH_KINDS,
   VOTER_SCHEMA,
 } from "./schema";
+import { isMapping } from "./mapping";
 
 type UnvalidatedMapping = Record<string, unknown>;
 
@@ -51,9 +52,6 @@ const FLEET_KEYS: ReadonlySet<string> = new Set([
   ...Object.keys(FLEET_SCHEMA),
   ...FOREIGN_FLEET_KEYS,
 ]);
-
-const isMapping = (value: unknown): value is UnvalidatedMapping =>
-  value !== null && typeof value === "object" && !Array.isArray(value);
 
 /**
  * Converts the file to typed values and reports values of a wrong type. The valid values of an invalid host are kept

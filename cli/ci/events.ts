@@ -3,6 +3,7 @@
 import { createReadStream, existsSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { type PlannedStep } from "../../components/fleet/plan/steps";
+import { parseJson } from "../../components/shared/json";
 
 interface State {
   readonly inputs?: PlannedStep["before"];
@@ -29,18 +30,11 @@ export async function readSteps(file: string): Promise<PlannedStep[]> {
   if (!existsSync(file)) return [];
   const steps: PlannedStep[] = [];
   for await (const line of createInterface({ input: createReadStream(file) })) {
-    const metadata = readEvent(line)?.resourcePreEvent?.metadata;
+    const event = parseJson(line) as EngineEvent | undefined;
+    const metadata = event?.resourcePreEvent?.metadata;
     if (metadata === undefined || metadata.op === "same") continue;
     const { op, urn } = metadata;
     steps.push({ op, urn, before: metadata.old?.inputs, after: metadata.new?.inputs });
   }
   return steps;
-}
-
-function readEvent(line: string): EngineEvent | undefined {
-  try {
-    return JSON.parse(line) as EngineEvent;
-  } catch {
-    return undefined;
-  }
 }

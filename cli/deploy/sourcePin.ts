@@ -2,7 +2,6 @@
 
 import { readFileSync } from "node:fs";
 import { ownSetting, writeSetting } from "../pin/edit";
-import { parseJson } from "../pin/site";
 import { askIfLocked } from "../secrets/session";
 import { readStackConfig } from "../stack/config";
 import { requireEnvironment } from "../stack/files";
@@ -10,6 +9,7 @@ import { siblingOf } from "../stack/name";
 import { isRecord } from "../../components/shared/pulumiFiles/projectFile";
 import { replaceFile } from "../trust/replaceFile";
 import { UsageError } from "../usageError";
+import { parseJson } from "../../components/shared/json";
 
 export interface SourcePin {
   readonly file: string;

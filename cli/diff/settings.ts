@@ -5,7 +5,8 @@ import { flatten, propertyChanges } from "../../components/features/declared/pro
 import { type Declaration, type Properties } from "../../components/features/declared/types";
 import { type Change, type PlanEntry } from "../../components/fleet/plan/types";
 import { SECRETS } from "../../components/fleet/settings/secrets";
-import { parsed, type StackSources } from "./sources";
+import { type StackSources } from "./sources";
+import { settingValue } from "../../components/fleet/settings/fleetSettings";
 
 export interface Side {
   readonly sources: StackSources;
@@ -19,7 +20,7 @@ export function settingEntries(before: Side, after: Side): PlanEntry[] {
   const names = new Set([...before.sources.settings.keys(), ...after.sources.settings.keys()]);
   const changes = [...names].sort().flatMap((name) => {
     const valuesOf = ({ sources }: Side) =>
-      flatten(parsed(sources.settings.get(name)), `p2p:${name}`);
+      flatten(settingValue(sources.settings.get(name)), `p2p:${name}`);
     if ((SECRETS as readonly string[]).includes(name))
       return onlyNamed(valuesOf(before), valuesOf(after));
     const meaningOf = ({ declared }: Side): unknown => Reflect.get(declared.settings, name);

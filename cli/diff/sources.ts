@@ -2,7 +2,7 @@
 
 import { basename, isAbsolute, join } from "node:path";
 import { type Sources } from "../../components/features/declared/types";
-import { readSettings } from "../../components/fleet/settings/fleetSettings";
+import { readSettings, settingValue } from "../../components/fleet/settings/fleetSettings";
 import { isShared } from "../../components/fleet/shard/sharedSettings";
 import { canonicalJson } from "../../components/host/digest";
 import { readSealedFiles } from "../stack/files";
@@ -15,18 +15,9 @@ export interface StackSources extends Sources {
   readonly hasEnvironment: boolean;
 }
 
-/** Returns a setting's text as a value, if it is a mapping or a list. */
-export function parsed(text: string | undefined): unknown {
-  try {
-    return /^\s*[[{]/.test(text ?? "") ? JSON.parse(text ?? "") : text || undefined;
-  } catch {
-    return text;
-  }
-}
-
 /** Pulumi sorts the keys of a mapping, so their order in the file means nothing. */
 const sorted = (text: string): string =>
-  typeof parsed(text) === "object" ? canonicalJson(parsed(text)) : text;
+  typeof settingValue(text) === "object" ? canonicalJson(settingValue(text)) : text;
 
 /** Both functions return the text of a file, by its path from the working folder. */
 export function sourcesOf(

@@ -5,7 +5,6 @@ import { basename, join, resolve } from "node:path";
 import * as z from "zod";
 import { expandHome } from "../../components/ssh/keyFile";
 import { secretsCommandLine } from "../init/next";
-import { parseJson } from "../pin/site";
 import {
   describeLock,
   findLocks,
@@ -15,8 +14,9 @@ import {
 import { storedLogin } from "../stack/login";
 import { findStack, listArguments, namesakesOf } from "../stack/name";
 import { type Check, failed, ok, reasonOf, skipped, warning } from "./check";
-import { type Project } from "./project";
 import { type PulumiCall } from "./pulumiCall";
+import { parseJson } from "../../components/shared/json";
+import { type ProjectIdentity } from "../stack/selection";
 
 export interface OpenConfig {
   /** The decrypted settings, by their full names. */
@@ -53,7 +53,7 @@ const whoamiSchema = z.object({ url: z.string().default("") });
  */
 async function backendOf(
   pulumi: PulumiCall,
-  project: Project,
+  project: ProjectIdentity,
   env: NodeJS.ProcessEnv,
 ): Promise<string | undefined> {
   const { backend, isEncrypted } = storedLogin(env);
@@ -66,7 +66,7 @@ async function backendOf(
 
 export async function checkBackend(
   pulumi: PulumiCall,
-  project: Project,
+  project: ProjectIdentity,
   stack: string | undefined,
   env: NodeJS.ProcessEnv,
 ): Promise<BackendChecks> {
@@ -119,7 +119,12 @@ function isUnusedFolder(url: string): boolean {
  * Checks whether a run holds the stack's lock.
  * @param isUpdating what Pulumi Cloud says
  */
-export function checkLock(url: string, project: Project, stack: string, isUpdating = false): Check {
+export function checkLock(
+  url: string,
+  project: ProjectIdentity,
+  stack: string,
+  isUpdating = false,
+): Check {
   const cancel = `pulumi cancel --stack ${stack}`;
   const wait = `wait for it; if that run is gone: ${cancel}`;
   if (url === "" || /^https?:/.test(url))

@@ -7,7 +7,6 @@ import * as z from "zod";
 import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
 import { dependencies, engines } from "../../package.json";
 import { compareVersions } from "../pin/releases";
-import { parseJson } from "../pin/site";
 import { projectRoot } from "../../components/shared/projectRoot";
 import { findExecutable } from "../../components/shared/pulumiFiles/executables";
 import { pulumiHome } from "../stack/login";
@@ -15,6 +14,7 @@ import { parseYaml } from "../../components/shared/pulumiFiles/projectFile";
 import { choosePulumi, type PulumiCommand } from "../stack/pulumi";
 import { type Check, failed, ok, reasonOf, warning } from "./check";
 import { pulumiCall } from "./pulumiCall";
+import { parseJson } from "../../components/shared/json";
 
 const versionIn = (text: string): string => /\d+(\.\d+)+/.exec(text)?.[0] ?? "";
 const INSTALL = "https://www.pulumi.com/docs/install/";

@@ -23,15 +23,9 @@ import {
 } from "../../components/shared/pulumiFiles/projectFile";
 import { readOf } from "../stack/settings";
 import { type Check, failed, ok, reasonOf, warning } from "./check";
+import { type ProjectIdentity } from "../stack/selection";
 
-export interface Project {
-  readonly file: string;
-  readonly name: string;
-  /** `backend.url` in the file. */
-  readonly backend: string | undefined;
-}
-
-export function checkProject(): { check: Check; project?: Project } {
+export function checkProject(): { check: Check; project?: ProjectIdentity } {
   const file = findProjectFile(process.cwd());
   if (file === undefined) {
     const fix = "change to the project's folder, or create one: npx fleet init";

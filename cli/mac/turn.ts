@@ -1,6 +1,6 @@
 /** Takes a Mac whose sudo needs a password through its turn in a deploy or a rollback. */
 
-import { factsOf } from "../../components/fleet/commandDecision";
+import { factsIn, factsOf } from "../../components/fleet/commandDecision";
 import { type Connector } from "../../components/host/connector";
 import { type Facts } from "../../components/host/facts";
 import { withSsh } from "../../components/host/sshConnector";
@@ -16,6 +16,8 @@ import { type InventoryOptions } from "../remote/target";
 import { requestOf } from "../statusRequest";
 import { type FleetFacts, whyVoteIsNeeded } from "./holds";
 import { NOT_UNLOCKED, unlock } from "./unlock";
+
+export { factsIn };
 
 export interface Turn {
   readonly host: DeployHostPlan;
@@ -53,15 +55,6 @@ export async function releaseOn(host: DeployHostPlan): Promise<Facts["release"] 
 
 export const surveyAll = (selection: HostSelection): Promise<Probes> =>
   selection.survey([...selection.plan.hosts.keys()]);
-
-export function factsIn(probes: Probes): FleetFacts {
-  return new Map(
-    [...probes].flatMap(([name, probe]) => {
-      const facts = factsOf(probe);
-      return facts ? [[name, facts]] : [];
-    }),
-  );
-}
 
 /** Asks for the password and acts. With `--yes`, `--json` or no terminal, the result has the command instead. */
 export async function takeTurn(

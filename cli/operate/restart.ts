@@ -5,7 +5,7 @@ import { misnamedAmong, votesOf, whyNotDown } from "../../components/fleet/quoru
 import { type Blame, blameFor } from "../../components/fleet/rollout/failures";
 import { type PhaseResult } from "../../components/host/connector";
 import { VoterWatch } from "../../components/fleet/rollout/voterWatch";
-import { factsOf } from "../../components/fleet/commandDecision";
+import { factsIn, factsOf } from "../../components/fleet/commandDecision";
 import { type Facts } from "../../components/host/facts";
 import {
   describeJobs,
@@ -258,13 +258,4 @@ function blameOf(result: PhaseResult, phase: RestartPlan["phase"], isVoter: bool
   const isRollback = phase === "rollback";
   const blame = result.kind === "verdict" ? blameFor(result.verdict, isRollback) : "change";
   return blame === "change" && isRollback && !isVoter ? "probably host" : blame;
-}
-
-function factsIn(probes: Probes): Map<string, Facts> {
-  return new Map(
-    [...probes].flatMap(([name, probe]) => {
-      const facts = factsOf(probe);
-      return facts ? [[name, facts]] : [];
-    }),
-  );
 }

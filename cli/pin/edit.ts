@@ -7,7 +7,8 @@ import { isRecord, normalizeKey } from "../../components/shared/pulumiFiles/proj
 import { withValue } from "../yamlEdit/change";
 import { setPath } from "../yamlEdit/setPath";
 import { type Pin } from "./pins";
-import { parseJson, PinError } from "./site";
+import { PinError } from "./site";
+import { parseJson } from "../../components/shared/json";
 
 type Change = readonly [path: readonly string[], value: string | boolean];
 

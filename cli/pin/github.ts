@@ -2,7 +2,8 @@
 
 import * as z from "zod";
 import { checksumIn, isChecksum, newestOf } from "./releases";
-import { parseJson, PinError, type Site } from "./site";
+import { PinError, type Site } from "./site";
+import { parseJson } from "../../components/shared/json";
 
 const releaseSchema = z.object({
   tag_name: z.string(),

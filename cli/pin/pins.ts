@@ -14,8 +14,9 @@ import { suggestFrom } from "../../hosts/suggestions";
 import { isRecord } from "../../components/shared/pulumiFiles/projectFile";
 import { UsageError } from "../usageError";
 import { isChecksum, isVersion } from "./releases";
-import { parseJson, PinError } from "./site";
+import { PinError } from "./site";
 import { type Checksums } from "./source";
+import { parseJson } from "../../components/shared/json";
 
 /** Has the settings by name without `p2p:`, and mappings as JSON. They may be incomplete or wrong. */
 export type SettingTexts = ReadonlyMap<string, string>;

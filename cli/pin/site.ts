@@ -60,12 +60,3 @@ export class Site {
     return new PinError(`${this.url}/${path} answers ${status}${meaning}`);
   }
 }
-
-/** Parses JSON, or returns undefined for a text that is none. */
-export function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
-}

@@ -14,7 +14,8 @@ import {
 } from "../../components/host/pinnedPrograms";
 import { checksumInRelease, findRelease, newestRelease } from "./github";
 import { isChecksum, checksumIn, linkedNames, newestOf } from "./releases";
-import { parseJson, PinError, Site } from "./site";
+import { PinError, Site } from "./site";
+import { parseJson } from "../../components/shared/json";
 
 export type Checksums = Readonly<Partial<Record<MachineType, string>>>;
 

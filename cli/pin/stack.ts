@@ -12,7 +12,7 @@ import { configText, isRecord } from "../../components/shared/pulumiFiles/projec
 import { UsageError } from "../usageError";
 import { ownSetting } from "./edit";
 import { type SettingTexts } from "./pins";
-import { parseJson } from "./site";
+import { parseJson } from "../../components/shared/json";
 
 export interface PinStack {
   readonly name: string;

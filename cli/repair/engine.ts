@@ -40,22 +40,17 @@ const COMMANDS = {
 /**
  * Every `up` leaves two copies of the state in a backend of one's own, even if it changes nothing. So a preview looks for work first.
  * @param signal once it is aborted, no further run begins
- * @param run starts Pulumi
  */
-export async function runIfNeeded(
-  stack: string,
-  signal: AbortSignal,
-  run = runUnattended,
-): Promise<EngineRun> {
+export async function runIfNeeded(stack: string, signal: AbortSignal): Promise<EngineRun> {
   const stopped = ({ code, output }: EngineRun) => ({ code, output, recap: null, result: null });
-  const look = await run(stack, "look");
+  const look = await runUnattended(stack, "look");
   if (signal.aborted) return stopped(look);
   const { code, result } = look;
   const isRefused = result !== null && result.outcome !== "finished";
   const isIdle = code === 0 && result?.outcome === "finished" && !result.hasWork;
-  if (!isRefused && !isIdle) return run(stack, "up");
+  if (!isRefused && !isIdle) return runUnattended(stack, "up");
   // With a lock, the pass could not have acted, and the preview may have seen half of another run.
-  const test = await run(stack, "lockTest");
+  const test = await runUnattended(stack, "lockTest");
   return lockIn(test.output) ? stopped(test) : look;
 }
 

@@ -86,6 +86,16 @@ export function factsOf(probe: ProbeResult | undefined): Facts | undefined {
   return facts && (facts.elevated || facts.python === null) ? facts : undefined;
 }
 
+/** Returns the facts of the hosts that have usable ones, by name. */
+export function factsIn(probes: ReadonlyMap<string, ProbeResult>): Map<string, Facts> {
+  return new Map(
+    [...probes].flatMap(([name, probe]) => {
+      const facts = factsOf(probe);
+      return facts ? [[name, facts]] : [];
+    }),
+  );
+}
+
 /** A preview shows at most this many characters of edited lines for one command. */
 const MAX_DETAIL_LENGTH = 2000;
 /** The input of an `up` has fewer of them, because the state contains it twice. */

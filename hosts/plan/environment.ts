@@ -8,7 +8,7 @@ import { type DeployHostPlan, type VoterPlan } from "./types";
 
 type HostWithoutEnvironment = Omit<DeployHostPlan, "environment" | "nodeConf">;
 
-const sortedByKey = (values: Record<string, string>): Record<string, string> =>
+export const sortedByKey = (values: Record<string, string>): Record<string, string> =>
   Object.fromEntries(Object.entries(values).sort(([a], [b]) => (a < b ? -1 : 1)));
 
 /**

@@ -18,7 +18,7 @@ import {
 } from "./addresses";
 import { type TunnelNaming } from "./tunnelNames";
 import { FIREWALL_ON, type FirewallSettings, planExposure } from "./firewall";
-import { environmentOf, nodeConfOf } from "./environment";
+import { environmentOf, nodeConfOf, sortedByKey } from "./environment";
 import { planConnection } from "./connection";
 import { ENTRY_PEER, loopbackAddress, loopbackOf, numberOf } from "./number";
 import { effectiveLeader } from "./leader";
@@ -248,7 +248,7 @@ function planDeployment(
     coordinator: context.leader === host.name,
     authKey: authKeyOf(host, isVoter, context),
   };
-  const environment = sortedByName({
+  const environment = sortedByKey({
     ...context.env,
     ...host.environment,
     ...environmentOf(result, voters),
@@ -333,10 +333,6 @@ function leaderUrl(host: Host, loopback: string, context: Context): string {
   const address =
     leader === host.name ? hostPort(loopback, host.port) : addressOf(leader, host, context);
   return address === null ? "" : urlOf(address);
-}
-
-function sortedByName(variables: Record<string, string>): Record<string, string> {
-  return Object.fromEntries(Object.entries(variables).sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
 /**

@@ -6,7 +6,6 @@ import { type FleetPlan } from "../plan/types";
 import { type ReadFleet, type ReadHost } from "../unvalidated";
 import { coordinatorRules } from "./coordinator";
 import { deviceRules } from "./devices";
-import { duplicateRules } from "./duplicates";
 import { hostValueRules } from "./host";
 import { hostNoteRules } from "./hostNotes";
 import { exposureRules } from "./exposure";
@@ -21,11 +20,6 @@ import { voterRules } from "./voters";
 /** Applies the rules that check one host's entry. */
 export function hostRules(host: ReadHost, fleet: ReadFleet): Report[] {
   return [...hostValueRules(host), ...jumpRules(host, fleet)];
-}
-
-/** Applies the rules that compare several hosts. */
-export function fleetRules(fleet: ReadFleet): Report[] {
-  return duplicateRules(fleet);
 }
 
 /** Applies the rules that need the finished plan. */

@@ -7,16 +7,16 @@ import { type Change, type PlanEntry } from "../../fleet/plan/types";
 import { differences } from "../../fleet/plan/values";
 import { entries } from "./entries";
 import { type Declaration } from "./types";
-
-type Mapping = Readonly<Record<string, unknown>>;
+import { type PlainMapping } from "../../../hosts/mapping";
+import { textOf } from "./properties";
 
 /** We write these keys into the entry of every deployed host, so they come and go with its status. */
 const GENERATED = ["tailscale_ip", "ssh_user", "ringrift_path"];
 
-const meanings = new Map<string, Mapping>();
+const meanings = new Map<string, PlainMapping>();
 
 /** Parses a copy as the daemon does. Neither comments nor the order of hosts and voters matter. */
-export function meaningOf(copy: string): Mapping {
+export function meaningOf(copy: string): PlainMapping {
   const revive = (key: unknown, value: unknown): unknown =>
     key === "p2p_voters" && Array.isArray(value) ? [...(value as unknown[])].sort() : value;
   const options = {
@@ -25,7 +25,7 @@ export function meaningOf(copy: string): Mapping {
     maxAliasCount: -1,
     logLevel: "silent",
   } as const;
-  if (!meanings.has(copy)) meanings.set(copy, Object(parse(copy, revive, options)) as Mapping);
+  if (!meanings.has(copy)) meanings.set(copy, Object(parse(copy, revive, options)) as PlainMapping);
   return meanings.get(copy) ?? {};
 }
 
@@ -37,7 +37,7 @@ export function isEdited(
   key?: string,
 ): boolean {
   const [old, now] = [before, after].map(({ inventory }) => {
-    const entry = (inventory.root as { hosts?: Record<string, Mapping | null> }).hosts?.[host];
+    const entry = (inventory.root as { hosts?: Record<string, PlainMapping | null> }).hosts?.[host];
     return key === undefined ? entry : entry?.[key];
   });
   return !isDeepStrictEqual(old, now);
@@ -52,7 +52,7 @@ export function inventoryEntries(
   if (before.copy === null || after.copy === null || after.hosts.size === 0) return [];
   const { hosts: oldHosts, ...oldRest } = meaningOf(before.copy);
   const { hosts: newHosts, ...newRest } = meaningOf(after.copy);
-  const [old, now] = [Object(oldHosts) as Mapping, Object(newHosts) as Mapping];
+  const [old, now] = [Object(oldHosts) as PlainMapping, Object(newHosts) as PlainMapping];
   const ofHost = (host: string): (Change | string | false)[] => {
     if (!(host in old)) return [!after.hosts.has(host) && "its entry is added"];
     if (!(host in now)) return [!leaving.includes(host) && "its entry is removed"];
@@ -88,16 +88,13 @@ function keyChanges(old: unknown, now: unknown, name: string): Change[] {
 }
 
 /** Returns the values inside a mapping, or a list of mappings, by their whole names. Other values have no parts. */
-function partsOf(value: unknown, name: string): Mapping | undefined {
+function partsOf(value: unknown, name: string): PlainMapping | undefined {
   if (!isCollection(value) || isPlainList(value) || Object.keys(value).length === 0)
     return undefined;
   const nameOf = (key: string) =>
     Array.isArray(value) ? `${name}[${key}]` : name ? `${name}.${key}` : key;
   return Object.fromEntries(Object.entries(value).map(([key, item]) => [nameOf(key), item]));
 }
-
-const textOf = (value: unknown): string =>
-  typeof value === "string" ? value : JSON.stringify(value);
 
 function listChange(old: readonly unknown[], now: readonly unknown[], name: string): string {
   const only = (sign: string, items: readonly unknown[], others: readonly unknown[]) =>

@@ -27,10 +27,11 @@ function listChange(name: string, before: readonly string[], after: readonly str
   return changed.length === 0 ? [] : [{ name, text: changed.join(" ") }];
 }
 
+export const textOf = (value: unknown): string =>
+  typeof value === "string" ? value : JSON.stringify(value);
+
 /** Flattens a value into properties with dotted names. */
 export function flatten(value: unknown, name: string): Properties {
-  const textOf = (item: unknown): string =>
-    typeof item === "string" ? item : JSON.stringify(item);
   if (value === undefined || value === null) return {};
   if (Array.isArray(value)) return { [name]: value.map(textOf) };
   if (typeof value !== "object") return { [name]: textOf(value) };

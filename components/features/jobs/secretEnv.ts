@@ -3,6 +3,8 @@
 import { matchesLimit, uselessPatterns } from "../../fleet/limit";
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
 import { expectedName, expectedValue } from "../../../hosts/variables";
+import { parseJson } from "../../shared/json";
+import { isMapping } from "../../../hosts/mapping";
 
 export interface SecretVariable {
   readonly name: string;
@@ -19,9 +21,6 @@ export interface SecretEnv {
 
 const KEY = "p2p:secretEnv";
 const PATTERN = /^[\w.*?-]+$/;
-
-const isMapping = (value: unknown): value is Record<string, unknown> =>
-  value !== null && typeof value === "object" && !Array.isArray(value);
 
 /** @param text JSON: a key with a value is a variable for all hosts, and a key with a mapping is a list of host patterns */
 export function readSecretEnv(text: string): SecretEnv {
@@ -46,15 +45,6 @@ export function readSecretEnv(text: string): SecretEnv {
       for (const [name, value] of Object.entries(entry)) add(`${KEY}.${key}`, name, value, hosts);
   }
   return { variables, mistakes };
-}
-
-/** Parses JSON without throwing, because the parser's own error would quote the secret text. */
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }
 
 /** Shortens a key for messages, because one that was typed as `NAME=value` has a secret in it. */

@@ -16,23 +16,18 @@ import {
   FLEET_SECRET,
   FLEET_CERTIFICATES,
 } from "../../host/forwarderNames";
+import { type KeyedText } from "../relay/part";
 
 export const FORWARDER = `${FORWARDER_FOLDER}/forwarder.py`;
 const STATE = `${FORWARDER_FOLDER}/state`;
-
-/** A secret file's text, and a digest that reveals nothing of it. */
-export interface SecretText {
-  readonly text: string;
-  readonly digest: string;
-}
 
 export interface PartOptions {
   readonly settings: PathsSettings;
   /** The list of nodes as text. */
   readonly nodes: string;
   /** The fleet's secret and its certificates; null with `p2p:identity: required`. */
-  readonly secret: SecretText | null;
-  readonly certificates: SecretText | null;
+  readonly secret: KeyedText | null;
+  readonly certificates: KeyedText | null;
   /** @default `p2p:identity: off` */
   readonly identity?: HostIdentity | undefined;
   /** The host's tailnet networking; `none` omits that path. */
@@ -40,7 +35,7 @@ export interface PartOptions {
   /** Path on the host of the file with the tunnels' Access headers; null: there are none. */
   readonly accessFile: string | null;
   /** Access headers for the entry of another mesh, if they are not the tunnels' own. @default null */
-  readonly access?: SecretText | null;
+  readonly access?: KeyedText | null;
   /** Path on the host of the file with its logins at brokers; null if no relay is a broker. @default null */
   readonly brokersFile?: string | null;
   /** Wheels with which it speaks to those brokers. @default none */
@@ -58,7 +53,7 @@ export interface PartOptions {
 export function forwarderPart(host: DeployHostPlan, options: PartOptions): HostPart {
   const user = host.connection.user;
   const { access, accessFile, identity, libraries = [] } = options;
-  const secret = (path: string, file: SecretText | null | undefined) =>
+  const secret = (path: string, file: KeyedText | null | undefined) =>
     file ? [{ path, content: file.text, digest: file.digest, owner: user }] : [];
   const own = secret(IDENTITY_FILE, identity?.own);
   const shared = secret(FLEET_SECRET, options.secret);

@@ -16,9 +16,9 @@ export const RELAY_LOGINS = "/etc/ringrift/relay-logins.json";
 export const certificateFileOf = (kind: Broker["kind"]): string =>
   `/etc/ringrift/relay-${kind}.pem`;
 
+/** A secret file's text, and a keyed digest that reveals nothing of it. */
 export interface KeyedText {
   readonly text: string;
-  /** Keyed digest. */
   readonly digest: string;
 }
 

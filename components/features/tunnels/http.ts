@@ -6,6 +6,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { ATTEMPTS, requestedWait, sendRequest } from "../../shared/http";
 import { maskCredentials, reasonIn, serviceReason, whyNoAnswer } from "../../shared/httpErrors";
+import { parseJson } from "../../shared/json";
 
 export interface ApiCredentials {
   /** The API's URL, including `/client/v4`. */
@@ -144,7 +145,7 @@ export class CloudflareHttp {
       throw new CloudflareError(`Cloudflare's API cannot be reached (${whyNoAnswer(error)})`, 0);
     }
     const text = await response.text();
-    const envelope = parseEnvelope<T>(text);
+    const envelope = parseJson(text) as Envelope<T> | undefined;
     if (response.ok && envelope?.success === true) return envelope;
     throw refusal(response, maskCredentials(text, { headers }), path);
   }
@@ -165,14 +166,6 @@ class Unanswered extends CloudflareError {
 
 const withoutQuery = (path: string): string => path.replace(/\?.*$/, "");
 
-function parseEnvelope<T>(text: string): Envelope<T> | undefined {
-  try {
-    return JSON.parse(text) as Envelope<T>;
-  } catch {
-    return undefined;
-  }
-}
-
 /** Permissions that the API token needs, as named in Cloudflare's dashboard. */
 const RIGHTS =
   "Account: Cloudflare Tunnel Edit, Access: Apps and Policies Edit, Access: Service Tokens Edit; Zone: DNS Edit, Zone Read";
@@ -180,7 +173,7 @@ const RIGHTS =
 function refusal(response: Response, body: string, path: string): CloudflareError {
   const { status } = response;
   const what = withoutQuery(path);
-  const errors = parseEnvelope(body)?.errors;
+  const errors = (parseJson(body) as Envelope<unknown> | undefined)?.errors;
   const reason =
     errors instanceof Array
       ? errors.map(({ code, message }) => `${reasonIn(message)} (code ${code})`).join("; ")

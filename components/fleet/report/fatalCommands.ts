@@ -1,17 +1,12 @@
 /** Finds the long-running commands that the daemon would kill, because of a name or a setting of the team. Pure. */
 
 import { teamName } from "../../host/serviceNames";
-import { type ActivateSpec, type PrepareSpec } from "../../host/spec";
 import { fatalWordIn } from "../../ringrift/fatalWords";
 import { groupBy } from "../../shared/groupBy";
 import { hostList } from "../../shared/hostList";
+import { type HostSpecs } from "./warnings";
 
 const SHOWN_HOSTS = 3;
-
-interface Specs {
-  readonly prepare: PrepareSpec;
-  readonly activate: ActivateSpec;
-}
 
 /** The daemon's options whose values the team chooses, with where it does so. */
 const ORIGINS: Readonly<Record<string, string>> = {
@@ -23,7 +18,7 @@ const ORIGINS: Readonly<Record<string, string>> = {
 };
 
 /** Lists what a host's long-running command lines are made of, as `[process, origin, text]`. */
-function partsOf({ prepare, activate }: Specs): (readonly [string, string, string])[] {
+function partsOf({ prepare, activate }: HostSpecs): (readonly [string, string, string])[] {
   if (prepare.state === "absent" || activate.state === "absent") return [];
   const { launch, services = [], user } = activate.release;
   const daemon = launch.argv.slice(launch.argv.indexOf("--node-id"));
@@ -42,7 +37,7 @@ function partsOf({ prepare, activate }: Specs): (readonly [string, string, strin
 }
 
 /** Returns one warning for each cause, with the hosts that it affects. */
-export function fatalCommandWarnings(hosts: readonly Specs[]): string[] {
+export function fatalCommandWarnings(hosts: readonly HostSpecs[]): string[] {
   const found = hosts.flatMap((specs) =>
     partsOf(specs).flatMap(([victim, origin, text]) => {
       const word = fatalWordIn(text);

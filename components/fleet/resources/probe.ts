@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from "node:util";
 import { isGone } from "../../../hosts/plan/action";
 import { type RunStart } from "../run/hooks";
 import { runProgress } from "./progress";
-import { factsOf } from "../commandDecision";
+import { factsIn, factsOf } from "../commandDecision";
 import { type Facts } from "../../host/facts";
 import {
   daemonOnly,
@@ -109,11 +109,6 @@ export function probeAgain(goals: readonly HostGoal[], start: RunStart): ProbeAg
         .map((goal) => ({ ...goal, target: narrow(goal.target) })),
       start,
     );
-    return new Map(
-      [...found].flatMap(([name, probe]) => {
-        const facts = factsOf(probe);
-        return facts ? [[name, facts]] : [];
-      }),
-    );
+    return factsIn(found);
   };
 }

@@ -7,6 +7,7 @@ import { SECRETS } from "../settings/secrets";
 import { warnOfOutsideConfig } from "./outsideConfig";
 import { internalsOf, isConfigSecret } from "./sdk";
 import { type ConfigSource } from "../run/fleetConfig";
+import { settingValue } from "../settings/fleetSettings";
 
 export type Arguments = Readonly<Record<string, unknown>>;
 
@@ -40,19 +41,10 @@ export function stackArguments(): Arguments {
   const source = checkedStackSource();
   const entries = source.names.map((name) => {
     const text = source.get(name) ?? "";
-    const isMapping = /^\s*[[{]/.test(text) && !isSecretSetting(name);
-    const value = isMapping ? parsed(text) : text;
+    const value = isSecretSetting(name) ? text : (settingValue(text) ?? "");
     return [name, source.isEncrypted(name) ? pulumi.secret(value) : value];
   });
   return Object.fromEntries(entries) as Arguments;
-}
-
-function parsed(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return text;
-  }
 }
 
 const isSecretSetting = (name: string): boolean => (SECRETS as string[]).includes(name);

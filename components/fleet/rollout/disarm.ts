@@ -27,7 +27,6 @@ export function mayCutOff(spec: PrepareSpec): boolean {
 /**
  * Stops the host's timer over a new connection, which proves that the host is still reachable.
  * @param guarded false if no timer can be running, so that a lost command needs no new connection
- * @param retryTimeout milliseconds
  * @returns the unchanged result after a successful connection, else a failure that says what the host undoes
  */
 export async function confirmReachable(
@@ -35,14 +34,13 @@ export async function confirmReachable(
   host: Guarded,
   result: CommandResult,
   guarded: boolean,
-  retryTimeout = TIMEOUT_MS,
 ): Promise<CommandResult> {
   if (result.kind === "not run" || result.kind === "left out") return result;
   if (result.kind === "lost" && !guarded) return result;
   const names = result.kind === "verdict" ? (result.verdict.armed ?? []) : ["*"];
   if (names.length === 0) return result;
   const stdin = JSON.stringify({ node: host.name, names });
-  const failure = await connector.disarm(host.connection, stdin, retryTimeout);
+  const failure = await connector.disarm(host.connection, stdin, TIMEOUT_MS);
   if (failure === undefined) return result;
   const what = names[0] === "*" ? "what it may have changed" : names.join(" and ");
   const second = `the host reverts ${what}: ${failure}`;

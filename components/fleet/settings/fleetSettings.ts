@@ -18,6 +18,7 @@ import { SETTINGS } from "./schema";
 import { SECRETS, type SecretName } from "./secrets";
 import { carriesTransfers, stepsToTransfers } from "./transfersMode";
 import { inFleet } from "../../../hosts/plan/fleetId";
+import { parseJson } from "../../shared/json";
 
 /** Where the settings come from: the running program, or the stack's own file. */
 export interface SettingsSource {
@@ -70,7 +71,7 @@ export function readSettings(source: SettingsSource): ReadSettings {
   const has = (secret: SecretName): boolean => source.names.includes(secret);
   const given = (key: string): unknown => {
     const text = oneRun(key) ?? source.get(key);
-    return text === UNREADABLE && ADDRESS_SETTINGS.includes(key) ? undefined : valueOf(text);
+    return text === UNREADABLE && ADDRESS_SETTINGS.includes(key) ? undefined : settingValue(text);
   };
 
   const own = { env: given("env"), services: given("services"), copies: given("copies") };
@@ -128,14 +129,9 @@ function tunnelsInFleet({ cloudflare, fleetId }: Values): Values["cloudflare"] {
  * Pulumi passes lists and mappings as JSON, and everything else as text. Keys of Pulumi.yaml have defaults there, so an
  * empty text means that the setting is absent.
  */
-function valueOf(text: string | undefined): unknown {
+export function settingValue(text: string | undefined): unknown {
   if (text === undefined || text === "") return undefined;
-  if (!/^\s*[[{]/.test(text)) return text;
-  try {
-    return JSON.parse(text);
-  } catch {
-    return text;
-  }
+  return /^\s*[[{]/.test(text) ? (parseJson(text) ?? text) : text;
 }
 
 function missingSecrets(values: FleetSettings, has: (secret: SecretName) => boolean): string[] {

@@ -96,6 +96,19 @@ export function mapping<T extends z.core.$ZodLooseShape>(keys: T, expected = "a 
   return z.preprocess((value) => (value === null ? {} : value), schema);
 }
 
+const checksum = optional(text(/^[0-9a-f]{64}$/, "64 hexadecimal digits"));
+const ONE_CHECKSUM = "the archive's checksum for x86_64 or aarch64";
+
+/** The checksums of a vendor's archive by machine type; at least one is needed. */
+export const checksums = mapping({ x86_64: checksum, aarch64: checksum }, ONE_CHECKSUM).refine(
+  (sums) => sums.x86_64 !== null || sums.aarch64 !== null,
+  ONE_CHECKSUM,
+);
+
+const enabledFlag = flag(true).meta({
+  description: "`false` turns it off without deleting the settings.",
+});
+
 /** Returns whether `enabled` is false. The settings of such a feature are not checked, so they may be incomplete. */
 export function isTurnedOff(value: unknown): boolean {
   return isMapping(value) && truth(value["enabled"]) === false;
@@ -103,12 +116,7 @@ export function isTurnedOff(value: unknown): boolean {
 
 /** Returns the schema of a feature's settings, which gives null if there are none, or `enabled` is false. */
 export function feature<T extends z.core.$ZodLooseShape>(own: T) {
-  const keys = {
-    enabled: flag(true).meta({
-      description: "`false` turns it off without deleting the settings.",
-    }),
-    ...own,
-  };
+  const keys = { enabled: enabledFlag, ...own };
   const isUnused = (value: unknown): boolean => isEmpty(value) || isTurnedOff(value);
   return z
     .preprocess((value) => (isUnused(value) ? null : value), mapping(keys).nullable())
@@ -122,12 +130,7 @@ export function feature<T extends z.core.$ZodLooseShape>(own: T) {
 
 /** Like `feature`, and `on` stands for the defaults. As a union it gets no type in Pulumi.yaml, which would refuse that word. */
 export function onOrMapping<T extends z.core.$ZodLooseShape>(own: T) {
-  const settings = mapping({
-    enabled: flag(true).meta({
-      description: "`false` turns it off without deleting the settings.",
-    }),
-    ...own,
-  });
+  const settings = mapping({ enabled: enabledFlag, ...own });
   const forms = z.union(
     [
       z.literal(["on", "true", true]).transform(() => settings.parse({})),

@@ -6,7 +6,7 @@ import { findStorageProblem } from "../facts/storage";
 import { briefProbeScript, probeScript, residentRequest } from "../remoteText";
 import { clean } from "../../shared/untrusted";
 import { parseFacts } from "../verdict";
-import { type Budget, budgetOf, type TimeLimits } from "../../ssh/budget";
+import { type Budget, budgetOf } from "../../ssh/budget";
 import { withLogin } from "../../ssh/dial";
 import { execute, NoAnswer, type RemoteResult } from "../../ssh/exec";
 import { DialFailure, TooSlow, Untrusted } from "../../ssh/failure";
@@ -38,15 +38,6 @@ export async function probeFleet(
   );
   await dialContext.credentials.close();
   return new Map(results);
-}
-
-/** Probes one host; never rejects. */
-export async function probeHost(
-  target: ProbeTarget,
-  limits: TimeLimits = {},
-): Promise<ProbeResult> {
-  const results = await probeFleet([target], limits);
-  return results.get(target.name) as ProbeResult;
 }
 
 async function probeOn(

@@ -21,6 +21,7 @@ import {
   textIfReadable,
 } from "../programDigest";
 import { type Inputs } from "../state";
+import { settingValue } from "../../../fleet/settings/fleetSettings";
 
 /**
  * @param withOtherSecrets includes the secrets of the project that are not settings of the fleet
@@ -84,13 +85,7 @@ function otherSettings() {
 }
 
 /** The order of a mapping's keys depends on where Pulumi has read it. */
-function valueOf(text = ""): unknown {
-  try {
-    return /^\s*[[{]/.test(text) ? JSON.parse(text) : text;
-  } catch {
-    return text;
-  }
-}
+const valueOf = (text: string | undefined): unknown => settingValue(text) ?? "";
 
 /** Whoever reads the state sees the digest, and must not be able to try passwords quickly. */
 function secretDigest(secrets: unknown): string {

@@ -1,10 +1,8 @@
 /** `p2p:monitoring` puts Prometheus and Alertmanager on two hosts, and an exporter on every one. */
 
 import * as z from "zod";
-import { count, feature, mapping, optional, orAbsent, text } from "../kinds";
+import { checksums, count, feature, mapping, orAbsent, text } from "../kinds";
 
-const ONE_CHECKSUM = "the archive's checksum for x86_64 or aarch64";
-const checksum = optional(text(/^[0-9a-f]{64}$/, "64 hexadecimal digits"));
 const INTEGRATIONS = "Alertmanager's integrations, such as pagerduty_configs";
 
 /** Returns whether a version such as 3.13.7 is at least `major.minor`. */
@@ -22,10 +20,7 @@ function archive(example: string, major: number, minor: number) {
         (found) => isAtLeast(found, major, minor),
         `${major}.${minor}.0 or newer`,
       ),
-      sha256: mapping({ x86_64: checksum, aarch64: checksum }, ONE_CHECKSUM).refine(
-        (sums) => sums.x86_64 !== null || sums.aarch64 !== null,
-        ONE_CHECKSUM,
-      ),
+      sha256: checksums,
     },
     "version and sha256 of the release that monitors run",
   );

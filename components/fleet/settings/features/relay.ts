@@ -2,20 +2,15 @@
 
 import * as z from "zod";
 import { type Broker } from "../../../../hosts/plan/mailboxes";
-import { choice, count, flag, isTurnedOff, mapping, optional, text } from "../kinds";
+import { checksums, choice, count, flag, isTurnedOff, mapping, optional, text } from "../kinds";
 
-const ONE_CHECKSUM = "the archive's checksum for x86_64 or aarch64";
-const checksum = optional(text(/^[0-9a-f]{64}$/, "64 hexadecimal digits"));
 const VERSION = "a version such as 2.10.29, 2.2.0 or newer";
 
 const nats = mapping(
   {
     // The first release that says when nobody listens.
     version: text(/^(2\.([2-9]|\d\d+)|[3-9]\.\d+)\.\d+$/, VERSION),
-    sha256: mapping({ x86_64: checksum, aarch64: checksum }, ONE_CHECKSUM).refine(
-      (sums) => sums.x86_64 !== null || sums.aarch64 !== null,
-      ONE_CHECKSUM,
-    ),
+    sha256: checksums,
   },
   "version and sha256 of the release that relays run",
 );

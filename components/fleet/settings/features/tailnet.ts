@@ -2,6 +2,7 @@
 
 import * as z from "zod";
 import {
+  checksums,
   choice,
   count,
   feature,
@@ -14,21 +15,16 @@ import {
   texts,
 } from "../kinds";
 
-const checksum = optional(text(/^[0-9a-f]{64}$/, "64 hexadecimal digits"));
-const ONE_CHECKSUM = "the archive's checksum for x86_64 or aarch64";
-
 const keyClass = mapping({ days: count(90, 90), ephemeral: flag(false) });
 
 export const tailnet = feature({
   version: text(/^\d+\.\d+\.\d+$/, "a version such as 1.102.2").meta({
     description: "Version of tailscale and tailscaled.",
   }),
-  sha256: mapping({ x86_64: checksum, aarch64: checksum }, ONE_CHECKSUM)
-    .refine((sums) => sums.x86_64 !== null || sums.aarch64 !== null, ONE_CHECKSUM)
-    .meta({
-      description:
-        "Checksum of the vendor's static archive by machine type. Hosts download it from the vendor, or from your mirror if `p2p:mirror` is set.",
-    }),
+  sha256: checksums.meta({
+    description:
+      "Checksum of the vendor's static archive by machine type. Hosts download it from the vendor, or from your mirror if `p2p:mirror` is set.",
+  }),
   loginServer: optional(text(/^https?:\/\/[^\s/@]+$/, "a URL without a path or a login")).meta({
     description: "URL of another control server.",
     unset: "Tailscale's",

@@ -6,7 +6,7 @@ import { type ServerChannel, utils } from "ssh2";
 import { type Connection } from "../../../../hosts/plan/types";
 import { fingerprint, parseHostKey } from "../../../../components/ssh/hostKey";
 import { FAULT_SIGNS } from "../../../../components/host/facts/codeFaults";
-import { probeFleet, probeHost } from "../../../../components/host/probe/probe";
+import { probeFleet } from "../../../../components/host/probe/probe";
 import { type ProbeResult, type ProbeTarget } from "../../../../components/host/probe/types";
 import { FACTS, REQUEST } from "./facts";
 import {
@@ -67,8 +67,13 @@ function timeless(result: ProbeResult): unknown {
   return copy;
 }
 
-async function probe(connection: Connection, deadline?: number): Promise<ProbeResult> {
-  return probeHost(target("gpu-1", connection), { deadline });
+async function probe(
+  connection: Connection,
+  deadline?: number,
+  longest?: number,
+): Promise<ProbeResult> {
+  const results = await probeFleet([target("gpu-1", connection)], { deadline, longest });
+  return results.get("gpu-1") as ProbeResult;
 }
 
 function shownAs(keys: { public: string }): string {
@@ -88,7 +93,7 @@ afterEach(async () => {
 
 afterAll(() => rmSync(directory, { recursive: true }));
 
-describe("probeHost, after the login", () => {
+describe("probeFleet, after the login", () => {
   it("returns the facts of a healthy host, after one login with one key", async () => {
     let stdin = "";
     const server = await serve("127.1.0.1", { run: answer((text) => ((stdin = text), factsLine)) });
@@ -222,7 +227,7 @@ describe("probeHost, after the login", () => {
   });
 });
 
-describe("probeHost, slow answers", () => {
+describe("probeFleet, slow answers", () => {
   const DEADLINE = 1_500;
   /** Sends empty lines on stderr, as the script does, until it is done. */
   const slowly =
@@ -238,7 +243,7 @@ describe("probeHost, slow answers", () => {
   const look = async (run: ServerOptions["run"], longest: number) => {
     const server = await serve("127.1.5.1", { run });
     const connection = sshTo("127.1.5.1", server.port);
-    return timeless(await probeHost(target("gpu-1", connection), { deadline: DEADLINE, longest }));
+    return timeless(await probe(connection, DEADLINE, longest));
   };
 
   it("may exceed the deadline while the host sends data", async () => {
@@ -259,7 +264,7 @@ describe("probeHost, slow answers", () => {
   });
 });
 
-describe("probeHost, stalled connections", () => {
+describe("probeFleet, stalled connections", () => {
   const sshFor = async (options: Partial<ServerOptions>) => {
     const server = await serve("127.1.1.1", options);
     return { port: server.port, open: server.open };
@@ -349,7 +354,7 @@ describe("probeHost, stalled connections", () => {
   });
 });
 
-describe("probeHost, unreachable hosts", () => {
+describe("probeFleet, unreachable hosts", () => {
   it("reports a refused connection", async () => {
     const gone = await startRaw("127.1.2.1", () => undefined);
     await gone.close();
@@ -394,7 +399,7 @@ describe("probeHost, unreachable hosts", () => {
   });
 });
 
-describe("probeHost, keys", () => {
+describe("probeFleet, keys", () => {
   it("does not connect to a host without a pinned key", async () => {
     const server = await keep(startRaw("127.1.3.1", () => undefined));
     expect(await probe(sshTo("127.1.3.1", server.port, null))).toEqual({
