@@ -43,7 +43,7 @@ export function wayBackAdvice(
   const rule = inlineJson({ src: [...peers.keys()], dst: [...peers.keys()], ip });
   const hasTests = markedFleetPolicy(text, LIVE, plan.fleetId).tests.length > 0;
   const first = hasTests ? "delete its tests that have a p2p-fleet comment, and " : "";
-  const place = base === null ? "its grants" : `the grants of ${base}, and run up`;
+  const place = base === null ? "its grants" : `its grants, and to those of ${base}`;
   return `${LIVE} still shuts out the machines that your own scripts join with a tag. Keep it so while a container has our daemon. To open SSH and the old daemons' ports again, ${first}add this rule to ${place}: ${rule}`;
 }
 

@@ -1,5 +1,7 @@
 /** What `fleet destroy` checks first, what it leaves on purpose, and what it says of that. */
 
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { withoutWaiting } from "../stack";
 import { Project } from "./project";
 
@@ -113,6 +115,29 @@ it("names the tests that an earlier version has left, and does not bring back a 
   const { code, ending } = await project.destroy(["--yes"]);
   expect([code, project.differencesFrom(before)]).toEqual([0, []]);
   expect(ending).not.toContain("p2p-fleet:");
+});
+
+it.each(["before the first attempt", "between two attempts"])(
+  "keeps a policy that the team has restored %s",
+  async (when) => {
+    if (when === "between two attempts")
+      await project.destroy(["--yes"], { up: { failing: /DELETE.*device/ } });
+    project.world.tailnet.policy = before.get("policy") ?? "";
+    const { code, ending } = await project.destroy(["--yes"]);
+    expect([code, project.differencesFrom(before), isEmpty()]).toEqual([0, [], true]);
+    expect(ending).not.toContain("p2p-fleet:");
+  },
+);
+
+it("advises no run for a policy that no run writes any more, and spares the team's own tags", async () => {
+  const base = join(project.world.folder, "policy.hujson");
+  writeFileSync(base, before.get("policy") ?? "");
+  Object.assign(project.prod.settings["tailnet"] as object, { policy: { base } });
+  await project.run("up");
+  const { ending } = await project.destroy(["--yes"]);
+  expect(ending).toContain(`add this rule to its grants, and to those of ${base}: {`);
+  // The team's policy had this tag before the first run.
+  expect(ending).toMatch(/tags that your own rules and scripts do not use: .*tag:vast-nodes/);
 });
 
 it("names what a killed run has made, and no state has", async () => {

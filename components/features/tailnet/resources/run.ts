@@ -19,6 +19,7 @@ import {
   type WantedKey,
 } from "../classKeys";
 import { type PolicyDecision } from "../decidePolicy";
+import { fleetsIn } from "../otherFleets";
 import { whyNoKey } from "../plannedKeys";
 import { NO_TAILNET_STATE, type TailnetState } from "../../../fleet/state/tailnet";
 import { type TailnetSurvey, surveyTailnet } from "../survey";
@@ -109,8 +110,10 @@ export class TailnetRun {
   /** Decides about the policy again if the probe has changed which devices it admits, or if the run completes an uninstall. */
   async updatePolicy(): Promise<void> {
     const isAbsent = this.start.config.state === "absent";
-    // An uninstall on an empty stack must not bring back the entries that the team has deleted since.
-    if (isAbsent && this.context.previous.policy === null) {
+    const hasEntries = fleetsIn(this.survey).some((one) => one.fleetId === this.start.plan.fleetId);
+    const isRestored = "value" in this.survey.policy && !hasEntries;
+    // An uninstall does not bring back entries that the team has deleted, and on an empty stack it writes nothing.
+    if (isAbsent && (isRestored || this.context.previous.policy === null)) {
       this.decision = null;
       return;
     }

@@ -49,7 +49,7 @@ export function uninstallNotices(
 /** No run deletes the fleet's entries, because the team's devices, and its SSH to them, may depend on them by now. */
 function entriesNotice({ fleetId, tagOwners }: OwnedPolicy): Notice {
   const tags = Object.keys(tagOwners).join(", ");
-  const reason = `the fleet's part of ${LIVE} stays, because your machines may depend on it. Once none does, delete the entries whose comment begins with "${markFor(fleetId)}", and the tags ${tags}, in Tailscale's admin console`;
+  const reason = `the fleet's part of ${LIVE} stays, because your machines may depend on it. Once none does, delete the entries whose comment begins with "${markFor(fleetId)}" in Tailscale's admin console, and those of these tags that your own rules and scripts do not use: ${tags}`;
   return { ...stays(reason), isOnlyForDestroy: true };
 }
 
