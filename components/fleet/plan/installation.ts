@@ -1,9 +1,11 @@
 /** Says what a person approves with a host's first installation: its services, firewall and system packages. Pure. */
 
 import { sourcesIn } from "../../../hosts/plan/firewall";
-import { type FleetPlan } from "../../../hosts/plan/types";
+import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
+import { withDaemonPython } from "../../host/names";
 import { shownName } from "../../host/serviceNames";
 import { type PreparePresent, type Release } from "../../host/spec";
+import { runsOn, type Services } from "../settings/features/services";
 import { shownLine } from "./hideSecrets";
 import { type Change } from "./types";
 
@@ -30,13 +32,23 @@ export function installationChanges(
   const services = release ? ["the daemon", ...support] : support;
   return [
     { text: `services under ${manager}: ${services.join(", ") || "none yet"}` },
-    ...(release?.services ?? []).map(({ name, program }) => ({
-      name: `service ${shownName(name)}`,
-      text: shownLine(program.argv.join(" ")),
-    })),
+    ...(release?.services ?? []).map(({ name, program }) => serviceChange(name, program.argv)),
     ...firewallLines(prepare, plan, mayFilter).map((text) => ({ text })),
     ...(prepare.manager === "launchd" ? [] : [{ text: packagesLine(prepare) }]),
   ];
+}
+
+/** Returns what will run on a self-managed node, such as a Mac whose sudo needs a password. A run has no spec for it. */
+export function folderChanges(host: DeployHostPlan, services: Services): Change[] {
+  const ofTeam = Object.entries(services).filter(([, service]) => runsOn(service, host));
+  return [
+    { text: "services of its folder: the daemon, and our support services" },
+    ...ofTeam.map(([name, { command }]) => serviceChange(name, withDaemonPython(command))),
+  ];
+}
+
+function serviceChange(name: string, argv: readonly string[]): Change {
+  return { name: `service ${shownName(name)}`, text: shownLine(argv.join(" ")) };
 }
 
 function firewallLines(prepare: PreparePresent, plan: FleetPlan, mayFilter?: boolean): string[] {

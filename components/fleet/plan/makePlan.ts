@@ -1,7 +1,7 @@
 /** Makes the plan from the results of a preview. Pure. */
 
 import { commitOf } from "../../host/restart";
-import { droppedHosts, withListed } from "../membership/dropped";
+import { droppedHosts, wasDeployed, withListed } from "../membership/dropped";
 import { type NodeEntry } from "../nodes/list";
 import { DROPPED, mergeEntries } from "./entries";
 import { type CommonOutputs, type RunEnd, type RunStart } from "../run/hooks";
@@ -17,6 +17,7 @@ import {
   afterTraining,
   sectionOf,
 } from "./hostChanges";
+import { folderChanges } from "./installation";
 import { unshownInputs } from "./unshownInputs";
 
 /**
@@ -122,11 +123,15 @@ function fingerprintsOf({ fingerprint, fingerprints = [] }: NodeEntry): string[]
   return fingerprint ? [fingerprint, ...fingerprints] : [];
 }
 
-/** Finds the self-managed nodes for which the run saves a new folder. */
-function newFolders({ previous }: RunStart, { hosts }: CommonOutputs): PlanEntry[] {
-  return Object.entries(hosts)
-    .filter(
-      ([name, { folder }]) => folder && folder.digest !== previous.hosts[name]?.folder?.digest,
-    )
-    .map(([name]) => entry("outside", name, "the stack gets a new folder to install there"));
+/** Finds the self-managed nodes for which the run saves a new folder, and says what a first one installs. */
+function newFolders({ config, plan, previous }: RunStart, { hosts }: CommonOutputs): PlanEntry[] {
+  return Object.entries(hosts).flatMap(([name, { folder }]) => {
+    const [host, last] = [plan.hosts.get(name), previous.hosts[name]];
+    if (!folder || folder.digest === last?.folder?.digest) return [];
+    const isFirst = host?.action === "deploy" && !last?.folder && !wasDeployed(last);
+    return [
+      { text: "the stack gets a new folder to install there" },
+      ...(isFirst ? folderChanges(host, config.services) : []),
+    ].map((change): PlanEntry => ({ ...change, section: "outside", hosts: [name] }));
+  });
 }

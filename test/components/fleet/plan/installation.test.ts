@@ -45,6 +45,18 @@ it("names services, ports and packages once for alike hosts, also in the comment
   expect(await screen()).not.toContain("system packages");
 });
 
+it("names the training loop of a self-managed leader, and only with its first folder", async () => {
+  stack.edit("h1", { p2p_managed: false, supervisor: "launchd" });
+  const { terminal, comment } = screensOf(await recapOf(stack, "preview"));
+  for (const text of [terminal, comment])
+    expect(oneLine(text)).toMatch(
+      /h1: the stack gets .* service training-loop: \S+ scripts\/master_/,
+    );
+  await stack.up();
+  stack.settings["env"] = { THREADS: "2" };
+  expect(await screen()).toMatch(/^(?!.*services of its folder).*h1: the stack gets a new folder/);
+});
+
 it("promises no closed port where there will be no rules", async () => {
   stack.settings["firewall"] = { hosts: { h2: "off" } };
   const firewall = {
