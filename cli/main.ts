@@ -48,7 +48,7 @@ const LONG = ["deploy", "destroy", "drain", "install", "pin", "restart", "rollba
 const ADD_HOST =
   "To add a host: write its entry in the inventory, and run fleet trust HOST, then fleet up.";
 const REMOVE_HOST =
-  "To remove a host: run fleet drain HOST --collect, set status: retired in its entry, and run fleet up. Then fleet prune deletes the entry.";
+  "To remove a host: run fleet drain HOST --collect, set status: retired in its entry, and run fleet up. Then fleet prune deletes the entry. If the host is a Mac whose sudo needs a password, first run fleet install HOST --uninstall, and set status: terminated instead.";
 
 /** Users try these words as commands, but hosts come and go by edits of the inventory. */
 const EDITS = new Map(Object.entries({ add: ADD_HOST, remove: REMOVE_HOST, retire: REMOVE_HOST }));

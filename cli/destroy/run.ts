@@ -172,12 +172,15 @@ class Destruction {
 
   /** Returns why the command has to stop, or undefined if every Mac is clean. */
   private async uninstallMacs({ plan, drained }: Work): Promise<string | undefined> {
+    const endDrain = `npx fleet drain ${drained.join(" ")} --end${stackFlagOf(this.options)}`;
+    const toKeep =
+      drained.length > 0 ? `. To let the hosts work again instead:\n  ${endDrain}` : "";
     if (drained.length > 0 && (await this.runFleet("drain", ...drained, "--yes")) !== 0)
-      return `nothing is uninstalled; ${this.again()} waits again. To keep the fleet instead:\n  npx fleet drain ${drained.join(" ")} --end${stackFlagOf(this.options)}`;
+      return `nothing is uninstalled; ${this.again()} waits again${toKeep}`;
     const flags = isSet(END_JOBS) ? ["--end-jobs"] : [];
     for (const name of plan.macs)
       if ((await this.runFleet("install", name, "--uninstall", ...flags)) !== 0)
-        return `${name} is not uninstalled; ${this.again()} tries again`;
+        return `${name} is not uninstalled; ${this.again()} tries again${toKeep}`;
     return undefined;
   }
 

@@ -51,7 +51,7 @@ export function stayingLines(
   { tailnet }: FleetSettings,
   again: string,
 ): string[] {
-  const wayToRemove = `  (to uninstall a skipped host, start it, set status: retired, and run ${again})`;
+  const wayToRemove = `  (if runs get root on a skipped host, you can uninstall it: start it, set status: retired, and run ${again})`;
   return section("This stays", [
     "the machines, with their checkouts, games and models; rented ones still cost money",
     ...untouched.map(({ hosts, why }) => `whatever runs on ${hostList(hosts, Infinity)} (${why})`),

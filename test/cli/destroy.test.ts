@@ -245,6 +245,10 @@ describe("with Macs whose sudo needs a password, of which h1 leads", () => {
     expect([stopped.code, started()]).toEqual([1, ["drain h3 w1 --yes"]]);
     expect(stopped.stdout).toMatch(/w1: uninstalled once the job has ended.*the leader stays/);
     expect(stopped.stderr).toContain("npx fleet drain h3 w1 --end");
+    run.mockResolvedValueOnce(0).mockResolvedValueOnce(1);
+    expect((await destroy("--yes", "--wait-for-jobs")).stderr).toMatch(
+      /h2 is not uninstalled.*npx fleet drain h3 w1 --end/s,
+    );
     expectUnchanged();
     meanwhile = () => void (trainer = undefined);
     run.mockClear().mockResolvedValueOnce(0).mockResolvedValueOnce(0).mockResolvedValueOnce(0);
