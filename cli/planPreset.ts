@@ -7,7 +7,7 @@ import { escapeControls } from "../hosts/finding";
 import { maskLogins } from "../hosts/logins";
 import { renderList } from "./table";
 
-/** Returns the key `ringrift`, or none without the setting, so that the plan of such a stack keeps its format. */
+/** Returns the key `ringrift` of the plan's JSON. Without the setting it is left out, so that the format stays. */
 export function presetJson({ ringrift, presetOrigins = [] }: FleetSettings): object {
   if (ringrift === null) return {};
   const values = presetOrigins.map(({ path, value, from }) => {
@@ -19,16 +19,16 @@ export function presetJson({ ringrift, presetOrigins = [] }: FleetSettings): obj
 export function renderPreset(settings: FleetSettings, width: number): string {
   const { ringrift, presetOrigins = [] } = settings;
   if (ringrift === null) return "";
-  const entries = [...new Set(presetOrigins.map(entryOf))];
-  const lines = entries.flatMap((entry) => [
-    escapeControls(`p2p:${entry}`),
+  const headings = [...new Set(presetOrigins.map(headingOf))];
+  const lines = headings.flatMap((heading) => [
+    escapeControls(`p2p:${heading}`),
     ...(["ringrift", "own"] as const).flatMap((from) => {
       const values = presetOrigins.filter(
-        (value) => value.from === from && entryOf(value) === entry,
+        (value) => value.from === from && headingOf(value) === heading,
       );
       return values.length === 0
         ? []
-        : renderList(`  ${from}`.padEnd(13), values.map(wordOf), width);
+        : renderList(`  ${from}`.padEnd(13), values.map(asKeyValue), width);
     }),
   ]);
   return [
@@ -42,14 +42,14 @@ export function renderPreset(settings: FleetSettings, width: number): string {
   ].join("\n");
 }
 
-/** A service and a rule each get a heading. Variables and removed entries are listed under their setting. */
-const depthOf = ({ path }: PresetValue): number => (path.length > 2 ? 2 : 1);
-const entryOf = (value: PresetValue): string => value.path.slice(0, depthOf(value)).join(".");
+/** Returns how many keys of a value's path form its heading: two for `copies.games.into`, one for `env.NAME`. */
+const headingLength = ({ path }: PresetValue): number => (path.length > 2 ? 2 : 1);
+const headingOf = (one: PresetValue): string => one.path.slice(0, headingLength(one)).join(".");
 
-function wordOf(value: PresetValue): string {
+function asKeyValue(value: PresetValue): string {
   const text = [masked(value.value)].flat().map(String).join(",");
   const shown = /^\S+$/.test(text) ? text : JSON.stringify(text);
-  return escapeControls(`${value.path.slice(depthOf(value)).join(".")}=${shown}`);
+  return escapeControls(`${value.path.slice(headingLength(value)).join(".")}=${shown}`);
 }
 
 function masked(value: unknown): unknown {

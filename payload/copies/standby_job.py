@@ -62,12 +62,13 @@ class GamesJob(StoreJob):
         return super().check_listing(listing)
 
     def run(self, deadline: float) -> bool:
-        began, last_listed_at = time.time(), self.checked_at
+        began, previous_listing_at = time.time(), self.checked_at
         try:
             return super().run(deadline)
         finally:
             # Files that have arrived are confirmed, even if the source has become busy since.
-            if self.checked_at != last_listed_at and not self.is_cancelled:
+            has_new_listing = self.checked_at != previous_listing_at
+            if has_new_listing and not self.is_cancelled:
                 self._confirm(self.store(), began)
 
     def _confirm(self, store: Store, began: float) -> None:
@@ -148,21 +149,22 @@ class StandbyJob(StoreJob):
 
     def run_locked(self, store: Store, deadline: float = float("inf")) -> bool:
         """Syncs once, under the caller's lock. Returns False if the next sync is due at once."""
-        began, old_failures, last_listed_at = time.time(), dict(self.failures), self.checked_at
+        began, old_failures, previous_listing_at = time.time(), dict(self.failures), self.checked_at
         store.recount()
         pending = self.compare()
-        is_in_time, checked = True, None
-        if self.checked_at != last_listed_at:  # The leader has sent a usable file listing.
+        on_time, checked_dbs = True, None
+        # compare() advances `checked_at` only if the leader has sent a usable file listing.
+        if self.checked_at != previous_listing_at:
             if self.listing.is_accepted:
                 store.update({"isAccepting": True})
             self.copy_all([one for one in pending if self._small_dbs.matches(one.path)])
             if self._is_superseded():
                 return True
-            checked = self._publish(store)
+            checked_dbs = self._publish(store)
             self.clear_lag()
-        if checked is not None:
+        if checked_dbs is not None:
             with self._refreshing_databases(store, began) as has_refreshed:
-                is_in_time = self._copy_large_files(pending, deadline)
+                on_time = self._copy_large_files(pending, deadline)
             if has_refreshed.is_set():
                 # Newer databases were confirmed meanwhile, so only the large files are recorded.
                 self._confirm_large_files(store, began)
@@ -175,11 +177,11 @@ class StandbyJob(StoreJob):
             return True
         error = self.failures[min(self.failures)].error if self.failures else None
         # The very first sync is not confirmed while some of its files are still pending.
-        if checked is not None and self._can_confirm() and (is_in_time or store.age() is not None):
-            self._confirm(store, checked, began, error)
+        if checked_dbs is not None and self._can_confirm() and (on_time or store.age() is not None):
+            self._confirm(store, checked_dbs, began, error)
         elif error:
             store.update({"error": error})
-        return is_in_time
+        return on_time
 
     @contextlib.contextmanager
     def _refreshing_databases(self, store: Store, began: float) -> Iterator[threading.Event]:
@@ -240,6 +242,8 @@ class StandbyJob(StoreJob):
         manifest.retain_dropped(self._permanent, self.listing.entries)
         self.record_coverage(manifest, self._categories, began)
         manifest.has_inherited = any(map(self._permanent.matches, self.listing.inherited))
+        # The replica is as old as its oldest part. `paced` has the time of the last copy of each
+        # changed database that was skipped this time, because it is too large to copy so often.
         at = min([began, *self.paced.values()])
         source, term = self.source.name, self.position.term
         manifest.source, manifest.term, manifest.confirmed_at = source, term, at

@@ -1,4 +1,4 @@
-/** `p2p:busyWorkers`: a worker that a job defers is drained, and switches by itself when the job has ended. */
+/** Implements `p2p:busyWorkers`: a busy worker is drained, and switches to the new release once its job has ended. */
 
 import * as pulumi from "@pulumi/pulumi";
 import { isDeployed } from "../../fleet/deploys/runDeploy";
@@ -33,7 +33,7 @@ import { whyDistrusted } from "./trust";
 
 const STAGE_MILLISECONDS = 60_000;
 
-/** It also runs with `defer`, to cancel what earlier runs have left. */
+/** The feature also runs with `p2p:busyWorkers: defer`, to cancel the switches and drains of earlier runs. */
 export const busyFeature: Feature = (start, checks = []) =>
   Promise.resolve(new BusyRun(start, checks));
 busyFeature.needs = [releaseChecksFeature];
@@ -84,10 +84,10 @@ class BusyRun implements FeatureRun {
     await Promise.all(
       this.tasks.map(async (task) => {
         const result = end.results.get(task.name);
-        // No limit keeps a switch to code that has proved bad.
+        // Hosts outside the limit are skipped, unless their pending switch leads to code that has proved bad.
         if (!result || !(this.includes(task) || (end.watch?.finding && hasSameSwitch(task))))
           return;
-        // A failed request is made up for now, unless an activation has replaced what was pending.
+        // A request that failed before the rollout is settled below, unless a restart has replaced the pending switch.
         const isUnsettled = this.failures.delete(task.name);
         if ((isActivated(result) || isPlanned(result)) && !(isUnsettled && task.keepsRunning))
           return;
@@ -100,7 +100,7 @@ class BusyRun implements FeatureRun {
     this.said = this.noticesAfter(end, distrust);
   }
 
-  /** After a rollback during the run, whatever a host waits for is the rollback's, and stays. */
+  /** Ends only this run's drains, after a rollback during the run. Pending switches are then the rollback's, and stay. */
   private async endOwnDrains({ results }: RunEnd): Promise<void> {
     const drained = this.tasks.filter(
       (task) =>
@@ -116,7 +116,7 @@ class BusyRun implements FeatureRun {
     return isHeld || (this.rules.isOn && hasDeferred);
   }
 
-  /** Tells a voter that has never left withdrawn code that a run has asked for it again, which no restart does. */
+  /** Records the deploy on a voter whose withdrawn code is wanted again. It needs no restart, so nothing else would. */
   private async endWithdrawal(task: Task, end: RunEnd): Promise<void> {
     const { deploy, earlier } = end.wish ?? {};
     const isAskedAgain = task.activate.decision.kind === "in-order" && !end.trials?.rejection();

@@ -1,4 +1,4 @@
-/** Makes a yes hold only for the inputs that its plan was made from. Drift on a host is no input, but a rollback is. */
+/** Refuses an approved update if its inputs have changed since the preview. A rollback counts, but other drift does not. */
 
 import { resolve } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
@@ -96,7 +96,7 @@ async function shownBy(start: RunStart): Promise<Shown> {
   };
 }
 
-/** `pulumi up` reads the settings once, before its preview, so only the file shows an edit during its question. */
+/** Returns digests of the stack file's settings, since `pulumi up` misses an edit made while it asks for approval. */
 function stackFileOfUp(): Inputs | undefined {
   const [verb, ...words] = JSON.parse(process.env[ARGUMENTS_VARIABLE] || "[]") as string[];
   if (verb !== "up") return undefined;

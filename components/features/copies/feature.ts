@@ -1,4 +1,4 @@
-/** Files that keep themselves current, and the standby's copy: receivers pull them through the transfers. */
+/** Sets up `p2p:copies` and the standby's replica. Each receiver pulls its files through the transfers. */
 
 import { type Notice } from "../../fleet/report/notice";
 import { type Feature, type FeatureRun, type RunEnd } from "../../fleet/run/hooks";
@@ -28,7 +28,7 @@ export const copiesFeature: Feature = (start): Promise<FeatureRun> => {
   const standby = config.standby ? standbyRules(config.standby, former) : undefined;
   return Promise.resolve({
     staged: new Map([[sha256(copierProgram()), copierProgram()]]),
-    // The placeholder of self-provisioned machines is not in the plan, and a guest may use no transfers.
+    // A host outside the plan is the guests' placeholder host. It gets no copier, because guests may use no transfers.
     part: (host) =>
       plan.hosts.has(host.name) ? copiesPart(host, config.copies, standby) : undefined,
     register: (tasks) => {

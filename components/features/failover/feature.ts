@@ -77,13 +77,13 @@ function withCutOff(tasks: readonly Task[], { shardPlan }: RunStart): readonly T
   );
 }
 
-/** The run may have taken minutes, so a promotion needs the voters' word once more. */
+/** Decides whether the standby takes over. The run may have taken minutes, so a yes is checked with a new probe. */
 async function decide(
   start: RunStart,
   end: RunEnd,
   afterSeconds: number,
 ): Promise<FailoverDecision> {
-  const by = (facts: (host: string) => Facts | undefined): FailoverDecision =>
+  const decideFrom = (facts: (host: string) => Facts | undefined): FailoverDecision =>
     decideFailover({
       plan: start.plan,
       standby: start.config.standby?.host,
@@ -91,14 +91,14 @@ async function decide(
       facts,
       treatment: (host) => treatmentOf(host, end),
     });
-  const first = by((host) => end.tasks.get(host)?.facts);
+  const first = decideFrom((host) => end.tasks.get(host)?.facts);
   if (first.kind !== "promote" || pulumi.runtime.isDryRun()) return first;
   const { probeParallel: parallel, probeSeconds } = start.config;
   const targets = [...end.tasks.values()]
     .filter(({ name, isVoter, facts }) => facts && (isVoter || name === first.from))
     .flatMap(({ target }) => (target ? withoutGpuCheck(target) : []));
   const probes = await start.connector.probe(targets, { parallel, longest: probeSeconds * 1000 });
-  return by((host) => factsOf(probes.get(host)));
+  return decideFrom((host) => factsOf(probes.get(host)));
 }
 
 function treatmentOf(host: string, { tasks, results }: RunEnd): Treatment {
@@ -106,7 +106,7 @@ function treatmentOf(host: string, { tasks, results }: RunEnd): Treatment {
   if (!task?.facts || !result || task.activate.decision.kind === "in-order") return "none";
   // A command that changes only files says nothing about the daemon.
   if (task.keepsRunning) return "none";
-  // Also if one of the team's services has failed there.
+  // The daemon counts as started even if one of the team's services has failed there.
   if (isActivated(result)) return "started";
   return result.activateDecision.kind === "waiting" && !task.isGivenUp ? "waiting" : "failed";
 }

@@ -1,4 +1,4 @@
-/** Names the known faults of the team's code, and gives the loop its evaluations where the code allows that. */
+/** Reports known bugs in the team's code, and turns on the training loop's evaluations unless such a bug forbids it. */
 
 import * as pulumi from "@pulumi/pulumi";
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
@@ -76,7 +76,7 @@ export const faultsFeature: Feature = (start): Promise<FeatureRun> => {
         ...evaluationNotices(state),
       ];
     },
-    // Also an empty list: an output that only the update has would violate a saved plan.
+    // Even an empty list is written, because an output that only the update has would violate a saved plan.
     outputs: () => Promise.resolve({ codeFaults: faultyCode(checkouts) }),
   });
 };

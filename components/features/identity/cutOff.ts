@@ -1,4 +1,4 @@
-/** Who loses the fleet when a run stops accepting the fleet's secret, or a root. Pure. */
+/** Finds the nodes that are locked out when a run makes certificates required, or drops a root certificate. Pure. */
 
 import { hostList } from "../../shared/hostList";
 import { type NodeEntries, isReady, type SeenForwarders } from "./members";
@@ -16,24 +16,26 @@ export interface IdentityChange {
 
 const SHOWN = 20;
 
-/** @returns sorted names; they include nodes from outside the inventory */
+/** Returns the sorted names of the nodes that the change locks out, including nodes outside the inventory. */
 export function cutOffNodes(change: IdentityChange): string[] {
   const { last, next, running, supplied, seen } = change;
   const dropsRoot = last?.roots.some((root) => !next.roots.includes(root)) === true;
   if (next.mode !== "required" || (last?.mode === "required" && !dropsRoot)) return [];
   const isAccepted = (name: string): boolean => {
     const identity = seen.get(name)?.paths?.identity;
-    // It has this very certificate and still cannot use it, for example with a Python without TLS 1.3.
+    // It got a certificate in an earlier run and still cannot use it, for example because its Python lacks TLS 1.3.
     const isUnable = identity?.ready === false && last?.nodes[name] !== undefined;
     if (supplied.has(name)) return !isUnable;
-    if (isReady(seen.get(name)) === undefined)
-      return !dropsRoot && last?.nodes[name]?.tlsOnly === true;
+    const forwarderIsSilent = isReady(seen.get(name)) === undefined;
+    if (forwarderIsSilent) return !dropsRoot && last?.nodes[name]?.tlsOnly === true;
     return identity?.ready === true && isListed(next.nodes, name, identity.fingerprint);
   };
-  const strangers = [...seen.values()]
+  const unprobedWithoutTls = [...seen.values()]
     .flatMap((facts) => facts?.paths?.identity?.plain ?? [])
     .filter((name) => !seen.has(name));
-  return [...new Set([...running.filter((name) => !isAccepted(name)), ...strangers])].sort();
+  return [
+    ...new Set([...running.filter((name) => !isAccepted(name)), ...unprobedWithoutTls]),
+  ].sort();
 }
 
 function isListed(nodes: NodeEntries, name: string, fingerprint: string | null): boolean {

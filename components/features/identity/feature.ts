@@ -1,4 +1,4 @@
-/** A certificate and a role for every node. The paths feature brings them to the hosts. */
+/** Gives every node a certificate and a role. The paths feature installs them on the hosts. */
 
 import { isGone } from "../../../hosts/plan/action";
 import { type Feature, type FeatureRun, type RunStart } from "../../fleet/run/hooks";
@@ -9,10 +9,7 @@ import { openAuthorities } from "./resources/authorities";
 import { FleetIdentity } from "./resources/fleetIdentity";
 import { warn } from "../../fleet/plan/resources/previewLog";
 
-/**
- * @param runs the features before the caller
- * @returns undefined with `p2p:identity: off`
- */
+/** Finds this feature's run in another feature's argument `before`. It is undefined with `p2p:identity: off`. */
 export function identityOf(runs: readonly FeatureRun[]): FleetIdentity | undefined {
   return runs.find((run) => run instanceof FleetIdentity);
 }
@@ -31,8 +28,8 @@ export const identityFeature: Feature = async (start, before = []) => {
 identityFeature.needs = [membershipFeature];
 
 /**
- * Runs the feature with identities off. The list of nodes then has only deployed hosts, so a run on some hosts cannot
- * keep another one in it.
+ * Runs the feature with identities off. It holds a partial run that would cut off a host which it leaves out: one that
+ * turns identities off, or drops that host from the forwarders' list, which then has only deployed hosts.
  */
 function withoutIdentity({ config, plan, previous, partial }: RunStart): FeatureRun {
   if (!partial.isPartial || config.state === "absent") return {};

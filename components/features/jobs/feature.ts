@@ -1,4 +1,4 @@
-/** `p2p:secretEnv`: secret variables for the daemons and their jobs. Addresses with a login count as such. */
+/** Gives daemons and their jobs the variables of `p2p:secretEnv`. A variable whose URL has a login is secret too. */
 
 import { hasLogin } from "../../../hosts/logins";
 import { ConfigError } from "../../fleet/resources/config";
@@ -16,7 +16,7 @@ export const jobsFeature: Feature = async ({ config, plan }) => {
   if (mistakes.length > 0) throw new ConfigError(mistakes.join("\n"));
   for (const line of warnings) warn(line);
   return {
-    // The placeholder of self-provisioned machines is not in the plan, so their start bundles get no secrets.
+    // A host outside the plan is the guests' placeholder host, whose start bundle must contain none of these secrets.
     part: ({ name, connection, environment }) => {
       if (!plan.hosts.has(name)) return undefined;
       const addresses = Object.entries(environment).filter(([, value]) => hasLogin(value));

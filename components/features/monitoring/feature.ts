@@ -1,4 +1,4 @@
-/** The exporter on every host, and Prometheus with Alertmanager on two of them. */
+/** Installs the exporter on every host, and Prometheus with Alertmanager on two of them. */
 
 import * as pulumi from "@pulumi/pulumi";
 import { hasLogin, splitLogins } from "../../../hosts/logins";
@@ -126,7 +126,7 @@ function exporterVariables(
   };
 }
 
-/** Adds Alertmanager's configuration if it has a secret: as a plain file, every user of a monitor could read it. */
+/** Makes Alertmanager's configuration a secret file if it has a secret, since every user could read a plain file. */
 async function withSecretConfig(
   options: Pick<MonitorOptions, "settings" | "paired" | "secrets">,
   isEncrypted: boolean,

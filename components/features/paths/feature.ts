@@ -1,4 +1,4 @@
-/** Path forwarders on every host, and node numbers. */
+/** Installs a path forwarder on every host, and remembers the numbers of nodes that have left. */
 
 import { rememberLeft } from "../../fleet/nodes/numbers";
 import { type Feature } from "../../fleet/run/hooks";
@@ -30,7 +30,7 @@ export const pathsFeature: Feature = async (start, before = []) => {
           ? partial.holdAll("the former p2p:fleetSecret is dropped", tasks)
           : tasks,
       ),
-    // Also without forwarders, so that numbers are not reused once they are turned on.
+    // This is recorded even without forwarders, so that no number is reused once they are turned on.
     outputs: () => Promise.resolve({ leftNumbers: rememberLeft(plan, previous, now) }),
   };
 };

@@ -1,4 +1,4 @@
-/** Relays that are brokers: servers on relay-capable hosts, or the user's own, and how nodes log in there. */
+/** Sets up a message broker as the relay, on the fleet's relay hosts or the user's own server, with the nodes' logins. */
 
 import { createHmac } from "node:crypto";
 import * as pulumi from "@pulumi/pulumi";
@@ -78,7 +78,7 @@ async function brokersOnRelays(
       mirror: config.mirror,
       aptMirror: config.aptMirror,
       users: nodes.map((node) => userAt(host.name, node)),
-      // Only with identities: an existing Redis server would restart for it.
+      // Without identities there is no admin password, because adding one would restart an existing Redis server.
       adminPassword: generations ? passwordAt(secret, host.name, "p2p:admin") : undefined,
       certificate: tls.certificate + tls.key,
       keyed: (text) => keyed(secret, text),
@@ -106,14 +106,14 @@ async function brokersOnRelays(
   };
 }
 
-/** @throws RelayError where a node needs one, and there is none to which it could connect */
+/** Returns the hosts that run a broker. Throws a RelayError if a node needs one and no relay has a public address. */
 function relaysOf(plan: FleetPlan, deployed: readonly DeployHostPlan[]): DeployHostPlan[] {
   const used = new Set(deployed.flatMap(({ mailboxes }) => mailboxes));
-  const lonely = deployed.filter(
+  const withoutMailbox = deployed.filter(
     ({ relay, transport, mailboxes }) =>
       (relay || transport.kind === "relay") && mailboxes.length === 0,
   );
-  if (lonely.length > 0 && plan.relays.length > 0 && used.size === 0)
+  if (withoutMailbox.length > 0 && plan.relays.length > 0 && used.size === 0)
     throw new RelayError(
       `p2p:relay: no relay has a public address of its own, which a broker needs: ${plan.relays.join(", ")}; set p2p:relay.kind to own`,
     );

@@ -50,11 +50,11 @@ export const releaseChecksFeature: Feature = (start) => {
   });
 };
 
-/** A preview has only forecast its canary's result. */
+/** Returns the verdicts on code after the run. A preview keeps the old ones, because no canary has really run. */
 const verdictsAfter = ({ trials }: RunEnd) =>
   pulumi.runtime.isDryRun() ? trials?.atStart : trials?.state;
 
-/** A daemon that does not run is no matter of a check that could be skipped, and the host's error says enough. */
+/** Reports rejected code if it failed a skippable check. If it did not even run, the host's error says enough. */
 function rejections(end: RunEnd): Notice[] {
   const rejection = end.trials?.rejection(verdictsAfter(end)?.code);
   const isSkippable = rejection?.checks?.some((one) => !UNSKIPPABLE.includes(one));
@@ -88,7 +88,7 @@ async function check(start: RunStart, end: RunEnd): Promise<Notice[]> {
   ];
 }
 
-/** Takes the last look, before any worker is left a switch, and reports what any look has found. */
+/** Probes once more before busy workers may switch by themselves, and reports a rollback or second leader in this run. */
 async function lateNotices({ watch, tasks, wish }: RunEnd): Promise<Notice[]> {
   if ([...tasks.values()].some(restarts)) await watch?.look({ isLast: true });
   if (watch?.rolledBackOn) return rolledBackNotices(watch.rolledBackOn, pulumi.getStack());

@@ -1,4 +1,4 @@
-/** Rented machines that join by themselves: the bundles that voters serve them, and a message about each new node. */
+/** Lets rented machines join by themselves: makes the bundles that voters serve them, and reports each new node. */
 
 import * as pulumi from "@pulumi/pulumi";
 import { type Feature } from "../../fleet/run/hooks";

@@ -1,4 +1,4 @@
-/** `p2p:repair`: an ordinary `up` records what it confirms, and a run of `fleet repair` may restore only that. */
+/** Implements `p2p:repair`: an ordinary `up` records the state that a person confirmed, and a pass restores only that. */
 
 import { writeFileSync } from "node:fs";
 import * as pulumi from "@pulumi/pulumi";
@@ -40,7 +40,7 @@ import { guardTasks, type GuardRules } from "./resources/guard";
 import { inputsOf, stackFileDigest } from "./resources/inputs";
 import { afterPass, afterUp } from "./resources/memory";
 
-/** Among the first features: a pass that may not run ends before any resource is registered, or any API is asked. */
+/** Decides whether a pass may run. It is listed early, so a refusal comes before any resource or API call. */
 export const repairFeature: Feature = async (start) => {
   const { config, plan, now } = start;
   const state = repairStateIn(config.scope.lastOutputs);
@@ -56,7 +56,7 @@ export const repairFeature: Feature = async (start) => {
   return new Pass({ state, maxPerDay, now, leader: plan.coordinator }, confirmed, start.shardPlan);
 };
 
-/** Near the end of the features: guards the work that they have added, and sees their resources and outputs. */
+/** Holds the tasks that a pass must not do, and reports its result. It is listed late, to see other features' work. */
 export const repairEndFeature: Feature = (start, before = [], all = []) => {
   const pass = before.find((run) => run instanceof Pass);
   return Promise.resolve(
@@ -78,8 +78,8 @@ class Pass implements FeatureRun {
   ) {}
 
   /**
-   * Pauses the pass for a rollback that has left no note, because it ran with settings that lack `p2p:repair`. One
-   * voter shows such a rollback. If none answers, more than half of the hosts have to.
+   * Pauses the pass for a rollback that has left no note, because it ran with settings that lack `p2p:repair`. It is
+   * enough that one voter reports such a rollback. If no voter answers, more than half of the hosts have to report it.
    */
   publish(seen: ReadonlyMap<string, Facts | undefined>): Promise<void> {
     const voters = voterFactsOf(this.plan, seen);
@@ -113,7 +113,7 @@ async function endPass(
   features: readonly FeatureRun[],
 ): Promise<{ readonly repair: RepairState }> {
   const kept = await pendingDeletions(config.scope);
-  // The only way to keep the engine from deleting.
+  // A pass must not delete these resources, and only a failed run keeps the engine from doing so.
   if (kept.length > 0 && !pulumi.runtime.isDryRun()) failRun();
   const [from, to] = [previous.leader?.node, leader?.node];
   const movedLeader = from && to && from !== to ? { from, to } : null;
@@ -122,11 +122,11 @@ async function endPass(
   const renewals = notices.flatMap(({ reason, isRenewal }) => (isRenewal ? [reason] : []));
   const news = notices.flatMap(({ reason, isNews }) => (isNews ? [reason] : []));
   const hasFailed = hasRunFailed();
-  tell({ outcome: "finished", hasFailed, hasWork, kept, renewals, news, movedLeader });
+  writePassResult({ outcome: "finished", hasFailed, hasWork, kept, renewals, news, movedLeader });
   return { repair: afterPass(repairStateIn(config.scope.lastOutputs), end, now) };
 }
 
-/** The outputs of a preview, or of an `up` that is interrupted, are not saved, so those confirm nothing. */
+/** Records in the outputs what an ordinary `up` confirms. A preview or an interrupted `up` saves no outputs. */
 function confirming(start: RunStart, inputs: Inputs): FeatureRun {
   const { config, now } = start;
   const stackFile = stackFileDigest();
@@ -152,11 +152,11 @@ function notesOf({ shardPlan, config, connector }: RunStart): Promise<Notes | un
   return readNotes(keepersOf(shardPlan, config.monitoring?.hosts), connector);
 }
 
-function tell(result: PassResult): void {
+function writePassResult(result: PassResult): void {
   writeFileSync(process.env[REPAIR_VARIABLE] ?? "", JSON.stringify(result), { mode: 0o600 });
 }
 
 function refuse(refusal: PassRefusal): never {
-  tell(refusal);
+  writePassResult(refusal);
   throw new pulumi.RunError(`fleet repair has changed nothing: ${refusal.why}`);
 }

@@ -1,4 +1,4 @@
-/** Nodes that are installed from a folder: by their team, while other nodes report their state, or by a run. */
+/** Makes the installation folders of Macs and self-managed nodes, and judges the latter by what other nodes report. */
 
 import * as pulumi from "@pulumi/pulumi";
 import { hasFolder, hostsWithFolder } from "../../../hosts/plan/selfManaged";

@@ -13,7 +13,7 @@ export const servicesFeature: Feature = ({ config, plan, shardPlan }): Promise<F
   let notes: readonly string[] = [];
   let troubles: readonly Notice[] = [];
   return Promise.resolve({
-    // The placeholder of self-provisioned machines is not in the plan: they have no secrets before their adoption.
+    // A host outside the plan is the guests' placeholder host. It gets no services, as guests lack their secrets.
     part: (host) =>
       plan.hosts.has(host.name) ? servicesPart(services, host, config.failover?.fence) : undefined,
     publish: (seen) => {

@@ -36,15 +36,15 @@ export const tunnelsFeature: Feature = async (start, before = []): Promise<Tunne
     openFleetTunnels(config, start, previous.tunnels),
     apiTokenExpiry(start),
   ]);
-  const end = tunnels.access?.expiresAt;
+  const accessEnd = tunnels.access?.expiresAt;
   const expiries: Readonly<Record<string, string>> =
-    end === undefined ? {} : { "the fleet's service token at Cloudflare": end };
-  const next = (config.cloudflare?.access?.generation ?? 0) + 1;
+    accessEnd === undefined ? {} : { "the fleet's service token at Cloudflare": accessEnd };
+  const nextGeneration = (config.cloudflare?.access?.generation ?? 0) + 1;
   const credentials = [
     {
       name: "the fleet's service token",
-      end,
-      remedy: `set p2p:cloudflare.accessGeneration to ${next}`,
+      end: accessEnd,
+      remedy: `set p2p:cloudflare.accessGeneration to ${nextGeneration}`,
     },
     {
       name: "Cloudflare's API token",

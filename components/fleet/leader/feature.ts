@@ -52,7 +52,7 @@ export const leaderFeature: Feature = (start) => {
   const notices: Notice[] = [];
   return Promise.resolve({
     staged: new Map(config.paths ? [[sha256(starterProgram()), starterProgram()]] : []),
-    // The placeholder of self-provisioned machines is not in the plan, and gets no copies.
+    // Only a host that gets copies can be spared a restart in a move. The guests' placeholder host gets none.
     part: (host) =>
       leaderPart(host, assigned, hasCopy, plan.hosts.has(host.name) && isSpared(host, config)),
     register(tasks) {

@@ -36,8 +36,8 @@ export function wasDeployed(host: LastHost | undefined): boolean {
 }
 
 /**
- * Adds to the last run's hosts the nodes that the hosts list, because a state may be new or outdated. What workers list
- * counts only if neither a voter nor the leader has answered: they are less trusted, and miss more runs.
+ * Returns the last run's hosts, plus the nodes in the probed hosts' own node lists, since the state may be new or outdated.
+ * Workers' lists count only if neither a voter nor the leader has answered: they are less trusted, and miss more runs.
  * @param limit only the lists of these hosts count, because the run replaces no other
  */
 export function withListed(

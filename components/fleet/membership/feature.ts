@@ -1,6 +1,4 @@
-/**
- * Guards against dangerous edits of the inventory: hosts that are dropped, renamed or moved, and changes of the voters.
- */
+/** Guards against dangerous edits of the inventory: dropped, renamed or moved hosts, and changes of the voters. */
 
 import * as pulumi from "@pulumi/pulumi";
 import { formerAddressRemarks } from "../../../hosts/addressKeys";
@@ -40,8 +38,9 @@ const CHECKOUT_SHARED = condition({
 });
 
 /**
- * Returns whether this run may take nothing from the running fleet, at a cloud either. That is known from `publish` on.
- * @param runs the features before the caller
+ * Returns whether this run holds all hosts. Other features must then remove nothing that the running fleet uses, such as
+ * a tunnel at Cloudflare or a rule at Tailscale. Call it from the hook `publish` or a later one.
+ * @param runs the caller's argument `before`, which has to include this feature
  */
 export function isChangeHeld(runs: readonly FeatureRun[]): boolean {
   return runs.some((run) => run instanceof Membership && run.holdsAll);
@@ -60,8 +59,8 @@ class Membership implements FeatureRun {
   private seen: Seen = new Map();
   private running: Running | undefined;
   private decision: VoterDecision | undefined;
-  /** The leader's list after the run, if it is not the inventory's. */
-  private remaining: readonly string[] | undefined;
+  /** The voters that the leader still uses after the run. It is set only if their change is held or unfinished. */
+  private votersStillInUse: readonly string[] | undefined;
 
   constructor(private readonly start: RunStart) {}
 
@@ -74,7 +73,7 @@ class Membership implements FeatureRun {
     return this.isHeld || this.start.partial.isHeld;
   }
 
-  /** Decides from the facts alone, because tunnels are published before the tasks are known. */
+  /** Makes a first decision about the voters from the facts alone, since the tunnels need it before `register`. */
   publish(seen: Seen, members: Members = new Map()): Promise<void> {
     const { config, plan, previous } = this.start;
     this.seen = seen;
@@ -103,7 +102,7 @@ class Membership implements FeatureRun {
       isSameList(list, plan.voters.declared) ||
       plan.coordinator === null ||
       (pulumi.runtime.isDryRun() ? isPlanned : hasSwitched)(results.get(plan.coordinator));
-    if (this.isHeld || !isApplied) this.remaining = list;
+    if (this.isHeld || !isApplied) this.votersStillInUse = list;
     return Promise.resolve();
   }
 
@@ -139,7 +138,7 @@ class Membership implements FeatureRun {
       (name) => this.holdsAll || partial.leavesOut(name),
     );
     const kept = Object.entries(previous.hosts).filter(([name]) => dropped.includes(name));
-    const voters = this.remaining ?? this.votersElsewhere();
+    const voters = this.votersStillInUse ?? this.votersElsewhere();
     return Promise.resolve({
       hosts: { ...withDeployed(common.hosts, start, end), ...Object.fromEntries(kept) },
       sshHosts: sshHostsOf(start, Object.keys(common.hosts)),
@@ -165,7 +164,7 @@ class Membership implements FeatureRun {
     );
   }
 
-  /** Returns the voters of the stack that has them, while that has not applied the inventory's. */
+  /** In a sharded fleet, returns the voters that the voters' stack last applied, if they differ from the inventory's. */
   private votersElsewhere(): readonly string[] | undefined {
     const { config, plan } = this.start;
     const voters = config.state === "present" ? config.fromVoters?.numbers.voters : undefined;
@@ -182,7 +181,7 @@ class Membership implements FeatureRun {
   }
 
   private voterNotices(): Notice[] {
-    const { decision, remaining } = this;
+    const { decision, votersStillInUse } = this;
     const elsewhere = this.votersElsewhere();
     if (elsewhere) {
       const stack = this.start.config.fromVoters?.stack ?? "";
@@ -197,11 +196,11 @@ class Membership implements FeatureRun {
       return this.isHeld
         ? [notice(VOTERS_UNSAFE, `${HELD}: ${decision.loss}`), ...decision.advice.map(note)]
         : [note(`allowed by p2p:allowQuorumLoss: ${decision.loss}`)];
-    if (remaining)
+    if (votersStillInUse)
       return [
         notice(
           VOTERS_UNFINISHED,
-          `the change of voters is not finished: the leader has ${remaining.join(", ")}`,
+          `the change of voters is not finished: the leader has ${votersStillInUse.join(", ")}`,
         ),
       ];
     if (!decision || decision.steps.size === 0) return [];

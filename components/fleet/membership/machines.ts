@@ -1,6 +1,4 @@
-/**
- * Finds from the probe's facts the entries that share one machine or one checkout, since a machine is one node. Pure.
- */
+/** Finds inventory entries that share one machine or one checkout, each of which can run only one node. Pure. */
 
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { type Facts } from "../../host/facts";
@@ -31,7 +29,7 @@ export function machineConflicts(entries: readonly ProbedEntry[]): Map<string, C
   );
   return new Map(
     machines.flatMap((members) => {
-      const [keeper] = [...members].sort(byClaim);
+      const [keeper] = [...members].sort(byRightToMachine);
       return members.flatMap((entry) => {
         const conflict = conflictOf(entry, keeper ?? entry);
         return conflict ? [[entry.name, conflict] as const] : [];
@@ -43,10 +41,8 @@ export function machineConflicts(entries: readonly ProbedEntry[]): Map<string, C
 const isInstalled = ({ name, installation }: ProbedEntry): boolean =>
   installation?.nodes.includes(name) === true;
 
-/**
- * Sorts the entries of one machine by their claim to it: one that stays comes first, then the one that is installed.
- */
-function byClaim(a: ProbedEntry, b: ProbedEntry): number {
+/** Sorts a machine's entries so that the first may keep it: one that stays is preferred, then one that is installed. */
+function byRightToMachine(a: ProbedEntry, b: ProbedEntry): number {
   const runs = ({ name, installation }: ProbedEntry) => Number(installation?.nodes[0] === name);
   return (
     Number(a.isLeaving) - Number(b.isLeaving) ||

@@ -32,7 +32,7 @@ export const ownProbes = (
 export const isFirstRun = (hosts: Readonly<Record<string, LastHost>>): boolean =>
   !Object.values(hosts).some(wasDeployed);
 
-/** Returns why a running stack cannot take this ID, or undefined if it has had it all along. */
+/** Returns the error for a changed `p2p:fleetId`, or undefined if the ID is the same as in the last run. */
 export function whyNotThisId(wanted: FleetId, last: FleetId): string | undefined {
   if (wanted === last) return undefined;
   return `p2p:fleetId: this stack runs ${describeFleet(last)}, and another ID would replace all its tags and DNS names. Restore the setting, or make a new stack for ${describeFleet(wanted)}`;

@@ -13,7 +13,7 @@ export interface Departure {
   readonly name: string;
   /** This is undefined if the host was dropped from the inventory. */
   readonly host: HostPlan | undefined;
-  /** What became of its removal; undefined where none is tried. */
+  /** The run's decision about uninstalling it. It is undefined if no uninstall is tried. */
   readonly removal: CommandDecision | undefined;
   /** It is retired, and this run has not found it clean. */
   readonly mayStillRun: boolean;
@@ -34,7 +34,7 @@ export function revocationOf(departure: Departure, rules: RevocationRules): Revo
   if (!isGone(host) || !(rules.hasIdentity || mayStillRun)) return "no";
   if (rules.isHeld || !matchesLimit(name, rules.limit) || rules.votersElsewhere.includes(name))
     return "later";
-  // A host says itself to which fleet it belongs, so that must not delay its revocation.
+  // A host could lie about belonging to another fleet, so that claim must not delay its revocation.
   if (removal?.kind !== "waiting" || removal.code === OTHER_FLEET.code) return "now";
   if (removal.cause === "limited") return "later";
   // With an identity it is out of the fleet anyway, and a compromised host must not be able to delay the rest.

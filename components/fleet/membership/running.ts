@@ -76,7 +76,7 @@ function findLeader(plan: FleetPlan, seen: Seen): string | undefined {
   return unseen ?? (planned !== null && isUp(planned, plan, seen) ? planned : undefined);
 }
 
-/** Returns a daemon's voters by its own word, or else by its node.conf, whose text the probe has only if it differs. */
+/** Returns the voters that a daemon reports, or else those in its node.conf. The probe omits an up-to-date file's text. */
 function listOf(facts: Facts | undefined, plan: FleetPlan): readonly string[] | undefined {
   // A daemon that lists no voters says nothing about them.
   if (facts?.status?.error === null && facts.status.voters.length > 0) return facts.status.voters;

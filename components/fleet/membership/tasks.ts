@@ -50,7 +50,7 @@ export function isInOtherFleet({ activate: { decision }, skipped }: Task): boole
   );
 }
 
-/** Keeps each entry whose machine is another node's from changing it, and from taking that node's facts for its own. */
+/** Holds or skips each entry whose machine belongs to another node, and drops its facts, which are that node's. */
 export function onOwnMachines(tasks: readonly Task[], plan: FleetPlan): Task[] {
   const conflicts = machineConflicts(
     tasks.map(({ name, activate, facts }) => ({
@@ -75,7 +75,7 @@ export function onOwnMachines(tasks: readonly Task[], plan: FleetPlan): Task[] {
 }
 
 /**
- * Takes the work from the hosts that an earlier run has uninstalled: retired ones, and those that no longer answer while
+ * Skips the hosts that an earlier run has uninstalled: retired ones, and those that no longer answer while
  * the whole fleet is removed, because an uninstall can end the only way to log in. Their commands stay registered, so
  * that the run after an uninstall changes no resource.
  */

@@ -1,6 +1,6 @@
 /**
- * Decides which retired hosts runs still log in to. A rented machine is given back after its uninstall, and would then be
- * unreachable in every run. Pure.
+ * Tells which retired hosts are uninstalled already, so that runs stop logging in to them. A rented machine is given
+ * back after its uninstall, and would otherwise be reported as unreachable in every run. Pure.
  */
 
 import { type HostPlan } from "../../../hosts/plan/types";

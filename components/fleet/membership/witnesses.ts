@@ -1,4 +1,4 @@
-/** Chooses the hosts whose word counts about a node that cannot be probed, such as a Mac. Pure. */
+/** Chooses the hosts that are trusted to report on a node that cannot be probed, such as a Mac. Pure. */
 
 import { type Facts } from "../../host/facts";
 import { ownVoters, type StackPlan, voterFactsOf } from "./voterFacts";

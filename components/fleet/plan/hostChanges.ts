@@ -32,31 +32,28 @@ const isNeeded = (step: PlannedCommand<unknown> | undefined): boolean =>
 export const driftOf = (...steps: (PlannedCommand<unknown> | undefined)[]): Drift[] =>
   steps.flatMap((step) => (step?.decision.kind === "needed" ? step.decision.drift : []));
 
-/** Returns the task with only those commands that `up` would run. A host that waits may still get its files. */
+/** Returns the task with only the commands that `up` would run. In a preview, those have the result "not run". */
 export function plannedPart(task: Task, result: TaskResult): Task {
   if (isReplaced(task.facts) && result.activateDecision.kind === "waiting")
     return holdTask(task, result.activateDecision);
-  const keptIf = <T extends PlannedCommand<unknown>>(runs: boolean, step: T): T =>
-    runs || !isNeeded(step)
+  const plannedIf = <T extends PlannedCommand<unknown>>(upWouldRun: boolean, step: T): T =>
+    upWouldRun || !isNeeded(step)
       ? step
       : { ...step, decision: hold(LIMITED, "it is not part of this run") };
   const mayJoin = result.prepare.kind === "not run" || !task.join?.needsPrepare;
   return {
     ...task,
-    prepare: keptIf(result.prepare.kind === "not run", task.prepare),
-    secrets: task.secrets && keptIf(result.secrets.kind === "not run", task.secrets),
-    join: task.join && keptIf(result.join.kind === "not run" && mayJoin, task.join),
-    activate: keptIf(isPlanned(result), task.activate),
+    prepare: plannedIf(result.prepare.kind === "not run", task.prepare),
+    secrets: task.secrets && plannedIf(result.secrets.kind === "not run", task.secrets),
+    join: task.join && plannedIf(result.join.kind === "not run" && mayJoin, task.join),
+    activate: plannedIf(isPlanned(result), task.activate),
   };
 }
 
 export const isRemoved = ({ activate }: Task): boolean =>
   activate.spec.state === "absent" && isNeeded(activate);
 
-/**
- * Returns the host's changes by section.
- * @param task the result of `plannedPart`
- */
+/** Returns a host's changes, sorted into the plan's sections. `task` has to come from `plannedPart`. */
 export function hostChanges(task: Task, facts: Facts): HostChanges {
   const { prepare, secrets, join, activate } = task;
   const jobs = restarts(task) ? endedJobs(facts) : [];
@@ -77,11 +74,11 @@ export function hostChanges(task: Task, facts: Facts): HostChanges {
     restarts: [...summaryIn("restarts"), ...serviceRestarts(task, facts)],
     inPlace: summaryIn("inPlace"),
     values: changedValues(task, facts),
-    outside: login(task, facts),
+    outside: tailnetLogin(task, facts),
   };
 }
 
-/** Returns what a host gets that has no release of ours yet, also if an old daemon is taken over there. */
+/** Lists what a first installation puts on a host. The takeover of an old daemon counts as one. */
 export function firstChanges({ prepare, activate }: Task, facts: Facts, plan: FleetPlan): Change[] {
   if (facts.release.current !== null || prepare.spec.state === "absent") return [];
   const release =
@@ -90,19 +87,19 @@ export function firstChanges({ prepare, activate }: Task, facts: Facts, plan: Fl
   return installationChanges(prepare.spec, release, plan, facts.firewall?.able);
 }
 
-/** Returns the section of what happens to the host's daemon. A takeover stops the old one, so it is a restart. */
+/** Returns the plan's section for the host's summary. A takeover stops the old daemon, so it counts as a restart. */
 export function sectionOf(task: Task): Section {
   if (!restarts(task)) return "inPlace";
   return changeOf(task, true).scope === "first" ? "installs" : "restarts";
 }
 
-function login({ join }: Task, facts: Facts): Change[] {
+function tailnetLogin({ join }: Task, facts: Facts): Change[] {
   if (!join || !isNeeded(join) || !needsKey(join.spec, facts)) return [];
   return [{ text: `joins the tailnet as ${join.spec.tags.join(", ")}` }];
 }
 
 /**
- * Returns the changes of a host whose restart waits for a job. What depends on that wait says so.
+ * Returns the changes of a host whose restart waits for a job. Each change that depends on the job's end says so.
  * @param certain the changes that the host gets in any case
  */
 export function afterTraining(task: Task, facts: Facts, certain: HostChanges): HostChanges {
@@ -121,7 +118,7 @@ export function afterTraining(task: Task, facts: Facts, certain: HostChanges): H
 
 const isDeletion = ({ presence }: Drift): boolean => presence === "unwanted";
 
-/** Each value of these secrets has a file of its own, so removing the former one is part of a change. */
+/** Returns whether a secret's file is deleted only because its new value gets a file with another name. */
 function hasSuccessor({ name = "" }: Drift, { secrets }: Task): boolean {
   return [SECRET_ENV, CLUSTER_TOKEN].some(
     (prefix) =>
@@ -134,7 +131,7 @@ function summaryOf(task: Task): string {
   return summarizeChange(changeOf(task, restarts(task)), "planned");
 }
 
-/** Names each training job. Other jobs are named without their process, so that hosts share the entry. */
+/** Lists the jobs that a restart ends. Only training is described in full, so that other hosts can share one entry. */
 function endedJobs(facts: Facts): Change[] {
   const jobs = interruptedJobs(facts).map((job) => {
     if (job.kind === "training") return describeJobs([job]);

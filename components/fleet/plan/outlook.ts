@@ -30,7 +30,7 @@ export const IN_ORDER: readonly OutcomeKind[] = [
 /** No run logs in to hosts with these outcomes. */
 const NOT_DIALLED: readonly OutcomeKind[] = ["skipped", "awaited", "absent"];
 
-/** A preview's colour is a forecast. Scripts read the line with the colour, so this has a line of its own. */
+/** This heading marks a preview's colour as a forecast. It has its own line, since scripts parse the colour's line. */
 const AFTER_UP = "Expected after up:";
 
 const SHOWN_HOSTS = 6;
@@ -75,7 +75,7 @@ export function awaitsTrust(
   );
 }
 
-/** Renders a preview that knows nothing of any host as one line. What `up` would do without them stands before it. */
+/** Renders a preview in which no host is trusted yet: the changes that need no host, and the command to trust them. */
 function beforeTrust(
   { light, groups }: Recap,
   plan: ChangePlan,

@@ -1,6 +1,6 @@
 /**
- * Two plans can read the same and still write different files or secrets. Their inputs tell them apart; the files
- * themselves cannot, because some contain the time of the run. Pure.
+ * Tells apart two plans that read the same but write different files or secrets, by digests of their inputs. Digests of
+ * the files themselves would not do, because some contain the time of the run. Pure.
  */
 
 import { shortDigest } from "../../host/digest";

@@ -74,17 +74,17 @@ export function convergeFleet(
 async function converge(start: RunStart, all: readonly Feature[]): Promise<CommonOutputs> {
   const features = await Features.begin(all, start);
   const probedFleet = await probeFleetForGoals(start, features);
-  const { tasks, content } = await makeTasks(start, features, probedFleet);
+  const { tasks, codeDigest } = await makeTasks(start, features, probedFleet);
   prepareForLargeRollout(tasks.filter(hasWork).length);
   const evidence = evidenceOf(start, tasks);
   const trials = new Trials(tasks, evidence, {
     stored: start.previous.verdicts,
     ofVoters: start.config.fromVoters?.verdicts,
-    content,
+    content: codeDigest,
     skipChecks: start.config.rollout.skipChecks,
   });
   const options = rolloutOptions(start, probedFleet.goals, tasks);
-  const wish = wishOf(start, tasks, evidence, trials);
+  const wish = deployOfRun(start, tasks, evidence, trials);
   const deployOn = options.runStart === undefined ? undefined : wish.deployOn;
   const watch = watchOf(start, tasks, wish.earlier, trials, options.probe);
   const probe = watch?.probe ?? options.probe;
@@ -106,7 +106,7 @@ function evidenceOf({ plan, shardPlan }: RunStart, tasks: readonly Task[]): Flee
 }
 
 /** Returns the deploy that the run belongs to. */
-function wishOf(
+function deployOfRun(
   { config, previous, now }: RunStart,
   tasks: readonly Task[],
   evidence: FleetEvidence,
@@ -195,7 +195,7 @@ async function makeTasks(
   start: RunStart,
   features: Features,
   probedFleet: ProbedFleet,
-): Promise<{ readonly tasks: readonly Task[]; readonly content?: string }> {
+): Promise<{ readonly tasks: readonly Task[]; readonly codeDigest?: string }> {
   const { config, connector, plan, partial } = start;
   runProgress.begin("planning");
   const decide = (
@@ -209,7 +209,7 @@ async function makeTasks(
     const onePerMachine = onOwnMachines(installed, plan);
     return holdIfFleetWouldSplit(onePerMachine, partial);
   };
-  const { probes, content } = await withWantedCode(probedFleet.probes, start, () =>
+  const { probes, codeDigest } = await withWantedCode(probedFleet.probes, start, () =>
     decide(probedFleet, probedFleet.probes),
   );
   const remake = async (): Promise<readonly Task[]> => {
@@ -226,8 +226,9 @@ async function makeTasks(
   );
   const isPreview = pulumi.runtime.isDryRun();
   const guarded = await guardHeldHosts(registered, connector, { limit: config.limit, isPreview });
-  if (isPreview) return { tasks: guarded, content };
-  return { tasks: await stageAll(guarded, connector, config.commandRunner === "plugin"), content };
+  if (isPreview) return { tasks: guarded, codeDigest };
+  const usesPlugin = config.commandRunner === "plugin";
+  return { tasks: await stageAll(guarded, connector, usesPlugin), codeDigest };
 }
 
 /** Holds all tasks if daemons have to change together, but the run leaves some of them out: they would lose contact. */
@@ -239,13 +240,10 @@ function holdIfFleetWouldSplit(tasks: readonly Task[], partial: PartialRun): rea
   return tasks;
 }
 
-/**
- * Limits the heap if many hosts change, and advises how to save the state less often.
- * @param changing the number of hosts that the run will change
- */
-function prepareForLargeRollout(changing: number): void {
-  if (changing >= MANY_HOSTS) keepHeapSmaller();
-  const advice = adviseOnSaves(changing, pulumi.getOrganization(), process.env);
+/** Limits the heap if many hosts change, and advises how to save the state less often. */
+function prepareForLargeRollout(changingHosts: number): void {
+  if (changingHosts >= MANY_HOSTS) keepHeapSmaller();
+  const advice = adviseOnSaves(changingHosts, pulumi.getOrganization(), process.env);
   if (advice !== undefined) void pulumi.log.info(advice);
 }
 

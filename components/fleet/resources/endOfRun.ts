@@ -35,13 +35,13 @@ export function endOfRun(
     .map((outcome) =>
       start.config.probe ? outcome : unprobedOutcome(outcome, members.has(outcome.host)),
     );
-  const mayStillRun = mayHold(start.plan, start.config, outcomes);
+  const mayStillRun = mayStillRunOn(start.plan, start.config, outcomes);
   return { tasks, results, members, outcomes, mayStillRun };
 }
 
 /**
- * With `p2p:probe: off`, a preview knows nothing of self-managed hosts either. An update counts its hosts as unreachable,
- * so that a job which has deployed nothing does not pass.
+ * Adapts an outcome to `p2p:probe: off`. An update reports unchecked hosts as unreachable, so that a CI job which has
+ * deployed nothing does not pass. A preview reports self-managed hosts as unchecked too.
  */
 function unprobedOutcome(outcome: Outcome, isSelfManaged: boolean): Outcome {
   if (!pulumi.runtime.isDryRun())
@@ -71,14 +71,13 @@ function outcomesOfRun(
 }
 
 /** Returns a test for whether our software may still run on a leaving host, because no probe has found it clean. */
-function mayHold(plan: FleetPlan, { state }: FleetConfig, outcomes: readonly Outcome[]) {
+function mayStillRunOn(plan: FleetPlan, { state }: FleetConfig, outcomes: readonly Outcome[]) {
   const kinds = new Map(outcomes.map(({ host, kind }) => [host, kind]));
   return (node: string): boolean => {
     const host = plan.hosts.get(node);
-    const isLeft =
+    const isLeaving =
       host?.action === "deploy" ? state === "absent" : host?.action === "skip" && host.leaving;
-    return (
-      isLeft === true && !["absent", "planned", "skipped"].includes(kinds.get(node) ?? "skipped")
-    );
+    const countsAsClean = ["absent", "planned", "skipped"].includes(kinds.get(node) ?? "skipped");
+    return isLeaving === true && !countsAsClean;
   };
 }

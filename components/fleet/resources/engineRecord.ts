@@ -1,4 +1,4 @@
-/** Reads outputs, and what the engine has recorded of a command. */
+/** Reads the values of Pulumi outputs, and finds out whether the engine has recorded a command. */
 
 import * as pulumi from "@pulumi/pulumi";
 import { MAX_COMMAND_MS } from "../../host/connector";

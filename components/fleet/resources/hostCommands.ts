@@ -46,7 +46,7 @@ export class HostCommands {
   private previous: Promise<CommandResult> = Promise.resolve(NOT_RUN);
   /** Becomes true when a command ends without a result, as after a lost connection. No later command runs then. */
   private isLost = false;
-  /** Becomes true when `prepare` fails. That is the host's one cause, so later failures are not reported. */
+  /** Becomes true when `prepare` fails. Later failures are only its consequences, so they are not reported. */
   private isUnprepared = false;
 
   constructor(

@@ -30,7 +30,7 @@ async function probe(
     goals.map((goal) => goal.target),
     { parallel: probeParallel, longest: probeSeconds * 1000, onResult },
   );
-  // Claiming a retired entry's machine would only uninstall the other fleet's node.
+  // The override that takes hosts from another fleet skips retired entries: it would only uninstall that fleet's node.
   const claimed = [...probes].filter(
     ([name]) => isSet(CLAIM_HOSTS) && !isGone(plan.hosts.get(name)),
   );

@@ -65,29 +65,30 @@ export async function report(
   runProgress.begin("checks");
   const failedChecks = await checkFleet(start, end);
   const { leader, reason } = await leaderAfter(start, end, noContact);
-  const problems = await networkNotices(start, end, failedChecks, !reason && !noContact);
-  if (reason !== undefined) problems.push(notice(NO_SINGLE_LEADER, reason));
+  const checkNotices = await networkNotices(start, end, failedChecks, !reason && !noContact);
+  if (reason !== undefined) checkNotices.push(notice(NO_SINGLE_LEADER, reason));
   const times = runProgress.end();
   const specs = [...tasks.values()].map(({ prepare, activate }) => ({
     prepare: prepare.spec,
     activate: activate.spec,
   }));
-  const warnings = [
+  const setupNotices = [
     ...(config.probe ? [] : [notice(PROBE_OFF, NOT_CHECKED)]),
     ...start.partial.reasons().map((text) => notice(PARTIAL_RUN, text)),
     ...fatalCommandWarnings(specs).map((text) => notice(FATAL_NAME, text)),
   ];
-  const notices = [...features.notices(), ...storageNotices(tasks.values()), ...warnings];
+  const notices = [...features.notices(), ...storageNotices(tasks.values()), ...setupNotices];
   const alive = config.probe && !noContact ? votersAlive(plan.voters, end) : undefined;
-  const judged = [
+  // All of these count for the run's light. Only `notices` also go into the recap's lists of notes and next steps.
+  const allNotices = [
     ...notices,
     ...retryNotices(end),
     ...repeatNotices(end, outcomes),
     ...(await missingCommitNotices(start, end)),
-    ...problems,
+    ...checkNotices,
   ];
-  const judgement = judgeRun(outcomes, start, judged, alive);
-  const remarks = [
+  const judgement = judgeRun(outcomes, start, allNotices, alive);
+  const notesAndNotices = [
     ...[...tasks.values()].flatMap(standingNotes),
     ...notices.map((one) => ({ ...one, text: one.reason })),
   ];
@@ -103,14 +104,14 @@ export async function report(
     noContact,
     leader,
     failedChecks,
-    badCommit: findBadCommit(trialsOf(end)),
+    badCommit: findBadCommit(commitAttemptsOf(end)),
     overrideLimit: hasOverrides() ? overrideLimit(config.limit) : [],
     selfManaged: [...(end.members?.keys() ?? [])],
     forOperator: notices.flatMap(({ isForOperator, reason }) => (isForOperator ? [reason] : [])),
     notices: notices.flatMap(({ light, reason, command, isOnlyForDestroy }) =>
       light === "green" && !command && !isOnlyForDestroy ? [reason] : [],
     ),
-    shortForms: remarks,
+    shortForms: notesAndNotices,
     next: notices.flatMap(({ reason: text, command }) => (command ? [{ text, command }] : []))[0],
   });
   const commits = hostCommits(end, outcomes, previous.hosts, pulumi.getStack());
@@ -128,17 +129,17 @@ export async function report(
     report: renderMarkdown(recap),
   });
   const planned = pulumi.runtime.isDryRun() && {
-    plan: await endPreview(start, end, outputs, judged),
+    plan: await endPreview(start, end, outputs, allNotices),
   };
   const last = readState(config.scope.lastOutputs, "recap").recap;
-  const standing = findStanding(recap, remarks, last);
+  const standing = findStanding(recap, notesAndNotices, last);
   const whole = { ...recap, ...planned, wanted, commits, standing, ...(hasChanged && { times }) };
   const leftovers = recap.isUninstall ? notices.filter(({ leftover }) => leftover) : undefined;
   writeRecap({ ...whole, ...forDeploy(end, notices, wanted), leftovers }, outputs, config.scope);
   return outputs;
 }
 
-/** Judges the leader. What the first probe found says nothing once the contact is lost. */
+/** Judges the leader. If this machine has no contact with the hosts, its state is unknown, whatever the probe found. */
 async function leaderAfter(
   start: RunStart,
   end: FleetEnd,
@@ -172,7 +173,7 @@ async function endPreview(
   };
 }
 
-function trialsOf({ tasks, results }: RunEnd): CommitAttempt[] {
+function commitAttemptsOf({ tasks, results }: RunEnd): CommitAttempt[] {
   return [...tasks.values()].flatMap(({ name, activate: { spec }, facts }) => {
     if (spec.state === "absent") return [];
     const result = results.get(name)?.activate;
@@ -192,15 +193,15 @@ function judgeRun(
   alive: number | undefined,
 ): Judgement {
   // A held change of voters has a yellow notice of its own.
-  const judged = judge(
+  const byPolicy = judge(
     outcomes.filter(({ code }) => code !== VOTERS_UNSAFE.code),
     policy,
   );
-  const noticed = notices.reduce(worsen, judged);
-  const reason = state === "present" ? whyNoQuorum(plan.voters, alive, noticed.light) : undefined;
-  const judgement = reason === undefined ? noticed : worsen(noticed, notice(NO_QUORUM, reason));
-  if (judged.light === "red") logError(`beyond p2p:policy: ${judged.reasons.join("; ")}`);
-  // Not in a preview. A failure would also keep the engine from deleting removed resources.
+  const overall = notices.reduce(worsen, byPolicy);
+  const reason = state === "present" ? whyNoQuorum(plan.voters, alive, overall.light) : undefined;
+  const judgement = reason === undefined ? overall : worsen(overall, notice(NO_QUORUM, reason));
+  if (byPolicy.light === "red") logError(`beyond p2p:policy: ${byPolicy.reasons.join("; ")}`);
+  // A preview never fails here. Failing an update also keeps the engine from deleting removed resources.
   if (judgement.light === "red" && !pulumi.runtime.isDryRun()) failRun();
   return judgement;
 }

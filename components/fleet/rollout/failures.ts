@@ -1,9 +1,9 @@
-/** Decides whether a host fails alone, or stops the restarts of the others. Pure. */
+/** Decides whether a host's failure stops the restarts of the others. If it does not, the host "fails alone". Pure. */
 
 import { type Verdict } from "../../host/verdict";
 import { type Wave } from "./waves";
 
-/** This many hosts may fail alone although the change may be at fault. The next one stops the run. */
+/** The run goes on after this many failures that are only probably the host's fault. The next one stops it. */
 const TOLERATED = 3;
 
 /** These steps only check the host. If one of them fails first, its daemon has noticed nothing. */
@@ -48,7 +48,7 @@ interface Turn {
 }
 
 export function blameForTurn(verdict: Verdict, turn: Turn): Blame {
-  // Without a leader nobody works, so no worker keeps a dead one from being replaced.
+  // In a failover, a worker's failure must not keep the dead leader from being replaced: nobody works without one.
   const isAlone = turn.hasStarted || turn.getsProvenCode || turn.isFailover;
   return blameFor(verdict, isAlone && !turn.isVoter && turn.wave !== "services");
 }

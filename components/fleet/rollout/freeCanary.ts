@@ -1,8 +1,8 @@
-/** Lets the preview of a deploy that is going to wait for a canary show what the run after that wait will do. */
+/** Lets a preview treat a busy canary as idle, to show what `fleet deploy` will do once it has waited for that host. */
 
 import { type ProbeResult } from "../../host/probe/types";
 
-/** Names the busy host that the preview takes for free. Only `fleet deploy` sets it. */
+/** Names the busy host that the preview treats as idle. Only `fleet deploy` sets it. */
 export const FREE_CANARY_VARIABLE = "FLEET_FREE_CANARY";
 
 export function withFreeCanary(

@@ -1,4 +1,4 @@
-/** Restarts voters in groups that leave a majority plus one answering, and every node a relay (`p2p:voterRestarts`). */
+/** Restarts voters in groups (`p2p:voterRestarts`). A majority plus one stays up, and so does a relay for every node. */
 
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { type VoterCount, type VoterWatch } from "./voterWatch";
@@ -67,7 +67,7 @@ export class RestartGroups {
     return group;
   }
 
-  /** A node's only relay has to restart at some time, so this is true only while another of its relays restarts. */
+  /** Returns whether a node would lose its last relay while another restarts. A node's only relay never has to wait. */
   private takesLastRelay(name: string, group: readonly string[] = []): boolean {
     const { relaySets, isRunning } = this.options;
     const isRestarting = (relay: string) => this.restarting.has(relay) || group.includes(relay);

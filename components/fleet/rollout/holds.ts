@@ -1,4 +1,4 @@
-/** Has the holds that a rollout makes. */
+/** Defines the conditions for which a rollout holds a host back. */
 
 import { condition } from "../conditions/catalogue";
 

@@ -1,4 +1,4 @@
-/** Judges what the hosts show of new code after the canary, from the facts that a run sees anyway. Pure. */
+/** Detects new code that fails after its canary: a follower begins to lead, or the leader refuses all claims. Pure. */
 
 import { type Facts } from "../../host/facts";
 import { follows, leads } from "../leader/leadership";
@@ -52,13 +52,13 @@ export class LateEvidence {
     // A second leader may have deposed the first, so its absence is judged as it was before this sighting.
     const isAway = (name: string) =>
       this.longestAbsence(this.switched.get(name) ?? now, now) >= LEADERLESS_SECONDS;
-    const risen = [...found].filter(([name, facts]) => this.hasRisen(name, facts));
-    const mayBeElected = risen.filter(
+    const newLeaders = [...found].filter(([name, facts]) => this.hasBegunToLead(name, facts));
+    const mayBeElected = newLeaders.filter(
       ([, facts]) => (facts?.health?.uptimeSeconds ?? Infinity) >= LEADERLESS_SECONDS,
     );
     const excused = mayBeElected.filter(([name]) => isAway(name));
     this.noteLeader(found, now);
-    for (const one of risen) {
+    for (const one of newLeaders) {
       if (excused.includes(one) || (!this.isLeaderUp && mayBeElected.includes(one)))
         this.elected.add(one[0]);
       // One probe of the leader may have failed, so a later look judges this host.
@@ -69,7 +69,7 @@ export class LateEvidence {
   }
 
   /** Returns whether a host that followed the leader has the new code, and leads. */
-  private hasRisen(name: string, facts: Facts | undefined): boolean {
+  private hasBegunToLead(name: string, facts: Facts | undefined): boolean {
     if (name === this.leader || !this.switched.has(name) || this.elected.has(name)) return false;
     return follows(name, this.before.get(name)) === this.leader && leads(name, facts);
   }

@@ -16,7 +16,7 @@ import { rollbacksOn } from "./verdictSources";
 /** A look asks the voters and this many of the workers that have switched last. The last look asks more. */
 const WORKERS = 8;
 const WORKERS_AT_END = 64;
-/** It asks this many voters about a rollback, which may miss some. Without voters, it asks as many other hosts. */
+/** A look asks this many voters about a rollback, since that may skip some. Without voters, it asks other hosts. */
 const WITNESSES = 3;
 /** An answer is good for this many seconds. The probes that check the quorum count too. */
 const VALID_SECONDS = 3;
@@ -75,7 +75,7 @@ export class ReleaseWatch {
     if (!finding && this.finding) this.trials.doubt(this.finding.host);
   }
 
-  /** Takes the leader's refusals as evidence, which its own watch has seen. */
+  /** Records that the leader refuses all claims, as the check after its restart has found. */
   noteRefusals(): void {
     if (!this.evidence || this.leader === undefined || this.finding) return;
     this.evidence.finding = { kind: "refuses", host: this.leader };

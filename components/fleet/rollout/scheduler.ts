@@ -1,4 +1,4 @@
-/** Says when each daemon restarts, for `up`, `fleet restart` and `fleet rollback`. They supply what a turn does. */
+/** Schedules daemons' restarts for `up`, `fleet restart` and `fleet rollback`. The caller supplies the restart itself. */
 
 import pLimit from "p-limit";
 import { type Failures } from "./failures";
@@ -56,7 +56,7 @@ export class Scheduler {
     return [];
   }
 
-  /** Restarts live voters in their order. Only a change that has run on another host reaches a group of them. */
+  /** Restarts live voters in their order. They restart in groups only after another host has restarted successfully. */
   voters(names: readonly string[], isSerial: (name: string) => boolean): Promise<void> {
     const { groups } = this.options;
     if (!groups) return this.wave("voter", names, 1);

@@ -74,7 +74,7 @@ export function canaryHosts(
   });
 }
 
-/** Other settings excuse whatever a canary stops doing, so one that has missed a change of them shows less. */
+/** Returns whether only the host's commit changes. If its settings change too, a soak cannot blame the new code. */
 function keepsSettings({ facts, activate: { spec } }: Task): boolean {
   if (!facts || spec.state === "absent") return false;
   const commit = facts.release.goodCommit;

@@ -52,7 +52,7 @@ const servicesOf = ({ activate: { spec } }: Task): string[] =>
 export class Trials {
   /** The verdicts as the run has found them. */
   readonly atStart: VerdictsState;
-  /** The run needs a canary for this failure of its code, which only a worker remembers. */
+  /** An earlier failure of the run's code that only a worker has recorded. The code then needs a new canary. */
   readonly failureOnWorker: CodeVerdict | undefined;
   private own: readonly CodeVerdict[];
   private readonly inherited: readonly CodeVerdict[];
@@ -180,7 +180,7 @@ export class Trials {
     };
   }
 
-  /** Records what a canary has answered. Its own trouble, or an inconclusive second trial, changes no verdict. */
+  /** Records a canary's result. No verdict changes if the host itself was at fault, or a second trial was inconclusive. */
   conclude(name: string, trial: Trial, { outcome, switched, soaked, failedChecks }: Verdict): void {
     const { commit, content, runtimes, serial, soakSeconds } = trial;
     if (failedChecks) return this.add({ ...trial, state: "rejected", checks: failedChecks });

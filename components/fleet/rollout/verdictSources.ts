@@ -54,7 +54,7 @@ function rollbacksOf({ release }: Facts): Rollback[] {
   return [made, ...recorded];
 }
 
-/** Returns the times by which the hosts' last rollbacks are known. All hosts have the same for one of the fleet. */
+/** Returns the IDs of the hosts' last rollbacks, which are times. A fleet-wide rollback has one ID on all hosts. */
 export function rollbacksOn(hosts: Iterable<Facts | undefined>): string[] {
   return distinct(
     [...hosts].flatMap((facts) => (facts ? rollbacksOf(facts) : [])).map(({ id }) => id),
@@ -141,7 +141,7 @@ function leaves(verdict: CodeVerdict, known: readonly CodeVerdict[], rollback: R
   return otherPackages === true && before !== undefined && verdict === newest;
 }
 
-/** Makes proven code untried after a rollback of the fleet, or of most voters by name. */
+/** Makes proven code untried once the whole fleet, or most voters one by one, have been rolled back from it. */
 function withdrawn(
   known: readonly CodeVerdict[],
   last: VerdictsState,
@@ -166,7 +166,7 @@ function withdrawn(
 
 /**
  * Gives a fleet that an older version has deployed its first verdicts, from what its voters run and list as failed.
- * @param counts leaves hosts out
+ * @param counts says whether a host's facts are used
  */
 function adopted(sources: VerdictSources, counts = (_: Facts): boolean => true): CodeVerdict[] {
   const { hosts, evidence } = sources;

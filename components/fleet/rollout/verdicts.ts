@@ -42,7 +42,7 @@ export function verdictOn(
 export const nextSerial = (verdicts: readonly CodeVerdict[]): number =>
   verdicts.reduce((highest, { serial }) => Math.max(highest, serial), 0) + 1;
 
-/** Returns the verdict on proven code that has failed later, on this host. It needs a canary again. */
+/** Returns a verdict that makes proven code untried again, because it has failed on this host after its canary. */
 export function doubted(
   proof: CodeVerdict,
   host: string,
@@ -54,7 +54,7 @@ export function doubted(
 export const isDoubted = ({ state, hosts = [] }: CodeVerdict): boolean =>
   state === "untried" && hosts.length > 0;
 
-/** Returns the verdicts that still decide about some code, the newest first. */
+/** Returns the verdicts that no newer one has replaced, the newest first. */
 export function inForce(verdicts: readonly CodeVerdict[]): CodeVerdict[] {
   const distinct = [...new Map(verdicts.map((one) => [canonicalJson(one), one])).values()];
   const deciding = distinct

@@ -130,7 +130,7 @@ export class VoterWatch {
     return { ...step, granting, needed: Math.max(0, step.needed - up.length) };
   }
 
-  /** No longer relies on the vote of a voter that may restart at any moment. */
+  /** Stops counting a voter's vote, because it may restart at any moment. */
   doubt(name: string): void {
     this.doubted.add(name);
   }

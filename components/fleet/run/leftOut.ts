@@ -1,5 +1,5 @@
 /**
- * Keeps what a run on some of the hosts postpones. A host outside it must lose nothing, so features postpone what they
+ * Records the changes that a partial run postpones. A host outside it must lose nothing, so features postpone what they
  * cannot do for some hosts alone, and the recap names it.
  */
 

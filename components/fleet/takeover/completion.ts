@@ -1,4 +1,4 @@
-/** Decides whether a takeover is complete, and words its end. Pure. */
+/** Decides whether a takeover is complete, and makes its closing notices. Pure. */
 
 import { shellWord } from "../../../hosts/shellWord";
 import { hostList } from "../../shared/hostList";

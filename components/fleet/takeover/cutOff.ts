@@ -62,7 +62,7 @@ function findCutOff(tasks: readonly Task[], start: RunStart): CutOff | undefined
   );
 }
 
-/** Holds the first forwarders while old daemons are heard that would get none. After those, the others have to follow. */
+/** Holds the fleet's first forwarders if they would cut off an old daemon that no run can replace. Later ones pass. */
 function byHeardDaemons(tasks: readonly Task[], start: RunStart): CutOff | undefined {
   const { config, plan } = start;
   const present = tasks.filter(({ facts, activate }) => facts && activate.spec.state === "present");
@@ -79,7 +79,7 @@ function byHeardDaemons(tasks: readonly Task[], start: RunStart): CutOff | undef
   return { hosts, decision: hold(CUT_OFF, why) };
 }
 
-/** A daemon with a token refuses the requests of those without, so not even one host could be taken over. */
+/** Holds old daemons that have a cluster token while ours get none: they would refuse the requests of ours. */
 function byToken(live: readonly Task[], leader: string, requireAuth: boolean): CutOff | undefined {
   const hosts = live.filter(({ facts }) => facts?.oldDaemon?.hasToken);
   if (requireAuth || hosts.length === 0 || live.every(({ name }) => name === leader))
@@ -91,7 +91,7 @@ function byToken(live: readonly Task[], leader: string, requireAuth: boolean): C
   };
 }
 
-/** A daemon behind a forwarder and one without cannot reach each other. */
+/** Holds a change that separates hosts from the leader: a daemon with a forwarder cannot reach one without. */
 function byForwarders(
   live: readonly Task[],
   leader: string,

@@ -30,17 +30,18 @@ import { readState } from "../state/read";
 
 export const takeoverFeature: Feature = (start) => {
   const { config } = start;
-  const isStage = config.inventoryCopy === "whole";
+  // A takeover begins with the whole inventory on the hosts. The leader keeps its SSH logins until its next restart.
+  const sharesLogins = config.inventoryCopy === "whole";
   const last = readState(
     config.scope.lastOutputs,
     "leaderHasLogins",
     "takeoverIsUnfinished",
     "loopsWithLogins",
   );
-  const endsStage = !isStage && last.leaderHasLogins === true;
+  const dropsLogins = !sharesLogins && last.leaderHasLogins === true;
   const notices: Notice[] = [];
-  let hasLogins = isStage || endsStage;
-  const isEnding = endsStage || (!isStage && last.takeoverIsUnfinished === true);
+  let hasLogins = sharesLogins || dropsLogins;
+  const isEnding = dropsLogins || (!sharesLogins && last.takeoverIsUnfinished === true);
   let isUnfinished = false;
   let loops: LoopStarts = {};
   let heard = NONE_HEARD;
@@ -49,18 +50,18 @@ export const takeoverFeature: Feature = (start) => {
     register(given) {
       heard = findHeardDaemons(given, start);
       const tasks = withoutCutOff(markKillers(given), start).map((task) =>
-        endsStage ? withoutLogins(task, start) : task,
+        dropsLogins ? withLeaderRestart(task, start) : task,
       );
-      const allowed = allowQuorumGap(tasks, start, endsStage);
+      const allowed = allowQuorumGap(tasks, start, dropsLogins);
       notices.push(...allowed.notices);
       return Promise.resolve(allowed.tasks);
     },
     finish(end) {
-      if (endsStage && hasLeaderRestarted(start, end)) hasLogins = false;
+      if (dropsLogins && hasLeaderRestarted(start, end)) hasLogins = false;
       const stack = stackName();
       const step = nextStep(start, end, stack, heard.now);
-      if (!isStage) loops = loopsWithLogins(end, last.loopsWithLogins ?? {}, isEnding);
-      const ofLoops = loopKillNotices(end, isStage && config.takeover ? "all" : loops);
+      if (!sharesLogins) loops = loopsWithLogins(end, last.loopsWithLogins ?? {}, isEnding);
+      const ofLoops = loopKillNotices(end, sharesLogins && config.takeover ? "all" : loops);
       notices.push(
         ...killNotices(start, end, hasLogins, (hosts) => upCommand(start, hosts, stack, true)),
         ...ofLoops,
@@ -87,15 +88,15 @@ export const takeoverFeature: Feature = (start) => {
   });
 };
 
-/** Lets voters restart without a spare vote where none could ever come, and says so. */
+/** Lets voters restart although that interrupts the quorum, if waiting for a spare vote would never end. */
 function allowQuorumGap(
   tasks: readonly Task[],
   start: RunStart,
-  endsStage: boolean,
+  dropsLogins: boolean,
 ): { tasks: readonly Task[]; notices: Notice[] } {
-  const cause = isUnattended() ? undefined : whyNoSpareVote(tasks, start, endsStage);
+  const cause = isUnattended() ? undefined : whyNoSpareVote(tasks, start, dropsLogins);
   const voters = tasks.filter(
-    (task) => task.isVoter && restarts(task) && (endsStage || task.facts?.oldDaemon),
+    (task) => task.isVoter && restarts(task) && (dropsLogins || task.facts?.oldDaemon),
   );
   if (cause === undefined || voters.length === 0) return { tasks, notices: [] };
   const interruptsQuorum = "for the takeover";
@@ -123,7 +124,7 @@ function changeNotices({ config, plan }: RunStart, end: RunEnd): Notice[] {
 function whyNoSpareVote(
   tasks: readonly Task[],
   { config, plan }: RunStart,
-  endsStage: boolean,
+  dropsLogins: boolean,
 ): string | undefined {
   const { declared, quorum } = plan.voters;
   if (declared.length <= quorum) return "with fewer than three voters";
@@ -133,7 +134,7 @@ function whyNoSpareVote(
   );
   // A vote counts only between two nodes that both have a forwarder, or both lack one. A self-managed leader gets its
   // forwarder before the managed hosts, and any other self-managed voter after them.
-  const areFirst = endsStage && !tasks.some(({ isVoter, facts }) => isVoter && facts?.paths);
+  const areFirst = dropsLogins && !tasks.some(({ isVoter, facts }) => isVoter && facts?.paths);
   const apart = selfManagedVoters(plan).filter((name) =>
     name === plan.coordinator ? !isWitnessed(name, seen) : areFirst && isWitnessed(name, seen),
   );
@@ -148,8 +149,8 @@ export function stackName(): string {
   return `${organization === "organization" ? "" : `${organization}/`}${pulumi.getStack()}`;
 }
 
-/** Restarts the leader, unless the run does that anyway, or must leave it alone. */
-function withoutLogins(task: Task, { config, plan, now }: RunStart): Task {
+/** Makes the leader restart to forget the hosts' logins, unless the run restarts it anyway, or must leave it alone. */
+function withLeaderRestart(task: Task, { config, plan, now }: RunStart): Task {
   const isFree = [task.prepare, task.activate].every(({ decision }) => decision.kind !== "waiting");
   const isDue = task.name === plan.coordinator && matchesLimit(task.name, config.limit);
   return isDue && isFree && !restarts(task)

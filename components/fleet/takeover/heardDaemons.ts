@@ -1,4 +1,4 @@
-/** Finds the old daemons that other nodes hear, but that no run can replace, such as that of a laptop. Pure. */
+/** Finds old daemons that are still in contact with other nodes, but that no run can replace, such as a laptop's. Pure. */
 
 import { isGone } from "../../../hosts/plan/action";
 import { formerId } from "../../host/oldDaemon";
@@ -51,7 +51,7 @@ export function findHeardDaemons(tasks: readonly Task[], start: RunStart): Heard
   const heard = tasks.flatMap((task) =>
     idsHeardBy(task)
       .map((id) => hostOf.get(id) ?? skippedHostOf(id, start) ?? id)
-      .filter((name) => !task.facts?.paths || isNoGuest(name, earlier, start)),
+      .filter((name) => !task.facts?.paths || isKnownOldDaemon(name, earlier, start)),
   );
   const probed = new Map(tasks.map(({ name, facts }) => [name, facts]));
   const describe = (name: string): HeardDaemon[] => {
@@ -83,7 +83,7 @@ function idsHeardBy({ name, facts }: Task): string[] {
  * Returns whether a peer of a host with a forwarder is an old daemon, and not a machine that has joined by itself. It is
  * if an earlier run has found it, or if it is the controller's or a skipped voter's.
  */
-function isNoGuest(name: string, earlier: readonly string[], { plan }: RunStart): boolean {
+function isKnownOldDaemon(name: string, earlier: readonly string[], { plan }: RunStart): boolean {
   const host = plan.hosts.get(name);
   if (host?.action === "deploy" && host.selfManaged) return false;
   if (earlier.includes(name) || host?.skipKind === "on-localhost") return true;

@@ -7,11 +7,11 @@ import { type FleetSettings } from "../settings/fleetSettings";
 
 type Settings = Pick<FleetSettings, "inventoryCopy" | "takeover">;
 
-/** Returns whether the team has asked for the leader's own deployer. */
+/** Returns whether the settings let the leader log in to other hosts and replace their daemons. */
 export const allowsKills = ({ inventoryCopy, takeover }: Settings): boolean =>
   inventoryCopy === "whole" && !takeover;
 
-/** Returns the switch. Without the file the guard is on, so most fleets need none. */
+/** Returns the file that turns the guard on or off. Without it the guard is on, so most fleets need none. */
 export function killGuardPart(settings: Settings): HostPart | undefined {
   if (settings.inventoryCopy === "without-ssh" && !settings.takeover) return undefined;
   const text = `${MANAGED}\n${allowsKills(settings) ? "off" : "on"}\n`;

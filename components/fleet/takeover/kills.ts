@@ -28,7 +28,7 @@ const UNHEALTHY_FREE_SHARE = 0.3;
 const wouldBeKilled = ({ facts }: Task): boolean =>
   hasDaemon(facts) && facts?.health?.healthy === false && facts.init !== "launchd";
 
-/** Returns whether a new daemon may be killed there. Where none answers, as just after a kill, the disk decides. */
+/** Returns whether an old leader may kill this host's daemon. If none answers, it is judged by its free disk space. */
 export function isAtRisk(task: Task): boolean {
   const { facts, activate } = task;
   if (activate.spec.state === "absent") return false;
@@ -94,7 +94,7 @@ export function killNotices(
   if (allowsKills(config))
     return [notice(DAEMONS_KILLED, `while the leader has the whole inventory, ${kills}`)];
 
-  /** A preview has the colour of the `up` that follows it. */
+  /** Warns until the leader has restarted. In a preview that plans this restart, the notice is green. */
   const untilRestart = (leader: Task, reason: string): Notice[] => {
     const result = restarts(leader) ? results.get(leader.name) : undefined;
     return isActivated(result)

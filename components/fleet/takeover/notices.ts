@@ -1,4 +1,4 @@
-/** Words what a person has to know of the old fleet. Unlike notes on hosts, the recap never shortens these. Pure. */
+/** Makes the notices about the old fleet in a takeover. Unlike notes on hosts, the recap never shortens them. Pure. */
 
 import { SECRET_ENV } from "../../host/names";
 import { formerId } from "../../host/oldDaemon";

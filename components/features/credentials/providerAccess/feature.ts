@@ -1,4 +1,4 @@
-/** The daemon and the training loop get no provider's command or key, unless the stack gives them back. */
+/** Hides the providers' commands and API keys from the daemon and the training loop, unless `p2p:providerAccess` is on. */
 
 import { type Feature, type FeatureRun } from "../../../fleet/run/hooks";
 import { type Task } from "../../../fleet/run/task";
@@ -20,7 +20,7 @@ export const providerAccessFeature: Feature = (start): Promise<FeatureRun> => {
       .flatMap(([name, one]) => (one[key] && shardPlan.hosts.has(name) ? [name] : []))
       .sort();
   const isDeployed = Object.keys(previous.hosts).length > 0;
-  // Such a fleet never has a vote to spare, so its leader would keep the means for good.
+  // A fleet without a spare vote could never restart its leader for this, so that restart may interrupt the quorum.
   const cannotWait = isDeployed && !previous.withoutProviders && plan.voters.margin <= 0;
   const withReason = (task: Task): Task =>
     cannotWait && task.name === plan.coordinator && found.get(task.name)?.fromDaemon
@@ -28,7 +28,7 @@ export const providerAccessFeature: Feature = (start): Promise<FeatureRun> => {
       : task;
   return Promise.resolve({
     staged: new Map([[sha256(program), program]]),
-    // This is no `part`, because it depends on the secrets and the services that other features add.
+    // The hook `part` would not do, because this depends on the secrets and the services that other features add.
     extend: (options) => ({
       ...options,
       parts(host, machine) {

@@ -1,4 +1,4 @@
-/** Tells of this machine's SSH certificates before they expire. The other features tell of their own credentials. */
+/** Warns before this machine's SSH certificates expire. Other features do the same for their own credentials. */
 
 import { type Feature } from "../../../fleet/run/hooks";
 import { readCertificate } from "../../../ssh/keyFile";

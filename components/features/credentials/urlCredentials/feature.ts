@@ -1,4 +1,4 @@
-/** Logins in the addresses of settings: hosts get them with `prepare`, outside the state. */
+/** Sends hosts the user names and passwords in settings' URLs with `prepare`, and keeps them out of the state. */
 
 import { hasLogin } from "../../../../hosts/logins";
 import { type FleetPlan } from "../../../../hosts/plan/types";
@@ -9,7 +9,7 @@ import { guestPart, recordPart } from "./part";
 
 export const urlCredentialsFeature: Feature = async ({ config, plan, previous }) => {
   const { selfProvisioning } = config;
-  // components/features/machine/proxy gives that login only to the hosts that use the proxy.
+  // The proxy's login is left to components/features/machine/proxy, which sends it only to hosts that use the proxy.
   const logins = (config.logins ?? []).filter(({ setting }) => setting !== "proxy");
   const secret = config.fleetSecret ?? config.identitySecret;
   const settings = [
@@ -18,8 +18,9 @@ export const urlCredentialsFeature: Feature = async ({ config, plan, previous })
   ];
   if (settings.length === 0) return {};
   const key = selfProvisioning && secret && logins.length > 0 && (await textOf(secret));
-  // The placeholder of self-provisioned machines is not in the plan.
+  // Guests need the logins too: the entry's voters pass them on. A host outside the plan is the guests' placeholder host.
   const isForGuests = (name: string) => plan.entry.includes(name) || !plan.hosts.has(name);
+  // If the last run did not hide logins, the commands' stored inputs may contain passwords, and have to be overwritten.
   const replacesInputs = previous.hidesLogins !== true;
   return {
     part: ({ name, connection }) =>

@@ -36,7 +36,7 @@ function noticesOf({ tasks, results }: RunEnd, all: readonly string[]): Notice[]
     name,
     keys: keysAfter(task, results.get(name)),
   }));
-  const about = (some: typeof found, text: string): Notice[] => {
+  const restartNotice = (some: typeof found, text: string): Notice[] => {
     const hosts = some.map(({ name }) => name).sort();
     if (hosts.length === 0) return [];
     const command = `npx fleet restart ${shellWord(limitFor(hosts, all) ?? "")} --stack ${shellWord(pulumi.getStack())}`;
@@ -46,11 +46,11 @@ function noticesOf({ tasks, results }: RunEnd, all: readonly string[]): Notice[]
   };
   const keys = [...new Set(found.flatMap((one) => one.keys ?? []))].sort();
   return [
-    ...about(
+    ...restartNotice(
       found.filter((one) => one.keys?.length),
       `the daemon keeps ${describeKeys(keys)} until it restarts`,
     ),
-    ...about(
+    ...restartNotice(
       found.filter((one) => !one.keys),
       "this edit of the inventory may need a restart, because no record shows what the daemon has read",
     ),

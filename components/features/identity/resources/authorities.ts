@@ -1,4 +1,4 @@
-/** The mode of a run, and its roots. */
+/** Decides a run's mode of `p2p:identity`, and derives its root certificates from `p2p:identitySecret`. */
 
 import * as pulumi from "@pulumi/pulumi";
 import { ConfigError } from "../../../fleet/resources/config";
@@ -13,7 +13,7 @@ import { warn } from "../../../fleet/plan/resources/previewLog";
 
 export interface Authorities {
   readonly mode: ActiveMode;
-  /** The first one issues. A second one is trusted too while the root is replaced. */
+  /** The first one issues the nodes' certificates. A second one is trusted too while the root is replaced. */
   readonly authorities: readonly [Authority, ...Authority[]];
 }
 

@@ -1,4 +1,4 @@
-/** The identities of a run: every node's certificate, and the list that admits them. */
+/** Issues every node's certificate for a run, and adds the certificates to the list of admitted nodes. */
 
 import * as pulumi from "@pulumi/pulumi";
 import { isGone } from "../../../../hosts/plan/action";
@@ -110,9 +110,9 @@ export class FleetIdentity implements FeatureRun {
 
   revise(seen: SeenForwarders): boolean {
     const { config, previous } = this.start;
-    const isTakenForNew = config.identity === null && previous.identity === undefined;
+    const isAssumedNew = config.identity === null && previous.identity === undefined;
     // A stack whose runs have all failed has no outputs, but may have running hosts.
-    if (isTakenForNew && this.mode === "required" && config.fleetSecret && hasOldForwarders(seen))
+    if (isAssumedNew && this.mode === "required" && config.fleetSecret && hasOldForwarders(seen))
       throw new ConfigError(
         "p2p:identity: the stack has no finished run, but its hosts have forwarders that use p2p:fleetSecret; set it to both first",
       );
@@ -172,7 +172,7 @@ export class FleetIdentity implements FeatureRun {
 
   private serialOf(digest: string): number {
     const { config, plan, previous, now } = this.start;
-    // Only the stack with the voters raises it. A higher one here would keep these hosts from taking the voters' next list.
+    // Only the voters' stack raises the serial. With a higher one, these hosts would refuse the voters' next list.
     if (config.fromVoters) return previous.identity?.serial ?? 0;
     const reported = [...this.seen].map(([name, facts]) => ({
       serial: facts?.paths?.identity?.serial ?? 0,

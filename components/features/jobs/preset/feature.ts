@@ -1,4 +1,4 @@
-/** What a run adds to `p2p:ringrift`: it starts no second training loop, and says what written entries lack. */
+/** Keeps `p2p:ringrift` from starting a training loop beside the team's own, and says what hand-written entries lack. */
 
 import * as pulumi from "@pulumi/pulumi";
 import { shellWord } from "../../../../hosts/shellWord";
@@ -39,7 +39,7 @@ export const presetFeature: Feature = ({ config }): Promise<FeatureRun> => {
   });
 };
 
-/** A recap wraps its reasons, but not its next step, so only that can be pasted. */
+/** Offers the command that ends the team's loop. It is the recap's next step, which is not wrapped and can be pasted. */
 function endingStep({ host, commands }: NonNullable<SecondLoop["ending"]>): Notice {
   const words = ["--stack", pulumi.getStack(), host, commands].map(shellWord);
   return {

@@ -44,7 +44,7 @@ export const gpuFeature: Feature = () => {
   });
 };
 
-/** Judges the venv with which the run leaves a host. A preview expects a new one to work. */
+/** Returns whether a host that should train cannot do so after the run. A preview expects a new venv to work. */
 function cannotTrain(
   { prepare: { spec, decision }, facts }: Task,
   result: TaskResult | undefined,

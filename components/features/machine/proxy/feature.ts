@@ -1,4 +1,4 @@
-/** `p2p:proxy`: probes get the proxy with its login; `prepare` gets the login outside the state. */
+/** Makes probes and `prepare` use `p2p:proxy`. The proxy's login is sent to the host, but stays out of the state. */
 
 import { ConfigError } from "../../../fleet/resources/config";
 import { type FleetConfig } from "../../../fleet/run/fleetConfig";

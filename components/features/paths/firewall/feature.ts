@@ -25,7 +25,7 @@ export const firewallFeature: Feature = (start, before = []) => {
     const warning = config.state === "present" ? droppedPathsWarning(relay, network) : undefined;
     if (warning !== undefined) warn(warning);
   };
-  // Versions before 0.9.0 recorded no choices, so nothing holds a harmful change in the first run after them.
+  // Versions before 0.9.0 did not record the relays and the firewall, so the next run cannot hold a harmful change.
   const isUnguarded = !previous.network && Object.values(previous.hosts).some(wasDeployed);
   const warnsAtOnce = pulumi.runtime.isDryRun() || (isUnguarded && !start.onlyDeclares);
   if (warnsAtOnce) warnOfDroppedPaths();

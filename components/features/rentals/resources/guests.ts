@@ -38,7 +38,7 @@ export async function planGuests(start: RunStart): Promise<GuestPlan> {
   if (settings === null || trust.mode === "off" || config.state === "absent") {
     const last = previous.guests;
     if (last === undefined) return {};
-    // Retired guests must not return when it is turned on again.
+    // The retired guests are still recorded, so that they cannot return when self-provisioning is turned on again.
     const retired = retiredNumbers(start, last.generation, previous);
     const servesOldScripts = last.servesOldScripts || trust.mode === "off";
     return { guests: { ...last, issuers: {}, client: null, retired, servesOldScripts } };

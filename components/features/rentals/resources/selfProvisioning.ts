@@ -1,4 +1,4 @@
-/** `p2p:selfProvisioning`: the bundles that voters send to rented machines, and the machines' start keys. */
+/** Makes the bundles that voters send to rented machines (`p2p:selfProvisioning`), and those machines' start keys. */
 
 import * as pulumi from "@pulumi/pulumi";
 import { type DeployHostPlan } from "../../../../hosts/plan/types";
@@ -45,7 +45,7 @@ export function selfProvisioning(
   const fleetSecret = secrets.find(({ path }) => path === FLEET_SECRET)?.content ?? "";
   const servesOldScripts = joining?.servesOldScripts ?? true;
 
-  // By path: beside the list of nodes, where the forwarder looks for them.
+  // This maps each path to its text. The files go beside the list of nodes, where the forwarder looks for them.
   const texts = new Map<string, string>();
   const keys: Record<string, string> = {};
   for (const provider of START_PROVIDERS) {
@@ -79,7 +79,7 @@ export function selfProvisioning(
   };
 }
 
-/** @param voters those that serve new machines @param texts by path */
+/** Adds the files (`texts`, by path) and the join secrets to the voters that serve new machines. */
 function withVoterFiles(
   options: GoalOptions,
   voters: readonly string[],

@@ -1,4 +1,4 @@
-/** The fleet's resources that the engine would delete at the end of this run. */
+/** Finds the fleet's resources that the engine would delete at the end of this run. */
 
 import type * as pulumi from "@pulumi/pulumi";
 import { pathInFleet, resourcesOf } from "../../../fleet/placement";
@@ -8,13 +8,13 @@ import { childrenOf } from "../../../fleet/resources/sdk";
 import { resolveInput } from "../../../fleet/resources/source";
 import { stackState } from "../../../fleet/resources/stackRun";
 
-/** Auth keys that were used or replaced, and entries that only leave the state. Ordinary runs drop them all the time. */
+/** Matches the routine deletions, which do not count: used or replaced auth keys, and entries that only leave the state. */
 const ROUTINE = /:TailnetKey::|::([^/]*\/)?forgotten /;
 
 const below = (parent: pulumi.Resource): pulumi.Resource[] =>
   childrenOf(parent).flatMap((child) => [child, ...below(child)]);
 
-/** Call it when all resources are registered. @returns their names */
+/** Returns the names of the resources that would be deleted. Call it only after all resources are registered. */
 export async function pendingDeletions({ parent, prefix }: Scope): Promise<string[]> {
   if (!parent) return [];
   const urns = await Promise.all(below(parent).map(({ urn }) => resolveInput(urn)));

@@ -1,4 +1,4 @@
-/** Which hosts a pass leaves alone. Pure. */
+/** Decides which hosts a pass of `fleet repair` leaves alone. Pure. */
 
 import { isFlagged } from "../../../fleet/leader/handover";
 import { type VoterFacts } from "../../../fleet/membership/voterFacts";
@@ -56,7 +56,7 @@ export function withinDay(times: readonly string[] | undefined, now: string): st
   return (times ?? []).filter((at) => Date.parse(now) - Date.parse(at) < DAY_MS);
 }
 
-/** Which of the host's two counts a change adds to. So nothing but a daemon's own failures can use up its starts. */
+/** Returns which daily limit a repair counts against. Starts of a dead daemon have their own, so drift cannot use it up. */
 export function countFor({ name, facts }: Task): "passes" | "starts" {
   return isAlive(name, facts) ? "passes" : "starts";
 }
@@ -77,7 +77,8 @@ export function guardTasks(tasks: readonly Task[], rules: GuardRules, voters: Vo
   return tasks.map(withoutRepeats).map((task) => {
     const { facts } = task;
     if (!facts || !hasWork(task)) return task;
-    const decision = notOurs(task, facts) ?? needsPerson(task, facts, rules.state, failedCommits);
+    const decision =
+      outOfService(task, facts) ?? needsPerson(task, facts, rules.state, failedCommits);
     return decision ? holdTask(task, decision) : withinLimit(task, task.isVoter ? within : rules);
   });
 }
@@ -107,8 +108,8 @@ function withinLimit(task: Task, { state, maxPerDay, now }: GuardRules): Task {
   return { ...held, isGivenUp: count === "starts" };
 }
 
-/** An operator is taking the host out of service, so leaving it alone is no failure. */
-function notOurs({ prepare, activate }: Task, facts: Facts): Waiting | undefined {
+/** Holds a host that an operator is taking out of service. Leaving it alone is no failure. */
+function outOfService({ prepare, activate }: Task, facts: Facts): Waiting | undefined {
   if (activate.spec.state === "absent" || isLeaving(prepare.spec, facts))
     return hold(OUT_OF_SERVICE, "repair removes nothing from a host; fleet up does");
   return facts.drain ? hold(OUT_OF_SERVICE, "repair leaves a drained host alone") : undefined;
@@ -152,7 +153,7 @@ function whereFailed(
   return withheld[task.name] ?? (isNew ? failedCommits.get(commit) : undefined);
 }
 
-/** It becomes the leader, or stops being one. */
+/** Returns whether the host becomes the leader, or stops being one. */
 function changesRole({ name, facts }: Task, leader: string | null): boolean {
   const leads = name === leader;
   return facts?.files[NODE_CONF] !== undefined && isFlagged(facts, leads) !== leads;

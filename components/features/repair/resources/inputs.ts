@@ -1,4 +1,4 @@
-/** The inputs of a run that a person confirms with `up`. */
+/** Computes digests of a run's inputs (program, inventory, settings), to detect a change since a person confirmed them. */
 
 import { existsSync, readFileSync } from "node:fs";
 import { resolve } from "node:path";
@@ -73,7 +73,7 @@ export function stackFileDigest(): string | undefined {
 
 const textIn = (secret: pulumi.Output<string> | undefined) => secret && textOf(secret);
 
-/** The project's own, and those of the fleet's providers without their credentials, which ESC may issue for each run. */
+/** Returns the project's own settings and the providers'. It omits the latter's secrets, which ESC may issue per run. */
 function otherSettings() {
   return Object.entries(pulumi.runtime.allConfig()).flatMap(([key, text]) => {
     const [namespace = ""] = key.split(":");
@@ -84,10 +84,10 @@ function otherSettings() {
   });
 }
 
-/** The order of a mapping's keys depends on where Pulumi has read it. */
+/** Parses a setting, because the order of a mapping's keys in its text depends on where Pulumi has read it. */
 const valueOf = (text: string | undefined): unknown => settingValue(text) ?? "";
 
-/** Whoever reads the state sees the digest, and must not be able to try passwords quickly. */
+/** Returns a digest that is slow to compute, so that a reader of the state cannot try passwords quickly. */
 function secretDigest(secrets: unknown): string {
   const salt = `p2p repair ${pulumi.getProject()} ${pulumi.getStack()}`;
   return slowDigest(secrets, salt);

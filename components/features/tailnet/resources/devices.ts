@@ -29,7 +29,7 @@ import { evidenceOf } from "../run/evidence";
 import { tailnetApi } from "./settings";
 
 export interface SettledDevices {
-  /** The next run gets these. */
+  /** These records are stored for the next run. */
   readonly records: readonly DeviceRecord[];
   readonly notices: readonly Notice[];
 }
@@ -117,7 +117,7 @@ function losesAllDevices({ name, facts, prepare, skipped }: Task, end: RunEnd): 
   return isLeaving(prepare.spec, facts) || !hasOwnTailscaled;
 }
 
-/** Of another shard's host, a stack keeps only its earlier records, and none of a device that carries that shard's SSH. */
+/** Returns whether this stack tracks a device. One of another shard's host counts only if recorded, and unused by SSH. */
 function concernsStack({ host, record }: KnownDevice, start: RunStart): boolean {
   if (!isInOtherShard(host, start)) return true;
   const { devices = [], sshHosts = [] } = start.previous.tailnet;
@@ -214,13 +214,13 @@ async function deleteDevices(
     due.map(({ device }) => limit(() => apiResultOf(api.deleteDevice(idOf(device))))),
   );
   const reasons = results.map((result) => ("why" in result ? result.why : undefined));
-  const those = (why?: string) => due.filter((_, index) => reasons[index] === why);
+  const withFailure = (why?: string) => due.filter((_, index) => reasons[index] === why);
   // An error usually affects all of them, so it is reported once.
   for (const why of new Set(reasons))
     if (why === undefined)
-      void pulumi.log.info(`tailnet: deleted the devices of ${hostsOf(those())}`);
-    else warnOfFailure(those(why), `${why}; ${advice}`);
-  return those();
+      void pulumi.log.info(`tailnet: deleted the devices of ${hostsOf(withFailure(undefined))}`);
+    else warnOfFailure(withFailure(why), `${why}; ${advice}`);
+  return withFailure(undefined);
 }
 
 function warnOfFailure(devices: readonly Judged[], why: string): void {

@@ -21,7 +21,7 @@ import { type TailnetContext, wantedFleetPolicy } from "../run/policy";
 import { TeamDevices } from "../run/teamDevices";
 
 /**
- * Asks whose the entries with this fleet's ID are. Call it before any resource is registered.
+ * Finds out which stack owns the policy entries with this fleet's ID. Call it before any resource is registered.
  * @returns the survey. While the owner is unknown, it has neither policy nor keys, so that the run writes neither.
  * @throws RunError if they are another stack's
  */
@@ -58,7 +58,7 @@ export async function guardEntries(
   return { ...survey, policy: { why }, keys: { why } };
 }
 
-/** A policy that is held may still lose entries, so this does not depend on the decision about the whole policy. */
+/** Returns the policy before and after the fleet's entries are merged in. Even a held policy may lose entries. */
 function changeOfEntries(
   context: TailnetContext,
   { policy }: TailnetSurvey,

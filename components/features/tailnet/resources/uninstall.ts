@@ -46,14 +46,14 @@ export function uninstallNotices(
   return [...(entries ? [entriesNotice(entries)] : []), ...wayBack.map(stays)];
 }
 
-/** No run deletes the fleet's entries, because the team's devices, and its SSH to them, may depend on them by now. */
+/** Says how to delete the fleet's policy entries. No run does that, as the team's devices and SSH may depend on them. */
 function entriesNotice({ fleetId, tagOwners }: OwnedPolicy): Notice {
   const tags = Object.keys(tagOwners).join(", ");
   const reason = `the fleet's part of ${LIVE} stays, because your machines may depend on it. Once none does, delete the entries whose comment begins with "${markFor(fleetId)}" in Tailscale's admin console, and those of these tags that your own rules and scripts do not use: ${tags}`;
   return { ...stays(reason), isOnlyForDestroy: true };
 }
 
-/** Gives the team's rule only when no host waits for its uninstall, because on a container it leads around the forwarder. */
+/** Gives the rule that the team's scripts need, once all hosts are uninstalled. Earlier, it could bypass a forwarder. */
 function describeWayBack(
   policy: string,
   start: RunStart,

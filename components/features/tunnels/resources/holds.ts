@@ -1,4 +1,4 @@
-/** Holds the hosts from which a run would take a working token, because it could not do its part at Cloudflare. */
+/** Holds hosts that would lose a working tunnel or service token because this run could not check it at Cloudflare. */
 
 import * as pulumi from "@pulumi/pulumi";
 import { type Hold, hold } from "../../../fleet/conditions/hold";
@@ -37,7 +37,7 @@ export async function keepWorkingTokens(
   });
 }
 
-/** One command writes all secret files. No service waits for the service token, but one may wait for any other. */
+/** Holds only the secrets command if just the service token changes, else the host: services may need other secrets. */
 function scopeOfTokenHold({ secrets }: Task): Hold["scope"] {
   const drift = secrets?.decision.kind === "needed" ? secrets.decision.drift : [];
   return drift.every(({ name }) => name === ACCESS_TOKEN) ? "secrets" : "host";

@@ -1,6 +1,4 @@
-/**
- * Cleans up after `p2p:cloudflare` is turned off: it disconnects the old tunnels, so that the engine can delete them.
- */
+/** Disconnects the old tunnels after `p2p:cloudflare` is turned off, so that the engine can delete them. */
 
 import * as pulumi from "@pulumi/pulumi";
 import { type TunnelState } from "../../../fleet/state/tunnels";

@@ -32,7 +32,7 @@ export async function closeLeftovers(
     if (wanted.has(tunnel.name)) return false;
     const host = plan.hosts.get(nodeOf(tunnel));
     if (host) return isRemoval || isGone(host);
-    // What belongs to no shard's host is named by the stack with the voters.
+    // In a sharded fleet, only the voters' stack reports a tunnel whose host is in no shard.
     return others?.accessToken === undefined && !others?.plan.hosts.has(nodeOf(tunnel));
   };
   const isDue = (node: string): boolean =>

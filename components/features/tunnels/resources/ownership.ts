@@ -89,7 +89,7 @@ export class TunnelOwnership {
     return typeof secret === "string" ? secret : undefined;
   }
 
-  /** Reads the account, and decides whose its objects are. */
+  /** Reads the account, and decides who owns each of its objects. */
   async inspect(): Promise<void> {
     this.outage = await this.surveyOrOutage();
     this.objects = new KnownObjects(this.entries.known, existing(this.survey));

@@ -27,8 +27,8 @@ export class HostRun {
   private earlier: Promise<Preparation> | undefined;
 
   /**
-   * Registers every command but `activate`. They wait for the host's turn if its daemon is replaced, which has to notice
-   * nothing before, or if they would cost it a pending switch.
+   * Registers every command but `activate`. They are put off until the host's turn if its daemon is to be replaced and
+   * must not be disturbed before then, or if they would cancel its pending switch.
    */
   constructor(
     readonly task: Task,

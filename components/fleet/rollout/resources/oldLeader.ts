@@ -1,4 +1,4 @@
-/** Gives an old leader its place in a rollout. Its deployer kills daemons, so it goes first, and comes back last. */
+/** Orders the team's old leader, which kills other daemons: a takeover replaces it first, an uninstall restores it last. */
 
 import { orderRestarts } from "../waves";
 import { type HostRun, pendingOf } from "./hostRun";

@@ -1,4 +1,4 @@
-/** Takes a host's place in a preview: it registers what `up` would register, and its commands end as forecast. */
+/** Simulates a host in a preview: it registers what `up` would register, and takes the results from the forecast. */
 
 import { type CommandResult } from "../../run/commandResult";
 import { type ActivateOptions, type TaskResult } from "../../run/task";

@@ -1,4 +1,4 @@
-/** Finds out before a rollout what the wanted commit holds for the daemon, so that the plan knows who has to restart. */
+/** Finds the digest of the daemon's files (`p2p:daemonPaths`) in the wanted commit. If it stays, no restart is needed. */
 
 import * as pulumi from "@pulumi/pulumi";
 import { listFiles } from "../../../shared/gitClone";
@@ -21,37 +21,40 @@ type Probes = ReadonlyMap<string, ProbeResult>;
 const FETCHING_HOSTS = 3;
 
 /**
- * Returns the wanted commit's digest, and the probes with it. A host knows it only once it has fetched that commit.
- * The digest comes from a voter, or from this machine's git. Without it, each host keeps what it has reported itself.
- * @param tasks makes the tasks as they are without it
+ * Adds that digest to every probe, because a host cannot compute it before it has fetched the commit. It comes from a
+ * voter, or from this machine's git. If neither can tell, the probes are returned unchanged.
+ * @param draftTasks makes the tasks from the unchanged probes, to find a voter that may fetch the commit
  */
 export async function withWantedCode(
   probes: Probes,
   start: RunStart,
-  tasks: () => readonly Task[],
-): Promise<{ readonly probes: Probes; readonly content?: string }> {
+  draftTasks: () => readonly Task[],
+): Promise<{ readonly probes: Probes; readonly codeDigest?: string }> {
   const seen = new Map([...probes].map(([name, probe]) => [name, factsOf(probe)]));
   if (![...seen.values()].some((facts) => facts?.daemonCode)) return { probes };
   const voters = voterFactsOf(start.shardPlan, seen);
   const reported = [...voters.values()].flatMap(({ daemonCode }) => daemonCode ?? []);
-  const link = reported.find((one) => one.link)?.link;
+  // Through a symlink out of those paths, the daemon may use files that the digest does not cover.
+  const symlink = reported.find((one) => one.link)?.link;
   const known = reported.find((one) => one.wanted)?.wanted;
-  const wanted = link ? null : (known ?? (await readCommit(start, tasks, voters)));
+  const wanted = symlink ? null : (known ?? (await readCommit(start, draftTasks, voters)));
   if (wanted === undefined) return { probes };
-  const obstacle = link ? `the link ${link} leads out of them` : "the commit lacks one of them";
+  const obstacle = symlink
+    ? `the link ${symlink} leads out of them`
+    : "the commit lacks one of them";
   if (wanted === null) warn(`p2p:daemonPaths spare no restart, because ${obstacle}`);
   const completed = [...probes].map(([name, probe]): [string, ProbeResult] => {
     if (!("facts" in probe) || !probe.facts?.daemonCode) return [name, probe];
     const daemonCode = { ...probe.facts.daemonCode, wanted };
     return [name, { ...probe, facts: { ...probe.facts, daemonCode } }];
   });
-  return { probes: new Map(completed), content: wanted ?? undefined };
+  return { probes: new Map(completed), codeDigest: wanted ?? undefined };
 }
 
 /** Returns the digest, null if the commit lacks one of the paths, or undefined if the commit cannot be read. */
 async function readCommit(
   { config, connector }: RunStart,
-  tasks: () => readonly Task[],
+  draftTasks: () => readonly Task[],
   voters: VoterFacts,
 ): Promise<string | null | undefined> {
   const { source, daemonPaths } = config;
@@ -61,7 +64,7 @@ async function readCommit(
   if (listing !== undefined) return daemonCodeOf(listing, daemonPaths);
   // A preview changes no host, and a saved plan has to be carried out as it was made.
   if (pulumi.runtime.isDryRun() || engineCommand().usesPlan) return undefined;
-  for (const { name, connection, facts, prepare } of tasks()
+  for (const { name, connection, facts, prepare } of draftTasks()
     .filter((task) => voters.has(task.name) && mayFetch(task))
     .slice(0, FETCHING_HOSTS)) {
     if (facts?.installedAgent !== packAgent().digest)
@@ -77,6 +80,6 @@ async function readCommit(
   return undefined;
 }
 
-/** Returns whether the run would fetch the commit there anyway, by the agent. */
+/** Returns whether this run's `prepare` would make the host's agent fetch the commit anyway. */
 const mayFetch = ({ facts, prepare }: Task): boolean =>
   prepare.decision.kind === "needed" && facts?.daemonCode !== undefined && facts.init !== "launchd";

@@ -86,12 +86,12 @@ export class Turns {
     const refusal = await this.refusal(host, wave);
     if (refusal !== undefined) return this.turnAway(host, refusal);
     const result = await this.activate(host, wave);
-    const turned = await this.judge(host, wave, result);
-    if (turned === "done") this.noteSwitch(host);
-    if (turned === "failed") await this.recordFailure(host, wave, result);
-    if (turned === "deferred" && !this.drainEnds.has(host.name)) this.beginDrain(host);
+    const turnResult = await this.judge(host, wave, result);
+    if (turnResult === "done") this.noteSwitch(host);
+    if (turnResult === "failed") await this.recordFailure(host, wave, result);
+    if (turnResult === "deferred" && !this.drainEnds.has(host.name)) this.beginDrain(host);
     if (!this.isDraining(host)) runProgress.finish(host.name);
-    return turned;
+    return turnResult;
   }
 
   private async turnAway(host: HostRun, refusal: CommandDecision): Promise<ActivationResult> {
@@ -128,7 +128,7 @@ export class Turns {
     return result;
   }
 
-  /** Returns a last check, because the step may wait in the engine's queue while a voter goes down or a host fails. */
+  /** Returns a check to run just before the command: while it is queued, a voter may go down or a host may fail. */
   private lateRefusal(host: HostRun, wave: Wave): () => Promise<CommandDecision | undefined> {
     const checked = performance.now();
     return async () =>
@@ -178,7 +178,7 @@ export class Turns {
   }
 
   private beginDrain(host: HostRun): void {
-    // The plugin runs a command once.
+    // The plugin cannot repeat a command, so it cannot wait for training.
     const drainSeconds =
       this.options.commandRunner === "plugin" ? 0 : this.options.settings.drainSeconds;
     this.drainEnds.set(host.name, performance.now() + drainSeconds * 1000);
@@ -205,7 +205,7 @@ export class Turns {
     return this.canaryRefusal(host) ?? this.checkHosts(host, wave);
   }
 
-  /** Checks the quorum, and looks for bad news from the other hosts. Both at once take no longer than one. */
+  /** Checks the quorum, and in parallel probes other hosts for a rollback or a late failure of the new code. */
   private async checkHosts(host: HostRun, wave: Wave): Promise<CommandDecision | undefined> {
     const look = host.task.keepsRunning ? undefined : this.options.watch?.look();
     const [refusal] = await Promise.all([this.quorumRefusal(host, wave), look]);
@@ -305,7 +305,7 @@ export class Turns {
     return blameForTurn(result.verdict, { wave, isVoter, hasStarted, getsProvenCode, isFailover });
   }
 
-  /** Lets the next host be the canary, or holds those that wait for one. Hosts that have their code already go on. */
+  /** Handles a failed canary: the next host may try, or all that need a canary are held. The other hosts go on. */
   private loseCanary({ name }: HostRun, wave: Wave, blame: Blame): void {
     const why = this.canaries.weigh(name, wave, blame);
     if (why === undefined) return;

@@ -134,12 +134,12 @@ export class Waves {
     );
   }
 
-  /** Returns the live workers in the order in which they try other settings. Their work is not compared for that. */
+  /** Orders the live workers for trying changed settings first. No soak follows, so what it would compare is ignored. */
   private firstWorkers(): string[] {
     const { worker } = this.ordinary();
     const staying = this.candidates.filter(({ name }) => worker.includes(name));
-    const unseen = { hasBaseline: false, followsLeader: false, hasRhythm: false };
-    const preferred = byPreference(staying.map((host) => ({ ...host, ...unseen })));
+    const withoutSoak = { hasBaseline: false, followsLeader: false, hasRhythm: false };
+    const preferred = byPreference(staying.map((host) => ({ ...host, ...withoutSoak })));
     return [...new Set([...preferred.map(({ name }) => name), ...worker])];
   }
 
@@ -157,7 +157,7 @@ export class Waves {
     await this.scheduler.wave("services", changing.slice(1));
   }
 
-  /** Restarts the live voters. Only an ordinary restart of a release that has run on another host is part of a group. */
+  /** Restarts the live voters. The leader, a canary, a takeover, an uninstall and a change of roles each go alone. */
   private async voterWave(names: readonly string[]): Promise<void> {
     const { trials, options } = this;
     const changesRoles = this.hosts.some(({ task }) => task.handover || task.voterStep);

@@ -35,7 +35,7 @@ export function nextStep(
   const left = tasks.filter(({ name }) => !isActivated(end.results.get(name)));
   // The old leader may just have killed an old daemon, or have put one in the place of ours.
   const old = left.filter(({ facts }) =>
-    isStage(config) ? (facts?.oldDaemon ?? facts?.competitors[0]) : awaitsTakeover(facts),
+    isFirstStage(config) ? (facts?.oldDaemon ?? facts?.competitors[0]) : awaitsTakeover(facts),
   );
   const option = `--stack ${shellWord(stack)}`;
   if (old.length > 0 && !config.takeover) return allowTakeover(tasks, option);
@@ -50,7 +50,7 @@ export function nextStep(
     const command = upCommand(start, left, stack);
     return { text: "To give the daemons' files to their new users:", command };
   }
-  return isStage(config) && hasOurs ? turnOnForwarders(start, end, option, heard) : undefined;
+  return isFirstStage(config) && hasOurs ? turnOnForwarders(start, end, option, heard) : undefined;
 }
 
 function allowTakeover(tasks: readonly Task[], option: string): NextStep {
@@ -122,7 +122,7 @@ function turnOnForwarders(
       : "";
   return {
     text: `No old daemon is left on the hosts that answer.${waits}${warning} Next, turn on the forwarders and take the logins from the leader, which restarts every daemon:`,
-    command: [...endOfStage(start), "npx fleet secrets", "npx fleet up"]
+    command: [...secondStageSettings(start), "npx fleet secrets", "npx fleet up"]
       .map((command) => `${command} ${option}`)
       .join(" && "),
   };
@@ -154,7 +154,7 @@ function unprobedLeaderStep(
       };
 }
 
-const isStage = ({ takeover, inventoryCopy }: RunStart["config"]): boolean =>
+const isFirstStage = ({ takeover, inventoryCopy }: RunStart["config"]): boolean =>
   takeover && inventoryCopy === "whole";
 
 /**
@@ -198,7 +198,7 @@ function firstWorker(old: readonly Task[]): Task | undefined {
   return best.find(({ activate }) => activate.decision.kind === "needed") ?? best[0] ?? workers[0];
 }
 
-function endOfStage({ config, plan }: RunStart): string[] {
+function secondStageSettings({ config, plan }: RunStart): string[] {
   const needsRelay = [...plan.hosts.values()].some(
     (host) => host.action === "deploy" && (host.relay || host.transport.kind === "none"),
   );
