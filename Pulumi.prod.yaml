@@ -6,18 +6,18 @@
 #   npx fleet secrets --create-stack
 #   npx fleet trust --all
 #   pulumi preview
-#   pulumi up
+#   pulumi up --suppress-outputs
 # Until the stack is created, `fleet init` adds the daemon's commit and the recommended settings to this file.
 # Rented containers need --tailnet, or --zone with --account. If your daemons run already, see docs/start/takeover.md.
 config:
   # Joins every host to your tailnet, each with an auth key of its own (docs/network/tailnet.md).
-  # Then run `npx fleet pin tailscale`, which adds the version and its checksums, and
+  # `fleet init --tailnet` sets it up. By hand, also run `npx fleet pin tailscale`, which adds the version and its checksums, and
   # `pulumi config set --secret tailscale:apiKey`.
   # p2p:tailnet:
   #   policy: { existing: adopt } # adds the fleet's rules to your tailnet's policy
 
   # Gives every host a Cloudflare tunnel and a DNS name, such as hub-1.example.com (docs/network/tunnels.md).
-  # Then run `npx fleet pin cloudflared`, `npx fleet secrets`, and
+  # `fleet init --zone` sets it up. By hand, also run `npx fleet pin cloudflared`, `npx fleet secrets`, and
   # `pulumi config set --secret cloudflare:apiToken`.
   # p2p:cloudflare:
   #   accountId: 0123456789abcdef0123456789abcdef

@@ -112,7 +112,7 @@ function adviceForOtherHosts(
 ): string[] {
   const { target, stackFlag } = deployment;
   const wait = commandsToWait(deployment, recap);
-  if (wait.length > 0) return wait;
+  if (wait.length > 0) return deployment.waitsNext ? [] : wait;
   // `up` does not ask for a Mac's password.
   if (macs.some(({ outcome }) => outcome === "held"))
     return [`To update the other hosts: npx fleet deploy ${short(target.commit)}${stackFlag}`];

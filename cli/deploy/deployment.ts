@@ -42,7 +42,7 @@ export interface Deployed {
   readonly code: number;
   /** The hosts that run the commit in the end. It is undefined if there was no run. */
   readonly updated?: readonly string[];
-  /** Set if no host has got the commit, because those that seemed free have failed, and these were busy. */
+  /** Set if the commit has had no trial, because the hosts that seemed free have failed, and these were busy. */
   readonly stillBusy?: { readonly commit: string; readonly hosts: readonly string[] };
   /** True if `keepsSettings` has prevented the run. */
   readonly hasOtherSettings?: boolean;

@@ -77,7 +77,7 @@ async function pinAndRun(
     return { code: INTERRUPTED, updated };
   const hasFailed = run.code !== 0 || macs.some(({ outcome }) => outcome === "failed");
   const isShipped = ending.pin === "new" && hasArrived(commit, result);
-  const hosts = isShipped || result?.isRolledBack ? [] : busyCanaries(result?.commits);
+  const hosts = result?.isRolledBack ? [] : busyCanaries(result?.commits);
   const stillBusy = hosts.length > 0 ? { commit, hosts } : undefined;
   return { code: isShipped && !hasFailed ? 0 : 1, updated, stillBusy };
 }

@@ -77,7 +77,7 @@ export const WITHDRAWN_CODE = condition({
   light: "green",
   alert: "GpuIdle",
   text: "A worker is drained on withdrawn code, and has nothing to switch to.",
-  remedy: "pin the commit that the fleet has gone back to, or a fix, and run up",
+  remedy: "pin the commit of the rollback, or a fix, and run up",
 });
 
 export const CANNOT_TRAIN = condition({

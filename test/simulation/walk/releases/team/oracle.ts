@@ -181,8 +181,8 @@ export class Oracle {
     );
     const isRejected = attempts.some(({ outcome }) => outcome === "rolled-back");
     const pinned = project.pin.commit;
-    const isPromised =
-      pinned === commit && /switches by itself/.test(ended.text.replace(/\s+/g, " "));
+    const said = [...statementsIn(ended.text, []).values()];
+    const isPromised = pinned === commit && said.some(({ switches }) => switches);
     if (hasArrived || (isPromised && attempts.length > 0))
       this.wishes.deployed(asked, [fleet.versionOn("h2"), fleet.versionOn("h3")]);
     const right = hasArrived ? [commit] : isRejected ? [old.commit] : [commit, old.commit];

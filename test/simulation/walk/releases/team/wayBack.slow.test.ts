@@ -204,6 +204,16 @@ describe("after a deploy of commit 2", () => {
     expect(runs("w1")).toEqual([2]);
   });
 
+  it("waits for a canary although a new rental has the commit, if the free worker is broken", async () => {
+    const { fleet } = operator;
+    fleet.breakHost("w3");
+    fleet.resting.clear();
+    fleet.wait(5);
+    fleet.edit("w4", {});
+    await deploy(" --wait-for-canary");
+    expect([pinned(), ...runs("w4", "h2")]).toEqual([3, 3, 3]);
+  });
+
   it("prints commands that refuse after the fix", async () => {
     const { fleet } = operator;
     await run("install h1");
