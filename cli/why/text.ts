@@ -2,6 +2,7 @@
 
 import { describeCheck } from "../../components/fleet/checks/text";
 import { hostList } from "../../components/shared/hostList";
+import { singleLine } from "../../components/shared/untrusted";
 import {
   describeShortage,
   describeStall,
@@ -27,7 +28,8 @@ import { type NextCommand } from "./next";
 /** Each list shows at most this many entries, so that all fits on a screen. The JSON has everything. */
 const SHOWN = 3;
 
-type Row = readonly [label: string, text: string | null | undefined];
+/** A row is cut short, unless it `isWhole`. */
+type Row = readonly [label: string, text: string | null | undefined, isWhole?: true];
 
 export function renderWhy(explanation: Explanation, next: NextCommand, width: number): string {
   const { status, leader, lastError, jobs } = explanation;
@@ -66,7 +68,9 @@ export function renderWhy(explanation: Explanation, next: NextCommand, width: nu
       text,
     ]),
   ];
-  const cells = rows.flatMap(([label, text]) => (text ? [[label, safeLine(text)]] : []));
+  const cells = rows.flatMap(([label, text, isWhole]) =>
+    text ? [[label, isWhole ? singleLine(text) : safeLine(text)]] : [],
+  );
   return [
     headline(explanation),
     "",
@@ -108,9 +112,9 @@ function observedRows({ status }: Explanation): Row[] {
   const stack = stalls.slice(0, 1).flatMap(stackLines);
   const none = isActive ? "none in 24 h" : "recorded from the daemon's next start";
   return [
-    ["stalls", first ?? none],
+    ["stalls", first ?? none, true],
     ...stack.map((frame, index): Row => [index === 0 ? "its stack" : "", frame]),
-    ...listed("more stalls", others, 2 * SHOWN),
+    ...listed("more stalls", others, 2 * SHOWN).map(([label, text]): Row => [label, text, true]),
     ...listed("memory", shortages.map(describeShortage)),
   ];
 }

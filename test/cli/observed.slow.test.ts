@@ -92,6 +92,15 @@ it("leads with the running release's stall, named by its coroutine and with its 
   expect(why).toMatch(/npx fleet logs .*w1 --service training-loop/);
 });
 
+it("cuts no stall short in why, however long the names are", async () => {
+  const stack = ["a", "b", "c"].map((name) => [name.repeat(40), "p".repeat(60), 1]);
+  record([
+    { ...STALL, stack, named: 2 },
+    { ...STALL, stack, named: 1 },
+  ]);
+  expect((await flat("why", "w1")).match(/last at 2026-03-02 11:59 UTC/g)).toHaveLength(2);
+});
+
 it("says what has filled the thread pool, if any function has", async () => {
   const pool = { ...STALL, cause: "pool", stack: [], named: 0 };
   record([{ ...pool, threadStack: [["scan", "a.py", 1]] }, pool]);
