@@ -33,8 +33,8 @@ ON_TIME_SECONDS, DELAYED_SECONDS, LATE_SECONDS = 0.02, 0.1, 1
 BUSY_LOAD = 0.1
 # A thread that waits for the GIL wakes up 200 times a second, and a frozen one never does.
 GIL_WAKEUPS_PER_SECOND = 40
-# Those wake-ups cost this share of a core at least. A tick by itself costs less than these seconds.
-GIL_WAIT_LOAD, TICK_CPU_SECONDS = 0.0003, 0.002
+# Those wake-ups cost this share of a core at least. A tick and a page fault cost less than these.
+GIL_WAIT_LOAD, TICK_CPU_SECONDS, PAGE_FAULT_CPU_SECONDS = 0.0003, 0.001, 0.0001
 # A line that has one of these names, methods or instructions is taken to release the GIL.
 RELEASES_GIL = {
     *("_os", "_socket", "_sqlite3", "_time", "io", "os", "posix", "sqlite3", "time"),
@@ -94,8 +94,8 @@ def has_waited_for_gil(before: Usage, now: Usage) -> bool:
     elapsed = now.at - before.at
     if now.wakeups - before.wakeups >= elapsed * GIL_WAKEUPS_PER_SECOND:
         return True
-    has_used_cpu = now.own_cpu - before.own_cpu > TICK_CPU_SECONDS + elapsed * GIL_WAIT_LOAD
-    return has_used_cpu and now.page_faults == before.page_faults
+    other_cpu = TICK_CPU_SECONDS + (now.page_faults - before.page_faults) * PAGE_FAULT_CPU_SECONDS
+    return now.own_cpu - before.own_cpu > other_cpu + elapsed * GIL_WAIT_LOAD
 
 
 def busiest_thread(before: Usage, now: Usage) -> int | None:
@@ -115,11 +115,13 @@ def without_bystanders(suspects: list[int], now: Usage) -> list[int]:
     return [one for one in suspects if later.get(one) != now.positions.get(one)]
 
 
-def find_holder(main: int, suspects: list[int], busiest: int | None) -> int | None:
+def find_holder(main: int, suspects: dict[int, Trace], busiest: int | None) -> int | None:
     """Returns the thread that has held the GIL, or None if it may have been any of several."""
     if busiest in (main, *suspects) or not suspects:
         return busiest
-    return suspects[0] if len(suspects) == 1 else None
+    # Threads that do the same work, such as the games of an evaluation, count as one.
+    tasks = {stack and stack[named][:2] for stack, named in suspects.values()}
+    return min(suspects) if len(tasks) == 1 else None
 
 
 def take_sample(main: int, before: Usage, now: Usage) -> Sample:
@@ -135,7 +137,7 @@ def take_sample(main: int, before: Usage, now: Usage) -> Sample:
     suspects = [one for one in active & seen.keys() if not releases_gil(*seen[one][1:])]
     if suspects and delay > DELAYED_SECONDS:
         suspects = without_bystanders(suspects, now)
-    holder = find_holder(main, suspects, busiest)
+    holder = find_holder(main, {one: seen[one][0] for one in suspects}, busiest)
     loop = seen[main][0]
 
     # A loop that was parked before the delays began is blocked, whoever holds the GIL now.

@@ -11,7 +11,7 @@ from unittest import mock
 import private  # noqa: F401
 
 from agent.facts import observed
-from agent.observer import observer_memory, observer_stalls
+from agent.observer import observer_gil, observer_memory, observer_stalls
 
 
 class InFolder(unittest.TestCase):
@@ -64,6 +64,11 @@ class Records(InFolder):
             stall["seconds"] = 138 if at < 16 else 4
             places = observer_stalls.with_stall(places, stall, started=16 if at >= 16 else 0)
         self.assertLessEqual({16, 17, 18, 19}, {one["at"] for one in places})
+
+    def test_threads_are_blamed_for_the_gil_only_if_they_do_the_same_work(self):
+        game, other = ((("play", "a.py", 1),), 0), ((("scan", "a.py", 9),), 0)
+        self.assertIn(observer_gil.find_holder(1, {2: game, 3: game}, None), (2, 3))
+        self.assertIsNone(observer_gil.find_holder(1, {2: game, 3: other}, None))
 
     def test_no_function_is_blamed_for_a_pool_that_many_share(self):
         samples = {("pool", ((), 0), "", (((f"f{n}", "a.py", 1),), 0)): 1 for n in range(8)}
