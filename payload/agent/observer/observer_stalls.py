@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     class Stall(TypedDict):
         at: int
         seconds: int
-        percent: int  # This share of the samples was at its place.
+        percent: int  # This share of the samples was in the named function.
         cause: str
         stack: Stack
         thread: str
@@ -28,7 +28,7 @@ if TYPE_CHECKING:
         named: int  # The place is named after this frame of the stack that `place_of` chooses.
 
     class Place(Stall, total=False):
-        """Has the time and the length of a place's last stall, and its longest one's stacks."""
+        """Is a code location that stalls, with its last stall's time and its longest's stacks."""
 
         firstAt: int
         hours: list[list[int]]  # Each row has an hour, its count of stalls, and the longest.
@@ -99,16 +99,20 @@ def stall_of(sample: Sample, seconds: float = 0, percent: float = 0) -> Stall:
 
 
 def summary(samples: dict[Sample, float], seconds: float) -> Stall:
-    """Describes a stall by its most frequent place. `samples` has the weight of each sample."""
-    by_place: dict[object, list[Sample]] = {}
+    """Names a stall after its heaviest function and that one's heaviest call, by sample weight."""
     # A thread that has kept the GIL may move on before the observer runs, so one sighting counts.
     has_seen_holder = any(one[0] == "starved" for one in samples)
-    for one in samples:
-        if one != UNEXPLAINED or not has_seen_holder:
-            by_place.setdefault(place_of(stall_of(one)), []).append(one)
-    top = max(by_place.values(), key=lambda group: sum(samples[one] for one in group))
-    percent = 100 * sum(samples[one] for one in top) / sum(samples.values())
-    sample = max(top, key=samples.__getitem__)
+    explained = [one for one in samples if one != UNEXPLAINED or not has_seen_holder]
+
+    def heaviest(among: list[Sample], parts_of_place: int) -> list[Sample]:
+        groups: dict[object, list[Sample]] = {}
+        for one in among:
+            groups.setdefault(place_of(stall_of(one))[:parts_of_place], []).append(one)
+        return max(groups.values(), key=lambda group: sum(samples[one] for one in group))
+
+    of_function = heaviest(explained, 3)
+    percent = 100 * sum(samples[one] for one in of_function) / sum(samples.values())
+    sample = max(heaviest(of_function, 4), key=samples.__getitem__)
     if sample[0] == "pool" and percent < MIN_POOL_PERCENT:
         sample = "pool", NO_TRACE, "", NO_TRACE
     return stall_of(sample, seconds, percent)

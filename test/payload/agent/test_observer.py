@@ -87,6 +87,15 @@ class Records(InFolder):
             observer_stalls.StallWatch(str(self.top / "daemon.json"), 0).begin()
             self.assertEqual(json.loads((self.top / "daemon.json").read_text())["places"], [])
 
+    def test_names_the_coroutine_that_blocks_longest_over_all_its_calls(self):
+        def blocked(call, coroutine):
+            stack = ((call, "app.py", 1), (coroutine, "app.py", 2))
+            return "blocked", (stack, 1), "", ((), 0)
+
+        samples = {blocked(call, "many"): 3 for call in "abc"}
+        stall = observer_stalls.summary({**samples, blocked("d", "other"): 4}, 13)
+        self.assertEqual((stall["stack"][1][0], stall["percent"]), ("many", 69))
+
 
 class Memory(InFolder):
     def setUp(self):
