@@ -54,6 +54,8 @@ describeUnless(whyNoLab(machineFacts()) || NEEDS_CHECKOUT)("a trainer with the r
         }),
     });
     endServer = serveRepository(pair.fleet.lab, folder);
+    // The first command creates the stack.
+    await pair.fleet.pulumi("stack", "ls");
     for (const host of [LEADER, WORKER]) await pair.fleet.on(host, "rm -r ringrift");
     pair.fleet.configure("p2p:source", { repository: REPOSITORY, commit: commit("First") });
     await pair.fleet.mustUp();
