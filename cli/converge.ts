@@ -2,8 +2,8 @@
 
 import { Command, Option } from "commander";
 import { withShownInputs } from "../components/features/confirmation/shownInputs";
-import { SAVE_ONCE_HOSTS } from "../components/fleet/report/stateSaves";
 import { hasSwitch, parseArguments } from "../components/fleet/pulumiArguments";
+import { SAVE_ONCE_HOSTS } from "../components/fleet/report/stateSaves";
 import { notes } from "./helpText";
 import { applyLimit, limitOption, type LimitOptions } from "./limitOption";
 

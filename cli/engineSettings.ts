@@ -3,11 +3,11 @@
 import { existsSync, readFileSync, realpathSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { MANY_HOSTS, SAVE_ONCE, SAVE_ONCE_HOSTS } from "../components/fleet/report/stateSaves";
+import { projectRoot } from "../components/shared/projectRoot";
+import { findProjectFile, isRecord, parseYaml } from "../components/shared/pulumiFiles/projectFile";
 import { PROGRAM } from "./init/project";
 import { DEFAULT_INVENTORY } from "./inventoryFile";
-import { projectRoot } from "../components/shared/projectRoot";
 import { peekStackFiles } from "./stack/files";
-import { findProjectFile, isRecord, parseYaml } from "../components/shared/pulumiFiles/projectFile";
 import { loadStackContext } from "./stack/settings";
 
 /** With this, the CLI and Go plugins collect garbage earlier. It saves memory, and costs them up to half as much time again. */

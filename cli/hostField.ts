@@ -6,8 +6,6 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { isAlias, isMap, isScalar, isSeq, parseDocument } from "yaml";
-import { applyChanges, type TextEdit } from "./yamlEdit/change";
-import { type HostField, insertion, removal, replacement } from "./yamlEdit/setKey";
 import {
   type WrittenEntry,
   type InventoryText,
@@ -18,6 +16,8 @@ import {
   readInventoryText,
   valuesOf,
 } from "./inventoryText";
+import { applyChanges, type TextEdit } from "./yamlEdit/change";
+import { type HostField, insertion, removal, replacement } from "./yamlEdit/setKey";
 
 export interface WantedValue {
   /** null removes the key. */

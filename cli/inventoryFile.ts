@@ -1,8 +1,8 @@
 /** Reads a command's inventory; `-` is standard input. */
 
 import { closeSync, openSync, readSync } from "node:fs";
-import { decodeInventory, decodeForeignText } from "../hosts/encoding";
 import { type CheckedInventory } from "../hosts/checkedInventory";
+import { decodeInventory, decodeForeignText } from "../hosts/encoding";
 import { type Finding, formatFinding } from "../hosts/finding";
 import { loadInventory } from "../hosts/inventory";
 import { MAX_BYTES } from "../hosts/limits";

@@ -3,8 +3,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { parseDocument } from "yaml";
 import { yamlScalar } from "../hosts/yamlText";
-import { eolAt, eolOf } from "./yamlEdit/change";
-import { indentOf, isJson, written } from "./yamlEdit/setKey";
 import {
   type InventoryText,
   type Mapping,
@@ -13,6 +11,8 @@ import {
   readInventoryText,
   valuesOf,
 } from "./inventoryText";
+import { eolAt, eolOf } from "./yamlEdit/change";
+import { indentOf, isJson, written } from "./yamlEdit/setKey";
 
 /** Keys and values of a new host, in order. */
 export type HostEntry = Readonly<Record<string, string>>;

@@ -11,17 +11,17 @@ import {
 } from "node:fs";
 import { dirname, join } from "node:path";
 import * as z from "zod";
-import { SECRET_OUTPUTS } from "../components/fleet/state/outputs";
 import {
   isInside,
   MANIFEST,
   type NodeFolder,
   unpackFolder,
 } from "../components/features/selfManaged/packedFolder";
+import { SECRET_OUTPUTS } from "../components/fleet/state/outputs";
 import { suggestFrom } from "../hosts/suggestions";
+import { EXPORT_ADVICE } from "./stack/fleetOutputs";
 import { type OutputSource, readOutputs } from "./stack/outputs";
 import { UsageError } from "./usageError";
-import { EXPORT_ADVICE } from "./stack/fleetOutputs";
 
 export interface NodeFolderOptions extends OutputSource {
   readonly host?: string;

@@ -4,6 +4,8 @@
  */
 
 import * as z from "zod";
+import { linesOfFleet } from "../components/features/identity/keys";
+import { briefKey, joinSecretOf } from "../components/features/rentals/startKey";
 import {
   hasKeysInside,
   renderStartScript,
@@ -12,15 +14,13 @@ import {
 } from "../components/features/rentals/startScript";
 import { type FleetSettings } from "../components/fleet/settings/fleetSettings";
 import { plainOutputs, SECRET_OUTPUTS } from "../components/fleet/state/outputs";
+import { type FleetId } from "../hosts/plan/fleetId";
 import { entryHostname } from "../hosts/plan/tunnelNames";
 import { PROVIDERS } from "../hosts/providers";
-import { briefKey, joinSecretOf } from "../components/features/rentals/startKey";
 import { readStackConfig, settingsIn, type StackConfig } from "./stack/config";
 import { EXPORT_ADVICE, readFleetOutputs } from "./stack/fleetOutputs";
 import { NETWORK } from "./stack/mistakes";
 import { UsageError } from "./usageError";
-import { linesOfFleet } from "../components/features/identity/keys";
-import { type FleetId } from "../hosts/plan/fleetId";
 
 const IDENTITY_SECRET = "p2p:identitySecret";
 

@@ -1,12 +1,12 @@
 /** `fleet outputs` prints the stack's outputs in the orchestrator's formats. */
 
 import { Command, Option } from "commander";
-import { toYaml } from "../hosts/yamlText";
-import { renderNodeConf } from "../hosts/plan/nodeConf";
+import { START_PROVIDERS, type StartProvider } from "../components/features/rentals/startScript";
 import { wantsDetails } from "../components/fleet/report/recapFile";
 import { type Recap } from "../components/fleet/report/report";
 import { renderText } from "../components/fleet/report/text";
-import { START_PROVIDERS, type StartProvider } from "../components/features/rentals/startScript";
+import { renderNodeConf } from "../hosts/plan/nodeConf";
+import { toYaml } from "../hosts/yamlText";
 import { notes } from "./helpText";
 import { startScript, startVariables } from "./onstart";
 import { stackForPulumi } from "./stack/choice";

@@ -1,26 +1,26 @@
 /** `fleet plan` shows what will be done with every host, and why. */
 
 import { Command } from "commander";
+import { type Division } from "../components/fleet/shard/parts";
+import { groupBy } from "../components/shared/groupBy";
 import { formatFinding } from "../hosts/finding";
 import { loadInventory } from "../hosts/inventory";
 import { pathsTo } from "../hosts/plan/addresses";
+import { shownAction } from "../hosts/plan/selfManaged";
 import {
   type DeployHostPlan,
   type Exposure,
   type FleetPlan,
   type HostPlan,
 } from "../hosts/plan/types";
-import { type Division } from "../components/fleet/shard/parts";
-import { groupBy } from "../components/shared/groupBy";
 import { notes } from "./helpText";
 import { INVENTORY_ARGUMENT, readInventory, printErrors } from "./inventoryFile";
-import { NETWORK } from "./stack/mistakes";
-import { stackOption, loadStackContext } from "./stack/settings";
 import { planJson, shardJson } from "./planJson";
 import { presetJson, renderPreset } from "./planPreset";
+import { NETWORK } from "./stack/mistakes";
+import { stackOption, loadStackContext } from "./stack/settings";
 import { foldColumns, renderList, renderTable } from "./table";
 import { colour, printJson, tableWidth } from "./terminal";
-import { shownAction } from "../hosts/plan/selfManaged";
 
 interface PlanCommandOptions {
   readonly json?: boolean;

@@ -1,10 +1,10 @@
 /** Builds the stable JSON of `fleet plan --json` (docs/reference/json.md), in which every host has the same keys. */
 
 import { type Division } from "../components/fleet/shard/parts";
-import { NO_ADDRESSES } from "../hosts/plan/addresses";
-import { type FleetPlan, type HostPlan } from "../hosts/plan/types";
 import { maskLogins } from "../hosts/logins";
+import { NO_ADDRESSES } from "../hosts/plan/addresses";
 import { shownAction } from "../hosts/plan/selfManaged";
+import { type FleetPlan, type HostPlan } from "../hosts/plan/types";
 
 export function planJson(plan: FleetPlan): object {
   const isRelayed = [...plan.hosts.values()].some(

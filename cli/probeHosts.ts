@@ -2,10 +2,10 @@
 
 import { factsOf } from "../components/fleet/commandDecision";
 import { type Connector } from "../components/host/connector";
-import { sshConnector } from "../components/host/sshConnector";
 import { type ProbeOptions, type ProbeResult } from "../components/host/probe/types";
 import { managerOf } from "../components/host/render";
 import { type FactsRequest } from "../components/host/spec";
+import { sshConnector } from "../components/host/sshConnector";
 import { type DeployHostPlan } from "../hosts/plan/types";
 
 export interface ProbedHosts {

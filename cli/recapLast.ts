@@ -3,22 +3,22 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { remediesFor } from "../components/fleet/conditions/catalogue";
+import { PULUMI_FAILED } from "../components/fleet/conditions/run";
+import { engineEnvironment } from "../components/fleet/engineCommand";
+import { recapWithFlags } from "../components/fleet/overrides";
+import { renderRun } from "../components/fleet/plan/outlook";
+import { hasSwitch, parseArguments } from "../components/fleet/pulumiArguments";
+import { type RetryWith } from "../components/fleet/report/advice";
+import { type RunRecap } from "../components/fleet/report/commits";
 import {
   DETAILS_VARIABLE,
   recapVariable,
   wantsDetails,
 } from "../components/fleet/report/recapFile";
-import { engineEnvironment } from "../components/fleet/engineCommand";
-import { hasSwitch, parseArguments } from "../components/fleet/pulumiArguments";
-import { type RunRecap } from "../components/fleet/report/commits";
 import { failsPreview, type Recap } from "../components/fleet/report/report";
-import { type RetryWith } from "../components/fleet/report/advice";
-import { recapWithFlags } from "../components/fleet/overrides";
-import { remediesFor } from "../components/fleet/conditions/catalogue";
-import { PULUMI_FAILED } from "../components/fleet/conditions/run";
-import { tableWidth } from "./terminal";
-import { renderRun } from "../components/fleet/plan/outlook";
 import { type RunningCommand } from "../components/fleet/report/stepNotes";
+import { tableWidth } from "./terminal";
 
 type RunKind = "preview" | "up";
 type Recaps = Partial<Record<RunKind, RunRecap>>;

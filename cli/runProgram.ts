@@ -1,10 +1,10 @@
 /** Runs `pulumi up` or `pulumi preview` on the terminal, with the settings that a fleet needs, and prints the recap last. */
 
 import { readRefusal } from "../components/features/confirmation/shownInputs";
-import { hasSwitch, parseArguments, valuesOf, wordsOf } from "../components/fleet/pulumiArguments";
-import { interruptedText } from "../components/fleet/report/stepNotes";
 import { readEngineCommand } from "../components/fleet/engineCommand";
 import { withFlags } from "../components/fleet/overrides";
+import { hasSwitch, parseArguments, valuesOf, wordsOf } from "../components/fleet/pulumiArguments";
+import { interruptedText } from "../components/fleet/report/stepNotes";
 import { engineSettings } from "./engineSettings";
 import { foreground } from "./foreground";
 import { clearPendingCreates } from "./pendingCreates";

@@ -4,10 +4,10 @@
  */
 
 import { FORMER_LEADERS } from "../components/fleet/leader/part";
-import { type DeployHostPlan } from "../hosts/plan/types";
 import { factsRequest } from "../components/host/compare";
 import { reachableFromItself, renderAbsent, startScriptOf } from "../components/host/render";
 import { type FactsRequest } from "../components/host/spec";
+import { type DeployHostPlan } from "../hosts/plan/types";
 
 export function requestOf(host: DeployHostPlan): FactsRequest {
   const { name, aiServicePath, interpreter, connection, supervisor, listen, port } = host;

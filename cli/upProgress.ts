@@ -3,16 +3,16 @@
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { hasSwitch, parseArguments } from "../components/fleet/pulumiArguments";
 import {
   type Progress,
   progressLine,
   PROGRESS_VARIABLE,
 } from "../components/fleet/report/progress";
-import { hasSwitch, parseArguments } from "../components/fleet/pulumiArguments";
 import { type RunningCommand } from "../components/fleet/report/stepNotes";
+import { clip } from "../components/shared/columns";
 import { SIGNALS } from "./foreground";
 import { withProgressLines } from "./progress";
-import { clip } from "../components/shared/columns";
 
 /** Pulumi erases the row when its table grows into it, so the line is drawn again and again. */
 const DRAW_MILLISECONDS = 50;

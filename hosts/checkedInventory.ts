@@ -4,10 +4,10 @@ import { BlockList, isIP, isIPv4 } from "node:net";
 import { canonicalIPv6, isTailnetIPv4, isTailnetIPv6, isUserName } from "./fields";
 import { nvidiaGpus } from "./gpus";
 import { type WrittenPrice } from "./price";
-import { type Suggest } from "./suggestions";
 import { findProvider, INSTANCE_ID_KEYS, PROVIDERS } from "./providers";
 import { type HostValues } from "./schema";
 import { readStatus, type Status } from "./status";
+import { type Suggest } from "./suggestions";
 
 /** The daemon's port where an entry has no `p2p_port`. */
 export const DEFAULT_PORT = 8770;

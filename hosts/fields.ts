@@ -2,8 +2,8 @@
 
 import { isIP } from "node:net";
 import * as z from "zod";
-import { maskProxyLogin, PROXY_EXPECTED, readProxy } from "./proxy";
 import { quote } from "./finding";
+import { maskProxyLogin, PROXY_EXPECTED, readProxy } from "./proxy";
 import { expectedName, expectedValue } from "./variables";
 
 const MAX_TEXT = 4096;

@@ -1,22 +1,22 @@
 /** Parses, validates and plans an inventory. Mistakes in the text are returned as findings, never thrown. */
 
+import { type CheckedInventory } from "./checkedInventory";
 import { type FindingCode } from "./codes";
 import { parseInventory, type ParsedText } from "./document";
-import { type CheckedInventory } from "./checkedInventory";
 import { compareFindings, type Finding, formatPath, type Report, severityOf } from "./finding";
-import { shellWord } from "./shellWord";
+import { isMapping } from "./mapping";
 import { isAnsibleYaml, type OtherFormat, recogniseText } from "./otherFormats";
 import { withPathKeys } from "./pathKeys";
 import { planFleet, type PlanOptions } from "./plan/planFleet";
 import { type FleetPlan } from "./plan/types";
 import { hostRules, planRules } from "./rules";
+import { duplicateRules } from "./rules/duplicates";
 import { checkPeerListSize } from "./rules/fanOut";
 import { quotedBooleanRules } from "./rules/hostNotes";
 import { readingRules } from "./rules/readings";
 import { secretRules } from "./rules/secrets";
+import { shellWord } from "./shellWord";
 import { readUnvalidated } from "./unvalidated";
-import { isMapping } from "./mapping";
-import { duplicateRules } from "./rules/duplicates";
 
 export interface Inventory {
   /** Undefined if the whole file cannot be used. */

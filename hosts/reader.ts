@@ -4,8 +4,8 @@ import { isAlias, isMap, isScalar, isSeq, type Pair, type Scalar, type YAMLMap }
 import { type FindingCode } from "./codes";
 import { type Path, quote } from "./finding";
 import { TooComplex } from "./limits";
-import { type PlainWord, readPlainWord } from "./plainWord";
 import { isMapping } from "./mapping";
+import { type PlainWord, readPlainWord } from "./plainWord";
 
 const MAX_VALUES = 1_000_000;
 const MAX_DEPTH = 64;

@@ -1,7 +1,6 @@
 /** Explains YAML syntax errors, and says what to write instead. */
 
 import { Lexer, type YAMLParseError } from "yaml";
-import { escapeControls, quote } from "./finding";
 import {
   type SyntaxHint,
   bracketMistake,
@@ -10,6 +9,7 @@ import {
   isContent,
   openBracket,
 } from "./bracketErrors";
+import { escapeControls, quote } from "./finding";
 import { invisibleCause, invisibleIn } from "./invisibleCharacters";
 import { type TextReport } from "./reader";
 

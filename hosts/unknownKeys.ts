@@ -1,11 +1,11 @@
 /** Reports unknown keys in the inventory, and suggests the key that was probably meant. */
 
-import { type Path, type Report } from "./finding";
 import { isManaged, toHost } from "./checkedInventory";
-import { didYouMean, type FindNear } from "./suggestions";
+import { type Path, type Report } from "./finding";
+import { type PlainMapping } from "./mapping";
 import { skipKindOf } from "./plan/action";
 import { HOST_SCHEMA, type HostEntryKey, type HostValues } from "./schema";
-import { type PlainMapping } from "./mapping";
+import { didYouMean, type FindNear } from "./suggestions";
 
 /**
  * These keys decide whether a host is deployed (see `skipKindOf`), so misspelling one can be an error. `p2p_managed` is

@@ -1,12 +1,11 @@
 /** The file before any rule has checked it. The raw type is only used in this file. */
 
 import * as z from "zod";
-import { isHostAddress } from "./fields";
 import { type DeclaredVoter, type CheckedInventory, type Host, toHost } from "./checkedInventory";
+import { isHostAddress } from "./fields";
 import { type Path, quote, type Report } from "./finding";
+import { isMapping } from "./mapping";
 import { misplacedHostReports } from "./misplacedHosts";
-import { type FindNear, findNearIn, suggestFrom } from "./suggestions";
-import { unknownHostKeyReports, unknownKeyReports } from "./unknownKeys";
 import {
   DISCOVERY_SCHEMA,
   FLEET_SCHEMA,
@@ -19,7 +18,8 @@ import {
   PATH_KINDS,
   VOTER_SCHEMA,
 } from "./schema";
-import { isMapping } from "./mapping";
+import { type FindNear, findNearIn, suggestFrom } from "./suggestions";
+import { unknownHostKeyReports, unknownKeyReports } from "./unknownKeys";
 
 type UnvalidatedMapping = Record<string, unknown>;
 

@@ -1,8 +1,8 @@
 /** Rules for the fleet as a whole. */
 
 import { type StackValidationPolicy } from "@pulumi/policy";
-import { hostList } from "../components/shared/hostList";
 import { SERVICE_RESTART } from "../components/host/restart";
+import { hostList } from "../components/shared/hostList";
 import { quorumOf } from "../hosts/plan/voters";
 import { type FleetCommand, fleetCommands } from "./hostCommand";
 import { runFacts } from "./runFacts";

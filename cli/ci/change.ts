@@ -2,8 +2,8 @@
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { projectRoot } from "../../components/shared/projectRoot";
 import { programFiles } from "../../components/features/repair/programDigest";
+import { projectRoot } from "../../components/shared/projectRoot";
 import { projectFolder } from "../diff/commit";
 import { compareWith, differenceText } from "../diff/run";
 import { withoutPlaceholders } from "../diff/secrets";

@@ -1,10 +1,10 @@
 /** `fleet ci` has the steps of a pipeline, so that the pipeline's YAML contains no logic. */
 
 import { Command } from "commander";
-import { type GuardOptions } from "./guard";
-import { type CheckOptions, type CiOptions, type PreviewOptions } from "./run";
 import { notes } from "../helpText";
 import { applyLimit, limitOption, type LimitOptions } from "../limitOption";
+import { type GuardOptions } from "./guard";
+import { type CheckOptions, type CiOptions, type PreviewOptions } from "./run";
 
 const COMMANDS = {
   check: {

@@ -1,8 +1,8 @@
 /** Decides whether a job may deploy: a person has confirmed it, and its commit is still the head of the branch. */
 
 import { appendFileSync } from "node:fs";
-import { UsageError } from "../usageError";
 import { inline } from "../../components/fleet/report/markdownText";
+import { UsageError } from "../usageError";
 import { type CiJob, ForgeError } from "./forge";
 import { forgeOf } from "./forgeOf";
 

@@ -1,12 +1,12 @@
 /** Renders the result of a preview, also of a failed one, as Markdown for a comment or an issue. */
 
-import { fenced, harmlessLines, inline } from "../../components/fleet/report/markdownText";
-import { hiddenReview } from "./review";
 import { withoutDigests } from "../../components/fleet/plan/hideSecrets";
 import { besidePlan, noticeLines, outlookLines } from "../../components/fleet/plan/outlook";
 import { planLines, summarizePlan } from "../../components/fleet/plan/text";
 import { type RunRecap } from "../../components/fleet/report/commits";
+import { fenced, harmlessLines, inline } from "../../components/fleet/report/markdownText";
 import { renderText } from "../../components/fleet/report/text";
+import { hiddenReview } from "./review";
 
 export interface PreviewResult {
   readonly stack: string;

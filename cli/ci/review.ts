@@ -5,10 +5,10 @@ import * as z from "zod";
 import { withoutDigests } from "../../components/fleet/plan/hideSecrets";
 import { type ChangePlan } from "../../components/fleet/plan/types";
 import { type RunRecap } from "../../components/fleet/report/commits";
-import { groupBy } from "../../components/shared/groupBy";
-import { hostList } from "../../components/shared/hostList";
 import { type OutcomeKind } from "../../components/fleet/report/outcome";
 import { shortDigest, slowDigest } from "../../components/host/digest";
+import { groupBy } from "../../components/shared/groupBy";
+import { hostList } from "../../components/shared/hostList";
 import { singleLine } from "../../components/shared/untrusted";
 
 /** A reviewer need not look at these outcomes. */

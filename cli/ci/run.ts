@@ -1,22 +1,25 @@
 /** Runs a preview in CI, and posts the result in the pull request or the issue. */
 
+import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import {
   previewedState,
   withShownInputs,
 } from "../../components/features/confirmation/shownInputs";
 import { engineEnvironment } from "../../components/fleet/engineCommand";
-import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { withOtherSteps } from "../../components/fleet/plan/steps";
+import { inline } from "../../components/fleet/report/markdownText";
+import { projectRoot } from "../../components/shared/projectRoot";
 import { foreground } from "../foreground";
 import { tellOfPreview } from "../monitors/tellPreview";
-import { projectRoot } from "../../components/shared/projectRoot";
 import { recapOf } from "../recapLast";
 import { ESC_OPTIONAL } from "../stack/mistakes";
 import { choosePulumi, runPulumi } from "../stack/pulumi";
 import { withCurrentUrns } from "../targets/arguments";
 import { UsageError } from "../usageError";
-import { inline } from "../../components/fleet/report/markdownText";
+import { baseOfRequest } from "./base";
+import { checkChange } from "./change";
 import { readSteps, recordTo } from "./events";
 import { type Forge, ForgeError } from "./forge";
 import { forgeOf } from "./forgeOf";
@@ -30,9 +33,6 @@ import {
   type Since,
 } from "./markdown";
 import { sinceReview } from "./review";
-import { withOtherSteps } from "../../components/fleet/plan/steps";
-import { baseOfRequest } from "./base";
-import { checkChange } from "./change";
 
 export interface CiOptions {
   readonly stack: string;

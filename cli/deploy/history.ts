@@ -3,12 +3,12 @@
 import { matchesLimit } from "../../components/fleet/limit";
 import { counted } from "../../components/fleet/report/amounts";
 import { type RunRecap } from "../../components/fleet/report/commits";
+import { clip } from "../../components/shared/columns";
 import { groupBy } from "../../components/shared/groupBy";
 import { hostList } from "../../components/shared/hostList";
 import { type Deployment } from "./deployment";
 import { short, titleOf } from "./lines";
 import { type Between, type TargetCommit } from "./repository";
-import { clip } from "../../components/shared/columns";
 
 const SHOWN_COMMITS = 12;
 const SHOWN_HOSTS = 3;

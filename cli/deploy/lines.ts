@@ -1,11 +1,11 @@
 /** Renders the names of commits, and the problems of a run, for `fleet deploy`. */
 
+import { IN_ORDER, reasonOf } from "../../components/fleet/plan/outlook";
+import { type Recap } from "../../components/fleet/report/report";
 import { groupBy } from "../../components/shared/groupBy";
 import { hostList } from "../../components/shared/hostList";
-import { type Recap } from "../../components/fleet/report/report";
-import { type TargetCommit } from "./repository";
-import { IN_ORDER, reasonOf } from "../../components/fleet/plan/outlook";
 import { singleLine } from "../../components/shared/untrusted";
+import { type TargetCommit } from "./repository";
 
 export const short = (commit: string): string => commit.slice(0, 7);
 

@@ -1,15 +1,15 @@
 /** Reads and writes the commit of `p2p:source` in a stack's own file, for `fleet deploy` and `fleet rollback`. */
 
 import { readFileSync } from "node:fs";
+import { parseJson } from "../../components/shared/json";
+import { isRecord } from "../../components/shared/pulumiFiles/projectFile";
 import { ownSetting, writeSetting } from "../pin/edit";
 import { askIfLocked } from "../secrets/session";
 import { readStackConfig } from "../stack/config";
 import { requireEnvironment } from "../stack/files";
 import { siblingOf } from "../stack/name";
-import { isRecord } from "../../components/shared/pulumiFiles/projectFile";
 import { replaceFile } from "../trust/replaceFile";
 import { UsageError } from "../usageError";
-import { parseJson } from "../../components/shared/json";
 
 export interface SourcePin {
   readonly file: string;

@@ -1,13 +1,13 @@
 /** Drains the busy hosts that could be the canary, and waits until one is free. The stack is not locked meanwhile. */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { describeAge } from "../../components/shared/age";
 import { type PendingRequest } from "../../components/features/busy/request";
-import { hostList } from "../../components/shared/hostList";
 import { hasIdleRhythm } from "../../components/fleet/work/activity";
 import { type Facts } from "../../components/host/facts";
 import { evaluationsOf, trainingOf } from "../../components/host/facts/jobs";
 import { sshConnector } from "../../components/host/sshConnector";
+import { describeAge } from "../../components/shared/age";
+import { hostList } from "../../components/shared/hostList";
 import { interruptibly } from "../operate/approval";
 import { HostSelection, partition, type Reached, runAgent } from "../operate/hostSelection";
 import { INTERRUPTED } from "../operate/results";

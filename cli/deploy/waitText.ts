@@ -1,9 +1,9 @@
 /** Words what `fleet deploy` says while every host that could be the canary is busy. Pure. */
 
-import { clip, wrap } from "../../components/shared/columns";
 import { flagOf, WAIT_FOR_JOBS, withOverrides } from "../../components/fleet/overrides";
 import { IDLE_GPU } from "../../components/fleet/report/awaitedJobs";
 import { forFlag } from "../../components/host/facts/deploys";
+import { clip, wrap } from "../../components/shared/columns";
 import { hostList } from "../../components/shared/hostList";
 import { singleLine } from "../../components/shared/untrusted";
 import { shellWord } from "../../hosts/shellWord";

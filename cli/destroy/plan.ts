@@ -1,9 +1,9 @@
 /** Works out what `fleet destroy` removes, what it leaves, and which hosts keep it from beginning. Pure. */
 
 import { IN_ORDER, reasonOf } from "../../components/fleet/plan/outlook";
-import { groupBy } from "../../components/shared/groupBy";
 import { type RunRecap } from "../../components/fleet/report/commits";
 import { type Recap } from "../../components/fleet/report/report";
+import { groupBy } from "../../components/shared/groupBy";
 import { type FleetPlan } from "../../hosts/plan/types";
 import { type StoredResource } from "../stack/state";
 

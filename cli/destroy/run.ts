@@ -32,8 +32,8 @@ import { exportState, type StackState } from "../stack/state";
 import { printJson } from "../terminal";
 import { replaceFile } from "../trust/replaceFile";
 import { UsageError } from "../usageError";
-import { cleanMacs, describeOrphans, type SearchScope } from "./search";
 import { type DestroyPlan, installedMacs, isNothingLeft, planDestroy, trainersIn } from "./plan";
+import { cleanMacs, describeOrphans, type SearchScope } from "./search";
 import { goingLines, obstacleLines, stayingLines, waitLine } from "./text";
 
 export interface DestroyOptions {

@@ -3,11 +3,11 @@
 import { readFileSync } from "node:fs";
 import { relative } from "node:path";
 import { comparePlans } from "../../components/features/declared/compare";
-import { planLines } from "../../components/fleet/plan/text";
-import { counted } from "../../components/fleet/report/amounts";
-import { type ChangePlan } from "../../components/fleet/plan/types";
-import { hostList } from "../../components/shared/hostList";
 import { programFiles } from "../../components/features/repair/programDigest";
+import { planLines } from "../../components/fleet/plan/text";
+import { type ChangePlan } from "../../components/fleet/plan/types";
+import { counted } from "../../components/fleet/report/amounts";
+import { hostList } from "../../components/shared/hostList";
 import { readInventory } from "../inventoryFile";
 import { stackForPulumi } from "../stack/choice";
 import { readSealedFiles } from "../stack/files";

@@ -4,9 +4,9 @@ import { isDeepStrictEqual } from "node:util";
 import { flatten, propertyChanges } from "../../components/features/declared/properties";
 import { type Declaration, type Properties } from "../../components/features/declared/types";
 import { type Change, type PlanEntry } from "../../components/fleet/plan/types";
+import { settingValue } from "../../components/fleet/settings/fleetSettings";
 import { SECRETS } from "../../components/fleet/settings/secrets";
 import { type StackSources } from "./sources";
-import { settingValue } from "../../components/fleet/settings/fleetSettings";
 
 export interface Side {
   readonly sources: StackSources;

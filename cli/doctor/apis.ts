@@ -2,12 +2,11 @@
 
 import { apiAccess, TAILSCALE_SETTINGS } from "../../components/features/tailnet/credentials";
 import { TailnetApiError, TailnetHttp } from "../../components/features/tailnet/http";
-import { type TailnetSettings } from "../../components/fleet/settings/features/tailnet";
+import { CloudflareApi } from "../../components/features/tunnels/api";
 import {
   CLOUDFLARE_SETTINGS,
   cloudflareCredentials,
 } from "../../components/features/tunnels/credentials";
-import { CloudflareApi } from "../../components/features/tunnels/api";
 import {
   CloudflareError,
   CloudflareHttp,
@@ -16,6 +15,7 @@ import {
   unlessHidden,
 } from "../../components/features/tunnels/http";
 import { findZone, zoneCaveat, zoneObstacle } from "../../components/features/tunnels/zone";
+import { type TailnetSettings } from "../../components/fleet/settings/features/tailnet";
 import { type CloudflareSettings } from "../../components/fleet/settings/features/tunnels";
 import { type ProviderName } from "../../hosts/providers";
 import { fetchPages, LIST_APIS } from "../sync/fetchPages";

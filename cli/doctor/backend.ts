@@ -3,20 +3,20 @@
 import { existsSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
 import * as z from "zod";
-import { expandHome } from "../../components/ssh/keyFile";
-import { secretsCommandLine } from "../init/next";
+import { parseJson } from "../../components/shared/json";
 import {
   describeLock,
   findLocks,
   hereNow,
   isStale,
 } from "../../components/shared/pulumiFiles/locks";
+import { expandHome } from "../../components/ssh/keyFile";
+import { secretsCommandLine } from "../init/next";
 import { storedLogin } from "../stack/login";
 import { findStack, listArguments, namesakesOf } from "../stack/name";
+import { type ProjectIdentity } from "../stack/selection";
 import { type Check, failed, ok, reasonOf, skipped, warning } from "./check";
 import { type PulumiCall } from "./pulumiCall";
-import { parseJson } from "../../components/shared/json";
-import { type ProjectIdentity } from "../stack/selection";
 
 export interface OpenConfig {
   /** The decrypted settings, by their full names. */

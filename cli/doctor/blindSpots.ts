@@ -1,8 +1,8 @@
 /** Names the hosts for which some alerts cannot fire. Pure. */
 
-import { hostList } from "../../components/shared/hostList";
-import { type PlainOutputs } from "../../components/fleet/state/outputs";
 import { MEMBER_OUTDATED } from "../../components/features/selfManaged/member";
+import { type PlainOutputs } from "../../components/fleet/state/outputs";
+import { hostList } from "../../components/shared/hostList";
 import { hasExporter, hostsWithFolder } from "../../hosts/plan/selfManaged";
 import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
 import { type Check, warning } from "./check";

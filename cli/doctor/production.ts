@@ -5,16 +5,16 @@ import {
   REQUIRE_CERTIFICATES,
   stepsToOpenRelay,
 } from "../../components/features/paths/firewall/droppedPaths";
+import { type Notes } from "../../components/features/repair/notes";
 import { brokerOf } from "../../components/fleet/settings/features/relay";
-import { cutOffByOutage, type Outage } from "../../hosts/plan/reach";
-import { hostList } from "../../components/shared/hostList";
-import { type PlainOutputs } from "../../components/fleet/state/outputs";
 import { whyNoStandby } from "../../components/fleet/settings/features/standby";
 import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
 import { type SecretName } from "../../components/fleet/settings/secrets";
+import { type PlainOutputs } from "../../components/fleet/state/outputs";
 import { NO_TORCH } from "../../components/host/notes/jobs";
-import { type Notes } from "../../components/features/repair/notes";
+import { hostList } from "../../components/shared/hostList";
 import { pathsTo } from "../../hosts/plan/addresses";
+import { cutOffByOutage, type Outage } from "../../hosts/plan/reach";
 import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
 import { describePasses, remedyFor, suspensionOf } from "../status/lastPass";
 import { blindSpots } from "./blindSpots";

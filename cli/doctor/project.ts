@@ -8,22 +8,22 @@ import { planOptionsOf } from "../../components/fleet/settings/planOptions";
 import { SECRETS, secretsInClear } from "../../components/fleet/settings/secrets";
 import { MACHINE_TYPES, programPinnedBy } from "../../components/host/pinnedPrograms";
 import { loginsInClear } from "../../components/host/urlCredentials";
-import { type Finding } from "../../hosts/finding";
+import {
+  findProjectFile,
+  isRecord,
+  parseYaml,
+} from "../../components/shared/pulumiFiles/projectFile";
 import { type CheckedInventory } from "../../hosts/checkedInventory";
+import { type Finding } from "../../hosts/finding";
 import { loadInventory } from "../../hosts/inventory";
 import { type FleetPlan } from "../../hosts/plan/types";
 import { readInventory } from "../inventoryFile";
 import { currentPin, isComplete, isInUse, programsInUse, type SettingTexts } from "../pin/pins";
 import { needsOf } from "../secrets/needs";
 import { readStackFiles } from "../stack/files";
-import {
-  findProjectFile,
-  isRecord,
-  parseYaml,
-} from "../../components/shared/pulumiFiles/projectFile";
+import { type ProjectIdentity } from "../stack/selection";
 import { readOf } from "../stack/settings";
 import { type Check, failed, ok, reasonOf, warning } from "./check";
-import { type ProjectIdentity } from "../stack/selection";
 
 export function checkProject(): { check: Check; project?: ProjectIdentity } {
   const file = findProjectFile(process.cwd());

@@ -1,9 +1,8 @@
 /** Runs every check that the earlier ones leave possible, and prints each as it is known. */
 
+import { keepersOf } from "../../components/features/repair/notes";
 import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
 import { readState } from "../../components/fleet/state/read";
-import { keepersOf } from "../../components/features/repair/notes";
-import { blindSpots } from "./blindSpots";
 import { type CheckedInventory } from "../../hosts/checkedInventory";
 import { type ProviderName } from "../../hosts/providers";
 import { DEFAULT_INVENTORY } from "../inventoryFile";
@@ -14,6 +13,7 @@ import { LIST_APIS } from "../sync/fetchPages";
 import { printJson } from "../terminal";
 import { checkCloudflare, checkProvider, checkTailscale } from "./apis";
 import { type BackendChecks, checkBackend, type OpenConfig } from "./backend";
+import { blindSpots } from "./blindSpots";
 import { type Check, failed, reasonOf, renderCheck, skipped, withoutSecrets } from "./check";
 import { checkCode } from "./code";
 import { askOfPasses, lastOutputs } from "./lastRuns";

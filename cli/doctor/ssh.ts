@@ -1,6 +1,8 @@
 /** Checks the keys with which a run would log in to the hosts. No host is contacted. */
 
+import { counted } from "../../components/fleet/report/amounts";
 import { hostList } from "../../components/shared/hostList";
+import { findExecutable } from "../../components/shared/pulumiFiles/executables";
 import { whyInvalid } from "../../components/ssh/certificate";
 import { type Credential, Credentials, BEFORE_SSH_ADD } from "../../components/ssh/credentials";
 import { DialFailure } from "../../components/ssh/failure";
@@ -8,9 +10,7 @@ import { FIDO_KEY, readKeyFile } from "../../components/ssh/keyFile";
 import { Agent, type Identities } from "../../components/ssh/sshAgent";
 import { isSelfManaged } from "../../hosts/plan/selfManaged";
 import { type Connection, type FleetPlan } from "../../hosts/plan/types";
-import { findExecutable } from "../../components/shared/pulumiFiles/executables";
 import { type Check, failed, ok, reasonOf, skipped, warning } from "./check";
-import { counted } from "../../components/fleet/report/amounts";
 
 /** By default, sshd hangs up after this many keys. */
 const MAX_AUTH_TRIES = 6;

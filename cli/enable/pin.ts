@@ -1,8 +1,8 @@
 /** Pins the keys of hosts that have just been switched on, and names the next command. */
 
 import { type Inventory } from "../../hosts/inventory";
-import { shellWord } from "../../hosts/shellWord";
 import { type FleetPlan } from "../../hosts/plan/types";
+import { shellWord } from "../../hosts/shellWord";
 import { type InventoryOptions } from "../remote/target";
 import { chooseHosts } from "../trust/choose";
 import { type Pinned, type KeyPinOptions } from "../trust/run";

@@ -1,8 +1,8 @@
 /** Chooses the hosts, edits the inventory, and continues as `fleet trust` does. */
 
 import { matchesLimit, uselessPatterns, splitPatterns } from "../../components/fleet/limit";
-import { escapeControls, formatFinding } from "../../hosts/finding";
 import { type CheckedInventory } from "../../hosts/checkedInventory";
+import { escapeControls, formatFinding } from "../../hosts/finding";
 import { loadInventory } from "../../hosts/inventory";
 import { suggestFrom } from "../../hosts/suggestions";
 import { planOrErrors, readInventory } from "../inventoryFile";

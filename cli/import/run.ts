@@ -1,9 +1,9 @@
 /** Converts another tool's file to an inventory. */
 
 import { userInfo } from "node:os";
-import { toYaml } from "../../hosts/yamlText";
 import { atomicWrite } from "../../components/shared/atomicWrite";
 import { whyUnreadable } from "../../hosts/unreadable";
+import { toYaml } from "../../hosts/yamlText";
 import { readForeignText } from "../inventoryFile";
 import { printJson } from "../terminal";
 import { UsageError } from "../usageError";

@@ -1,9 +1,9 @@
 /** Writes the first inventory of a new project. */
 
-import { toYaml } from "../../hosts/yamlText";
 import { matchesLimit, uselessPatterns, splitPatterns } from "../../components/fleet/limit";
 import { loadInventory } from "../../hosts/inventory";
 import { suggestFrom } from "../../hosts/suggestions";
+import { toYaml } from "../../hosts/yamlText";
 import { type Enabled, enableHosts, FORGE_USER } from "../enable/edit";
 import { type ImportedHost } from "../import/importedHost";
 import { UsageError } from "../usageError";

@@ -2,9 +2,9 @@
 
 import { basename } from "node:path";
 import { DEFAULT_INVENTORY } from "../inventoryFile";
+import { type NewFleet } from "./newFleet";
 import { type Source } from "./source";
 import { renderStackFile } from "./stackFile";
-import { type NewFleet } from "./newFleet";
 
 /** This line is the whole program of a new project. */
 export const PROGRAM = 'module.exports = require("p2p-fleet");';

@@ -3,20 +3,20 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import { createInterface } from "node:readline/promises";
-import { shellWord } from "../../hosts/shellWord";
-import { importFile } from "../import/run";
-import { type ImportedHost } from "../import/importedHost";
-import { newFleet } from "./newFleet";
-import { printJson } from "../terminal";
 import { projectRoot } from "../../components/shared/projectRoot";
 import { parseYaml } from "../../components/shared/pulumiFiles/projectFile";
+import { shellWord } from "../../hosts/shellWord";
+import { type ImportedHost } from "../import/importedHost";
+import { importFile } from "../import/run";
+import { printJson } from "../terminal";
 import { UsageError } from "../usageError";
 import { addNewSettings, awaitsItsStack, forClone, hasSetting } from "./clone";
 import { dependencyFor, type PackageLocation, projectAround, whyNotInCi } from "./dependency";
 import { firstInventory, type HostChoice } from "./inventory";
 import { type NetworkOptions, networkSettings, pinPrograms } from "./network";
-import { allowSource, NPMRC } from "./npmrc";
+import { newFleet } from "./newFleet";
 import { nextCommands, secretsCommandLine } from "./next";
+import { allowSource, NPMRC } from "./npmrc";
 import {
   addCommand,
   install,

@@ -3,8 +3,8 @@
 import { existsSync, readFileSync, realpathSync } from "node:fs";
 import { homedir } from "node:os";
 import { dirname, join, relative } from "node:path";
-import { projectRoot } from "../../components/shared/projectRoot";
 import { textIfReadable } from "../../components/features/repair/programDigest";
+import { projectRoot } from "../../components/shared/projectRoot";
 import { git } from "../diff/commit";
 
 const WORKFLOW = ".github/workflows/fleet.yml";

@@ -1,7 +1,7 @@
 import { type Command } from "commander";
+import { foreground } from "../foreground";
 import { notes } from "../helpText";
 import { guarded, labSubcommand } from "./action";
-import { foreground } from "../foreground";
 
 export function execCommand(): Command {
   return labSubcommand("exec", "run a command in the lab's network, with this machine's files")

@@ -1,6 +1,6 @@
 import { type Command } from "commander";
-import { guarded, labSubcommand, positive } from "./action";
 import { foreground } from "../foreground";
+import { guarded, labSubcommand, positive } from "./action";
 
 export function sshCommand(): Command {
   return labSubcommand("ssh", "log in to a host of the lab, or run a command there")

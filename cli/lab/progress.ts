@@ -1,6 +1,6 @@
 import ora from "ora";
-import { type Progress } from "../../lab/fleet/progress";
 import { clip } from "../../components/shared/columns";
+import { type Progress } from "../../lab/fleet/progress";
 
 /** Without a terminal, at least this many milliseconds pass between two lines of detail. */
 const DETAIL_PAUSE = 3000;

@@ -1,8 +1,8 @@
 /** `fleet leader NAME`: proposes, or makes, the edit with which that host leads. */
 
-import { textDiff } from "../../components/shared/diff";
 import { NO_JOBS } from "../../components/fleet/leader/followers";
 import { sparesWorkers } from "../../components/fleet/leader/spared";
+import { textDiff } from "../../components/shared/diff";
 import { loadInventory } from "../../hosts/inventory";
 import { whyCannotLead } from "../../hosts/rules/preferredLeader";
 import { planOrErrors, readInventory } from "../inventoryFile";

@@ -2,9 +2,9 @@
 
 import { Command } from "commander";
 import { notes } from "../helpText";
-import { type LeaderOptions } from "./options";
 import { inventoryOption, stackOption, probeSecondsOption } from "../stack/settings";
 import { UsageError } from "../usageError";
+import { type LeaderOptions } from "./options";
 
 export function leaderCommand(): Command {
   return new Command("leader")

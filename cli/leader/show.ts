@@ -2,8 +2,8 @@
 
 import { NO_JOBS } from "../../components/fleet/leader/followers";
 import { judgeLeadership } from "../../components/fleet/leader/leadership";
-import { loadStatus } from "../status/load";
 import { type HostStatus, type LeaderStatus } from "../status/fleetStatus";
+import { loadStatus } from "../status/load";
 import { standbyLine } from "../status/round";
 import { leaderLines } from "../status/text";
 import { renderTable } from "../table";

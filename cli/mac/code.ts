@@ -1,16 +1,16 @@
 /** Says what the stack and the other hosts know of the code in a Mac's folder. Pure. */
 
+import { MANIFEST, type NodeFolder } from "../../components/features/selfManaged/packedFolder";
 import { Deploys } from "../../components/fleet/deploys/deploys";
 import { leads } from "../../components/fleet/leader/leadership";
-import { type Deploy } from "../../components/host/facts/deploys";
-import { awaitsRun, isArmed } from "../../components/host/facts/pending";
-import { codeOf, doubted, verdictOn } from "../../components/fleet/rollout/verdicts";
 import { FleetEvidence } from "../../components/fleet/membership/fleetEvidence";
+import { codeOf, doubted, verdictOn } from "../../components/fleet/rollout/verdicts";
 import { collectVerdicts, failuresOnWorkers } from "../../components/fleet/rollout/verdictSources";
 import { readState } from "../../components/fleet/state/read";
+import { type Deploy } from "../../components/host/facts/deploys";
+import { awaitsRun, isArmed } from "../../components/host/facts/pending";
 import { type CodeVerdict } from "../../components/host/facts/verdicts";
 import { type PreparePresent } from "../../components/host/spec";
-import { MANIFEST, type NodeFolder } from "../../components/features/selfManaged/packedFolder";
 import { type FleetPlan } from "../../hosts/plan/types";
 import { type FleetFacts } from "./holds";
 

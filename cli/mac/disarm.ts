@@ -1,15 +1,16 @@
 /** Stops the spread of code that a Mac has switched to, and that has then failed the installer's check. */
 
 import { awaitRun, PENDING_HOURS } from "../../components/features/busy/request";
-import { hostList } from "../../components/shared/hostList";
+import { type NodeFolder } from "../../components/features/selfManaged/packedFolder";
+import { factsIn } from "../../components/fleet/commandDecision";
 import { isArmed } from "../../components/host/facts/pending";
 import { withSsh } from "../../components/host/sshConnector";
-import { type NodeFolder } from "../../components/features/selfManaged/packedFolder";
+import { hostList } from "../../components/shared/hostList";
 import { deploysIn } from "../operate/fleetDeploys";
 import { type HostSelection, partition, type Reached, runAgent } from "../operate/hostSelection";
 import { tell } from "../operate/results";
 import { commitIn, doubtsOf } from "./code";
-import { factsIn, surveyAll } from "./turn";
+import { surveyAll } from "./turn";
 
 /** Cancels the workers' switches to the folder's commit. They and the voters record that it needs a canary again. */
 export async function disarmWorkers(

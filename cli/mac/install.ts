@@ -1,12 +1,13 @@
 /** Runs `fleet install`. */
 
+import { runInstaller } from "../../components/features/selfManaged/installer";
+import { type NodeFolder } from "../../components/features/selfManaged/packedFolder";
+import { factsIn } from "../../components/fleet/commandDecision";
 import { factsOf } from "../../components/fleet/commandDecision";
-import { hostList } from "../../components/shared/hostList";
 import { type Connector } from "../../components/host/connector";
 import { withSsh } from "../../components/host/sshConnector";
 import { lockedFacts } from "../../components/host/sudoPassword";
-import { runInstaller } from "../../components/features/selfManaged/installer";
-import { type NodeFolder } from "../../components/features/selfManaged/packedFolder";
+import { hostList } from "../../components/shared/hostList";
 import { clean } from "../../components/shared/untrusted";
 import { type ForOptions } from "../forOption";
 import { readFolder } from "../nodeFolder";
@@ -22,7 +23,7 @@ import { UsageError } from "../usageError";
 import { commitIn, hostsLeftBehind, whyTakenBack } from "./code";
 import { disarmWorkers } from "./disarm";
 import { rollBackMac } from "./rollback";
-import { factsIn, releaseOn, surveyAll } from "./turn";
+import { releaseOn, surveyAll } from "./turn";
 import { NOT_UNLOCKED, unlock } from "./unlock";
 
 export interface InstallOptions extends InventoryOptions, ForOptions {

@@ -5,8 +5,8 @@ import { type Connector } from "../../components/host/connector";
 import { type Facts } from "../../components/host/facts";
 import { withSsh } from "../../components/host/sshConnector";
 import { lockedFacts } from "../../components/host/sudoPassword";
-import { shellWord } from "../../hosts/shellWord";
 import { type DeployHostPlan } from "../../hosts/plan/types";
+import { shellWord } from "../../hosts/shellWord";
 import { canAsk } from "../confirm";
 import { type HostSelection, type Probes } from "../operate/hostSelection";
 import { type OperateOptions } from "../operate/options";
@@ -16,8 +16,6 @@ import { type InventoryOptions } from "../remote/target";
 import { requestOf } from "../statusRequest";
 import { type FleetFacts, whyVoteIsNeeded } from "./holds";
 import { NOT_UNLOCKED, unlock } from "./unlock";
-
-export { factsIn };
 
 export interface Turn {
   readonly host: DeployHostPlan;

@@ -1,7 +1,7 @@
 /** Finds the fleet's monitors for a command. */
 
-import { type FleetPlan } from "../../hosts/plan/types";
 import { chooseMonitors, type Monitors } from "../../components/fleet/monitors";
+import { type FleetPlan } from "../../hosts/plan/types";
 import { planOrErrors, readInventory } from "../inventoryFile";
 import { type InventoryOptions } from "../remote/target";
 import { loadStackContext } from "../stack/settings";

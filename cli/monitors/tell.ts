@@ -1,12 +1,12 @@
 /** Sends an alert to the monitors, for what only a command can see. */
 
-import { withSsh } from "../../components/host/sshConnector";
 import { ALERTMANAGER_PORT } from "../../components/features/monitoring/prometheus";
-import { clean } from "../../components/shared/untrusted";
+import { withMonitor } from "../../components/features/monitoring/request";
 import { readSettings } from "../../components/fleet/settings/fleetSettings";
+import { withSsh } from "../../components/host/sshConnector";
+import { clean } from "../../components/shared/untrusted";
 import { readStackFiles } from "../stack/files";
 import { findMonitors } from "./find";
-import { withMonitor } from "../../components/features/monitoring/request";
 
 export interface CommandAlert {
   readonly name: string;

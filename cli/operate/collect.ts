@@ -2,12 +2,12 @@
 
 import { type Collected, collectAt, notCollected } from "../../components/features/drain/collect";
 import { oneLine } from "../../components/features/drain/text";
-import { plural, size } from "../../components/fleet/report/amounts";
 import { type DataHost, findUniquePaths } from "../../components/features/drain/uniqueData";
-import { whyTooNew } from "../../components/shared/version";
 import { factsOf } from "../../components/fleet/commandDecision";
-import { sshConnector } from "../../components/host/sshConnector";
+import { plural, size } from "../../components/fleet/report/amounts";
 import { carriesTransfers, stepsToTransfers } from "../../components/fleet/settings/transfersMode";
+import { sshConnector } from "../../components/host/sshConnector";
+import { whyTooNew } from "../../components/shared/version";
 import { type DeployHostPlan } from "../../hosts/plan/types";
 import { UsageError } from "../usageError";
 import { type HostSelection } from "./hostSelection";

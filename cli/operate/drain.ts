@@ -10,8 +10,8 @@ import {
 } from "../../components/features/drain/text";
 import { findUniqueData, type UniqueData } from "../../components/features/drain/uniqueData";
 import { operatorName } from "../../components/fleet/operator";
-import { type DrainFact } from "../../components/host/facts/drain";
 import { type Facts } from "../../components/host/facts";
+import { type DrainFact } from "../../components/host/facts/drain";
 import { describeJobs } from "../../components/host/facts/jobs";
 import { sshConnector, withSsh } from "../../components/host/sshConnector";
 import { type DeployHostPlan } from "../../hosts/plan/types";

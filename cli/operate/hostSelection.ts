@@ -1,16 +1,18 @@
 /** Gives a command its chosen hosts, probes them, and runs the agent's phases there. */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { matchesLimit, uselessPatterns } from "../../components/fleet/limit";
-import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
-import { whyTooNew } from "../../components/shared/version";
 import { factsOf } from "../../components/fleet/commandDecision";
+import { matchesLimit, uselessPatterns } from "../../components/fleet/limit";
+import { ownProbes } from "../../components/fleet/membership/owner";
+import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
 import { packAgent } from "../../components/host/agent";
+import { type Connector, type PhaseResult } from "../../components/host/connector";
 import { type Facts } from "../../components/host/facts";
 import { type ProbeResult } from "../../components/host/probe/types";
 import { type Phase, stageScript } from "../../components/host/remoteText";
 import { type FactsRequest } from "../../components/host/spec";
-import { type Connector, type PhaseResult } from "../../components/host/connector";
+import { withProbedLockedMacs } from "../../components/host/sudoPassword";
+import { whyTooNew } from "../../components/shared/version";
 import { type CheckedInventory } from "../../hosts/checkedInventory";
 import { planFleet } from "../../hosts/plan/planFleet";
 import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
@@ -19,15 +21,13 @@ import { suggestFrom } from "../../hosts/suggestions";
 import { planOrErrors, readInventory } from "../inventoryFile";
 import { probeHosts } from "../probeHosts";
 import { probeProgress } from "../progress";
+import { refuseSelfManaged, tellLeftOut } from "../selfManaged";
 import { type Setting } from "../stack/mistakes";
 import { loadStackContext } from "../stack/settings";
 import { requestOf } from "../statusRequest";
 import { UsageError } from "../usageError";
 import { type OperateOptions } from "./options";
 import { type HostResult, tell } from "./results";
-import { withProbedLockedMacs } from "../../components/host/sudoPassword";
-import { refuseSelfManaged, tellLeftOut } from "../selfManaged";
-import { ownProbes } from "../../components/fleet/membership/owner";
 
 const STAGE_MILLISECONDS = 60_000;
 const BATCH_MILLISECONDS = 100;

@@ -2,8 +2,8 @@
 
 import { canAsk, confirm } from "../confirm";
 import { readPin, withCommit, writeCommit } from "../deploy/sourcePin";
-import { UsageError } from "../usageError";
 import { stackFlagOf } from "../stack/flag";
+import { UsageError } from "../usageError";
 import { type HostSelection } from "./hostSelection";
 import { type RollbackOptions } from "./options";
 

@@ -1,22 +1,25 @@
 /** Runs `fleet restart`, most of which `fleet rollback` shares. */
 
+import { factsIn, factsOf } from "../../components/fleet/commandDecision";
+import { leads } from "../../components/fleet/leader/leadership";
 import { operatorName } from "../../components/fleet/operator";
 import { misnamedAmong, votesOf, whyNotDown } from "../../components/fleet/quorum";
 import { type Blame, blameFor } from "../../components/fleet/rollout/failures";
-import { type PhaseResult } from "../../components/host/connector";
 import { VoterWatch } from "../../components/fleet/rollout/voterWatch";
-import { factsIn, factsOf } from "../../components/fleet/commandDecision";
+import { type PhaseResult } from "../../components/host/connector";
 import { type Facts } from "../../components/host/facts";
+import { type Deploy } from "../../components/host/facts/deploys";
 import {
   describeJobs,
   evaluationsOf,
   interruptedJobs,
   trainingOf,
 } from "../../components/host/facts/jobs";
-import { sshConnector } from "../../components/host/sshConnector";
 import { reachableFromItself } from "../../components/host/render";
 import { type FactsRequest, type RestartRequest } from "../../components/host/spec";
-import { leads } from "../../components/fleet/leader/leadership";
+import { sshConnector } from "../../components/host/sshConnector";
+import { selfManagedVoters } from "../../hosts/plan/selfManaged";
+import { type DeployHostPlan } from "../../hosts/plan/types";
 import { pauseForRollback } from "../repair/pause";
 import { NETWORK } from "../stack/mistakes";
 import { approve, interruptibly } from "./approval";
@@ -32,9 +35,6 @@ import {
   tell,
 } from "./results";
 import { groupingOf, orderOf, runWaves, type TurnResult } from "./waves";
-import { type Deploy } from "../../components/host/facts/deploys";
-import { type DeployHostPlan } from "../../hosts/plan/types";
-import { selfManagedVoters } from "../../hosts/plan/selfManaged";
 
 /** A change that restarts the daemon. */
 export interface RestartPlan {

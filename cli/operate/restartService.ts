@@ -1,7 +1,7 @@
 /** `fleet restart --service` restarts one of the team's services. No daemon restarts, so the quorum plays no part. */
 
-import { sshConnector } from "../../components/host/sshConnector";
 import { judgeServices } from "../../components/features/services/status";
+import { sshConnector } from "../../components/host/sshConnector";
 import { suggestFrom } from "../../hosts/suggestions";
 import { UsageError } from "../usageError";
 import { approve, interruptibly } from "./approval";

@@ -1,10 +1,10 @@
 /** Describes a host's way back, and how the stack's settings have to change after it. Pure. */
 
 import { type HostRecord } from "../../components/fleet/deploys/hostRecord";
+import { shortCommit } from "../../components/fleet/report/versions";
 import { forFlag, isCommitId } from "../../components/host/facts/deploys";
 import { groupBy } from "../../components/shared/groupBy";
 import { hostList } from "../../components/shared/hostList";
-import { shortCommit } from "../../components/fleet/report/versions";
 import { shellWord } from "../../hosts/shellWord";
 import { stackFlagOf } from "../stack/flag";
 

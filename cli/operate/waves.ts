@@ -1,12 +1,12 @@
 /** Gives hosts their turns in `fleet restart` and `fleet rollback`, when the scheduler of `up` calls for them. */
 
+import { leads } from "../../components/fleet/leader/leadership";
 import { isAlive, mayBeWorking } from "../../components/fleet/quorum";
-import { relaySetsOf, RestartGroups } from "../../components/fleet/rollout/groups";
 import { type Blame, Failures } from "../../components/fleet/rollout/failures";
+import { relaySetsOf, RestartGroups } from "../../components/fleet/rollout/groups";
 import { Scheduler } from "../../components/fleet/rollout/scheduler";
 import { type VoterWatch } from "../../components/fleet/rollout/voterWatch";
 import { orderRestarts, type Restarts, type Wave } from "../../components/fleet/rollout/waves";
-import { leads } from "../../components/fleet/leader/leadership";
 import { type Facts } from "../../components/host/facts";
 import { type FleetPlan, type VoterPlan } from "../../hosts/plan/types";
 import { type Reached } from "./hostSelection";

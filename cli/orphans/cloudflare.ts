@@ -1,6 +1,5 @@
 /** Finds the objects at Cloudflare that no host uses. */
 
-import { type CloudflareSettings } from "../../components/fleet/settings/features/tunnels";
 import {
   type AccessKind,
   type AccessObjects,
@@ -9,10 +8,8 @@ import {
   type FoundServiceToken,
   type FoundTunnel,
 } from "../../components/features/tunnels/api";
-import { ENTRY_KEY, nodeOfKey } from "../../components/fleet/state/tunnels";
-import { isGone } from "../../hosts/plan/action";
-import { isInZone } from "../../hosts/plan/tunnelNames";
 import { type AskHosts, gatherEvidence } from "../../components/features/tunnels/evidence";
+import { NoZeroTrustError } from "../../components/features/tunnels/http";
 import { keysByName, type MarkedFleet } from "../../components/features/tunnels/marks";
 import {
   type CloudflareObject,
@@ -27,8 +24,11 @@ import {
   surveyAccount,
   tokensOf,
 } from "../../components/features/tunnels/survey";
-import { NoZeroTrustError } from "../../components/features/tunnels/http";
 import { findZone } from "../../components/features/tunnels/zone";
+import { type CloudflareSettings } from "../../components/fleet/settings/features/tunnels";
+import { ENTRY_KEY, nodeOfKey } from "../../components/fleet/state/tunnels";
+import { isGone } from "../../hosts/plan/action";
+import { isInZone } from "../../hosts/plan/tunnelNames";
 import { isOld, type Orphan, type OrphanKind } from "./orphan";
 
 export interface CloudflareScope extends MarkedFleet {

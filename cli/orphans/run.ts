@@ -3,9 +3,9 @@
 import { planOptionsOf } from "../../components/fleet/settings/planOptions";
 import { planOrErrors, readInventory } from "../inventoryFile";
 import { settingsIn } from "../stack/config";
+import { NETWORK } from "../stack/mistakes";
 import { renderTable } from "../table";
 import { printJson, tableWidth } from "../terminal";
-import { NETWORK } from "../stack/mistakes";
 import { UsageError } from "../usageError";
 import { type Orphan } from "./orphan";
 import { type OrphanService, orphanServices } from "./services";

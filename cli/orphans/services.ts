@@ -1,8 +1,5 @@
 /** Says for each service that a stack uses how orphans are found and removed there. */
 
-import { type CheckedInventory } from "../../hosts/checkedInventory";
-import { type FleetPlan } from "../../hosts/plan/types";
-import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
 import { TailnetApi } from "../../components/features/tailnet/api";
 import { apiAccess, TAILSCALE_SETTINGS } from "../../components/features/tailnet/credentials";
 import { CloudflareApi } from "../../components/features/tunnels/api";
@@ -10,13 +7,16 @@ import {
   CLOUDFLARE_SETTINGS,
   cloudflareCredentials,
 } from "../../components/features/tunnels/credentials";
+import { secretOfFleet } from "../../components/features/tunnels/token";
+import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
 import { askHosts } from "../../components/host/probe/askHosts";
 import { withSsh } from "../../components/host/sshConnector";
+import { type CheckedInventory } from "../../hosts/checkedInventory";
+import { type FleetPlan } from "../../hosts/plan/types";
 import { cloudflareOrphans, type CloudflareScope, removeFromCloudflare } from "./cloudflare";
 import { type Orphan } from "./orphan";
 import { type StackKnowledge } from "./stack";
 import { tailnetOrphans } from "./tailnet";
-import { secretOfFleet } from "../../components/features/tunnels/token";
 
 export interface OrphanService {
   find(): Promise<readonly Orphan[]>;

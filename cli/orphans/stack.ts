@@ -3,8 +3,8 @@
 import { type Outputs, whyStackTooNew } from "../../components/fleet/record";
 import { plainOutputs } from "../../components/fleet/state/outputs";
 import { readStackConfig, type StackConfig } from "../stack/config";
-import { exportState, type StackState } from "../stack/state";
 import { recordedOutputs } from "../stack/fleetOutputs";
+import { exportState, type StackState } from "../stack/state";
 
 export interface StackKnowledge {
   readonly config: StackConfig;

@@ -1,13 +1,5 @@
 /** Finds the objects in the tailnet that no host uses. */
 
-import { isGone } from "../../hosts/plan/action";
-import { type CheckedInventory } from "../../hosts/checkedInventory";
-import { type FleetPlan } from "../../hosts/plan/types";
-import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
-import { lastDevices } from "../../components/fleet/state/lastDevices";
-import { readState } from "../../components/fleet/state/read";
-import { askHosts } from "../../components/host/probe/askHosts";
-import { withSsh } from "../../components/host/sshConnector";
 import { type AuthKey, type Device, type TailnetApi } from "../../components/features/tailnet/api";
 import { fleetsIn } from "../../components/features/tailnet/otherFleets";
 import { mayBeMissed } from "../../components/features/tailnet/ownership/departures";
@@ -34,6 +26,14 @@ import {
 } from "../../components/features/tailnet/ownership/owner";
 import { apiResultOf } from "../../components/features/tailnet/survey";
 import { deployedHosts } from "../../components/features/tailnet/tags";
+import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
+import { lastDevices } from "../../components/fleet/state/lastDevices";
+import { readState } from "../../components/fleet/state/read";
+import { askHosts } from "../../components/host/probe/askHosts";
+import { withSsh } from "../../components/host/sshConnector";
+import { type CheckedInventory } from "../../hosts/checkedInventory";
+import { isGone } from "../../hosts/plan/action";
+import { type FleetPlan } from "../../hosts/plan/types";
 import { fromApi, matchDevices } from "../sync/match";
 import { isOld, type Orphan } from "./orphan";
 import { type StackKnowledge } from "./stack";

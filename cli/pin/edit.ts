@@ -3,12 +3,12 @@
 import { isDeepStrictEqual } from "node:util";
 import { parseDocument } from "yaml";
 import { MACHINE_TYPES, type ProgramName, PROGRAMS } from "../../components/host/pinnedPrograms";
+import { parseJson } from "../../components/shared/json";
 import { isRecord, normalizeKey } from "../../components/shared/pulumiFiles/projectFile";
 import { withValue } from "../yamlEdit/change";
 import { setPath } from "../yamlEdit/setPath";
 import { type Pin } from "./pins";
 import { PinError } from "./site";
-import { parseJson } from "../../components/shared/json";
 
 type Change = readonly [path: readonly string[], value: string | boolean];
 

@@ -1,9 +1,9 @@
 /** Asks GitHub's API for releases. */
 
 import * as z from "zod";
+import { parseJson } from "../../components/shared/json";
 import { checksumIn, isChecksum, newestOf } from "./releases";
 import { PinError, type Site } from "./site";
-import { parseJson } from "../../components/shared/json";
 
 const releaseSchema = z.object({
   tag_name: z.string(),

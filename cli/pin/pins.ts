@@ -10,13 +10,13 @@ import {
   PROGRAMS,
   settingOf,
 } from "../../components/host/pinnedPrograms";
-import { suggestFrom } from "../../hosts/suggestions";
+import { parseJson } from "../../components/shared/json";
 import { isRecord } from "../../components/shared/pulumiFiles/projectFile";
+import { suggestFrom } from "../../hosts/suggestions";
 import { UsageError } from "../usageError";
 import { isChecksum, isVersion } from "./releases";
 import { PinError } from "./site";
 import { type Checksums } from "./source";
-import { parseJson } from "../../components/shared/json";
 
 /** Has the settings by name without `p2p:`, and mappings as JSON. They may be incomplete or wrong. */
 export type SettingTexts = ReadonlyMap<string, string>;

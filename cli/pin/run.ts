@@ -1,8 +1,8 @@
 /** Looks up pins, and writes all of them or none. */
 
 import { readFileSync } from "node:fs";
-import { textDiff } from "../../components/shared/diff";
 import { MACHINE_TYPES, type ProgramName } from "../../components/host/pinnedPrograms";
+import { textDiff } from "../../components/shared/diff";
 import { singleLine } from "../../components/shared/untrusted";
 import { printJson } from "../terminal";
 import { replaceFile } from "../trust/replaceFile";

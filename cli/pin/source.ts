@@ -12,10 +12,10 @@ import {
   releaseFolder,
   TAILSCALE_SITE,
 } from "../../components/host/pinnedPrograms";
+import { parseJson } from "../../components/shared/json";
 import { checksumInRelease, findRelease, newestRelease } from "./github";
 import { isChecksum, checksumIn, linkedNames, newestOf } from "./releases";
 import { PinError, Site } from "./site";
-import { parseJson } from "../../components/shared/json";
 
 export type Checksums = Readonly<Partial<Record<MachineType, string>>>;
 

@@ -1,10 +1,10 @@
 /** Shows which entries can be deleted, asks, and edits the inventory. */
 
+import { type PlainOutputs } from "../../components/fleet/state/outputs";
+import { readState } from "../../components/fleet/state/read";
 import { textDiff } from "../../components/shared/diff";
 import { groupBy } from "../../components/shared/groupBy";
 import { hostList } from "../../components/shared/hostList";
-import { type PlainOutputs } from "../../components/fleet/state/outputs";
-import { readState } from "../../components/fleet/state/read";
 import { escapeControls } from "../../hosts/finding";
 import { isGone } from "../../hosts/plan/action";
 import { type FleetPlan } from "../../hosts/plan/types";

@@ -2,17 +2,17 @@
 
 import { constants } from "node:os";
 import pLimit from "p-limit";
-import { groupBy } from "../../components/shared/groupBy";
-import { hostList } from "../../components/shared/hostList";
 import { type Outcome } from "../../components/fleet/report/outcome";
 import { judge, type Judgement } from "../../components/fleet/report/policy";
+import { type RemoteExit, type Stream } from "../../components/host/connector";
 import { sshConnector } from "../../components/host/sshConnector";
+import { columnsOf, pad } from "../../components/shared/columns";
+import { groupBy } from "../../components/shared/groupBy";
+import { hostList } from "../../components/shared/hostList";
 import { probeProgress } from "../progress";
 import { colour, printJson } from "../terminal";
 import { RemoteOutput, isDataOutput } from "./hostOutput";
-import { type RemoteExit, type Stream } from "../../components/host/connector";
 import { type Target, type Targets } from "./target";
-import { columnsOf, pad } from "../../components/shared/columns";
 
 export interface EverywhereOptions {
   readonly command: string;

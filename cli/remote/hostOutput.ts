@@ -2,8 +2,8 @@
 
 import { fstatSync } from "node:fs";
 import { StringDecoder } from "node:string_decoder";
-import { clean } from "../../components/shared/untrusted";
 import { type Stream } from "../../components/host/connector";
+import { clean } from "../../components/shared/untrusted";
 
 /**
  * At most this many characters are held back until the command ends. More is printed at once, among other hosts' lines.

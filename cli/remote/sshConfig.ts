@@ -1,7 +1,7 @@
 /** Configures the system's ssh client for one host, from the inventory's address, keys and jump host only. Pure. */
 
-import { type Connection, type Jump } from "../../hosts/plan/types";
 import { expandHome } from "../../components/ssh/keyFile";
+import { type Connection, type Jump } from "../../hosts/plan/types";
 
 type Place = Omit<Connection, "jump"> & {
   /** ssh finds only the certificate beside a private key by itself. */

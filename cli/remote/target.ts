@@ -1,16 +1,16 @@
 /** Selects hosts of the inventory, with their connection settings. */
 
 import { matchesLimit, uselessPatterns } from "../../components/fleet/limit";
-import { suggestFrom } from "../../hosts/suggestions";
-import { type Connection } from "../../hosts/plan/types";
 import { Untrusted } from "../../components/ssh/failure";
 import { pinnedJumpKey, pinnedKey } from "../../components/ssh/pins";
+import { isSelfManaged } from "../../hosts/plan/selfManaged";
+import { type Connection } from "../../hosts/plan/types";
+import { suggestFrom } from "../../hosts/suggestions";
 import { planOrErrors, readInventory } from "../inventoryFile";
+import { refuseSelfManaged, tellLeftOut } from "../selfManaged";
 import { type StackContext, loadStackContext } from "../stack/settings";
 import { chooseHosts } from "../trust/choose";
 import { UsageError } from "../usageError";
-import { refuseSelfManaged, tellLeftOut } from "../selfManaged";
-import { isSelfManaged } from "../../hosts/plan/selfManaged";
 
 export interface Target {
   readonly name: string;

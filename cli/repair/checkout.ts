@@ -3,8 +3,8 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { atomicWrite } from "../../components/shared/atomicWrite";
 import { fileDigest } from "../../components/features/repair/programDigest";
+import { atomicWrite } from "../../components/shared/atomicWrite";
 import { singleLine } from "../../components/shared/untrusted";
 import { UsageError } from "../usageError";
 

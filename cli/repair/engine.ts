@@ -1,15 +1,15 @@
 /** The runs of a pass: an ordinary `up` or preview, whose program knows that it is unattended. */
 
-import { engineEnvironment } from "../../components/fleet/engineCommand";
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { type PassResult } from "../../components/features/repair/state";
+import { engineEnvironment } from "../../components/fleet/engineCommand";
 import { type Recap } from "../../components/fleet/report/report";
 import { LOCK_TEST_VARIABLE, REPAIR_VARIABLE } from "../../components/fleet/unattended";
-import { type PassResult } from "../../components/features/repair/state";
+import { engineSettings } from "../engineSettings";
 import { foreground } from "../foreground";
 import { recapOf } from "../recapLast";
-import { engineSettings } from "../engineSettings";
 import { choosePulumi } from "../stack/pulumi";
 import { upEnvironment } from "../upEnvironment";
 import { lockIn } from "./lock";

@@ -2,7 +2,6 @@
 
 import { hostname } from "node:os";
 import { dirname } from "node:path";
-import { type RepairSettings } from "../../components/fleet/settings/features/repair";
 import {
   lastSignOfLife,
   type Notes,
@@ -12,27 +11,28 @@ import {
 } from "../../components/features/repair/notes";
 import { PROGRAM, programDigest } from "../../components/features/repair/programDigest";
 import { NOT_CONFIRMED, unconfirmed, whyPaused } from "../../components/features/repair/refusal";
-import { readState } from "../../components/fleet/state/read";
 import {
   type PassRefusal,
   type RepairState,
   repairStateIn,
 } from "../../components/features/repair/state";
+import { type RepairSettings } from "../../components/fleet/settings/features/repair";
+import { readState } from "../../components/fleet/state/read";
+import { isStale } from "../../components/shared/pulumiFiles/locks";
+import { findProjectFile } from "../../components/shared/pulumiFiles/projectFile";
 import { tellMonitors } from "../monitors/tell";
 import { interruptibly } from "../operate/approval";
 import { HostSelection } from "../operate/hostSelection";
 import { readStackConfig } from "../stack/config";
 import { recordedOutputs } from "../stack/fleetOutputs";
-import { isStale } from "../../components/shared/pulumiFiles/locks";
-import { exportState } from "../stack/state";
-import { findProjectFile } from "../../components/shared/pulumiFiles/projectFile";
 import { loadStackContext } from "../stack/settings";
+import { exportState } from "../stack/state";
 import { UsageError } from "../usageError";
 import { pingWatchdog, tellInParts } from "./chat";
-import { type RepairOptions } from "./options";
 import { type EngineRun, runIfNeeded, runUnattended } from "./engine";
 import { takeConfirmedFiles } from "./fetch";
 import { lockedSince, lockIn } from "./lock";
+import { type RepairOptions } from "./options";
 import { keepersIn } from "./pause";
 import {
   couldAct,

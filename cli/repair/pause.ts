@@ -1,7 +1,7 @@
 /** Pauses the passes of all machines, by a note on the hosts. */
 
-import { operatorName } from "../../components/fleet/operator";
 import { keepersOf, readNotes, timeAfter, writeNote } from "../../components/features/repair/notes";
+import { operatorName } from "../../components/fleet/operator";
 import { HostSelection } from "../operate/hostSelection";
 import { NETWORK } from "../stack/mistakes";
 import { type RepairOptions } from "./options";

@@ -1,12 +1,12 @@
 /** What a pass did, and what it leaves to a person. Pure. */
 
-import { hostList } from "../../components/shared/hostList";
-import { type OutcomeKind, allReasons } from "../../components/fleet/report/outcome";
-import { type Recap } from "../../components/fleet/report/report";
-import { shortDigest } from "../../components/host/digest";
 import { type Hindrance } from "../../components/features/repair/notes";
 import { type FinishedPass } from "../../components/features/repair/state";
 import { HOST_KEY_CHANGED } from "../../components/fleet/conditions/probe";
+import { type OutcomeKind, allReasons } from "../../components/fleet/report/outcome";
+import { type Recap } from "../../components/fleet/report/report";
+import { shortDigest } from "../../components/host/digest";
+import { hostList } from "../../components/shared/hostList";
 import { type Fetched } from "./fetch";
 
 export interface HostGroup {

@@ -3,8 +3,8 @@
 import { Command } from "commander";
 import { notes } from "../helpText";
 import { inventoryOption, stackOption } from "../stack/settings";
-import { type SilenceOptions } from "./run";
 import { UsageError } from "../usageError";
+import { type SilenceOptions } from "./run";
 
 export function silenceCommand(): Command {
   return new Command("silence")

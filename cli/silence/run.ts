@@ -1,12 +1,12 @@
 /** Creates a silence on every monitor, because their Alertmanagers do not form a cluster. */
 
 import { userInfo } from "node:os";
-import { withSsh } from "../../components/host/sshConnector";
-import { type DeployHostPlan } from "../../hosts/plan/types";
 import { ALERTMANAGER_PORT } from "../../components/features/monitoring/prometheus";
-import { clean } from "../../components/shared/untrusted";
-import { findMonitors } from "../monitors/find";
 import { type AskMonitor, withMonitor } from "../../components/features/monitoring/request";
+import { withSsh } from "../../components/host/sshConnector";
+import { clean } from "../../components/shared/untrusted";
+import { type DeployHostPlan } from "../../hosts/plan/types";
+import { findMonitors } from "../monitors/find";
 import { type InventoryOptions } from "../remote/target";
 import { renderTable } from "../table";
 import { colour, printJson, tableWidth } from "../terminal";

@@ -1,8 +1,8 @@
 /** Converts between Alertmanager's silences and names of hosts and providers. Pure. */
 
 import * as z from "zod";
-import { type FleetPlan } from "../../hosts/plan/types";
 import { list, text } from "../../components/shared/untrusted";
+import { type FleetPlan } from "../../hosts/plan/types";
 import { UsageError } from "../usageError";
 
 const matcher = z.object({ name: text(100), value: text(300), isRegex: z.boolean() });

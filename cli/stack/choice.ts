@@ -2,19 +2,19 @@
 
 import { existsSync, readdirSync, readFileSync, realpathSync } from "node:fs";
 import { basename, dirname, join, resolve, sep } from "node:path";
-import { escapeControls } from "../../hosts/finding";
-import { DEFAULT_INVENTORY } from "../inventoryFile";
-import { peekStackFiles } from "./files";
-import { shortName } from "./name";
 import {
   findProjectFile,
   isRecord,
   parseYaml,
   readSettingsBlock,
 } from "../../components/shared/pulumiFiles/projectFile";
-import { selectedStacks } from "./selection";
+import { escapeControls } from "../../hosts/finding";
+import { DEFAULT_INVENTORY } from "../inventoryFile";
 import { UsageError } from "../usageError";
 import { commandCache } from "./commandCache";
+import { peekStackFiles } from "./files";
+import { shortName } from "./name";
+import { selectedStacks } from "./selection";
 
 type Choice = { readonly root: string } & (
   | { readonly kind: "selected" | "only"; readonly stack: string; readonly hasFile: boolean }

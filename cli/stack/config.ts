@@ -2,11 +2,11 @@
 
 import * as z from "zod";
 import { type FleetSettings, readSettings } from "../../components/fleet/settings/fleetSettings";
+import { UsageError } from "../usageError";
 import { chosenStack } from "./choice";
 import { hasEnvironment, importCredentials, requireEnvironment } from "./files";
 import { mistakeOf, type NeededSettings, refuseOrWarn } from "./mistakes";
 import { parsePulumi, runPulumi } from "./pulumi";
-import { UsageError } from "../usageError";
 
 /** Has the settings by full name, such as `cloudflare:apiToken`. A hidden secret is `[secret]`. */
 export type StackConfig = ReadonlyMap<string, string>;

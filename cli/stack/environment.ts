@@ -7,8 +7,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import * as z from "zod";
 import { SECRETS } from "../../components/fleet/settings/secrets";
-import { UsageError } from "../usageError";
 import { isRecord } from "../../components/shared/pulumiFiles/projectFile";
+import { UsageError } from "../usageError";
 import { parsePulumi, runPulumi } from "./pulumi";
 
 export interface OpenEnvironment {

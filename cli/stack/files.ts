@@ -3,13 +3,6 @@
 import { readFileSync } from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import { whyUnreadable } from "../../hosts/unreadable";
-import {
-  importsEnvironment,
-  type OpenEnvironment,
-  openEnvironment,
-  secretVariables,
-} from "./environment";
 import { openConfig, type Refuse } from "../../components/shared/pulumiFiles/openConfig";
 import {
   findProjectFile,
@@ -19,8 +12,15 @@ import {
   readSettingsBlock,
   StackFileError,
 } from "../../components/shared/pulumiFiles/projectFile";
+import { whyUnreadable } from "../../hosts/unreadable";
 import { UsageError } from "../usageError";
 import { commandCache } from "./commandCache";
+import {
+  importsEnvironment,
+  type OpenEnvironment,
+  openEnvironment,
+  secretVariables,
+} from "./environment";
 
 export interface StackFiles {
   /** Relative path of the stack's own file. */

@@ -4,8 +4,8 @@ import { readFileSync } from "node:fs";
 import * as z from "zod";
 import { type Recap } from "../../components/fleet/report/report";
 import { plainOutputs } from "../../components/fleet/state/outputs";
-import { parseOutputs, readFleetOutputs } from "./fleetOutputs";
 import { UsageError } from "../usageError";
+import { parseOutputs, readFleetOutputs } from "./fleetOutputs";
 
 const { peers, seeds, voters, quorum, nodeConf, p2pDiscovery } = plainOutputs.shape;
 

@@ -3,8 +3,8 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { projectRoot } from "../../components/shared/projectRoot";
-import { UsageError } from "../usageError";
 import { findPulumiCli, withoutLabFolders } from "../../components/shared/pulumiFiles/executables";
+import { UsageError } from "../usageError";
 
 export interface PulumiCommand {
   readonly command: string;

@@ -1,11 +1,10 @@
 /** Loads the inventory's path and the settings that `pulumi up` uses for a stack, for commands with `--stack`. */
 
-import { Option } from "commander";
 import { basename, isAbsolute, join } from "node:path";
+import { Option } from "commander";
+import { checkSecretEnv } from "../../components/features/jobs/secretEnv";
+import { planTunnels } from "../../components/features/tunnels/plan";
 import { type FleetPolicy } from "../../components/fleet/report/policy";
-import { type Finding, formatFinding } from "../../hosts/finding";
-import { type PlanOptions } from "../../hosts/plan/planFleet";
-import { type FleetPlan } from "../../hosts/plan/types";
 import {
   type FleetSettings,
   type ReadSettings,
@@ -17,12 +16,15 @@ import { planOptionsOf } from "../../components/fleet/settings/planOptions";
 import { presetVariables } from "../../components/fleet/settings/preset";
 import { SECRETS, secretsInClear } from "../../components/fleet/settings/secrets";
 import { strayNames } from "../../components/fleet/settings/strayNames";
-import { checkSecretEnv } from "../../components/features/jobs/secretEnv";
-import { loginsInClear } from "../../components/host/urlCredentials";
 import { type Division, divisionOf, shardFaults } from "../../components/fleet/shard/parts";
 import { readShardSettings } from "../../components/fleet/shard/sharedSettings";
-import { planTunnels } from "../../components/features/tunnels/plan";
+import { loginsInClear } from "../../components/host/urlCredentials";
+import { type Refuse } from "../../components/shared/pulumiFiles/openConfig";
+import { type Finding, formatFinding } from "../../hosts/finding";
+import { type PlanOptions } from "../../hosts/plan/planFleet";
+import { type FleetPlan } from "../../hosts/plan/types";
 import { DEFAULT_INVENTORY } from "../inventoryFile";
+import { UsageError } from "../usageError";
 import { stackForInventory } from "./choice";
 import { rememberedFailover } from "./failover";
 import { readStackFiles, type StackFiles, type Unopened } from "./files";
@@ -34,8 +36,6 @@ import {
   refuseOrWarn,
 } from "./mistakes";
 import { siblingOf } from "./name";
-import { type Refuse } from "../../components/shared/pulumiFiles/openConfig";
-import { UsageError } from "../usageError";
 
 export const stackOption = (): Option =>
   new Option(

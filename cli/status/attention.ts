@@ -2,18 +2,18 @@
  * Chooses what the short form of `fleet status` lists below its verdict. Pure; every judgement is one of the full form.
  */
 
-import { isBroken } from "../../components/fleet/leader/leadership";
+import { describeIdentity } from "../../components/features/identity/status";
+import { describePaths } from "../../components/features/paths/health";
 import { NO_JOBS } from "../../components/fleet/leader/followers";
+import { isBroken } from "../../components/fleet/leader/leadership";
 import { describeLeadership } from "../../components/fleet/leader/leadershipText";
 import { ALIKE, patternOf } from "../../components/fleet/report/foldRecap";
-import { groupBy } from "../../components/shared/groupBy";
-import { hostList } from "../../components/shared/hostList";
 import { describeNoContact } from "../../components/fleet/report/noContact";
 import { minute } from "../../components/fleet/report/text";
 import { linkNotes } from "../../components/fleet/work/links";
 import { type Problem } from "../../components/fleet/work/types";
-import { describeIdentity } from "../../components/features/identity/status";
-import { describePaths } from "../../components/features/paths/health";
+import { groupBy } from "../../components/shared/groupBy";
+import { hostList } from "../../components/shared/hostList";
 import { type Adviser, type Concern } from "./concern";
 import { type FleetStatus, type HostStatus } from "./fleetStatus";
 import { describeRepair, isRepairing, remedyFor, type RepairStatus } from "./lastPass";

@@ -3,10 +3,10 @@
 import { Command } from "commander";
 import { notes } from "../helpText";
 import { INVENTORY_ARGUMENT } from "../inventoryFile";
+import { limitOption } from "../limitOption";
 import { positive } from "../positive";
 import { stackOption, probeSecondsOption } from "../stack/settings";
 import { UsageError } from "../usageError";
-import { limitOption } from "../limitOption";
 import { type StatusOptions } from "./run";
 
 interface Options extends StatusOptions {

@@ -1,55 +1,57 @@
 /** Judges each host and the fleet by what the probes have found. */
 
+import { findCopy } from "../../components/features/copies/standbyCopy";
+import { describeDrain } from "../../components/features/drain/text";
 import { describeFailover } from "../../components/features/failover/text";
-import { type Inventory } from "../../hosts/inventory";
-import { type DeployHostPlan, type Failover, type FleetPlan } from "../../hosts/plan/types";
-import { type Bound, boundOf } from "../../components/fleet/report/exposure";
 import { identityStatus, type IdentityStatus } from "../../components/features/identity/status";
-import { pathsOf, type PathsStatus } from "../../components/features/paths/health";
-import { sharedCheckouts, sharedCheckoutText } from "../../components/fleet/membership/machines";
-import { ISOLATED, isolatedNodes } from "../../components/fleet/report/isolation";
-import {
-  isBroken,
-  judgeLeadership,
-  type Leadership,
-} from "../../components/fleet/leader/leadership";
-import {
-  describeStragglers,
-  idleCoordinators,
-  stragglers,
-} from "../../components/fleet/leader/followers";
-import { formerLeaderWarning } from "../../components/fleet/leader/leadershipText";
-import { findNoContact, type NoContact } from "../../components/fleet/report/noContact";
-import { isAlive, isWitnessed } from "../../components/fleet/quorum";
-import { type NodeStatus, stateOf, withRemarks } from "../../components/fleet/report/state";
-import { whyTooNew, type WrittenBy } from "../../components/shared/version";
 import {
   type FleetCost,
   fleetCost,
   type Price,
   priceOf,
 } from "../../components/features/monitoring/cost/cost";
-import { describeDrain } from "../../components/features/drain/text";
-import { type GpuStatus, gpuStatus } from "../../components/host/facts/gpu";
+import { pathsOf, type PathsStatus } from "../../components/features/paths/health";
+import { type UnmanagedNode } from "../../components/features/rentals/unmanaged";
+import { sightingOf, statusOf } from "../../components/features/selfManaged/sighting";
+import { type OpenNames } from "../../components/features/tunnels/openNames";
 import { failedChecks } from "../../components/fleet/checks/judge";
 import { findLostContact, type LostContact } from "../../components/fleet/checks/leaderContact";
 import { type FailedCheck, groupChecks } from "../../components/fleet/checks/text";
-import { findCopy } from "../../components/features/copies/standbyCopy";
-import { describeStorage, findStorageProblem } from "../../components/host/facts/storage";
-import { diskWarnings, NO_DATA_GUARD } from "../../components/host/notes/disk";
-import { type DrainFact } from "../../components/host/facts/drain";
-import { type Facts } from "../../components/host/facts";
-import { lacksStartFiles, startWarnings } from "../../components/host/notes/start";
-import { volumeWarnings } from "../../components/host/notes/volume";
-import { cpuQuotaWarnings, jobWarnings, uncheckedTorch } from "../../components/host/notes/jobs";
-import { type ProbeResult } from "../../components/host/probe/types";
+import { STATES } from "../../components/fleet/conditions/states";
+import {
+  describeStragglers,
+  idleCoordinators,
+  stragglers,
+} from "../../components/fleet/leader/followers";
+import {
+  isBroken,
+  judgeLeadership,
+  type Leadership,
+} from "../../components/fleet/leader/leadership";
+import { formerLeaderWarning } from "../../components/fleet/leader/leadershipText";
 import { formerLeadersOn } from "../../components/fleet/leader/part";
-import { type UnmanagedNode } from "../../components/features/rentals/unmanaged";
-import { type OpenNames } from "../../components/features/tunnels/openNames";
+import { sharedCheckouts, sharedCheckoutText } from "../../components/fleet/membership/machines";
+import { isAlive, isWitnessed } from "../../components/fleet/quorum";
+import { type Bound, boundOf } from "../../components/fleet/report/exposure";
+import { ISOLATED, isolatedNodes } from "../../components/fleet/report/isolation";
+import { findNoContact, type NoContact } from "../../components/fleet/report/noContact";
+import { type NodeStatus, stateOf, withRemarks } from "../../components/fleet/report/state";
 import { judgeWork, leaderLimits } from "../../components/fleet/work/judge";
 import { type WorkStatus } from "../../components/fleet/work/types";
+import { type Facts } from "../../components/host/facts";
+import { type DrainFact } from "../../components/host/facts/drain";
+import { type GpuStatus, gpuStatus } from "../../components/host/facts/gpu";
+import { describeStorage, findStorageProblem } from "../../components/host/facts/storage";
+import { diskWarnings, NO_DATA_GUARD } from "../../components/host/notes/disk";
+import { cpuQuotaWarnings, jobWarnings, uncheckedTorch } from "../../components/host/notes/jobs";
 import { textsOf } from "../../components/host/notes/note";
-import { STATES } from "../../components/fleet/conditions/states";
+import { lacksStartFiles, startWarnings } from "../../components/host/notes/start";
+import { volumeWarnings } from "../../components/host/notes/volume";
+import { type ProbeResult } from "../../components/host/probe/types";
+import { whyTooNew, type WrittenBy } from "../../components/shared/version";
+import { type Inventory } from "../../hosts/inventory";
+import { selfManagedVoters } from "../../hosts/plan/selfManaged";
+import { type DeployHostPlan, type Failover, type FleetPlan } from "../../hosts/plan/types";
 import { type RepairStatus } from "./lastPass";
 import { type HostObserved, hostObserved } from "./observed";
 import { type HostRelease, hostRelease, type Rollout } from "./rollout";
@@ -62,8 +64,6 @@ import {
   standbyRound,
 } from "./round";
 import { sinceStart, type SinceStart } from "./sinceStart";
-import { selfManagedVoters } from "../../hosts/plan/selfManaged";
-import { sightingOf, statusOf } from "../../components/features/selfManaged/sighting";
 
 export interface HostStatus extends NodeStatus, HostRound, HostRelease, HostObserved, SinceStart {
   readonly host: string;

@@ -1,22 +1,22 @@
 /** `fleet status --history` shows a host's past states, from the monitors, and its releases, from the host. */
 
 import * as z from "zod";
-import { withSsh } from "../../components/host/sshConnector";
-import { minute } from "../../components/fleet/report/text";
-import { PROMETHEUS_PORT } from "../../components/features/monitoring/prometheus";
-import { clean, record, text } from "../../components/shared/untrusted";
 import { oneLine } from "../../components/features/drain/text";
-import { type HistoryEntry } from "../../components/host/facts/history";
-import { chooseMonitors, type Monitors } from "../../components/fleet/monitors";
-import { planOrErrors, readInventory } from "../inventoryFile";
-import { loadStackContext } from "../stack/settings";
-import { readReleases, type Releases, renderReleases } from "./releases";
+import { PROMETHEUS_PORT } from "../../components/features/monitoring/prometheus";
 import { type AskMonitor, withMonitor } from "../../components/features/monitoring/request";
+import { chooseMonitors, type Monitors } from "../../components/fleet/monitors";
+import { minute } from "../../components/fleet/report/text";
+import { type HistoryEntry } from "../../components/host/facts/history";
+import { withSsh } from "../../components/host/sshConnector";
+import { clean, record, text } from "../../components/shared/untrusted";
+import { planOrErrors, readInventory } from "../inventoryFile";
 import { type InventoryOptions } from "../remote/target";
+import { selfManagedError } from "../selfManaged";
+import { loadStackContext } from "../stack/settings";
 import { renderTable } from "../table";
 import { colour, printJson, tableWidth } from "../terminal";
 import { UsageError } from "../usageError";
-import { selfManagedError } from "../selfManaged";
+import { readReleases, type Releases, renderReleases } from "./releases";
 
 /** Prometheus returns at most 11,000 points; this leaves room. */
 const POINTS = 5000;

@@ -1,9 +1,9 @@
 /** Judges the last pass of `fleet repair` by the notes that the hosts keep. Pure. */
 
-import { describeAge } from "../../components/shared/age";
+import { type Hindrance, lastSignOfLife, type Notes } from "../../components/features/repair/notes";
 import { minute } from "../../components/fleet/report/text";
 import { type RepairSettings } from "../../components/fleet/settings/features/repair";
-import { type Hindrance, lastSignOfLife, type Notes } from "../../components/features/repair/notes";
+import { describeAge } from "../../components/shared/age";
 
 export interface RepairStatus {
   /** This is null if no pass has run yet. */

@@ -1,8 +1,8 @@
 /** Reads the inventory and the stack, and asks the hosts for everything that `fleet status` shows. */
 
-import { type Connector } from "../../components/host/connector";
 import { keepersOf, readNotes } from "../../components/features/repair/notes";
 import { findOpenNames } from "../../components/features/tunnels/openNames";
+import { type Connector } from "../../components/host/connector";
 import { loadInventory } from "../../hosts/inventory";
 import { type FleetPlan } from "../../hosts/plan/types";
 import { printErrors, readInventory } from "../inventoryFile";

@@ -1,6 +1,5 @@
 /** Renders the page of `fleet status --html`, which has no scripts and no external resources. Pure. */
 
-import { describeCheck } from "../../components/fleet/checks/text";
 import { type FleetCost } from "../../components/features/monitoring/cost/cost";
 import {
   describeSum,
@@ -8,11 +7,11 @@ import {
   PRICE_REMEDY,
   unusedSums,
 } from "../../components/features/monitoring/cost/text";
-import { hostList } from "../../components/shared/hostList";
-import { counted } from "../../components/fleet/report/amounts";
-import { describeVoters } from "../../components/fleet/report/report";
+import { describeCheck } from "../../components/fleet/checks/text";
 import { isBroken } from "../../components/fleet/leader/leadership";
 import { describeLeadership } from "../../components/fleet/leader/leadershipText";
+import { counted } from "../../components/fleet/report/amounts";
+import { describeVoters } from "../../components/fleet/report/report";
 import { describeLink, linkNotes } from "../../components/fleet/work/links";
 import {
   describeEndedJobs,
@@ -20,14 +19,15 @@ import {
   describeUnread,
 } from "../../components/fleet/work/queueText";
 import { summarizeWork } from "../../components/fleet/work/text";
+import { hostList } from "../../components/shared/hostList";
 import { concernsOf } from "./attention";
 import { type Adviser, type Concern } from "./concern";
-import { type Column, escape, table, time } from "./html";
 import { type FleetStatus, type HostStatus } from "./fleetStatus";
+import { type Column, escape, table, time } from "./html";
 import { describeRepair, isRepairing } from "./lastPass";
 import { hostTable } from "./pageHosts";
-import { STYLE } from "./pageStyle";
 import { copyTable, problemList, queueTables, serviceTable } from "./pageRound";
+import { STYLE } from "./pageStyle";
 import { byProvider, type ProviderStatus, type Trouble } from "./providers";
 import { describeCommits, describeRollout } from "./rollout";
 import { SHOWN_CONCERNS } from "./section";

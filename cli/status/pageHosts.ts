@@ -1,18 +1,18 @@
 /** Renders the status page's table of hosts. Pure. */
 
-import { describeAge } from "../../components/shared/age";
 import { unusedKindOf } from "../../components/features/monitoring/cost/cost";
 import { describePrice } from "../../components/features/monitoring/cost/text";
-import { shortCommit } from "../../components/fleet/report/versions";
 import { describePaths } from "../../components/features/paths/health";
+import { shortCommit } from "../../components/fleet/report/versions";
 import {
   describeActivity,
   describeJobCounts,
   describePercent,
 } from "../../components/fleet/work/text";
 import { type NoWorkCause, type WorkStatus } from "../../components/fleet/work/types";
-import { type Column, escape, small, table, time } from "./html";
+import { describeAge } from "../../components/shared/age";
 import { type HostStatus } from "./fleetStatus";
+import { type Column, escape, small, table, time } from "./html";
 import { byNumber } from "./providers";
 
 const ofWork =

@@ -1,9 +1,10 @@
 /** Renders the status page's problems, and its tables of the queue, services and copies. Pure. */
 
+import { type Problem } from "../../components/fleet/work/types";
+import { type Queue, type QueueFact } from "../../components/host/facts/queue";
 import { describeAge } from "../../components/shared/age";
 import { hostList } from "../../components/shared/hostList";
-import { type Queue, type QueueFact } from "../../components/host/facts/queue";
-import { type Problem } from "../../components/fleet/work/types";
+import { type Concern } from "./concern";
 import { type Column, escape, small, table } from "./html";
 import { groupProblems, REMEDIES } from "./problems";
 import {
@@ -16,7 +17,6 @@ import {
   standbyLine,
 } from "./round";
 import { moreRows, SHOWN_CONCERNS, SHOWN_ROWS } from "./section";
-import { type Concern } from "./concern";
 
 const SHOWN_HOSTS = 3;
 /** A longer table is folded, so that the sections after it stay near. */

@@ -1,14 +1,14 @@
 /** Probes the hosts for `fleet status` and `fleet why`. */
 
-import { type Inventory } from "../../hosts/inventory";
-import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
+import { type ProviderKeys } from "../../components/features/rentals/newEntry";
+import { unmanagedIn } from "../../components/features/rentals/unmanaged";
 import { type Connector } from "../../components/host/connector";
 import { type ProbeOptions, type ProbeResult } from "../../components/host/probe/types";
-import { unmanagedIn } from "../../components/features/rentals/unmanaged";
+import { type Inventory } from "../../hosts/inventory";
+import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
 import { probeProgress } from "../progress";
-import { type JudgeOptions } from "./round";
-import { type ProviderKeys } from "../../components/features/rentals/newEntry";
 import { type HostsStatus, judgeFleet, withCost, withIdleCoordinators } from "./fleetStatus";
+import { type JudgeOptions } from "./round";
 
 /** This many hosts read a self-managed leader's queue, in case one cannot. */
 const QUEUE_READERS = 3;

@@ -1,12 +1,12 @@
 /** Renders the section `problems` of `fleet status`, with what to do about each kind. */
 
 import * as ofCopies from "../../components/features/copies/conditions";
+import { STORAGE_FAILS } from "../../components/fleet/conditions/storage";
 import * as ofWork from "../../components/fleet/work/conditions";
-import { hostList } from "../../components/shared/hostList";
 import { type Problem } from "../../components/fleet/work/types";
+import { hostList } from "../../components/shared/hostList";
 import { renderTable } from "../table";
 import { colour } from "../terminal";
-import { STORAGE_FAILS } from "../../components/fleet/conditions/storage";
 import { INDENT } from "./section";
 
 const SHOWN_HOSTS = 3;

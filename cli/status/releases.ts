@@ -1,13 +1,13 @@
 /** Reads and renders a host's own record of its releases, for `fleet status --history`. */
 
 import { oneLine } from "../../components/features/drain/text";
+import { factsOf } from "../../components/fleet/commandDecision";
 import { minute } from "../../components/fleet/report/text";
 import { shortCommit } from "../../components/fleet/report/versions";
 import { actionOf, type HistoryEntry } from "../../components/host/facts/history";
 import { type ProbeResult } from "../../components/host/probe/types";
 import { withSsh } from "../../components/host/sshConnector";
 import { type Parsed } from "../../components/shared/untrusted";
-import { factsOf } from "../../components/fleet/commandDecision";
 import { type DeployHostPlan } from "../../hosts/plan/types";
 import { requestOf } from "../statusRequest";
 import { renderTable } from "../table";

@@ -1,10 +1,10 @@
 /** Finds which commit runs where, and how far the stack's commit has come. Pure. */
 
-import { groupBy } from "../../components/shared/groupBy";
-import { hostList } from "../../components/shared/hostList";
 import { shortCommit } from "../../components/fleet/report/versions";
 import { type Facts } from "../../components/host/facts";
 import { type PendingSwitch } from "../../components/host/facts/pending";
+import { groupBy } from "../../components/shared/groupBy";
+import { hostList } from "../../components/shared/hostList";
 
 const SHOWN_HOSTS = 3;
 

@@ -1,6 +1,5 @@
 /** Judges whether each step from games to a promoted model works: the queue, the team's services, copies and results. Pure. */
 
-import { describeAge } from "../../components/shared/age";
 import { type Lag, lagOf } from "../../components/features/copies/lag";
 import { describeLoss } from "../../components/features/copies/loss";
 import {
@@ -11,19 +10,20 @@ import {
   isFresh,
   diskSpaceNotes,
 } from "../../components/features/copies/standbyCopy";
-import { counted, plural, size } from "../../components/fleet/report/amounts";
-import { type Facts } from "../../components/host/facts";
-import { describeStorage, type StorageProblem } from "../../components/host/facts/storage";
-import { displacedNotes } from "../../components/host/notes/displaced";
-import { type Leadership } from "../../components/fleet/leader/leadership";
-import { workAlerts, type WorkAlerts } from "../../components/fleet/settings/features/monitoring";
 import { judgeServices, type ServiceStatus } from "../../components/features/services/status";
-import { type CopiesFact, type StandbyCopy } from "../../components/host/facts/transfers";
-import { roundLinks } from "../../components/fleet/work/links";
+import { type Leadership } from "../../components/fleet/leader/leadership";
+import { counted, plural, size } from "../../components/fleet/report/amounts";
+import { workAlerts, type WorkAlerts } from "../../components/fleet/settings/features/monitoring";
 import { activityProblems } from "../../components/fleet/work/activity";
+import { roundLinks } from "../../components/fleet/work/links";
 import { queueOf, workProblems } from "../../components/fleet/work/problems";
-import { type QueueFact } from "../../components/host/facts/queue";
 import { type Link, type Problem } from "../../components/fleet/work/types";
+import { type Facts } from "../../components/host/facts";
+import { type QueueFact } from "../../components/host/facts/queue";
+import { describeStorage, type StorageProblem } from "../../components/host/facts/storage";
+import { type CopiesFact, type StandbyCopy } from "../../components/host/facts/transfers";
+import { displacedNotes } from "../../components/host/notes/displaced";
+import { describeAge } from "../../components/shared/age";
 
 type Results = NonNullable<NonNullable<Facts["paths"]>["results"]>;
 

@@ -1,10 +1,10 @@
 /** Renders the sections `round`, `queue`, `services` and `copies` of `fleet status`. Each ends with an empty line. */
 
-import { hostList } from "../../components/shared/hostList";
-import { type Queue, type QueueFact } from "../../components/host/facts/queue";
 import { describeLink, linkNotes } from "../../components/fleet/work/links";
-import { type Link } from "../../components/fleet/work/types";
 import { describeQueue, describeUnread } from "../../components/fleet/work/queueText";
+import { type Link } from "../../components/fleet/work/types";
+import { type Queue, type QueueFact } from "../../components/host/facts/queue";
+import { hostList } from "../../components/shared/hostList";
 import { colour } from "../terminal";
 import { copyRows, describeLag, type RoundHost, serviceRows, standbyLine } from "./round";
 import { INDENT, indentedTable, labelled, moreRows, SHOWN_ROWS } from "./section";

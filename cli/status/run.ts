@@ -2,14 +2,14 @@
 
 import { existsSync, statSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
+import { matchesLimit, splitPatterns, uselessPatterns } from "../../components/fleet/limit";
 import { atomicWrite } from "../../components/shared/atomicWrite";
 import { suggestFrom } from "../../hosts/suggestions";
+import { type LimitOptions } from "../limitOption";
 import { positive } from "../positive";
 import { printJson, safeJson, tableWidth } from "../terminal";
 import { UsageError } from "../usageError";
 import { loadSubject, runWhy, type Subject } from "../why/run";
-import { type LimitOptions } from "../limitOption";
-import { matchesLimit, splitPatterns, uselessPatterns } from "../../components/fleet/limit";
 import { exitCodeOf, type FleetStatus } from "./fleetStatus";
 import { loadStatus, type LoadStatusOptions } from "./load";
 import { renderPage } from "./page";

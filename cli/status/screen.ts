@@ -1,14 +1,14 @@
 /** Renders the short form of `fleet status`: the verdict, what needs a person, and one table of hosts. Pure. */
 
-import { columnsOf, wrap } from "../../components/shared/columns";
 import { describeSum, hasPrices, unusedSums } from "../../components/features/monitoring/cost/text";
 import { plural } from "../../components/fleet/report/amounts";
-import { groupBy } from "../../components/shared/groupBy";
 import { describeVoters } from "../../components/fleet/report/report";
 import { shortCommit } from "../../components/fleet/report/versions";
 import { jobCount } from "../../components/fleet/work/judge";
 import { describeQueue } from "../../components/fleet/work/queueText";
 import { describeActivity } from "../../components/fleet/work/text";
+import { columnsOf, wrap } from "../../components/shared/columns";
+import { groupBy } from "../../components/shared/groupBy";
 import { foldColumns, renderTable } from "../table";
 import { colour, safeLine } from "../terminal";
 import { concernsOf, remarksOf } from "./attention";

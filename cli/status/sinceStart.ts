@@ -1,10 +1,10 @@
 /** Reports the errors that recent releases have brought, the edits that a daemon has not read, and gaps in the facts. Pure. */
 
+import { describeKeys } from "../../components/features/declared/staleKeys/text";
 import { type Facts } from "../../components/host/facts";
 import { nameRelease } from "../../components/host/facts/history";
 import { quoteError } from "../../components/host/facts/newErrors";
 import { omittedNotes } from "../../components/host/notes/omitted";
-import { describeKeys } from "../../components/features/declared/staleKeys/text";
 
 interface LoggedError {
   readonly text: string;

@@ -1,20 +1,19 @@
 /** Renders the full form of `fleet status`, with every section. */
 
-import { describeLostContact } from "../../components/fleet/checks/leaderContact";
-import { describeCheck } from "../../components/fleet/checks/text";
-import { describeCost } from "../../components/features/monitoring/cost/text";
-import { hostList } from "../../components/shared/hostList";
-import { GPU_REMEDY } from "../../components/host/facts/gpu";
 import { describeIdentity } from "../../components/features/identity/status";
-import { isBroken } from "../../components/fleet/leader/leadership";
-import { describeLeadership } from "../../components/fleet/leader/leadershipText";
+import { describeCost } from "../../components/features/monitoring/cost/text";
 import { describePaths, lastOf, type PathsStatus } from "../../components/features/paths/health";
 import { describeRelayed } from "../../components/features/relay/relayed";
-import { NOBODY_ASKED, describeNoContact } from "../../components/fleet/report/noContact";
-import { minute } from "../../components/fleet/report/text";
 import { describeUnmanaged } from "../../components/features/rentals/unmanaged";
 import { type OpenNames } from "../../components/features/tunnels/openNames";
-import { tunnelRemarks } from "./tunnelRemarks";
+import { describeLostContact } from "../../components/fleet/checks/leaderContact";
+import { describeCheck } from "../../components/fleet/checks/text";
+import { isBroken } from "../../components/fleet/leader/leadership";
+import { describeLeadership } from "../../components/fleet/leader/leadershipText";
+import { NOBODY_ASKED, describeNoContact } from "../../components/fleet/report/noContact";
+import { minute } from "../../components/fleet/report/text";
+import { GPU_REMEDY } from "../../components/host/facts/gpu";
+import { hostList } from "../../components/shared/hostList";
 import { singleLine } from "../../components/shared/untrusted";
 import { foldColumns, renderTable } from "../table";
 import { colour } from "../terminal";
@@ -27,6 +26,7 @@ import { byProvider, type Trouble } from "./providers";
 import { describeCommits, describeRollout } from "./rollout";
 import { copyLines, queueLines, roundLines, serviceLines } from "./roundText";
 import { labelled } from "./section";
+import { tunnelRemarks } from "./tunnelRemarks";
 import { workLines } from "./work";
 
 /** One line names at most this many hosts. The table has all of them. */

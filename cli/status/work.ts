@@ -1,6 +1,5 @@
 /** Renders the section `work` of `fleet status`. */
 
-import { describeAge } from "../../components/shared/age";
 import { jobCount } from "../../components/fleet/work/judge";
 import {
   describeActivity,
@@ -9,6 +8,7 @@ import {
   summarizeWork,
 } from "../../components/fleet/work/text";
 import { type WorkStatus } from "../../components/fleet/work/types";
+import { describeAge } from "../../components/shared/age";
 import { colour } from "../terminal";
 import { type HostStatus } from "./fleetStatus";
 import { INDENT, indentedTable } from "./section";

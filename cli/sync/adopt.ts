@@ -1,13 +1,13 @@
 /** Makes inventory entries for devices that joined the tailnet by themselves. Pure. */
 
+import { newEntry, type ProviderKeys } from "../../components/features/rentals/newEntry";
 import { type CheckedInventory } from "../../hosts/checkedInventory";
-import { type ProviderName, PROVIDERS } from "../../hosts/providers";
-import { deviceName } from "../../hosts/plan/deviceName";
 import { isTailnetIPv4 } from "../../hosts/fields";
+import { deviceName } from "../../hosts/plan/deviceName";
+import { type FleetId, inFleet } from "../../hosts/plan/fleetId";
+import { type ProviderName, PROVIDERS } from "../../hosts/providers";
 import { type HostEntry } from "../newHosts";
 import { type SeenDevice } from "./match";
-import { newEntry, type ProviderKeys } from "../../components/features/rentals/newEntry";
-import { type FleetId, inFleet } from "../../hosts/plan/fleetId";
 
 /**
  * Returns a disabled entry for each connected device, which has the device's name and is reached over the tailnet.

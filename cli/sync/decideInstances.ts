@@ -1,15 +1,15 @@
 /** Decides how to update the inventory for a provider's machines. Pure. */
 
 import { isIP } from "node:net";
+import { newEntry, type ProviderKeys } from "../../components/features/rentals/newEntry";
 import { type CheckedInventory, type Host } from "../../hosts/checkedInventory";
 import { PRICE_KEY } from "../../hosts/price";
 import { type ProviderName, PROVIDERS } from "../../hosts/providers";
+import { type Instance } from "../../hosts/providers/instance";
 import { type HostEntry } from "../newHosts";
 import { gpuValues } from "./gpus";
-import { type Instance } from "../../hosts/providers/instance";
 import { matchInstances } from "./matchInstances";
 import { hasOtherPublicHost, isAt, movedTo, usesPublicAddress } from "./movedTo";
-import { newEntry, type ProviderKeys } from "../../components/features/rentals/newEntry";
 import { currencyOfList, priceValues } from "./prices";
 import { type InstanceList } from "./readList";
 import { coversHost, scopeValues } from "./scope";

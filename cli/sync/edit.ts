@@ -1,8 +1,8 @@
 /** Changes `tailscale_ip` in the inventory's text. */
 
+import { editDiff } from "../../components/shared/diff";
 import { type EditedHosts, editHosts, type HostEdit } from "../hostField";
 import { type HostField } from "../yamlEdit/setKey";
-import { editDiff } from "../../components/shared/diff";
 import { type HostAddress } from "./match";
 
 const FIELD: HostField = {

@@ -3,9 +3,9 @@
 import { sendRequest } from "../../components/shared/http";
 import { serviceReason, whyNoAnswer } from "../../components/shared/httpErrors";
 import { type ProviderName, providerParts, PROVIDERS } from "../../hosts/providers";
+import { isId, textAt } from "../../hosts/providers/instance";
 import { type ListApi } from "../../hosts/providers/types";
 import { UsageError } from "../usageError";
-import { isId, textAt } from "../../hosts/providers/instance";
 import { type Paging, pagingOf } from "./paging";
 import { itemsOfPage, withoutKeys } from "./readList";
 

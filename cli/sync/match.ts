@@ -1,8 +1,8 @@
 /** Matches the tailnet's devices with hosts, and decides how to update the inventory. Pure. */
 
+import { type Device } from "../../components/features/tailnet/api";
 import { isTailnetIPv4 } from "../../hosts/fields";
 import { deviceName } from "../../hosts/plan/deviceName";
-import { type Device } from "../../components/features/tailnet/api";
 import { type FleetId } from "../../hosts/plan/fleetId";
 
 /** A device from the API or the stack's outputs. */

@@ -1,8 +1,8 @@
 /** Checks whether the inventory has a machine's current address. Pure. */
 
 import { isIP } from "node:net";
-import { canonicalIPv6 } from "../../hosts/fields";
 import { type Host, isLoopback } from "../../hosts/checkedInventory";
+import { canonicalIPv6 } from "../../hosts/fields";
 import { isPrivate } from "../../hosts/plan/addresses";
 import { type SshEndpoint, type Instance } from "../../hosts/providers/instance";
 

@@ -1,6 +1,7 @@
 /** Updates the inventory from a provider's list of machines. */
 
 import { readFileSync } from "node:fs";
+import { textDiff } from "../../components/shared/diff";
 import { type CheckedInventory } from "../../hosts/checkedInventory";
 import { decodeForeignText } from "../../hosts/encoding";
 import { escapeControls } from "../../hosts/finding";
@@ -15,7 +16,6 @@ import { planOrErrors, readInventory } from "../inventoryFile";
 import { addHosts } from "../newHosts";
 import { loadStackContext } from "../stack/settings";
 import { printJson } from "../terminal";
-import { textDiff } from "../../components/shared/diff";
 import { replaceFile } from "../trust/replaceFile";
 import { type Pinned } from "../trust/run";
 import { UsageError } from "../usageError";

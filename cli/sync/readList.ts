@@ -2,11 +2,11 @@
 
 import { reasonIn } from "../../components/shared/httpErrors";
 import { type ProviderName, PROVIDERS } from "../../hosts/providers";
-import { UsageError } from "../usageError";
 import { at, type Instance, isId } from "../../hosts/providers/instance";
+import { UsageError } from "../usageError";
+import { listedGpu } from "./gpus";
 import { parseJsonTexts } from "./jsonTexts";
 import { findGaps, type Gap, type Page, pagingOf } from "./paging";
-import { listedGpu } from "./gpus";
 import { listedPrice } from "./prices";
 
 export interface InstanceList {

@@ -2,16 +2,17 @@
 
 import { readFileSync } from "node:fs";
 import * as z from "zod";
-import { hostList } from "../../components/shared/hostList";
-import { type FleetPlan } from "../../hosts/plan/types";
 import { TailnetApi } from "../../components/features/tailnet/api";
 import { TailnetApiError } from "../../components/features/tailnet/http";
 import { fleetTags } from "../../components/features/tailnet/tags";
+import { textDiff } from "../../components/shared/diff";
+import { hostList } from "../../components/shared/hostList";
+import { providerTag, voterTag } from "../../hosts/plan/fleetId";
+import { type FleetPlan } from "../../hosts/plan/types";
 import { planOrErrors, readInventory } from "../inventoryFile";
 import { addHosts, renderHosts } from "../newHosts";
 import { loadStackContext } from "../stack/settings";
 import { printJson } from "../terminal";
-import { textDiff } from "../../components/shared/diff";
 import { replaceFile } from "../trust/replaceFile";
 import { UsageError } from "../usageError";
 import { adoptDevices } from "./adopt";
@@ -20,7 +21,6 @@ import { leftAtFormerAddresses } from "./formerAddresses";
 import { fromApi, type Matching, matchDevices, type SeenDevice } from "./match";
 import { nextStep } from "./providerReport";
 import { tailscaleAccess } from "./tailscaleAccess";
-import { providerTag, voterTag } from "../../hosts/plan/fleetId";
 
 export interface SyncOptions {
   readonly file?: string;

@@ -1,11 +1,11 @@
 /** Selects the hosts to scan, with their connection settings. */
 
 import { type CheckedInventory } from "../../hosts/checkedInventory";
-import { suggestFrom } from "../../hosts/suggestions";
 import { planConnection } from "../../hosts/plan/connection";
 import { type Connection, type FleetPlan } from "../../hosts/plan/types";
-import { UsageError } from "../usageError";
+import { suggestFrom } from "../../hosts/suggestions";
 import { refuseSelfManaged, tellLeftOut } from "../selfManaged";
+import { UsageError } from "../usageError";
 
 export interface Chosen {
   readonly name: string;

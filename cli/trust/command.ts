@@ -3,8 +3,8 @@
 import { Command } from "commander";
 import { notes } from "../helpText";
 import { inventoryOption, stackOption } from "../stack/settings";
-import { type TrustOptions } from "./run";
 import { UsageError } from "../usageError";
+import { type TrustOptions } from "./run";
 
 const collect = (name: string, names: readonly string[]): string[] => [...names, name];
 

@@ -1,12 +1,12 @@
 /** Compares a host's key with the recorded one. */
 
+import { type ScanResult } from "../../components/host/connector";
 import {
   fingerprint,
   formatHostKey,
   type HostKey,
   parseHostKey,
 } from "../../components/ssh/hostKey";
-import { type ScanResult } from "../../components/host/connector";
 
 export interface ShownKey {
   readonly type: string;

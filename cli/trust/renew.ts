@@ -4,12 +4,12 @@
  */
 
 import { setTimeout } from "node:timers/promises";
+import { type Stream } from "../../components/host/connector";
 import { keepHostKeysText, renewHostKeysText } from "../../components/host/operatorText";
 import { sshConnector } from "../../components/host/sshConnector";
-import { fingerprint, parseHostKey } from "../../components/ssh/hostKey";
 import { singleLine } from "../../components/shared/untrusted";
+import { fingerprint, parseHostKey } from "../../components/ssh/hostKey";
 import { readInventory } from "../inventoryFile";
-import { type Stream } from "../../components/host/connector";
 import { findTarget, type InventoryOptions, type Target } from "../remote/target";
 import { loadStackContext } from "../stack/settings";
 import { UsageError } from "../usageError";

@@ -1,8 +1,8 @@
 /** Scans the hosts, compares their keys, asks for confirmation and records them. */
 
-import { parseHostKey } from "../../components/ssh/hostKey";
 import { type ScanResult } from "../../components/host/connector";
 import { withSsh } from "../../components/host/sshConnector";
+import { parseHostKey } from "../../components/ssh/hostKey";
 import { canAsk, confirm } from "../confirm";
 import { planOrErrors, readInventory } from "../inventoryFile";
 import { probeProgress } from "../progress";

@@ -5,9 +5,9 @@ import { join } from "node:path";
 import { isOlder } from "../../components/shared/version";
 import { foreground } from "../foreground";
 import { allowSource, NPMRC } from "../init/npmrc";
+import { PULUMI_EXIT_CODE } from "../recapLast";
 import { stackForPulumi } from "../stack/choice";
 import { UsageError } from "../usageError";
-import { PULUMI_EXIT_CODE } from "../recapLast";
 import { previewBriefly } from "./preview";
 import { saveState } from "./saveState";
 

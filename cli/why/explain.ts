@@ -1,23 +1,23 @@
 /** Gathers what status has found about one host. Pure; every verdict is that of `fleet status`. */
 
-import { type FailedCheck } from "../../components/fleet/checks/text";
 import { describeDrain } from "../../components/features/drain/text";
-import { type Facts } from "../../components/host/facts";
-import { type HistoryEntry } from "../../components/host/facts/history";
-import { type RunningJob } from "../../components/host/facts/jobs";
-import { type ProbeResult } from "../../components/host/probe/types";
-import { type UnreachableKind, type KeyFault } from "../../components/ssh/failure";
+import { type Sighting, sightingOf } from "../../components/features/selfManaged/sighting";
+import { describeLostContact, isAffected } from "../../components/fleet/checks/leaderContact";
+import { type FailedCheck } from "../../components/fleet/checks/text";
 import { NO_JOBS, stragglers } from "../../components/fleet/leader/followers";
 import { isBroken } from "../../components/fleet/leader/leadership";
 import { describeLeadership } from "../../components/fleet/leader/leadershipText";
-import { type Sighting, sightingOf } from "../../components/features/selfManaged/sighting";
-import { type QueueNodeRow } from "../../components/host/facts/queue";
 import { type NoWorkCause, type Problem } from "../../components/fleet/work/types";
-import { hostPort } from "../../hosts/plan/addresses";
+import { type Facts } from "../../components/host/facts";
+import { type HistoryEntry } from "../../components/host/facts/history";
+import { type RunningJob } from "../../components/host/facts/jobs";
+import { type QueueNodeRow } from "../../components/host/facts/queue";
+import { type ProbeResult } from "../../components/host/probe/types";
+import { type UnreachableKind, type KeyFault } from "../../components/ssh/failure";
 import { type Finding, formatPath } from "../../hosts/finding";
+import { hostPort } from "../../hosts/plan/addresses";
 import { type ShownAction, shownAction } from "../../hosts/plan/selfManaged";
 import { type DeployHostPlan, type HostPlan } from "../../hosts/plan/types";
-import { describeLostContact, isAffected } from "../../components/fleet/checks/leaderContact";
 import { type HostsStatus, type HostStatus, type LeaderStatus } from "../status/fleetStatus";
 import { type StatusState } from "../status/since";
 

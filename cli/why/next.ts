@@ -1,17 +1,17 @@
 /** Chooses the command with which to go on after `fleet why`. Pure. */
 
+import { STATES } from "../../components/fleet/conditions/states";
 import { type NodeState } from "../../components/fleet/report/state";
-import { GPU_REMEDY } from "../../components/host/facts/gpu";
 import { idleTraining, killCommand } from "../../components/fleet/work/idleTraining";
+import { OBSTACLES } from "../../components/fleet/work/obstacles";
 import { type Problem } from "../../components/fleet/work/types";
+import { GPU_REMEDY } from "../../components/host/facts/gpu";
 import { LOOP_NAME } from "../../components/ringrift/loop";
 import { type KeyFault } from "../../components/ssh/failure";
 import { shellWord } from "../../hosts/shellWord";
 import { type InventoryOptions } from "../remote/target";
 import { REMEDIES } from "../status/problems";
 import { LIST_APIS } from "../sync/fetchPages";
-import { OBSTACLES } from "../../components/fleet/work/obstacles";
-import { STATES } from "../../components/fleet/conditions/states";
 import { type Explanation, mayHaveStopped, type WorkObstacle } from "./explain";
 
 export interface NextCommand {

@@ -1,23 +1,23 @@
 /** Renders `fleet why` as text for a terminal. */
 
+import { describePaths } from "../../components/features/paths/health";
 import { describeCheck } from "../../components/fleet/checks/text";
-import { hostList } from "../../components/shared/hostList";
-import { singleLine } from "../../components/shared/untrusted";
+import { describeStragglers, stragglers } from "../../components/fleet/leader/followers";
+import { describeLeadership } from "../../components/fleet/leader/leadershipText";
+import { counted } from "../../components/fleet/report/amounts";
 import {
   describeShortage,
   describeStall,
   stackLines,
 } from "../../components/fleet/report/observedText";
-import { counted } from "../../components/fleet/report/amounts";
 import { minute } from "../../components/fleet/report/text";
 import { shortCommit } from "../../components/fleet/report/versions";
-import { actionOf } from "../../components/host/facts/history";
-import { describeJobs } from "../../components/host/facts/jobs";
-import { describeStragglers, stragglers } from "../../components/fleet/leader/followers";
-import { describeLeadership } from "../../components/fleet/leader/leadershipText";
-import { describePaths } from "../../components/features/paths/health";
 import { describeNodeJobs } from "../../components/fleet/work/queueText";
 import { describeActivity, describePercent, describeWork } from "../../components/fleet/work/text";
+import { actionOf } from "../../components/host/facts/history";
+import { describeJobs } from "../../components/host/facts/jobs";
+import { hostList } from "../../components/shared/hostList";
+import { singleLine } from "../../components/shared/untrusted";
 import { describeLag, describeService as describeTeamService } from "../status/round";
 import { describeStale, errorLines } from "../status/sinceStart";
 import { renderTable } from "../table";

@@ -1,10 +1,11 @@
 /** Decides whether a command has work to do on a host. The probe decides this, not Pulumi's state. */
 
-import { groupBy } from "../shared/groupBy";
 import { type Drift, type DriftText } from "../host/drift";
 import { type Facts } from "../host/facts";
 import { findStorageProblem } from "../host/facts/storage";
 import { type ProbeResult } from "../host/probe/types";
+import { groupBy } from "../shared/groupBy";
+import { hold, type Waiting } from "./conditions/hold";
 import {
   HOST_KEY_CHANGED,
   LIMITED,
@@ -13,7 +14,6 @@ import {
   UNREACHABLE,
   UNTRUSTED,
 } from "./conditions/probe";
-import { hold, type Waiting } from "./conditions/hold";
 
 export type CommandDecision =
   /** No drift: the resource keeps its inputs. */

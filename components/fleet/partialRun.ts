@@ -1,7 +1,7 @@
 /** Decides which hosts a run leaves out, and what the recap says about the work that waits for them. Pure. */
 
-import { matchesLimit } from "./limit";
 import { hostList } from "../shared/hostList";
+import { matchesLimit } from "./limit";
 
 /** Returns whether the engine leaves out a host's command, or undefined if that is not known. */
 export type CommandTest = (host: string, phase: string) => boolean | undefined;

@@ -4,6 +4,7 @@
  */
 
 import { sha256, shortened } from "./digest";
+import { type JoinSpec } from "./join";
 import {
   type ActivatePresent,
   type ActivateSpec,
@@ -14,7 +15,6 @@ import {
   type RenderedService,
   type SecretsSpec,
 } from "./spec";
-import { type JoinSpec } from "./join";
 
 /** A firewall's list with more addresses than this is shortened to its ranges. */
 const MAX_ADDRESSES = 20;

@@ -1,8 +1,7 @@
+import { lineDiff } from "../shared/diff";
 import { packAgent } from "./agent";
-import { compareLinger, compareTorch, compareVenv } from "./compareJobs";
-import { compareServices } from "./compareServices";
-import { canonicalJson, sha256 } from "./digest";
 import { compareDoubled, compareTransfers } from "./compareData";
+import { compareLinger, compareTorch, compareVenv } from "./compareJobs";
 import {
   compareFirewall,
   compareSupport,
@@ -10,6 +9,8 @@ import {
   compareUnit,
   compareVersion,
 } from "./compareParts";
+import { compareServices } from "./compareServices";
+import { canonicalJson, sha256 } from "./digest";
 import {
   damaged,
   differs,
@@ -20,7 +21,7 @@ import {
   unwanted,
 } from "./drift";
 import { type Facts, type FileFact } from "./facts";
-import { lineDiff } from "../shared/diff";
+import { compareLeaving } from "./join";
 import { clusterTokenPath, VENV_PYTHON } from "./names";
 import { compareOldDaemon, comparePlace } from "./oldDaemon";
 import { commitOf } from "./restart";
@@ -34,7 +35,6 @@ import {
   type SecretFile,
   type SecretsSpec,
 } from "./spec";
-import { compareLeaving } from "./join";
 
 export { type Drift } from "./drift";
 

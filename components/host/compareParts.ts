@@ -1,3 +1,4 @@
+import { lineDiff } from "../shared/diff";
 import { FORMAT, VERSION } from "../shared/version";
 import { sha256, shortDigest } from "./digest";
 import {
@@ -10,7 +11,6 @@ import {
   unwanted,
 } from "./drift";
 import { type Facts, type SupportFact } from "./facts";
-import { lineDiff } from "../shared/diff";
 import { type FirewallSpec, type PreparePresent, type RenderedService } from "./spec";
 import { sourceFor } from "./toolSource";
 

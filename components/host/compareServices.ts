@@ -4,8 +4,8 @@ import { compareInstalled } from "./compareParts";
 import { sha256 } from "./digest";
 import { differs, type Drift, missing, unwanted } from "./drift";
 import { type Facts } from "./facts";
-import { type ActivateSpec, type Release, type ReleasedService } from "./spec";
 import { teamName } from "./serviceNames";
+import { type ActivateSpec, type Release, type ReleasedService } from "./spec";
 
 const serviceLabel = (name: string): string => `p2p:services.${name}`;
 

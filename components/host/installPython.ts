@@ -3,8 +3,8 @@
  * Each pattern of a `case` has both parentheses, because the sh of macOS would end `$(` at a single one.
  */
 
-import { type SettingLogin } from "./urlCredentials";
 import { lastWords } from "./shell";
+import { type SettingLogin } from "./urlCredentials";
 
 /** Tests for a whole Python by importing modules that python3-minimal lacks. */
 export const HAS_PYTHON = `"$@" python3 -Xutf8 -ISBc "import json,shutil" </dev/null >/dev/null 2>&1`;

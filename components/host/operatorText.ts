@@ -3,11 +3,11 @@
  * works.
  */
 
-import { installedName } from "./serviceNames";
-import { BASE, LOG_DIR, SERVICE, supportName, UNIT_PATH } from "./names";
-import { readSource } from "./sources";
-import { SUDO } from "./shell";
 import { singleQuoted } from "../../hosts/shellWord";
+import { BASE, LOG_DIR, SERVICE, supportName, UNIT_PATH } from "./names";
+import { installedName } from "./serviceNames";
+import { SUDO } from "./shell";
+import { readSource } from "./sources";
 
 /**
  * Wraps a command so that it ends with its connection. Without a terminal, sshd does not stop a login's processes when

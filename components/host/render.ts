@@ -2,7 +2,6 @@ import { hasLogin } from "../../hosts/logins";
 import { renderNodeConf } from "../../hosts/plan/nodeConf";
 import { type DeployHostPlan } from "../../hosts/plan/types";
 import { findProvider } from "../../hosts/providers";
-import { withServices } from "./renderTeamServices";
 import { sha256, shortDigest } from "./digest";
 import { type Facts } from "./facts";
 import { joinParts, SOCKS_CLIENT } from "./hostPart";
@@ -17,7 +16,7 @@ import {
   VENV_PYTHON,
 } from "./names";
 import { renderService, renderSupport } from "./renderService";
-import { renderVoterFile, voterFilePath } from "./voterFile";
+import { withServices } from "./renderTeamServices";
 import {
   type Absent,
   type ActivatePresent,
@@ -33,6 +32,7 @@ import {
   type SecretsSpec,
   type ServiceManager,
 } from "./spec";
+import { renderVoterFile, voterFilePath } from "./voterFile";
 
 export interface RenderOptions {
   /** Text of the daemon's copy of the inventory; null: no copy. It has to be staged: see `stageScript`. */

@@ -1,7 +1,6 @@
-import { unitLines } from "./unitLimits";
-import { readSource } from "./sources";
 import { shortDigest } from "./digest";
 import { supportName } from "./names";
+import { readSource } from "./sources";
 import {
   type HostPart,
   type Limits,
@@ -9,6 +8,7 @@ import {
   type ServiceManager,
   type SupportService,
 } from "./spec";
+import { unitLines } from "./unitLimits";
 
 const TEMPLATES: Record<ServiceManager, string> = {
   systemd: "components/host/templates/unit.service",

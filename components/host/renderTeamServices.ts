@@ -5,9 +5,9 @@ import { plain } from "./hostPart";
 import { BASE, VENV_PYTHON } from "./names";
 import { onePythonFile } from "./onePythonFile";
 import { renderSupport, withUnitLines } from "./renderService";
+import { installedName } from "./serviceNames";
 import { type Release, type ReleasedService, type TeamService } from "./spec";
 import { unitLines } from "./unitLimits";
-import { installedName } from "./serviceNames";
 
 const RUNNER = `${BASE}/service-runner.py`;
 

@@ -1,10 +1,10 @@
 /** Decides whether a run restarts a running daemon, and what it would start instead. */
 
 import { compareVenv } from "./compareJobs";
-import { hasSameCode } from "./facts/daemonCode";
 import { sha256, shortDigest } from "./digest";
 import { differs, type Drift } from "./drift";
 import { type Facts } from "./facts";
+import { hasSameCode } from "./facts/daemonCode";
 import { type ActivateSpec, type Release } from "./spec";
 
 /** Previews and recaps call a restart by this name, and so does the agent's step. */

@@ -5,12 +5,12 @@
  */
 
 import * as pulumi from "@pulumi/pulumi";
-import { resourcesOf } from "../fleet/placement";
-import { nameInUrn } from "../fleet/record";
-import { type Feature } from "../fleet/run/hooks";
-import { stackState } from "../fleet/resources/stackRun";
 import { tailnetApi } from "../features/tailnet/resources/settings";
 import { cloudflareApi } from "../features/tunnels/resources/connections";
+import { resourcesOf } from "../fleet/placement";
+import { nameInUrn } from "../fleet/record";
+import { stackState } from "../fleet/resources/stackRun";
+import { type Feature } from "../fleet/run/hooks";
 
 export const apiCredentialsFeature: Feature = async ({ config }) => {
   const { scope } = config;

@@ -2,15 +2,15 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { FleetResource, RUN_FAILED } from "../fleet/resources/fleetResource";
-import { type FleetOutputs } from "../fleet/run/outputs";
+import { isInline, requireSdkMembers, unknownValue } from "../fleet/resources/sdk";
 import {
   type Arguments,
   argumentSource,
   stackArguments,
   stackSource,
 } from "../fleet/resources/source";
-import { isInline, requireSdkMembers, unknownValue } from "../fleet/resources/sdk";
 import { hasRunFailed, stackRun } from "../fleet/resources/stackRun";
+import { type FleetOutputs } from "../fleet/run/outputs";
 import { FEATURES } from "./features";
 
 type Property<Key extends keyof FleetOutputs> = pulumi.Output<pulumi.Unwrap<FleetOutputs[Key]>>;

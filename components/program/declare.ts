@@ -13,31 +13,31 @@ import {
   type DeclaredHost,
   type Sources,
 } from "../features/declared/types";
-import { readConfig } from "../fleet/resources/config";
-import { goalOptions } from "../fleet/resources/converge";
-import { type Feature, Features, type RunStart } from "../fleet/run/hooks";
-import { type GoalOptions, presentGoal } from "../fleet/run/goals";
-import { planInventory } from "../fleet/resources/inventory";
-import { planOutputs } from "../fleet/run/outputs";
-import { PartialRun } from "../fleet/run/leftOut";
-import { previousRun } from "../fleet/run/previousRun";
-import { TOP_LEVEL } from "../fleet/run/fleetConfig";
-import { shardPlanOf } from "../fleet/shard/parts";
-import { assignLeader } from "../fleet/state/leader";
-import { type Connector } from "../host/connector";
-import { MAC } from "../host/machine";
-import { type ActivatePresent, type PreparePresent } from "../host/spec";
 import { identityOf } from "../features/identity/feature";
 import { planGuests } from "../features/rentals/resources/guests";
 import { repairFeature } from "../features/repair/feature";
-import { shardFeature } from "./shard";
 import { tailnetFeature } from "../features/tailnet/feature";
 import { declaredTailnet, tailnetObjects } from "../features/tailnet/resources/declared";
 import { deployedHosts } from "../features/tailnet/tags";
 import { tunnelsFeature } from "../features/tunnels/feature";
 import { declaredTunnels, tunnelObjects } from "../features/tunnels/resources/declared";
-import { FEATURES } from "./features";
+import { readConfig } from "../fleet/resources/config";
+import { goalOptions } from "../fleet/resources/converge";
+import { planInventory } from "../fleet/resources/inventory";
+import { TOP_LEVEL } from "../fleet/run/fleetConfig";
+import { type GoalOptions, presentGoal } from "../fleet/run/goals";
+import { type Feature, Features, type RunStart } from "../fleet/run/hooks";
+import { PartialRun } from "../fleet/run/leftOut";
+import { planOutputs } from "../fleet/run/outputs";
+import { previousRun } from "../fleet/run/previousRun";
+import { shardPlanOf } from "../fleet/shard/parts";
+import { assignLeader } from "../fleet/state/leader";
+import { type Connector } from "../host/connector";
+import { MAC } from "../host/machine";
+import { type ActivatePresent, type PreparePresent } from "../host/spec";
 import { apiCredentialsFeature } from "./apiCredentials";
+import { FEATURES } from "./features";
+import { shardFeature } from "./shard";
 
 const nothing: Feature = () => Promise.resolve({});
 

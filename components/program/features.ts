@@ -1,43 +1,43 @@
 /** Lists all features. A new feature needs a folder in components/ and an entry here. */
 
-import { apiCredentialsFeature } from "./apiCredentials";
 import { busyFeature } from "../features/busy/feature";
 import { confirmationFeature } from "../features/confirmation/feature";
 import { copiesFeature } from "../features/copies/feature";
+import { transfersFeature } from "../features/copies/transfers/feature";
+import { providerAccessFeature } from "../features/credentials/providerAccess/feature";
+import { renewalsFeature } from "../features/credentials/renewals/feature";
+import { urlCredentialsFeature } from "../features/credentials/urlCredentials/feature";
+import { staleKeysFeature } from "../features/declared/staleKeys/feature";
 import { departuresFeature } from "../features/drain/departures/feature";
 import { drainFeature } from "../features/drain/feature";
 import { failoverFeature } from "../features/failover/feature";
 import { faultsFeature } from "../features/faults/feature";
-import { firewallFeature } from "../features/paths/firewall/feature";
-import { leaderFeature } from "../fleet/leader/feature";
-import { membershipFeature } from "../fleet/membership/feature";
-import { type Feature } from "../fleet/run/hooks";
-import { takeoverFeature } from "../fleet/takeover/feature";
-import { gpuFeature } from "../features/machine/gpu/feature";
 import { identityFeature } from "../features/identity/feature";
 import { jobsFeature } from "../features/jobs/feature";
-import { limitsFeature } from "../features/machine/limits/feature";
-import { monitoringFeature } from "../features/monitoring/feature";
-import { observerFeature } from "../features/machine/observer/feature";
-import { pathsFeature } from "../features/paths/feature";
-import { providerAccessFeature } from "../features/credentials/providerAccess/feature";
 import { presetFeature } from "../features/jobs/preset/feature";
+import { gpuFeature } from "../features/machine/gpu/feature";
+import { limitsFeature } from "../features/machine/limits/feature";
+import { observerFeature } from "../features/machine/observer/feature";
 import { proxyFeature } from "../features/machine/proxy/feature";
+import { storageFeature } from "../features/machine/storage/feature";
+import { watchdogFeature } from "../features/machine/watchdog/feature";
+import { monitoringFeature } from "../features/monitoring/feature";
+import { pathsFeature } from "../features/paths/feature";
+import { firewallFeature } from "../features/paths/firewall/feature";
 import { relayFeature } from "../features/relay/feature";
 import { releaseChecksFeature } from "../features/releaseChecks/feature";
-import { renewalsFeature } from "../features/credentials/renewals/feature";
 import { rentalsFeature } from "../features/rentals/feature";
 import { repairEndFeature, repairFeature } from "../features/repair/feature";
 import { selfManagedFeature } from "../features/selfManaged/feature";
 import { servicesFeature } from "../features/services/feature";
-import { shardFeature } from "./shard";
-import { staleKeysFeature } from "../features/declared/staleKeys/feature";
-import { storageFeature } from "../features/machine/storage/feature";
 import { tailnetFeature } from "../features/tailnet/feature";
-import { transfersFeature } from "../features/copies/transfers/feature";
 import { tunnelsFeature } from "../features/tunnels/feature";
-import { urlCredentialsFeature } from "../features/credentials/urlCredentials/feature";
-import { watchdogFeature } from "../features/machine/watchdog/feature";
+import { leaderFeature } from "../fleet/leader/feature";
+import { membershipFeature } from "../fleet/membership/feature";
+import { type Feature } from "../fleet/run/hooks";
+import { takeoverFeature } from "../fleet/takeover/feature";
+import { apiCredentialsFeature } from "./apiCredentials";
+import { shardFeature } from "./shard";
 
 /** The features are called in this order, which is also the order of their files and services on a host. */
 export const FEATURES: readonly Feature[] = [

@@ -5,12 +5,12 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { hasOtherResources } from "../fleet/placement";
-import { type CommonOutputs } from "../fleet/run/hooks";
 import { type FleetResource, RUN_FAILED } from "../fleet/resources/fleetResource";
 import { childrenOf, isInline, requireSdkMembers } from "../fleet/resources/sdk";
 import { keepHeapSmall } from "../fleet/resources/smallerHeap";
 import { stackSource } from "../fleet/resources/source";
 import { hasRunFailed, stackState } from "../fleet/resources/stackRun";
+import { type CommonOutputs } from "../fleet/run/hooks";
 import { endWithEngine, limitProviderWait } from "./runEnd";
 
 /** With this exit code, the language host fails the run without adding "an unhandled error occurred". */

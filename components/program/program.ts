@@ -1,9 +1,9 @@
 /** Runs the package as a whole Pulumi program: one fleet, configured by the stack's `p2p:` settings. */
 
 import { PROGRAM_FLEET } from "../fleet/placement";
-import { type CommonOutputs } from "../fleet/run/hooks";
 import { FleetResource } from "../fleet/resources/fleetResource";
 import { checkedStackSource } from "../fleet/resources/source";
+import { type CommonOutputs } from "../fleet/run/hooks";
 import { type Connector } from "../host/connector";
 import { FEATURES } from "./features";
 import { prepareProcess, superviseRun } from "./process";

@@ -1,15 +1,15 @@
 /** A fleet over several stacks: what the one with the voters shares, and what the others leave to it. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { type FleetConfig } from "../fleet/run/fleetConfig";
-import { shardFaults } from "../fleet/shard/parts";
-import { isShared, SHARED_SECRETS } from "../fleet/shard/sharedSettings";
-import { SETTINGS } from "../fleet/settings/schema";
-import { type CommonOutputs, type Feature, type FeatureRun } from "../fleet/run/hooks";
-import { textOf } from "../fleet/resources/secretText";
 import { accessTokenOf, tunnelsFeature } from "../features/tunnels/feature";
-import { type Shared } from "../fleet/shard/shared";
 import { warn } from "../fleet/plan/resources/previewLog";
+import { textOf } from "../fleet/resources/secretText";
+import { type FleetConfig } from "../fleet/run/fleetConfig";
+import { type CommonOutputs, type Feature, type FeatureRun } from "../fleet/run/hooks";
+import { SETTINGS } from "../fleet/settings/schema";
+import { shardFaults } from "../fleet/shard/parts";
+import { type Shared } from "../fleet/shard/shared";
+import { isShared, SHARED_SECRETS } from "../fleet/shard/sharedSettings";
 
 export const shardFeature: Feature = ({ config, plan, shardPlan }, before = []) => {
   const { shard } = config;

@@ -3,9 +3,9 @@
 import { type Client } from "ssh2";
 import { type Connection } from "../../hosts/plan/types";
 import { type Budget } from "./budget";
+import { type Login, takeIdle } from "./connectionPool";
 import { type DialContext } from "./dialContext";
 import { NotStarted } from "./exec";
-import { type Login, takeIdle } from "./connectionPool";
 import { pinnedKey } from "./pins";
 import { loginKey, newLogin } from "./route";
 

@@ -3,8 +3,8 @@
 import { availableParallelism } from "node:os";
 import { Credentials } from "./credentials";
 import { Gateways } from "./gateways";
-import { type StallTolerantLimit, makeStallTolerantLimit } from "./stallTolerantLimit";
 import { HANDSHAKES_PER_CORE, SLOT_MS, PARALLEL } from "./limits";
+import { type StallTolerantLimit, makeStallTolerantLimit } from "./stallTolerantLimit";
 import { Names } from "./tcp";
 
 export interface DialContext {

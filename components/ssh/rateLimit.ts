@@ -2,9 +2,9 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Budget } from "./budget";
+import { answersOverOpenLogin } from "./connectionPool";
 import { DialFailure, type Rejection, seconds } from "./failure";
 import { JUST_ANSWERED, REMEMBERED } from "./limits";
-import { answersOverOpenLogin } from "./connectionPool";
 import { noteDown, noteLimit, type RecentAnswer, recentAnswer } from "./recentAnswers";
 
 /**

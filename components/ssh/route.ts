@@ -1,9 +1,10 @@
 /** The connection to a host's sshd: TCP and banner, through a jump host if it has one. */
 
-import { setTimeout as sleep } from "node:timers/promises";
 import { type Duplex } from "node:stream";
+import { setTimeout as sleep } from "node:timers/promises";
 import { type Connection, type Jump } from "../../hosts/plan/types";
 import { type Budget } from "./budget";
+import { Login, takeIdle } from "./connectionPool";
 import { type DialContext } from "./dialContext";
 import { DialFailure } from "./failure";
 import { gatewayOf } from "./gateways";
@@ -12,7 +13,6 @@ import { forward } from "./jump";
 import { RETRY_PAUSE } from "./limits";
 import { Line } from "./line";
 import { login } from "./login";
-import { Login, takeIdle } from "./connectionPool";
 import { pinnedJumpKey } from "./pins";
 import { waitingOutLimits } from "./rateLimit";
 import { endpointOf, noteAnswer } from "./recentAnswers";

@@ -3,10 +3,10 @@ import { type Connection } from "../../hosts/plan/types";
 import { clean } from "../shared/untrusted";
 import { Budget } from "./budget";
 import { type LoginOptions, withLogin } from "./dial";
+import { makeDialContext, type DialContext } from "./dialContext";
 import { execute, NoAnswer, type RemoteCommand, type RemoteResult } from "./exec";
 import { DialFailure, Untrusted, type UnreachableKind } from "./failure";
 import { DEADLINE } from "./limits";
-import { makeDialContext, type DialContext } from "./dialContext";
 
 export type RunResult =
   | ({ readonly ok: true; readonly milliseconds: number } & RemoteResult)

@@ -4,12 +4,12 @@ import { type Duplex } from "node:stream";
 import { Client, type ServerHostKeyAlgorithm } from "ssh2";
 import { type Connection } from "../../hosts/plan/types";
 import { type Budget, budgetOf, type TimeLimits } from "./budget";
+import { makeDialContext, type DialContext } from "./dialContext";
 import { DialFailure, seconds, Untrusted, type UnreachableKind } from "./failure";
 import { algorithmsOf, type HostKey, hostKeyFromWire } from "./hostKey";
 import { DEADLINE } from "./limits";
 import { endpointOf, noteAnswer } from "./recentAnswers";
 import { withRoute } from "./route";
-import { makeDialContext, type DialContext } from "./dialContext";
 
 export interface ScanTarget {
   readonly name: string;

@@ -16,9 +16,9 @@ import { inventorySchema } from "./pages/inventorySchema";
 import { metricsList } from "./pages/metrics";
 import { outputLists, stackSchema } from "./pages/outputs";
 import { publicPage } from "./pages/public";
+import { reasonsPage } from "./pages/reasons";
 import { groupTable, settingsTable, withConfigSection } from "./pages/settings";
 import { settingTypes } from "./pages/settingTypes";
-import { reasonsPage } from "./pages/reasons";
 
 /**
  * Path below the project's folder → its new text, made from the present one. npm and the tests start this script in

@@ -1,8 +1,8 @@
 /** Reads commands, settings and outputs from the code. */
 
-import { type Command } from "commander";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { type Command } from "commander";
 import { parse } from "yaml";
 import { fleetCommand } from "../../cli/main";
 import { SECRETS } from "../../components/fleet/settings/secrets";

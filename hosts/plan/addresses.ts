@@ -4,8 +4,8 @@
  */
 
 import { BlockList, isIP } from "node:net";
-import { isTailnetIPv4, isTailnetIPv6 } from "../fields";
 import { type CheckedInventory, type Host, isListed, isLoopback } from "../checkedInventory";
+import { isTailnetIPv4, isTailnetIPv6 } from "../fields";
 import { findProvider } from "../providers";
 import {
   type Addresses,

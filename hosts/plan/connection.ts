@@ -1,7 +1,7 @@
 /** Derives the settings for logging in to a host over SSH, including its jump host. */
 
-import { isHostAddress, isUserName } from "../fields";
 import { type CheckedInventory, type Host } from "../checkedInventory";
+import { isHostAddress, isUserName } from "../fields";
 import { type Connection, type Jump } from "./types";
 
 /** Reads `user@host[:port]` (IPv6 in brackets); undefined for other texts. */

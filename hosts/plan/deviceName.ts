@@ -1,7 +1,7 @@
 /** Derives a host's device name in the tailnet, and finds hosts whose device names collide. */
 
-import { type DeployHostPlan, type FleetPlan } from "./types";
 import { type FleetId, inFleet } from "./fleetId";
+import { type DeployHostPlan, type FleetPlan } from "./types";
 
 /** Converts a node ID to a valid device name (RFC 1123 label). */
 export function deviceName(node: string, fleetId?: FleetId): string {

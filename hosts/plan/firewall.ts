@@ -1,7 +1,7 @@
 /** Plans each host's firewall: which of the daemon's ports are protected, and which source addresses may reach them. */
 
-import { mappedIPv4 } from "../fields";
 import { isLoopback } from "../checkedInventory";
+import { mappedIPv4 } from "../fields";
 import { isRange, plainRange } from "./ranges";
 import { type DeployHostPlan, type Exposure, type FleetPlan } from "./types";
 

@@ -4,8 +4,8 @@
  */
 
 import { type CheckedInventory, type Host } from "../checkedInventory";
-import { tunnelHostname, type TunnelNaming, whyUnusable } from "./tunnelNames";
 import { addressesOf, isRoutable, NO_PATHS, sharedSshHosts } from "./addresses";
+import { tunnelHostname, type TunnelNaming, whyUnusable } from "./tunnelNames";
 import { type PlannedPath, type PathKind, type NodePaths } from "./types";
 
 /** Holds the fields of `PlanOptions` that say which network paths the stack creates. */

@@ -2,8 +2,8 @@
  * Turns a validated inventory into the plan for every host. It has no side effects, and ignores the order of the file.
  */
 
-import { type PathKeys } from "../pathKeys";
 import { type CheckedInventory, type Host, isManaged } from "../checkedInventory";
+import { type PathKeys } from "../pathKeys";
 import { isGoneWord } from "../status";
 import { decideAction, type HostDecision } from "./action";
 import {
@@ -16,20 +16,20 @@ import {
   relayReason,
   urlOf,
 } from "./addresses";
-import { type TunnelNaming } from "./tunnelNames";
-import { FIREWALL_ON, type FirewallSettings, planExposure } from "./firewall";
-import { environmentOf, nodeConfOf, sortedByKey } from "./environment";
 import { planConnection } from "./connection";
-import { ENTRY_PEER, loopbackAddress, loopbackOf, numberOf } from "./number";
+import { environmentOf, nodeConfOf, sortedByKey } from "./environment";
+import { FIREWALL_ON, type FirewallSettings, planExposure } from "./firewall";
+import { type FleetId, providerTag, voterTag } from "./fleetId";
 import { effectiveLeader } from "./leader";
 import { type Broker, chooseMailboxes, withBroker } from "./mailboxes";
+import { PathsByNode } from "./nodePaths";
+import { ENTRY_PEER, loopbackAddress, loopbackOf, numberOf } from "./number";
 import { withOpenRelays } from "./openRelays";
 import { aiServicePathOf, homeOf, interpreterOf } from "./paths";
 import { jobSwitchesOf, trainsOnGpu } from "./training";
+import { type TunnelNaming } from "./tunnelNames";
 import { type DeployHostPlan, type Failover, type FleetPlan, type HostPlan } from "./types";
 import { planVoters } from "./voters";
-import { PathsByNode } from "./nodePaths";
-import { type FleetId, providerTag, voterTag } from "./fleetId";
 
 export interface PlanOptions {
   /** Holds `p2p:fleetId`, the prefix of the fleet's tags and device names. @default none */

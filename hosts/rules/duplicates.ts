@@ -1,9 +1,9 @@
 /** Reports hosts that share a value which must be unique, such as an address, an instance ID or a node number. */
 
-import { hashNumber } from "../plan/number";
 import { isLoopback } from "../checkedInventory";
-import { quote, type Report } from "../finding";
 import { type FindingCode } from "../codes";
+import { quote, type Report } from "../finding";
+import { hashNumber } from "../plan/number";
 import { type ReadFleet, type ReadHost } from "../unvalidated";
 
 const MAX_SHOWN = 3;

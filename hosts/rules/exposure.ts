@@ -3,10 +3,10 @@
  * unknown.
  */
 
+import { quote, type Report } from "../finding";
 import { FIREWALL_ON, unnamedBrokerClients, unnamedSources } from "../plan/firewall";
 import { type PlanOptions } from "../plan/planFleet";
 import { type FleetPlan } from "../plan/types";
-import { quote, type Report } from "../finding";
 
 export function exposureRules(plan: FleetPlan, { firewall, broker }: PlanOptions): Report[] {
   const exposed = [...plan.hosts.values()].flatMap((host): Report[] => {

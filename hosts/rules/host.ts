@@ -1,9 +1,9 @@
 /** Checks one host's entry for errors that prevent its deployment. */
 
 import { quote, type Report } from "../finding";
-import { didYouMean } from "../suggestions";
 import { STRICT_KEYS } from "../schema";
 import { ACTIVE_WORDS, INACTIVE_WORDS, knownStatusFor } from "../status";
+import { didYouMean } from "../suggestions";
 import { isPlaceholder, type ReadHost } from "../unvalidated";
 
 /** Returns the errors for which the host is refused. */

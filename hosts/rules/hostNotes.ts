@@ -1,7 +1,7 @@
 /** Produces the warnings and notes about one host's entry. None of them is an error. */
 
-import { BOOLEAN_WORDS } from "../fields";
 import { isLoopback, isManaged } from "../checkedInventory";
+import { BOOLEAN_WORDS } from "../fields";
 import { type Path, quote, type Report } from "../finding";
 import { isRelayed, relayReason } from "../plan/addresses";
 import { aiServicePathOf, isRepositoryRoot, readVenvActivate } from "../plan/paths";

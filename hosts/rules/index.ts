@@ -2,15 +2,15 @@
 
 import { type CheckedInventory } from "../checkedInventory";
 import { type Report } from "../finding";
+import { type PlanOptions } from "../plan/planFleet";
 import { type FleetPlan } from "../plan/types";
 import { type ReadFleet, type ReadHost } from "../unvalidated";
 import { coordinatorRules } from "./coordinator";
 import { deviceRules } from "./devices";
+import { exposureRules } from "./exposure";
 import { hostValueRules } from "./host";
 import { hostNoteRules } from "./hostNotes";
-import { exposureRules } from "./exposure";
 import { jumpRules } from "./jump";
-import { type PlanOptions } from "../plan/planFleet";
 import { preferredLeaderRules } from "./preferredLeader";
 import { referenceRules } from "./references";
 import { relayRules } from "./relays";

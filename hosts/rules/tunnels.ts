@@ -1,7 +1,7 @@
 /** Checks that the tunnels' DNS names are valid and unique, before anything is created at Cloudflare. */
 
-import { entryHostname, tunnelHostname, type TunnelNaming, whyUnusable } from "../plan/tunnelNames";
 import { quote, type Report } from "../finding";
+import { entryHostname, tunnelHostname, type TunnelNaming, whyUnusable } from "../plan/tunnelNames";
 import { type DeployHostPlan, type FleetPlan } from "../plan/types";
 
 const MAX_SHOWN = 5;

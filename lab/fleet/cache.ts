@@ -2,9 +2,9 @@ import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
+import { projectRoot } from "../../components/shared/projectRoot";
 import { BASE_PACKAGES, MODULES, REPOSITORY_PACKAGES, WHEELS } from "./packages";
 import { type Progress } from "./progress";
-import { projectRoot } from "../../components/shared/projectRoot";
 import { runChecked } from "./run";
 
 /** Directories that all labs of a machine share. Creating them needs a network. */

@@ -1,9 +1,9 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { projectRoot } from "../../components/shared/projectRoot";
 import { build, cacheDirectory, keyed, script } from "./cache";
 import { ensureGo } from "./goToolchain";
 import { type Progress } from "./progress";
-import { projectRoot } from "../../components/shared/projectRoot";
 
 /** Programs of a Go module of the project, built once per machine. */
 export interface GoBuild {

@@ -1,11 +1,11 @@
 import { spawn } from "node:child_process";
 import { closeSync, openSync, readSync } from "node:fs";
 import { join } from "node:path";
+import { projectRoot } from "../../components/shared/projectRoot";
 import { type LabDirectory } from "./labDirectory";
 import { LabError } from "./labError";
 import { LAB_ADDRESS, LAB_NET } from "./network";
 import { isRunning, type ProcessIdentity } from "./processes";
-import { projectRoot } from "../../components/shared/projectRoot";
 import { run } from "./run";
 import { until } from "./until";
 

@@ -12,12 +12,12 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { atomicWrite } from "../../components/shared/atomicWrite";
+import { projectRoot } from "../../components/shared/projectRoot";
 import { type Machine } from "../hosts/machine";
 import { LabError } from "./labError";
 import { identify, isRunning, parseIdentity, type ProcessIdentity } from "./processes";
-import { projectRoot } from "../../components/shared/projectRoot";
-import { type SharedPython } from "./sharedPython";
 import { type LabService } from "./services";
+import { type SharedPython } from "./sharedPython";
 
 /** Directory of all labs; on a tmpfs, so that a reboot of the machine empties it. */
 const LABS = "/run/fleet-lab";

@@ -1,8 +1,8 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { projectRoot } from "../../components/shared/projectRoot";
 import { pathForRealCli } from "../engine/launch/plugins";
 import { type LabDirectory } from "./labDirectory";
-import { projectRoot } from "../../components/shared/projectRoot";
 
 /** The engine that runs the Pulumi program on a lab. */
 export interface LabEngine {

@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { projectRoot } from "../../components/shared/projectRoot";
 import { decodeInventory } from "../../hosts/encoding";
 import { whyUnreadable } from "../../hosts/unreadable";
 import { type LabHandle } from "../hosts/boot";
@@ -11,6 +12,7 @@ import { type Checkout, describeLeftOut, readCheckout, stageCheckout } from "./c
 import { startCloudflare } from "./cloudflare";
 import { fillCloudflaredCache } from "./cloudflaredCache";
 import { endLab, type Guard, startGuard } from "./guard";
+import { assertIsolated } from "./isolation";
 import { makeKeyPair } from "./keys";
 import { defaultLabId, LabDirectory, type LabRecord, listLabs } from "./labDirectory";
 import { LabError } from "./labError";
@@ -20,11 +22,9 @@ import { fittedMachines } from "./machines";
 import { DISK_SIZE, type LabOptions } from "./options";
 import { startPackageIndex } from "./packageIndex";
 import { type Progress, silent } from "./progress";
-import { projectRoot } from "../../components/shared/projectRoot";
 import { checkPythonOnHosts, describePython } from "./python";
 import { fillTeamWheels, type TeamWheels } from "./requirements";
 import { trainingContainer } from "./roundSettings";
-import { assertIsolated } from "./isolation";
 import { startTailnet } from "./tailnet";
 import { fillTailnetCache } from "./tailnetCache";
 import { until } from "./until";

@@ -1,6 +1,6 @@
 import { type Progress } from "./progress";
-import { type SharedPython } from "./sharedPython";
 import { type LabService } from "./services";
+import { type SharedPython } from "./sharedPython";
 
 /** Default size of a host's disk in MiB. */
 export const DISK_SIZE = 768;

@@ -12,13 +12,13 @@ import {
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import { parseDocument } from "yaml";
+import { projectRoot } from "../../components/shared/projectRoot";
 import { cloudflareSecret, cloudflareSettings } from "./cloudflare";
 import { type Lab } from "./lab";
 import { type LabRecord } from "./labDirectory";
 import { labEngine } from "./labEngine";
 import { LabError } from "./labError";
 import { LAB_ADDRESS } from "./network";
-import { projectRoot } from "../../components/shared/projectRoot";
 import { roundSettings } from "./roundSettings";
 import { tailnetSettings } from "./tailnet";
 

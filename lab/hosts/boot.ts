@@ -1,13 +1,13 @@
 import { randomBytes } from "node:crypto";
 import { chmodSync, existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { projectRoot } from "../../components/shared/projectRoot";
 import { makeHostGroups } from "../fleet/cgroups";
 import { enterHost, enterLab } from "../fleet/enter";
 import { type KeyPair } from "../fleet/keys";
 import { type LabDirectory, type LabRecord } from "../fleet/labDirectory";
 import { LabError } from "../fleet/labError";
 import { LAB_NET, NAT_GATEWAY, NAT_HOST } from "../fleet/network";
-import { projectRoot } from "../../components/shared/projectRoot";
 import { run, runChecked } from "../fleet/run";
 import { until } from "../fleet/until";
 import {

@@ -1,7 +1,7 @@
 import { parseDocument } from "yaml";
 import * as z from "zod";
-import { formatFinding } from "../../hosts/finding";
 import { type Host } from "../../hosts/checkedInventory";
+import { formatFinding } from "../../hosts/finding";
 import { loadInventory } from "../../hosts/inventory";
 import { aiServicePathOf } from "../../hosts/plan/paths";
 import { LabError } from "../fleet/labError";

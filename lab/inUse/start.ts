@@ -2,10 +2,10 @@
 
 import { readFileSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
-import { shellWord } from "../../hosts/shellWord";
 import { loadInventory } from "../../hosts/inventory";
 import { inventoryCopy } from "../../hosts/inventoryCopy";
 import { type FleetPlan } from "../../hosts/plan/types";
+import { shellWord } from "../../hosts/shellWord";
 import { withLabValues } from "../fleet/inventoryCopy";
 import { type Lab } from "../fleet/lab";
 import { LabError } from "../fleet/labError";

@@ -7,6 +7,7 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type FleetPlan } from "../../hosts/plan/types";
 import { startInLab } from "../fleet/background";
+import { enterLab } from "../fleet/enter";
 import { withLabValues } from "../fleet/inventoryCopy";
 import { type Lab } from "../fleet/lab";
 import { LabError } from "../fleet/labError";
@@ -15,7 +16,6 @@ import { type Progress } from "../fleet/progress";
 import { runChecked } from "../fleet/run";
 import { TAILNET_URL } from "../fleet/tailnet";
 import { leaderOf } from "../hosts/boot";
-import { enterLab } from "../fleet/enter";
 import { type Machine } from "../hosts/machine";
 import { unit } from "./managers";
 

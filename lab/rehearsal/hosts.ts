@@ -2,9 +2,9 @@
 
 import { appendFileSync, copyFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
-import { projectRoot } from "../../components/shared/projectRoot";
-import { LOOP_NAME } from "../../components/ringrift/loop";
 import { RINGRIFT_COPIES } from "../../components/ringrift/copies";
+import { LOOP_NAME } from "../../components/ringrift/loop";
+import { projectRoot } from "../../components/shared/projectRoot";
 import { type Lab } from "../fleet/lab";
 import { LabError } from "../fleet/labError";
 import { inCheckout } from "../fleet/onHosts";

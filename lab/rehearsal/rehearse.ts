@@ -2,9 +2,9 @@
 
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { projectRoot } from "../../components/shared/projectRoot";
 import { adviceFor, idsOf } from "../../components/ringrift/advice";
 import { FAULTS } from "../../components/ringrift/faults";
+import { projectRoot } from "../../components/shared/projectRoot";
 import { Lab } from "../fleet/lab";
 import { LabError } from "../fleet/labError";
 import { type Progress } from "../fleet/progress";

@@ -1,8 +1,8 @@
 /** Leads a deployed lab through its rounds, link by link. */
 
 import { join } from "node:path";
-import { projectRoot } from "../../components/shared/projectRoot";
 import { type Fault } from "../../components/ringrift/faults";
+import { projectRoot } from "../../components/shared/projectRoot";
 import { type Lab } from "../fleet/lab";
 import { inCheckout } from "../fleet/onHosts";
 import { programCommands } from "../fleet/program";

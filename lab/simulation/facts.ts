@@ -1,20 +1,20 @@
 /** What a probe finds on a simulated host. The hosts have no network and no clock: daemons that run meet at once. */
 
 import { X509Certificate } from "node:crypto";
+import { IDENTITY_FILE } from "../../components/features/identity/part";
 import { sha256, shortDigest } from "../../components/host/digest";
 import { type Facts, factsSchema, NOTHING_FOUND } from "../../components/host/facts";
 import { type Answers } from "../../components/host/facts/activity";
+import { installedFrom } from "../../components/host/facts/installed";
 import { FORWARDER_SERVICE, NODES, SETTINGS } from "../../components/host/forwarderNames";
+import { BASE, VENV_PYTHON } from "../../components/host/names";
 import { requiredToken } from "../../components/host/render";
 import { commitOf } from "../../components/host/restart";
 import { type FactsRequest, type RenderedService } from "../../components/host/spec";
-import { IDENTITY_FILE } from "../../components/features/identity/part";
 import { THIS_VERSION } from "../../components/shared/version";
-import { BASE, VENV_PYTHON } from "../../components/host/names";
 import { factsInOrder } from "./factsInOrder";
-import { SOUND_HOST } from "./soundHost";
 import { leads, type SimulatedHost } from "./host";
-import { installedFrom } from "../../components/host/facts/installed";
+import { SOUND_HOST } from "./soundHost";
 
 /** The rest of the fleet, as far as a daemon sees it. */
 export interface Surroundings {

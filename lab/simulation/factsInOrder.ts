@@ -1,7 +1,7 @@
 import { sha256 } from "../../components/host/digest";
 import { type Facts, NOTHING_FOUND } from "../../components/host/facts";
-import { startDigest } from "../../components/host/restart";
 import { VENV_PYTHON } from "../../components/host/names";
+import { startDigest } from "../../components/host/restart";
 import { type ActivatePresent, type PreparePresent } from "../../components/host/spec";
 import { SOUND_HOST } from "./soundHost";
 

@@ -2,11 +2,11 @@
 
 import { inflateSync } from "node:zlib";
 import { type PendingRequest } from "../../components/features/busy/request";
-import { codeDigest } from "../../components/host/facts/prepared";
 import { packAgent } from "../../components/host/agent";
 import { shortDigest } from "../../components/host/digest";
 import { type Facts } from "../../components/host/facts";
 import { type RunningJob } from "../../components/host/facts/jobs";
+import { codeDigest } from "../../components/host/facts/prepared";
 import { FORWARDER_SERVICE, NODES, SETTINGS } from "../../components/host/forwarderNames";
 import { type JoinSpec } from "../../components/host/join";
 import { type Phase } from "../../components/host/remoteText";

@@ -1,6 +1,5 @@
 /** Hosts in memory behind the connector. They learn of a run only what real hosts would: its scripts and their input. */
 
-import { type Connection } from "../../hosts/plan/types";
 import {
   type Connector,
   type PhaseResult,
@@ -12,6 +11,7 @@ import { type ProbeResult, type ProbeTarget } from "../../components/host/probe/
 import { type Phase, phaseText } from "../../components/host/remoteText";
 import { type Release } from "../../components/host/spec";
 import { verdictSchema } from "../../components/host/verdict";
+import { type Connection } from "../../hosts/plan/types";
 import { factsOf } from "./facts";
 import { type Fault, NO_SPACE, SimulatedHost } from "./host";
 import { hostKeyOf } from "./inventory";

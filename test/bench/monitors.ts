@@ -22,19 +22,19 @@ import { type AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { loadInventory } from "../../hosts/inventory";
-import { fillMonitoringCache, monitoringArchive } from "../../lab/fleet/monitoringCache";
-import { silent } from "../../lab/fleet/progress";
-import { projectRoot } from "../../components/shared/projectRoot";
-import { until } from "../../lab/fleet/until";
 import {
   DISCORD_WEBHOOK,
   renderAlertmanager,
   SLACK_WEBHOOK,
 } from "../../components/features/monitoring/alertmanager";
-import { chooseMonitors } from "../../components/fleet/monitors";
 import { renderPrometheus, renderTargets } from "../../components/features/monitoring/prometheus";
 import { renderRules } from "../../components/features/monitoring/rules";
+import { chooseMonitors } from "../../components/fleet/monitors";
+import { projectRoot } from "../../components/shared/projectRoot";
+import { loadInventory } from "../../hosts/inventory";
+import { fillMonitoringCache, monitoringArchive } from "../../lab/fleet/monitoringCache";
+import { silent } from "../../lab/fleet/progress";
+import { until } from "../../lab/fleet/until";
 import { inventoryOf } from "./syntheticInventory";
 
 /** Seconds between two scrapes, and in 30 days. */

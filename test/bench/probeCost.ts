@@ -8,12 +8,12 @@ import { join } from "node:path";
 import pLimit from "p-limit";
 import { Client, utils } from "ssh2";
 import { factsRequest } from "../../components/host/compare";
+import { probeFleet } from "../../components/host/probe/probe";
+import { type ProbeTarget } from "../../components/host/probe/types";
 import { briefProbeScript, probeScript } from "../../components/host/remoteText";
 import { renderAbsent } from "../../components/host/render";
 import { type FactsRequest } from "../../components/host/spec";
 import { HANDSHAKES_PER_CORE } from "../../components/ssh/limits";
-import { probeFleet } from "../../components/host/probe/probe";
-import { type ProbeTarget } from "../../components/host/probe/types";
 import { nextOutput } from "../nextOutput";
 
 export interface SshServers {

@@ -6,8 +6,8 @@
  */
 
 import { gzipSync } from "node:zlib";
-import { planOutputs } from "../../components/fleet/run/outputs";
 import { renderNodes } from "../../components/fleet/nodes/list";
+import { planOutputs } from "../../components/fleet/run/outputs";
 import { divisionOf } from "../../components/fleet/shard/parts";
 import { loadInventory } from "../../hosts/inventory";
 import { inventoryOf } from "./syntheticInventory";

@@ -3,8 +3,8 @@
  * not the controller's. Accepts the key that it has generated, and answers every command with the text from its stdin.
  */
 
-import { type AddressInfo } from "node:net";
 import { readFileSync } from "node:fs";
+import { type AddressInfo } from "node:net";
 import { Server, utils } from "ssh2";
 import { makeKeyPair } from "../../lab/fleet/keys";
 

@@ -1,5 +1,6 @@
 /** A clone of this repository as the project, with the real CLI. */
 
+import { spawnSync } from "node:child_process";
 import {
   cpSync,
   mkdirSync,
@@ -9,7 +10,6 @@ import {
   rmSync,
   writeFileSync,
 } from "node:fs";
-import { spawnSync } from "node:child_process";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse } from "yaml";

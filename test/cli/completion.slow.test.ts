@@ -11,8 +11,8 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fromDebian } from "../payload/otherPrograms";
-import { fleet, root } from "./run";
 import { itUnless } from "../skip";
+import { fleet, root } from "./run";
 
 const project = mkdtempSync(join(tmpdir(), "completion-"));
 const hosts = (...names: string[]): string =>

@@ -9,9 +9,9 @@ import { type Connector } from "../../components/host/connector";
 import { NO_TORCH } from "../../components/host/notes/jobs";
 import { loadInventory } from "../../hosts/inventory";
 import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
+import { entryOf } from "../../lab/simulation/inventory";
 import { commandsOfShell } from "../docs/documentedCommands";
 import { mistakeIn } from "../docs/fleetParser";
-import { entryOf } from "../../lab/simulation/inventory";
 
 const pin = (version: string) => ({ version, sha256: { x86_64: "a".repeat(64) } });
 const COMPLETE = {

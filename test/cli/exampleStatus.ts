@@ -2,8 +2,8 @@
 
 import { type FleetStatus, type HostStatus } from "../../cli/status/fleetStatus";
 import { fleetCost, priceOf } from "../../components/features/monitoring/cost/cost";
-import { type Queue } from "../../components/host/facts/queue";
 import { type WorkStatus } from "../../components/fleet/work/types";
+import { type Queue } from "../../components/host/facts/queue";
 import { loadInventory } from "../../hosts/inventory";
 
 export const EXAMPLE_TIME = new Date("2026-12-01T09:30:00Z");

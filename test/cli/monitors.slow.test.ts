@@ -11,8 +11,8 @@ import { durationOf, silencedOf, labelOf, type Silence } from "../../cli/silence
 import { type Series, stretches } from "../../cli/status/history";
 import { type FleetPlan } from "../../hosts/plan/types";
 import { run } from "../../lab/fleet/run";
-import { commandsToRun } from "../docs/commandsToRun";
 import { makeKeys, pinOf, startServer, type TestServer } from "../components/ssh/sshServer";
+import { commandsToRun } from "../docs/commandsToRun";
 import { root } from "./run";
 
 interface Alert {

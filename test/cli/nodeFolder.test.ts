@@ -13,12 +13,12 @@ import { chooseHosts } from "../../cli/trust/choose";
 import { readConfig } from "../../components/fleet/resources/config";
 import { convergeFleet } from "../../components/fleet/resources/converge";
 import { textOf } from "../../components/fleet/resources/secretText";
+import { FEATURES } from "../../components/program/features";
 import { type CheckedInventory } from "../../hosts/checkedInventory";
 import { loadInventory } from "../../hosts/inventory";
 import { type FleetPlan } from "../../hosts/plan/types";
 import { mistakesIn } from "../applesShell";
 import { quietly, startStrictMocks } from "../components/mocks";
-import { FEATURES } from "../../components/program/features";
 
 const SECRET = "5e".repeat(32);
 const INVENTORY = `p2p_voters: [studio, box, h2]

@@ -10,17 +10,17 @@ import {
 import { findAndRemove } from "../../cli/orphans/run";
 import { stateOf } from "../../cli/orphans/stack";
 import { deviceOrphans, keyOrphans, type TailnetScope } from "../../cli/orphans/tailnet";
-import { LAB_ACCOUNT_ID, LAB_ZONE } from "../../lab/cloudflare/names";
-import { commandsToRun } from "../docs/commandsToRun";
-import { cheapEngine } from "../e2e/cheapRuns";
-import { readCloudflare } from "../components/fleet/settings/readers";
+import { parseState } from "../../cli/stack/state";
 import { type Device } from "../../components/features/tailnet/api";
 import { CloudflareApi } from "../../components/features/tunnels/api";
 import { recordComment } from "../../components/features/tunnels/survey";
 import { ownerMark, tunnelSecret } from "../../components/features/tunnels/token";
+import { LAB_ACCOUNT_ID, LAB_ZONE } from "../../lab/cloudflare/names";
+import { readCloudflare } from "../components/fleet/settings/readers";
+import { commandsToRun } from "../docs/commandsToRun";
+import { cheapEngine } from "../e2e/cheapRuns";
 import { ACCOUNT, API_TOKEN, Loopback, RECORDS } from "../lab/cloudflare/loopback";
 import { root } from "./run";
-import { parseState } from "../../cli/stack/state";
 
 const SECRET = "stack-secret";
 const LATER = new Date(Date.now() + 2 * 3_600_000);

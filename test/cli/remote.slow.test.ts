@@ -7,7 +7,6 @@ import { join } from "node:path";
 import { type ServerChannel } from "ssh2";
 import { RemoteOutput } from "../../cli/remote/hostOutput";
 import { run } from "../../lab/fleet/run";
-import { eventually } from "../eventually";
 import {
   type Keys,
   makeKeys,
@@ -15,8 +14,9 @@ import {
   startServer,
   type TestServer,
 } from "../components/ssh/sshServer";
-import { root } from "./run";
+import { eventually } from "../eventually";
 import { itUnless, NEEDS_LOOPBACK_RANGE } from "../skip";
+import { root } from "./run";
 
 const it = itUnless(NEEDS_LOOPBACK_RANGE);
 

@@ -5,9 +5,9 @@ import { json } from "node:stream/consumers";
 import { tellChat } from "../../cli/repair/chat";
 import { lockedSince, lockIn } from "../../cli/repair/lock";
 import { exitCodeOf, newsOf, type PassReport, withoutRun } from "../../cli/repair/report";
+import { newestNotes, timeAfter } from "../../components/features/repair/notes";
 import { readEngineCommand } from "../../components/fleet/engineCommand";
 import { readSettings } from "../../components/fleet/settings/fleetSettings";
-import { newestNotes, timeAfter } from "../../components/features/repair/notes";
 
 const QUIET: PassReport = { ...withoutRun("done", ""), reasons: [] };
 const held = (...hosts: string[]): PassReport => ({

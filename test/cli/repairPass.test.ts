@@ -1,18 +1,18 @@
 /** A whole pass of `fleet repair`, with stand-ins for Pulumi, the hosts and the chat. test/e2e/repair.soak.test.ts has the real ones. */
 
 import { once } from "node:events";
+import { writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { type AddressInfo } from "node:net";
 import { hostname } from "node:os";
 import { json } from "node:stream/consumers";
-import { writeFileSync } from "node:fs";
 import { takeConfirmedFiles } from "../../cli/repair/fetch";
 import { runPass } from "../../cli/repair/pass";
 import { repairStatus } from "../../cli/status/lastPass";
-import { recapVariable } from "../../components/fleet/report/recapFile";
-import { LOCK_TEST_VARIABLE, REPAIR_VARIABLE } from "../../components/fleet/unattended";
 import { newestNotes } from "../../components/features/repair/notes";
 import { PROGRAM } from "../../components/features/repair/programDigest";
+import { recapVariable } from "../../components/fleet/report/recapFile";
+import { LOCK_TEST_VARIABLE, REPAIR_VARIABLE } from "../../components/fleet/unattended";
 
 interface Ending {
   readonly code: number;

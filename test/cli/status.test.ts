@@ -2,14 +2,14 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "no
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { exitCodeOf, type HostStatus } from "../../cli/status/fleetStatus";
-import { renderReleases } from "../../cli/status/releases";
-import { type HistoryEntry } from "../../components/host/facts/history";
 import { renderPage } from "../../cli/status/page";
 import { byProvider } from "../../cli/status/providers";
+import { renderReleases } from "../../cli/status/releases";
 import { withSince } from "../../cli/status/since";
 import { renderStatus } from "../../cli/status/text";
 import { pathsOf } from "../../components/features/paths/health";
 import { type Facts } from "../../components/host/facts";
+import { type HistoryEntry } from "../../components/host/facts/history";
 import { fleet } from "./inProcess";
 
 type Paths = NonNullable<Facts["paths"]>;

@@ -1,6 +1,6 @@
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { MockFleet } from "./mockFleet";
-import { readFileSync } from "node:fs";
 
 const hosts = new MockFleet();
 beforeAll(() => hosts.start());

@@ -1,6 +1,7 @@
 import { renderPage } from "../../cli/status/page";
 import { rolloutOf } from "../../cli/status/rollout";
 import { type PathsStatus } from "../../components/features/paths/health";
+import { describeUnless } from "../skip";
 import { CHROMIUM, measurePage } from "./browser";
 import {
   COMMIT,
@@ -9,7 +10,6 @@ import {
   type ExampleHost,
   exampleStatus,
 } from "./exampleStatus";
-import { describeUnless } from "../skip";
 
 const textOf = (html: string) => html.replace(/(<[^>]*>)+/g, "|");
 

@@ -1,6 +1,6 @@
-import { type Instance } from "../../hosts/providers/instance";
 import { readInstances } from "../../cli/sync/readList";
 import { type ProviderName } from "../../hosts/providers";
+import { type Instance } from "../../hosts/providers/instance";
 
 const read = (provider: ProviderName, ...pages: unknown[]) =>
   readInstances(provider, pages.map((page) => JSON.stringify(page)).join("\n"), "list");

@@ -2,13 +2,13 @@ import { execFileSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { addHosts } from "../../cli/newHosts";
 import { decideInstances, type DecisionOptions } from "../../cli/sync/decideInstances";
 import { editEntries } from "../../cli/sync/editEntries";
 import { readInstances } from "../../cli/sync/readList";
-import { addHosts } from "../../cli/newHosts";
+import { planTunnels } from "../../components/features/tunnels/plan";
 import { loadInventory } from "../../hosts/inventory";
 import { deviceName } from "../../hosts/plan/deviceName";
-import { planTunnels } from "../../components/features/tunnels/plan";
 import { fleet } from "./inProcess";
 
 const OPTIONS: DecisionOptions = { today: "2026-12-01", unlisted: undefined, enable: false };

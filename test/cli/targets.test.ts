@@ -1,5 +1,5 @@
-import { withCurrentUrns } from "../../cli/targets/arguments";
 import { type StoredResource } from "../../cli/stack/state";
+import { withCurrentUrns } from "../../cli/targets/arguments";
 
 const HEAD = "urn:pulumi:prod::p2p::";
 const FLEET = `${HEAD}p2p:components:Fleet::fleet`;

@@ -9,12 +9,12 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { trustCommand } from "../../cli/trust/command";
 import { chooseHosts } from "../../cli/trust/choose";
+import { trustCommand } from "../../cli/trust/command";
 import { recordHostKeys } from "../../cli/trust/record";
 import { UsageError } from "../../cli/usageError";
-import { loadInventory } from "../../hosts/inventory";
 import { fingerprint, parseHostKey } from "../../components/ssh/hostKey";
+import { loadInventory } from "../../hosts/inventory";
 import {
   makeKeys,
   pinOf,

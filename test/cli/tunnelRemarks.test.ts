@@ -1,6 +1,6 @@
 import { remarksOf } from "../../cli/status/attention";
-import { pathsFact } from "../../components/host/facts/network";
 import { pathsOf } from "../../components/features/paths/health";
+import { pathsFact } from "../../components/host/facts/network";
 import { exampleStatus } from "./exampleStatus";
 
 function hostWith(host: string, filesByTunnel?: string[]) {

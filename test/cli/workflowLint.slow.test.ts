@@ -5,9 +5,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { projectRoot } from "../../components/shared/projectRoot";
 import { run } from "../../lab/fleet/run";
+import { describeUnless } from "../skip";
 import { fleet } from "./inProcess";
 import { findLinter, type LinterName } from "./workflowLinters";
-import { describeUnless } from "../skip";
 
 const FILE = join(".github", "workflows", "fleet.yml");
 

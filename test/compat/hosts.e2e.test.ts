@@ -2,12 +2,12 @@
 
 import { projectRoot } from "../../components/shared/projectRoot";
 import { isSoak } from "../e2e/soak";
+import { onLab } from "../onLab";
 import { remediesFor, titleOf } from "./exceptions";
 import { bootLab, restoreHosts, waitForStatus, watchingDaemons } from "./hosts";
 import { projectsOf, versions } from "./releases";
 import { expectAsReleased } from "./today";
 import { type OnLab, Workspace } from "./workspace";
-import { onLab } from "../onLab";
 
 // CI tries the hosts of the newest release. projects.slow.test.ts opens the stacks of all releases.
 const projects = versions()

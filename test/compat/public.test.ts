@@ -1,8 +1,8 @@
 /** Every command, option, setting and output that a release called public is still there. */
 
 import { readFileSync } from "node:fs";
-import { projectRoot } from "../../components/shared/projectRoot";
 import { readSettings } from "../../components/fleet/settings/fleetSettings";
+import { projectRoot } from "../../components/shared/projectRoot";
 import { publicSurface } from "../../docs/generator/publicSurface";
 import { versions } from "./releases";
 import { type Surface, surfaceFile } from "./surface";

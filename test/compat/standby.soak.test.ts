@@ -11,8 +11,8 @@ import { until } from "../../lab/fleet/until";
 import { LabFleet } from "../e2e/labFleet";
 import { smallLab } from "../e2e/smallLab";
 import { hasReleased } from "../e2e/teamProject";
-import { describeUnless } from "../skip";
 import { unpackCommit } from "../history";
+import { describeUnless } from "../skip";
 import { recordOf, versions } from "./releases";
 
 const VERSION = versions().at(-1) ?? "";

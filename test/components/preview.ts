@@ -1,10 +1,10 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
-import { convergeFleet } from "../../components/fleet/resources/converge";
 import { readConfig } from "../../components/fleet/resources/config";
-import { startStrictMocks } from "./mocks";
+import { convergeFleet } from "../../components/fleet/resources/converge";
 import { FEATURES } from "../../components/program/features";
+import { startStrictMocks } from "./mocks";
 
 const INVENTORY = `hosts:
   h1: {ssh_host: 192.0.2.1, p2p_enabled: true, ringrift_path: /srv/r, status: ready}

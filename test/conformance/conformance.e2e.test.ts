@@ -1,8 +1,7 @@
-import pLimit from "p-limit";
 import * as fs from "node:fs";
 import * as path from "node:path";
+import pLimit from "p-limit";
 import { projectRoot } from "../../components/shared/projectRoot";
-
 import { compare, type Comparison, table } from "./comparison";
 import { type EngineName, findRealCli } from "./engine";
 import { observe, type Run } from "./observe";

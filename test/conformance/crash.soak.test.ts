@@ -1,7 +1,6 @@
-import pLimit from "p-limit";
 import * as fs from "node:fs";
 import * as path from "node:path";
-
+import pLimit from "p-limit";
 import { type Finished, findRealCli, Project } from "./engine";
 import { processesOf, type RunProcess, waitUntilGone } from "./processes";
 import { everyObject, existingObjects, readJournal } from "./provider/cloud";

@@ -2,9 +2,9 @@ import { spawn } from "node:child_process";
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
-import { cheapEngine } from "../e2e/cheapRuns";
 import { silent } from "../../lab/fleet/progress";
 import { ensurePulumi } from "../../lab/fleet/pulumiCli";
+import { cheapEngine } from "../e2e/cheapRuns";
 
 /** The engine that a program runs on. */
 export type EngineName = "embedded" | "real";

@@ -1,6 +1,5 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
-
 import { type EngineName, findRealCli, Project } from "./engine";
 import { existingObjects, readJournal } from "./provider/cloud";
 import { type Json, normaliseState } from "./state";

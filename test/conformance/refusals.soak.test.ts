@@ -1,7 +1,6 @@
-import pLimit from "p-limit";
 import * as fs from "node:fs";
 import * as path from "node:path";
-
+import pLimit from "p-limit";
 import { embeddedCli, Project } from "./engine";
 import { readJournal } from "./provider/cloud";
 

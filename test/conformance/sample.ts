@@ -1,7 +1,7 @@
 /** `npm run test:all` runs a seeded sample of the long lists; `npm run test:soak` runs all of them. */
 
-import { randomNumbers } from "./random";
 import { isSoak } from "../e2e/soak";
+import { randomNumbers } from "./random";
 
 export const seed = Number(process.env["CONFORMANCE_SEED"] ?? Date.now() % 1_000_000);
 

@@ -2,7 +2,6 @@ import { spawn } from "node:child_process";
 import { type AddressInfo } from "node:net";
 import { Server, type ServerChannel } from "ssh2";
 import { makeKeyPair } from "../../lab/fleet/keys";
-
 import { type Cloud } from "./provider/cloud";
 
 export const sshPassword = "planted-ssh-password";

@@ -1,5 +1,4 @@
 import * as crypto from "node:crypto";
-
 import { passphrase } from "./engine";
 
 const unknownMark = "04da6b54-80e4-46f7-96ec-b56ff0331ba9";

@@ -3,6 +3,8 @@
 import { execFileSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { exemptFiles } from "../lint/files";
+import { itUnless } from "../skip";
 import {
   filesIn,
   leadsSomewhere,
@@ -15,8 +17,6 @@ import {
   read,
   ROOT,
 } from "./pages";
-import { exemptFiles } from "../lint/files";
-import { itUnless } from "../skip";
 
 const manual = filesIn("docs", ".md").filter((page) => !page.startsWith("docs/decisions/"));
 const pages = [

@@ -1,10 +1,10 @@
 /** Runs the agent on a lab's host as the program would, but without an engine. */
 
-import { type Lab } from "../../lab/fleet/lab";
 import { type Facts } from "../../components/host/facts";
 import { type Phase, phaseText, probeScript, stageScript } from "../../components/host/remoteText";
 import { type FactsRequest } from "../../components/host/spec";
 import { parseFacts, parseVerdict, type Verdict } from "../../components/host/verdict";
+import { type Lab } from "../../lab/fleet/lab";
 
 export class AgentOnLab {
   constructor(

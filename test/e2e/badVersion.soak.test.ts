@@ -5,9 +5,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type Mistake, MISTAKES, OF_SYSTEMD_AND_LAUNCHD } from "../components/host/mistakes";
 import { eventually } from "../eventually";
+import { onLab } from "../onLab";
 import { LabFleet } from "./labFleet";
 import { smallLab } from "./smallLab";
-import { onLab } from "../onLab";
 
 jest.setTimeout(900_000);
 

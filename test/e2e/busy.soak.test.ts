@@ -5,10 +5,10 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { availableParallelism, tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
+import { onLab } from "../onLab";
 import { inside } from "./firewallLab";
 import { LabFleet } from "./labFleet";
 import { smallLab } from "./smallLab";
-import { onLab } from "../onLab";
 
 // Not covered: fifty machines with busy CPUs of their own. Here one host answers for all of them, with a separate login,
 // agent and daemon process for each.

@@ -4,13 +4,13 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:f
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { recordedOutputs } from "../../cli/stack/fleetOutputs";
+import { parseState } from "../../cli/stack/state";
 import { LAB_ACCOUNT_ID, LAB_ZONE } from "../../lab/cloudflare/names";
+import { unpackCommit, hasCommit } from "../history";
 import { API_TOKEN, Loopback } from "../lab/cloudflare/loopback";
 import { installPackage } from "../package/installed";
-import { unpackCommit, hasCommit } from "../history";
-import { example, OwnProgram } from "./ownProgram";
 import { itUnless } from "../skip";
-import { parseState } from "../../cli/stack/state";
+import { example, OwnProgram } from "./ownProgram";
 
 /** The last release without the component. */
 const RELEASED = "79b2d2c";

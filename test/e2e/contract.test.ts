@@ -5,21 +5,21 @@ import { appendFileSync, cpSync, existsSync, mkdtempSync, readFileSync, rmSync }
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { projectRoot } from "../../components/shared/projectRoot";
 import { type Connector } from "../../components/host/connector";
 import { type Facts } from "../../components/host/facts";
 import { type ProbeTarget } from "../../components/host/probe/types";
 import { stageScript } from "../../components/host/remoteText";
 import { commitOf } from "../../components/host/restart";
+import { projectRoot } from "../../components/shared/projectRoot";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
-import { eventually } from "../eventually";
 import { remoteConnector } from "../../lab/simulation/bridge";
 import { type Entry, hostKeyOf } from "../../lab/simulation/inventory";
-import { SimulatedStack, sourceAt } from "../simulation/stack";
 import { Repository } from "../cli/deploy/repository";
+import { eventually } from "../eventually";
+import { SimulatedStack, sourceAt } from "../simulation/stack";
+import { describeUnless } from "../skip";
 import { LabFleet } from "./labFleet";
 import { smallLab } from "./smallLab";
-import { describeUnless } from "../skip";
 
 const HOSTS = ["h1", "h2"];
 

@@ -1,7 +1,7 @@
 /** RingRift's rules for copies, and `fleet drain --collect`, between a machine and a container. */
 
-import { RINGRIFT_COPIES } from "../../components/ringrift/copies";
 import { TRANSFER_SSH } from "../../components/features/copies/transfers/part";
+import { RINGRIFT_COPIES } from "../../components/ringrift/copies";
 import { hashNumber, loopbackAddress } from "../../hosts/plan/number";
 import { eventually } from "../eventually";
 import { type LabFleet } from "./labFleet";

@@ -4,13 +4,13 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse } from "yaml";
+import { readSettings } from "../../components/fleet/settings/fleetSettings";
+import { projectRoot } from "../../components/shared/projectRoot";
 import { pathForRealCli } from "../../lab/engine/launch/plugins";
 import { pulumiEnv } from "../../lab/fleet/program";
 import { silent } from "../../lab/fleet/progress";
-import { projectRoot } from "../../components/shared/projectRoot";
 import { ensurePulumi } from "../../lab/fleet/pulumiCli";
 import { run } from "../../lab/fleet/run";
-import { readSettings } from "../../components/fleet/settings/fleetSettings";
 import { fleet } from "../cli/run";
 import { commandsToRun } from "../docs/commandsToRun";
 import { documentedCommands } from "../docs/documentedCommands";

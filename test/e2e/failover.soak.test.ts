@@ -3,8 +3,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { until } from "../../lab/fleet/until";
-import { AFTER_SECONDS, FailoverLab } from "./failoverLab";
 import { onLab } from "../onLab";
+import { AFTER_SECONDS, FailoverLab } from "./failoverLab";
 
 const MINUTES = 60_000;
 

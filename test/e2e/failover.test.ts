@@ -4,9 +4,9 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { until } from "../../lab/fleet/until";
 import { eventually } from "../eventually";
+import { onLab } from "../onLab";
 import { AFTER_SECONDS, FailoverLab } from "./failoverLab";
 import { QUEUE_TRAINING, TRAINER } from "./hostCommands";
-import { onLab } from "../onLab";
 
 jest.setTimeout(900_000);
 

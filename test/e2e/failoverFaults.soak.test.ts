@@ -7,10 +7,10 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { type LeaderState } from "../../components/fleet/state/leader";
 import { until } from "../../lab/fleet/until";
 import { randomNumbers } from "../conformance/random";
+import { onLab } from "../onLab";
 import { Dice } from "../prediction";
 import { AFTER_SECONDS, FailoverLab, VOTERS } from "./failoverLab";
 import { killRun, processesOf } from "./runProcesses";
-import { onLab } from "../onLab";
 
 // A seed fixes the faults and their delays, but not what a pass is doing at that moment.
 const FIRST = Number(process.env["SEED"] ?? 1);

@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { until } from "../../lab/fleet/until";
-import { FailoverLab, VOTERS } from "./failoverLab";
 import { onLab } from "../onLab";
+import { FailoverLab, VOTERS } from "./failoverLab";
 
 const MINUTES = 60_000;
 jest.setTimeout(30 * MINUTES);

@@ -2,9 +2,9 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { until } from "../../lab/fleet/until";
+import { onLab } from "../onLab";
 import { FailoverLab, VOTERS } from "./failoverLab";
 import { copyNodeFolder } from "./nodeFolder";
-import { onLab } from "../onLab";
 
 jest.setTimeout(900_000);
 

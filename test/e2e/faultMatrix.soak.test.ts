@@ -3,10 +3,10 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { onLab } from "../onLab";
 import { type LabFleet } from "./labFleet";
 import { monitoringLab } from "./monitoringLab";
 import { breakHosts, expectVerdicts, faultsFor, KINDS, type Round } from "./verdicts";
-import { onLab } from "../onLab";
 
 const MONITOR = "h1";
 

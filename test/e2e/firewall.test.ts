@@ -1,15 +1,15 @@
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
 import { notesOf } from "../../components/fleet/report/warnings";
-import { Lab } from "../../lab/fleet/lab";
-import { until } from "../../lab/fleet/until";
 import { comparePrepare } from "../../components/host/compare";
+import { textsOf } from "../../components/host/notes/note";
 import { renderAbsent } from "../../components/host/render";
 import { type FirewallSpec } from "../../components/host/spec";
-import { textsOf } from "../../components/host/notes/note";
+import { Lab } from "../../lab/fleet/lab";
+import { until } from "../../lab/fleet/until";
+import { onLab } from "../onLab";
 import { AgentOnLab } from "./agentOnLab";
 import { inside, listen, openPorts, wishFor } from "./firewallLab";
-import { onLab } from "../onLab";
 
 // Not covered: other kernels, and provider firewalls outside of the host. These scans do not use the tailnet or
 // tunnels.

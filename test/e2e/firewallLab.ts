@@ -2,7 +2,6 @@
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { type Lab } from "../../lab/fleet/lab";
 import { factsRequest } from "../../components/host/compare";
 import { renderActivate, renderPrepare } from "../../components/host/render";
 import {
@@ -11,6 +10,7 @@ import {
   type PreparePresent,
   type ActivateSpec,
 } from "../../components/host/spec";
+import { type Lab } from "../../lab/fleet/lab";
 import { planOf } from "../components/host/plans";
 
 const INDEX = { kind: "index", url: "http://10.77.0.1:8080/simple/" } as const;

@@ -1,9 +1,9 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { onLab } from "../onLab";
 import { LabFleet } from "./labFleet";
 import { smallLab } from "./smallLab";
-import { onLab } from "../onLab";
 
 // Effects on the daemon and its peers of a forwarder that is killed, has a full disk or gets invalid settings, on a
 // systemd machine and on a container whose port 8779 its provider maps.

@@ -1,8 +1,8 @@
 /** Records files, services and processes of a host, to check whether it was restored. */
 
-import { rootFromOutside } from "../../lab/hosts/boot";
-import { runChecked } from "../../lab/fleet/run";
 import { type Lab } from "../../lab/fleet/lab";
+import { runChecked } from "../../lab/fleet/run";
+import { rootFromOutside } from "../../lab/hosts/boot";
 
 export interface HostSnapshot {
   /** Every file with type, mode, owner, and its size or target; directories without a size. */

@@ -12,10 +12,10 @@ import { silent } from "../../lab/fleet/progress";
 import { runChecked } from "../../lab/fleet/run";
 import { until } from "../../lab/fleet/until";
 import { rootFromOutside } from "../../lab/hosts/boot";
+import { onLab } from "../onLab";
 import { LabFleet } from "./labFleet";
 import { MeshLab } from "./meshLab";
 import { PeerWatch } from "./peerWatch";
-import { onLab } from "../onLab";
 
 jest.setTimeout(900_000);
 

@@ -5,12 +5,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type Check } from "../../cli/doctor/check";
 import { until } from "../../lab/fleet/until";
+import { onLab } from "../onLab";
 import { installPackage } from "../package/installed";
 import { type LabFleet } from "./labFleet";
 import { linesOf, type Reader } from "./reader";
 import { TailnetLab } from "./tailnetLab";
 import { chapter, HUBS, RENTED, Tutorial } from "./tutorial";
-import { onLab } from "../onLab";
 
 const MINUTES = 60_000;
 jest.setTimeout(30 * MINUTES);

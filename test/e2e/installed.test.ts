@@ -3,16 +3,16 @@
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { projectRoot } from "../../components/shared/projectRoot";
 import { LabDirectory } from "../../lab/fleet/labDirectory";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { until } from "../../lab/fleet/until";
-import { projectRoot } from "../../components/shared/projectRoot";
 import { commandsToRun } from "../docs/commandsToRun";
 import { commandsOfMarkdown } from "../docs/documentedCommands";
 import { installed, installPackage } from "../package/installed";
+import { describeUnless } from "../skip";
 import { smallLab } from "./smallLab";
 import { chapter, HUBS, Tutorial } from "./tutorial";
-import { describeUnless } from "../skip";
 
 const why = whyNoLab(machineFacts());
 

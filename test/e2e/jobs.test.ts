@@ -5,9 +5,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { until } from "../../lab/fleet/until";
 import { waitForLogin } from "../../lab/hosts/boot";
+import { onLab } from "../onLab";
 import { LabFleet } from "./labFleet";
 import { findInFolder, findOnHost } from "./secretSearch";
-import { onLab } from "../onLab";
 
 const HOSTS = ["h1", "c2"];
 const [FOR_ALL, FOR_MACHINES] = ["planted-for-all-7f3a", "planted-for-machines-9c1e"];

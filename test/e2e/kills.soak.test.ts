@@ -1,5 +1,5 @@
-import { killCase, seed, trialTests } from "./faultTrials";
 import { onLab } from "../onLab";
+import { killCase, seed, trialTests } from "./faultTrials";
 
 /** Five kills hit each process of a run once, and a host. */
 const KILLS = Number(process.env["CASES"] ?? 5);

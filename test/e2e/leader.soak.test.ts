@@ -6,9 +6,9 @@ import { type LeaderStatus } from "../../cli/status/fleetStatus";
 import { RINGRIFT_COPIES } from "../../components/ringrift/copies";
 import { until } from "../../lab/fleet/until";
 import { eventually } from "../eventually";
+import { onLab } from "../onLab";
 import { LabFleet } from "./labFleet";
 import { smallLab } from "./smallLab";
-import { onLab } from "../onLab";
 
 // Three voters with path forwarders, on systemd (h1, h2) and on our own supervisord (c2). The stand-in behaves as if
 // the Raft library were installed.

@@ -10,12 +10,12 @@ import { until } from "../../lab/fleet/until";
 import { rootFromOutside } from "../../lab/hosts/boot";
 import { startOldFleet } from "../../lab/inUse/start";
 import { Repository } from "../cli/deploy/repository";
+import { onLab } from "../onLab";
 import { REPOSITORY, serveRepository } from "./gitServer";
 import { LabFleet } from "./labFleet";
 import { copyNodeFolder } from "./nodeFolder";
 import { preferLab } from "./preferLab";
 import { smallLab } from "./smallLab";
-import { onLab } from "../onLab";
 
 const [MAC, WORKER, RENTAL] = ["h1", "h2", "c2"];
 const HOSTS = [MAC, WORKER, RENTAL];

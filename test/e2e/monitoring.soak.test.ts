@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { projectRoot } from "../../components/shared/projectRoot";
 import { until } from "../../lab/fleet/until";
+import { onLab } from "../onLab";
 import { type LabFleet } from "./labFleet";
 import {
   asOver,
@@ -30,7 +31,6 @@ import {
 } from "./monitoringFaults";
 import { HOSTS as ALL_HOSTS, monitoringLab, MONITORS, withReceiver } from "./monitoringLab";
 import { type Message, type Receiver } from "./receiver";
-import { onLab } from "../onLab";
 
 // Many faults are injected at once, each on its own host, to share the waiting time. Delays of minutes are shortened on
 // the monitors (HURRY): promtool's tests (test/lab/monitoring) cover the rules' real delays.

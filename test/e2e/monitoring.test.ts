@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { until } from "../../lab/fleet/until";
 import { randomNumbers } from "../conformance/random";
+import { onLab } from "../onLab";
 import { Cuts } from "./cuts";
 import { lastRecap, recapWith } from "./failedChecks";
 import { type LabFleet } from "./labFleet";
@@ -17,7 +18,6 @@ import {
 } from "./monitoringLab";
 import { type Receiver } from "./receiver";
 import { breakHosts, expectVerdicts, faultsFor, KINDS, type Round } from "./verdicts";
-import { onLab } from "../onLab";
 
 // The real Prometheus and Alertmanager on two hosts of a lab; a fake receiver stands in for Slack, Discord and the dead
 // man's switch, so their handling of messages is not covered.

@@ -1,10 +1,10 @@
 import { setTimeout } from "node:timers/promises";
 import { until } from "../../lab/fleet/until";
+import { onLab } from "../onLab";
 import { Cuts, EDGE, tailnet } from "./cuts";
 import { type LabFleet } from "./labFleet";
 import { MeshLab } from "./meshLab";
 import { expectRound, HOSTS, natLab } from "./natLab";
-import { onLab } from "../onLab";
 
 const RELAY = ["tcp dport 8779", "tcp sport 8779"];
 const VOTERS = ["h1", "h2"];

@@ -1,8 +1,8 @@
 import { until } from "../../lab/fleet/until";
+import { onLab } from "../onLab";
 import { Cuts } from "./cuts";
 import { type LabFleet } from "./labFleet";
 import { expectRound, natLab } from "./natLab";
-import { onLab } from "../onLab";
 
 onLab("a fleet behind NAT, with only an open relay", () => {
   let fleet: LabFleet;

@@ -4,9 +4,9 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { LAB_ADDRESS } from "../../lab/fleet/network";
+import { onLab } from "../onLab";
 import { LabFleet } from "./labFleet";
 import { findInFolder } from "./secretSearch";
-import { onLab } from "../onLab";
 
 const PASSWORD = "planted-proxy-5d1c";
 const PROXY = `http://al:${PASSWORD}@127.0.0.1:3128`;

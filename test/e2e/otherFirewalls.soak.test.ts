@@ -4,14 +4,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stringify } from "yaml";
 import { notesOf } from "../../components/fleet/report/warnings";
-import { Lab } from "../../lab/fleet/lab";
 import { comparePrepare } from "../../components/host/compare";
+import { textsOf } from "../../components/host/notes/note";
 import { renderAbsent } from "../../components/host/render";
 import { type FirewallSpec } from "../../components/host/spec";
-import { textsOf } from "../../components/host/notes/note";
+import { Lab } from "../../lab/fleet/lab";
+import { onLab } from "../onLab";
 import { AgentOnLab } from "./agentOnLab";
 import { inside, listen, openPorts, wishFor } from "./firewallLab";
-import { onLab } from "../onLab";
 
 // Debian's ufw and firewalld, with a user's own rules, in addition to our firewall. Other versions are not covered.
 

@@ -2,13 +2,13 @@
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { projectRoot } from "../../components/shared/projectRoot";
-import { NODES } from "../../components/host/forwarderNames";
 import { ACCESS_TOKEN, ENTRY_TOKEN, TUNNEL_TOKEN } from "../../components/features/tunnels/part";
+import { NODES } from "../../components/host/forwarderNames";
+import { projectRoot } from "../../components/shared/projectRoot";
 import { LAB_ZONE } from "../../lab/cloudflare/names";
+import { fingerprintOf } from "../../lab/simulation/facts";
 import { ACCOUNT, RECORDS } from "../lab/cloudflare/loopback";
 import { Dice } from "../prediction";
-import { fingerprintOf } from "../../lab/simulation/facts";
 import { CloudflareStack } from "./cloudflareStack";
 import { isSoak } from "./soak";
 

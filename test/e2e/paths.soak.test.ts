@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { hashNumber, loopbackAddress } from "../../hosts/plan/number";
 import { until } from "../../lab/fleet/until";
+import { onLab } from "../onLab";
 import { EDGE, tailnet } from "./cuts";
 import { lastRecap } from "./failedChecks";
 import { LabFleet } from "./labFleet";
@@ -13,7 +14,6 @@ import { Observer, restarts, summary, withoutQuorum } from "./observer";
 import { PathTrials } from "./pathTrials";
 import { preferLab } from "./preferLab";
 import { smallLab } from "./smallLab";
-import { onLab } from "../onLab";
 
 // The paths have their default settings, because test/bench/README.md states the times that this file prints.
 

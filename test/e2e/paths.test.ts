@@ -1,13 +1,13 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { onLab } from "../onLab";
 import { tailnet } from "./cuts";
 import { lastRecap } from "./failedChecks";
 import { LabFleet } from "./labFleet";
 import { MeshLab } from "./meshLab";
 import { PathTrials, SECRET } from "./pathTrials";
 import { smallLab } from "./smallLab";
-import { onLab } from "../onLab";
 
 // A mesh over the tailnet and tunnels, on systemd machines with a TUN device and on containers without one: every
 // daemon knows each node by one address, and a failed path restarts no daemon. Not covered: elections of the real

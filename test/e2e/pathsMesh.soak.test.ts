@@ -4,9 +4,9 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { certificatesOf } from "../../components/features/paths/certificates";
 import { loopbackAddress } from "../../hosts/plan/number";
+import { FORWARDER, SECRET } from "../components/features/paths/forwarders";
 import { checkout, cleanUp, temporaryFolder } from "../lab/daemon/standIn";
 import { ensurePython } from "../lab/daemon/venv";
-import { FORWARDER, SECRET } from "../components/features/paths/forwarders";
 import { describeUnless } from "../skip";
 import { quickest } from "./quickest";
 

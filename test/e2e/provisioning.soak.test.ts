@@ -1,9 +1,9 @@
 import { until } from "../../lab/fleet/until";
+import { onLab } from "../onLab";
 import { startWithUserData } from "./cloudInit";
 import { FIRST, GuestLab, MOST_SECONDS } from "./guestLab";
 import { type LabFleet } from "./labFleet";
 import { preferLab } from "./preferLab";
-import { onLab } from "../onLab";
 
 jest.setTimeout(1_800_000);
 

@@ -1,10 +1,10 @@
 import { type YAMLMap } from "yaml";
 import { hashNumber, loopbackAddress } from "../../hosts/plan/number";
 import { until } from "../../lab/fleet/until";
+import { onLab } from "../onLab";
 import { Cuts, tailnet } from "./cuts";
 import { FIRST, GuestLab, MOST_SECONDS } from "./guestLab";
 import { type LabFleet } from "./labFleet";
-import { onLab } from "../onLab";
 
 // Machines without any login: they have the start script, its variables as the provider sets them, and a checkout.
 // The fleet starts with p2p:identity both, for a script from before identities, and then runs at required.

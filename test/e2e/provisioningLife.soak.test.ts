@@ -3,11 +3,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { run } from "../../lab/fleet/run";
 import { until } from "../../lab/fleet/until";
+import { onLab } from "../onLab";
 import { LabFleet } from "./labFleet";
 import { smallLab } from "./smallLab";
 import { TailnetLab } from "./tailnetLab";
 import { type CloudflareState } from "./tunnelLab";
-import { onLab } from "../onLab";
 
 // Life cycle of a fleet of rented machines. Each step checks which daemons restarted, and which objects the tailnet and
 // Cloudflare still have.

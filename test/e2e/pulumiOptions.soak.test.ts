@@ -3,10 +3,10 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { onLab } from "../onLab";
+import { LabFleet } from "./labFleet";
 import { smallLab } from "./smallLab";
 import { both, TailnetLab } from "./tailnetLab";
-import { LabFleet } from "./labFleet";
-import { onLab } from "../onLab";
 
 const TAILSCALE = "/opt/ringrift-p2p/bin/tailscale";
 

@@ -7,10 +7,10 @@ import { type FleetStatus } from "../../cli/status/fleetStatus";
 import { fillMonitoringCache } from "../../lab/fleet/monitoringCache";
 import { silent } from "../../lab/fleet/progress";
 import { until } from "../../lab/fleet/until";
+import { onLab } from "../onLab";
 import { type LabFleet } from "./labFleet";
 import { giveTemplates, monitoringLab, withReceiver } from "./monitoringLab";
 import { type Receiver } from "./receiver";
-import { onLab } from "../onLab";
 
 /** The monitor is a worker, so it reads the queue through its forwarder. */
 const [LEADER, MONITOR, FAILING] = ["h1", "h6", "c2"];

@@ -1,6 +1,6 @@
 import { Lab } from "../../lab/fleet/lab";
-import { LAST, rehearse, ROUND } from "./rehearse";
 import { onLab } from "../onLab";
+import { LAST, rehearse, ROUND } from "./rehearse";
 
 const ID = "rehsoak";
 

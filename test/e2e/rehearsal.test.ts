@@ -12,8 +12,8 @@ import { LEADER, observe, STANDBY, TRAINER } from "../../lab/rehearsal/hosts";
 import { judgeProviders } from "../../lab/rehearsal/providers";
 import { configOf } from "../../lab/rehearsal/rounds";
 import { root } from "../cli/run";
-import { LAST, rehearse, ROUND } from "./rehearse";
 import { onLab } from "../onLab";
+import { LAST, rehearse, ROUND } from "./rehearse";
 
 const ID = "rehtest";
 

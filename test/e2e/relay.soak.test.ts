@@ -1,13 +1,13 @@
 import { LAB_ADDRESS } from "../../lab/fleet/network";
-import { type Kind, ownServer } from "../components/features/relay/brokerServers";
 import { cleanUp } from "../components/features/paths/forwarders";
+import { type Kind, ownServer } from "../components/features/relay/brokerServers";
+import { onLab } from "../onLab";
 import { recapWith } from "./failedChecks";
 import { type LabFleet } from "./labFleet";
 import { type MeshLab } from "./meshLab";
 import { installServers, serversOf } from "./ownServers";
 import { RelayedFleet, RELAYS, VOTERS } from "./relayedFleet";
 import { type RelayLab } from "./relayLab";
-import { onLab } from "../onLab";
 
 jest.setTimeout(1_800_000);
 

@@ -1,9 +1,9 @@
+import { onLab } from "../onLab";
 import { lastRecap } from "./failedChecks";
 import { type LabFleet } from "./labFleet";
 import { type MeshLab } from "./meshLab";
 import { MEGABYTES, RelayedFleet, RELAYS } from "./relayedFleet";
 import { type RelayLab } from "./relayLab";
-import { onLab } from "../onLab";
 
 // Two minimal containers with outgoing connections only, without tailnet and tunnels: their daemons see each other over
 // a relay. A provider's real NAT and the real daemon are not covered.

@@ -2,10 +2,10 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { onLab } from "../onLab";
 import { type Killed, Observer, withoutQuorum } from "./observer";
 import { planKills, shipAndKill } from "./releasesKills";
 import { type Commit, type HostRelease, HOSTS, ReleasesLab, VOTERS, WORKERS } from "./releasesLab";
-import { onLab } from "../onLab";
 
 // Not covered: a power cut that loses unwritten disk blocks, since a killed lab host keeps its page cache.
 

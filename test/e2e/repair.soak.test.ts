@@ -6,11 +6,11 @@ import { dirname, join } from "node:path";
 import { type PassReport } from "../../cli/repair/report";
 import { NODE_CONF } from "../../components/host/names";
 import { until } from "../../lab/fleet/until";
+import { onLab } from "../onLab";
 import { LabFleet } from "./labFleet";
 import { Receiver } from "./receiver";
 import { processesOf } from "./runProcesses";
 import { smallLab } from "./smallLab";
-import { onLab } from "../onLab";
 
 // Not covered: Pulumi Cloud's lock, and the real Slack and Discord.
 

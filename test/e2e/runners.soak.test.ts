@@ -4,9 +4,9 @@ import { silent } from "../../lab/fleet/progress";
 import { ensurePulumi } from "../../lab/fleet/pulumiCli";
 import { rootFromOutside } from "../../lab/hosts/boot";
 import { eventually } from "../eventually";
+import { onLab } from "../onLab";
 import { type LabFleet } from "./labFleet";
 import { CANARY, ended, HOSTS, RunnersLab, VOTER } from "./runnersLab";
-import { onLab } from "../onLab";
 
 const RUNNERS = ["program", "plugin"] as const;
 

@@ -1,7 +1,7 @@
 import { phaseText } from "../../components/host/remoteText";
+import { onLab } from "../onLab";
 import { type LabFleet } from "./labFleet";
 import { CANARY, ended, HOSTS, RunnersLab, START_SECONDS, VOTER } from "./runnersLab";
-import { onLab } from "../onLab";
 
 // Not covered: the official command plugin and language host, for which the lab has stand-ins.
 

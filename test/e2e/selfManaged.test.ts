@@ -7,10 +7,10 @@ import { join } from "node:path";
 import { type FleetStatus } from "../../cli/status/fleetStatus";
 import { trainOnce } from "../../lab/fleet/training";
 import { until } from "../../lab/fleet/until";
+import { onLab } from "../onLab";
 import { LabFleet } from "./labFleet";
 import { copyNodeFolder } from "./nodeFolder";
 import { smallLab } from "./smallLab";
-import { onLab } from "../onLab";
 
 /** h4 leads, and runs its daemon as ubuntu. */
 const HOSTS = ["h2", "h4", "c1"];

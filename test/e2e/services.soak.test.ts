@@ -2,9 +2,9 @@
 
 import { randomBytes } from "node:crypto";
 import { until } from "../../lab/fleet/until";
+import { onLab } from "../onLab";
 import { type LabFleet } from "./labFleet";
 import { helper, LOOP, ServicesLab } from "./servicesLab";
-import { onLab } from "../onLab";
 
 const VOTERS = ["h1", "h2", "c2"];
 const HOSTS = [...VOTERS, "c1"];

@@ -1,8 +1,8 @@
 /** `p2p:services` under systemd (h1), the image's supervisord (c1) and our own (c2). */
 
+import { onLab } from "../onLab";
 import { type LabFleet } from "./labFleet";
 import { helper, LOOP, oneLine, SECRET, ServicesLab } from "./servicesLab";
-import { onLab } from "../onLab";
 
 const HOSTS = ["h1", "c1", "c2"];
 

@@ -3,10 +3,10 @@ import { join } from "node:path";
 import { parse, stringify } from "yaml";
 import { programCommands } from "../../lab/fleet/program";
 import { run, type RunResult } from "../../lab/fleet/run";
-import { MeshLab } from "./meshLab";
-import { CHEAP_SECRETS } from "./cheapRuns";
-import { TunnelLab } from "./tunnelLab";
 import { onLab } from "../onLab";
+import { CHEAP_SECRETS } from "./cheapRuns";
+import { MeshLab } from "./meshLab";
+import { TunnelLab } from "./tunnelLab";
 
 // Not covered: the real Cloudflare, and large fleets: two stacks share three hosts here.
 

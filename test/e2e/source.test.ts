@@ -3,14 +3,14 @@ import { appendFileSync, cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync }
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stringify } from "yaml";
+import { projectRoot } from "../../components/shared/projectRoot";
 import { cachePaths } from "../../lab/fleet/cache";
 import { LAB_ADDRESS } from "../../lab/fleet/network";
-import { projectRoot } from "../../components/shared/projectRoot";
 import { until } from "../../lab/fleet/until";
 import { rootFromOutside } from "../../lab/hosts/boot";
+import { onLab } from "../onLab";
 import { LabFleet } from "./labFleet";
 import { smallLab } from "./smallLab";
-import { onLab } from "../onLab";
 
 const PORT = 8099;
 const HOSTS = ["h1", "c2"];

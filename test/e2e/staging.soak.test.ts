@@ -12,10 +12,10 @@ import { hasCommit, unpackCommit } from "../history";
 import { installPackage } from "../package/installed";
 import { describeUnless } from "../skip";
 import { LabFleet } from "./labFleet";
-import { writePrograms } from "./wayBack";
 import { smallLab } from "./smallLab";
 import { TailnetLab } from "./tailnetLab";
 import { TeamProject } from "./teamProject";
+import { writePrograms } from "./wayBack";
 
 const RELEASE = "28d37e62";
 const PROD = ["h1", "c2"];

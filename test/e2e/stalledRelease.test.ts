@@ -5,10 +5,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { projectRoot } from "../../components/shared/projectRoot";
 import { until } from "../../lab/fleet/until";
-import { LabFleet } from "./labFleet";
 import { Repository } from "../cli/deploy/repository";
 import { onLab } from "../onLab";
 import { REPOSITORY, serveRepository } from "./gitServer";
+import { LabFleet } from "./labFleet";
 import { preferLab } from "./preferLab";
 import { smallLab } from "./smallLab";
 

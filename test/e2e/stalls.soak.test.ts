@@ -2,10 +2,10 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { until } from "../../lab/fleet/until";
+import { onLab } from "../onLab";
 import { LabFleet } from "./labFleet";
 import { smallLab } from "./smallLab";
 import { changeEveryHost } from "./trial";
-import { onLab } from "../onLab";
 
 // A frozen sshd is noticed only after 75 s without a keepalive.
 jest.setTimeout(900_000);

@@ -9,15 +9,15 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { Server, type ServerChannel, utils } from "ssh2";
 import { stringify } from "yaml";
+import { type ProbeTarget } from "../../components/host/probe/types";
+import { type Phase } from "../../components/host/remoteText";
 import { projectRoot } from "../../components/shared/projectRoot";
 import { pulumiEnv } from "../../lab/fleet/program";
 import { run, type RunResult } from "../../lab/fleet/run";
-import { makeKeys, pinOf } from "../components/ssh/sshServer";
-import { type ProbeTarget } from "../../components/host/probe/types";
-import { type Phase } from "../../components/host/remoteText";
 import { factsOf } from "../../lab/simulation/facts";
 import { type Answer, SimulatedHost } from "../../lab/simulation/host";
 import { SimulatedHosts } from "../../lab/simulation/hosts";
+import { makeKeys, pinOf } from "../components/ssh/sshServer";
 
 export interface Engine {
   readonly name: string;

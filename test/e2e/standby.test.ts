@@ -5,9 +5,9 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { until } from "../../lab/fleet/until";
+import { onLab } from "../onLab";
 import { LabFleet } from "./labFleet";
 import { smallLab } from "./smallLab";
-import { onLab } from "../onLab";
 
 jest.setTimeout(1_800_000);
 

@@ -1,7 +1,5 @@
 import { createHash, randomBytes } from "node:crypto";
 import { join } from "node:path";
-import { Lab } from "../../lab/fleet/lab";
-import { until } from "../../lab/fleet/until";
 import { comparePrepare, factsRequest } from "../../components/host/compare";
 import { EMPTY_PART } from "../../components/host/hostPart";
 import {
@@ -15,10 +13,12 @@ import {
   type PreparePresent,
   type SupportService,
 } from "../../components/host/spec";
+import { Lab } from "../../lab/fleet/lab";
+import { until } from "../../lab/fleet/until";
 import { planOf } from "../components/host/plans";
+import { onLab } from "../onLab";
 import { AgentOnLab } from "./agentOnLab";
 import { CONTROL, installSystemd, managerPromises } from "./managerPromises";
-import { onLab } from "../onLab";
 
 // One conformance test for the daemon and the services beside it, on the three kinds of Linux hosts. The services are
 // two web servers; the behaviour of the real ones with a tailnet or a tunnel is not covered.

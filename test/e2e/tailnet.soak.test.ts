@@ -4,9 +4,9 @@ import { join } from "node:path";
 import { runChecked } from "../../lab/fleet/run";
 import { until } from "../../lab/fleet/until";
 import { rootFromOutside } from "../../lab/hosts/boot";
+import { onLab } from "../onLab";
 import { LabFleet } from "./labFleet";
 import { both, tailnetFiles, TailnetLab } from "./tailnetLab";
-import { onLab } from "../onLab";
 
 const HOSTS = ["h1", "h2", "c1", "c2"];
 

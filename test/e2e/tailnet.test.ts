@@ -3,10 +3,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { until } from "../../lab/fleet/until";
+import { describeUnless } from "../skip";
 import { LabFleet } from "./labFleet";
 import { findInFolder, findOnHost, watchCommandLines } from "./secretSearch";
 import { both, NOTHING, tailnetFiles, TailnetLab } from "./tailnetLab";
-import { describeUnless } from "../skip";
 
 const obstacle = whyNoLab(machineFacts());
 

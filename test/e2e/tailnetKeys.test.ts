@@ -2,9 +2,9 @@
 
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { onLab } from "../onLab";
 import { both, NOTHING } from "./tailnetLab";
 import { TailnetStack } from "./tailnetStack";
-import { onLab } from "../onLab";
 
 const API = "/api/v2/tailnet/-";
 const DNS = `${API}/dns/configuration`;

@@ -1,8 +1,8 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { projectRoot } from "../../components/shared/projectRoot";
+import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { runChecked } from "../../lab/fleet/run";
 import { until } from "../../lab/fleet/until";
 import { describeUnless } from "../skip";

@@ -1,8 +1,8 @@
-import { parse } from "jsonc-parser";
 import { join } from "node:path";
+import { parse } from "jsonc-parser";
+import { onLab } from "../onLab";
 import { both } from "./tailnetLab";
 import { TailnetStack } from "./tailnetStack";
-import { onLab } from "../onLab";
 
 // Devices need hosts: see tailnet.test.ts. The real Tailscale service is not covered.
 

@@ -1,4 +1,4 @@
-import { takeoverTests } from "./takeoverWalk";
 import { onLab } from "../onLab";
+import { takeoverTests } from "./takeoverWalk";
 
 onLab("a fleet that is in use, and that a Mac leads", () => takeoverTests("mac"));

@@ -5,12 +5,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse } from "yaml";
 import { commandsOfShell } from "../docs/documentedCommands";
+import { onLab } from "../onLab";
 import { itUnless } from "../skip";
 import { faultOf, fleetCommands } from "./documentedFleet";
 import { LabFleet } from "./labFleet";
 import { smallLab } from "./smallLab";
 import { hasReleased, TeamProject } from "./teamProject";
-import { onLab } from "../onLab";
 
 const INVENTORY = "distributed_hosts.yaml";
 const SETTINGS = "Pulumi.prod.yaml";

@@ -3,12 +3,12 @@
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse, parseDocument } from "yaml";
+import { projectRoot } from "../../components/shared/projectRoot";
 import { labEngine } from "../../lab/fleet/labEngine";
 import { pulumiEnv } from "../../lab/fleet/program";
-import { projectRoot } from "../../components/shared/projectRoot";
 import { type RunOptions, type RunResult } from "../../lab/fleet/run";
-import { installPackage } from "../package/installed";
 import { unpackCommit, hasCommit } from "../history";
+import { installPackage } from "../package/installed";
 import { type LabFleet } from "./labFleet";
 
 const STACK = "prod";

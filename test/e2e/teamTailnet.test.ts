@@ -1,5 +1,5 @@
-import { teamTailnetTests } from "./teamTailnetWalk";
 import { onLab } from "../onLab";
+import { teamTailnetTests } from "./teamTailnetWalk";
 
 jest.setTimeout(900_000);
 

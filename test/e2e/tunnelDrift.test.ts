@@ -1,5 +1,5 @@
-import { LAB_ACCOUNT_ID, LAB_ZONE } from "../../lab/cloudflare/names";
 import { tunnelSecret, tunnelToken } from "../../components/features/tunnels/token";
+import { LAB_ACCOUNT_ID, LAB_ZONE } from "../../lab/cloudflare/names";
 import { eventually } from "../eventually";
 import { whyNoCloudflared } from "../lab/cloudflare/closedNetwork";
 import { RECORDS } from "../lab/cloudflare/loopback";

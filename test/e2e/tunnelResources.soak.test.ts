@@ -1,8 +1,8 @@
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
+import { tunnelSecret, tunnelToken } from "../../components/features/tunnels/token";
 import { LAB_ACCOUNT_ID, LAB_ZONE } from "../../lab/cloudflare/names";
 import { ACCOUNT, API_TOKEN, RECORDS } from "../lab/cloudflare/loopback";
-import { tunnelSecret, tunnelToken } from "../../components/features/tunnels/token";
 import { CloudflareStack, STACK_SECRET } from "./cloudflareStack";
 import { killRun } from "./runProcesses";
 

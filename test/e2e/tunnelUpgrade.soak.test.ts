@@ -3,9 +3,9 @@
 import { readdirSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { projectRoot } from "../../components/shared/projectRoot";
+import { hasCommit, unpackCommit } from "../history";
 import { itUnless } from "../skip";
 import { CloudflareStack } from "./cloudflareStack";
-import { hasCommit, unpackCommit } from "../history";
 
 jest.setTimeout(900_000);
 

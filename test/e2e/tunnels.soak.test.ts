@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
+import { onLab } from "../onLab";
 import { bootTunnelLab, isSettled, startTunnels, url, ZONE } from "./tunnelFleet";
 import { type TunnelLab } from "./tunnelLab";
-import { onLab } from "../onLab";
 
 onLab("tunnels on a lab", () => {
   let lab: TunnelLab;

@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { until } from "../../lab/fleet/until";
+import { onLab } from "../onLab";
 import {
   bootTunnelLab,
   isSettled,
@@ -12,7 +13,6 @@ import {
   ZONE,
 } from "./tunnelFleet";
 import { type TunnelLab } from "./tunnelLab";
-import { onLab } from "../onLab";
 
 // Not covered: the real Cloudflare; its API, edge and DNS are stand-ins here.
 

@@ -2,9 +2,9 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { waitForLogin } from "../../lab/hosts/boot";
+import { onLab } from "../onLab";
 import { LabFleet } from "./labFleet";
 import { smallLab } from "./smallLab";
-import { onLab } from "../onLab";
 
 const CONTAINERS = ["c1", "c2"];
 const FOLDER = "/workspace/.ringrift-p2p";

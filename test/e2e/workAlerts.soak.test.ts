@@ -6,10 +6,10 @@ import { join } from "node:path";
 import { type FleetStatus } from "../../cli/status/fleetStatus";
 import { until } from "../../lab/fleet/until";
 import { GPU_LOAD_FILE } from "../../lab/hosts/gpu";
+import { onLab } from "../onLab";
 import { type LabFleet } from "./labFleet";
 import { monitoringLab, withReceiver } from "./monitoringLab";
 import { type Receiver } from "./receiver";
-import { onLab } from "../onLab";
 
 const [LEADER, WORKER] = ["h1", "h6"];
 const GAME = "~/ringrift/ai-service/data/selfplay/games.jsonl";

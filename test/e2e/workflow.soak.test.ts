@@ -15,10 +15,10 @@ import { labEngine } from "../../lab/fleet/labEngine";
 import { runChecked } from "../../lab/fleet/run";
 import { type JobResult, type Repository, runWorkflow, type Trigger } from "../cli/actionsRunner";
 import { GitHubServer } from "../cli/githubServer";
-import { LabFleet } from "./labFleet";
-import { smallLab } from "./smallLab";
 import { nextOutput } from "../nextOutput";
 import { onLab } from "../onLab";
+import { LabFleet } from "./labFleet";
+import { smallLab } from "./smallLab";
 
 const INVENTORY = "distributed_hosts.yaml";
 

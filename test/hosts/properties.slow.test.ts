@@ -1,8 +1,8 @@
 /** Properties of every inventory. A failure prints its seed and the path to the smallest case. */
 
-import fc from "fast-check";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import fc from "fast-check";
 import { parse } from "yaml";
 import { loadInventory } from "../../hosts/inventory";
 import { parseNodeConf, renderNodeConf } from "../../hosts/plan/nodeConf";

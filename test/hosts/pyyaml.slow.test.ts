@@ -1,17 +1,17 @@
 /** Compares the inventory parser with PyYAML, which the daemon uses, on thousands of generated texts. */
 
 import { spawnSync } from "node:child_process";
-import fc from "fast-check";
 import { join } from "node:path";
+import fc from "fast-check";
 import { parseInventory } from "../../hosts/document";
 import { loadInventory } from "../../hosts/inventory";
 import { readPlainWord } from "../../hosts/plainWord";
 import { toYaml, yamlScalar } from "../../hosts/yamlText";
 import { ensurePython } from "../lab/daemon/venv";
-import { RUN } from "./support/arbitrary";
-import { plainWord, yamlText } from "./support/yamlTexts";
-import { anyText } from "./support/userTexts";
 import { describeUnless, itUnless } from "../skip";
+import { RUN } from "./support/arbitrary";
+import { anyText } from "./support/userTexts";
+import { plainWord, yamlText } from "./support/yamlTexts";
 
 type Scalar = readonly [kind: string, text: string];
 type Value = Scalar | { readonly map: [Value, Value][] } | { readonly list: Value[] };

@@ -9,8 +9,8 @@ import { pathForRealCli } from "../../lab/engine/launch/plugins";
 import { silent } from "../../lab/fleet/progress";
 import { ensurePulumi } from "../../lab/fleet/pulumiCli";
 import { run } from "../../lab/fleet/run";
-import { fromCondaForge } from "../payload/otherPrograms";
 import { entryOf } from "../../lab/simulation/inventory";
+import { fromCondaForge } from "../payload/otherPrograms";
 import { describeUnless } from "../skip";
 import { packInto } from "./installed";
 

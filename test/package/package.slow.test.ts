@@ -14,13 +14,13 @@ import { join } from "node:path";
 import { credentials } from "@grpc/grpc-js";
 import { AnalyzerClient } from "@pulumi/pulumi/proto/analyzer_grpc_pb";
 import { type AnalyzerInfo } from "@pulumi/pulumi/proto/analyzer_pb";
-import { linksOf } from "../docs/pages";
 import { Empty } from "google-protobuf/google/protobuf/empty_pb";
+import type program from "../../bin/program";
 import { firstInventory } from "../../cli/init/inventory";
+import type ownProgram from "../../index";
 import { dependencyFolder } from "../../lab/fleet/program";
 import { run } from "../../lab/fleet/run";
-import type program from "../../bin/program";
-import type ownProgram from "../../index";
+import { linksOf } from "../docs/pages";
 import { installed, installPackage } from "./installed";
 
 const root = join(__dirname, "..", "..");

@@ -4,8 +4,8 @@ import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { CATEGORY_NAMES } from "../../components/features/copies/standbyCopy";
-import { NO_TORCH } from "../../components/host/notes/jobs";
 import { NOTES_FOLDER } from "../../components/features/repair/notes";
+import { NO_TORCH } from "../../components/host/notes/jobs";
 import { CAP_PERCENT, CLEAN_UP_PERCENT } from "../../components/ringrift/cleanUp";
 import { PROVIDER_KEYS } from "../../components/ringrift/providers";
 

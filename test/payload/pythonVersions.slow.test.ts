@@ -3,8 +3,8 @@
 import { spawnSync } from "node:child_process";
 import { readdirSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
-import { projectRoot } from "../../components/shared/projectRoot";
 import { listPythonFiles } from "../../components/host/sources";
+import { projectRoot } from "../../components/shared/projectRoot";
 import { itUnless } from "../skip";
 import { importableModules } from "./modules";
 import { fromCondaForge } from "./otherPrograms";

@@ -6,10 +6,10 @@ import { createServer } from "node:http";
 import { type AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { type FleetOutputs } from "../../components/fleet/run/outputs";
 import { SimulatedHosts } from "../../lab/simulation/hosts";
 import { DEFAULT_POLICY } from "./ownTailnet";
 import { type SimulatedRun, SimulatedStack, withoutWaiting } from "./stack";
-import { type FleetOutputs } from "../../components/fleet/run/outputs";
 
 withoutWaiting();
 

@@ -2,12 +2,12 @@
 
 import type * as pulumi from "@pulumi/pulumi";
 import { whyTakenBack, whyUnproven } from "../../cli/mac/code";
+import { type NodeFolder, unpackFolder } from "../../components/features/selfManaged/packedFolder";
 import { describeWitnessedRefusals } from "../../components/fleet/work/activity";
+import { type TimedScript } from "../../components/host/connector";
 import { type Facts } from "../../components/host/facts";
 import { type Phase } from "../../components/host/remoteText";
 import { SUDO_REFUSED } from "../../components/host/sudoPassword";
-import { type TimedScript } from "../../components/host/connector";
-import { type NodeFolder, unpackFolder } from "../../components/features/selfManaged/packedFolder";
 import { loadInventory } from "../../hosts/inventory";
 import { type FleetPlan } from "../../hosts/plan/types";
 import { NO_ANSWERS } from "../../lab/simulation/facts";

@@ -1,8 +1,8 @@
 /** Old daemons on simulated hosts. Each answers until a release of ours runs there; test/e2e/takeover.test.ts has real ones. */
 
 import { type Facts } from "../../components/host/facts";
-import { type SimulatedStack } from "./stack";
 import { TRAINING } from "../../lab/simulation/host";
+import { type SimulatedStack } from "./stack";
 
 export interface OldDaemon {
   readonly id?: string;

@@ -1,8 +1,8 @@
 /** Runs on a tailnet that has the team's hosts and laptop already. */
 
-import { type Facts, type TailnetFact } from "../../components/host/facts";
 import { engineEnvironment } from "../../components/fleet/engineCommand";
 import { type RunRecap } from "../../components/fleet/report/commits";
+import { type Facts, type TailnetFact } from "../../components/host/facts";
 import { recapOf } from "../components/fleet/plan/screens";
 import { withOldDaemons } from "./oldDaemons";
 import { DEFAULT_POLICY, LAPTOP, OWNER, OwnTailnet } from "./ownTailnet";

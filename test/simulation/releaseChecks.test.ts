@@ -1,9 +1,9 @@
 /** The controller's part in the checks of a release: the choice of the canary, and the watch on the leader. */
 
+import { watchLeader } from "../../components/features/releaseChecks/leaderWatch";
 import { activityProblems } from "../../components/fleet/work/activity";
 import { type Facts } from "../../components/host/facts";
 import { type Answers } from "../../components/host/facts/activity";
-import { watchLeader } from "../../components/features/releaseChecks/leaderWatch";
 import { NO_ANSWERS } from "../../lab/simulation/facts";
 import { SimulatedStack, sourceAt, withoutWaiting } from "./stack";
 

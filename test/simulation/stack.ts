@@ -6,15 +6,15 @@ import { type Recap } from "../../components/fleet/report/report";
 import { renderText } from "../../components/fleet/report/text";
 import { readConfig } from "../../components/fleet/resources/config";
 import { convergeFleet } from "../../components/fleet/resources/converge";
-import { type CommonOutputs } from "../../components/fleet/run/hooks";
 import { stackSource } from "../../components/fleet/resources/source";
-import { type Connector } from "../../components/host/connector";
-import { FEATURES } from "../../components/program/features";
-import { type Registered, startStrictMocks } from "../components/mocks";
-import { SimulatedHosts } from "../../lab/simulation/hosts";
-import { type Entry, entryOf } from "../../lab/simulation/inventory";
+import { type CommonOutputs } from "../../components/fleet/run/hooks";
 import { SECRETS } from "../../components/fleet/settings/secrets";
 import { unreadableFields } from "../../components/fleet/state/read";
+import { type Connector } from "../../components/host/connector";
+import { FEATURES } from "../../components/program/features";
+import { SimulatedHosts } from "../../lab/simulation/hosts";
+import { type Entry, entryOf } from "../../lab/simulation/inventory";
+import { type Registered, startStrictMocks } from "../components/mocks";
 
 export interface SimulatedRun {
   readonly recap: Recap;

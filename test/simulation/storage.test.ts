@@ -2,10 +2,10 @@
 
 import { reportOf } from "../../cli/repair/report";
 import { hostRound, judgeRound } from "../../cli/status/round";
+import { type FinishedPass } from "../../components/features/repair/state";
 import { factsOf } from "../../components/fleet/commandDecision";
 import { type Facts } from "../../components/host/facts";
 import { type StorageProblem } from "../../components/host/facts/storage";
-import { type FinishedPass } from "../../components/features/repair/state";
 import { SimulatedStack, sourceAt, withoutWaiting } from "./stack";
 
 describe("a run", () => {

@@ -5,12 +5,12 @@ import { join } from "node:path";
 import { parse } from "yaml";
 import { NODES } from "../../components/host/forwarderNames";
 import { type Entry } from "../../lab/simulation/inventory";
+import { fleet } from "../cli/inProcess";
+import { isSoak } from "../e2e/soak";
 import { withoutWaiting } from "./stack";
 import { runCommand } from "./walk/commands";
 import { type Machine } from "./walk/machine";
 import { World } from "./walk/world";
-import { fleet } from "../cli/inProcess";
-import { isSoak } from "../e2e/soak";
 
 withoutWaiting();
 

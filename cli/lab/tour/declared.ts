@@ -1,8 +1,8 @@
 /** Describes what the program has declared, from the stack's state and from what the hosts were sent. */
 
-import { exportState } from "../../stack/state";
 import { type IngressRule } from "../../../components/features/tunnels/ingress";
 import { type SimulatedHost } from "../../../lab/simulation/host";
+import { exportState } from "../../stack/state";
 import { STACK } from "./project";
 
 interface Resource {

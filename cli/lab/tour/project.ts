@@ -7,11 +7,11 @@ import { constants, devNull, tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { parse, stringify } from "yaml";
-import { DEFAULT_INVENTORY } from "../../inventoryFile";
-import { runPulumi } from "../../stack/pulumi";
 import { projectRoot } from "../../../components/shared/projectRoot";
 import { SOCKET_VARIABLE } from "../../../lab/simulation/bridge";
 import { type Entry, hostKeyOf } from "../../../lab/simulation/inventory";
+import { DEFAULT_INVENTORY } from "../../inventoryFile";
+import { runPulumi } from "../../stack/pulumi";
 
 export const STACK = "tour";
 const REPOSITORY = "RingRift";

@@ -2,16 +2,16 @@
 
 import { join } from "node:path";
 import { Command } from "commander";
-import { deploy } from "../../deploy/run";
-import { readPin, writeCommit } from "../../deploy/sourcePin";
-import { foreground } from "../../foreground";
-import { launchProgram } from "../../runProgram";
-import { runPulumi } from "../../stack/pulumi";
 import { projectRoot } from "../../../components/shared/projectRoot";
 import { canCreateNamespaces, machineFacts, whyNoLab } from "../../../lab/fleet/machineCheck";
 import { run } from "../../../lab/fleet/run";
 import { serveConnector } from "../../../lab/simulation/bridge";
 import { SimulatedHosts } from "../../../lab/simulation/hosts";
+import { deploy } from "../../deploy/run";
+import { readPin, writeCommit } from "../../deploy/sourcePin";
+import { foreground } from "../../foreground";
+import { launchProgram } from "../../runProgram";
+import { runPulumi } from "../../stack/pulumi";
 import { startApis } from "./apis";
 import { networkLines, resourceLines, serviceLines, stackResources } from "./declared";
 import { commit, enterNewProject, exampleInventory, proposeHost, STACK } from "./project";

@@ -1,9 +1,9 @@
 /** Decides which workers are drained during a run, and describes them for `awaitedBy` at its end. Pure. */
 
 import { type Deploys } from "../../fleet/deploys/deploys";
+import { TRAINS } from "../../fleet/rollout/holds";
 import { failureOf } from "../../fleet/run/commandResult";
 import { restarts, type Task, type TaskResult } from "../../fleet/run/task";
-import { TRAINS } from "../../fleet/rollout/holds";
 import { isArmed } from "../../host/facts/pending";
 import { codeDigest } from "../../host/facts/prepared";
 import { type BusyWorker } from "./awaited";

@@ -4,21 +4,19 @@ import * as pulumi from "@pulumi/pulumi";
 import { isDeployed } from "../../fleet/deploys/runDeploy";
 import { matchesLimit } from "../../fleet/limit";
 import { type Notice } from "../../fleet/report/notice";
+import { noteOwnWork } from "../../fleet/resources/stackRun";
 import { isPlanned } from "../../fleet/rollout/forecast";
 import { failureOf } from "../../fleet/run/commandResult";
 import { type Feature, type FeatureRun, type RunEnd, type RunStart } from "../../fleet/run/hooks";
-import { noteOwnWork } from "../../fleet/resources/stackRun";
 import { isActivated, type Task, type TaskResult } from "../../fleet/run/task";
 import { isUnattended } from "../../fleet/unattended";
 import { packAgent } from "../../host/agent";
 import { awaitsRun, isArmed } from "../../host/facts/pending";
 import { stageScript } from "../../host/remoteText";
-import { releaseChecksFeature } from "../releaseChecks/feature";
 import { whyDowngrade } from "../../shared/version";
-import { type Awaited, awaitedBy } from "./awaited";
-import { busyNotices, isOverdue } from "./notices";
-import { awaitRun, type PendingRequest } from "./request";
+import { releaseChecksFeature } from "../releaseChecks/feature";
 import { armRequest } from "./arming";
+import { type Awaited, awaitedBy } from "./awaited";
 import {
   beforeRollout,
   hasSameSwitch,
@@ -29,6 +27,8 @@ import {
   waitsForJob,
   workerAfter,
 } from "./decision";
+import { busyNotices, isOverdue } from "./notices";
+import { awaitRun, type PendingRequest } from "./request";
 import { whyDistrusted } from "./trust";
 
 const STAGE_MILLISECONDS = 60_000;

@@ -3,12 +3,12 @@
 import { shellWord } from "../../../hosts/shellWord";
 import { condition } from "../../fleet/conditions/catalogue";
 import { flagOf, WAIT_FOR_JOBS } from "../../fleet/overrides";
-import { groupBy } from "../../shared/groupBy";
-import { hostList } from "../../shared/hostList";
 import { type Notice, notice } from "../../fleet/report/notice";
 import { type Facts } from "../../host/facts";
 import { evaluationsOf, trainingOf } from "../../host/facts/jobs";
 import { type PendingSwitch, targetOf } from "../../host/facts/pending";
+import { groupBy } from "../../shared/groupBy";
+import { hostList } from "../../shared/hostList";
 import { PENDING_HOURS } from "./request";
 
 const SWITCH_UNSETTLED = condition({

@@ -5,15 +5,16 @@ import * as pulumi from "@pulumi/pulumi";
 import { ARGUMENTS_VARIABLE } from "../../fleet/engineCommand";
 import { parseArguments, valuesOf } from "../../fleet/pulumiArguments";
 import { DEPLOYMENT } from "../../fleet/record";
-import { type Feature, type RunStart } from "../../fleet/run/hooks";
 import { stackSource } from "../../fleet/resources/source";
 import { rollbacksOn } from "../../fleet/rollout/verdictSources";
-import { type Facts } from "../../host/facts";
+import { type Feature, type RunStart } from "../../fleet/run/hooks";
 import { stackFileOf } from "../../fleet/settings/outsideConfig";
+import { readState } from "../../fleet/state/read";
 import { isUnattended } from "../../fleet/unattended";
 import { shortDigest } from "../../host/digest";
-import { changedInputs } from "../repair/refusal";
+import { type Facts } from "../../host/facts";
 import { PROGRAM } from "../repair/programDigest";
+import { changedInputs } from "../repair/refusal";
 import { inputsOf } from "../repair/resources/inputs";
 import { type Inputs } from "../repair/state";
 import {
@@ -28,7 +29,6 @@ import {
   writeShown,
 } from "./shownInputs";
 import { settingDigests } from "./stackFile";
-import { readState } from "../../fleet/state/read";
 
 const OUTDATED_APPROVAL =
   "nothing was changed, because the stack's last deployment or its leader has changed since the approved preview. Run all jobs again for a new plan";

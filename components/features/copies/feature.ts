@@ -1,16 +1,16 @@
 /** Sets up `p2p:copies` and the standby's replica. Each receiver pulls its files through the transfers. */
 
+import { witnessesAmong } from "../../fleet/membership/witnesses";
 import { type Notice } from "../../fleet/report/notice";
 import { type Feature, type FeatureRun, type RunEnd } from "../../fleet/run/hooks";
-import { witnessesAmong } from "../../fleet/membership/witnesses";
-import { sha256 } from "../../host/digest";
 import { carriesTransfers } from "../../fleet/settings/transfersMode";
 import { assignLeader } from "../../fleet/state/leader";
+import { sha256 } from "../../host/digest";
 import { copiesNotices } from "./notices";
 import { copierProgram, copiesPart } from "./part";
+import { aboutCopies, aboutData, restoreNotices, withPrefetch } from "./resources";
 import { standbyRules } from "./standbyRules";
 import { uncoveredStorage } from "./uncovered";
-import { aboutCopies, aboutData, restoreNotices, withPrefetch } from "./resources";
 
 export const copiesFeature: Feature = (start): Promise<FeatureRun> => {
   const { config, connector, plan, previous } = start;

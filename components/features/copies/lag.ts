@@ -1,8 +1,8 @@
 /** Sums up a receiver's replication lag, and the copies that keep failing. Pure. */
 
-import { describeAge } from "../../shared/age";
 import { plural, size } from "../../fleet/report/amounts";
 import { type CopiesFact } from "../../host/facts/transfers";
+import { describeAge } from "../../shared/age";
 
 export interface Lag {
   readonly files: number;

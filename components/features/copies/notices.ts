@@ -1,11 +1,12 @@
 /** Builds a run's notices about copies and the standby. Pure. */
 
 import { type FleetPlan } from "../../../hosts/plan/types";
+import { type Condition } from "../../fleet/conditions/catalogue";
 import { type Notice, notice } from "../../fleet/report/notice";
 import { type FleetSettings } from "../../fleet/settings/fleetSettings";
 import { carriesTransfers, stepsToTransfers } from "../../fleet/settings/transfersMode";
 import { type Facts } from "../../host/facts";
-import { type Condition } from "../../fleet/conditions/catalogue";
+import { DATA_LOST, LARGE_DELETION, STANDBY_BEHIND, STANDBY_STALE } from "./conditions";
 import { describeLoss } from "./loss";
 import { uselessReceivers } from "./part";
 import {
@@ -17,7 +18,6 @@ import {
   findCopy,
   diskSpaceNotes,
 } from "./standbyCopy";
-import { DATA_LOST, LARGE_DELETION, STANDBY_BEHIND, STANDBY_STALE } from "./conditions";
 
 type Settings = Pick<FleetSettings, "copies" | "transfers" | "paths" | "inventoryCopy"> &
   Partial<Pick<FleetSettings, "takeover">>;

@@ -3,11 +3,11 @@
 import { acceptsTraining } from "../../../hosts/plan/training";
 import { type DeployHostPlan } from "../../../hosts/plan/types";
 import { matchesLimit, uselessPatterns } from "../../fleet/limit";
+import { type CopyRule, type CopyRules, MAX_PATTERNS } from "../../fleet/settings/features/copies";
 import { EMPTY_PART, plain, staged } from "../../host/hostPart";
 import { BASE, VENV_PYTHON } from "../../host/names";
 import { onePythonFile } from "../../host/onePythonFile";
 import { type HostPart } from "../../host/spec";
-import { type CopyRule, type CopyRules, MAX_PATTERNS } from "../../fleet/settings/features/copies";
 import { withoutConversions } from "../../ringrift/copies";
 import { type StandbyRules } from "./standbyRules";
 

@@ -2,23 +2,23 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import * as z from "zod";
+import { condition } from "../../fleet/conditions/catalogue";
 import { isFlagged } from "../../fleet/leader/handover";
 import { areGone, isWitnessedLeading } from "../../fleet/leader/leadership";
 import { type Witnesses } from "../../fleet/membership/witnesses";
 import { announce } from "../../fleet/plan/resources/previewLog";
 import { type Notice, notice } from "../../fleet/report/notice";
+import { isPlanned } from "../../fleet/rollout/forecast";
 import { type RunEnd, type RunStart } from "../../fleet/run/hooks";
 import { type Task } from "../../fleet/run/task";
-import { isPlanned } from "../../fleet/rollout/forecast";
 import { carriesTransfers } from "../../fleet/settings/transfersMode";
 import { assignLeader } from "../../fleet/state/leader";
+import { type Connector } from "../../host/connector";
 import { VENV_PYTHON } from "../../host/names";
 import { askHosts } from "../../host/probe/askHosts";
 import { type ProbeAgain } from "../../host/probe/types";
-import { type Connector } from "../../host/connector";
 import { withoutFatalWords } from "../../ringrift/fatalWords";
 import { parseOutput, singleLine, text } from "../../shared/untrusted";
-import { condition } from "../../fleet/conditions/catalogue";
 import { leftBehind } from "./leftBehind";
 import { dataNotices, gamesWarning } from "./notices";
 import { COPIER, RULES } from "./part";

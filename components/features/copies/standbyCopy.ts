@@ -1,6 +1,5 @@
 /** Decides whether the standby's copy of the leader's data is fresh, and describes it. Pure. */
 
-import { describeAge } from "../../shared/age";
 import { plural, size } from "../../fleet/report/amounts";
 import { type Facts } from "../../host/facts";
 import {
@@ -10,6 +9,7 @@ import {
   type StandbyCopy,
 } from "../../host/facts/transfers";
 import { CAP_PERCENT } from "../../ringrift/cleanUp";
+import { describeAge } from "../../shared/age";
 import { parseOutput } from "../../shared/untrusted";
 
 /** Returns the copy's status from a host's facts. Only the standby has one. */

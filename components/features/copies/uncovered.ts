@@ -3,10 +3,10 @@
 import { posix } from "node:path";
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { storagePathsOf } from "../../../hosts/storagePaths";
+import { condition } from "../../fleet/conditions/catalogue";
 import { type Notice, notice } from "../../fleet/report/notice";
 import { type FleetSettings } from "../../fleet/settings/fleetSettings";
 import { STANDBY_FILES } from "../../ringrift/copies";
-import { condition } from "../../fleet/conditions/catalogue";
 
 const FOLDER_NOT_COPIED = condition({
   code: "folder-not-copied",

@@ -3,8 +3,8 @@
 import { restartsForNewHosts } from "../../fleet/leader/newHosts";
 import { matchesLimit } from "../../fleet/limit";
 import { mergeEntries } from "../../fleet/plan/entries";
-import { type Change, type ChangePlan, type PlanEntry, type Section } from "../../fleet/plan/types";
 import { installationChanges } from "../../fleet/plan/installation";
+import { type Change, type ChangePlan, type PlanEntry, type Section } from "../../fleet/plan/types";
 import { entries } from "./entries";
 import { hostDiff } from "./hostDiff";
 import { DEVICE_DELETED, idleHosts, mayBeInstalled } from "./idleHosts";

@@ -9,9 +9,9 @@ import { CLUSTER_TOKEN, SECRET_ENV } from "../../host/names";
 import { commitOf, startDigest, withCommit } from "../../host/restart";
 import { shownName } from "../../host/serviceNames";
 import { type ManagedFile, type RenderedService } from "../../host/spec";
-import { describeKeys } from "./staleKeys/text";
 import { meaningOf } from "./inventoryKeys";
 import { flatten, propertyChanges } from "./properties";
+import { describeKeys } from "./staleKeys/text";
 import { type DeclaredHost, type Properties } from "./types";
 
 type Changes = Partial<Record<Section, readonly Change[]>>;

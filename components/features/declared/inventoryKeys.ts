@@ -2,13 +2,13 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { parse } from "yaml";
+import { type PlainMapping } from "../../../hosts/mapping";
 import { shownValue } from "../../fleet/plan/hideSecrets";
 import { type Change, type PlanEntry } from "../../fleet/plan/types";
 import { differences } from "../../fleet/plan/values";
 import { entries } from "./entries";
-import { type Declaration } from "./types";
-import { type PlainMapping } from "../../../hosts/mapping";
 import { textOf } from "./properties";
+import { type Declaration } from "./types";
 
 /** We write these keys into the entry of every deployed host, so they come and go with its status. */
 const GENERATED = ["tailscale_ip", "ssh_user", "ringrift_path"];

@@ -1,9 +1,9 @@
 /** Compares named values, lists and texts. Pure. */
 
-import { lineDiff } from "../../shared/diff";
 import { shownLine, shownValue } from "../../fleet/plan/hideSecrets";
 import { type Change } from "../../fleet/plan/types";
 import { differences } from "../../fleet/plan/values";
+import { lineDiff } from "../../shared/diff";
 import { type Properties } from "./types";
 
 export function propertyChanges(before: Properties, after: Properties): Change[] {

@@ -2,11 +2,11 @@
 
 import * as z from "zod";
 import { type DeployHostPlan } from "../../../hosts/plan/types";
-import { COPIER } from "../copies/part";
-import { VENV_PYTHON } from "../../host/names";
 import { type Connector } from "../../host/connector";
+import { VENV_PYTHON } from "../../host/names";
 import { withoutFatalWords } from "../../ringrift/fatalWords";
 import { count, list, parseOutput, singleLine, text } from "../../shared/untrusted";
+import { COPIER } from "../copies/part";
 
 /** The copier ends a copy that stalls; this only has to outlast 100 GB on a slow line. */
 const DEADLINE_MILLISECONDS = 24 * 3600 * 1000;

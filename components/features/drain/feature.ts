@@ -6,8 +6,8 @@ import { aiServicePathOf } from "../../../hosts/plan/paths";
 import { shellWord } from "../../../hosts/shellWord";
 import { type Notice } from "../../fleet/report/notice";
 import { type Feature, type FeatureRun, type RunStart } from "../../fleet/run/hooks";
-import { carriesTransfers } from "../../fleet/settings/transfersMode";
 import { type Task } from "../../fleet/run/task";
+import { carriesTransfers } from "../../fleet/settings/transfersMode";
 import { isAllCopied, listFiles, summarizeData } from "./text";
 import { findUniqueData, type UniqueData } from "./uniqueData";
 

@@ -1,10 +1,10 @@
 /** Sentences about drains, and about data that only one host has. */
 
-import { hostList } from "../../shared/hostList";
+import { plural, size } from "../../fleet/report/amounts";
 import { minute } from "../../fleet/report/text";
 import { type DrainFact } from "../../host/facts/drain";
+import { hostList } from "../../shared/hostList";
 import { type UniqueData } from "./uniqueData";
-import { plural, size } from "../../fleet/report/amounts";
 
 const SHOWN_HOSTS = 6;
 

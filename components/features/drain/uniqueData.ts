@@ -1,12 +1,12 @@
 /** Finds the games and models of a host that no other host has. It only reads. */
 
 import * as z from "zod";
+import { selfManagedHosts } from "../../../hosts/plan/selfManaged";
 import { type Connection, type FleetPlan } from "../../../hosts/plan/types";
 import { type Connector } from "../../host/connector";
 import { PYTHON } from "../../host/shell";
 import { readSource } from "../../host/sources";
 import { count, list, type Parsed, parseOutput, text } from "../../shared/untrusted";
-import { selfManagedHosts } from "../../../hosts/plan/selfManaged";
 
 /** Time limit for one scan of a host's folders. */
 const SCAN_SECONDS = 120;

@@ -1,14 +1,14 @@
 /** Whether the standby replaces the leader. Pure. */
 
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
-import { describeAge } from "../../shared/age";
-import { describeCopy, isFresh, standbyCopyOf } from "../copies/standbyCopy";
 import { NOTABLE_SECONDS } from "../../fleet/checks/leaderContact";
 import { GRACE_SECONDS } from "../../fleet/leader/leadership";
 import { CRASH_LOOP, isAlive } from "../../fleet/quorum";
 import { whyNoStandby } from "../../fleet/settings/features/standby";
 import { type Facts } from "../../host/facts";
 import { findStorageProblem } from "../../host/facts/storage";
+import { describeAge } from "../../shared/age";
+import { describeCopy, isFresh, standbyCopyOf } from "../copies/standbyCopy";
 
 /** What a run has done about a host's daemon. `waiting`: it has work that was held or deferred. `failed`: also if it has had all its starts. */
 export type Treatment = "none" | "started" | "failed" | "waiting";

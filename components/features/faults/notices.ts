@@ -1,12 +1,10 @@
 /** What the recap says about the faults of the team's code, and about the loop's evaluations. Pure. */
 
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
-import { hostList } from "../../shared/hostList";
 import { type Notice } from "../../fleet/report/notice";
 import { hostsOf } from "../../fleet/settings/features/serviceWarnings";
 import { type FleetSettings } from "../../fleet/settings/fleetSettings";
 import { isLoop } from "../../host/notes/loop";
-import { LEADER_URL, QUEUE_FILE } from "../../ringrift/evaluations";
 import {
   adviceFor,
   countDiagnosed,
@@ -17,7 +15,9 @@ import {
   OLD_PATCH_REMEDY,
   whyUnmended,
 } from "../../ringrift/advice";
+import { LEADER_URL, QUEUE_FILE } from "../../ringrift/evaluations";
 import { OLD_PATCH, WRONG_FILE } from "../../ringrift/faults";
+import { hostList } from "../../shared/hostList";
 import { type Checkouts, faultyCode, type FaultyCode } from "./checkouts";
 import { daemonUrl, withWrongFile } from "./evaluations";
 

@@ -2,9 +2,9 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { factsOf } from "../../fleet/commandDecision";
+import { isPlanned } from "../../fleet/rollout/forecast";
 import { type RunEnd, type RunStart } from "../../fleet/run/hooks";
 import { isActivated, type Task } from "../../fleet/run/task";
-import { isPlanned } from "../../fleet/rollout/forecast";
 import { withoutGpuCheck } from "../../host/probe/types";
 import { type CheckoutFaults, checkoutOf, type Checkouts } from "./checkouts";
 

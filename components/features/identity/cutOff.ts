@@ -1,8 +1,8 @@
 /** Finds the nodes that are locked out when a run makes certificates required, or drops a root certificate. Pure. */
 
+import { type IdentityState } from "../../fleet/state/identity";
 import { hostList } from "../../shared/hostList";
 import { type NodeEntries, isReady, type SeenForwarders } from "./members";
-import { type IdentityState } from "../../fleet/state/identity";
 
 export interface IdentityChange {
   readonly last: Pick<IdentityState, "mode" | "roots" | "nodes"> | undefined;

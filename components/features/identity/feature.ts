@@ -1,13 +1,13 @@
 /** Gives every node a certificate and a role. The paths feature installs them on the hosts. */
 
 import { isGone } from "../../../hosts/plan/action";
-import { type Feature, type FeatureRun, type RunStart } from "../../fleet/run/hooks";
 import { isChangeHeld, membershipFeature } from "../../fleet/membership/feature";
+import { warn } from "../../fleet/plan/resources/previewLog";
+import { type Feature, type FeatureRun, type RunStart } from "../../fleet/run/hooks";
 import { splitWarning } from "./cutOff";
-import { rentedVotersWarning, workerRelaysWarning } from "./warnings";
 import { openAuthorities } from "./resources/authorities";
 import { FleetIdentity } from "./resources/fleetIdentity";
-import { warn } from "../../fleet/plan/resources/previewLog";
+import { rentedVotersWarning, workerRelaysWarning } from "./warnings";
 
 /** Finds this feature's run in another feature's argument `before`. It is undefined with `p2p:identity: off`. */
 export function identityOf(runs: readonly FeatureRun[]): FleetIdentity | undefined {

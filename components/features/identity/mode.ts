@@ -1,7 +1,7 @@
 /** The mode of a run, where `p2p:identity` may be unset. Pure. */
 
-import { type ActiveMode } from "../../fleet/state/identity";
 import { type IdentityConditions, type IdentityMode } from "../../fleet/settings/features/identity";
+import { type ActiveMode } from "../../fleet/state/identity";
 
 export interface ModeConditions extends IdentityConditions {
   /** The last run's mode; undefined if it was off. */

@@ -1,10 +1,10 @@
 /** What the recap says about the list of nodes: who has left it, and where that is not in effect yet. Pure. */
 
 import { type FleetPlan } from "../../../hosts/plan/types";
-import { hostList } from "../../shared/hostList";
+import { condition } from "../../fleet/conditions/catalogue";
 import { type Notice, notice } from "../../fleet/report/notice";
 import { type IdentityState } from "../../fleet/state/identity";
-import { condition } from "../../fleet/conditions/catalogue";
+import { hostList } from "../../shared/hostList";
 
 const REVOCATION_WAITS = condition({
   code: "revocation-waits",

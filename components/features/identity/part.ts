@@ -1,7 +1,7 @@
 /** A host's identity: its key and certificate, and the roots that it trusts. */
 
-import { BASE } from "../../host/names";
 import { type ActiveMode } from "../../fleet/state/identity";
+import { BASE } from "../../host/names";
 
 /** The node's key, then its certificate. */
 export const IDENTITY_FILE = "/etc/ringrift/node-identity.pem";

@@ -1,13 +1,13 @@
 /** Gives daemons and their jobs the variables of `p2p:secretEnv`. A variable whose URL has a login is secret too. */
 
 import { hasLogin } from "../../../hosts/logins";
+import { warn } from "../../fleet/plan/resources/previewLog";
 import { ConfigError } from "../../fleet/resources/config";
+import { textOf } from "../../fleet/resources/secretText";
+import { type Feature } from "../../fleet/run/hooks";
+import { presetVariables } from "../../fleet/settings/preset";
 import { secretEnvPart } from "./part";
 import { checkSecretEnv, secretsOf } from "./secretEnv";
-import { type Feature } from "../../fleet/run/hooks";
-import { textOf } from "../../fleet/resources/secretText";
-import { presetVariables } from "../../fleet/settings/preset";
-import { warn } from "../../fleet/plan/resources/previewLog";
 
 export const jobsFeature: Feature = async ({ config, plan }) => {
   const text = config.secretEnv === undefined ? "{}" : await textOf(config.secretEnv);

@@ -1,10 +1,10 @@
 /** Reads `p2p:secretEnv`, and selects a host's variables. Pure. No message contains a value. */
 
-import { matchesLimit, uselessPatterns } from "../../fleet/limit";
+import { isMapping } from "../../../hosts/mapping";
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
 import { expectedName, expectedValue } from "../../../hosts/variables";
+import { matchesLimit, uselessPatterns } from "../../fleet/limit";
 import { parseJson } from "../../shared/json";
-import { isMapping } from "../../../hosts/mapping";
 
 export interface SecretVariable {
   readonly name: string;

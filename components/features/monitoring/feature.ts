@@ -2,9 +2,22 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { hasLogin, splitLogins } from "../../../hosts/logins";
-import { type FleetConfig } from "../../fleet/run/fleetConfig";
-import { DISCORD_WEBHOOK, RECEIVER_SECRET, SLACK_WEBHOOK, WATCHDOG_URL } from "./alertmanager";
+import { deviceName } from "../../../hosts/plan/deviceName";
+import { type FleetId } from "../../../hosts/plan/fleetId";
+import { hasExporter, hasFolder, hostsWithFolder } from "../../../hosts/plan/selfManaged";
+import { type DeployHostPlan } from "../../../hosts/plan/types";
 import { chooseMonitors, unusableMonitors } from "../../fleet/monitors";
+import { isWatched } from "../../fleet/nodes/list";
+import { warn } from "../../fleet/plan/resources/previewLog";
+import { keyedSecret } from "../../fleet/resources/secretText";
+import { type FleetConfig } from "../../fleet/run/fleetConfig";
+import { type Feature } from "../../fleet/run/hooks";
+import { sha256 } from "../../host/digest";
+import { joinParts } from "../../host/hostPart";
+import { tailnetFeature } from "../tailnet/feature";
+import { tunnelsFeature } from "../tunnels/feature";
+import { DISCORD_WEBHOOK, RECEIVER_SECRET, SLACK_WEBHOOK, WATCHDOG_URL } from "./alertmanager";
+import { exporterProgram } from "./exporter";
 import {
   alertmanagerConfig,
   SECRET_CONFIG,
@@ -16,19 +29,6 @@ import {
 import { renderTargets } from "./prometheus";
 import { monitoringNotes, reachOf } from "./reach";
 import { renderRules } from "./rules";
-import { exporterProgram } from "./exporter";
-import { isWatched } from "../../fleet/nodes/list";
-import { sha256 } from "../../host/digest";
-import { joinParts } from "../../host/hostPart";
-import { type Feature } from "../../fleet/run/hooks";
-import { keyedSecret } from "../../fleet/resources/secretText";
-import { deviceName } from "../../../hosts/plan/deviceName";
-import { type FleetId } from "../../../hosts/plan/fleetId";
-import { hasExporter, hasFolder, hostsWithFolder } from "../../../hosts/plan/selfManaged";
-import { type DeployHostPlan } from "../../../hosts/plan/types";
-import { warn } from "../../fleet/plan/resources/previewLog";
-import { tailnetFeature } from "../tailnet/feature";
-import { tunnelsFeature } from "../tunnels/feature";
 
 type Expiries = Readonly<Record<string, string>>;
 

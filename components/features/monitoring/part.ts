@@ -1,11 +1,14 @@
 /** Files and services for monitoring: the exporter on every host, Prometheus and Alertmanager on the monitors. */
 
 import { type DeployHostPlan } from "../../../hosts/plan/types";
-import { downloadUrl, type ProgramName } from "../../host/pinnedPrograms";
-import { exporterProgram } from "./exporter";
-import { renderMessages } from "./messages";
+import {
+  isAtLeast,
+  type MonitoringSettings,
+  type PinnedArchive,
+} from "../../fleet/settings/features/monitoring";
 import { EMPTY_PART, plain, staged } from "../../host/hostPart";
 import { BASE, toolPath, VENV_PYTHON } from "../../host/names";
+import { downloadUrl, type ProgramName } from "../../host/pinnedPrograms";
 import {
   type HostPart,
   type SecretFile,
@@ -13,12 +16,9 @@ import {
   type Tool,
   type ToolSource,
 } from "../../host/spec";
-import {
-  isAtLeast,
-  type MonitoringSettings,
-  type PinnedArchive,
-} from "../../fleet/settings/features/monitoring";
 import { DISCORD_WEBHOOK, renderAlertmanager, SLACK_WEBHOOK, WATCHDOG_URL } from "./alertmanager";
+import { exporterProgram } from "./exporter";
+import { renderMessages } from "./messages";
 import {
   ALERTMANAGER_PORT,
   PROMETHEUS_PORT,

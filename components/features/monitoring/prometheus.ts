@@ -1,8 +1,8 @@
 /** Prometheus' configuration: targets and retention. Pure. */
 
 import { hasExporter } from "../../../hosts/plan/selfManaged";
-import { toYaml } from "../../../hosts/yamlText";
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
+import { toYaml } from "../../../hosts/yamlText";
 import { MONITOR_METRICS, NODE_METRICS, sampleLimit, scrapeLimits } from "./metrics";
 import { metricsAddress, type ExporterReach } from "./reach";
 

@@ -1,13 +1,13 @@
 /** How monitors read the metrics of a node. Pure. */
 
-import { hasExporter } from "../../../hosts/plan/selfManaged";
 import { hostPort } from "../../../hosts/plan/addresses";
 import { sourcesOfHosts } from "../../../hosts/plan/firewall";
+import { hasExporter } from "../../../hosts/plan/selfManaged";
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
-import { type ReservedPort } from "../../host/spec";
-import { type FleetSettings } from "../../fleet/settings/fleetSettings";
-import { type MonitoringSettings } from "../../fleet/settings/features/monitoring";
 import { type Monitors } from "../../fleet/monitors";
+import { type MonitoringSettings } from "../../fleet/settings/features/monitoring";
+import { type FleetSettings } from "../../fleet/settings/fleetSettings";
+import { type ReservedPort } from "../../host/spec";
 
 /** A monitor's own host answers at `ownPort` of its loopback: no path leads from a node to itself. */
 export type ExporterReach = {

@@ -4,10 +4,10 @@ import { type IncomingMessage, request as httpRequest } from "node:http";
 import { type Duplex } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { type DeployHostPlan } from "../../../hosts/plan/types";
-import { clean } from "../../shared/untrusted";
 import { type Connector } from "../../host/connector";
 import { sendRequest } from "../../shared/http";
 import { serviceReason, whyNoAnswer } from "../../shared/httpErrors";
+import { clean } from "../../shared/untrusted";
 
 /** Milliseconds for one answer. */
 const TIMEOUT = 30_000;

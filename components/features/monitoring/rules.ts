@@ -1,16 +1,16 @@
 /** The rules of one monitor, from rules.yml and workRules.yml. Pure. */
 
 import { parse } from "yaml";
-import { toYaml } from "../../../hosts/yamlText";
 import { type FleetPlan } from "../../../hosts/plan/types";
-import { STORAGE_CAUSES } from "../../host/facts/storage";
-import { DISK_FREE_SHARE } from "../../host/notes/disk";
-import { CLEAN_UP_DELETES } from "../../ringrift/cleanUp";
-import { readSource } from "../../host/sources";
-import { type AlertedMember, memberRules } from "../selfManaged/alertRules";
+import { toYaml } from "../../../hosts/yamlText";
+import { workAlerts, type WorkAlerts } from "../../fleet/settings/features/monitoring";
 import { GPU_IDLE_PERCENT, GPU_STALLED_PERCENT } from "../../fleet/work/judge";
 import { FAILURES_IN_A_ROW, START_MARGIN_SECONDS } from "../../fleet/work/problems";
-import { workAlerts, type WorkAlerts } from "../../fleet/settings/features/monitoring";
+import { STORAGE_CAUSES } from "../../host/facts/storage";
+import { DISK_FREE_SHARE } from "../../host/notes/disk";
+import { readSource } from "../../host/sources";
+import { CLEAN_UP_DELETES } from "../../ringrift/cleanUp";
+import { type AlertedMember, memberRules } from "../selfManaged/alertRules";
 
 export interface RulesOptions {
   /** Node ids of this monitor and of the other one. */

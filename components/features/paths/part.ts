@@ -1,13 +1,8 @@
 /** Files and services for paths: the forwarder, its settings, the list of nodes, its credentials. */
 
 import { type DeployHostPlan } from "../../../hosts/plan/types";
-import { sha256 } from "../../host/digest";
-import { forwarderProgram } from "./forwarder";
-import { EMPTY_PART, plain, staged } from "../../host/hostPart";
-import { CLUSTER_TOKEN, RELEASE_FILE, toolPath, VENV_PYTHON } from "../../host/names";
-import { type HostPart, type Tool } from "../../host/spec";
-import { type HostIdentity, IDENTITY_FILE, ROOTS } from "../identity/part";
 import { type PathsSettings } from "../../fleet/settings/features/paths";
+import { sha256 } from "../../host/digest";
 import {
   FORWARDER_FOLDER,
   FORWARDER_SERVICE,
@@ -16,7 +11,12 @@ import {
   FLEET_SECRET,
   FLEET_CERTIFICATES,
 } from "../../host/forwarderNames";
+import { EMPTY_PART, plain, staged } from "../../host/hostPart";
+import { CLUSTER_TOKEN, RELEASE_FILE, toolPath, VENV_PYTHON } from "../../host/names";
+import { type HostPart, type Tool } from "../../host/spec";
+import { type HostIdentity, IDENTITY_FILE, ROOTS } from "../identity/part";
 import { type KeyedText } from "../relay/part";
+import { forwarderProgram } from "./forwarder";
 
 export const FORWARDER = `${FORWARDER_FOLDER}/forwarder.py`;
 const STATE = `${FORWARDER_FOLDER}/state`;

@@ -1,25 +1,25 @@
 /** The paths of a run; also used when paths are off. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { type FleetConfig } from "../../fleet/run/fleetConfig";
 import { type Inventory } from "../../../hosts/inventory";
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
-import { fenceOf } from "../failover/fence";
-import { assignLeader } from "../../fleet/state/leader";
-import { certificatesOf } from "./certificates";
-import { type FleetIdentity } from "../identity/resources/fleetIdentity";
 import { formatNodes, listNodes, withoutUrls } from "../../fleet/nodes/list";
 import { reusedNumbers } from "../../fleet/nodes/numbers";
-import { forwarderContents, forwarderPart } from "./part";
 import { type KnownAddresses } from "../../fleet/nodes/routes";
+import { keyedSecret } from "../../fleet/resources/secretText";
+import { type FleetConfig } from "../../fleet/run/fleetConfig";
+import { type PreviousRun } from "../../fleet/run/previousRun";
+import { brokerOf } from "../../fleet/settings/features/relay";
+import { assignLeader } from "../../fleet/state/leader";
 import { type HostPart } from "../../host/spec";
+import { fenceOf } from "../failover/fence";
+import { type FleetIdentity } from "../identity/resources/fleetIdentity";
 import { libraryTools } from "../relay/libraries";
 import { RELAY_LOGINS } from "../relay/part";
-import { brokerOf } from "../../fleet/settings/features/relay";
 import { ACCESS_TOKEN } from "../tunnels/part";
 import { planTunnels } from "../tunnels/plan";
-import { type PreviousRun } from "../../fleet/run/previousRun";
-import { keyedSecret } from "../../fleet/resources/secretText";
+import { certificatesOf } from "./certificates";
+import { forwarderContents, forwarderPart } from "./part";
 
 export interface FleetPaths {
   /** Returns the host's forwarder with its files; undefined if paths are off. */

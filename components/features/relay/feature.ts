@@ -6,17 +6,17 @@ import { hostPort } from "../../../hosts/plan/addresses";
 import { brokerSources } from "../../../hosts/plan/firewall";
 import { type Broker, brokerName } from "../../../hosts/plan/mailboxes";
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
-import { certificateOf, loginAt, passwordAt } from "./logins";
-import { certificateFileOf, type KeyedText, loginsPart, RELAY_LOGINS, serverPart } from "./part";
-import { whyUnusableUrl } from "./url";
-import { keyGenerations } from "../identity/members";
-import { identityOf, identityFeature } from "../identity/feature";
-import { joinParts } from "../../host/hostPart";
-import { brokerOf, type RelaySettings } from "../../fleet/settings/features/relay";
+import { textOf } from "../../fleet/resources/secretText";
 import { type Feature, type FeatureRun, type RunStart } from "../../fleet/run/hooks";
 import { replacesSecret } from "../../fleet/run/leftOut";
 import { type Task } from "../../fleet/run/task";
-import { textOf } from "../../fleet/resources/secretText";
+import { brokerOf, type RelaySettings } from "../../fleet/settings/features/relay";
+import { joinParts } from "../../host/hostPart";
+import { identityOf, identityFeature } from "../identity/feature";
+import { keyGenerations } from "../identity/members";
+import { certificateOf, loginAt, passwordAt } from "./logins";
+import { certificateFileOf, type KeyedText, loginsPart, RELAY_LOGINS, serverPart } from "./part";
+import { whyUnusableUrl } from "./url";
 
 /** Ends the program without a stack trace. */
 export class RelayError extends pulumi.RunError {}

@@ -1,11 +1,11 @@
 /** A NATS server as a relay: its configuration, with a user for each node. Pure. */
 
 import { basename } from "node:path";
-import { downloadUrl, MACHINES } from "../../host/pinnedPrograms";
+import { type NatsArchive } from "../../fleet/settings/features/relay";
 import { BASE, MANAGED, toolPath, VENV_PYTHON } from "../../host/names";
+import { downloadUrl, MACHINES } from "../../host/pinnedPrograms";
 import { readSource } from "../../host/sources";
 import { type Tool, type ToolSource } from "../../host/spec";
-import { type NatsArchive } from "../../fleet/settings/features/relay";
 import {
   LARGEST,
   mailboxWord,

@@ -1,14 +1,14 @@
 /** What a relay that is a broker brings to hosts: how each node logs in, and the server on the hosts that relay. */
 
-import { type DeployHostPlan } from "../../../hosts/plan/types";
 import { type Broker } from "../../../hosts/plan/mailboxes";
+import { type DeployHostPlan } from "../../../hosts/plan/types";
+import { type RelaySettings } from "../../fleet/settings/features/relay";
 import { EMPTY_PART } from "../../host/hostPart";
 import { type HostPart, type ReservedPort, type SecretFile } from "../../host/spec";
-import { type RelaySettings } from "../../fleet/settings/features/relay";
 import { natsProgram } from "./nats";
+import { type Program, type ProgramOptions, type RelayUser } from "./program";
 import { rabbitProgram } from "./rabbitmq";
 import { redisProgram, reloadingRedisProgram } from "./redis";
-import { type Program, type ProgramOptions, type RelayUser } from "./program";
 
 /** The node's logins at brokers, which payload/forwarder/relay/brokers.py reads. */
 export const RELAY_LOGINS = "/etc/ringrift/relay-logins.json";

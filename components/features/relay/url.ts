@@ -1,8 +1,8 @@
 /** Checks that the URL of the user's own broker has a login, and is encrypted or in a private network. */
 
 import { isIP } from "node:net";
-import { isPrivate } from "../../../hosts/plan/addresses";
 import { isLoopback } from "../../../hosts/checkedInventory";
+import { isPrivate } from "../../../hosts/plan/addresses";
 
 /** Each broker's URL schemes, and whether they are encrypted. */
 const SCHEMES = {

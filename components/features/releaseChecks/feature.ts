@@ -4,10 +4,10 @@ import { setTimeout as sleep } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
 import { factsOf } from "../../fleet/commandDecision";
 import { type Notice, notice } from "../../fleet/report/notice";
-import { type Feature, type RunEnd, type RunStart } from "../../fleet/run/hooks";
 import { runProgress } from "../../fleet/resources/progress";
-import { isActivated, restarts, type Task, type TaskResult } from "../../fleet/run/task";
 import { UNSKIPPABLE } from "../../fleet/rollout/trials";
+import { type Feature, type RunEnd, type RunStart } from "../../fleet/run/hooks";
+import { isActivated, restarts, type Task, type TaskResult } from "../../fleet/run/task";
 import { DEFAULT_SOAK } from "../../fleet/settings/rollout";
 import {
   asksForWork,

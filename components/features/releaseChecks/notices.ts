@@ -2,7 +2,6 @@
 
 import { shellWord } from "../../../hosts/shellWord";
 import { withOverrides } from "../../fleet/overrides";
-import { groupBy } from "../../shared/groupBy";
 import { type Notice, notice } from "../../fleet/report/notice";
 import { ROLLED_BACK, SPLITS_FLEET } from "../../fleet/rollout/holds";
 import { CLAIMS_REFUSED } from "../../fleet/work/conditions";
@@ -12,6 +11,7 @@ import { releasesIn } from "../../host/facts/history";
 import { type NewError, quoteError } from "../../host/facts/newErrors";
 import { type CanaryCheck, type CodeVerdict } from "../../host/facts/verdicts";
 import { type Verdict } from "../../host/verdict";
+import { groupBy } from "../../shared/groupBy";
 import { type LeaderResult } from "./leaderWatch";
 
 export const remark = (reason: string): Notice => ({

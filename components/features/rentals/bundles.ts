@@ -2,9 +2,9 @@
 
 import { type DeployHostPlan } from "../../../hosts/plan/types";
 import { type GoalOptions, presentGoal } from "../../fleet/run/goals";
+import { NODES } from "../../host/forwarderNames";
 import { FOREIGN_TAILSCALED, type Machine } from "../../host/machine";
 import { type HostPart, type SecretFile } from "../../host/spec";
-import { NODES } from "../../host/forwarderNames";
 import { type BundleOptions, type ContainerInit, INITS, renderBundle } from "./bundle";
 import { GUEST_DIGEST, guestPart, sharedSecretPart } from "./placeholderPart";
 

@@ -1,15 +1,15 @@
 /** Lets rented machines join by themselves: makes the bundles that voters serve them, and reports each new node. */
 
 import * as pulumi from "@pulumi/pulumi";
+import { warn } from "../../fleet/plan/resources/previewLog";
 import { type Feature } from "../../fleet/run/hooks";
 import { renewalNotices } from "../credentials/renewals/notice";
 import { templateWarning } from "./guestList";
+import { planGuests } from "./resources/guests";
+import { selfProvisioning } from "./resources/selfProvisioning";
 import { oldestStartKey } from "./startKey";
 import { hasKeysInside, START_PROVIDERS } from "./startScript";
 import { describeUnmanaged, unmanagedNodes } from "./unmanaged";
-import { planGuests } from "./resources/guests";
-import { selfProvisioning } from "./resources/selfProvisioning";
-import { warn } from "../../fleet/plan/resources/previewLog";
 
 const KEYS_EXPIRE =
   "p2p:selfProvisioning.keysExpire: has no effect without p2p:identity, because such start keys give access to the fleet's secret";

@@ -3,11 +3,11 @@
 import { type CheckedInventory } from "../../../hosts/checkedInventory";
 import { type Finding } from "../../../hosts/finding";
 import { loadInventory } from "../../../hosts/inventory";
-import { newEntry } from "./newEntry";
-import { type ProviderName } from "../../../hosts/providers";
 import { LARGEST_NUMBER } from "../../../hosts/plan/number";
 import { planFleet, type PlanOptions } from "../../../hosts/plan/planFleet";
 import { type DeployHostPlan } from "../../../hosts/plan/types";
+import { type ProviderName } from "../../../hosts/providers";
+import { newEntry } from "./newEntry";
 
 /** Returns the name of a provider's placeholder host. */
 function placeholderName(provider: ProviderName): string {

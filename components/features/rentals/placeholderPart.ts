@@ -4,16 +4,16 @@
  */
 
 import { sha256 } from "../../host/digest";
-import { type HostPart, type SecretFile } from "../../host/spec";
-import { secretLines } from "../identity/keys";
-import { IDENTITY_FILE, ROOTS } from "../identity/part";
-import { GUEST_LOGINS } from "../credentials/urlCredentials/part";
 import {
   FLEET_CERTIFICATES,
   FLEET_SECRET,
   FORWARDER_SERVICE,
   SETTINGS,
 } from "../../host/forwarderNames";
+import { type HostPart, type SecretFile } from "../../host/spec";
+import { GUEST_LOGINS } from "../credentials/urlCredentials/part";
+import { secretLines } from "../identity/keys";
+import { IDENTITY_FILE, ROOTS } from "../identity/part";
 import { RELAY_LOGINS } from "../relay/part";
 import { ACCESS_TOKEN } from "../tunnels/part";
 

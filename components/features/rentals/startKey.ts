@@ -5,8 +5,8 @@
  */
 
 import { createHmac } from "node:crypto";
-import { deriveBytes, secretLines } from "../identity/keys";
 import { type ExpiringCredential } from "../credentials/renewals/notice";
+import { deriveBytes, secretLines } from "../identity/keys";
 import { type StartProvider } from "./startScript";
 
 /** Days between two changes of the key, and the number of such periods until it expires. */

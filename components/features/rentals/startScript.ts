@@ -3,12 +3,12 @@
  */
 
 import { gzipSync } from "node:zlib";
+import { type FleetId, inFleet, voterTag } from "../../../hosts/plan/fleetId";
 import { providerParts, PROVIDERS, type StartProvider } from "../../../hosts/providers";
 import { type Start } from "../../../hosts/providers/types";
-import { readSource } from "../../host/sources";
 import { TAILSCALE_SITE } from "../../host/pinnedPrograms";
+import { readSource } from "../../host/sources";
 import { type TailnetPartOptions } from "../tailnet/part";
-import { type FleetId, inFleet, voterTag } from "../../../hosts/plan/fleetId";
 
 export interface StartScriptOptions extends TailnetPartOptions {
   /** The tailnet's control server; null means Tailscale's own. */

@@ -1,9 +1,9 @@
 /** Nodes that joined the mesh by themselves and are not in the inventory. Pure. */
 
-import { factsOf } from "../../fleet/commandDecision";
 import { type CheckedInventory } from "../../../hosts/checkedInventory";
 import { type ProviderName, PROVIDERS } from "../../../hosts/providers";
 import { addressInName } from "../../../hosts/providers/instance";
+import { factsOf } from "../../fleet/commandDecision";
 import { type Facts } from "../../host/facts";
 import { type ProbeResult } from "../../host/probe/types";
 import { newEntry, type ProviderKeys } from "./newEntry";

@@ -4,6 +4,8 @@ import { writeFileSync } from "node:fs";
 import * as pulumi from "@pulumi/pulumi";
 import { isSameList } from "../../fleet/membership/lease";
 import { type StackPlan, voterFactsOf } from "../../fleet/membership/voterFacts";
+import { engineCommand, failRun, hasRunFailed, stackRun } from "../../fleet/resources/stackRun";
+import { LEFT_OUT } from "../../fleet/rollout/resources/hostRun";
 import {
   type CommonOutputs,
   type Feature,
@@ -11,9 +13,7 @@ import {
   type RunEnd,
   type RunStart,
 } from "../../fleet/run/hooks";
-import { engineCommand, failRun, hasRunFailed, stackRun } from "../../fleet/resources/stackRun";
 import { type Task } from "../../fleet/run/task";
-import { LEFT_OUT } from "../../fleet/rollout/resources/hostRun";
 import { isUnattended, LOCK_TEST_VARIABLE, REPAIR_VARIABLE } from "../../fleet/unattended";
 import { type Facts } from "../../host/facts";
 import { allowsDowngrade, DOWNGRADE_VARIABLE } from "../../shared/version";
@@ -27,6 +27,10 @@ import {
   wasRolledBack,
   whyPaused,
 } from "./refusal";
+import { pendingDeletions } from "./resources/deletions";
+import { guardTasks, type GuardRules } from "./resources/guard";
+import { inputsOf, stackFileDigest } from "./resources/inputs";
+import { afterPass, afterUp } from "./resources/memory";
 import {
   type Confirmation,
   type Inputs,
@@ -35,10 +39,6 @@ import {
   type RepairState,
   repairStateIn,
 } from "./state";
-import { pendingDeletions } from "./resources/deletions";
-import { guardTasks, type GuardRules } from "./resources/guard";
-import { inputsOf, stackFileDigest } from "./resources/inputs";
-import { afterPass, afterUp } from "./resources/memory";
 
 /** Decides whether a pass may run. It is listed early, so a refusal comes before any resource or API call. */
 export const repairFeature: Feature = async (start) => {

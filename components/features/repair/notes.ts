@@ -5,10 +5,10 @@
 
 import * as z from "zod";
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
+import { type Connector } from "../../host/connector";
 import { BASE } from "../../host/names";
 import { throughSh } from "../../host/remoteText";
 import { elevated } from "../../host/shell";
-import { type Connector } from "../../host/connector";
 import { withSsh } from "../../host/sshConnector";
 import { list, text } from "../../shared/untrusted";
 

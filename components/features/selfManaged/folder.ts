@@ -3,7 +3,7 @@
 import { posix } from "node:path";
 import { type DeployHostPlan } from "../../../hosts/plan/types";
 import { type HostGoal } from "../../fleet/run/goals";
-import { THIS_VERSION } from "../../shared/version";
+import { type FleetSettings } from "../../fleet/settings/fleetSettings";
 import { packAgent } from "../../host/agent";
 import { canonicalJson, sha256, shortDigest } from "../../host/digest";
 import { type Deploy, forFlag } from "../../host/facts/deploys";
@@ -11,9 +11,9 @@ import { LAUNCHD_LABEL, SERVICE, supportName } from "../../host/names";
 import { installCommands, phaseText } from "../../host/remoteText";
 import { listPythonFiles, readSource } from "../../host/sources";
 import { type ActivatePresent, type PreparePresent } from "../../host/spec";
+import { THIS_VERSION } from "../../shared/version";
 import { type FolderFile, MANIFEST, type NodeFolder } from "./packedFolder";
 import { renderReadme } from "./readme";
-import { type FleetSettings } from "../../fleet/settings/fleetSettings";
 
 /** @param firstMade returns the start of the run that first made the folder with this digest */
 export function renderFolder(

@@ -2,9 +2,9 @@
 
 import { witnessed } from "../../fleet/quorum";
 import { type NodeStatus } from "../../fleet/report/state";
-import { hostList } from "../../shared/hostList";
 import { type Facts } from "../../host/facts";
 import { diskWarnings } from "../../host/notes/disk";
+import { hostList } from "../../shared/hostList";
 
 const SHOWN_WITNESSES = 3;
 

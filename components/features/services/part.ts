@@ -1,16 +1,16 @@
 /** Which services a host runs, and which of their ports its firewall covers. Pure. */
 
 import { type DeployHostPlan } from "../../../hosts/plan/types";
-import { EMPTY_PART } from "../../host/hostPart";
-import { withDaemonPython } from "../../host/names";
-import { type HostPart, type TeamService } from "../../host/spec";
 import { FORWARDER_STATE } from "../../fleet/leader/part";
-import { NODES } from "../../host/forwarderNames";
 import {
   type Services,
   type ServiceSettings,
   runsOn,
 } from "../../fleet/settings/features/services";
+import { NODES } from "../../host/forwarderNames";
+import { EMPTY_PART } from "../../host/hostPart";
+import { withDaemonPython } from "../../host/names";
+import { type HostPart, type TeamService } from "../../host/spec";
 
 /** @param isFenced `p2p:failover.fence` */
 export function servicesPart(services: Services, host: DeployHostPlan, isFenced = false): HostPart {

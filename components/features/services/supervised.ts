@@ -1,13 +1,13 @@
 /** Handles the team's services that are down although they are installed correctly. A restart would not help them. Pure. */
 
-import { groupBy } from "../../shared/groupBy";
-import { hostList } from "../../shared/hostList";
 import { type Notice, notice } from "../../fleet/report/notice";
 import { type Task } from "../../fleet/run/task";
+import { SERVICE_DOWN } from "../../fleet/work/conditions";
 import { isInstalledAs } from "../../host/compareParts";
 import { type TeamServiceFact } from "../../host/facts/teamServices";
 import { teamName } from "../../host/serviceNames";
-import { SERVICE_DOWN } from "../../fleet/work/conditions";
+import { groupBy } from "../../shared/groupBy";
+import { hostList } from "../../shared/hostList";
 
 const SHOWN_HOSTS = 3;
 /** A service that has exited this often within ten minutes counts as crashing repeatedly. */

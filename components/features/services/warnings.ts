@@ -1,10 +1,10 @@
 /** Entries of `p2p:services` that are not enforced everywhere. Pure. */
 
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
-import { hostList } from "../../shared/hostList";
-import { type Facts } from "../../host/facts";
 import { type Services } from "../../fleet/settings/features/services";
 import { hostsOf } from "../../fleet/settings/features/serviceWarnings";
+import { type Facts } from "../../host/facts";
+import { hostList } from "../../shared/hostList";
 
 /** Memory limits and ports that some hosts cannot enforce. */
 export function unenforcedNotes(

@@ -4,9 +4,9 @@
  * the start scripts.
  */
 
-import { type ApiResult } from "./survey";
 import { type KnownKey } from "../../fleet/state/tailnet";
 import { type ExpiringCredential } from "../credentials/renewals/notice";
+import { type ApiResult } from "./survey";
 
 export interface KeyClass {
   readonly class: string;

@@ -7,9 +7,9 @@ import { isUntouched, withoutAllowAll, withoutFleetTags } from "./defaultPolicy"
 import { type Breach, failingTests } from "./evaluate";
 import { canonical, formatDigest, readPolicy, jsonValueOf } from "./hujson";
 import { markedFleetPolicy, mergePolicy, type OwnedPolicy, otherOwners } from "./mergePolicy";
+import { fleetPolicies, teamPolicyText, otherFleets, withFleets } from "./otherFleets";
 import { SSH_PORT } from "./policy";
 import { type Outside, replacementAdvice } from "./wideRules";
-import { fleetPolicies, teamPolicyText, otherFleets, withFleets } from "./otherFleets";
 
 /** Name of the live policy in messages. */
 export const LIVE = "the tailnet's policy";

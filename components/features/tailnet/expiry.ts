@@ -1,8 +1,8 @@
 /** Finds out when the hosts' node keys expire. After that a host is disconnected until it logs in again. Pure. */
 
+import { type Facts } from "../../host/facts";
 import { groupBy } from "../../shared/groupBy";
 import { hostList } from "../../shared/hostList";
-import { type Facts } from "../../host/facts";
 import { type ExpiringCredential } from "../credentials/renewals/notice";
 import { type Device } from "./api";
 

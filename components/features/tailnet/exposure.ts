@@ -5,9 +5,9 @@
 
 import { type DeployHostPlan } from "../../../hosts/plan/types";
 import { groupBy } from "../../shared/groupBy";
-import { LIVE } from "./decidePolicy";
 import { TailnetPolicy } from "./access/policy";
 import { type Peer } from "./access/selectors";
+import { LIVE } from "./decidePolicy";
 import { rulesTo, whoReaches } from "./evaluate";
 import { type Outside, replacementAdvice } from "./wideRules";
 

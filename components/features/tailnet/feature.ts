@@ -1,31 +1,31 @@
 /** Joins every host to a tailnet. */
 
 import { isGone } from "../../../hosts/plan/action";
+import { planFleet } from "../../../hosts/plan/planFleet";
+import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
 import { isChangeHeld, membershipFeature } from "../../fleet/membership/feature";
-import { revocationsIn } from "../identity/resources/revoked";
-import { openAuthorities } from "../identity/resources/authorities";
+import { type Notice } from "../../fleet/report/notice";
+import { type GoalOptions } from "../../fleet/run/goals";
 import { type Feature, type FeatureRun, type RunEnd, type RunStart } from "../../fleet/run/hooks";
 import { type DeviceOutput } from "../../fleet/run/outputs";
 import { type PreviousRun } from "../../fleet/run/previousRun";
 import { type Task } from "../../fleet/run/task";
-import { isLeaving } from "../../host/join";
-import { hostsDialledOverTailnet } from "./sshHosts";
-import { type DeviceRecord } from "../../fleet/state/tailnet";
-import { planFleet } from "../../../hosts/plan/planFleet";
-import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
-import { type Notice } from "../../fleet/report/notice";
-import { type GoalOptions } from "../../fleet/run/goals";
 import { planOptionsOf } from "../../fleet/settings/planOptions";
+import { type DeviceRecord } from "../../fleet/state/tailnet";
 import { stackName } from "../../fleet/takeover/feature";
+import { isLeaving } from "../../host/join";
+import { openAuthorities } from "../identity/resources/authorities";
+import { revocationsIn } from "../identity/resources/revoked";
 import { ownMode, withNetworking, withOwnTailscaled } from "./networking";
-import { nodeKeyNotices } from "./run/nodeKeys";
-import { guardLogouts } from "./run/logouts";
-import { tailscaledNotices, teamDeviceNotices } from "./run/notices";
 import { settleDevices } from "./resources/devices";
-import { POLICY_RESOURCE } from "./resources/tailnet";
 import { TailnetRun } from "./resources/run";
-import { deviceTagsOf } from "./run/policy";
+import { POLICY_RESOURCE } from "./resources/tailnet";
 import { deviceAddresses, deviceOutput, withDevices } from "./run/deviceOutputs";
+import { guardLogouts } from "./run/logouts";
+import { nodeKeyNotices } from "./run/nodeKeys";
+import { tailscaledNotices, teamDeviceNotices } from "./run/notices";
+import { deviceTagsOf } from "./run/policy";
+import { hostsDialledOverTailnet } from "./sshHosts";
 
 export const tailnetFeature: Feature = async (start, before = []) => {
   const { config, previous, partial } = start;

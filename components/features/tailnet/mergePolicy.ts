@@ -4,6 +4,7 @@
  */
 
 import { type Node } from "jsonc-parser";
+import { type FleetId } from "../../../hosts/plan/fleetId";
 import { append, isMarked, markFor, markOf, moveMark, inlineJson, removeEntry } from "./edit";
 import {
   canonical,
@@ -14,7 +15,6 @@ import {
   section,
   jsonValueOf,
 } from "./hujson";
-import { type FleetId } from "../../../hosts/plan/fleetId";
 
 /** A rule or a test, with its reason for the comment. */
 export interface OwnedEntry {

@@ -1,17 +1,17 @@
 /** Builds what the tailnet adds to a host: tailscale, tailscaled, and the daemon's proxy settings. */
 
+import { deviceName } from "../../../hosts/plan/deviceName";
 import { PROXY, proxyVariables } from "../../../hosts/plan/environment";
+import { type FleetId } from "../../../hosts/plan/fleetId";
 import { type DeployHostPlan } from "../../../hosts/plan/types";
 import { VOLUME } from "../../../hosts/providers/types";
-import { downloadUrl } from "../../host/pinnedPrograms";
-import { isForeign, type Machine } from "../../host/machine";
 import { EMPTY_PART, SOCKS_CLIENT } from "../../host/hostPart";
+import { type JoinSpec } from "../../host/join";
+import { isForeign, type Machine } from "../../host/machine";
 import { BASE, TAILSCALED, toolPath } from "../../host/names";
+import { downloadUrl } from "../../host/pinnedPrograms";
 import { type HostPart, type Tool } from "../../host/spec";
 import { networkingOf, ownMode } from "./networking";
-import { type FleetId } from "../../../hosts/plan/fleetId";
-import { deviceName } from "../../../hosts/plan/deviceName";
-import { type JoinSpec } from "../../host/join";
 
 /** The socket is at tailscaled's default, so that `tailscale status` works without options. */
 export const TAILNET_SOCKET = "/run/tailscale/tailscaled.sock";

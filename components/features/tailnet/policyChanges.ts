@@ -2,8 +2,8 @@
 
 import { shownLine } from "../../fleet/plan/hideSecrets";
 import { TAILNET_POLICY } from "../../fleet/plan/networkSteps";
-import { lineDiff } from "../../shared/diff";
 import { type Change } from "../../fleet/plan/types";
+import { lineDiff } from "../../shared/diff";
 import { hostList } from "../../shared/hostList";
 import { fieldsOf, readRules, type Rule } from "./access/rules";
 import { portsText } from "./access/text";

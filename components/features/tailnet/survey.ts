@@ -4,8 +4,8 @@
  */
 
 import { type Device, type TailnetApi } from "./api";
-import { TailnetApiError } from "./http";
 import { type LiveDns } from "./dns";
+import { TailnetApiError } from "./http";
 
 export type ApiResult<T> =
   | { readonly value: T }

@@ -1,16 +1,16 @@
 /** Gives every node a Cloudflare tunnel and a DNS name. */
 
+import { isChangeHeld, membershipFeature } from "../../fleet/membership/feature";
+import { hasRunFailed } from "../../fleet/resources/stackRun";
 import { type Feature, type FeatureRun, type RunStart } from "../../fleet/run/hooks";
 import { isUnattended } from "../../fleet/unattended";
-import { isChangeHeld, membershipFeature } from "../../fleet/membership/feature";
-import { revocationsIn } from "../identity/resources/revoked";
 import { renewalNotices } from "../credentials/renewals/notice";
-import { cloudflareApi } from "./resources/connections";
-import { withEntryTurns } from "./entryTurns";
-import { openFleetTunnels } from "./resources/fleetTunnels";
-import { hasRunFailed } from "../../fleet/resources/stackRun";
-import { keepWorkingTokens } from "./resources/holds";
+import { revocationsIn } from "../identity/resources/revoked";
 import { TUNNEL_REFUSED } from "./conditions";
+import { withEntryTurns } from "./entryTurns";
+import { cloudflareApi } from "./resources/connections";
+import { openFleetTunnels } from "./resources/fleetTunnels";
+import { keepWorkingTokens } from "./resources/holds";
 
 interface TunnelsRun extends FeatureRun {
   accessToken(): string | null;

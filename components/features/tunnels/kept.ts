@@ -5,8 +5,8 @@
 
 import { isGone } from "../../../hosts/plan/action";
 import { ENTRY_KEY, nodeOfKey, type RememberedTunnel } from "../../fleet/state/tunnels";
-import { type CloudflareSurvey, hasConnector } from "./survey";
 import { type TunnelsArgs } from "./runTypes";
+import { type CloudflareSurvey, hasConnector } from "./survey";
 
 export type KeyedTunnel = readonly [key: string, tunnel: RememberedTunnel];
 

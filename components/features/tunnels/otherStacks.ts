@@ -5,10 +5,10 @@
 
 import { isGone } from "../../../hosts/plan/action";
 import { type FleetPlan } from "../../../hosts/plan/types";
+import { type FleetConfig } from "../../fleet/run/fleetConfig";
 import { type CloudflareSettings } from "../../fleet/settings/features/tunnels";
 import { ENTRY_KEY, nodeKey } from "../../fleet/state/tunnels";
 import { NO_TUNNELS, planTunnels, type TunnelPlan } from "./plan";
-import { type FleetConfig } from "../../fleet/run/fleetConfig";
 
 export interface OtherStacks {
   /** The plan of the whole fleet. */

@@ -5,9 +5,9 @@
  * marked tunnels, and not a copy of its settings. The tokens on its hosts show that.
  */
 
+import { isInZone } from "../../../hosts/plan/tunnelNames";
 import { type Owner } from "../../fleet/membership/owner";
 import { ENTRY_KEY, nodeOfKey } from "../../fleet/state/tunnels";
-import { isInZone } from "../../../hosts/plan/tunnelNames";
 import { type FoundRecord, type FoundTunnel } from "./api";
 import { TUNNEL_DOMAIN } from "./make";
 import {

@@ -1,7 +1,7 @@
 /** Builds what tunnels add to a host: cloudflared, its connector services, and their secret files. */
 
-import { downloadUrl } from "../../host/pinnedPrograms";
 import { toolPath } from "../../host/names";
+import { downloadUrl } from "../../host/pinnedPrograms";
 import {
   type HostPart,
   type SecretFile,

@@ -3,9 +3,9 @@
 import { isDeepStrictEqual } from "node:util";
 import { type AccessSettings } from "../../fleet/settings/features/tunnels";
 import { nodeOfKey, type RememberedTunnel } from "../../fleet/state/tunnels";
+import { type TunnelsArgs } from "./runTypes";
 import { specOf, wantedSpecs } from "./spec";
 import { componentOf, TYPES } from "./stateEntries";
-import { type TunnelsArgs } from "./runTypes";
 
 const ACCESS = "p2p:components:TunnelAccess";
 const RULES = "cloudflare:index/zeroTrustTunnelCloudflaredConfig:ZeroTrustTunnelCloudflaredConfig";

@@ -1,6 +1,5 @@
 /** Plans the fleet's tunnels: one for each node, and the entry, which is a tunnel that the voters share. */
 
-import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
 import { MAX_REPLICAS } from "../../../hosts/plan/planFleet";
 import {
   entryHostname,
@@ -8,6 +7,7 @@ import {
   type TunnelNaming,
   whyUnusable,
 } from "../../../hosts/plan/tunnelNames";
+import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
 
 export interface NodeTunnelPlan {
   readonly node: string;

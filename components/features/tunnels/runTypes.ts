@@ -2,17 +2,17 @@
 
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
 import { type Notice } from "../../fleet/report/notice";
+import { type Scope } from "../../fleet/run/fleetConfig";
+import { type PartialRun } from "../../fleet/run/leftOut";
+import { type CloudflareSettings } from "../../fleet/settings/features/tunnels";
+import { type TunnelState } from "../../fleet/state/tunnels";
 import { type Facts } from "../../host/facts";
 import { type HostPart } from "../../host/spec";
-import { type CloudflareSettings } from "../../fleet/settings/features/tunnels";
 import { type CloudflareApi } from "./api";
-import { type TunnelState } from "../../fleet/state/tunnels";
 import { type AskHosts } from "./evidence";
+import { type OtherStacks } from "./otherStacks";
 import { type Secret } from "./part";
 import { type TunnelPlan } from "./plan";
-import { type PartialRun } from "../../fleet/run/leftOut";
-import { type OtherStacks } from "./otherStacks";
-import { type Scope } from "../../fleet/run/fleetConfig";
 
 export interface TunnelsArgs {
   /** @default directly below the stack */

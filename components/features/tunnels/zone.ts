@@ -1,8 +1,8 @@
 /** Finds the fleet's zone, and decides whether it can serve tunnels. */
 
+import { isInZone } from "../../../hosts/plan/tunnelNames";
 import { type CloudflareApi, type FoundZone } from "./api";
 import { type CloudflareObstacle, unlessHidden } from "./http";
-import { isInZone } from "../../../hosts/plan/tunnelNames";
 
 export interface WantedZone {
   readonly accountId: string;

@@ -1,11 +1,11 @@
 /** Judges from the forwarders' records which nodes have lost the leader. Pure: `up`, preview and status all use it. */
 
 import { type FleetPlan } from "../../../hosts/plan/types";
-import { describeAge } from "../../shared/age";
-import { condition } from "../conditions/catalogue";
-import { hostList } from "../../shared/hostList";
-import { type CheckedHosts } from "./judge";
 import { quorumOf } from "../../../hosts/plan/voters";
+import { describeAge } from "../../shared/age";
+import { hostList } from "../../shared/hostList";
+import { condition } from "../conditions/catalogue";
+import { type CheckedHosts } from "./judge";
 
 export const LEADER_CUT_OFF = condition({
   code: "leader-cut-off",

@@ -6,18 +6,18 @@
 import { randomUUID } from "node:crypto";
 import { setTimeout } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
-import { type Outcome, type OutcomeKind } from "../report/outcome";
-import { type RunEnd, type RunStart } from "../run/hooks";
-import { runProgress } from "../resources/progress";
-import { type Task } from "../run/task";
-import { factsOf } from "../commandDecision";
 import { withoutGpuCheck } from "../../host/probe/types";
+import { factsOf } from "../commandDecision";
+import { NOT_WORKING } from "../conditions/run";
 import { chooseMonitors } from "../monitors";
 import { isWatched } from "../nodes/list";
-import { type CheckedFacts, failedChecks, type OpenCheck } from "./judge";
-import { NOT_WORKING } from "../conditions/run";
 import { type Notice, notice } from "../report/notice";
+import { type Outcome, type OutcomeKind } from "../report/outcome";
+import { runProgress } from "../resources/progress";
+import { type RunEnd, type RunStart } from "../run/hooks";
+import { type Task } from "../run/task";
 import { isUnattended } from "../unattended";
+import { type CheckedFacts, failedChecks, type OpenCheck } from "./judge";
 import {
   conditionOf,
   cutOffHosts,

@@ -3,14 +3,14 @@
 import { type Facts } from "../../host/facts";
 import { isOverTailnet, joinHold, type JoinSpec, leavingHold } from "../../host/join";
 import { type ProbeTarget } from "../../host/probe/types";
-import { refusalsOf } from "./refusals";
 import { type ActivateSpec, type PrepareSpec } from "../../host/spec";
 import { whyNoTool } from "../../host/toolSource";
 import { allowsDowngrade, DOWNGRADE_VARIABLE, whyDowngrade } from "../../shared/version";
 import { successionHolds } from "../takeover/succession";
-import { hold, type Hold, type Waiting } from "./hold";
-import { STORAGE_FAILS, storageHold } from "./storage";
 import { condition } from "./catalogue";
+import { hold, type Hold, type Waiting } from "./hold";
+import { refusalsOf } from "./refusals";
+import { STORAGE_FAILS, storageHold } from "./storage";
 
 const NEWER_VERSION = condition({
   code: "newer-version",

@@ -10,9 +10,9 @@ import {
 import { NODE_CONF } from "../../host/names";
 import { restartsDaemon } from "../../host/restart";
 import { type ActivateSpec } from "../../host/spec";
-import { isFlagged } from "../leader/handover";
 import { groupBy } from "../../shared/groupBy";
 import { hostList } from "../../shared/hostList";
+import { isFlagged } from "../leader/handover";
 import { type Notice, notice } from "../report/notice";
 import { hasFlag } from "../state/leader";
 import { condition } from "./catalogue";

@@ -5,10 +5,20 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { isGone } from "../../../hosts/plan/action";
-import { type Notice, notice } from "../report/notice";
+import { sha256 } from "../../host/digest";
 import { condition } from "../conditions/catalogue";
-import { holdTask } from "../conditions/holdTask";
 import { hold } from "../conditions/hold";
+import { holdTask } from "../conditions/holdTask";
+import { witnessesAmong } from "../membership/witnesses";
+import { type Notice, notice } from "../report/notice";
+import { type Feature, type RunEnd, type RunStart } from "../run/hooks";
+import { isActivated, type Task } from "../run/task";
+import {
+  assignLeader,
+  type FormerLeader,
+  type LeaderState,
+  type UnknownHosts,
+} from "../state/leader";
 import {
   type Handover,
   isFlagged,
@@ -16,20 +26,10 @@ import {
   NEW_LEADER_WAITS,
   OLD_LEADER_WAITS,
 } from "./handover";
-import {
-  assignLeader,
-  type FormerLeader,
-  type LeaderState,
-  type UnknownHosts,
-} from "../state/leader";
-import { leaderPart, starterProgram } from "./part";
-import { isSpared } from "./spared";
 import { formerLeaderWarning } from "./leadershipText";
-import { sha256 } from "../../host/digest";
-import { witnessesAmong } from "../membership/witnesses";
-import { type Feature, type RunEnd, type RunStart } from "../run/hooks";
-import { isActivated, type Task } from "../run/task";
+import { leaderPart, starterProgram } from "./part";
 import { endQueueRestart, planQueueRestart, type QueueRestart } from "./queueRestart";
+import { isSpared } from "./spared";
 
 const QUEUE_REFUSES = condition({
   code: "queue-refuses",

@@ -1,13 +1,13 @@
 /** Decides whether a run moves the leader, and which hosts must wait for each other. Pure. */
 
+import { type Facts } from "../../host/facts";
+import { NODE_CONF } from "../../host/names";
 import { type CommandDecision } from "../commandDecision";
 import { condition } from "../conditions/catalogue";
 import { type Witnesses } from "../membership/witnesses";
-import { isWitnessedLeading, leads } from "./leadership";
 import { mayBeWorking } from "../quorum";
-import { type Facts } from "../../host/facts";
-import { NODE_CONF } from "../../host/names";
 import { hasFlag } from "../state/leader";
+import { isWitnessedLeading, leads } from "./leadership";
 
 export const OLD_LEADER_WAITS = condition({
   code: "old-leader-waits",

@@ -1,9 +1,9 @@
 /** Tracks the hosts that the leader's queue refuses, because it reads the inventory only once after its start. Pure. */
 
-import { type Facts } from "../../host/facts";
-import { type UnknownHosts } from "../state/leader";
-import { type FleetSettings } from "../settings/fleetSettings";
 import { type FleetPlan } from "../../../hosts/plan/types";
+import { type Facts } from "../../host/facts";
+import { type FleetSettings } from "../settings/fleetSettings";
+import { type UnknownHosts } from "../state/leader";
 
 export interface QueueView {
   /** All hosts of the inventory, also those that are switched off: the queue accepts these too. */

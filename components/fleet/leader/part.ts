@@ -3,11 +3,11 @@
 import { type DeployHostPlan } from "../../../hosts/plan/types";
 import { sha256 } from "../../host/digest";
 import { type Facts } from "../../host/facts";
+import { NODES } from "../../host/forwarderNames";
 import { EMPTY_PART } from "../../host/hostPart";
 import { BASE, VENV_PYTHON } from "../../host/names";
 import { onePythonFile } from "../../host/onePythonFile";
 import { type HostPart, type ManagedFile } from "../../host/spec";
-import { NODES } from "../../host/forwarderNames";
 import { type LeaderState } from "../state/leader";
 
 const STARTER = `${BASE}/paths/leader-start.py`;

@@ -1,9 +1,9 @@
 /** Restarts the leader so that new hosts get work, with `p2p:onboarding: automatic` or on a Mac. Pure. */
 
 import { restartDrift } from "../../host/restart";
+import { hostList } from "../../shared/hostList";
 import { matchesLimit } from "../limit";
 import { isAlive } from "../quorum";
-import { hostList } from "../../shared/hostList";
 import { type RunEnd, type RunStart } from "../run/hooks";
 import { isActivated, restarts, type Task } from "../run/task";
 import { type UnknownHosts } from "../state/leader";

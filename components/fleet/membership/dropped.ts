@@ -4,8 +4,8 @@ import { type FleetPlan } from "../../../hosts/plan/types";
 import { isGoneWord } from "../../../hosts/status";
 import { type Facts } from "../../host/facts";
 import { condition } from "../conditions/catalogue";
-import { type Notice, notice } from "../report/notice";
 import { matchesLimit } from "../limit";
+import { type Notice, notice } from "../report/notice";
 
 const INVENTORY_CUT = condition({
   code: "inventory-cut",

@@ -2,8 +2,13 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { formerAddressRemarks } from "../../../hosts/addressKeys";
+import { condition } from "../conditions/catalogue";
+import { hold } from "../conditions/hold";
+import { holdTask } from "../conditions/holdTask";
 import { matchesLimit } from "../limit";
 import { type Notice, notice } from "../report/notice";
+import { ConfigError } from "../resources/config";
+import { isPlanned } from "../rollout/forecast";
 import {
   type CommonOutputs,
   type Feature,
@@ -13,22 +18,17 @@ import {
   type RunStart,
 } from "../run/hooks";
 import { type Task } from "../run/task";
-import { isPlanned } from "../rollout/forecast";
-import { condition } from "../conditions/catalogue";
-import { holdTask } from "../conditions/holdTask";
-import { hold } from "../conditions/hold";
+import { readState } from "../state/read";
 import { type VoterDecision, decideVoters } from "./decision";
 import { droppedHosts, droppedNotices, withListed } from "./dropped";
 import { isSameList, leaderList } from "./lease";
 import { formerName, sharedCheckouts, sharedCheckoutText } from "./machines";
 import { HELD, votersLine, VOTERS_UNFINISHED, VOTERS_UNSAFE } from "./messages";
-import { runningOf, type Seen } from "./running";
-import { type Running } from "./voterChange";
 import { hasSwitched, outputsWith, sshHostsOf, withDeployed } from "./outputs";
-import { inSafeOrder } from "./tasks";
 import { isFirstRun, whyNotThisId } from "./owner";
-import { ConfigError } from "../resources/config";
-import { readState } from "../state/read";
+import { runningOf, type Seen } from "./running";
+import { inSafeOrder } from "./tasks";
+import { type Running } from "./voterChange";
 
 const CHECKOUT_SHARED = condition({
   code: "checkout-shared",

@@ -1,12 +1,12 @@
 /** Reads from the probe's facts which voters the daemons really run with. Pure. */
 
 import { type FleetPlan } from "../../../hosts/plan/types";
-import { isAlive, isSilent, isWitnessed } from "../quorum";
 import { sha256 } from "../../host/digest";
 import { type Facts } from "../../host/facts";
 import { NODE_CONF } from "../../host/names";
 import { renderVoterFile, voterFilePath } from "../../host/voterFile";
 import { isWitnessedLeading, leads } from "../leader/leadership";
+import { isAlive, isSilent, isWitnessed } from "../quorum";
 import { awaitsTakeover } from "../takeover/succession";
 import { type Running } from "./voterChange";
 import { witnessesOf } from "./witnesses";

@@ -3,21 +3,21 @@
 import { isGone } from "../../../hosts/plan/action";
 import { planFleet } from "../../../hosts/plan/planFleet";
 import { type FleetPlan } from "../../../hosts/plan/types";
+import { sha256 } from "../../host/digest";
+import { renderVoterFile, voterFilePath } from "../../host/voterFile";
+import { type CommandDecision } from "../commandDecision";
+import { condition } from "../conditions/catalogue";
+import { hold } from "../conditions/hold";
+import { holdTask } from "../conditions/holdTask";
+import { OTHER_FLEET } from "../conditions/probe";
 import { type RunStart } from "../run/hooks";
 import { type Task } from "../run/task";
 import { planOptionsOf } from "../settings/planOptions";
-import { type CommandDecision } from "../commandDecision";
-import { sha256 } from "../../host/digest";
-import { renderVoterFile, voterFilePath } from "../../host/voterFile";
 import { isSameList, leaderList } from "./lease";
 import { formerName, machineConflicts } from "./machines";
 import { OVERRIDE, VOTERS_UNFINISHED } from "./messages";
-import { type SafeChange } from "./voterChange";
-import { condition } from "../conditions/catalogue";
-import { holdTask } from "../conditions/holdTask";
-import { OTHER_FLEET } from "../conditions/probe";
-import { hold } from "../conditions/hold";
 import { isUninstalled } from "./uninstalled";
+import { type SafeChange } from "./voterChange";
 
 const MACHINE_TAKEN = condition({
   code: "machine-taken",

@@ -1,12 +1,12 @@
 /** Renders the forwarders' list of nodes, which is the same text on all hosts. */
 
 import { hostPort } from "../../../hosts/plan/addresses";
-import { brokersAmong } from "../../../hosts/plan/mailboxes";
 import { alikeDevices, deviceName } from "../../../hosts/plan/deviceName";
-import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
-import { isMapped, knownAddresses, type KnownAddresses } from "./routes";
 import { tagOf } from "../../../hosts/plan/fleetId";
+import { brokersAmong } from "../../../hosts/plan/mailboxes";
+import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
 import { type NodeEntry } from "../state/identity";
+import { isMapped, knownAddresses, type KnownAddresses } from "./routes";
 
 export type { NodeEntry };
 

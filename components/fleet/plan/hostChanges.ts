@@ -1,28 +1,28 @@
 /** Finds what `up` would do on one probed host. Pure. */
 
+import { type FleetPlan } from "../../../hosts/plan/types";
+import { isInstalledAs } from "../../host/compareParts";
 import { type Drift } from "../../host/drift";
 import { type Facts } from "../../host/facts";
 import { installedFrom } from "../../host/facts/installed";
 import { describeJobs, interruptedJobs } from "../../host/facts/jobs";
 import { needsKey } from "../../host/join";
+import { CLUSTER_TOKEN, SECRET_ENV } from "../../host/names";
 import { bringsNewCode, commitOf } from "../../host/restart";
 import { shownName, teamName } from "../../host/serviceNames";
 import { type RenderedService } from "../../host/spec";
+import { hold } from "../conditions/hold";
+import { holdTask } from "../conditions/holdTask";
+import { LIMITED } from "../conditions/probe";
 import { summarizeChange } from "../report/changes";
+import { isPlanned } from "../rollout/forecast";
 import { changeOf, withoutPaths } from "../run/outcomes";
 import { type PlannedCommand, restarts, type Task, type TaskResult } from "../run/task";
-import { isPlanned } from "../rollout/forecast";
-import { type Change, type Section } from "./types";
-import { daemonChanges, driftChange, serviceChanges } from "./values";
 import { isReplaced } from "../takeover/succession";
-import { CLUSTER_TOKEN, SECRET_ENV } from "../../host/names";
-import { isInstalledAs } from "../../host/compareParts";
-import { LIMITED } from "../conditions/probe";
-import { holdTask } from "../conditions/holdTask";
-import { hold } from "../conditions/hold";
 import { REMOVED } from "./entries";
 import { installationChanges } from "./installation";
-import { type FleetPlan } from "../../../hosts/plan/types";
+import { type Change, type Section } from "./types";
+import { daemonChanges, driftChange, serviceChanges } from "./values";
 
 export type HostChanges = Partial<Record<Section, readonly Change[]>>;
 

@@ -3,12 +3,11 @@
 import { commitOf } from "../../host/restart";
 import { droppedHosts, wasDeployed, withListed } from "../membership/dropped";
 import { type NodeEntry } from "../nodes/list";
-import { DROPPED, mergeEntries } from "./entries";
+import { jobNotes } from "../rollout/runningWork";
 import { type CommonOutputs, type RunEnd, type RunStart } from "../run/hooks";
 import { type HostOutput } from "../run/outputs";
 import { type Task } from "../run/task";
-import { jobNotes } from "../rollout/runningWork";
-import { type ChangePlan, type PlanEntry, type Section } from "./types";
+import { DROPPED, mergeEntries } from "./entries";
 import {
   firstChanges,
   hostChanges,
@@ -18,6 +17,7 @@ import {
   sectionOf,
 } from "./hostChanges";
 import { folderChanges } from "./installation";
+import { type ChangePlan, type PlanEntry, type Section } from "./types";
 import { unshownInputs } from "./unshownInputs";
 
 /**

@@ -2,11 +2,11 @@
 
 import { isDeepStrictEqual } from "node:util";
 import * as z from "zod";
-import { nameInUrn } from "../record";
 import { groupBy } from "../../shared/groupBy";
 import { hostList } from "../../shared/hostList";
-import { type PlannedStep, stepEntries } from "./steps";
+import { nameInUrn } from "../record";
 import { counted } from "../report/amounts";
+import { type PlannedStep, stepEntries } from "./steps";
 import { type PlanEntry } from "./types";
 
 /** The tailnet's feature announces a change of the policy under this name. */

@@ -1,20 +1,20 @@
 /** Renders what follows the plan: the state in which `up` would leave the fleet. Pure. */
 
 import { wrap } from "../../shared/columns";
+import { hostList } from "../../shared/hostList";
+import { type RetryWith } from "../report/advice";
+import { counted } from "../report/amounts";
+import { awaitedJobLines } from "../report/awaitedJobs";
 import { type RunRecap } from "../report/commits";
 import { foldRecap } from "../report/foldRecap";
-import { hostList } from "../../shared/hostList";
 import { type Notice } from "../report/notice";
 import { type Outcome, type OutcomeKind, allReasons } from "../report/outcome";
 import { type FleetPolicy, judge } from "../report/policy";
-import { type Recap } from "../report/report";
-import { type RetryWith } from "../report/advice";
 import { DETAILS_VARIABLE } from "../report/recapFile";
+import { type Recap } from "../report/report";
 import { foldStanding } from "../report/standing";
-import { awaitedJobLines } from "../report/awaitedJobs";
 import { renderText } from "../report/text";
 import { planLines } from "./text";
-import { counted } from "../report/amounts";
 import { type ChangePlan } from "./types";
 
 /** Hosts with these outcomes need nobody's attention. */

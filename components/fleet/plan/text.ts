@@ -1,11 +1,11 @@
 /** Renders the plan. A preview, `fleet deploy` and a pull request's comment all show these lines. Pure. */
 
 import { clip, columnsOf, wrap } from "../../shared/columns";
-import { singleLine } from "../../shared/untrusted";
 import { groupBy } from "../../shared/groupBy";
 import { hostList } from "../../shared/hostList";
-import { type ChangePlan, type SharedChange, type Section, SECTIONS } from "./types";
+import { singleLine } from "../../shared/untrusted";
 import { counted } from "../report/amounts";
+import { type ChangePlan, type SharedChange, type Section, SECTIONS } from "./types";
 
 const SHOWN_HOSTS = 6;
 /** Without `--details`, a change has at most this many further lines, and a line at most this many columns. */

@@ -8,8 +8,8 @@ import { type RunStart } from "../run/hooks";
 import { type FleetOutputs } from "../run/outputs";
 import { type Task } from "../run/task";
 import { HIDDEN } from "./hideSecrets";
-import { type ChangePlan, type PlanEntry } from "./types";
 import { driftOf } from "./hostChanges";
+import { type ChangePlan, type PlanEntry } from "./types";
 
 /** Returns the inputs' digests, or undefined if the entries show every value that changes. */
 export function unshownInputs(

@@ -1,10 +1,10 @@
 /** Chooses the command with which a recap ends. */
 
+import { shellWord } from "../../../hosts/shellWord";
+import { hostList } from "../../shared/hostList";
 import { matchesLimit, splitPatterns } from "../limit";
 import { withFlags, withOverrides } from "../overrides";
-import { hostList } from "../../shared/hostList";
 import { type NextStep, type Recap } from "./report";
-import { shellWord } from "../../../hosts/shellWord";
 
 /** A longer limit is not printed, but read from the stack's outputs, which have all hosts. */
 const MAX_LIMIT_LENGTH = 300;

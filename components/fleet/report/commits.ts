@@ -1,10 +1,10 @@
 /** Describes what a run does about the commit of `p2p:source`. `fleet deploy` reads it from the recap's file. */
 
 import { type Member } from "../member";
+import { type ChangePlan } from "../plan/types";
 import { type Notice } from "./notice";
 import { type StepTimes } from "./progress";
 import { type Recap } from "./report";
-import { type ChangePlan } from "../plan/types";
 
 export interface HostCommit extends HostSwitch, HostJobs {
   readonly host: string;

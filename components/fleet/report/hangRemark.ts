@@ -1,9 +1,9 @@
 /** Words what `fleet status` says about a host whose watchdog has restarted the daemon. */
 
-import { describePlace } from "./observedText";
-import { minute } from "./text";
 import { type Facts } from "../../host/facts";
 import { type HangRestart } from "../../host/facts/hang";
+import { describePlace } from "./observedText";
+import { minute } from "./text";
 
 const DAY_MS = 24 * 3600 * 1000;
 

@@ -2,8 +2,8 @@
 
 import { type Facts } from "../../host/facts";
 import { condition } from "../conditions/catalogue";
-import { type Outcome } from "./outcome";
 import { isAlive } from "../quorum";
+import { type Outcome } from "./outcome";
 
 export const NO_PEER = condition({
   code: "isolated",

@@ -1,11 +1,11 @@
 /** Renders the recap as Markdown, for a pull request or a wiki. */
 
-import { describeCheck } from "../checks/text";
-import { foldRecap } from "./foldRecap";
 import { hostList } from "../../shared/hostList";
+import { describeCheck } from "../checks/text";
+import { adviceOf } from "./advice";
+import { foldRecap } from "./foldRecap";
 import { cell, inline, fenced } from "./markdownText";
 import { describeVoters, type Recap } from "./report";
-import { adviceOf } from "./advice";
 
 /** One line names at most this many hosts. */
 const SHOWN_HOSTS = 12;

@@ -1,5 +1,5 @@
-import { type Condition } from "../conditions/catalogue";
 import { type Note } from "../../host/notes/note";
+import { type Condition } from "../conditions/catalogue";
 
 export type Light = "green" | "yellow" | "red";
 

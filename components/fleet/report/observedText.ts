@@ -1,7 +1,7 @@
 /** Words the stalls and the memory shortages that the observer has recorded. Pure. */
 
-import { describeAge } from "../../shared/age";
 import { type Frame, type Shortage, type Stall } from "../../host/facts/observed";
+import { describeAge } from "../../shared/age";
 import { size } from "./amounts";
 import { minute } from "./text";
 

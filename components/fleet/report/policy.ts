@@ -2,8 +2,8 @@
 
 import { CODE_REJECTED, ROLLED_BACK, ROLLOUT_STOPPED } from "../rollout/holds";
 import { plural } from "./amounts";
-import { type Outcome, type OutcomeKind } from "./outcome";
 import { type Light, type Notice } from "./notice";
+import { type Outcome, type OutcomeKind } from "./outcome";
 
 /** A number of hosts, or a share such as `25%`. */
 export type Share = number | `${number}%`;

@@ -1,14 +1,14 @@
 /** Builds the recap of a run as one object, from which the terminal and Markdown texts are made. */
 
 import { type VoterPlan } from "../../../hosts/plan/types";
-import { PROBE_OFF } from "../conditions/probe";
-import { remediesFor } from "../conditions/catalogue";
 import { groupBy } from "../../shared/groupBy";
+import { remediesFor } from "../conditions/catalogue";
+import { PROBE_OFF } from "../conditions/probe";
+import { type NextStep, type Recap, type RecapLeader } from "../state/recap";
 import { NO_CONTACT, NOBODY_ASKED, type NoContact, describeNoContact } from "./noContact";
 import { type Debt, type Outcome, type OutcomeKind } from "./outcome";
 import { type Judgement } from "./policy";
 import { limitFor } from "./retry";
-import { type NextStep, type Recap, type RecapLeader } from "../state/recap";
 
 export type { NextStep, Recap, RecapLeader };
 

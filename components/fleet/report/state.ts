@@ -8,10 +8,10 @@ import { type Facts } from "../../host/facts";
 import { jobRemarks } from "../../host/facts/jobs";
 import { pendingRemark } from "../../host/facts/pending";
 import { type ProbeResult } from "../../host/probe/types";
-import { hangRemark } from "./hangRemark";
+import { CRASH_LOOP, isAlive, isSilent, listens } from "../quorum";
 import { workRemark } from "../work/text";
 import { type WorkStatus } from "../work/types";
-import { CRASH_LOOP, isAlive, isSilent, listens } from "../quorum";
+import { hangRemark } from "./hangRemark";
 import { refusalOf } from "./work";
 
 export type NodeState =

@@ -1,9 +1,9 @@
 /** Words what a run says about the engine's steps. */
 
-import { type Selection } from "../engineCommand";
-import { asThisRun } from "../overrides";
 import { groupBy } from "../../shared/groupBy";
 import { hostList } from "../../shared/hostList";
+import { type Selection } from "../engineCommand";
+import { asThisRun } from "../overrides";
 
 /**
  * `fleet up` and the workflow give the engine this many slots. Its default is four for each core, and a command takes

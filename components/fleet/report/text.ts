@@ -1,18 +1,18 @@
 /** Renders the recap as text for a terminal. */
 
 import { clip, columnsOf, wrap } from "../../shared/columns";
+import { groupBy } from "../../shared/groupBy";
+import { hostList } from "../../shared/hostList";
 import { singleLine } from "../../shared/untrusted";
 import { describeCheck } from "../checks/text";
+import { adviceOf, type RetryWith } from "./advice";
 import { awaitedJobLines } from "./awaitedJobs";
 import { type RunRecap } from "./commits";
 import { ALIKE, foldRecap } from "./foldRecap";
-import { groupBy } from "../../shared/groupBy";
-import { hostList } from "../../shared/hostList";
+import { type Reason } from "./outcome";
 import { describeTimes } from "./progress";
 import { describeVoters, type Recap } from "./report";
-import { adviceOf, type RetryWith } from "./advice";
 import { foldStanding } from "./standing";
-import { type Reason } from "./outcome";
 
 export { wrap } from "../../shared/columns";
 

@@ -1,14 +1,18 @@
 /** Words the warnings and notes about a host. Pure. */
 
-import { type CommandDecision } from "../commandDecision";
-import { refusalOf } from "./work";
 import { isLoopback } from "../../../hosts/checkedInventory";
-import { gpuNotes } from "../../host/facts/gpu";
 import { isYielded } from "../../host/compare";
+import { type Competitor, type Facts } from "../../host/facts";
+import { gpuNotes } from "../../host/facts/gpu";
+import { tailnetNotes } from "../../host/join";
 import { diskWarnings } from "../../host/notes/disk";
 import { displacedNotes } from "../../host/notes/displaced";
-import { type Competitor, type Facts } from "../../host/facts";
 import { jobWarnings } from "../../host/notes/jobs";
+import { loopNotes } from "../../host/notes/loop";
+import { abridged, type Note } from "../../host/notes/note";
+import { omittedNotes } from "../../host/notes/omitted";
+import { proxyNotes } from "../../host/notes/proxy";
+import { volumeWarnings } from "../../host/notes/volume";
 import { oldDaemonNote } from "../../host/oldDaemon";
 import {
   type ActivatePresent,
@@ -16,12 +20,8 @@ import {
   type PrepareSpec,
   type PreparePresent,
 } from "../../host/spec";
-import { volumeWarnings } from "../../host/notes/volume";
-import { omittedNotes } from "../../host/notes/omitted";
-import { proxyNotes } from "../../host/notes/proxy";
-import { loopNotes } from "../../host/notes/loop";
-import { tailnetNotes } from "../../host/join";
-import { abridged, type Note } from "../../host/notes/note";
+import { type CommandDecision } from "../commandDecision";
+import { refusalOf } from "./work";
 
 export interface HostSpecs {
   readonly prepare: PrepareSpec;

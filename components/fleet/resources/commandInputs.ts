@@ -3,8 +3,8 @@
 import * as pulumi from "@pulumi/pulumi";
 import { phaseText } from "../../host/remoteText";
 import { type CommandDecision, describeDrift } from "../commandDecision";
-import { type Call } from "./hostCommands";
 import { type Runner, type ActivateOptions } from "../run/task";
+import { type Call } from "./hostCommands";
 import { hasStoredInputs } from "./operations";
 import { engineCommand } from "./stackRun";
 

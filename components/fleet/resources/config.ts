@@ -2,17 +2,17 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { loginsInClear } from "../../host/urlCredentials";
-import { type FromVoters } from "../shard/shared";
-import { readShardSettings } from "../shard/sharedSettings";
-import { readSettings } from "../settings/fleetSettings";
-import { type SecretName, secretsInClear } from "../settings/secrets";
-import { isUnattended, withoutRisks } from "../unattended";
 import {
   TOP_LEVEL,
   type ConfigSource,
   type SecretSetting,
   type FleetConfig,
 } from "../run/fleetConfig";
+import { readSettings } from "../settings/fleetSettings";
+import { type SecretName, secretsInClear } from "../settings/secrets";
+import { type FromVoters } from "../shard/shared";
+import { readShardSettings } from "../shard/sharedSettings";
+import { isUnattended, withoutRisks } from "../unattended";
 import { stackSource } from "./source";
 
 const SECRET_IN_CLEAR =

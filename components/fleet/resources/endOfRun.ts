@@ -1,16 +1,16 @@
 /** Turns the results of a run into every host's outcome. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { type FleetConfig } from "../run/fleetConfig";
+import { type FleetPlan } from "../../../hosts/plan/types";
+import { PROBE_OFF } from "../conditions/probe";
 import { isolatedNodes, withIsolated } from "../report/isolation";
 import { type Outcome } from "../report/outcome";
 import { versionNotes } from "../report/versions";
-import { type FleetPlan } from "../../../hosts/plan/types";
+import { type FleetConfig } from "../run/fleetConfig";
 import { type Members, type RunEnd, type RunStart } from "../run/hooks";
-import { TOKEN_MISSING } from "./fleetToken";
 import { outcomesOf, withMember } from "../run/outcomes";
 import { type Task, type TaskResult } from "../run/task";
-import { PROBE_OFF } from "../conditions/probe";
+import { TOKEN_MISSING } from "./fleetToken";
 
 export const NOT_CHECKED = "hosts are not checked, because p2p:probe is off";
 

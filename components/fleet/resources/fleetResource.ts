@@ -4,9 +4,16 @@
  */
 
 import * as pulumi from "@pulumi/pulumi";
-import { readFleetConfig } from "../shard/resources/fromVoters";
-import { pathInFleet, placeFleet, type Placement, resourcesOf, stackOutputs } from "../placement";
+import { type Connector } from "../../host/connector";
+import {
+  allowsDowngrade,
+  DOWNGRADE_VARIABLE,
+  STACK_ADVICE,
+  whyDowngrade,
+} from "../../shared/version";
 import { nextNonce } from "../nonce";
+import { pathInFleet, placeFleet, type Placement, resourcesOf, stackOutputs } from "../placement";
+import { ResourceSteps } from "../plan/resources/resourceSteps";
 import {
   DamagedState,
   FLEET_TYPE,
@@ -17,20 +24,15 @@ import {
   whyStackTooNew,
   writersOf,
 } from "../record";
-import { type Connector } from "../../host/connector";
-import {
-  allowsDowngrade,
-  DOWNGRADE_VARIABLE,
-  STACK_ADVICE,
-  whyDowngrade,
-} from "../../shared/version";
 import { type FleetConfig, type ConfigSource } from "../run/fleetConfig";
 import { type CommonOutputs, type Feature } from "../run/hooks";
+import { readFleetConfig } from "../shard/resources/fromVoters";
+import { unreadableFields } from "../state/read";
 import { convergeFleet } from "./converge";
 import { planInventory, type Planned } from "./inventory";
-import { resolveInput, type UnknownArguments } from "./source";
-import { isInline, preventDeletions, requireSdkMembers, untestedSdkWarning } from "./sdk";
 import { keptOutputs, outputsForPlan } from "./operations";
+import { isInline, preventDeletions, requireSdkMembers, untestedSdkWarning } from "./sdk";
+import { resolveInput, type UnknownArguments } from "./source";
 import {
   engineCommand,
   fullStackName,
@@ -40,8 +42,6 @@ import {
   stackState,
 } from "./stackRun";
 import { registerProviders, registerUnchanged } from "./unchanged";
-import { ResourceSteps } from "../plan/resources/resourceSteps";
-import { unreadableFields } from "../state/read";
 
 export interface FleetResourceArgs {
   readonly source: () => Promise<ConfigSource | UnknownArguments>;

@@ -1,21 +1,21 @@
 /** Decides which cluster token each daemon has to require in a run, and warns of what a change means. */
 
-import { ConfigError } from "./config";
-import { type FleetConfig } from "../run/fleetConfig";
-import { matchesLimit } from "../limit";
-import { voterFactsOf } from "../membership/voterFacts";
-import { decideToken, type TokenDecision, type TokenHolder } from "../token";
-import { factsOf } from "../commandDecision";
 import { isLoopback } from "../../../hosts/checkedInventory";
 import { type FleetPlan } from "../../../hosts/plan/types";
-import { type ProbeResult } from "../../host/probe/types";
 import { type Facts } from "../../host/facts";
 import { clusterTokenPath } from "../../host/names";
+import { type ProbeResult } from "../../host/probe/types";
 import { type ActivateSpec } from "../../host/spec";
-import { keyedSecret } from "./secretText";
-import { type HostGoal, type GoalOptions, rebuildGoals } from "../run/goals";
-import { listenOf } from "../report/warnings";
+import { factsOf } from "../commandDecision";
+import { matchesLimit } from "../limit";
+import { voterFactsOf } from "../membership/voterFacts";
 import { warn } from "../plan/resources/previewLog";
+import { listenOf } from "../report/warnings";
+import { type FleetConfig } from "../run/fleetConfig";
+import { type HostGoal, type GoalOptions, rebuildGoals } from "../run/goals";
+import { decideToken, type TokenDecision, type TokenHolder } from "../token";
+import { ConfigError } from "./config";
+import { keyedSecret } from "./secretText";
 
 /**
  * Returns the fleet's cluster token with its digest, or null if none is set.

@@ -7,11 +7,11 @@ import * as pulumi from "@pulumi/pulumi";
 import { type Connection } from "../../../hosts/plan/types";
 import { type Phase } from "../../host/remoteText";
 import { parseVerdict } from "../../host/verdict";
-import { type CommandOutputs, type EngineRecord, recordOf, valueOf } from "./engineRecord";
 import { type CommandResult, failureOf } from "../run/commandResult";
+import { type Runner } from "../run/task";
+import { type CommandOutputs, type EngineRecord, recordOf, valueOf } from "./engineRecord";
 import { logError } from "./stackRun";
 import { type OpenStep, steps } from "./steps";
-import { type Runner } from "../run/task";
 
 /** Describes one command to run on a host. */
 export interface Call {

@@ -8,8 +8,8 @@ import { formatFinding } from "../../../hosts/finding";
 import { type Inventory, loadInventory } from "../../../hosts/inventory";
 import { type Failover, type FleetPlan } from "../../../hosts/plan/types";
 import { projectRoot } from "../../shared/projectRoot";
-import { planOptionsOf } from "../settings/planOptions";
 import { type FleetConfig } from "../run/fleetConfig";
+import { planOptionsOf } from "../settings/planOptions";
 
 /** Reports all errors of the inventory at once, and ends the program without a stack trace. */
 export class InventoryRunError extends pulumi.RunError {}

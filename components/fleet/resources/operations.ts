@@ -3,10 +3,10 @@
 import * as pulumi from "@pulumi/pulumi";
 import { type CommandDecision } from "../commandDecision";
 import { type Outputs, publicOutputs } from "../record";
+import { planOutputs } from "../run/outputs";
 import { hasTrait, OUTPUT_NAMES, SECRET_OUTPUTS } from "../state/outputs";
 import { valueOf } from "./engineRecord";
 import { type Planned } from "./inventory";
-import { planOutputs } from "../run/outputs";
 import { unknownValue } from "./sdk";
 import { engineCommand } from "./stackRun";
 

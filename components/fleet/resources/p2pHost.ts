@@ -2,21 +2,21 @@
 
 import * as command from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
-import { nonceOf, type CommandDecision } from "../commandDecision";
-import { isLeftOutBy } from "../engineCommand";
 import { type Connection } from "../../../hosts/plan/types";
 import { briefOf, joinDetails } from "../../host/brief";
+import { type JoinSpec } from "../../host/join";
 import { type Phase, phaseText } from "../../host/remoteText";
 import { type ActivateSpec, type PrepareSpec, type SecretsSpec } from "../../host/spec";
 import { type SettingLogin } from "../../host/urlCredentials";
-import { type JoinSpec } from "../../host/join";
-import { valueOf } from "./engineRecord";
+import { nonceOf, type CommandDecision } from "../commandDecision";
+import { isLeftOutBy } from "../engineCommand";
 import { type CommandResult } from "../run/commandResult";
-import { connectionInputs, pluginConnection } from "./connection";
-import { type Call, HostCommands } from "./hostCommands";
 import { type Runner, type ActivateOptions, type PlannedCommand, type Enclosed } from "../run/task";
-import { inputForPlan } from "./operations";
 import { diffSettings, optionsInInput, stdinOf } from "./commandInputs";
+import { connectionInputs, pluginConnection } from "./connection";
+import { valueOf } from "./engineRecord";
+import { type Call, HostCommands } from "./hostCommands";
+import { inputForPlan } from "./operations";
 import { engineCommand } from "./stackRun";
 import { steps } from "./steps";
 

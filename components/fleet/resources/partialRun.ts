@@ -4,10 +4,10 @@ import * as pulumi from "@pulumi/pulumi";
 import { isLeftOutBy } from "../engineCommand";
 import { type LastHost, wasDeployed } from "../membership/dropped";
 import { NO_HOST, reachOf } from "../partialRun";
-import { valueOf } from "./engineRecord";
 import { type Scope } from "../run/fleetConfig";
-import { engineCommand } from "./stackRun";
 import { type ResourceTest, PartialRun } from "../run/leftOut";
+import { valueOf } from "./engineRecord";
+import { engineCommand } from "./stackRun";
 
 const COMMAND = "p2p:components:P2pHost$command:remote:Command";
 

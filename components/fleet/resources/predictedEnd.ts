@@ -1,12 +1,12 @@
 /** Predicts, for a preview's recap, the state in which `up` would leave the fleet. */
 
 import { hasFailedBefore } from "../../host/restart";
-import { judgeLeader, type LeaderVerdict } from "../leader/resources/recap";
 import { hostList } from "../../shared/hostList";
+import { condition } from "../conditions/catalogue";
+import { judgeLeader, type LeaderVerdict } from "../leader/resources/recap";
 import { type Notice, notice } from "../report/notice";
 import { type Outcome } from "../report/outcome";
 import { afterRestart, isPlanned, verdictOf } from "../rollout/forecast";
-import { condition } from "../conditions/catalogue";
 import { type RunEnd, type RunStart } from "../run/hooks";
 import { retriedFailure } from "../run/outcomes";
 import { type Task } from "../run/task";

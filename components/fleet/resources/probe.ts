@@ -2,9 +2,6 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { isGone } from "../../../hosts/plan/action";
-import { type RunStart } from "../run/hooks";
-import { runProgress } from "./progress";
-import { factsIn, factsOf } from "../commandDecision";
 import { type Facts } from "../../host/facts";
 import {
   daemonOnly,
@@ -13,13 +10,16 @@ import {
   type ProbeResult,
   withoutGpuCheck,
 } from "../../host/probe/types";
-import { findNoContact, type NoContact } from "../report/noContact";
-import { type TaskResult } from "../run/task";
-import { withPython } from "./withoutPython";
-import { correctedGoal, type HostGoal, type GoalOptions } from "../run/goals";
-import { CLAIM_HOSTS, isSet } from "../overrides";
+import { factsIn, factsOf } from "../commandDecision";
 import { ownProbes } from "../membership/owner";
 import { isUninstalled } from "../membership/uninstalled";
+import { CLAIM_HOSTS, isSet } from "../overrides";
+import { findNoContact, type NoContact } from "../report/noContact";
+import { correctedGoal, type HostGoal, type GoalOptions } from "../run/goals";
+import { type RunStart } from "../run/hooks";
+import { type TaskResult } from "../run/task";
+import { runProgress } from "./progress";
+import { withPython } from "./withoutPython";
 
 async function probe(
   goals: readonly HostGoal[],

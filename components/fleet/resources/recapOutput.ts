@@ -2,17 +2,17 @@
 
 import { writeFileSync } from "node:fs";
 import * as pulumi from "@pulumi/pulumi";
-import { recapVariable, wantsDetails, isRunByFleet } from "../report/recapFile";
-import { type RunRecap } from "../report/commits";
-import { recapWithFlags, withVariables } from "../overrides";
-import { type Scope } from "../run/fleetConfig";
-import { stackRun } from "./stackRun";
 import { wrap } from "../../shared/columns";
-import { renderRun } from "../plan/outlook";
-import { counted } from "../report/amounts";
 import { groupBy } from "../../shared/groupBy";
 import { hostList } from "../../shared/hostList";
+import { recapWithFlags, withVariables } from "../overrides";
+import { renderRun } from "../plan/outlook";
+import { counted } from "../report/amounts";
+import { type RunRecap } from "../report/commits";
+import { recapVariable, wantsDetails, isRunByFleet } from "../report/recapFile";
+import { type Scope } from "../run/fleetConfig";
 import { type CommonOutputs } from "../run/hooks";
+import { stackRun } from "./stackRun";
 
 /** The recap has this fixed number of columns, because the program does not know the terminal's width. */
 const WIDTH = 96;

@@ -1,21 +1,21 @@
 /** Collects what a run starts from: the plan, the last outputs, and the hosts that it leaves out. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { type FleetConfig } from "../run/fleetConfig";
-import { summarizeFindings } from "../report/findings";
 import { type Inventory } from "../../../hosts/inventory";
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { type Connector } from "../../host/connector";
 import { withLockedMacs } from "../../host/sudoPassword";
 import { guardNetwork } from "../network/resources";
-import { shardPlanOf } from "../shard/parts";
-import { strayNames } from "../settings/strayNames";
+import { warn } from "../plan/resources/previewLog";
+import { summarizeFindings } from "../report/findings";
+import { type FleetConfig } from "../run/fleetConfig";
 import { type RunStart } from "../run/hooks";
-import { findPartialRun } from "./partialRun";
 import { type PartialRun } from "../run/leftOut";
 import { type PreviousRun, previousRun } from "../run/previousRun";
+import { strayNames } from "../settings/strayNames";
+import { shardPlanOf } from "../shard/parts";
 import { InventoryRunError, type Planned, withFailover } from "./inventory";
-import { warn } from "../plan/resources/previewLog";
+import { findPartialRun } from "./partialRun";
 
 /** Reports the inventory's findings, reads the last run's outputs, and finds the hosts that the run leaves out. */
 export async function beginRun(

@@ -1,9 +1,9 @@
 /** Reads the settings of the Pulumi provider that a fleet's resources use. */
 
 import * as pulumi from "@pulumi/pulumi";
+import { type Scope } from "../run/fleetConfig";
 import { valueOf } from "./engineRecord";
 import { textOf } from "./secretText";
-import { type Scope } from "../run/fleetConfig";
 
 /**
  * Reads the settings of the provider that the fleet's resources use, so that the program's own requests go to the same

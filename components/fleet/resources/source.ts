@@ -3,11 +3,11 @@
 import { isAbsolute, resolve } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 import { stringify } from "yaml";
+import { type ConfigSource } from "../run/fleetConfig";
+import { settingValue } from "../settings/fleetSettings";
 import { SECRETS } from "../settings/secrets";
 import { warnOfOutsideConfig } from "./outsideConfig";
 import { internalsOf, isConfigSecret } from "./sdk";
-import { type ConfigSource } from "../run/fleetConfig";
-import { settingValue } from "../settings/fleetSettings";
 
 export type Arguments = Readonly<Record<string, unknown>>;
 

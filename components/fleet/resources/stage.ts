@@ -3,20 +3,20 @@
  * are sent over SSH instead of being stored in every resource's state.
  */
 
-import { allowsDowngrade, whyDowngrade } from "../../shared/version";
-import { nonceOf, factsOf } from "../commandDecision";
-import { matchesLimit } from "../limit";
-import { NO_DATA_GUARD } from "../../host/notes/disk";
 import { packAgent } from "../../host/agent";
 import { briefOf, type Details as Content, joinDetails } from "../../host/brief";
 import { type Connector } from "../../host/connector";
-import { briefStageScript, packContent, type Phase, stageScript } from "../../host/remoteText";
-import { UNREACHABLE } from "../conditions/probe";
-import { holdTask } from "../conditions/holdTask";
-import { hold } from "../conditions/hold";
+import { NO_DATA_GUARD } from "../../host/notes/disk";
 import { withoutGpuCheck } from "../../host/probe/types";
-import { runProgress } from "./progress";
+import { briefStageScript, packContent, type Phase, stageScript } from "../../host/remoteText";
+import { allowsDowngrade, whyDowngrade } from "../../shared/version";
+import { nonceOf, factsOf } from "../commandDecision";
+import { hold } from "../conditions/hold";
+import { holdTask } from "../conditions/holdTask";
+import { UNREACHABLE } from "../conditions/probe";
+import { matchesLimit } from "../limit";
 import { type Task } from "../run/task";
+import { runProgress } from "./progress";
 
 /** Copying may take this many milliseconds. A host without Python gets longer, because Python is installed first. */
 export const STAGE_DEADLINE = 60_000;

@@ -4,14 +4,14 @@
  */
 
 import * as pulumi from "@pulumi/pulumi";
-import { matchesLimit } from "../limit";
-import { type RunStart } from "../run/hooks";
-import { type HostGoal } from "../run/goals";
-import { factsOf } from "../commandDecision";
-import { withProxy } from "../../host/proxyShell";
 import { mirrorWithLogin } from "../../host/installPython";
 import { type ProbeResult } from "../../host/probe/types";
+import { withProxy } from "../../host/proxyShell";
 import { stageScript } from "../../host/remoteText";
+import { factsOf } from "../commandDecision";
+import { matchesLimit } from "../limit";
+import { type HostGoal } from "../run/goals";
+import { type RunStart } from "../run/hooks";
 import { STAGE_DEADLINE_WITHOUT_PYTHON } from "./stage";
 
 type Probes = ReadonlyMap<string, ProbeResult>;

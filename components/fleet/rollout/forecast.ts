@@ -5,9 +5,9 @@
 
 import { type Facts } from "../../host/facts";
 import { evaluationsOf, trainingOf } from "../../host/facts/jobs";
-import { refusalsOf } from "../conditions/refusals";
 import { bringsNewCode } from "../../host/restart";
 import { type Verdict } from "../../host/verdict";
+import { refusalsOf } from "../conditions/refusals";
 import { isAlive, isWitnessed } from "../quorum";
 import { type ActivateOptions, type Task, type TaskResult } from "../run/task";
 

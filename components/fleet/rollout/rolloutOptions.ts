@@ -1,12 +1,12 @@
 import { type ActivatePresent } from "../../host/spec";
 import { type FleetPolicy } from "../report/policy";
+import { type Scope } from "../run/fleetConfig";
+import { type StateFormat } from "../run/previousRun";
+import { type Runner } from "../run/task";
 import { type RolloutSettings } from "../settings/rollout";
 import { type GroupOptions } from "./groups";
-import { type VoterWatchOptions } from "./voterWatch";
-import { type Runner } from "../run/task";
-import { type StateFormat } from "../run/previousRun";
 import { type ReleaseWatch } from "./releaseWatch";
-import { type Scope } from "../run/fleetConfig";
+import { type VoterWatchOptions } from "./voterWatch";
 
 export interface RolloutOptions extends VoterWatchOptions, Runner {
   /** @default directly below the stack */

@@ -3,12 +3,12 @@
 import { describeJobs, evaluationsOf, interruptedJobs, trainingOf } from "../../host/facts/jobs";
 import { undoesRollback } from "../../host/restart";
 import { hostList } from "../../shared/hostList";
-import { DEFERRED, type Reason } from "../report/outcome";
-import { type RolloutSettings } from "../settings/rollout";
-import { restarts, type Task, type TaskResult } from "../run/task";
-import { EVALUATES, TRAINS } from "./holds";
-import { isHeldBack, holdTask } from "../conditions/holdTask";
 import { hold } from "../conditions/hold";
+import { isHeldBack, holdTask } from "../conditions/holdTask";
+import { DEFERRED, type Reason } from "../report/outcome";
+import { restarts, type Task, type TaskResult } from "../run/task";
+import { type RolloutSettings } from "../settings/rollout";
+import { EVALUATES, TRAINS } from "./holds";
 
 /** This reason leaves out the job's age, so that the next run has the same outputs. */
 const TRAINING = "training runs here; a later up updates it, or P2P_END_JOBS=true ends the job";

@@ -1,27 +1,27 @@
 /** Describes hosts for the choice of a canary and the order of restarts, from their tasks. Pure. */
 
 import { evaluationsOf, trainingOf } from "../../host/facts/jobs";
+import { type CanaryCheck } from "../../host/facts/verdicts";
+import { FORWARDER_SERVICE } from "../../host/forwarderNames";
+import { withDaemonPython } from "../../host/names";
+import { formerId } from "../../host/oldDaemon";
 import {
   hasFailedBefore,
   restartsHealthyDaemon,
   startsOtherwise,
   withCommit,
 } from "../../host/restart";
+import { type ActivatePresent } from "../../host/spec";
 import { follows, leads } from "../leader/leadership";
-import { type CanaryHost } from "./canary";
 import { matchesLimit } from "../limit";
-import { formerId } from "../../host/oldDaemon";
 import { listens, mayBeWorking } from "../quorum";
-import { type Restart } from "./waves";
-import { type RolloutOptions } from "./rolloutOptions";
 import { type Task } from "../run/task";
 import { asksForWork, hasIdleRhythm } from "../work/activity";
+import { type CanaryHost } from "./canary";
+import { type RolloutOptions } from "./rolloutOptions";
 import { isDeferredAtOnce } from "./runningWork";
 import { type Trials } from "./trials";
-import { FORWARDER_SERVICE } from "../../host/forwarderNames";
-import { type CanaryCheck } from "../../host/facts/verdicts";
-import { type ActivatePresent } from "../../host/spec";
-import { withDaemonPython } from "../../host/names";
+import { type Restart } from "./waves";
 
 export function restartOf(task: Task, { declared = [], leader }: RolloutOptions): Restart {
   const { name, facts, activate } = task;

@@ -1,5 +1,8 @@
 /** Watches the live voters during a rollout: whether one may be restarted now, and whether it has returned. */
 
+import { type Facts } from "../../host/facts";
+import { type ProbeAgain } from "../../host/probe/types";
+import { type VoterStep } from "../membership/voterStep";
 import {
   counts,
   hasMet,
@@ -9,9 +12,6 @@ import {
   votesOf,
   whyNotDown,
 } from "../quorum";
-import { type Facts } from "../../host/facts";
-import { type ProbeAgain } from "../../host/probe/types";
-import { type VoterStep } from "../membership/voterStep";
 
 export interface VoterWatchOptions {
   readonly allowQuorumLoss: boolean;

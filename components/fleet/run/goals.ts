@@ -1,11 +1,13 @@
 /** Builds every host's goal, which is its desired state, from the plan and from what the features add. */
 
-import { factsOf } from "../commandDecision";
 import { type DeployHostPlan, type FleetPlan, type HostPlan } from "../../../hosts/plan/types";
 import { factsRequest } from "../../host/compare";
 import { sha256 } from "../../host/digest";
 import { type Facts } from "../../host/facts";
+import { type JoinSpec } from "../../host/join";
 import { MAC, type Machine, machineOf } from "../../host/machine";
+import { type ProbeResult, type ProbeTarget } from "../../host/probe/types";
+import { type ProxyRequest } from "../../host/proxy";
 import { renderAbsent, renderActivate, renderPrepare, renderSecrets } from "../../host/render";
 import {
   type ActivateSpec,
@@ -15,10 +17,8 @@ import {
   type PrepareSpec,
   type SecretsSpec,
 } from "../../host/spec";
-import { type ProxyRequest } from "../../host/proxy";
-import { type JoinSpec } from "../../host/join";
 import { renderVoterFile } from "../../host/voterFile";
-import { type ProbeResult, type ProbeTarget } from "../../host/probe/types";
+import { factsOf } from "../commandDecision";
 import { uninstallAddress } from "../membership/uninstalled";
 import { type Reason } from "../report/outcome";
 import { type FleetConfig } from "./fleetConfig";

@@ -1,23 +1,23 @@
 /** Defines what a feature (tailnet, tunnels, paths …) can add to a run. `Features` combines all of them. */
 
-import { type Notice } from "../report/notice";
-import { type FleetConfig } from "./fleetConfig";
 import { type Inventory } from "../../../hosts/inventory";
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
-import { type KnownAddresses } from "../nodes/routes";
 import { type Connector } from "../../host/connector";
 import { type Facts } from "../../host/facts";
 import { type Machine } from "../../host/machine";
 import { type HostPart } from "../../host/spec";
-import { type FleetOutputs } from "./outputs";
-import { type PartialRun } from "./leftOut";
-import { type PreviousRun } from "./previousRun";
-import { type Task, type TaskResult } from "./task";
-import { type ReleaseWatch } from "../rollout/releaseWatch";
-import { type Trials } from "../rollout/trials";
-import { type GoalOptions } from "./goals";
 import { type RunDeploy } from "../deploys/runDeploy";
 import { type Member } from "../member";
+import { type KnownAddresses } from "../nodes/routes";
+import { type Notice } from "../report/notice";
+import { type ReleaseWatch } from "../rollout/releaseWatch";
+import { type Trials } from "../rollout/trials";
+import { type FleetConfig } from "./fleetConfig";
+import { type GoalOptions } from "./goals";
+import { type PartialRun } from "./leftOut";
+import { type FleetOutputs } from "./outputs";
+import { type PreviousRun } from "./previousRun";
+import { type Task, type TaskResult } from "./task";
 
 /** Holds what is known before any host is probed. */
 export interface RunStart {

@@ -1,19 +1,19 @@
 /** Works out what `fleet deploy` reads in the recap, such as the commit that each host runs. Pure. */
 
 import { shellWord } from "../../../hosts/shellWord";
-import { idleTraining, killCommand } from "../work/idleTraining";
 import { type Facts } from "../../host/facts";
 import { describeJobs, evaluationsOf, trainingOf } from "../../host/facts/jobs";
 import { isArmed } from "../../host/facts/pending";
-import { LIMITED } from "../conditions/probe";
-import { TRAINS } from "../rollout/holds";
 import { commitOf } from "../../host/restart";
+import { LIMITED } from "../conditions/probe";
 import { type HostCommit, type HostJobs, type HostSwitch, type RunRecap } from "../report/commits";
 import { type Notice } from "../report/notice";
 import { type Outcome } from "../report/outcome";
+import { TRAINS } from "../rollout/holds";
+import { idleTraining, killCommand } from "../work/idleTraining";
 import { type RunEnd } from "./hooks";
-import { isActivated, restarts } from "./task";
 import { type PreviousRun } from "./previousRun";
+import { isActivated, restarts } from "./task";
 
 /**
  * Describes each host that is meant to run a daemon: its commit after the run, and what keeps it from the wanted one.

@@ -3,10 +3,10 @@
  * cannot do for some hosts alone, and the recap names it.
  */
 
-import { waitingText } from "../partialRun";
 import { condition } from "../conditions/catalogue";
-import { holdTask } from "../conditions/holdTask";
 import { hold } from "../conditions/hold";
+import { holdTask } from "../conditions/holdTask";
+import { waitingText } from "../partialRun";
 import { type Task } from "./task";
 
 export const PARTIAL_RUN = condition({

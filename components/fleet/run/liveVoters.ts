@@ -4,9 +4,9 @@ import { type VoterPlan } from "../../../hosts/plan/types";
 import { SERVICE_RESTART } from "../../host/restart";
 import { isAlive, witnessed } from "../quorum";
 import { type Light } from "../report/notice";
+import { isPlanned } from "../rollout/forecast";
 import { type RunEnd } from "./hooks";
 import { isActivated, oldDaemonAnswers, type Task, type TaskResult } from "./task";
-import { isPlanned } from "../rollout/forecast";
 
 type End = Pick<RunEnd, "tasks" | "results" | "members">;
 

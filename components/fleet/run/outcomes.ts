@@ -1,23 +1,23 @@
 /** Gives every host of the inventory its outcome for the recap, such as healthy, changed, held or failed. */
 
+import { type FleetPlan, type HostPlan } from "../../../hosts/plan/types";
+import { compareVenv } from "../../host/compareJobs";
+import { type Note, textsOf } from "../../host/notes/note";
+import { commitOf, SERVICE_RESTART } from "../../host/restart";
 import { type Verdict } from "../../host/verdict";
 import { type CommandDecision } from "../commandDecision";
-import { type FleetPlan, type HostPlan } from "../../../hosts/plan/types";
-import { commitOf, SERVICE_RESTART } from "../../host/restart";
-import { compareVenv } from "../../host/compareJobs";
+import { condition } from "../conditions/catalogue";
+import { reasonsOf } from "../conditions/hold";
+import { PORT_TAKEN } from "../conditions/hostHolds";
+import { UNREACHABLE } from "../conditions/probe";
+import { type Member } from "../member";
 import { type HostChange, summarizeChange } from "../report/changes";
 import { type Outcome, type OutcomeKind } from "../report/outcome";
-import { UNREACHABLE } from "../conditions/probe";
-import { PORT_TAKEN } from "../conditions/hostHolds";
-import { reasonsOf } from "../conditions/hold";
-import { condition } from "../conditions/catalogue";
-import { type Note, textsOf } from "../../host/notes/note";
-import { failureOf } from "./commandResult";
-import { restarts, type Task, type TaskResult } from "./task";
+import { notesOf } from "../report/warnings";
 import { deferralOf } from "../rollout/runningWork";
 import { START_STEP } from "../takeover/succession";
-import { notesOf } from "../report/warnings";
-import { type Member } from "../member";
+import { failureOf } from "./commandResult";
+import { restarts, type Task, type TaskResult } from "./task";
 
 const STEP_FAILED = condition({
   code: "step-failed",

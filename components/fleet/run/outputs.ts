@@ -1,14 +1,14 @@
 /** Makes the outputs that the daemon needs. They come from the plan alone, so they are complete even if hosts fail. */
 
 import type * as z from "zod";
+import { type Inventory } from "../../../hosts/inventory";
 import { hostPort, peerAddress } from "../../../hosts/plan/addresses";
 import { renderNodeConf } from "../../../hosts/plan/nodeConf";
-import { type Inventory } from "../../../hosts/inventory";
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
 import { isMapped, type KnownAddresses, routesTo } from "../nodes/routes";
+import { type Output } from "../pulumiTypes";
 import { type DeviceOutput, type DiscoveryNode, type HostOutput } from "../state/hosts";
 import { type PlainOutputs, type SECRET_OUTPUTS } from "../state/outputs";
-import { type Output } from "../pulumiTypes";
 
 export type { DeviceOutput, HostOutput };
 

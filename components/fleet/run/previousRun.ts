@@ -1,20 +1,20 @@
 /** Reads what a run needs from the outputs of the last finished one. */
 
+import { type Machine } from "../../host/machine";
+import { type KnownNumbers } from "../nodes/numbers";
 import { type Outputs } from "../record";
 import { type Debt } from "../report/outcome";
-import { type IdentityState } from "../state/identity";
-import { type LeaderState, leaderStateFromNodeConf } from "../state/leader";
-import { lastDevices } from "../state/lastDevices";
-import { type TailnetState } from "../state/tailnet";
-import { type KnownNumbers } from "../nodes/numbers";
-import { type NetworkState } from "../state/network";
 import { type GuestsOutput } from "../state/guests";
-import { type Machine } from "../../host/machine";
-import { type DeviceOutput, type HostOutput, type VoterOutputs } from "./outputs";
-import { type TunnelState } from "../state/tunnels";
+import { type IdentityState } from "../state/identity";
+import { lastDevices } from "../state/lastDevices";
+import { type LeaderState, leaderStateFromNodeConf } from "../state/leader";
+import { type NetworkState } from "../state/network";
 import { type PlainOutputs } from "../state/outputs";
-import { type VerdictsState } from "../state/verdicts";
 import { readState } from "../state/read";
+import { type TailnetState } from "../state/tailnet";
+import { type TunnelState } from "../state/tunnels";
+import { type VerdictsState } from "../state/verdicts";
+import { type DeviceOutput, type HostOutput, type VoterOutputs } from "./outputs";
 
 /**
  * In format 1 the state has a component for each host. In format 2 it has one for all of them, which makes runs faster.

@@ -1,9 +1,11 @@
 /** Defines a task, which is what a run does on one host, and its result. */
 
-import { type CommandDecision } from "../commandDecision";
 import { type Connection } from "../../../hosts/plan/types";
 import { type PhaseRunner, type Connector } from "../../host/connector";
 import { type Facts } from "../../host/facts";
+import { type JoinSpec } from "../../host/join";
+import { type ProbeAgain, type ProbeTarget } from "../../host/probe/types";
+import { type Phase } from "../../host/remoteText";
 import {
   type ActivateSpec,
   type PrepareSpec,
@@ -11,13 +13,11 @@ import {
   type ActivatePresent,
 } from "../../host/spec";
 import { type SettingLogin } from "../../host/urlCredentials";
+import { type CommandDecision } from "../commandDecision";
 import { type VoterStep } from "../membership/voterStep";
-import { type JoinSpec } from "../../host/join";
-import { type ProbeAgain, type ProbeTarget } from "../../host/probe/types";
+import { type Output } from "../pulumiTypes";
 import { type Reason } from "../report/outcome";
 import { type CommandResult } from "./commandResult";
-import { type Phase } from "../../host/remoteText";
-import { type Output } from "../pulumiTypes";
 
 /** Holds everything that a run has decided about one host. */
 export interface Task extends TaskHost, TaskCommands, CommandDelivery, RestartRules, TaskMessages {}

@@ -1,21 +1,21 @@
 /** Makes each host's task by comparing its facts with its goal. */
 
-import { matchesLimit } from "../limit";
-import { decideWork, factsOf, type CommandDecision } from "../commandDecision";
 import { compareActivate, comparePrepare, compareSecrets, type Drift } from "../../host/compare";
-import { FORWARDER_SERVICE } from "../../host/forwarderNames";
-import { restartsDaemon, restartDrift } from "../../host/restart";
 import { type Facts } from "../../host/facts";
-import { requiredToken } from "../../host/render";
-import { type ActivateSpec } from "../../host/spec";
+import { FORWARDER_SERVICE } from "../../host/forwarderNames";
 import { compareJoin, restartWarnings } from "../../host/join";
 import { type ProbeResult } from "../../host/probe/types";
-import { holdsOf } from "../conditions/hostHolds";
+import { requiredToken } from "../../host/render";
+import { restartsDaemon, restartDrift } from "../../host/restart";
+import { type ActivateSpec } from "../../host/spec";
+import { decideWork, factsOf, type CommandDecision } from "../commandDecision";
 import { holdTask } from "../conditions/holdTask";
-import { type FleetConfig } from "./fleetConfig";
-import { type Task } from "./task";
+import { holdsOf } from "../conditions/hostHolds";
+import { matchesLimit } from "../limit";
 import { joinWarnings, warningsOf } from "../report/warnings";
+import { type FleetConfig } from "./fleetConfig";
 import { type HostGoal } from "./goals";
+import { type Task } from "./task";
 
 /**
  * Compares a goal with the probe's result, and decides which commands have to run.

@@ -1,8 +1,8 @@
 /** Replaces the probe's results with the last run's outcomes, for `p2p:probe: off`. */
 
 import { type ProbeResult } from "../../host/probe/types";
-import { type PreviousRun } from "./previousRun";
 import { type HostGoal } from "./goals";
+import { type PreviousRun } from "./previousRun";
 
 const NOT_PROBED = "not probed (p2p:probe is off)";
 

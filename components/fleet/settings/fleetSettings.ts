@@ -2,23 +2,23 @@
 
 import type * as z from "zod";
 import { encodeLogin, maskLogins } from "../../../hosts/logins";
+import { inFleet } from "../../../hosts/plan/fleetId";
 import { maskProxyLogin } from "../../../hosts/proxy";
 import { programPinnedBy } from "../../host/pinnedPrograms";
 import { ADDRESS_SETTINGS, separateLogins, type SettingLogin } from "../../host/urlCredentials";
+import { parseJson } from "../../shared/json";
 import { missingForIdentity } from "./features/identity";
 import { activePaths, type PathsSettings } from "./features/paths";
+import { brokerOf } from "./features/relay";
+import { generationWhileOff } from "./features/rentals";
 import { isOff } from "./kinds";
 import { expandPreset, isPresetSetting, type PresetValue } from "./preset";
 import { presetLacks } from "./presetLacks";
 import { type Fail, readSetting, unknownSettings } from "./readSetting";
-import { brokerOf } from "./features/relay";
-import { generationWhileOff } from "./features/rentals";
 import { resolveRollout, type RolloutSettings } from "./rollout";
 import { SETTINGS } from "./schema";
 import { SECRETS, type SecretName } from "./secrets";
 import { carriesTransfers, stepsToTransfers } from "./transfersMode";
-import { inFleet } from "../../../hosts/plan/fleetId";
-import { parseJson } from "../../shared/json";
 
 /** Where the settings come from: the running program, or the stack's own file. */
 export interface SettingsSource {

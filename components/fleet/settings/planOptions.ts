@@ -1,12 +1,12 @@
 /** Picks the stack's settings that the plan depends on. */
 
 import { type FirewallSettings } from "../../../hosts/plan/firewall";
-import { type Failover } from "../../../hosts/plan/types";
 import { type PlanOptions } from "../../../hosts/plan/planFleet";
-import { type CloudflareSettings } from "./features/tunnels";
+import { type Failover } from "../../../hosts/plan/types";
 import { type PathsSettings } from "./features/paths";
 import { brokerOf, type RelaySettings } from "./features/relay";
 import { type TailnetSettings } from "./features/tailnet";
+import { type CloudflareSettings } from "./features/tunnels";
 
 export function planOptionsOf(config: {
   readonly controller?: string | undefined;

@@ -6,6 +6,7 @@
 
 import * as z from "zod";
 import { splitLogins } from "../../../hosts/logins";
+import { FLEET_ID } from "../../../hosts/plan/fleetId";
 import { type PackageIndex } from "../../host/spec";
 import { MAX_PROBE_MS } from "../../ssh/limits";
 import { daemonPaths } from "./daemonPaths";
@@ -14,7 +15,6 @@ import { firewall } from "./firewall";
 import { choice, count, flag, isEmpty, mapping, onOff, optional, patterns, text } from "./kinds";
 import { DEFAULT_POLICY, policy } from "./policy";
 import { rollout } from "./rollout";
-import { FLEET_ID } from "../../../hosts/plan/fleetId";
 
 const url = (expected: string, protocols = /./) =>
   z

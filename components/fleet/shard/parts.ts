@@ -1,10 +1,10 @@
 /** Decides which stack has which host. Pure. */
 
 import { createHash } from "node:crypto";
-import { matchesLimit, uselessPatterns } from "../limit";
 import { type FleetPlan } from "../../../hosts/plan/types";
-import { type FleetSettings } from "../settings/fleetSettings";
+import { matchesLimit, uselessPatterns } from "../limit";
 import { chooseMonitors } from "../monitors";
+import { type FleetSettings } from "../settings/fleetSettings";
 
 export type ShardingSettings = Pick<FleetSettings, "shard" | "monitoring" | "controller">;
 

@@ -1,10 +1,10 @@
 /** Defines what the stack with the voters gives the others. */
 
+import { type Output } from "../pulumiTypes";
+import { type FleetState } from "../run/previousRun";
 import { type SettingsSource } from "../settings/fleetSettings";
 import { type SecretName } from "../settings/secrets";
-import { type FleetState } from "../run/previousRun";
 import { type VerdictsState } from "../state/verdicts";
-import { type Output } from "../pulumiTypes";
 
 /** The secret output `shared` of the stack with the voters. */
 export interface Shared {

@@ -1,15 +1,15 @@
 /** Holds the hosts of a run that would end with daemons that cannot reach their live leader. Pure. */
 
-import { judgeLeadership } from "../leader/leadership";
-import { mayBeWorking } from "../quorum";
 import { hostList } from "../../shared/hostList";
+import { condition } from "../conditions/catalogue";
+import { hold, type Waiting } from "../conditions/hold";
+import { holdTask } from "../conditions/holdTask";
+import { judgeLeadership } from "../leader/leadership";
+import { ALLOW_CUT_OFF, CUT_OFF_OVERRIDE, isSet } from "../overrides";
+import { mayBeWorking } from "../quorum";
+import { keepRunningWork } from "../rollout/runningWork";
 import { type RunStart } from "../run/hooks";
 import { type Task } from "../run/task";
-import { keepRunningWork } from "../rollout/runningWork";
-import { ALLOW_CUT_OFF, CUT_OFF_OVERRIDE, isSet } from "../overrides";
-import { condition } from "../conditions/catalogue";
-import { holdTask } from "../conditions/holdTask";
-import { hold, type Waiting } from "../conditions/hold";
 import { findHeardDaemons, toKeep } from "./heardDaemons";
 import { oldDaemonsOf } from "./heardNotices";
 

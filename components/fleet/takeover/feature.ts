@@ -9,14 +9,14 @@ import { type Notice } from "../report/notice";
 import { type Feature, type RunEnd, type RunStart } from "../run/hooks";
 import { isActivated, restarts, type Task } from "../run/task";
 import { carriesTransfers } from "../settings/transfersMode";
+import { readState } from "../state/read";
 import { isUnattended } from "../unattended";
-import { killGuardPart } from "./killGuard";
 import { completionNotices, hostsLeft } from "./completion";
 import { withoutCutOff } from "./cutOff";
 import { findHeardDaemons, NONE_HEARD } from "./heardDaemons";
 import { heardNotices, silentNotices } from "./heardNotices";
+import { killGuardPart } from "./killGuard";
 import { killNotices, markKillers } from "./kills";
-import { nextStep, upCommand } from "./resources/nextStep";
 import {
   keptManagerNotices,
   lostVariableNotices,
@@ -26,7 +26,7 @@ import {
   wayBackNotices,
 } from "./notices";
 import { loopKillNotices, type LoopStarts, loopsWithLogins } from "./ownLoops";
-import { readState } from "../state/read";
+import { nextStep, upCommand } from "./resources/nextStep";
 
 export const takeoverFeature: Feature = (start) => {
   const { config } = start;

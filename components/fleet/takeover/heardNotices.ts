@@ -1,7 +1,7 @@
 /** Names the old daemons that no run can replace, with the harm that they can do, and the team's choices. Pure. */
 
-import { condition } from "../conditions/catalogue";
 import { hostList } from "../../shared/hostList";
+import { condition } from "../conditions/catalogue";
 import { type Notice, notice } from "../report/notice";
 import { type RunStart } from "../run/hooks";
 import { type HeardDaemon } from "./heardDaemons";

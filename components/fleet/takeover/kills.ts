@@ -2,15 +2,15 @@
 
 import { shellWord } from "../../../hosts/shellWord";
 import { formerId } from "../../host/oldDaemon";
+import { hostList } from "../../shared/hostList";
+import { condition } from "../conditions/catalogue";
 import { judgeLeadership, leads } from "../leader/leadership";
 import { hasDaemon } from "../quorum";
-import { hostList } from "../../shared/hostList";
 import { type Notice, notice } from "../report/notice";
+import { isPlanned } from "../rollout/forecast";
 import { type RunEnd, type RunStart } from "../run/hooks";
 import { isActivated, restarts, type Task } from "../run/task";
-import { isPlanned } from "../rollout/forecast";
 import { allowsKills } from "./killGuard";
-import { condition } from "../conditions/catalogue";
 
 export const DAEMONS_KILLED = condition({
   code: "daemons-killed",

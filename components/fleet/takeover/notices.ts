@@ -4,10 +4,10 @@ import { SECRET_ENV } from "../../host/names";
 import { formerId } from "../../host/oldDaemon";
 import { groupBy } from "../../shared/groupBy";
 import { hostList } from "../../shared/hostList";
+import { condition } from "../conditions/catalogue";
 import { type Notice, notice } from "../report/notice";
 import { type RunEnd } from "../run/hooks";
 import { oldDaemonAnswers, type Task } from "../run/task";
-import { condition } from "../conditions/catalogue";
 
 const OLD_DAEMON_DOWN = condition({
   code: "old-daemon-down",

@@ -8,8 +8,8 @@ import { hostList } from "../../shared/hostList";
 import { type Notice, notice } from "../report/notice";
 import { type RunEnd } from "../run/hooks";
 import { type Task } from "../run/task";
-import { awaitsTakeover } from "./succession";
 import { DAEMONS_KILLED, isAtRisk } from "./kills";
+import { awaitsTakeover } from "./succession";
 
 const SHOWN_HOSTS = 3;
 /** A process's start time moves when the host's clock is corrected. */

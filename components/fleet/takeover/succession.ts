@@ -4,9 +4,9 @@ import { posix } from "node:path";
 import { shellWord } from "../../../hosts/shellWord";
 import { type Facts } from "../../host/facts";
 import { type ActivatePresent, type ActivateSpec } from "../../host/spec";
-import { ALLOW_NO_TORCH, CHOWN, isSet, LEAVE_DATA } from "../overrides";
-import { withLine, hold, type Waiting } from "../conditions/hold";
 import { condition } from "../conditions/catalogue";
+import { withLine, hold, type Waiting } from "../conditions/hold";
+import { ALLOW_NO_TORCH, CHOWN, isSet, LEAVE_DATA } from "../overrides";
 
 const MANAGER_KEPT = condition({
   code: "manager-kept",

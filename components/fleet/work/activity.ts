@@ -1,9 +1,9 @@
 /** Judges a daemon's claims, and its answers to those of others, by its forwarder's counts. Pure. */
 
-import { describeAge } from "../../shared/age";
 import { type Facts } from "../../host/facts";
 import { type Answers, describeAnswer } from "../../host/facts/activity";
 import { nameRelease, releasesIn } from "../../host/facts/history";
+import { describeAge } from "../../shared/age";
 import { judgeWork } from "./judge";
 import { FAILURES_IN_A_ROW } from "./problems";
 import { type Problem } from "./types";

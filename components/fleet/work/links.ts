@@ -1,7 +1,7 @@
 /** Finds when each link of the training round last moved. Pure. Problems and alerts are judged by the same ages. */
 
-import { describeAge } from "../../shared/age";
 import { type Queue } from "../../host/facts/queue";
+import { describeAge } from "../../shared/age";
 import { plural } from "../report/amounts";
 import { loopFileAge, type WorkView } from "./problems";
 import { type Link } from "./types";

@@ -4,14 +4,14 @@
  * run against both.
  */
 
-import { describeAge } from "../../shared/age";
-import { gpuStatus } from "../../host/facts/gpu";
 import { type Facts } from "../../host/facts";
+import { gpuStatus } from "../../host/facts/gpu";
 import { awaitsRun } from "../../host/facts/pending";
-import { whyNoTraining } from "../../host/notes/jobs";
-import { type WorkAlerts } from "../settings/features/monitoring";
-import { type WorkFact } from "../../host/facts/work";
 import { type Claim, type Queue, type QueueFact } from "../../host/facts/queue";
+import { type WorkFact } from "../../host/facts/work";
+import { whyNoTraining } from "../../host/notes/jobs";
+import { describeAge } from "../../shared/age";
+import { type WorkAlerts } from "../settings/features/monitoring";
 import { type Problem } from "./types";
 
 /** This many failed jobs in a row, each after all its attempts, are a problem. Fewer may be the fault of the jobs. */

@@ -1,7 +1,7 @@
 /** Puts the leader's queue into words. Pure. */
 
-import { describeAge } from "../../shared/age";
 import { type Queue, type QueueNodeRow } from "../../host/facts/queue";
+import { describeAge } from "../../shared/age";
 
 /** Returns a text such as `873 pending, 2 running`. */
 export function describeOpenJobs({ pending, running }: Queue): string {

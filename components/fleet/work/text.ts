@@ -2,10 +2,10 @@
 
 import { describeAge } from "../../shared/age";
 import { hostList } from "../../shared/hostList";
-import { GPU_STALLED_PERCENT, jobCount } from "./judge";
-import { type NoWorkCause, type WorkStatus } from "./types";
-import { OBSTACLES } from "./obstacles";
 import { counted } from "../report/amounts";
+import { GPU_STALLED_PERCENT, jobCount } from "./judge";
+import { OBSTACLES } from "./obstacles";
+import { type NoWorkCause, type WorkStatus } from "./types";
 
 const SHOWN_HOSTS = 6;
 

@@ -1,13 +1,8 @@
 import * as z from "zod";
+import { count, lines, list, nodeNames, record, text } from "../../shared/untrusted";
+import { writtenBySchema } from "../../shared/version";
 import { checksFact } from "./checks";
 import { codeFaultsFact } from "./codeFaults";
-import { writtenBySchema } from "../../shared/version";
-import { gpuFact, torchFact } from "./gpu";
-import { proxyFact } from "./proxy";
-import { ownLoopsFact, teamServicesFact } from "./teamServices";
-import { storageFact } from "./storage";
-import { NO_TRANSFERS, transfersFact } from "./transfers";
-import { workFact } from "./work";
 import {
   daemonStatus,
   health,
@@ -17,20 +12,25 @@ import {
   oldEnvironment,
   succession,
 } from "./daemon";
-import { historyFact } from "./history";
-import { newErrorsFact } from "./newErrors";
-import { upkeepFact } from "./upkeep";
-import { hangFact } from "./hang";
-import { observedFact } from "./observed";
-import { drainFact } from "./drain";
-import { jobsFact, leftClaimsFact } from "./jobs";
-import { pendingSwitchFact } from "./pending";
-import { firewall, ownTailscaledFact, pathsFact, sshSessionFact, tailnetFact } from "./network";
-import { alteration, fileFact, service, support, tool } from "./service";
-import { count, lines, list, nodeNames, record, text } from "../../shared/untrusted";
 import { deployIdFact, deploysFact } from "./deploys";
-import { verdictsFact } from "./verdicts";
+import { drainFact } from "./drain";
+import { gpuFact, torchFact } from "./gpu";
+import { hangFact } from "./hang";
+import { historyFact } from "./history";
 import { installedFact } from "./installed";
+import { jobsFact, leftClaimsFact } from "./jobs";
+import { firewall, ownTailscaledFact, pathsFact, sshSessionFact, tailnetFact } from "./network";
+import { newErrorsFact } from "./newErrors";
+import { observedFact } from "./observed";
+import { pendingSwitchFact } from "./pending";
+import { proxyFact } from "./proxy";
+import { alteration, fileFact, service, support, tool } from "./service";
+import { storageFact } from "./storage";
+import { ownLoopsFact, teamServicesFact } from "./teamServices";
+import { NO_TRANSFERS, transfersFact } from "./transfers";
+import { upkeepFact } from "./upkeep";
+import { verdictsFact } from "./verdicts";
+import { workFact } from "./work";
 
 export { tailnetFact };
 

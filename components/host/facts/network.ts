@@ -1,9 +1,9 @@
 /** Describes the facts about the firewall, the tailnet and the paths. */
 
 import * as z from "zod";
-import { identityFact } from "./identity";
 import { count, lines, list, nodeNames, record, text } from "../../shared/untrusted";
 import { activityFact } from "./activity";
+import { identityFact } from "./identity";
 
 export const firewall = z.object({
   /** The agent may change the firewall here. */

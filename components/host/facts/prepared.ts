@@ -2,9 +2,9 @@
 
 import { shortDigest } from "../digest";
 import { type Drift } from "../drift";
-import { type Facts } from "./index";
 import { CLUSTER_TOKEN, SECRET_ENV } from "../names";
 import { type PreparePresent } from "../spec";
+import { type Facts } from "./index";
 
 /** Identifies the commit, interpreter and packages, like `digest_of` in payload/agent/release/prepared.py. */
 export const codeDigest = ({ source, python }: PreparePresent): string =>

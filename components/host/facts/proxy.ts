@@ -1,8 +1,8 @@
 /** Describes what a probe reports about a host's proxy. */
 
 import * as z from "zod";
-import { alteration } from "./service";
 import { list, text } from "../../shared/untrusted";
+import { alteration } from "./service";
 
 /** This is null or absent if the host has no proxy. */
 export const proxyFact = z

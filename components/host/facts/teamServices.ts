@@ -1,8 +1,8 @@
 /** Describes what a probe reports about the team's services, and about training loops that are not among them. */
 
 import * as z from "zod";
-import { support } from "./service";
 import { count, list, record, text } from "../../shared/untrusted";
+import { support } from "./service";
 
 const teamService = z.object({
   /** A service of the leader is in `standby` after its host has stepped down. */

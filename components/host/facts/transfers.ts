@@ -1,8 +1,8 @@
 /** Describes what payload/agent/network/transfers.py and copy_status.py report. */
 
 import * as z from "zod";
-import { alteration } from "./service";
 import { count, list, text } from "../../shared/untrusted";
+import { alteration } from "./service";
 
 export const NO_TRANSFERS = { access: "absent", rsync: false, inbox: false, guard: null } as const;
 

@@ -1,10 +1,10 @@
 /** Warns of training loops that the team runs itself, and of what they do without their protective variables. Pure. */
 
 import { posix } from "node:path";
-import { type Facts } from "../facts";
-import { type ReleasedService } from "../spec";
-import { teamName } from "../serviceNames";
 import { LOOP_GUARDS } from "../../ringrift/loopGuards";
+import { type Facts } from "../facts";
+import { teamName } from "../serviceNames";
+import { type ReleasedService } from "../spec";
 import { type Note } from "./note";
 
 /** payload/agent/takeover/old_loops.py has the same. */

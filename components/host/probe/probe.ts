@@ -1,18 +1,18 @@
 /** Probes hosts over SSH before anything is changed there. A host's failure is a result, never an exception. */
 
 import { type Client } from "ssh2";
-import { FAULT_SIGNS } from "../facts/codeFaults";
-import { findStorageProblem } from "../facts/storage";
-import { briefProbeScript, probeScript, residentRequest } from "../remoteText";
 import { clean } from "../../shared/untrusted";
-import { parseFacts } from "../verdict";
 import { type Budget, budgetOf } from "../../ssh/budget";
 import { withLogin } from "../../ssh/dial";
+import { makeDialContext, type DialContext } from "../../ssh/dialContext";
 import { execute, NoAnswer, type RemoteResult } from "../../ssh/exec";
 import { DialFailure, TooSlow, Untrusted } from "../../ssh/failure";
 import { errorLine, saying } from "../../ssh/output";
 import { endpointOf, noteLimit } from "../../ssh/recentAnswers";
-import { makeDialContext, type DialContext } from "../../ssh/dialContext";
+import { FAULT_SIGNS } from "../facts/codeFaults";
+import { findStorageProblem } from "../facts/storage";
+import { briefProbeScript, probeScript, residentRequest } from "../remoteText";
+import { parseFacts } from "../verdict";
 import { type ProbeOptions, type ProbeResult, type ProbeTarget } from "./types";
 
 /**

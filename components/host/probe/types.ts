@@ -1,10 +1,10 @@
 /** Defines what a probe is asked, and what it answers. */
 
 import { type Connection } from "../../../hosts/plan/types";
+import { type TimeLimits } from "../../ssh/budget";
+import { type UnreachableKind, type KeyFault } from "../../ssh/failure";
 import { type Facts } from "../facts";
 import { type FactsRequest } from "../spec";
-import { type UnreachableKind, type KeyFault } from "../../ssh/failure";
-import { type TimeLimits } from "../../ssh/budget";
 
 export interface ProbeTarget {
   readonly name: string;

@@ -4,6 +4,7 @@
  */
 
 import { type KeyDoc } from "../../../hosts/fields";
+import { PROVIDERS } from "../../../hosts/providers";
 import {
   DISCOVERY_SCHEMA,
   FLEET_SCHEMA,
@@ -11,7 +12,6 @@ import {
   PATH_KINDS,
   SUPERVISORS,
 } from "../../../hosts/schema";
-import { PROVIDERS } from "../../../hosts/providers";
 import { ACTIVE_WORDS, INACTIVE_WORDS } from "../../../hosts/status";
 
 type Details = Readonly<Record<string, object>>;

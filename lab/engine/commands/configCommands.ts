@@ -1,7 +1,7 @@
 import * as fs from "node:fs";
-import { EngineError } from "../errors";
 import { hasSecure } from "../../../components/shared/pulumiFiles/openConfig";
 import { normalizeKey } from "../../../components/shared/pulumiFiles/projectFile";
+import { EngineError } from "../errors";
 import { editStackFile, openCipher } from "../project/stackConfig";
 import { findStack, openConfigOnly, type GlobalOptions } from "./session";
 

@@ -1,6 +1,5 @@
 import * as os from "node:os";
 import { createInterface } from "node:readline/promises";
-import { EngineError, ExitCode } from "../errors";
 import { diffReport } from "../display/diffReport";
 import { Masker } from "../display/mask";
 import { PlainRenderer } from "../display/plain";
@@ -9,6 +8,7 @@ import { RunRecord, type Renderer } from "../display/record";
 import { reportLines } from "../display/report";
 import { changesIn } from "../display/summary";
 import { TreeRenderer } from "../display/tree";
+import { EngineError, ExitCode } from "../errors";
 import { takeLock } from "../state/lock";
 import { onForcedExit } from "./interrupts";
 import { perform, type RunOptions } from "./perform";

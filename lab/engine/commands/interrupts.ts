@@ -1,6 +1,6 @@
-import { ExitCode } from "../errors";
 import { type Outcome } from "../deployment/outcome";
 import { type RunRecord } from "../display/record";
+import { ExitCode } from "../errors";
 
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 

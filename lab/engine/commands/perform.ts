@@ -1,13 +1,13 @@
-import pLimit from "p-limit";
 import { Server, ServerCredentials } from "@grpc/grpc-js";
 import { EngineService } from "@pulumi/pulumi/proto/engine_grpc_pb";
 import { ResourceMonitorService } from "@pulumi/pulumi/proto/resource_grpc_pb";
-import { messageOf } from "../errors";
+import pLimit from "p-limit";
 import { type Context } from "../deployment/context";
 import { Hooks } from "../deployment/hooks";
 import { Outcome } from "../deployment/outcome";
 import { Run } from "../deployment/run";
 import { type RunRecord } from "../display/record";
+import { messageOf } from "../errors";
 import { GRPC_OPTIONS } from "../host/plugin";
 import { Registry } from "../host/registry";
 import { Program } from "../program/program";

@@ -1,13 +1,14 @@
 import * as fs from "node:fs";
-import { type Cipher } from "../crypto/passphrase";
-import { Vault } from "../crypto/vault";
-import { type Masker } from "../display/mask";
 import {
   hasSecure,
   openConfig,
   type ProgramConfig,
 } from "../../../components/shared/pulumiFiles/openConfig";
 import { isRecord } from "../../../components/shared/pulumiFiles/projectFile";
+import { type Cipher } from "../crypto/passphrase";
+import { Cipher as PassphraseCipher } from "../crypto/passphrase";
+import { Vault } from "../crypto/vault";
+import { type Masker } from "../display/mask";
 import { loadProject, type Project } from "../project/project";
 import {
   openCipher,
@@ -17,7 +18,6 @@ import {
   type StackFile,
 } from "../project/stackConfig";
 import { resolveStack } from "../project/workspace";
-import { Cipher as PassphraseCipher } from "../crypto/passphrase";
 import { readDeployment, readSalt, type Deployment } from "../state/checkpoint";
 import { Store, type StackId } from "../state/store";
 import { SECRET, SIGNATURE_KEY, type Value } from "../wire";

@@ -9,9 +9,9 @@ import { cancelLocks, takeLock } from "../state/lock";
 import { STACK_TYPE, type ResourceState } from "../state/resource";
 import { Saver } from "../state/saver";
 import { checkVersion, parseJson, Store, writeAtomically } from "../state/store";
-import { findStack, openDeployment, openStateOnly, type GlobalOptions } from "./session";
 import { unwrapSecrets, type Value } from "../wire";
 import { blindMap } from "../wire/compare";
+import { findStack, openDeployment, openStateOnly, type GlobalOptions } from "./session";
 
 /** `pulumi stack output [name] [--json] [--show-secrets]` */
 export async function stackOutput(

@@ -1,6 +1,6 @@
 import { EngineError } from "../errors";
-import { type Cipher } from "./passphrase";
 import { isMap, isSecret, mapEntries, secret, SECRET, SIGNATURE_KEY, type Value } from "../wire";
+import { type Cipher } from "./passphrase";
 
 /** Encrypts and decrypts the secrets of a state file. A secret is stored as the JSON text of its value. */
 export class Vault {

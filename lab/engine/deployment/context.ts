@@ -4,10 +4,10 @@ import { type Registry } from "../host/registry";
 import { BUILT_IN_PACKAGE, providerPackage, urnType } from "../plan/urn";
 import { providerUrn, type ResourceState } from "../state/resource";
 import { type Snapshot } from "../state/snapshot";
+import { type ValueMap } from "../wire";
 import { type Events } from "./events";
 import { type Hooks } from "./hooks";
 import { type Outcome } from "./outcome";
-import { type ValueMap } from "../wire";
 
 /** Shared by the parts of one run. */
 export interface Context {

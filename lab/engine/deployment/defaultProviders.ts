@@ -1,8 +1,8 @@
 import { defaultProviderName } from "../plan/urn";
+import { secret, type ValueMap } from "../wire";
 import { type Context } from "./context";
 import { type Goal, type Registered } from "./goal";
 import { StepFailed } from "./steps";
-import { secret, type ValueMap } from "../wire";
 
 /** Creates the default provider of each package and version once. */
 export class DefaultProviders {

@@ -3,9 +3,9 @@ import { applyReplaceOnChanges } from "../plan/decision";
 import { dependentsOf } from "../plan/deletion";
 import { isProviderType } from "../plan/urn";
 import { providerUrn, type ResourceState } from "../state/resource";
+import { UNKNOWN, type ValueMap } from "../wire";
 import { providerOf, type Context } from "./context";
 import { subjectOf } from "./steps";
-import { UNKNOWN, type ValueMap } from "../wire";
 
 /**
  * Resources to delete before `root`, in state order: those that their provider would replace if the properties that

@@ -1,11 +1,11 @@
 import { deletionRounds, dependentsOf, neededBy } from "../plan/deletion";
 import { STACK_TYPE, type ResourceState } from "../state/resource";
+import { isUnknown, type ValueMap } from "../wire";
 import { type Context } from "./context";
 import { type Op } from "./events";
 import { type PendingOperations } from "./pending";
 import { type Registrar } from "./registrar";
 import { StepFailed, type Steps } from "./steps";
-import { isUnknown, type ValueMap } from "../wire";
 
 /**
  * Deletes resources that the program no longer registers, dependents first. Keeps what a failed resource depends on,

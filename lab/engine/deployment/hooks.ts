@@ -6,8 +6,8 @@ import { EngineError, messageOf } from "../errors";
 import { GRPC_OPTIONS } from "../host/plugin";
 import { urnName } from "../plan/urn";
 import { type HookType, type ResourceState } from "../state/resource";
-import { type Events } from "./events";
 import { toStruct } from "../wire";
+import { type Events } from "./events";
 
 /** The program's resource hooks: functions that it serves, and that run as part of a step. */
 export class Hooks {

@@ -1,9 +1,9 @@
 import { EngineError, Unsupported } from "../errors";
 import { type CheckFailure } from "../host/provider";
 import { packageOf } from "../plan/urn";
+import { fromStruct, type ValueMap } from "../wire";
 import { type Context } from "./context";
 import { type Registrar } from "./registrar";
-import { fromStruct, type ValueMap } from "../wire";
 
 export interface InvokeRequest {
   token: string;

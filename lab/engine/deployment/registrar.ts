@@ -5,16 +5,16 @@ import { compareInputs, decide, NO_DIFF, replaceBecause, type Diff } from "../pl
 import { ignoreChanges } from "../plan/ignoreChanges";
 import { BUILT_IN_PACKAGE, isProviderType, makeUrn, packageOf, providerPackage } from "../plan/urn";
 import { type ResourceState } from "../state/resource";
+import { type ValueMap } from "../wire";
 import { type Context } from "./context";
+import { DefaultProviders } from "./defaultProviders";
 import { dependentReplacements } from "./dependents";
 import { type StepEvent } from "./events";
-import { DefaultProviders } from "./defaultProviders";
 import { newState, type Goal, type Registered } from "./goal";
 import { Imports, isToImport } from "./imports";
 import { PendingOperations } from "./pending";
 import { ProviderChanges } from "./providerChanges";
 import { StepFailed, type Steps, subjectOf } from "./steps";
-import { type ValueMap } from "../wire";
 
 /** Turns the program's registrations into steps. */
 export class Registrar {

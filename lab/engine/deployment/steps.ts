@@ -1,14 +1,14 @@
 import { crashPoint } from "../crashPoint";
+import { type Provider, type Subject } from "../host/provider";
+import { newProviderId, ownInputs } from "../host/registry";
+import { ProviderError, type PartialFailure } from "../host/rpcError";
 import { type Diff } from "../plan/decision";
 import { isProviderType } from "../plan/urn";
 import { type Operation, type OperationType, type ResourceState } from "../state/resource";
+import { type ValueMap } from "../wire";
 import { markOutputs } from "../wire/secrecy";
-import { ProviderError, type PartialFailure } from "../host/rpcError";
-import { newProviderId, ownInputs } from "../host/registry";
-import { type Provider, type Subject } from "../host/provider";
 import { isBuiltIn, providerOf, type Context } from "./context";
 import { type Op, type StepEvent } from "./events";
-import { type ValueMap } from "../wire";
 
 /** A step failed and its error was reported. What exists of the resource is in the state. */
 export class StepFailed extends Error {}

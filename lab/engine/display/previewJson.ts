@@ -1,9 +1,9 @@
 import { type StepEvent } from "../deployment/events";
 import { writeResource } from "../state/checkpoint";
 import { type ResourceState } from "../state/resource";
+import { blindMap } from "../wire/compare";
 import { type RunRecord } from "./record";
 import { isChange } from "./words";
-import { blindMap } from "../wire/compare";
 
 /** The text of `pulumi preview --json`: the CLI's PreviewDigest (pkg/display/json.go), with secrets masked. */
 export function previewDigest(

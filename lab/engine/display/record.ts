@@ -1,9 +1,9 @@
 import { type Diagnostic, type Events, type StepEvent } from "../deployment/events";
 import { isDefaultProvider } from "../plan/urn";
 import { type ResourceState } from "../state/resource";
+import { type ValueMap } from "../wire";
 import { type Masker } from "./mask";
 import { countOf, type Counts } from "./summary";
-import { type ValueMap } from "../wire";
 
 /** Shows a run while it goes on. All texts are masked already. */
 export interface Renderer {

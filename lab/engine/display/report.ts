@@ -1,9 +1,9 @@
 import { type Diagnostic } from "../deployment/events";
+import { equalValues, type ValueMap } from "../wire";
 import { type RunRecord } from "./record";
 import { durationLine, summaryLines } from "./summary";
 import { diffLines, valueLines } from "./valueDiff";
 import { resourceLabel } from "./words";
-import { equalValues, type ValueMap } from "../wire";
 
 /** What follows the steps: diagnostics by resource, outputs, counts, duration. */
 export function reportLines(

@@ -3,8 +3,8 @@ import * as readline from "node:readline";
 import { credentials, Metadata } from "@grpc/grpc-js";
 import { ResourceProviderClient } from "@pulumi/pulumi/proto/provider_grpc_pb";
 import { Empty } from "google-protobuf/google/protobuf/empty_pb";
-import { EngineError } from "../errors";
 import { findExecutable } from "../../../components/shared/pulumiFiles/executables";
+import { EngineError } from "../errors";
 
 /** Message limit of client and server in bytes; the SDK uses the same. */
 export const GRPC_OPTIONS = {

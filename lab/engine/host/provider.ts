@@ -8,11 +8,11 @@ import * as proto from "@pulumi/pulumi/proto/provider_pb";
 import { type Empty } from "google-protobuf/google/protobuf/empty_pb";
 import { EngineError } from "../errors";
 import { compareInputs, type Diff } from "../plan/decision";
+import { fromStruct, hasUnknown, toStruct, unwrapSecrets, type ValueMap } from "../wire";
 import { remarkSecrets } from "../wire/secrecy";
 import { checkRequest, nameResource, readDiff } from "./messages";
 import { type Plugin } from "./plugin";
 import { ProviderError, readRpcError } from "./rpcError";
-import { fromStruct, hasUnknown, toStruct, unwrapSecrets, type ValueMap } from "../wire";
 
 type Call<Request, Response> = (
   request: Request,

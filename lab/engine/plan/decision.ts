@@ -1,7 +1,7 @@
 import { type ResourceState } from "../state/resource";
+import { type ValueMap } from "../wire";
 import { changedKeys, diffInputs, type DetailedDiff, type DiffKind } from "./objectDiff";
 import { contains, parsePath } from "./propertyPath";
-import { type ValueMap } from "../wire";
 
 /** What a provider, or a comparison of the inputs, reports about a change. */
 export interface Diff {

@@ -1,6 +1,6 @@
 import { EngineError } from "../errors";
-import { parsePath, resetPath } from "./propertyPath";
 import { type ValueMap } from "../wire";
+import { parsePath, resetPath } from "./propertyPath";
 
 export interface Ignored {
   inputs: ValueMap;

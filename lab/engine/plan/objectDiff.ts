@@ -1,6 +1,6 @@
-import { formatPath, type PropertyPath } from "./propertyPath";
 import { isMap, isSecret, signatureOf, type Value, type ValueMap } from "../wire";
 import { contentOf, equalContent } from "../wire/compare";
+import { formatPath, type PropertyPath } from "./propertyPath";
 
 /** How one property changes, as `preview --json` names it. */
 export type DiffKind =

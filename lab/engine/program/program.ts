@@ -2,10 +2,10 @@ import { spawn, type ChildProcess } from "node:child_process";
 import { createRequire } from "node:module";
 import * as path from "node:path";
 import * as readline from "node:readline";
+import { type ProgramConfig } from "../../../components/shared/pulumiFiles/openConfig";
 import { EngineError, messageOf } from "../errors";
 import { delay, killGroup } from "../host/plugin";
 import { type Project } from "../project/project";
-import { type ProgramConfig } from "../../../components/shared/pulumiFiles/openConfig";
 
 export interface ProgramOptions {
   project: Project;

@@ -1,7 +1,7 @@
+import { createHash } from "node:crypto";
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
-import { createHash } from "node:crypto";
 import { isRecord } from "../../../components/shared/pulumiFiles/projectFile";
 import { EngineError } from "../errors";
 import { parseJson, type StackId, type Store, writeAtomically } from "../state/store";

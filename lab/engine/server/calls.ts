@@ -5,9 +5,9 @@ import {
   type ServerUnaryCall,
   type ServiceError,
 } from "@grpc/grpc-js";
-import { EngineError, messageOf } from "../errors";
 import { Stopped } from "../deployment/outcome";
 import { StepFailed } from "../deployment/steps";
+import { EngineError, messageOf } from "../errors";
 
 /**
  * Serves a call with an async function. A stopping run answers UNAVAILABLE, on which the SDK exits quietly. Invalid

@@ -1,9 +1,9 @@
 import { type UntypedServiceImplementation } from "@grpc/grpc-js";
 import * as proto from "@pulumi/pulumi/proto/engine_pb";
 import { Empty } from "google-protobuf/google/protobuf/empty_pb";
-import { EngineError } from "../errors";
 import { type Severity } from "../deployment/events";
 import { type Run } from "../deployment/run";
+import { EngineError } from "../errors";
 import { satisfies } from "../plan/versionRange";
 import { refuse, unary } from "./calls";
 

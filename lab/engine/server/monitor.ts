@@ -2,13 +2,13 @@ import { type UntypedServiceImplementation } from "@grpc/grpc-js";
 import { CheckFailure, InvokeResponse } from "@pulumi/pulumi/proto/provider_pb";
 import * as proto from "@pulumi/pulumi/proto/resource_pb";
 import { Empty } from "google-protobuf/google/protobuf/empty_pb";
-import { EngineError, Unsupported } from "../errors";
 import { readGoal, type Registered } from "../deployment/goal";
 import { invoke } from "../deployment/invoke";
-import { readStackReference } from "../deployment/stackReference";
 import { type Run } from "../deployment/run";
-import { refuse, unary } from "./calls";
+import { readStackReference } from "../deployment/stackReference";
+import { EngineError, Unsupported } from "../errors";
 import { fromStruct, toStruct } from "../wire";
+import { refuse, unary } from "./calls";
 
 /** Supported features. The SDK refuses to use any other that it asks for. */
 const FEATURES = new Set(["secrets", "resourceHooks"]);

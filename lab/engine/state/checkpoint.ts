@@ -1,6 +1,6 @@
 import { EngineError, Unsupported } from "../errors";
-import { HOOK_TYPES, type Operation, type ResourceState } from "./resource";
 import { type Value, type ValueMap } from "../wire";
+import { HOOK_TYPES, type Operation, type ResourceState } from "./resource";
 
 /** A stack's state between runs. */
 export interface Deployment {

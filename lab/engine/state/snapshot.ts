@@ -1,3 +1,4 @@
+import { equalValues, type ValueMap } from "../wire";
 import { type Deployment } from "./checkpoint";
 import {
   dependenciesOf,
@@ -7,7 +8,6 @@ import {
   type OperationType,
   type ResourceState,
 } from "./resource";
-import { equalValues, type ValueMap } from "../wire";
 
 /**
  * The state during a run: the old resources, those that this run has handled, and the pending provider calls. It

@@ -1,5 +1,5 @@
-import { run, type RunResult } from "../../fleet/run";
 import { LabError } from "../../fleet/labError";
+import { run, type RunResult } from "../../fleet/run";
 import { insideHost, type LabHandle } from "../boot";
 import { type Machine } from "../machine";
 

@@ -1,5 +1,5 @@
-import { enterHost } from "../../fleet/enter";
 import { makeHostGroups } from "../../fleet/cgroups";
+import { enterHost } from "../../fleet/enter";
 import { LabError } from "../../fleet/labError";
 import { runChecked } from "../../fleet/run";
 import { leaderOf } from "../boot";

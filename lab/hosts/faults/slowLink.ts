@@ -1,6 +1,6 @@
 import { join } from "node:path";
-import { enterLab } from "../../fleet/enter";
 import { projectRoot } from "../../../components/shared/projectRoot";
+import { enterLab } from "../../fleet/enter";
 import { runChecked } from "../../fleet/run";
 import { type LabHandle, linkOf } from "../boot";
 import { bridgeOf, type Machine } from "../machine";

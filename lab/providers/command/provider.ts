@@ -1,4 +1,5 @@
 import { type ProviderSpec } from "../kit";
+import { killAll } from "./children";
 import { commandResource } from "./commandResource";
 import { copyToRemote } from "./copyResource";
 import {
@@ -11,7 +12,6 @@ import {
 import { localRun } from "./localInvoke";
 import { runLocal } from "./localRun";
 import { runRemote } from "./remoteRun";
-import { killAll } from "./children";
 
 /** The command package, as @pulumi/command 1.2.1 documents it. */
 export const command: ProviderSpec = {

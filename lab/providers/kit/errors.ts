@@ -2,8 +2,8 @@ import { Metadata, status, type ServiceError } from "@grpc/grpc-js";
 import { ErrorResourceInitFailed } from "@pulumi/pulumi/proto/provider_pb";
 import { Status } from "@pulumi/pulumi/proto/status_pb";
 import { Any } from "google-protobuf/google/protobuf/any_pb";
-import { type CheckFailure } from "./types";
 import { toStruct, type ValueMap } from "../../engine/wire";
+import { type CheckFailure } from "./types";
 
 /**
  * An error with its own gRPC code. Any other error is UNKNOWN, as with the official providers. For the engine UNKNOWN,

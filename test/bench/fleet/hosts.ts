@@ -3,9 +3,9 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse, parseDocument, stringify } from "yaml";
+import { projectRoot } from "../../../components/shared/projectRoot";
 import { Lab } from "../../../lab/fleet/lab";
 import { stackConfig } from "../../../lab/fleet/program";
-import { projectRoot } from "../../../components/shared/projectRoot";
 
 export interface BenchLab {
   readonly lab: Lab;

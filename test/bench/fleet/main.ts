@@ -23,8 +23,8 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { format } from "prettier";
-import { silent } from "../../../lab/fleet/progress";
 import { projectRoot } from "../../../components/shared/projectRoot";
+import { silent } from "../../../lab/fleet/progress";
 import { ensurePulumi } from "../../../lab/fleet/pulumiCli";
 import { useRealisticDaemon, useRepository } from "./commits";
 import {

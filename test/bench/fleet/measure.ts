@@ -5,9 +5,9 @@ import { existsSync, readFileSync } from "node:fs";
 import { cpus } from "node:os";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
+import { projectRoot } from "../../../components/shared/projectRoot";
 import { groupName, parseHierarchies } from "../../../lab/fleet/cgroups";
 import { type Lab } from "../../../lab/fleet/lab";
-import { projectRoot } from "../../../components/shared/projectRoot";
 import { until } from "../../../lab/fleet/until";
 import { sampleRoundTrips } from "./distance";
 

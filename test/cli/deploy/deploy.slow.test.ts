@@ -8,12 +8,12 @@ import { parse } from "yaml";
 import { canAsk, confirm } from "../../../cli/confirm";
 import { deploy, type DeployOptions } from "../../../cli/deploy/run";
 import { launchProgram } from "../../../cli/runProgram";
-import { type RunRecap } from "../../../components/fleet/report/commits";
-import { recapVariable } from "../../../components/fleet/report/recapFile";
 import { NOTES_FOLDER } from "../../../components/features/repair/notes";
 import { repairStateIn } from "../../../components/features/repair/state";
-import { expectGolden } from "../../components/host/golden";
+import { type RunRecap } from "../../../components/fleet/report/commits";
+import { recapVariable } from "../../../components/fleet/report/recapFile";
 import { TRAINING } from "../../../lab/simulation/host";
+import { expectGolden } from "../../components/host/golden";
 import { SimulatedStack, withoutWaiting } from "../../simulation/stack";
 import { Repository } from "./repository";
 

@@ -8,8 +8,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { withTarget } from "../../../cli/deploy/repository";
 import { type UsageError } from "../../../cli/usageError";
-import { Repository } from "./repository";
 import { lacksCommit } from "../../../components/shared/gitClone";
+import { Repository } from "./repository";
 
 const folder = mkdtempSync(join(tmpdir(), "deploy-source-"));
 const repository = new Repository(join(folder, "r"));

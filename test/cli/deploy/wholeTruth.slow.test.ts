@@ -11,11 +11,11 @@ import { deploy } from "../../../cli/deploy/run";
 import { launchProgram } from "../../../cli/runProgram";
 import { commitOf } from "../../../components/host/restart";
 import { type ActivatePresent } from "../../../components/host/spec";
+import { type Effect, effectsSince, shows, snapshot } from "../../components/fleet/plan/effects";
 import { recapOf, screensOf } from "../../components/fleet/plan/screens";
 import { isSoak } from "../../e2e/soak";
 import { Dice } from "../../prediction";
 import { SimulatedStack, withoutWaiting } from "../../simulation/stack";
-import { type Effect, effectsSince, shows, snapshot } from "../../components/fleet/plan/effects";
 import { Repository } from "./repository";
 
 jest.mock("../../../cli/runProgram", () => ({ launchProgram: jest.fn() }));

@@ -1,3 +1,4 @@
+import { agentDir, packAgent } from "../../../components/host/agent";
 import {
   compareActivate,
   comparePrepare,
@@ -22,11 +23,10 @@ import {
   type RenderOptions,
 } from "../../../components/host/render";
 import { parseVerdict, type Verdict } from "../../../components/host/verdict";
-import { agentDir, packAgent } from "../../../components/host/agent";
+import { itUnless } from "../../skip";
 import { Box } from "./box";
 import { planOf } from "./plans";
 import { parseFacts } from "./strictFacts";
-import { itUnless } from "../../skip";
 
 // The tests end on their own; this limit only allows for a busy machine.
 jest.setTimeout(900_000);

@@ -1,7 +1,6 @@
 /** The agent in a box, driven as a run drives it. */
 
 import { basename } from "node:path";
-import { type DeployHostPlan } from "../../../hosts/plan/types";
 import { agentDir } from "../../../components/host/agent";
 import { comparePrepare, type Drift, factsRequest } from "../../../components/host/compare";
 import { type Facts } from "../../../components/host/facts";
@@ -19,10 +18,11 @@ import {
   renderPrepare,
 } from "../../../components/host/render";
 import { parseVerdict, type Verdict } from "../../../components/host/verdict";
+import { type DeployHostPlan } from "../../../hosts/plan/types";
+import { describeUnless } from "../../skip";
 import { Box } from "./box";
 import { planOf } from "./plans";
 import { parseFacts } from "./strictFacts";
-import { describeUnless } from "../../skip";
 
 const INVENTORY = "hosts:\n  c2: {}\n";
 

@@ -1,8 +1,8 @@
+import { tailnetPart } from "../../../components/features/tailnet/part";
 import { briefOf } from "../../../components/host/brief";
 import { sha256, shortened } from "../../../components/host/digest";
 import { renderAbsent, renderActivate, renderPrepare } from "../../../components/host/render";
 import { planOf } from "./plans";
-import { tailnetPart } from "../../../components/features/tailnet/part";
 
 const sources = (count: number) => Array.from({ length: count }, (_, one) => `192.0.2.${one}`);
 const firewallTo = (ipv4: readonly string[]) => ({

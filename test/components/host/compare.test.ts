@@ -1,5 +1,5 @@
-import * as compare from "../../../components/host/compare";
 import { packAgent } from "../../../components/host/agent";
+import * as compare from "../../../components/host/compare";
 import { canonicalJson } from "../../../components/host/digest";
 import { type Facts } from "../../../components/host/facts";
 import {

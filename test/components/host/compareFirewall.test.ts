@@ -4,8 +4,8 @@ import { type Facts } from "../../../components/host/facts";
 import { renderActivate, renderPrepare } from "../../../components/host/render";
 import { type FirewallSpec } from "../../../components/host/spec";
 import { factsInOrder } from "../../../lab/simulation/factsInOrder";
-import { planOf } from "./plans";
 import { textOf } from "./driftText";
+import { planOf } from "./plans";
 
 const options = { inventory: null, clusterToken: null };
 const activate = renderActivate(planOf(), options);

@@ -9,8 +9,8 @@ import {
   type Tool,
 } from "../../../components/host/spec";
 import { factsInOrder } from "../../../lab/simulation/factsInOrder";
-import { planOf } from "./plans";
 import { textOf } from "./driftText";
+import { planOf } from "./plans";
 
 const activate = renderActivate(planOf(), { inventory: null, clusterToken: null });
 

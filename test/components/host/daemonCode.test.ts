@@ -5,8 +5,8 @@ import { appendFileSync, mkdirSync, mkdtempSync, rmSync, symlinkSync } from "nod
 import { tmpdir, userInfo } from "node:os";
 import { dirname, join } from "node:path";
 import { daemonPaths } from "../../../components/fleet/settings/daemonPaths";
-import { listFiles } from "../../../components/shared/gitClone";
 import { daemonCodeOf } from "../../../components/host/facts/daemonCode";
+import { listFiles } from "../../../components/shared/gitClone";
 import { projectRoot } from "../../../components/shared/projectRoot";
 import { Repository } from "../../cli/deploy/repository";
 

@@ -2,10 +2,10 @@
 
 import { tailnetPart } from "../../../components/features/tailnet/part";
 import { tunnelPart } from "../../../components/features/tunnels/part";
-import { loadInventory } from "../../../hosts/inventory";
 import { renderActivate, renderPrepare } from "../../../components/host/render";
 import { startDigest } from "../../../components/host/restart";
 import { type Release } from "../../../components/host/spec";
+import { loadInventory } from "../../../hosts/inventory";
 import first from "./fixtures/firstVersion.json";
 
 const INVENTORY = `p2p_voters: [v1, v2, v3]

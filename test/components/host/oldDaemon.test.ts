@@ -1,10 +1,10 @@
 import { notesOf } from "../../../components/fleet/report/warnings";
 import { compareActivate } from "../../../components/host/compare";
 import { type Facts, type OldDaemon } from "../../../components/host/facts";
-import { type ActivatePresent } from "../../../components/host/spec";
-import { renderActivate, renderPrepare } from "../../../components/host/render";
-import { factsInOrder } from "../../../lab/simulation/factsInOrder";
 import { textsOf } from "../../../components/host/notes/note";
+import { renderActivate, renderPrepare } from "../../../components/host/render";
+import { type ActivatePresent } from "../../../components/host/spec";
+import { factsInOrder } from "../../../lab/simulation/factsInOrder";
 import { planOf } from "./plans";
 
 const options = { inventory: null, clusterToken: null };

@@ -2,6 +2,7 @@
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { secretEnvPart } from "../../../components/features/jobs/part";
 import { agentDir } from "../../../components/host/agent";
 import { compareActivate, comparePrepare, factsRequest } from "../../../components/host/compare";
 import { type Facts } from "../../../components/host/facts";
@@ -20,10 +21,9 @@ import {
 } from "../../../components/host/render";
 import { bringsNewCode, hasFailedBefore, undoesRollback } from "../../../components/host/restart";
 import { parseFacts, parseVerdict, type Verdict } from "../../../components/host/verdict";
-import { secretEnvPart } from "../../../components/features/jobs/part";
+import { describeUnless } from "../../skip";
 import { Box } from "./box";
 import { planOf } from "./plans";
-import { describeUnless } from "../../skip";
 
 // The tests end on their own; this limit only allows for a busy machine.
 jest.setTimeout(900_000);

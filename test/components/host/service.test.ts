@@ -4,8 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { LAUNCHD_LABEL, LAUNCHER, SERVICE } from "../../../components/host/names";
 import { renderService } from "../../../components/host/renderService";
-import { canRun } from "./tools";
 import { itUnless } from "../../skip";
+import { canRun } from "./tools";
 
 const KNOWN_DIFFERENCE = "Command /opt/ringrift-p2p/current/run is not executable";
 

@@ -6,10 +6,10 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { planJson } from "../../../cli/planJson";
-import { loadInventory } from "../../../hosts/inventory";
-import { type FleetPlan } from "../../../hosts/plan/types";
-import { type PlanOptions } from "../../../hosts/plan/planFleet";
 import { renderActivate, type RenderOptions } from "../../../components/host/render";
+import { loadInventory } from "../../../hosts/inventory";
+import { type PlanOptions } from "../../../hosts/plan/planFleet";
+import { type FleetPlan } from "../../../hosts/plan/types";
 import { expectGolden } from "./golden";
 
 const FILE = join(__dirname, "..", "..", "hosts", "fixtures", "example.yaml");

@@ -1,5 +1,5 @@
-import { type PrepareSpec } from "../../../components/host/spec";
 import { tailnetPart } from "../../../components/features/tailnet/part";
+import { type PrepareSpec } from "../../../components/host/spec";
 import { whyNoTool } from "../../../components/host/toolSource";
 import { planOf } from "./plans";
 

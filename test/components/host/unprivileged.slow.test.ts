@@ -1,7 +1,10 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { exporterProgram } from "../../../components/features/monitoring/exporter";
+import { exporterPart } from "../../../components/features/monitoring/part";
 import { agentDir } from "../../../components/host/agent";
 import { comparePrepare, factsRequest } from "../../../components/host/compare";
+import { sha256 } from "../../../components/host/digest";
 import { EMPTY_PART } from "../../../components/host/hostPart";
 import { VENV_PYTHON } from "../../../components/host/names";
 import {
@@ -13,15 +16,12 @@ import {
 } from "../../../components/host/remoteText";
 import { renderActivate, renderPrepare, type RenderOptions } from "../../../components/host/render";
 import { type HostPart } from "../../../components/host/spec";
-import { parseVerdict, type Verdict } from "../../../components/host/verdict";
 import { separateLogins, type SettingLogin } from "../../../components/host/urlCredentials";
-import { exporterProgram } from "../../../components/features/monitoring/exporter";
-import { exporterPart } from "../../../components/features/monitoring/part";
-import { sha256 } from "../../../components/host/digest";
+import { parseVerdict, type Verdict } from "../../../components/host/verdict";
+import { describeUnless } from "../../skip";
 import { Box } from "./box";
 import { planOf } from "./plans";
 import { parseFacts } from "./strictFacts";
-import { describeUnless } from "../../skip";
 
 // The tests end on their own; this limit only allows for a busy machine.
 jest.setTimeout(900_000);

@@ -1,7 +1,7 @@
 import { errorLines, sinceStart } from "../../../cli/status/sinceStart";
 import { notesOf } from "../../../components/fleet/report/warnings";
-import { parseFacts, parseVerdict } from "../../../components/host/verdict";
 import { renderActivate, renderPrepare } from "../../../components/host/render";
+import { parseFacts, parseVerdict } from "../../../components/host/verdict";
 import { factsInOrder } from "../../../lab/simulation/factsInOrder";
 import { planOf } from "./plans";
 

@@ -1,7 +1,7 @@
 import { parse } from "yaml";
+import { renderVoterFile } from "../../../components/host/voterFile";
 import { loadInventory } from "../../../hosts/inventory";
 import { type PlanOptions } from "../../../hosts/plan/planFleet";
-import { renderVoterFile } from "../../../components/host/voterFile";
 
 const INVENTORY = `p2p_voters: [v1, v2, "1e3"]
 hosts:

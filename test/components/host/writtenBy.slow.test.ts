@@ -1,8 +1,8 @@
 /** The agent's own record of its version, and its refusal of a newer format. */
 
-import { FORMAT, THIS_VERSION } from "../../../components/shared/version";
 import { phaseText, stageScript } from "../../../components/host/remoteText";
 import { parseVerdict } from "../../../components/host/verdict";
+import { FORMAT, THIS_VERSION } from "../../../components/shared/version";
 import { describeInBox } from "./boxAgent";
 
 const STATE = "/opt/ringrift-p2p/state/state.json";

@@ -2,11 +2,11 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
-import { Fleet } from "../../../components/program/component";
 import { readConfig } from "../../../components/fleet/resources/config";
 import { planInventory } from "../../../components/fleet/resources/inventory";
 import { textOf } from "../../../components/fleet/resources/secretText";
 import { type Arguments, argumentSource } from "../../../components/fleet/resources/source";
+import { Fleet } from "../../../components/program/component";
 import { quietly, startStrictMocks } from "../mocks";
 
 const HOST = { ssh_host: "192.0.2.1", ringrift_path: "/srv/r", p2p_enabled: true };

@@ -6,16 +6,16 @@ import { MockMonitor } from "@pulumi/pulumi/runtime/mocks";
 import { parse, stringify } from "yaml";
 import { startApis } from "../../../cli/lab/tour/apis";
 import { exampleInventory } from "../../../cli/lab/tour/project";
-import { type FleetOutputs } from "../../../components/fleet/run/outputs";
+import { PROGRAM_FLEET } from "../../../components/fleet/placement";
 import { FleetResource } from "../../../components/fleet/resources/fleetResource";
 import { stackSource } from "../../../components/fleet/resources/source";
+import { type FleetOutputs } from "../../../components/fleet/run/outputs";
 import { FEATURES } from "../../../components/program/features";
 import { SimulatedHosts } from "../../../lab/simulation/hosts";
 import { type Entry, hostKeyOf } from "../../../lab/simulation/inventory";
-import { isSecret, startStrictMocks } from "../mocks";
 import { shortType } from "../features/tunnels/resources/cloudflareMocks";
 import { type FakeCloudflare, showAccess } from "../features/tunnels/resources/fakeCloudflare";
-import { PROGRAM_FLEET } from "../../../components/fleet/placement";
+import { isSecret, startStrictMocks } from "../mocks";
 
 /** Stands for an input that is encrypted in the state. */
 export const SECRET = "[secret]";

@@ -3,8 +3,8 @@ import { createServer, type IncomingMessage, type ServerResponse } from "node:ht
 import { type AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
 import { promisify } from "node:util";
-import { projectRoot } from "../../../components/shared/projectRoot";
 import { type HttpRequest, retryAfter, sendRequest } from "../../../components/shared/http";
+import { projectRoot } from "../../../components/shared/projectRoot";
 
 type Answer = (response: ServerResponse) => void;
 

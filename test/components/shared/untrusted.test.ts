@@ -3,8 +3,8 @@ import { RemoteOutput } from "../../../cli/remote/hostOutput";
 import { safeJson } from "../../../cli/terminal";
 import { renderMarkdown } from "../../../components/fleet/report/markdown";
 import { type Recap } from "../../../components/fleet/report/report";
-import { DialFailure } from "../../../components/ssh/failure";
 import { clean, lines, text } from "../../../components/shared/untrusted";
+import { DialFailure } from "../../../components/ssh/failure";
 
 describe("a host's text on a terminal", () => {
   it.each([

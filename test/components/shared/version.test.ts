@@ -3,14 +3,16 @@ import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import * as pulumi from "@pulumi/pulumi";
 import { stateOf } from "../../../cli/orphans/stack";
+import { parseState } from "../../../cli/stack/state";
 import { FLEET_TYPE, packRecord, recordIn } from "../../../components/fleet/record";
 import { renderText } from "../../../components/fleet/report/text";
-import { Fleet } from "../../../components/program/component";
 import { readConfig } from "../../../components/fleet/resources/config";
 import { FleetResource } from "../../../components/fleet/resources/fleetResource";
 import { argumentSource } from "../../../components/fleet/resources/source";
 import { makeGoals } from "../../../components/fleet/run/goals";
 import { makeTask } from "../../../components/fleet/run/tasks";
+import { type Facts } from "../../../components/host/facts";
+import { Fleet } from "../../../components/program/component";
 import {
   FORMAT,
   THIS_VERSION,
@@ -18,14 +20,12 @@ import {
   whyDowngrade,
   whyTooNew,
 } from "../../../components/shared/version";
-import { type Facts } from "../../../components/host/facts";
 import { loadInventory } from "../../../hosts/inventory";
+import { factsInOrder } from "../../../lab/simulation/factsInOrder";
 import { inventoryOf } from "../../bench/syntheticInventory";
 import { fleet, root } from "../../cli/run";
-import { factsInOrder } from "../../../lab/simulation/factsInOrder";
 import { quietly, startStrictMocks } from "../mocks";
 import { NO_SETTINGS } from "../noSettings";
-import { parseState } from "../../../cli/stack/state";
 
 const NEWER = { version: "9.1.0", format: FORMAT + 1 };
 const ADVICE = `has format ${FORMAT + 1}, and p2p-fleet ${VERSION} knows formats up to ${FORMAT}: install p2p-fleet 9.1.0 or newer`;

@@ -3,10 +3,11 @@ import { connect, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { withConnectionPool } from "../../../components/ssh/connectionPool";
 import { probeFleet } from "../../../components/host/probe/probe";
+import { withConnectionPool } from "../../../components/ssh/connectionPool";
 import { type RunArgs, runOnHost } from "../../../components/ssh/runOnHost";
 import { type Connection } from "../../../hosts/plan/types";
+import { itUnless, NEEDS_LOOPBACK_RANGE } from "../../skip";
 import { FACTS, REQUEST } from "../host/probe/facts";
 import {
   answer,
@@ -17,7 +18,6 @@ import {
   startRaw,
   startServer,
 } from "./sshServer";
-import { itUnless, NEEDS_LOOPBACK_RANGE } from "../../skip";
 
 const it = itUnless(NEEDS_LOOPBACK_RANGE);
 

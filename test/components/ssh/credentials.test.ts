@@ -4,9 +4,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { readKeyFile } from "../../../components/ssh/keyFile";
 import { runOnHost } from "../../../components/ssh/runOnHost";
+import { itUnless, NEEDS_LOOPBACK_RANGE } from "../../skip";
 import { type RealAgent, startRealAgent } from "./realAgent";
 import { answer, connectionTo, type Keys, makeKeys, pinOf, startServer } from "./sshServer";
-import { itUnless, NEEDS_LOOPBACK_RANGE } from "../../skip";
 
 const it = itUnless(NEEDS_LOOPBACK_RANGE);
 

@@ -4,10 +4,11 @@ import { createServer, type Server } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { AgentProtocol, utils } from "ssh2";
-import { type Connection, type Jump } from "../../../hosts/plan/types";
 import { probeFleet } from "../../../components/host/probe/probe";
 import { runOnHost } from "../../../components/ssh/runOnHost";
 import { scanHostKeys } from "../../../components/ssh/scan";
+import { type Connection, type Jump } from "../../../hosts/plan/types";
+import { itUnless, NEEDS_LOOPBACK_RANGE } from "../../skip";
 import { FACTS, REQUEST } from "../host/probe/facts";
 import {
   answer,
@@ -18,7 +19,6 @@ import {
   startRaw,
   startServer,
 } from "./sshServer";
-import { itUnless, NEEDS_LOOPBACK_RANGE } from "../../skip";
 
 const it = itUnless(NEEDS_LOOPBACK_RANGE);
 

@@ -9,8 +9,8 @@ import {
   connect,
 } from "node:net";
 import { type AuthContext, Server, type ServerChannel, utils } from "ssh2";
-import { makeKeyPair } from "../../../lab/fleet/keys";
 import { type Connection } from "../../../hosts/plan/types";
+import { makeKeyPair } from "../../../lab/fleet/keys";
 
 export interface Keys {
   readonly private: string;

@@ -3,7 +3,6 @@ import { ErrorResourceInitFailed } from "@pulumi/pulumi/proto/provider_pb";
 import { Status } from "@pulumi/pulumi/proto/status_pb";
 import { Any } from "google-protobuf/google/protobuf/any_pb";
 import { Struct } from "google-protobuf/google/protobuf/struct_pb";
-
 import { type Properties } from "./values";
 
 /** The object was created or changed but did not become ready: its id, and the reasons. */

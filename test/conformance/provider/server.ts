@@ -1,11 +1,10 @@
+import * as fs from "node:fs";
 import * as grpc from "@grpc/grpc-js";
-import * as provider from "@pulumi/pulumi/proto/provider_pb";
-import { ResourceProviderService } from "@pulumi/pulumi/proto/provider_grpc_pb";
 import { PluginInfo } from "@pulumi/pulumi/proto/plugin_pb";
+import { ResourceProviderService } from "@pulumi/pulumi/proto/provider_grpc_pb";
+import * as provider from "@pulumi/pulumi/proto/provider_pb";
 import { Empty } from "google-protobuf/google/protobuf/empty_pb";
 import { Struct } from "google-protobuf/google/protobuf/struct_pb";
-import * as fs from "node:fs";
-
 import { Calls } from "./calls";
 import { Cloud } from "./cloud";
 import { asServiceError } from "./failure";

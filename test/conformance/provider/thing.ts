@@ -1,5 +1,4 @@
 import * as crypto from "node:crypto";
-
 import { plain, type Properties, secret, unknownMark } from "./values";
 
 /** Inputs of `conf:index:Thing`. They control all of its behaviour, so that each program shows what it tests. */

@@ -1,7 +1,7 @@
+import { until } from "../../../lab/fleet/until";
 import { describeUnless } from "../../skip";
 import { whyNoCloudflared } from "./closedNetwork";
 import { ACCOUNT, BUILD_MS, Loopback } from "./loopback";
-import { until } from "../../../lab/fleet/until";
 
 let lab: Loopback;
 const ACCESS = `${ACCOUNT}/access`;

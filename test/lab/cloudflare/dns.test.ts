@@ -10,8 +10,8 @@ import {
   streamEncode,
 } from "dns-packet";
 import { Account } from "../../../lab/cloudflare/account/account";
-import { LAB_ZONE_ID } from "../../../lab/cloudflare/names";
 import { answerQuery } from "../../../lab/cloudflare/dns/answer";
+import { LAB_ZONE_ID } from "../../../lab/cloudflare/names";
 import { Loopback } from "./loopback";
 
 const EDGE = "192.0.2.1";

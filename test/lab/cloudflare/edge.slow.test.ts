@@ -1,8 +1,8 @@
 import { createHash, randomBytes } from "node:crypto";
 import { once } from "node:events";
+import { readFileSync } from "node:fs";
 import { type Socket } from "node:net";
 import { connect as tlsConnect } from "node:tls";
-import { readFileSync } from "node:fs";
 import { certificateFiles } from "../../../lab/cloudflare/certificates";
 import { until } from "../../../lab/fleet/until";
 import { describeUnless } from "../../skip";

@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { type CloudflareLab } from "../../../lab/fleet/cloudflare";
 import { Lab } from "../../../lab/fleet/lab";
 import { until } from "../../../lab/fleet/until";
-import { pinned, tracesOf, unpin } from "../hosts/traces";
 import { onLab } from "../../onLab";
+import { pinned, tracesOf, unpin } from "../hosts/traces";
 
 // The first run fills the cache: packages, base root, wheels.
 jest.setTimeout(900_000);

@@ -1,6 +1,5 @@
 import * as net from "node:net";
 import { gunzipSync, gzipSync } from "node:zlib";
-
 import { eventually } from "../../eventually";
 import {
   accepts,

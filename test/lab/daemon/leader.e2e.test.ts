@@ -3,11 +3,11 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { inventoryCopy } from "../../../hosts/inventoryCopy";
 import { renderPrepare } from "../../../components/host/render";
 import { renderVoterFile } from "../../../components/host/voterFile";
-import { eventually } from "../../eventually";
+import { inventoryCopy } from "../../../hosts/inventoryCopy";
 import { planOf } from "../../components/host/plans";
+import { eventually } from "../../eventually";
 import { LEADS, type Node, node, program } from "./nodes";
 import {
   checkout,

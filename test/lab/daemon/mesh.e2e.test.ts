@@ -1,7 +1,6 @@
 import { spawnSync } from "node:child_process";
-
-import { type Recorder, recordEntry, recordHttp, recordHttps, recordSocks } from "./fakeServers";
 import { eventually } from "../../eventually";
+import { type Recorder, recordEntry, recordHttp, recordHttps, recordSocks } from "./fakeServers";
 import {
   checkout,
   cleanUp,

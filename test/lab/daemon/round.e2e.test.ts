@@ -6,11 +6,11 @@ import * as fs from "node:fs";
 import { join } from "node:path";
 import { stringify } from "yaml";
 import { eventually } from "../../eventually";
+import { describeUnless } from "../../skip";
 import { deployLeader, LEADER } from "./deployedLeader";
 import { fakeSsh, type Node, node, withGpu } from "./nodes";
 import { checkout, cleanUp, getJson, prepareStandIns, type StandIn } from "./standIn";
 import { ensureCommand } from "./venv";
-import { describeUnless } from "../../skip";
 
 prepareStandIns();
 afterEach(cleanUp);

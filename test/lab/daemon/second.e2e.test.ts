@@ -1,6 +1,5 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
-
 import { renderActivate } from "../../../components/host/render";
 import { planOf } from "../../components/host/plans";
 import {

@@ -1,9 +1,8 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
-
-import { recordHttp } from "./fakeServers";
 import { eventually } from "../../eventually";
+import { recordHttp } from "./fakeServers";
 import { accepts, cleanUp, freePort, temporaryFolder } from "./standIn";
 import { ensurePython } from "./venv";
 

@@ -3,7 +3,6 @@ import * as fs from "node:fs";
 import * as net from "node:net";
 import * as os from "node:os";
 import * as path from "node:path";
-
 import { eventually } from "../../eventually";
 import { ensurePython } from "./venv";
 

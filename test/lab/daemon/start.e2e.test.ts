@@ -1,6 +1,6 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
-
+import { itUnless } from "../../skip";
 import {
   accepts,
   checkout,
@@ -13,7 +13,6 @@ import {
   prepareStandIns,
 } from "./standIn";
 import { ensureCommand, pythonWithout, REQUIRED } from "./venv";
-import { itUnless } from "../../skip";
 
 prepareStandIns();
 const hasLsof = ensureCommand("lsof");

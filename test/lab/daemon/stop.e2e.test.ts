@@ -1,6 +1,5 @@
 import { spawn } from "node:child_process";
 import * as path from "node:path";
-
 import { eventually } from "../../eventually";
 import {
   cleanUp,

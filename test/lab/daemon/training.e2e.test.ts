@@ -5,10 +5,10 @@ import * as fs from "node:fs";
 import { join } from "node:path";
 import { stringify } from "yaml";
 import { eventually } from "../../eventually";
+import { describeUnless } from "../../skip";
 import { fakeSsh, LEADS, type Node, node, withGpu } from "./nodes";
 import { checkout, cleanUp, getJson, prepareStandIns, start } from "./standIn";
 import { ensureCommand } from "./venv";
-import { describeUnless } from "../../skip";
 
 prepareStandIns();
 afterEach(cleanUp);

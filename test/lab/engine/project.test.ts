@@ -1,9 +1,9 @@
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
-import { Cipher } from "../../../lab/engine/crypto/passphrase";
 import { openConfig } from "../../../components/shared/pulumiFiles/openConfig";
 import { configText, normalizeKey } from "../../../components/shared/pulumiFiles/projectFile";
+import { Cipher } from "../../../lab/engine/crypto/passphrase";
 import { loadProject, readProject, splitArguments } from "../../../lab/engine/project/project";
 import {
   editStackFile,

@@ -9,8 +9,8 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { linkProgram } from "../../../lab/fleet/program";
 import { projectRoot } from "../../../components/shared/projectRoot";
+import { linkProgram } from "../../../lab/fleet/program";
 
 describe("the program's folder in a lab", () => {
   let lab: string;

@@ -3,15 +3,15 @@ import { randomBytes } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
+import { projectRoot } from "../../../components/shared/projectRoot";
 import { downLabs } from "../../../lab/fleet/down";
 import { Lab } from "../../../lab/fleet/lab";
 import { LabDirectory } from "../../../lab/fleet/labDirectory";
 import { cleanOrphans } from "../../../lab/fleet/makeLab";
 import { silent } from "../../../lab/fleet/progress";
-import { projectRoot } from "../../../components/shared/projectRoot";
 import { until } from "../../../lab/fleet/until";
-import { pinned, tracesOf, unpin } from "./traces";
 import { onLab } from "../../onLab";
+import { pinned, tracesOf, unpin } from "./traces";
 
 // The first run fills the cache: packages, base root, wheels.
 jest.setTimeout(900_000);

@@ -3,8 +3,8 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Lab } from "../../../lab/fleet/lab";
 import { until } from "../../../lab/fleet/until";
-import { pinned, tracesOf, unpin } from "./traces";
 import { onLab } from "../../onLab";
+import { pinned, tracesOf, unpin } from "./traces";
 
 // Not covered: systems with only control groups v2, and systemd as the machine's own PID 1 (lab/README.md describes how
 // they were tested), because this depends on the test machine.

@@ -1,11 +1,11 @@
 import { groupName, parseHierarchies } from "../../../lab/fleet/cgroups";
 import { enterHost, enterLab } from "../../../lab/fleet/enter";
 import { withLabValues } from "../../../lab/fleet/inventoryCopy";
+import { externalRoutes } from "../../../lab/fleet/isolation";
 import { whyNoLab } from "../../../lab/fleet/machineCheck";
 import { isInLabNet } from "../../../lab/fleet/network";
 import { parseIdentity, parseStartTime } from "../../../lab/fleet/processes";
 import { stackConfig } from "../../../lab/fleet/program";
-import { externalRoutes } from "../../../lab/fleet/isolation";
 import { parseServices } from "../../../lab/fleet/services";
 import { renderKnownHosts, renderSshConfig } from "../../../lab/fleet/sshConfig";
 import { requireFault } from "../../../lab/hosts/faults";

@@ -5,12 +5,12 @@ import { type AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text as textOf } from "node:stream/consumers";
-import { fillMonitoringCache, monitoringArchive } from "../../../lab/fleet/monitoringCache";
-import { silent } from "../../../lab/fleet/progress";
-import { until } from "../../../lab/fleet/until";
 import { renderAlertmanager } from "../../../components/features/monitoring/alertmanager";
 import { renderMessages } from "../../../components/features/monitoring/messages";
 import { renderRules } from "../../../components/features/monitoring/rules";
+import { fillMonitoringCache, monitoringArchive } from "../../../lab/fleet/monitoringCache";
+import { silent } from "../../../lab/fleet/progress";
+import { until } from "../../../lab/fleet/until";
 import { PAIR } from "../../components/features/monitoring/pair";
 import { onLab } from "../../onLab";
 

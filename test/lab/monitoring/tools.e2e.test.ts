@@ -2,8 +2,6 @@ import { spawnSync } from "node:child_process";
 import { cpSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { fillMonitoringCache } from "../../../lab/fleet/monitoringCache";
-import { silent } from "../../../lab/fleet/progress";
 import {
   type AlertmanagerOptions,
   renderAlertmanager,
@@ -14,10 +12,12 @@ import {
 } from "../../../components/features/monitoring/prometheus";
 import { renderRules } from "../../../components/features/monitoring/rules";
 import { type FleetPlan } from "../../../hosts/plan/types";
+import { fillMonitoringCache } from "../../../lab/fleet/monitoringCache";
+import { silent } from "../../../lab/fleet/progress";
+import { PAIR } from "../../components/features/monitoring/pair";
 import { daemonRuleTests } from "../../components/fleet/report/daemonCases";
 import { limitRuleTests } from "../../components/fleet/work/cases";
 import { problemRuleTests } from "../../components/fleet/work/problemCases";
-import { PAIR } from "../../components/features/monitoring/pair";
 import { planOf } from "../../components/host/plans";
 import { onLab } from "../../onLab";
 

@@ -2,8 +2,8 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { projectRoot } from "../../../components/shared/projectRoot";
 import { sha256 } from "../../../components/host/digest";
+import { projectRoot } from "../../../components/shared/projectRoot";
 
 const checkout = mkdtempSync(join(tmpdir(), "observe-"));
 afterAll(() => rmSync(checkout, { recursive: true }));

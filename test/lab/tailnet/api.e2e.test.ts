@@ -1,10 +1,10 @@
 import { checkTailscale } from "../../../cli/doctor/apis";
 import { unwrap, type ValueMap } from "../../../lab/engine/wire";
+import { onLab } from "../../onLab";
 import { failure, type ProviderUnderTest } from "../providers/client";
 import { FakeEngine } from "../providers/fakeEngine";
 import { acl, dns, key, start } from "../providers/tailscale/provider";
 import { API_KEY, TailnetLoopback } from "./loopback";
-import { onLab } from "../../onLab";
 
 // The provider and the lab's API were both written from the published API specification; this checks that they agree.
 

@@ -1,11 +1,11 @@
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { NEEDED, presentGo } from "../../../lab/fleet/goToolchain";
 import { projectRoot } from "../../../components/shared/projectRoot";
+import { NEEDED, presentGo } from "../../../lab/fleet/goToolchain";
 import { run, type RunResult } from "../../../lab/fleet/run";
-import { compilerFlags } from "../goFlags";
 import { describeUnless } from "../../skip";
+import { compilerFlags } from "../goFlags";
 
 const go = presentGo();
 const title = "programs of the lab in Go";

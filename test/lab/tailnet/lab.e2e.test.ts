@@ -5,8 +5,8 @@ import { machineFacts, whyNoLab } from "../../../lab/fleet/machineCheck";
 import { MIRROR } from "../../../lab/fleet/network";
 import { TAILNET_URL, tailnetSettings } from "../../../lab/fleet/tailnet";
 import { until } from "../../../lab/fleet/until";
-import { pinned, tracesOf, unpin } from "../hosts/traces";
 import { describeUnless } from "../../skip";
+import { pinned, tracesOf, unpin } from "../hosts/traces";
 
 // lab/README.md lists what is not covered: the control server is the lab's own, and only the nodes are real.
 

@@ -1,10 +1,10 @@
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
+import { renderStartScript } from "../../../components/features/rentals/startScript";
 import { silent } from "../../../lab/fleet/progress";
 import { fillTailnetCache, labTailscaleVersion } from "../../../lab/fleet/tailnetCache";
 import { until } from "../../../lab/fleet/until";
-import { renderStartScript } from "../../../components/features/rentals/startScript";
 import { Box } from "../../components/host/box";
 import { describeUnless } from "../../skip";
 

@@ -4,12 +4,12 @@
  * values, `CASES` sets the groups of lies per situation, and `FIELD` is a pattern for the fields to try.
  */
 
-import { Fleet, LIAR, type Outcome } from "./fleet";
 import { type Facts } from "../../../components/host/facts";
 import { randomNumbers } from "../../conformance/random";
 import { isSoak } from "../../e2e/soak";
 import { simulateDate } from "../walk/search";
 import { isException } from "./exceptions";
+import { Fleet, LIAR, type Outcome } from "./fleet";
 import { fieldOf, type Lie, Lies, noteReads, withLie } from "./lies";
 import { type Situation, SITUATIONS } from "./situations";
 

@@ -1,7 +1,7 @@
 /** The lab's Cloudflare account and API. A simulated machine is connected while it is on and has a valid token. */
 
-import { Account } from "../../../lab/cloudflare/account/account";
 import { type Application, domainsOf } from "../../../lab/cloudflare/account/access";
+import { Account } from "../../../lab/cloudflare/account/account";
 import { type Tunnel, tunnelToken } from "../../../lab/cloudflare/account/tunnels";
 import { apiServer } from "../../../lab/cloudflare/api/server";
 import { Connectors } from "../../../lab/cloudflare/edge/connectors";

@@ -1,7 +1,7 @@
 /** Retires a host while a part of an API fails. */
 
-import { NODES } from "../../../components/host/forwarderNames";
 import { ACCESS_TOKEN } from "../../../components/features/tunnels/part";
+import { NODES } from "../../../components/host/forwarderNames";
 import { withoutWaiting } from "../stack";
 import { type Command, runCommand } from "./commands";
 import { setUp } from "./events";

@@ -1,9 +1,9 @@
 /** Models and training data move between nodes by rsync, through the path forwarders. */
 
-import { carriesTransfers, transfersNotice } from "../../../fleet/settings/transfersMode";
-import { sshProgram, transfersPart } from "./part";
-import { sha256 } from "../../../host/digest";
 import { type Feature, type FeatureRun } from "../../../fleet/run/hooks";
+import { carriesTransfers, transfersNotice } from "../../../fleet/settings/transfersMode";
+import { sha256 } from "../../../host/digest";
+import { sshProgram, transfersPart } from "./part";
 
 const SHORT_NOTICE = "models will not reach the leader: see docs/operate/transfers.md";
 

@@ -1,7 +1,7 @@
 /** Tells of credentials that a person has to renew. Pure. */
 
-import { type Notice, notice } from "../../../fleet/report/notice";
 import { condition } from "../../../fleet/conditions/catalogue";
+import { type Notice, notice } from "../../../fleet/report/notice";
 
 const SECRET_EXPIRES = condition({
   code: "secret-expires",

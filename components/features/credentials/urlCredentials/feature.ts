@@ -2,8 +2,8 @@
 
 import { hasLogin } from "../../../../hosts/logins";
 import { type FleetPlan } from "../../../../hosts/plan/types";
-import { type Feature } from "../../../fleet/run/hooks";
 import { textOf } from "../../../fleet/resources/secretText";
+import { type Feature } from "../../../fleet/run/hooks";
 import { joinParts } from "../../../host/hostPart";
 import { guestPart, recordPart } from "./part";
 

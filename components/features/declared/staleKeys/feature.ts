@@ -2,15 +2,15 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { shellWord } from "../../../../hosts/shellWord";
-import { hostList } from "../../../shared/hostList";
 import { type Notice } from "../../../fleet/report/notice";
 import { limitFor } from "../../../fleet/report/retry";
+import { isPlanned } from "../../../fleet/rollout/forecast";
 import { type Feature, type RunEnd } from "../../../fleet/run/hooks";
 import { restarts, type Task, type TaskResult } from "../../../fleet/run/task";
-import { isPlanned } from "../../../fleet/rollout/forecast";
 import { canonicalJson, shortDigest } from "../../../host/digest";
 import { SERVICE_RESTART } from "../../../host/restart";
 import { valuesReadAtStart } from "../../../ringrift/startKeys";
+import { hostList } from "../../../shared/hostList";
 import { describeKeys } from "./text";
 
 const SHOWN_HOSTS = 6;

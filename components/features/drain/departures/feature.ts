@@ -3,9 +3,9 @@
 import { isGone } from "../../../../hosts/plan/action";
 import { type FleetPlan } from "../../../../hosts/plan/types";
 import { uninstallAddress } from "../../../fleet/membership/uninstalled";
-import { hostList } from "../../../shared/hostList";
 import { type Notice } from "../../../fleet/report/notice";
 import { type Feature, type RunEnd, type RunStart } from "../../../fleet/run/hooks";
+import { hostList } from "../../../shared/hostList";
 
 /** RingRift's leader parses its copy of the inventory several times a minute, and answers no request meanwhile. */
 const MANY_GONE = 100;

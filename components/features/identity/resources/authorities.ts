@@ -1,15 +1,15 @@
 /** Decides a run's mode of `p2p:identity`, and derives its root certificates from `p2p:identitySecret`. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { ConfigError } from "../../../fleet/resources/config";
-import { type RunStart } from "../../../fleet/run/hooks";
-import { textOf } from "../../../fleet/resources/secretText";
 import { wasDeployed } from "../../../fleet/membership/dropped";
+import { warn } from "../../../fleet/plan/resources/previewLog";
+import { ConfigError } from "../../../fleet/resources/config";
+import { textOf } from "../../../fleet/resources/secretText";
+import { type RunStart } from "../../../fleet/run/hooks";
+import { type ActiveMode } from "../../../fleet/state/identity";
 import { type Authority, authorityOf } from "../certificates";
 import { linesOfFleet, whyUnusableSecret } from "../keys";
-import { type ActiveMode } from "../../../fleet/state/identity";
 import { decideMode } from "../mode";
-import { warn } from "../../../fleet/plan/resources/previewLog";
 
 export interface Authorities {
   readonly mode: ActiveMode;

@@ -3,23 +3,23 @@
 import * as pulumi from "@pulumi/pulumi";
 import { isGone } from "../../../../hosts/plan/action";
 import { type DeployHostPlan } from "../../../../hosts/plan/types";
-import { type Notice, notice } from "../../../fleet/report/notice";
-import { type FeatureRun, type RunEnd, type RunStart } from "../../../fleet/run/hooks";
-import { ConfigError } from "../../../fleet/resources/config";
-import { type Task } from "../../../fleet/run/task";
-import { canonicalJson, sha256 } from "../../../host/digest";
-import { assignLeader } from "../../../fleet/state/leader";
+import { condition } from "../../../fleet/conditions/catalogue";
 import { wasDeployed } from "../../../fleet/membership/dropped";
 import { type NodeList } from "../../../fleet/nodes/list";
+import { type Notice, notice } from "../../../fleet/report/notice";
+import { ConfigError } from "../../../fleet/resources/config";
+import { engineCommand } from "../../../fleet/resources/stackRun";
+import { type FeatureRun, type RunEnd, type RunStart } from "../../../fleet/run/hooks";
+import { type Task } from "../../../fleet/run/task";
+import { type ActiveMode, type IdentityState } from "../../../fleet/state/identity";
+import { assignLeader } from "../../../fleet/state/leader";
+import { canonicalJson, sha256 } from "../../../host/digest";
 import { certificatePlaceholder, type Issued, nodeCertificate } from "../certificates";
 import { cutOffNodes, describeCutOff, hasOldForwarders, splitWarning } from "../cutOff";
 import { type SeenForwarders, withIdentities } from "../members";
-import { type ActiveMode, type IdentityState } from "../../../fleet/state/identity";
 import { listNotices, type ListReach } from "../notices";
 import { type HostIdentity } from "../part";
-import { engineCommand } from "../../../fleet/resources/stackRun";
 import { decideSerial } from "../serial";
-import { condition } from "../../../fleet/conditions/catalogue";
 import { type Authorities } from "./authorities";
 
 const CERTIFICATE_MISSING = condition({

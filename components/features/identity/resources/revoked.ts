@@ -1,9 +1,9 @@
 import { isGone } from "../../../../hosts/plan/action";
-import { type FeatureRun, type RunEnd, type RunStart } from "../../../fleet/run/hooks";
-import { openAuthorities } from "./authorities";
-import { type Revocation, revocationOf } from "../../../fleet/membership/revoked";
-import { isUnattended } from "../../../fleet/unattended";
 import { isChangeHeld } from "../../../fleet/membership/feature";
+import { type Revocation, revocationOf } from "../../../fleet/membership/revoked";
+import { type FeatureRun, type RunEnd, type RunStart } from "../../../fleet/run/hooks";
+import { isUnattended } from "../../../fleet/unattended";
+import { openAuthorities } from "./authorities";
 
 /**
  * Returns a function that tells whether a host loses its device, tunnel and name in this run, without contact with it.

@@ -2,11 +2,11 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { shellWord } from "../../../../hosts/shellWord";
+import { condition } from "../../../fleet/conditions/catalogue";
 import { type Notice, notice } from "../../../fleet/report/notice";
 import { type Feature, type FeatureRun } from "../../../fleet/run/hooks";
 import { type HostPart } from "../../../host/spec";
 import { LOOP_NAME } from "../../../ringrift/loop";
-import { condition } from "../../../fleet/conditions/catalogue";
 import { type SecondLoop, secondLoop, suppliesLoop } from "./secondLoop";
 
 const SECOND_LOOP = condition({

@@ -1,10 +1,10 @@
 /** Decides whether the loop of `p2p:ringrift` may start in a fleet that has a loop of the team's own. Pure. */
 
-import { hostList } from "../../../shared/hostList";
 import { type PresetValue } from "../../../fleet/settings/preset";
 import { type Facts } from "../../../host/facts";
 import { endingCommands, loopNames } from "../../../host/notes/loop";
 import { LOOP_NAME } from "../../../ringrift/loop";
+import { hostList } from "../../../shared/hostList";
 
 const SHOWN_HOSTS = 5;
 

@@ -1,13 +1,13 @@
 /** A run is yellow while a GPU or its torch is not usable. The host is still deployed. */
 
-import { hostList } from "../../../shared/hostList";
-import { type Feature } from "../../../fleet/run/hooks";
-import { gpuNotes, GPU_REMEDY } from "../../../host/facts/gpu";
 import { condition } from "../../../fleet/conditions/catalogue";
 import { notice } from "../../../fleet/report/notice";
+import { type Feature } from "../../../fleet/run/hooks";
 import { type Task, type TaskResult } from "../../../fleet/run/task";
 import { CANNOT_TRAIN } from "../../../fleet/work/conditions";
+import { gpuNotes, GPU_REMEDY } from "../../../host/facts/gpu";
 import { whyNoTraining } from "../../../host/notes/jobs";
+import { hostList } from "../../../shared/hostList";
 
 const GPU_FAILS = condition({
   code: "gpu-fails",

@@ -1,9 +1,9 @@
 /** The daemon and its jobs get `p2p:limits`, and the recap names the hosts that cannot enforce them. */
 
-import { hostList } from "../../../shared/hostList";
 import { type Feature, type FeatureRun } from "../../../fleet/run/hooks";
 import { EMPTY_PART } from "../../../host/hostPart";
 import { unenforced, unitLines } from "../../../host/unitLimits";
+import { hostList } from "../../../shared/hostList";
 
 export const limitsFeature: Feature = ({ config, plan }): Promise<FeatureRun> => {
   const { limits, state } = config;

@@ -1,9 +1,9 @@
 /** Makes probes and `prepare` use `p2p:proxy`. The proxy's login is sent to the host, but stays out of the state. */
 
 import { ConfigError } from "../../../fleet/resources/config";
+import { textOf } from "../../../fleet/resources/secretText";
 import { type FleetConfig } from "../../../fleet/run/fleetConfig";
 import { type Feature } from "../../../fleet/run/hooks";
-import { textOf } from "../../../fleet/resources/secretText";
 import { type Task } from "../../../fleet/run/task";
 import { fleetAddresses, proxyOf, type ProxyRequest, readProxyLogins } from "../../../host/proxy";
 

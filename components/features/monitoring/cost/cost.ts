@@ -5,9 +5,9 @@ import { type FleetPlan } from "../../../../hosts/plan/types";
 import { DEFAULT_CURRENCY } from "../../../../hosts/price";
 import { findProvider } from "../../../../hosts/providers";
 import { isGoneWord } from "../../../../hosts/status";
-import { groupBy } from "../../../shared/groupBy";
 import { type NodeState } from "../../../fleet/report/state";
 import { type WorkStatus } from "../../../fleet/work/types";
+import { groupBy } from "../../../shared/groupBy";
 
 export interface Price {
   readonly perHour: number;

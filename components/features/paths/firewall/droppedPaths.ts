@@ -3,8 +3,8 @@
 import { hostnameOf, pathsTo } from "../../../../hosts/plan/addresses";
 import { canDial, isDropped, type Network, reaches } from "../../../../hosts/plan/reach";
 import { type DeployHostPlan } from "../../../../hosts/plan/types";
-import { hostList } from "../../../shared/hostList";
 import { type RelaySettings } from "../../../fleet/settings/features/relay";
+import { hostList } from "../../../shared/hostList";
 
 const SHOWN_HOSTS = 4;
 

@@ -6,11 +6,11 @@ import { wasDeployed } from "../../../fleet/membership/dropped";
 import { isChangeHeld, membershipFeature } from "../../../fleet/membership/feature";
 import { networkStateOf } from "../../../fleet/network/resources";
 import { warn } from "../../../fleet/plan/resources/previewLog";
-import { groupBy } from "../../../shared/groupBy";
-import { hostList } from "../../../shared/hostList";
 import { type Notice } from "../../../fleet/report/notice";
 import { type Feature, type RunEnd } from "../../../fleet/run/hooks";
 import { brokerOf } from "../../../fleet/settings/features/relay";
+import { groupBy } from "../../../shared/groupBy";
+import { hostList } from "../../../shared/hostList";
 import { identityOf, identityFeature } from "../../identity/feature";
 import { droppedPathsWarning } from "./droppedPaths";
 

@@ -4,11 +4,11 @@
  */
 
 import { type RunStart } from "../../../fleet/run/hooks";
+import { type GuestsOutput } from "../../../fleet/state/guests";
 import { sha256 } from "../../../host/digest";
 import { type Authority, type Issued, nodeCertificate } from "../../identity/certificates";
 import { openAuthorities } from "../../identity/resources/authorities";
 import { keptIssuers, retiredNumbers } from "../guestList";
-import { type GuestsOutput } from "../../../fleet/state/guests";
 import { guestIssuer, joinCertificate } from "../joinCertificates";
 import { joinClients } from "../joinClient";
 import { joinSecretOf } from "../startKey";

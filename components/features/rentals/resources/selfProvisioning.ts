@@ -3,20 +3,20 @@
 import * as pulumi from "@pulumi/pulumi";
 import { type DeployHostPlan } from "../../../../hosts/plan/types";
 import { ConfigError } from "../../../fleet/resources/config";
-import { type RunStart } from "../../../fleet/run/hooks";
 import { type GoalOptions } from "../../../fleet/run/goals";
+import { type RunStart } from "../../../fleet/run/hooks";
 import { planOptionsOf } from "../../../fleet/settings/planOptions";
 import { sha256 } from "../../../host/digest";
+import { FLEET_SECRET } from "../../../host/forwarderNames";
 import { EMPTY_PART, staged } from "../../../host/hostPart";
 import { BASE } from "../../../host/names";
 import { type HostPart } from "../../../host/spec";
-import { FLEET_SECRET } from "../../../host/forwarderNames";
 import { ACCESS_TOKEN } from "../../tunnels/part";
+import { guestBundle, sharedSecretBundle } from "../bundles";
 import { JOIN_POLICY, joinSecretsPart, renderJoinPolicy } from "../joinPart";
 import { planPlaceholder } from "../placeholder";
 import { keyForBoth, startKey } from "../startKey";
 import { START_PROVIDERS } from "../startScript";
-import { guestBundle, sharedSecretBundle } from "../bundles";
 import { type Joining } from "./guests";
 
 export interface SelfProvisioning {

@@ -3,10 +3,10 @@
 import type * as pulumi from "@pulumi/pulumi";
 import { pathInFleet, resourcesOf } from "../../../fleet/placement";
 import { nameInUrn } from "../../../fleet/record";
-import { type Scope } from "../../../fleet/run/fleetConfig";
 import { childrenOf } from "../../../fleet/resources/sdk";
 import { resolveInput } from "../../../fleet/resources/source";
 import { stackState } from "../../../fleet/resources/stackRun";
+import { type Scope } from "../../../fleet/run/fleetConfig";
 
 /** Matches the routine deletions, which do not count: used or replaced auth keys, and entries that only leave the state. */
 const ROUTINE = /:TailnetKey::|::([^/]*\/)?forgotten /;

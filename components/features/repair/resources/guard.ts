@@ -1,5 +1,8 @@
 /** Decides which hosts a pass of `fleet repair` leaves alone. Pure. */
 
+import { condition } from "../../../fleet/conditions/catalogue";
+import { hold, type Waiting } from "../../../fleet/conditions/hold";
+import { holdTask } from "../../../fleet/conditions/holdTask";
 import { isFlagged } from "../../../fleet/leader/handover";
 import { type VoterFacts } from "../../../fleet/membership/voterFacts";
 import { isAlive } from "../../../fleet/quorum";
@@ -9,12 +12,9 @@ import { type Facts } from "../../../host/facts";
 import { isLeaving } from "../../../host/join";
 import { NODE_CONF } from "../../../host/names";
 import { bringsNewCode, commitOf, hasFailedBefore, undoesRollback } from "../../../host/restart";
+import { withoutRepeats } from "../prepared";
 import { wasRolledBack } from "../refusal";
 import { type RepairState } from "../state";
-import { condition } from "../../../fleet/conditions/catalogue";
-import { holdTask } from "../../../fleet/conditions/holdTask";
-import { hold, type Waiting } from "../../../fleet/conditions/hold";
-import { withoutRepeats } from "../prepared";
 
 const REPAIRS_SPENT = condition({
   code: "repairs-spent",

@@ -3,10 +3,11 @@
 import { existsSync, readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
-import { type RunStart } from "../../../fleet/run/hooks";
 import { isConfigSecret } from "../../../fleet/resources/sdk";
 import { textOf } from "../../../fleet/resources/secretText";
 import { stackSource } from "../../../fleet/resources/source";
+import { type RunStart } from "../../../fleet/run/hooks";
+import { settingValue } from "../../../fleet/settings/fleetSettings";
 import { stackFileOf } from "../../../fleet/settings/outsideConfig";
 import { SECRETS } from "../../../fleet/settings/secrets";
 import { packAgent } from "../../../host/agent";
@@ -21,7 +22,6 @@ import {
   textIfReadable,
 } from "../programDigest";
 import { type Inputs } from "../state";
-import { settingValue } from "../../../fleet/settings/fleetSettings";
 
 /**
  * @param withOtherSecrets includes the secrets of the project that are not settings of the fleet

@@ -3,10 +3,10 @@
  * how often each host was repaired, and the hosts from which the wanted release is withheld because it has failed. Pure.
  */
 
+import { blameFor } from "../../../fleet/rollout/failures";
 import { failureOf } from "../../../fleet/run/commandResult";
 import { type RunEnd } from "../../../fleet/run/hooks";
 import { isActivated, type Task } from "../../../fleet/run/task";
-import { blameFor } from "../../../fleet/rollout/failures";
 import { changedInputs, isSinceLastUp } from "../refusal";
 import { type Confirmation, type Inputs, type RepairState, type TimesByHost } from "../state";
 import { countFor, lacksRelease, withinDay } from "./guard";

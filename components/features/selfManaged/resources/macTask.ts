@@ -1,16 +1,16 @@
 /** Makes a Mac's task run through its installer. The rollout treats it like any other task. */
 
 import { type DeployHostPlan } from "../../../../hosts/plan/types";
+import { condition } from "../../../fleet/conditions/catalogue";
+import { hold } from "../../../fleet/conditions/hold";
+import { holdTask } from "../../../fleet/conditions/holdTask";
 import { type RunStart } from "../../../fleet/run/hooks";
 import { type Task } from "../../../fleet/run/task";
 import { phaseResultOf, type PhaseRunner } from "../../../host/connector";
 import { allowsDowngrade } from "../../../shared/version";
-import { runInstaller } from "../installer";
-import { condition } from "../../../fleet/conditions/catalogue";
-import { holdTask } from "../../../fleet/conditions/holdTask";
-import { hold } from "../../../fleet/conditions/hold";
-import { contextOf } from "./folderContext";
 import { renderFolder } from "../folder";
+import { runInstaller } from "../installer";
+import { contextOf } from "./folderContext";
 
 const MAC_NOT_ASKED = condition({
   code: "mac-not-asked",

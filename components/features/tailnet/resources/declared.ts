@@ -3,13 +3,13 @@
  */
 
 import { isGone } from "../../../../hosts/plan/action";
+import { type Feature, type RunStart } from "../../../fleet/run/hooks";
 import { flatten } from "../../declared/properties";
 import { type DeclaredObject, type DeclaredObjects, type Sources } from "../../declared/types";
-import { type Feature, type RunStart } from "../../../fleet/run/hooks";
 import { canonical, readPolicy } from "../hujson";
 import { joinSpec, tailnetPart } from "../part";
-import { wantedKeys } from "./keys";
 import { deviceTagsOf, wantedFleetPolicy, type PolicyContext } from "../run/policy";
+import { wantedKeys } from "./keys";
 
 export const declaredTailnet: Feature = ({ config: { tailnet, mirror, fleetId } }) =>
   Promise.resolve(

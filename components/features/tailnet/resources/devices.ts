@@ -2,12 +2,12 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import pLimit from "p-limit";
-import { isInOtherFleet } from "../../../fleet/membership/tasks";
 import { type Revocation } from "../../../fleet/membership/revoked";
+import { isInOtherFleet } from "../../../fleet/membership/tasks";
 import { announce, warn } from "../../../fleet/plan/resources/previewLog";
 import { type Notice } from "../../../fleet/report/notice";
-import { type RunEnd, type RunStart } from "../../../fleet/run/hooks";
 import { noteOwnWork } from "../../../fleet/resources/stackRun";
+import { type RunEnd, type RunStart } from "../../../fleet/run/hooks";
 import { isActivated, type Task, type TaskResult } from "../../../fleet/run/task";
 import { readSettings } from "../../../fleet/settings/fleetSettings";
 import { type DeviceRecord } from "../../../fleet/state/tailnet";
@@ -24,8 +24,8 @@ import {
 import { type TailnetEvidence, idOf, withJoin } from "../ownership/evidence";
 import { type KnownDevice, knownDevices } from "../ownership/knownDevices";
 import { mayDelete } from "../ownership/owner";
-import { apiResultOf, type TailnetSurvey } from "../survey";
 import { evidenceOf } from "../run/evidence";
+import { apiResultOf, type TailnetSurvey } from "../survey";
 import { tailnetApi } from "./settings";
 
 export interface SettledDevices {

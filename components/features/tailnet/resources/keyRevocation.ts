@@ -9,8 +9,8 @@ import { type KnownKey } from "../../../fleet/state/tailnet";
 import { isUnattended } from "../../../fleet/unattended";
 import { type TailnetApi } from "../api";
 import { keyName } from "../classKeys";
-import { apiResultOf } from "../survey";
 import { type PolicyContext } from "../run/policy";
+import { apiResultOf } from "../survey";
 
 const NOT_REVOKED = condition({
   code: "key-not-revoked",

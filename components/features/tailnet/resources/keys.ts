@@ -4,14 +4,14 @@
  */
 
 import * as pulumi from "@pulumi/pulumi";
-import { keyName, keysOf, type WantedKey } from "../classKeys";
-import { type TailnetState } from "../../../fleet/state/tailnet";
-import { type TailnetSurvey } from "../survey";
-import { valueOf } from "../../../fleet/resources/engineRecord";
-import { type JoinKey, type Tailnet, type TailnetKey } from "./tailnet";
-import { type PolicyContext } from "../run/policy";
 import { tagOf } from "../../../../hosts/plan/fleetId";
 import { type FleetPlan } from "../../../../hosts/plan/types";
+import { valueOf } from "../../../fleet/resources/engineRecord";
+import { type TailnetState } from "../../../fleet/state/tailnet";
+import { keyName, keysOf, type WantedKey } from "../classKeys";
+import { type PolicyContext } from "../run/policy";
+import { type TailnetSurvey } from "../survey";
+import { type JoinKey, type Tailnet, type TailnetKey } from "./tailnet";
 
 export class TailnetKeys {
   private readonly joinKeys = new Map<string, TailnetKey>();

@@ -14,11 +14,11 @@ import { mergePolicy } from "../mergePolicy";
 import { examineEntries, hasRecordOfEntries, needsHosts } from "../ownership/entries";
 import { fleetMarks, markedEntries } from "../ownership/evidence";
 import { ownerOf } from "../ownership/owner";
-import { type TailnetSurvey } from "../survey";
-import { deployedHosts } from "../tags";
 import { evidenceOf } from "../run/evidence";
 import { type TailnetContext, wantedFleetPolicy } from "../run/policy";
 import { TeamDevices } from "../run/teamDevices";
+import { type TailnetSurvey } from "../survey";
+import { deployedHosts } from "../tags";
 
 /**
  * Finds out which stack owns the policy entries with this fleet's ID. Call it before any resource is registered.

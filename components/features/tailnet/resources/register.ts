@@ -8,8 +8,8 @@ import { type Task } from "../../../fleet/run/task";
 import { type WantedKey } from "../classKeys";
 import { type DnsPlan, keptDnsNote, planDns } from "../dns";
 import { isJoining, waitingFor } from "../run/joins";
-import { tagsToGive, TailnetKeys } from "./keys";
 import { policyArgs, type TailnetContext } from "../run/policy";
+import { tagsToGive, TailnetKeys } from "./keys";
 import { type JoinKey, Tailnet } from "./tailnet";
 import { type TailnetSnapshot, tailnetWarnings } from "./warnings";
 

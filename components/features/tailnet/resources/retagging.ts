@@ -16,13 +16,13 @@ import { fleetsIn } from "../otherFleets";
 import { sharesAny } from "../ownership/owner";
 import { expectedPolicy, stamped } from "../plannedKeys";
 import { selectorsOf } from "../revocation";
-import { apiResultOf, type TailnetSurvey } from "../survey";
 import {
   type PolicyContext,
   policyDecision,
   type TailnetContext,
   wantedFleetPolicy,
 } from "../run/policy";
+import { apiResultOf, type TailnetSurvey } from "../survey";
 
 /** Lists the tags that the new policy no longer admits, and the hosts that depend on them until their next login. */
 interface OldTags {

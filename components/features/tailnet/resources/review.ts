@@ -1,5 +1,6 @@
 /** Reviews a run's changes to the tailnet before any is made, and puts their losses into the plan. */
 
+import { type FleetId, voterTag } from "../../../../hosts/plan/fleetId";
 import { condition } from "../../../fleet/conditions/catalogue";
 import { announce, announceList, planOutside } from "../../../fleet/plan/resources/previewLog";
 import { type Notice, notice } from "../../../fleet/report/notice";
@@ -18,13 +19,12 @@ import { markedFleetPolicy, mergePolicy } from "../mergePolicy";
 import { SSH_PORT } from "../policy";
 import { policyChanges } from "../policyChanges";
 import { withRevocations } from "../revocation";
-import { type TailnetSurvey } from "../survey";
 import { sshConnections, type TailnetTopology } from "../run/connections";
 import { guardChange, type GuardedChange, TAILNET_CUT_OFF } from "../run/guard";
 import { isJoining } from "../run/joins";
 import { wantedFleetPolicy, type PolicyContext, validated } from "../run/policy";
 import { type TeamDevices } from "../run/teamDevices";
-import { type FleetId, voterTag } from "../../../../hosts/plan/fleetId";
+import { type TailnetSurvey } from "../survey";
 
 const POLICY_HELD = condition({
   code: "tailnet-policy-held",

@@ -6,10 +6,15 @@
 import { isDeepStrictEqual } from "node:util";
 import * as pulumi from "@pulumi/pulumi";
 import { type DeployHostPlan } from "../../../../hosts/plan/types";
+import { type Notice } from "../../../fleet/report/notice";
+import { type RunEnd, type RunStart } from "../../../fleet/run/hooks";
+import { type Task } from "../../../fleet/run/task";
+import { NO_TAILNET_STATE, type TailnetState } from "../../../fleet/state/tailnet";
+import { type Facts } from "../../../host/facts";
+import { type JoinSpec } from "../../../host/join";
 import { type Machine } from "../../../host/machine";
 import { type HostPart } from "../../../host/spec";
-import { type JoinSpec } from "../../../host/join";
-import { joinSpec, tailnetPart } from "../part";
+import { renewalNotices } from "../../credentials/renewals/notice";
 import { type TailnetApi } from "../api";
 import {
   type CheckedKey,
@@ -20,25 +25,19 @@ import {
 } from "../classKeys";
 import { type PolicyDecision } from "../decidePolicy";
 import { fleetsIn } from "../otherFleets";
+import { joinSpec, tailnetPart } from "../part";
 import { whyNoKey } from "../plannedKeys";
-import { NO_TAILNET_STATE, type TailnetState } from "../../../fleet/state/tailnet";
-import { type TailnetSurvey, surveyTailnet } from "../survey";
-import { type Task } from "../../../fleet/run/task";
-import { type Registered, registerTailnet } from "./register";
 import { isJoining, waitingFor } from "../run/joins";
-import { wantedKeys } from "./keys";
-import { policyDecision, type TailnetContext } from "../run/policy";
-import { announceUnread } from "./warnings";
-import { checkMissingCredentials, tailnetApi } from "./settings";
-import { renewalNotices } from "../../credentials/renewals/notice";
-import { KeyRevocation } from "./keyRevocation";
 import { nodeKeyNotices } from "../run/nodeKeys";
 import { unreadNotices } from "../run/notices";
-import { uninstallNotices } from "./uninstall";
-import { type Notice } from "../../../fleet/report/notice";
-import { type RunEnd, type RunStart } from "../../../fleet/run/hooks";
-import { type Facts } from "../../../host/facts";
+import { policyDecision, type TailnetContext } from "../run/policy";
+import { TeamDevices } from "../run/teamDevices";
+import { type TailnetSurvey, surveyTailnet } from "../survey";
 import { deployedHosts } from "../tags";
+import { KeyRevocation } from "./keyRevocation";
+import { wantedKeys } from "./keys";
+import { guardEntries, withOwnSettings } from "./otherStacks";
+import { type Registered, registerTailnet } from "./register";
 import {
   beginRetagging,
   decideWithOldTags,
@@ -47,8 +46,9 @@ import {
   type Retagging,
 } from "./retagging";
 import { reviewChanges } from "./review";
-import { TeamDevices } from "../run/teamDevices";
-import { guardEntries, withOwnSettings } from "./otherStacks";
+import { checkMissingCredentials, tailnetApi } from "./settings";
+import { uninstallNotices } from "./uninstall";
+import { announceUnread } from "./warnings";
 
 /** Outputs besides those of the hosts. */
 export interface TailnetOutputs {

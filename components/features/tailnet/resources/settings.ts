@@ -1,12 +1,12 @@
 /** Creates the client for the Tailscale API, and handles a stack whose credentials have been removed. */
 
 import * as pulumi from "@pulumi/pulumi";
+import { resourcesOf } from "../../../fleet/placement";
+import { providerSettings } from "../../../fleet/resources/scope";
+import { stackState } from "../../../fleet/resources/stackRun";
+import { type FleetConfig } from "../../../fleet/run/fleetConfig";
 import { TailnetApi } from "../api";
 import { apiAccess, TAILSCALE_SETTINGS } from "../credentials";
-import { type FleetConfig } from "../../../fleet/run/fleetConfig";
-import { providerSettings } from "../../../fleet/resources/scope";
-import { resourcesOf } from "../../../fleet/placement";
-import { stackState } from "../../../fleet/resources/stackRun";
 import { describeApiResources } from "../plannedKeys";
 import { type TailnetContext } from "../run/policy";
 import { TAILNET_TYPE } from "./tailnet";

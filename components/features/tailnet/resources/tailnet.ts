@@ -2,10 +2,10 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import type * as tailscale from "@pulumi/tailscale";
+import { type FleetId, inFleet } from "../../../../hosts/plan/fleetId";
 import { keyName, type WantedKey } from "../classKeys";
 import { type DnsPlan } from "../dns";
 import { keyDescription, stamped } from "../plannedKeys";
-import { type FleetId, inFleet } from "../../../../hosts/plan/fleetId";
 import { type PolicyToApply } from "../run/policy";
 
 /**

@@ -8,9 +8,9 @@ import { markFor } from "../edit";
 import { type OwnedPolicy } from "../mergePolicy";
 import { fleetsIn } from "../otherFleets";
 import { expectedPolicy } from "../plannedKeys";
+import { type TeamDevices } from "../run/teamDevices";
 import { type TailnetSurvey } from "../survey";
 import { wayBackAdvice } from "../wayBack";
-import { type TeamDevices } from "../run/teamDevices";
 import { catchInvalidPolicy } from "./warnings";
 
 const NO_CREDENTIALS =

@@ -3,27 +3,27 @@
  */
 
 import { type DeployHostPlan } from "../../../../hosts/plan/types";
+import { leaveOut } from "../../../fleet/plan/resources/previewLog";
+import { type Task } from "../../../fleet/run/task";
 import { type Facts } from "../../../host/facts";
-import { networkingOf } from "../networking";
-import { type TailnetApi } from "../api";
-import { type CheckedKey, goneWarnings, pricingWarnings } from "../classKeys";
 import { TailnetPolicy } from "../access/policy";
 import { type Peer } from "../access/selectors";
-import { SSH_PORT } from "../policy";
+import { type TailnetApi } from "../api";
+import { type CheckedKey, goneWarnings, pricingWarnings } from "../classKeys";
 import { LIVE, type PolicyDecision } from "../decidePolicy";
 import { dnsDifferences, type DnsPlan } from "../dns";
 import { bypassingRules, exposures, wideRuleAdvice } from "../exposure";
 import { PolicyTextError } from "../hujson";
-import { clientWarnings, ownerWarnings, expectedPolicy } from "../plannedKeys";
-import { sharedDeviceWarnings } from "../sharedDevices";
+import { networkingOf } from "../networking";
 import { otherTailnetWarnings } from "../otherTailnets";
-import { type TailnetSurvey } from "../survey";
-import { deployedHosts } from "../tags";
-import { type Task } from "../../../fleet/run/task";
+import { clientWarnings, ownerWarnings, expectedPolicy } from "../plannedKeys";
+import { SSH_PORT } from "../policy";
 import { isJoining } from "../run/joins";
 import { outsideOf, type TailnetContext } from "../run/policy";
 import { type TeamDevices } from "../run/teamDevices";
-import { leaveOut } from "../../../fleet/plan/resources/previewLog";
+import { sharedDeviceWarnings } from "../sharedDevices";
+import { type TailnetSurvey } from "../survey";
+import { deployedHosts } from "../tags";
 
 /** The tailnet's state before the run changes anything. */
 export interface TailnetSnapshot {

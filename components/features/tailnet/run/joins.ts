@@ -1,10 +1,10 @@
 /** Decides which hosts' joins need an auth key, and postpones those that cannot get one. Pure. */
 
-import { needsKey } from "../../../host/join";
-import { type Task } from "../../../fleet/run/task";
-import { TAILNET_LOGIN } from "../../../fleet/conditions/hostHolds";
-import { holdTask } from "../../../fleet/conditions/holdTask";
 import { hold } from "../../../fleet/conditions/hold";
+import { holdTask } from "../../../fleet/conditions/holdTask";
+import { TAILNET_LOGIN } from "../../../fleet/conditions/hostHolds";
+import { type Task } from "../../../fleet/run/task";
+import { needsKey } from "../../../host/join";
 
 export type JoiningTask = Task & { readonly join: NonNullable<Task["join"]> };
 

@@ -3,11 +3,11 @@
 import { isGone } from "../../../../hosts/plan/action";
 import { hasFolder } from "../../../../hosts/plan/selfManaged";
 import { type HostPlan } from "../../../../hosts/plan/types";
-import { hostList } from "../../../shared/hostList";
 import { type Notice } from "../../../fleet/report/notice";
 import { type RunEnd, type RunStart } from "../../../fleet/run/hooks";
 import { looksLikeTailnet } from "../../../host/join";
 import { isForeign } from "../../../host/machine";
+import { hostList } from "../../../shared/hostList";
 import { renewalNotices } from "../../credentials/renewals/notice";
 import { type Device } from "../api";
 import { expiringNodeKeys, nodeKeyExpiry } from "../expiry";

@@ -1,22 +1,22 @@
 /** Builds the recap's notices about hosts' devices, and about any tailscaled that the team runs itself. Pure. */
 
-import { shellWord } from "../../../../hosts/shellWord";
 import { deviceName } from "../../../../hosts/plan/deviceName";
+import { tagOf } from "../../../../hosts/plan/fleetId";
 import { type DeployHostPlan } from "../../../../hosts/plan/types";
 import { findProvider } from "../../../../hosts/providers";
+import { shellWord } from "../../../../hosts/shellWord";
 import { condition, type Condition } from "../../../fleet/conditions/catalogue";
-import { hostList } from "../../../shared/hostList";
 import { type Notice, notice } from "../../../fleet/report/notice";
 import { type RunEnd, type RunStart } from "../../../fleet/run/hooks";
 import { type Task } from "../../../fleet/run/task";
 import { isLockedOut, isNameOf, isOverTailnet } from "../../../host/join";
 import { isForeign, machineOf } from "../../../host/machine";
+import { hostList } from "../../../shared/hostList";
 import { lacksProxy } from "../networking";
+import { type TailnetSurvey } from "../survey";
 import { deployedHosts } from "../tags";
 import { isJoining } from "./joins";
-import { type TailnetSurvey } from "../survey";
 import { type TeamDevices } from "./teamDevices";
-import { tagOf } from "../../../../hosts/plan/fleetId";
 
 const SHOWN_HOSTS = 12;
 

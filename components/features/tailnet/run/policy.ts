@@ -3,21 +3,21 @@
 import { isUtf8 } from "node:buffer";
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
-import { type FleetConfig } from "../../../fleet/run/fleetConfig";
+import { tagOf, voterTag } from "../../../../hosts/plan/fleetId";
 import { type FleetPlan } from "../../../../hosts/plan/types";
+import { type FleetConfig } from "../../../fleet/run/fleetConfig";
+import { type PreviousRun } from "../../../fleet/run/previousRun";
 import { type TailnetSettings } from "../../../fleet/settings/features/tailnet";
+import { type TailnetState } from "../../../fleet/state/tailnet";
 import { type TailnetApi } from "../api";
 import { decidePolicy, type PolicyDecision } from "../decidePolicy";
+import { allPeers } from "../hostDevices";
 import { PolicyTextError } from "../hujson";
 import { type OwnedPolicy } from "../mergePolicy";
-import { type TailnetState } from "../../../fleet/state/tailnet";
-import { allPeers } from "../hostDevices";
 import { type AdmittedDevice, policyPart, SSH_PORT } from "../policy";
 import { apiResultOf, type TailnetSurvey } from "../survey";
 import { deployedHosts, fleetTags, recordedTags } from "../tags";
 import { type Outside } from "../wideRules";
-import { tagOf, voterTag } from "../../../../hosts/plan/fleetId";
-import { type PreviousRun } from "../../../fleet/run/previousRun";
 
 export type PolicyToApply =
   Extract<PolicyDecision, { kind: "write" }> | { kind: "keep"; text: string } | null;

@@ -4,29 +4,29 @@
  */
 
 import { isGone } from "../../../../hosts/plan/action";
+import { tagOf } from "../../../../hosts/plan/fleetId";
 import { type DeployHostPlan } from "../../../../hosts/plan/types";
 import { matchesLimit } from "../../../fleet/limit";
 import { wasDeployed } from "../../../fleet/membership/dropped";
-import { type RunStart } from "../../../fleet/run/hooks";
+import { CLAIM_HOSTS, isSet } from "../../../fleet/overrides";
 import { isDeferredAtOnce } from "../../../fleet/rollout/runningWork";
+import { type RunStart } from "../../../fleet/run/hooks";
 import { type TailnetSettings } from "../../../fleet/settings/features/tailnet";
 import { type TailnetState, type TeamDevice } from "../../../fleet/state/tailnet";
 import { type Facts } from "../../../host/facts";
 import { isOverTailnet, type JoinSpec } from "../../../host/join";
 import { isForeign, machineOf } from "../../../host/machine";
-import { findHostDevices, type HostDevices } from "../hostDevices";
-import { type AdmittedDevice } from "../policy";
-import { type TailnetSurvey } from "../survey";
-import { fleetTags, recordedTags } from "../tags";
-import { deviceTagsOf, type PolicyContext } from "./policy";
-import { tagOf } from "../../../../hosts/plan/fleetId";
 import { stringsIn } from "../access/selectors";
+import { type Device } from "../api";
+import { findHostDevices, type HostDevices } from "../hostDevices";
 import { type TailnetEvidence, fleetMarks, markedEntries } from "../ownership/evidence";
 import { type KnownDevice, knownDevices } from "../ownership/knownDevices";
 import { ownerOf, sharesAny } from "../ownership/owner";
+import { type AdmittedDevice } from "../policy";
+import { type TailnetSurvey } from "../survey";
+import { fleetTags, recordedTags } from "../tags";
 import { evidenceOf } from "./evidence";
-import { type Device } from "../api";
-import { CLAIM_HOSTS, isSet } from "../../../fleet/overrides";
+import { deviceTagsOf, type PolicyContext } from "./policy";
 
 export class TeamDevices {
   /** The devices of all nodes, the fleet's own too. */

@@ -2,9 +2,9 @@
 
 import * as cloudflare from "@pulumi/cloudflare";
 import * as pulumi from "@pulumi/pulumi";
+import { valueOf } from "../../../fleet/resources/engineRecord";
 import { type Groups } from "../../../fleet/state/tunnels";
 import { type Kind, type KnownObjects, type ResourceKey } from "../stateEntries";
-import { valueOf } from "../../../fleet/resources/engineRecord";
 import { importOnce } from "./imports";
 
 export interface TunnelAccessArgs {

@@ -4,11 +4,12 @@
  */
 
 import * as pulumi from "@pulumi/pulumi";
-import { type Facts } from "../../../host/facts";
-import { ACCESS_TOKEN } from "../part";
+import { TOP_LEVEL, type Scope } from "../../../fleet/run/fleetConfig";
 import { type AccessSettings } from "../../../fleet/settings/features/tunnels";
-import { groupNames, validTokens } from "../access";
 import { type Groups, type TunnelState } from "../../../fleet/state/tunnels";
+import { type Facts } from "../../../host/facts";
+import { hostList } from "../../../shared/hostList";
+import { groupNames, validTokens } from "../access";
 import {
   type AccessKind,
   type AccessObjects,
@@ -17,14 +18,13 @@ import {
   type FoundPolicy,
   type FoundServiceToken,
 } from "../api";
-import { CloudflareError } from "../http";
-import { reportProblem } from "./ownership";
 import { accessDrift, type AccessDrift } from "../drift";
+import { CloudflareError } from "../http";
+import { ACCESS_TOKEN } from "../part";
 import { type Kind, type KnownObjects } from "../stateEntries";
-import { hostList } from "../../../shared/hostList";
 import { type FoundAccess, namesOf, tokensOf } from "../survey";
 import { type Guards, accessResourceKey, type ServiceToken, TunnelAccess } from "./access";
-import { TOP_LEVEL, type Scope } from "../../../fleet/run/fleetConfig";
+import { reportProblem } from "./ownership";
 
 export interface GuardArgs {
   readonly accountId: string;

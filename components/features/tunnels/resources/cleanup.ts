@@ -2,9 +2,9 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { nodeKey, nodeOfKey } from "../../../fleet/state/tunnels";
+import { type KeyedTunnel, stillConnected, tunnelsOfNodes } from "../kept";
 import { deleteConnected, dropConnections } from "./connections";
 import { forget } from "./engineState";
-import { type KeyedTunnel, stillConnected, tunnelsOfNodes } from "../kept";
 import { type TunnelRegistry } from "./registry";
 
 /** Keeps the obsolete tunnels whose connector may still run, and returns the others, which the engine will delete. */

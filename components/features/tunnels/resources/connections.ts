@@ -1,12 +1,12 @@
 /** Disconnects tunnels' connectors before the engine deletes the tunnels, because no resource does it. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { CloudflareApi } from "../api";
-import { CloudflareError } from "../http";
-import { CLOUDFLARE_SETTINGS, type CloudflareSetting, cloudflareCredentials } from "../credentials";
-import { type RememberedTunnel } from "../../../fleet/state/tunnels";
 import { providerSettings } from "../../../fleet/resources/scope";
 import { type Scope } from "../../../fleet/run/fleetConfig";
+import { type RememberedTunnel } from "../../../fleet/state/tunnels";
+import { CloudflareApi } from "../api";
+import { CLOUDFLARE_SETTINGS, type CloudflareSetting, cloudflareCredentials } from "../credentials";
+import { CloudflareError } from "../http";
 import { messageOf, reportProblem } from "./ownership";
 
 /** Returns a client with the Cloudflare provider's credentials; null if there are none. */

@@ -1,9 +1,9 @@
 /** Computes the desired tunnels and their host files for `fleet diff`, without contacting Cloudflare. */
 
-import { type DeclaredObject, type DeclaredObjects } from "../../declared/types";
-import { type Feature, type RunStart } from "../../../fleet/run/hooks";
 import { textOf } from "../../../fleet/resources/secretText";
+import { type Feature, type RunStart } from "../../../fleet/run/hooks";
 import { ENTRY_KEY, nodeKey, nodeOfKey } from "../../../fleet/state/tunnels";
+import { type DeclaredObject, type DeclaredObjects } from "../../declared/types";
 import { P2P_PATH_PATTERN } from "../ingress";
 import { type Secret, tunnelPart } from "../part";
 import { planTunnels } from "../plan";

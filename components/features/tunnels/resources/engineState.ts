@@ -1,6 +1,9 @@
 /** Reads Cloudflare's resources from Pulumi's state, and removes resources from it without calling the provider. */
 
 import * as pulumi from "@pulumi/pulumi";
+import { resourcesOf } from "../../../fleet/placement";
+import { isRefreshing, stackState } from "../../../fleet/resources/stackRun";
+import { type Scope, TOP_LEVEL } from "../../../fleet/run/fleetConfig";
 import {
   forgottenName,
   type KnownObjects,
@@ -8,9 +11,6 @@ import {
   type StateEntries,
   type StateEntry,
 } from "../stateEntries";
-import { type Scope, TOP_LEVEL } from "../../../fleet/run/fleetConfig";
-import { resourcesOf } from "../../../fleet/placement";
-import { isRefreshing, stackState } from "../../../fleet/resources/stackRun";
 
 /**
  * Reads Cloudflare's entries from the state itself. The stack's outputs are only those of finished runs, and importing

@@ -4,28 +4,28 @@
  */
 
 import * as pulumi from "@pulumi/pulumi";
-import { type Notice, notice } from "../../../fleet/report/notice";
-import { type Facts } from "../../../host/facts";
-import { ACCESS_TOKEN, type Secret } from "../part";
-import { type CloudflareApi } from "../api";
-import { nodeKey, type TunnelState } from "../../../fleet/state/tunnels";
-import { hostList } from "../../../shared/hostList";
-import { guardedNames, type CloudflareSurvey } from "../survey";
-import { contentDigest } from "../token";
-import { isInZone } from "../../../../hosts/plan/tunnelNames";
 import { isGone } from "../../../../hosts/plan/action";
+import { isInZone } from "../../../../hosts/plan/tunnelNames";
+import { announce } from "../../../fleet/plan/resources/previewLog";
+import { type Notice, notice } from "../../../fleet/report/notice";
+import { logError, noteOwnWork } from "../../../fleet/resources/stackRun";
+import { type AccessSettings } from "../../../fleet/settings/features/tunnels";
+import { nodeKey, type TunnelState } from "../../../fleet/state/tunnels";
+import { type Facts } from "../../../host/facts";
+import { hostList } from "../../../shared/hostList";
+import { type CloudflareApi } from "../api";
+import { TUNNEL_OPEN } from "../conditions";
 import { accessMark } from "../marks";
 import { namesElsewhere } from "../otherStacks";
-import { TUNNEL_OPEN } from "../conditions";
-import { type AccessSettings } from "../../../fleet/settings/features/tunnels";
+import { ACCESS_TOKEN, type Secret } from "../part";
+import { accessForRun, maySkipAccess } from "../partialRun";
+import { type TunnelsArgs } from "../runTypes";
+import { guardedNames, type CloudflareSurvey } from "../survey";
+import { contentDigest } from "../token";
 import { type Guards } from "./access";
 import { AccessGuard } from "./accessGuard";
 import { changesAccount } from "./move";
 import { messageOf, reportProblem, type TunnelOwnership } from "./ownership";
-import { accessForRun, maySkipAccess } from "../partialRun";
-import { type TunnelsArgs } from "../runTypes";
-import { logError, noteOwnWork } from "../../../fleet/resources/stackRun";
-import { announce } from "../../../fleet/plan/resources/previewLog";
 
 /** Provides the service token for the fleet's DNS names, and says which of them Access protects. */
 export interface TunnelAccessControl {

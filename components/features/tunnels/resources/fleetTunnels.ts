@@ -3,19 +3,19 @@
  */
 
 import { ConfigError } from "../../../fleet/resources/config";
+import { textOf } from "../../../fleet/resources/secretText";
+import { hasRunFailed } from "../../../fleet/resources/stackRun";
 import { type FleetConfig, type Scope } from "../../../fleet/run/fleetConfig";
 import { type RunStart } from "../../../fleet/run/hooks";
 import { nodeKey, type TunnelState } from "../../../fleet/state/tunnels";
-import { NO_TUNNELS, planTunnels } from "../plan";
-import { tunnelSettings } from "../spec";
-import { textOf } from "../../../fleet/resources/secretText";
-import { otherStacks } from "../otherStacks";
-import { leaveCloudflare } from "./leaveCloudflare";
-import { cloudflareApi } from "./connections";
-import { type FleetTunnels } from "../runTypes";
-import { hasRunFailed } from "../../../fleet/resources/stackRun";
 import { askHosts } from "../../../host/probe/askHosts";
+import { otherStacks } from "../otherStacks";
+import { NO_TUNNELS, planTunnels } from "../plan";
+import { type FleetTunnels } from "../runTypes";
+import { tunnelSettings } from "../spec";
 import { secretOfFleet } from "../token";
+import { cloudflareApi } from "./connections";
+import { leaveCloudflare } from "./leaveCloudflare";
 
 /** Registers the fleet's tunnels, and resolves once every tunnel's ID is known or has failed. */
 export async function openFleetTunnels(

@@ -1,16 +1,16 @@
 /** Disconnects the old tunnels after `p2p:cloudflare` is turned off, so that the engine can delete them. */
 
 import * as pulumi from "@pulumi/pulumi";
+import { announce } from "../../../fleet/plan/resources/previewLog";
+import { type Scope } from "../../../fleet/run/fleetConfig";
 import { type TunnelState } from "../../../fleet/state/tunnels";
-import { KnownObjects, zonesOf } from "../stateEntries";
-import { existing, type CloudflareSurvey, hasConnector, namesOf, surveyAccount } from "../survey";
-import { forget, stateEntries } from "./engineState";
-import { cloudflareApi, deleteConnected, dropConnections } from "./connections";
 import { type CloudflareApi } from "../api";
 import { decideOwners, type TunnelEvidence } from "../owner";
-import { announce } from "../../../fleet/plan/resources/previewLog";
+import { KnownObjects, zonesOf } from "../stateEntries";
+import { existing, type CloudflareSurvey, hasConnector, namesOf, surveyAccount } from "../survey";
+import { cloudflareApi, deleteConnected, dropConnections } from "./connections";
+import { forget, stateEntries } from "./engineState";
 import { messageOf, reportProblem, storedIds } from "./ownership";
-import { type Scope } from "../../../fleet/run/fleetConfig";
 
 /** @param secret is the fleet's, or empty if it has left the settings too */
 export async function leaveCloudflare(

@@ -4,14 +4,14 @@ import * as pulumi from "@pulumi/pulumi";
 import { isGone } from "../../../../hosts/plan/action";
 import { matchesLimit } from "../../../fleet/limit";
 import { announce } from "../../../fleet/plan/resources/previewLog";
-import { hostList } from "../../../shared/hostList";
 import { type Notice } from "../../../fleet/report/notice";
 import { noteOwnWork } from "../../../fleet/resources/stackRun";
 import { nodeOfKey } from "../../../fleet/state/tunnels";
+import { hostList } from "../../../shared/hostList";
 import { targetOf, type UnstoredTunnel } from "../owner";
+import { type TunnelsArgs } from "../runTypes";
 import { deleteWithNames } from "./connections";
 import { type TunnelOwnership } from "./ownership";
-import { type TunnelsArgs } from "../runTypes";
 
 /**
  * Deletes those whose host the inventory retires. The others are only named, because a missing entry may be an

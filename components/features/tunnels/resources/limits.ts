@@ -1,11 +1,11 @@
 /** Warns when the fleet comes near Cloudflare's limits. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { applicationsFor, limitWarnings } from "../limits";
-import { engineCommand } from "../../../fleet/resources/stackRun";
-import { type CloudflareSurvey, type WantedTunnel } from "../survey";
-import { type TunnelsArgs } from "../runTypes";
 import { warn } from "../../../fleet/plan/resources/previewLog";
+import { engineCommand } from "../../../fleet/resources/stackRun";
+import { applicationsFor, limitWarnings } from "../limits";
+import { type TunnelsArgs } from "../runTypes";
+import { type CloudflareSurvey, type WantedTunnel } from "../survey";
 
 export function warnOfLimits(
   { settings, plan, previous, tunnels, others }: TunnelsArgs,

@@ -1,8 +1,8 @@
 /** Finds the names that forwarders must not look up, because resolvers remember for up to 30 minutes that one is missing. */
 
 import { TUNNEL_DOMAIN } from "../make";
-import { type TunnelOwnership } from "./ownership";
 import { type TunnelsArgs } from "../runTypes";
+import { type TunnelOwnership } from "./ownership";
 
 /**
  * Returns the URLs of the planned names that lead to no tunnel.

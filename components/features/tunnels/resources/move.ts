@@ -1,11 +1,11 @@
 /** Checks a run that moves the fleet to another zone or account. */
 
-import { announce } from "../../../fleet/plan/resources/previewLog";
-import { hostList } from "../../../shared/hostList";
-import { ConfigError } from "../../../fleet/resources/config";
 import { isInZone } from "../../../../hosts/plan/tunnelNames";
-import { type TunnelOwnership } from "./ownership";
+import { announce } from "../../../fleet/plan/resources/previewLog";
+import { ConfigError } from "../../../fleet/resources/config";
+import { hostList } from "../../../shared/hostList";
 import { type TunnelsArgs } from "../runTypes";
+import { type TunnelOwnership } from "./ownership";
 
 /** Returns whether the last run's objects are in another account, where this run does not look. */
 export const changesAccount = ({ previous, settings }: TunnelsArgs): boolean =>

@@ -1,9 +1,21 @@
 /** Holds what a run knows about the objects at Cloudflare, and says which tunnels it may register. */
 
 import * as pulumi from "@pulumi/pulumi";
+import { DEFAULT_PORT } from "../../../../hosts/checkedInventory";
+import { ALLOW_CUT_OFF, isSet } from "../../../fleet/overrides";
+import { warn } from "../../../fleet/plan/resources/previewLog";
+import { failRun } from "../../../fleet/resources/stackRun";
 import { adoptionOf } from "../../../fleet/settings/features/tunnels";
-import { adoptableRecord, checkAdoptableTunnel } from "../make";
 import { nodeOfKey, type RememberedTunnel, type TunnelState } from "../../../fleet/state/tunnels";
+import { type FoundRecord, type FoundTunnel } from "../api";
+import { gatherEvidence } from "../evidence";
+import { describeObstacle } from "../http";
+import { adoptableRecord, checkAdoptableTunnel } from "../make";
+import { keysByName, markOfRecord } from "../marks";
+import { namesElsewhere } from "../otherStacks";
+import { type CloudflareObject, decideOwners, type Owners, targetOf } from "../owner";
+import { tunnelsToCheck } from "../refreshed";
+import { type TunnelsArgs } from "../runTypes";
 import { wantedSpecs } from "../spec";
 import {
   componentOf,
@@ -23,20 +35,8 @@ import {
   surveyAccount,
   type WantedTunnel,
 } from "../survey";
-import { type FoundRecord, type FoundTunnel } from "../api";
-import { gatherEvidence } from "../evidence";
-import { keysByName, markOfRecord } from "../marks";
-import { type CloudflareObject, decideOwners, type Owners, targetOf } from "../owner";
-import { tunnelsToCheck } from "../refreshed";
-import { describeObstacle } from "../http";
 import { type Holders, whyTaken } from "../takenNames";
-import { ALLOW_CUT_OFF, isSet } from "../../../fleet/overrides";
-import { namesElsewhere } from "../otherStacks";
-import { DEFAULT_PORT } from "../../../../hosts/checkedInventory";
 import { zoneCaveat, zoneObstacle } from "../zone";
-import { warn } from "../../../fleet/plan/resources/previewLog";
-import { type TunnelsArgs } from "../runTypes";
-import { failRun } from "../../../fleet/resources/stackRun";
 
 export class TunnelOwnership {
   /** undefined if the account could not be read. */

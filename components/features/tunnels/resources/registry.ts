@@ -2,21 +2,21 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { announce, warn } from "../../../fleet/plan/resources/previewLog";
-import { hostList } from "../../../shared/hostList";
 import { noteOwnWork } from "../../../fleet/resources/stackRun";
 import { ENTRY_KEY, type RememberedTunnel, type TunnelState } from "../../../fleet/state/tunnels";
+import { hostList } from "../../../shared/hostList";
+import { idleTunnels, type KeyedTunnel } from "../kept";
 import { type MadeTunnel } from "../make";
 import { type Secret } from "../part";
+import { maySkipTunnel, postponedTunnels } from "../partialRun";
+import { type TunnelsArgs } from "../runTypes";
 import { specOf, type TunnelSpec } from "../spec";
 import { recordComment, type WantedTunnel } from "../survey";
 import { contentDigest, tunnelSecret, tunnelToken } from "../token";
-import { idleTunnels, type KeyedTunnel } from "../kept";
 import { refusePlan, warnOfLimits } from "./limits";
 import { messageOf, reportProblem, type TunnelOwnership } from "./ownership";
-import { maySkipTunnel, postponedTunnels } from "../partialRun";
 import { Tunnel, type TunnelArgs } from "./tunnel";
 import { TunnelMaker } from "./tunnelMaker";
-import { type TunnelsArgs } from "../runTypes";
 
 interface Registered {
   readonly tunnel: Tunnel;

@@ -5,14 +5,14 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { type Notice, notice } from "../../../fleet/report/notice";
+import { TUNNEL_OPEN } from "../conditions";
 import { type Secret } from "../part";
+import { type TunnelsArgs } from "../runTypes";
 import { guardedNames } from "../survey";
 import { contentDigest } from "../token";
-import { TUNNEL_OPEN } from "../conditions";
 import { type Guards } from "./access";
 import { FleetAccess, unprotectedMessage, type TunnelAccessControl } from "./fleetAccess";
 import { type TunnelOwnership } from "./ownership";
-import { type TunnelsArgs } from "../runTypes";
 
 /** Returns this stack's own access control, or the one that the stack with the voters shares. */
 export function accessControl(args: TunnelsArgs, ownership: TunnelOwnership): TunnelAccessControl {

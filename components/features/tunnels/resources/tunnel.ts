@@ -3,10 +3,10 @@
 import * as cloudflare from "@pulumi/cloudflare";
 import * as pulumi from "@pulumi/pulumi";
 import { type Scope, TOP_LEVEL } from "../../../fleet/run/fleetConfig";
+import { TUNNEL_DOMAIN, wantedRecord } from "../make";
 import { rulesOf, type TunnelSpec } from "../spec";
 import { componentOf, type Registration } from "../stateEntries";
 import { importOnce, updatedBeforeImport } from "./imports";
-import { TUNNEL_DOMAIN, wantedRecord } from "../make";
 
 export interface TunnelArgs {
   /** `node:<name>` leads to one node. `entry` is shared by the voters, and Cloudflare picks one of them. */

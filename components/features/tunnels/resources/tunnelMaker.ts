@@ -4,22 +4,22 @@
  */
 
 import * as pulumi from "@pulumi/pulumi";
-import { hostList } from "../../../shared/hostList";
 import { type Notice, notice } from "../../../fleet/report/notice";
+import { hostList } from "../../../shared/hostList";
 import { type CloudflareApi, type FoundTunnel } from "../api";
 import { TUNNEL_REFRESHED } from "../conditions";
+import { hasOtherRules, type PreviousTunnel, tunnelDrift } from "../drift";
+import { createTunnel, type MadeTunnel, makeRecord, wantedRecord } from "../make";
 import { markOfRecord } from "../marks";
 import { targetOf } from "../owner";
 import { isRefreshed } from "../refreshed";
-import { hasOtherRules, type PreviousTunnel, tunnelDrift } from "../drift";
+import { type TunnelsArgs } from "../runTypes";
 import { rulesOf, specOf } from "../spec";
-import { createTunnel, type MadeTunnel, makeRecord, wantedRecord } from "../make";
 import { type Registration } from "../stateEntries";
 import { hasConnector, recordComment, type CloudflareSurvey, type WantedTunnel } from "../survey";
 import { contentDigest, secretInToken, tunnelSecret } from "../token";
 import { changesAccount } from "./move";
 import { messageOf, reportProblem, type TunnelOwnership } from "./ownership";
-import { type TunnelsArgs } from "../runTypes";
 
 export class TunnelMaker {
   /** The secrets of tunnels whose rotation waits for a complete run, by key. */

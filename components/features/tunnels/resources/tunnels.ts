@@ -5,9 +5,8 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { type DeployHostPlan } from "../../../../hosts/plan/types";
-import { type Facts } from "../../../host/facts";
-import { type HostPart } from "../../../host/spec";
-import { type Secret, TUNNEL_TOKEN, tunnelPart } from "../part";
+import { leaveOut } from "../../../fleet/plan/resources/previewLog";
+import { type Notice } from "../../../fleet/report/notice";
 import {
   ENTRY_KEY,
   nodeKey,
@@ -15,22 +14,23 @@ import {
   type RememberedTunnel,
   type TunnelState,
 } from "../../../fleet/state/tunnels";
+import { type Facts } from "../../../host/facts";
+import { type HostPart } from "../../../host/spec";
+import { urlsOf } from "../otherStacks";
+import { type Secret, TUNNEL_TOKEN, tunnelPart } from "../part";
+import { type FleetTunnels, type TunnelsArgs } from "../runTypes";
 import { allAccept, readAccess } from "../survey";
+import { disconnect, releaseObsolete } from "./cleanup";
+import { deleteWithNames } from "./connections";
+import { refuseCopy } from "./copy";
 import { stateEntries } from "./engineState";
 import { type TunnelAccessControl } from "./fleetAccess";
-import { deleteWithNames } from "./connections";
+import { closeLeftovers } from "./leftovers";
 import { missingUrls } from "./missingNames";
 import { checkMove } from "./move";
-import { TunnelRegistry } from "./registry";
-import { disconnect, releaseObsolete } from "./cleanup";
-import { urlsOf } from "../otherStacks";
 import { reportProblem, TunnelOwnership } from "./ownership";
-import { type FleetTunnels, type TunnelsArgs } from "../runTypes";
+import { TunnelRegistry } from "./registry";
 import { accessControl } from "./sharedAccess";
-import { leaveOut } from "../../../fleet/plan/resources/previewLog";
-import { closeLeftovers } from "./leftovers";
-import { refuseCopy } from "./copy";
-import { type Notice } from "../../../fleet/report/notice";
 
 /** Registers the tunnels, and resolves once every tunnel's ID is known or has failed. */
 export async function openTunnels(args: TunnelsArgs): Promise<FleetTunnels> {

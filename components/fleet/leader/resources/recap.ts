@@ -1,14 +1,14 @@
 /** Judges leadership for the recap: as it is after `up`, or as a preview finds it. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { factsOf } from "../../commandDecision";
-import { isBroken, judgeLeadership, type Leadership, leads } from "../leadership";
-import { describeLeadership } from "../leadershipText";
-import { type RecapLeader } from "../../report/report";
 import { type Facts } from "../../../host/facts";
 import { withoutGpuCheck } from "../../../host/probe/types";
+import { factsOf } from "../../commandDecision";
+import { type RecapLeader } from "../../report/report";
 import { type RunEnd, type RunStart } from "../../run/hooks";
 import { isActivated, restarts, type Task } from "../../run/task";
+import { isBroken, judgeLeadership, type Leadership, leads } from "../leadership";
+import { describeLeadership } from "../leadershipText";
 
 /** At most this many restarted followers are asked again. Asking all of a large fleet would repeat the whole probe. */
 const SAMPLE = 8;

@@ -1,9 +1,9 @@
 import * as pulumi from "@pulumi/pulumi";
 import { lacksCommit } from "../../../shared/gitClone";
+import { condition } from "../../conditions/catalogue";
 import { type Notice, notice } from "../../report/notice";
 import { type RunEnd, type RunStart } from "../../run/hooks";
 import { isUnattended } from "../../unattended";
-import { condition } from "../../conditions/catalogue";
 
 const COMMIT_MISSING = condition({
   code: "commit-missing",

@@ -5,14 +5,14 @@
 
 import { AsyncLocalStorage } from "node:async_hooks";
 import * as pulumi from "@pulumi/pulumi";
-import { singleLine } from "../../../shared/untrusted";
 import { groupBy } from "../../../shared/groupBy";
 import { hostList } from "../../../shared/hostList";
-import { type Outcome, type OutcomeKind } from "../../report/outcome";
-import { counted } from "../../report/amounts";
-import { type Change, type PlanEntry } from "../types";
+import { singleLine } from "../../../shared/untrusted";
 import { withFlags } from "../../overrides";
+import { counted } from "../../report/amounts";
+import { type Outcome, type OutcomeKind } from "../../report/outcome";
 import { isRunByFleet } from "../../report/recapFile";
+import { type Change, type PlanEntry } from "../types";
 
 interface Warning {
   readonly text: string;

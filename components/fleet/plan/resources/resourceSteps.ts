@@ -3,10 +3,10 @@
 import * as pulumi from "@pulumi/pulumi";
 import { isLeftOutBy } from "../../engineCommand";
 import { pathInFleet, type StackResources } from "../../placement";
+import { unknownValue } from "../../resources/sdk";
 import { resolveInput } from "../../resources/source";
 import { engineCommand } from "../../resources/stackRun";
 import { type PlannedStep } from "../steps";
-import { unknownValue } from "../../resources/sdk";
 
 const CLOUD_TYPE = /^(cloudflare|tailscale):/;
 

@@ -1,6 +1,7 @@
 /** Moves the leader, as one step of a rollout. */
 
 import { trainingOf } from "../../../host/facts/jobs";
+import { hold } from "../../conditions/hold";
 import {
   dataNotCopied,
   newLeaderNotReady,
@@ -10,9 +11,8 @@ import {
 } from "../../leader/handover";
 import { runProgress } from "../../resources/progress";
 import { isActivated } from "../../run/task";
-import { hold } from "../../conditions/hold";
-import { type HostRun, pendingOf } from "./hostRun";
 import { type RolloutOptions } from "../rolloutOptions";
+import { type HostRun, pendingOf } from "./hostRun";
 import { type Turns } from "./turns";
 import { behind } from "./waiting";
 

@@ -1,18 +1,18 @@
 /** Registers one host's commands in a rollout, and keeps their results. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { type CommandResult, failureOf } from "../../run/commandResult";
-import { type HostParent, P2pHost } from "../../resources/p2pHost";
-import { type Runner, type Task, type TaskResult, type ActivateOptions } from "../../run/task";
 import { type CommandDecision } from "../../commandDecision";
-import { LIMITED } from "../../conditions/probe";
-import { holdTask } from "../../conditions/holdTask";
 import { hold } from "../../conditions/hold";
-import { confirmReachable, mayCutOff } from "../disarm";
-import { runProgress } from "../../resources/progress";
-import { isReplaced } from "../../takeover/succession";
-import { logError } from "../../resources/stackRun";
+import { holdTask } from "../../conditions/holdTask";
+import { LIMITED } from "../../conditions/probe";
 import { warn } from "../../plan/resources/previewLog";
+import { type HostParent, P2pHost } from "../../resources/p2pHost";
+import { runProgress } from "../../resources/progress";
+import { logError } from "../../resources/stackRun";
+import { type CommandResult, failureOf } from "../../run/commandResult";
+import { type Runner, type Task, type TaskResult, type ActivateOptions } from "../../run/task";
+import { isReplaced } from "../../takeover/succession";
+import { confirmReachable, mayCutOff } from "../disarm";
 
 /** A host that the operator has left out gets this decision, which is no failure. */
 export const LEFT_OUT = hold(LIMITED, "skipped: left out by --target or --exclude");

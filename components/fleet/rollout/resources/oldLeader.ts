@@ -1,9 +1,9 @@
 /** Orders the team's old leader, which kills other daemons: a takeover replaces it first, an uninstall restores it last. */
 
-import { orderRestarts } from "../waves";
-import { type HostRun, pendingOf } from "./hostRun";
 import { type RolloutOptions } from "../rolloutOptions";
 import { restartOf } from "../soak";
+import { orderRestarts } from "../waves";
+import { type HostRun, pendingOf } from "./hostRun";
 import { type Turns } from "./turns";
 
 /**

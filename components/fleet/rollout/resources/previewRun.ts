@@ -3,8 +3,8 @@
 import { type CommandResult } from "../../run/commandResult";
 import { type ActivateOptions, type TaskResult } from "../../run/task";
 import { type Forecast, prepareFailure } from "../forecast";
-import { HostRun } from "./hostRun";
 import { type RolloutOptions } from "../rolloutOptions";
+import { HostRun } from "./hostRun";
 
 export class PreviewRun extends HostRun {
   constructor(

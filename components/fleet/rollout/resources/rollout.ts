@@ -2,16 +2,16 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { HostParent } from "../../resources/p2pHost";
+import { runProgress } from "../../resources/progress";
 import { hasWork } from "../../resources/stage";
+import { TOP_LEVEL } from "../../run/fleetConfig";
+import { type Task, type TaskResult } from "../../run/task";
 import { Forecast } from "../forecast";
+import { type RolloutOptions } from "../rolloutOptions";
+import { type Trials } from "../trials";
 import { HostRun, isActing } from "./hostRun";
 import { previewOptions, PreviewRun } from "./previewRun";
-import { runProgress } from "../../resources/progress";
-import { type RolloutOptions } from "../rolloutOptions";
-import { type Task, type TaskResult } from "../../run/task";
-import { type Trials } from "../trials";
 import { Waves } from "./waves";
-import { TOP_LEVEL } from "../../run/fleetConfig";
 
 /**
  * Runs all tasks. A preview makes the same decisions as `up`, on a forecast of the hosts' answers.

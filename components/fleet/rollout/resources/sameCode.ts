@@ -1,17 +1,17 @@
 /** Finds the digest of the daemon's files (`p2p:daemonPaths`) in the wanted commit. If it stays, no restart is needed. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { listFiles } from "../../../shared/gitClone";
 import { packAgent } from "../../../host/agent";
 import { daemonCodeOf } from "../../../host/facts/daemonCode";
 import { type ProbeResult } from "../../../host/probe/types";
 import { stageScript } from "../../../host/remoteText";
+import { listFiles } from "../../../shared/gitClone";
 import { factsOf } from "../../commandDecision";
 import { type VoterFacts, voterFactsOf } from "../../membership/voterFacts";
 import { warn } from "../../plan/resources/previewLog";
-import { type RunStart } from "../../run/hooks";
 import { engineCommand } from "../../resources/stackRun";
 import { STAGE_DEADLINE } from "../../resources/stage";
+import { type RunStart } from "../../run/hooks";
 import { type Task } from "../../run/task";
 import { isUnattended } from "../../unattended";
 

@@ -2,24 +2,24 @@
  * Gives each host its turn in a rollout: decides whether it may restart now, and what its result means for the others.
  */
 
-import { type CommandResult, failureOf } from "../../run/commandResult";
+import { bringsNewCode } from "../../../host/restart";
+import { type CommandDecision } from "../../commandDecision";
+import { hold } from "../../conditions/hold";
 import { whyNotStep } from "../../membership/voterStep";
 import { allowed } from "../../report/policy";
-import { bringsNewCode } from "../../../host/restart";
+import { runProgress } from "../../resources/progress";
+import { type CommandResult, failureOf } from "../../run/commandResult";
+import { isActivated, type Task } from "../../run/task";
+import { activateOptions } from "../activateOptions";
 import { type Blame, blameForCanary, blameForTurn, Failures } from "../failures";
+import { CODE_REJECTED, ROLLED_BACK, ROLLOUT_STOPPED, UNPREPARED, VOTE_NEEDED } from "../holds";
+import { type RolloutOptions } from "../rolloutOptions";
+import { canTry, restartOf } from "../soak";
 import { type Trials } from "../trials";
 import { VoterWatch } from "../voterWatch";
 import { type Wave } from "../waves";
-import { type CommandDecision } from "../../commandDecision";
-import { CODE_REJECTED, ROLLED_BACK, ROLLOUT_STOPPED, UNPREPARED, VOTE_NEEDED } from "../holds";
-import { hold } from "../../conditions/hold";
 import { type HostRun, LEFT_OUT } from "./hostRun";
-import { runProgress } from "../../resources/progress";
-import { activateOptions } from "../activateOptions";
-import { canTry, restartOf } from "../soak";
 import { withSoakClock } from "./soakClock";
-import { type RolloutOptions } from "../rolloutOptions";
-import { isActivated, type Task } from "../../run/task";
 
 /** Says how a host's turn ended. */
 export type ActivationResult = "done" | "failed" | "held" | "deferred";

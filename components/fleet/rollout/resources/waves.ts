@@ -1,23 +1,23 @@
 /** Restarts daemons in waves: a canary first, and the leader as the last voter. */
 
 import { changesServices } from "../../../host/compareServices";
+import { hold } from "../../conditions/hold";
+import { matchesLimit } from "../../limit";
+import { isAlive } from "../../quorum";
+import { isActivated, type Task } from "../../run/task";
+import { awaitsTakeover } from "../../takeover/succession";
 import { byPreference, type CanaryChoice, type CanaryHost, chooseCanary } from "../canary";
 import { RestartGroups } from "../groups";
-import { isAlive } from "../../quorum";
-import { Scheduler } from "../scheduler";
-import { orderRestarts } from "../waves";
-import { matchesLimit } from "../../limit";
-import { awaitsTakeover } from "../../takeover/succession";
 import { WAITS_FOR_HOST } from "../holds";
-import { hold } from "../../conditions/hold";
+import { type RolloutOptions } from "../rolloutOptions";
+import { isEvaluating } from "../runningWork";
+import { Scheduler } from "../scheduler";
+import { canaryHosts, restartOf } from "../soak";
+import { type Trials } from "../trials";
+import { orderRestarts } from "../waves";
 import { handOver } from "./handOver";
 import { type HostRun, isActing, pendingOf } from "./hostRun";
 import { againstKills, inTurn, returnsAsLeader } from "./oldLeader";
-import { isEvaluating } from "../runningWork";
-import { canaryHosts, restartOf } from "../soak";
-import { type RolloutOptions } from "../rolloutOptions";
-import { isActivated, type Task } from "../../run/task";
-import { type Trials } from "../trials";
 import { Turns } from "./turns";
 import { behind, obstacleOf, waiting } from "./waiting";
 

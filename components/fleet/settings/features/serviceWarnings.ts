@@ -3,8 +3,8 @@
 import { type DeployHostPlan, type FleetPlan } from "../../../../hosts/plan/types";
 import { isSecret } from "../../../../hosts/rules/secrets";
 import { suggestFrom } from "../../../../hosts/suggestions";
-import { uselessPatterns } from "../../limit";
 import { isLoop, loopDanger } from "../../../host/notes/loop";
+import { uselessPatterns } from "../../limit";
 import { runsOn, type Services, type ServiceSettings } from "./services";
 
 export function hostsOf(service: ServiceSettings, plan: FleetPlan): DeployHostPlan[] {

@@ -1,13 +1,13 @@
 /** `p2p:services` has the team's own programs beside the daemon. */
 
 import * as z from "zod";
+import { type DeployHostPlan } from "../../../../hosts/plan/types";
+import { isServiceName, NAME_RULE } from "../../../host/serviceNames";
 import { splitPatterns, matchesLimit } from "../../limit";
 import { count, mapping, optional, orAbsent } from "../kinds";
 import { env } from "./jobs";
 import { memory } from "./limits";
 import { command } from "./serviceCommand";
-import { isServiceName, NAME_RULE } from "../../../host/serviceNames";
-import { type DeployHostPlan } from "../../../../hosts/plan/types";
 
 /** The probe reports twice as many, which leaves room for those that are being removed. */
 const MAX_SERVICES = 16;

@@ -1,18 +1,18 @@
 /** Reads what a stack without the voters takes from the one with them (`p2p:shard.voters`), by a StackReference. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { ConfigError, readConfig, secretIn } from "../../resources/config";
-import { type FleetConfig, type ConfigSource } from "../../run/fleetConfig";
-import { SHARED_SECRETS } from "../sharedSettings";
-import { readSettings } from "../../settings/fleetSettings";
-import { knownNumbers } from "../../run/previousRun";
-import { textOf } from "../../resources/secretText";
-import { type FromVoters, type Shared } from "../shared";
-import { type Outputs } from "../../record";
-import { readState } from "../../state/read";
 import { whyTooNew } from "../../../shared/version";
+import { type Outputs } from "../../record";
+import { ConfigError, readConfig, secretIn } from "../../resources/config";
+import { textOf } from "../../resources/secretText";
 import { resolveInput } from "../../resources/source";
 import { referenceTo } from "../../resources/stackRun";
+import { type FleetConfig, type ConfigSource } from "../../run/fleetConfig";
+import { knownNumbers } from "../../run/previousRun";
+import { readSettings } from "../../settings/fleetSettings";
+import { readState } from "../../state/read";
+import { type FromVoters, type Shared } from "../shared";
+import { SHARED_SECRETS } from "../sharedSettings";
 
 /**
  * Reads the configuration, with the shared settings if another stack has the voters.

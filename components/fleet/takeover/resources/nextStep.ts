@@ -4,18 +4,18 @@ import * as pulumi from "@pulumi/pulumi";
 import { shellWord } from "../../../../hosts/shellWord";
 import { trainingOf } from "../../../host/facts/jobs";
 import { hostList } from "../../../shared/hostList";
-import { type NextStep } from "../../report/report";
-import { failureOf } from "../../run/commandResult";
-import { type RunEnd, type RunStart } from "../../run/hooks";
-import { isActivated, type Task } from "../../run/task";
 import { leads } from "../../leader/leadership";
 import { matchesLimit } from "../../limit";
 import { CHOWN, INSTALLED_VARIABLE, withOverrides } from "../../overrides";
+import { type NextStep } from "../../report/report";
 import { overrideLimit } from "../../resources/partialRun";
-import { awaitsTakeover } from "../succession";
+import { failureOf } from "../../run/commandResult";
+import { type RunEnd, type RunStart } from "../../run/hooks";
+import { isActivated, type Task } from "../../run/task";
 import { type HeardDaemon, toKeep } from "../heardDaemons";
 import { oldDaemonsOf } from "../heardNotices";
 import { isAtRisk, oldLeaderFirst, unprobedOldLeader } from "../kills";
+import { awaitsTakeover } from "../succession";
 
 const SHOWN_HOSTS = 4;
 

@@ -8,9 +8,9 @@ import { copiesPart } from "../../../../components/features/copies/part";
 import { RINGRIFT_COPIES } from "../../../../components/ringrift/copies";
 import { type DeployHostPlan } from "../../../../hosts/plan/types";
 import { eventually } from "../../../eventually";
+import { nextOutput } from "../../../nextOutput";
 import { ask, cleanUp, temporaryFolder } from "../paths/forwarders";
 import { age, background, end, type Node, PAUSE, python, startNodes, write } from "./nodes";
-import { nextOutput } from "../../../nextOutput";
 
 const { games: GAMES, "promoted-models": MODELS, "training-files": TRAINING } = RINGRIFT_COPIES;
 const MODEL = "models/canonical_hex8_2p.pth";

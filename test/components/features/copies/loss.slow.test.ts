@@ -5,10 +5,10 @@ import { acceptLoss } from "../../../../cli/leader/acceptLoss";
 import { newsOf, reportOf } from "../../../../cli/repair/report";
 import { lagOf } from "../../../../components/features/copies/lag";
 import { COPIER } from "../../../../components/features/copies/part";
+import { type FinishedPass } from "../../../../components/features/repair/state";
 import { type Connector } from "../../../../components/host/connector";
 import { type StandbyCopy } from "../../../../components/host/facts/transfers";
 import { VENV_PYTHON } from "../../../../components/host/names";
-import { type FinishedPass } from "../../../../components/features/repair/state";
 import { type FleetPlan } from "../../../../hosts/plan/types";
 import { SimulatedStack, sourceAt, withoutWaiting } from "../../../simulation/stack";
 

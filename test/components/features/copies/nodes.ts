@@ -5,13 +5,13 @@ import * as fs from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { copierProgram, renderRules } from "../../../../components/features/copies/part";
+import { sshProgram } from "../../../../components/features/copies/transfers/part";
 import { copiesSettings } from "../../../../components/fleet/settings/features/copies";
 import {
   type CopiesFact,
   NO_TRANSFERS,
   transfersFact,
 } from "../../../../components/host/facts/transfers";
-import { sshProgram } from "../../../../components/features/copies/transfers/part";
 import { loopbackAddress } from "../../../../hosts/plan/number";
 import { eventually } from "../../../eventually";
 import { compiledOnce } from "../../../payload/compiledOnce";

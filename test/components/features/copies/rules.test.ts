@@ -4,8 +4,8 @@ import { parse } from "yaml";
 import { lagOf } from "../../../../components/features/copies/lag";
 import { copiesNotices } from "../../../../components/features/copies/notices";
 import { renderRules } from "../../../../components/features/copies/part";
-import { RINGRIFT_COPIES } from "../../../../components/ringrift/copies";
 import { readSettings } from "../../../../components/fleet/settings/fleetSettings";
+import { RINGRIFT_COPIES } from "../../../../components/ringrift/copies";
 import { type FleetPlan } from "../../../../hosts/plan/types";
 
 const { games: GAMES, "promoted-models": MODELS, "training-files": TRAINING } = RINGRIFT_COPIES;

@@ -7,6 +7,7 @@ import { type Facts } from "../../../../components/host/facts";
 import { pathsFact } from "../../../../components/host/facts/network";
 import { projectRoot } from "../../../../components/shared/projectRoot";
 import { eventually } from "../../../eventually";
+import { nextOutput } from "../../../nextOutput";
 import { ask, cleanUp } from "../paths/forwarders";
 import { background, end, type Node, PAUSE, python, startNodes, write } from "./nodes";
 import {
@@ -24,7 +25,6 @@ import {
   start,
   starter,
 } from "./standbyNodes";
-import { nextOutput } from "../../../nextOutput";
 
 jest.setTimeout(300_000);
 afterEach(cleanUp);

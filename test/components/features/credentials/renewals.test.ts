@@ -7,7 +7,6 @@ import { createServer } from "node:http";
 import { type AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type RunStart } from "../../../../components/fleet/run/hooks";
 import { renewalNotices } from "../../../../components/features/credentials/renewals/notice";
 import { oldestStartKey, startKey } from "../../../../components/features/rentals/startKey";
 import { TailnetApi } from "../../../../components/features/tailnet/api";
@@ -16,6 +15,7 @@ import { CloudflareApi } from "../../../../components/features/tunnels/api";
 import { tunnelsFeature } from "../../../../components/features/tunnels/feature";
 import * as connections from "../../../../components/features/tunnels/resources/connections";
 import type * as fleetTunnels from "../../../../components/features/tunnels/resources/fleetTunnels";
+import { type RunStart } from "../../../../components/fleet/run/hooks";
 import { SimulatedStack, withoutWaiting } from "../../../simulation/stack";
 
 const NOW = "2027-01-01T00:00:00Z";

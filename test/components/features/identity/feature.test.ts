@@ -1,13 +1,13 @@
 /** Runs of the identity and paths features, each with the outputs of the run before. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { readSettings } from "../../../../components/fleet/settings/fleetSettings";
-import { Features } from "../../../../components/fleet/run/hooks";
-import { PartialRun } from "../../../../components/fleet/run/leftOut";
 import { identityFeature } from "../../../../components/features/identity/feature";
 import { IDENTITY_FILE } from "../../../../components/features/identity/part";
-import { FLEET_SECRET, NODES } from "../../../../components/host/forwarderNames";
 import { pathsFeature } from "../../../../components/features/paths/feature";
+import { Features } from "../../../../components/fleet/run/hooks";
+import { PartialRun } from "../../../../components/fleet/run/leftOut";
+import { readSettings } from "../../../../components/fleet/settings/fleetSettings";
+import { FLEET_SECRET, NODES } from "../../../../components/host/forwarderNames";
 import { planOf, reporting } from "./fleet";
 
 const [OLD, NEW] = ["o".repeat(32), "n".repeat(32)];

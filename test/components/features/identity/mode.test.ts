@@ -1,6 +1,6 @@
-import { readSettings } from "../../../../components/fleet/settings/fleetSettings";
 import { decideMode } from "../../../../components/features/identity/mode";
 import { decideSerial } from "../../../../components/features/identity/serial";
+import { readSettings } from "../../../../components/fleet/settings/fleetSettings";
 
 describe("the settings", () => {
   const read = (given: Record<string, string>) =>

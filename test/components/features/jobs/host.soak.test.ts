@@ -6,6 +6,7 @@ import { secretEnvPart } from "../../../../components/features/jobs/part";
 import { compareActivate, comparePrepare, factsRequest } from "../../../../components/host/compare";
 import { type Facts } from "../../../../components/host/facts";
 import { jobWarnings, NO_TORCH } from "../../../../components/host/notes/jobs";
+import { textsOf } from "../../../../components/host/notes/note";
 import {
   type Phase,
   phaseText,
@@ -23,7 +24,6 @@ import { parseFacts, parseVerdict, type Verdict } from "../../../../components/h
 import { describeUnless } from "../../../skip";
 import { Box } from "../../host/box";
 import { planOf } from "../../host/plans";
-import { textsOf } from "../../../../components/host/notes/note";
 
 // The tests end on their own; this limit only allows for a busy machine.
 jest.setTimeout(900_000);

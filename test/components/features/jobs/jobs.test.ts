@@ -1,8 +1,8 @@
 import * as pulumi from "@pulumi/pulumi";
-import { type RunStart } from "../../../../components/fleet/run/hooks";
 import { jobsFeature } from "../../../../components/features/jobs/feature";
-import { readConfig } from "../../../../components/fleet/resources/config";
 import { planPlaceholder } from "../../../../components/features/rentals/placeholder";
+import { readConfig } from "../../../../components/fleet/resources/config";
+import { type RunStart } from "../../../../components/fleet/run/hooks";
 import { loadInventory } from "../../../../hosts/inventory";
 
 const INVENTORY = `p2p_voters: [vast-1]

@@ -1,8 +1,8 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import fc from "fast-check";
-import { pathsOf } from "../../../../components/features/paths/health";
 import { exporterProgram } from "../../../../components/features/monitoring/exporter";
+import { pathsOf } from "../../../../components/features/paths/health";
 import { type Facts } from "../../../../components/host/facts";
 import { declarePythonTests } from "../../../payload/unittest";
 

@@ -1,5 +1,5 @@
-import { ask, cleanUp, pair, type Pair } from "../paths/forwarders";
 import { itUnless, NEEDS_LOOPBACK_RANGE } from "../../../skip";
+import { ask, cleanUp, pair, type Pair } from "../paths/forwarders";
 
 const it = itUnless(NEEDS_LOOPBACK_RANGE);
 

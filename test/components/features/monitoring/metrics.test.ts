@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
-import { listPythonFiles } from "../../../../components/host/sources";
 import { MONITOR_METRICS, NODE_METRICS } from "../../../../components/features/monitoring/metrics";
+import { listPythonFiles } from "../../../../components/host/sources";
 
 const KNOWN = { ...NODE_METRICS, ...MONITOR_METRICS };
 const read = (path: string): string => readFileSync(path, "utf8");

@@ -1,12 +1,12 @@
 import * as pulumi from "@pulumi/pulumi";
-import { type FeatureRun, type RunStart } from "../../../../components/fleet/run/hooks";
 import { monitoringFeature } from "../../../../components/features/monitoring/feature";
 import { type FleetConfig } from "../../../../components/fleet/run/fleetConfig";
-import { loadInventory } from "../../../../hosts/inventory";
-import { type Facts } from "../../../../components/host/facts";
-import { type HostPart } from "../../../../components/host/spec";
-import { renderSupport } from "../../../../components/host/renderService";
+import { type FeatureRun, type RunStart } from "../../../../components/fleet/run/hooks";
 import { sha256 } from "../../../../components/host/digest";
+import { type Facts } from "../../../../components/host/facts";
+import { renderSupport } from "../../../../components/host/renderService";
+import { type HostPart } from "../../../../components/host/spec";
+import { loadInventory } from "../../../../hosts/inventory";
 import { readMonitoring, readPaths } from "../../fleet/settings/readers";
 
 const HOSTS = `

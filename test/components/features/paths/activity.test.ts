@@ -1,8 +1,8 @@
 /** Forwarders count their daemon's claims and heartbeats, and its own answers. */
 
 import * as fs from "node:fs";
-import { ask, cleanUp, type Forwarder, pair, type Pair } from "./forwarders";
 import { itUnless, NEEDS_LOOPBACK_RANGE } from "../../../skip";
+import { ask, cleanUp, type Forwarder, pair, type Pair } from "./forwarders";
 
 const it = itUnless(NEEDS_LOOPBACK_RANGE);
 

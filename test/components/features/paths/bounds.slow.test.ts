@@ -1,7 +1,7 @@
 import * as net from "node:net";
+import { isSoak } from "../../../e2e/soak";
 import { eventually } from "../../../eventually";
 import { ask, type Ask, cleanUp, type Forwarder, pair, type Pair, raw } from "./forwarders";
-import { isSoak } from "../../../e2e/soak";
 
 // Small values here; `npm run test:soak` uses 10,000 idle connections and a 2 GB body.
 const IDLE = isSoak ? 10_000 : 600;

@@ -1,8 +1,8 @@
+import { isSoak } from "../../../e2e/soak";
 import { type Member, relayed } from "../relay/relayed";
 import { certified } from "./certified";
 import { cleanUp, edge, link, type Link, pair } from "./forwarders";
 import { CUT_SETTINGS, Halves } from "./halves";
-import { isSoak } from "../../../e2e/soak";
 
 // Half a model must not look complete. ../relay/brokers.test.ts has the brokers.
 

@@ -3,8 +3,8 @@ import type * as http from "node:http";
 import * as path from "node:path";
 import { Readable } from "node:stream";
 import { eventually } from "../../../eventually";
-import { ask, type Answer, cleanUp, pair, type Pair, temporaryFolder } from "./forwarders";
 import { itUnless, NEEDS_LOOPBACK_RANGE } from "../../../skip";
+import { ask, type Answer, cleanUp, pair, type Pair, temporaryFolder } from "./forwarders";
 
 const it = itUnless(NEEDS_LOOPBACK_RANGE);
 afterAll(cleanUp);

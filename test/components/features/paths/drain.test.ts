@@ -5,9 +5,9 @@ import { once } from "node:events";
 import * as fs from "node:fs";
 import type * as http from "node:http";
 import * as path from "node:path";
-import { ask, atTheEnd, cleanUp, type Forwarder, pair, type Pair } from "./forwarders";
-import { itUnless, NEEDS_LOOPBACK_RANGE } from "../../../skip";
 import { nextOutput } from "../../../nextOutput";
+import { itUnless, NEEDS_LOOPBACK_RANGE } from "../../../skip";
+import { ask, atTheEnd, cleanUp, type Forwarder, pair, type Pair } from "./forwarders";
 
 const it = itUnless(NEEDS_LOOPBACK_RANGE);
 

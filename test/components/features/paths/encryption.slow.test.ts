@@ -1,9 +1,9 @@
 import { once } from "node:events";
 import * as net from "node:net";
 import { eventually } from "../../../eventually";
+import { itUnless, NEEDS_LOOPBACK_RANGE } from "../../../skip";
 import { isAt, relayed } from "../relay/relayed";
 import { ask, cleanUp, atTheEnd, freePort, pair, SECRET } from "./forwarders";
-import { itUnless, NEEDS_LOOPBACK_RANGE } from "../../../skip";
 
 const it = itUnless(NEEDS_LOOPBACK_RANGE);
 

@@ -1,7 +1,7 @@
 import type * as http from "node:http";
 import { Readable } from "node:stream";
-import { type Recorder, recordSocks } from "../../../lab/daemon/fakeServers";
 import { eventually } from "../../../eventually";
+import { type Recorder, recordSocks } from "../../../lab/daemon/fakeServers";
 import {
   ask,
   cleanUp,

@@ -2,8 +2,8 @@ import * as pulumi from "@pulumi/pulumi";
 import { certificatesOf } from "../../../../components/features/paths/certificates";
 import { openPaths } from "../../../../components/features/paths/resources";
 import { type FleetConfig } from "../../../../components/fleet/run/fleetConfig";
-import { loadInventory } from "../../../../hosts/inventory";
 import { sha256 } from "../../../../components/host/digest";
+import { loadInventory } from "../../../../hosts/inventory";
 import { readPaths } from "../../fleet/settings/readers";
 
 const ENTRY = `

@@ -4,6 +4,7 @@ import * as net from "node:net";
 import * as path from "node:path";
 import { loopbackAddress } from "../../../../hosts/plan/number";
 import { eventually } from "../../../eventually";
+import { itUnless } from "../../../skip";
 import {
   ask,
   cleanUp,
@@ -16,7 +17,6 @@ import {
   type Pair,
   temporaryFolder,
 } from "./forwarders";
-import { itUnless } from "../../../skip";
 
 jest.setTimeout(180_000);
 afterEach(cleanUp);

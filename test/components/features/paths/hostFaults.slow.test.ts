@@ -1,9 +1,9 @@
 import { execFileSync } from "node:child_process";
+import { createHmac } from "node:crypto";
 import { once } from "node:events";
 import * as fs from "node:fs";
 import * as http from "node:http";
 import * as path from "node:path";
-import { createHmac } from "node:crypto";
 import { certificatesOf } from "../../../../components/features/paths/certificates";
 import { eventually } from "../../../eventually";
 import { answers, certified, writeSecretFile } from "./certified";

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import * as https from "node:https";
 import { loopbackAddress } from "../../../../hosts/plan/number";
 import { eventually } from "../../../eventually";
-import { identityOf, type Signing } from "./signing";
+import { itUnless, NEEDS_LOOPBACK_RANGE } from "../../../skip";
 import {
   ask,
   cleanUp,
@@ -15,7 +15,7 @@ import {
   pair,
   type Pair,
 } from "./forwarders";
-import { itUnless, NEEDS_LOOPBACK_RANGE } from "../../../skip";
+import { identityOf, type Signing } from "./signing";
 
 const it = itUnless(NEEDS_LOOPBACK_RANGE);
 

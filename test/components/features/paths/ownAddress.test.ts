@@ -1,8 +1,8 @@
 /** Programs beside the daemon reach their own node at the address that it advertises. */
 
 import { loopbackAddress } from "../../../../hosts/plan/number";
-import { ask, cleanUp, daemon, forwarder, freeNumber, freePort } from "./forwarders";
 import { itUnless, NEEDS_LOOPBACK_RANGE } from "../../../skip";
+import { ask, cleanUp, daemon, forwarder, freeNumber, freePort } from "./forwarders";
 
 const it = itUnless(NEEDS_LOOPBACK_RANGE);
 

@@ -1,24 +1,24 @@
-import { loadInventory } from "../../../../hosts/inventory";
-import { type DeployHostPlan, type FleetPlan } from "../../../../hosts/plan/types";
-import { renderNodes } from "../../../../components/fleet/nodes/list";
+import { forwarderProgram } from "../../../../components/features/paths/forwarder";
 import {
   forwarderContents,
   forwarderPart,
   type PartOptions,
 } from "../../../../components/features/paths/part";
+import { policyPart } from "../../../../components/features/tailnet/policy";
+import { planTunnels } from "../../../../components/features/tunnels/plan";
+import { renderNodes } from "../../../../components/fleet/nodes/list";
+import { sha256 } from "../../../../components/host/digest";
 import {
   FLEET_CERTIFICATES,
   FLEET_SECRET,
   NODES,
 } from "../../../../components/host/forwarderNames";
-import { sha256 } from "../../../../components/host/digest";
-import { forwarderProgram } from "../../../../components/features/paths/forwarder";
 import { CLUSTER_TOKEN, RELEASE_FILE } from "../../../../components/host/names";
 import { renderActivate, renderPrepare, renderSecrets } from "../../../../components/host/render";
 import { listPythonFiles } from "../../../../components/host/sources";
+import { loadInventory } from "../../../../hosts/inventory";
+import { type DeployHostPlan, type FleetPlan } from "../../../../hosts/plan/types";
 import { readPaths } from "../../fleet/settings/readers";
-import { policyPart } from "../../../../components/features/tailnet/policy";
-import { planTunnels } from "../../../../components/features/tunnels/plan";
 
 const HOSTS: Record<string, string> = {
   h1: "{ssh_host: 192.0.2.1, role: coordinator, p2p_number: 1, tailscale_ip: 100.64.0.1}",

@@ -2,8 +2,8 @@ import { createHash, randomBytes } from "node:crypto";
 import * as http from "node:http";
 import { Readable } from "node:stream";
 import { gzipSync } from "node:zlib";
-import { ask, cleanUp, pair, type Pair, raw } from "./forwarders";
 import { itUnless, NEEDS_LOOPBACK_RANGE } from "../../../skip";
+import { ask, cleanUp, pair, type Pair, raw } from "./forwarders";
 
 const it = itUnless(NEEDS_LOOPBACK_RANGE);
 

@@ -5,8 +5,8 @@ import type * as http from "node:http";
 import * as path from "node:path";
 import { pathsFact } from "../../../../components/host/facts/network";
 import { eventually } from "../../../eventually";
-import { ask, cleanUp, daemon, pair, type Pair } from "./forwarders";
 import { itUnless, NEEDS_LOOPBACK_RANGE } from "../../../skip";
+import { ask, cleanUp, daemon, pair, type Pair } from "./forwarders";
 
 const it = itUnless(NEEDS_LOOPBACK_RANGE);
 

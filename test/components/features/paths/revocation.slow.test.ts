@@ -3,9 +3,9 @@ import * as http from "node:http";
 import * as path from "node:path";
 import { authorityOf } from "../../../../components/features/identity/certificates";
 import { eventually } from "../../../eventually";
+import { itUnless } from "../../../skip";
 import { answers, certified, type CertifiedNode, changed, without } from "./certified";
 import { cleanUp } from "./forwarders";
-import { itUnless } from "../../../skip";
 
 jest.setTimeout(240_000);
 afterEach(cleanUp);

@@ -1,8 +1,8 @@
 import type * as http from "node:http";
 import { gzipSync } from "node:zlib";
+import { itUnless, NEEDS_LOOPBACK_RANGE } from "../../../skip";
 import { answers, certified, type CertifiedNode } from "./certified";
 import { ask, cleanUp } from "./forwarders";
-import { itUnless, NEEDS_LOOPBACK_RANGE } from "../../../skip";
 
 const it = itUnless(NEEDS_LOOPBACK_RANGE);
 

@@ -2,8 +2,8 @@ import { once } from "node:events";
 import * as http from "node:http";
 import { join } from "node:path";
 import { eventually } from "../../../eventually";
-import { ask, cleanUp, link, type NodeEntry, pair, type Pair, temporaryFolder } from "./forwarders";
 import { itUnless, NEEDS_LOOPBACK_RANGE } from "../../../skip";
+import { ask, cleanUp, link, type NodeEntry, pair, type Pair, temporaryFolder } from "./forwarders";
 
 const it = itUnless(NEEDS_LOOPBACK_RANGE);
 

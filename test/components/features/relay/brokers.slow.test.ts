@@ -1,13 +1,13 @@
 import { execFileSync } from "node:child_process";
 import { projectRoot } from "../../../../components/shared/projectRoot";
 import { eventually } from "../../../eventually";
+import { hasCommit } from "../../../history";
+import { itUnless } from "../../../skip";
 import { answers as reaches, certified } from "../paths/certified";
 import { cleanUp, link, temporaryFolder } from "../paths/forwarders";
 import { CUT_SETTINGS, Halves } from "../paths/halves";
-import { hasCommit } from "../../../history";
 import { type Broker, type Kind, ownServer } from "./brokerServers";
 import { isAt, type Member, relayed } from "./relayed";
-import { itUnless } from "../../../skip";
 
 // Two nodes whose only relay is the user's own broker, with one login for all nodes. servers.slow.test.ts covers failing
 // servers, for which there is no difference to the stack's own.

@@ -1,7 +1,7 @@
 import { X509Certificate } from "node:crypto";
-import { sha256 } from "../../../../components/host/digest";
 import { CERTIFICATE_NAME } from "../../../../components/features/relay/certificate";
 import { certificateOf, loginAt, passwordAt } from "../../../../components/features/relay/logins";
+import { sha256 } from "../../../../components/host/digest";
 
 it("creates the certificate that released versions have put on hosts", async () => {
   const { certificate } = await certificateOf("a secret", "h1");

@@ -1,13 +1,13 @@
 /** The agent installs a broker's library, in a box. */
 
 import { basename } from "node:path";
+import { libraryTools } from "../../../../components/features/relay/libraries";
 import { comparePrepare } from "../../../../components/host/compare";
 import { sha256 } from "../../../../components/host/digest";
 import { EMPTY_PART } from "../../../../components/host/hostPart";
 import { toolPath, VENV_PYTHON } from "../../../../components/host/names";
 import { renderPrepare } from "../../../../components/host/render";
 import { type HostPart, type Tool } from "../../../../components/host/spec";
-import { libraryTools } from "../../../../components/features/relay/libraries";
 import { cachePaths } from "../../../../lab/fleet/cache";
 import { describeInBox, SETTLED } from "../../host/boxAgent";
 import { wheelsOf } from "../paths/wheels";

@@ -1,15 +1,15 @@
 import { spawnSync } from "node:child_process";
-import { copyFileSync, readFileSync } from "node:fs";
 import { createHash } from "node:crypto";
+import { copyFileSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { LIBRARIES } from "../../../../components/features/relay/libraries";
 import { eventually } from "../../../eventually";
 import { findPython38 } from "../../../payload/python38";
+import { itUnless } from "../../../skip";
 import { ask, cleanUp, temporaryFolder } from "../paths/forwarders";
 import { wheelsOf } from "../paths/wheels";
 import { ownServer } from "./brokerServers";
 import { isAt, type Member, relayed } from "./relayed";
-import { itUnless } from "../../../skip";
 
 jest.setTimeout(240_000);
 afterEach(cleanUp);

@@ -4,10 +4,10 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { eventually } from "../../../eventually";
 import { fromCondaForge } from "../../../payload/otherPrograms";
+import { itUnless } from "../../../skip";
 import { atTheEnd, cleanUp, freePort, link, raw } from "../paths/forwarders";
 import { ownServer } from "./brokerServers";
 import { type Member, relayed, type RelayedOptions } from "./relayed";
-import { itUnless } from "../../../skip";
 
 // Servers that differ from those that the stack runs.
 

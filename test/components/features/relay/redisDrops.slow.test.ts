@@ -1,10 +1,10 @@
 import { createHash, randomBytes } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
+import { isSoak } from "../../../e2e/soak";
 import { eventually } from "../../../eventually";
 import { cleanUp, link, type Link } from "../paths/forwarders";
 import { isAt, type Member, relayed } from "./relayed";
 import { stackServer } from "./stackServers";
-import { isSoak } from "../../../e2e/soak";
 
 // Redis 7.0 closes a TLS connection ("bad length") when a message arrives while a write to a slow
 // client is pending. It discards the messages that were buffered for that client.

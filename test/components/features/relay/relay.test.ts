@@ -1,11 +1,11 @@
 import * as pulumi from "@pulumi/pulumi";
-import { SimulatedHosts } from "../../../../lab/simulation/hosts";
-import { PartialRun } from "../../../../components/fleet/run/leftOut";
 import { relayFeature } from "../../../../components/features/relay/feature";
 import { readConfig } from "../../../../components/fleet/resources/config";
-import { loadInventory } from "../../../../hosts/inventory";
-import { type HostPart, type PackagesSource } from "../../../../components/host/spec";
+import { PartialRun } from "../../../../components/fleet/run/leftOut";
 import { planOptionsOf } from "../../../../components/fleet/settings/planOptions";
+import { type HostPart, type PackagesSource } from "../../../../components/host/spec";
+import { loadInventory } from "../../../../hosts/inventory";
+import { SimulatedHosts } from "../../../../lab/simulation/hosts";
 
 const HOSTS = `
 p2p_voters: [v1, v2]

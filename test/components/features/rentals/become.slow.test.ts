@@ -2,37 +2,37 @@ import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { basename, join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
-import { SimulatedHosts } from "../../../../lab/simulation/hosts";
-import { PartialRun } from "../../../../components/fleet/run/leftOut";
-import { Features, type RunStart } from "../../../../components/fleet/run/hooks";
-import { pathsFeature } from "../../../../components/features/paths/feature";
 import { authorityOf, issue } from "../../../../components/features/identity/certificates";
-import { keyFromSeed } from "../../../../components/features/identity/keys";
-import { guestIssuer } from "../../../../components/features/rentals/joinCertificates";
 import { identityFeature } from "../../../../components/features/identity/feature";
+import { keyFromSeed } from "../../../../components/features/identity/keys";
+import { pathsFeature } from "../../../../components/features/paths/feature";
+import { guestIssuer } from "../../../../components/features/rentals/joinCertificates";
+import { newEntry } from "../../../../components/features/rentals/newEntry";
 import { planGuests } from "../../../../components/features/rentals/resources/guests";
 import { selfProvisioning } from "../../../../components/features/rentals/resources/selfProvisioning";
+import { readConfig } from "../../../../components/fleet/resources/config";
+import { type FleetConfig } from "../../../../components/fleet/run/fleetConfig";
 import {
   makeGoals,
   presentGoal,
   type HostGoal,
   type GoalOptions,
 } from "../../../../components/fleet/run/goals";
-import { readConfig } from "../../../../components/fleet/resources/config";
-import { type FleetConfig } from "../../../../components/fleet/run/fleetConfig";
-import { loadInventory } from "../../../../hosts/inventory";
-import { inventoryCopy } from "../../../../hosts/inventoryCopy";
-import { hashNumber } from "../../../../hosts/plan/number";
-import { newEntry } from "../../../../components/features/rentals/newEntry";
+import { Features, type RunStart } from "../../../../components/fleet/run/hooks";
+import { PartialRun } from "../../../../components/fleet/run/leftOut";
+import { selfProvisioning as setting } from "../../../../components/fleet/settings/features/rentals";
+import { planOptionsOf } from "../../../../components/fleet/settings/planOptions";
 import { compareActivate, comparePrepare, factsRequest } from "../../../../components/host/compare";
 import { probeScript } from "../../../../components/host/remoteText";
 import { parseFacts } from "../../../../components/host/verdict";
+import { loadInventory } from "../../../../hosts/inventory";
+import { inventoryCopy } from "../../../../hosts/inventoryCopy";
+import { hashNumber } from "../../../../hosts/plan/number";
+import { SimulatedHosts } from "../../../../lab/simulation/hosts";
+import { describeUnless } from "../../../skip";
 import { readPaths } from "../../fleet/settings/readers";
-import { selfProvisioning as setting } from "../../../../components/fleet/settings/features/rentals";
-import { planOptionsOf } from "../../../../components/fleet/settings/planOptions";
 import { Box } from "../../host/box";
 import { NO_SETTINGS } from "../../noSettings";
-import { describeUnless } from "../../../skip";
 
 // Runs what a voter sends to a new node in an empty container. startKey.slow.test.ts covers the transfer.
 const FLEET = `p2p_voters: [h1]

@@ -7,8 +7,8 @@ import { createServer } from "node:http";
 import { type AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { sha256 } from "../../../../components/host/digest";
 import { renderStartScript } from "../../../../components/features/rentals/startScript";
+import { sha256 } from "../../../../components/host/digest";
 
 const CLIENT = 'def join(url, *rest): print("joined at", url, flush=True)';
 const [VOTER, WORKER, SILENT, IMPOSTOR] = ["100.64.0.1", "100.64.0.2", "100.64.0.3", "100.64.0.4"];

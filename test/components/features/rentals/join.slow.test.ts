@@ -4,8 +4,6 @@ import { once } from "node:events";
 import { copyFileSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import * as http from "node:http";
 import { join } from "node:path";
-import { sha256 } from "../../../../components/host/digest";
-import { readSource } from "../../../../components/host/sources";
 import {
   authorityOf,
   issue,
@@ -27,6 +25,8 @@ import {
   startKey,
   type StartKeyOptions,
 } from "../../../../components/features/rentals/startKey";
+import { sha256 } from "../../../../components/host/digest";
+import { readSource } from "../../../../components/host/sources";
 import { hashNumber, loopbackAddress } from "../../../../hosts/plan/number";
 import { eventually } from "../../../eventually";
 import { certified, type CertifiedFleet, writeSecretFile } from "../paths/certified";

@@ -1,5 +1,5 @@
-import { loadInventory } from "../../../../hosts/inventory";
 import { planPlaceholder } from "../../../../components/features/rentals/placeholder";
+import { loadInventory } from "../../../../hosts/inventory";
 
 const FILE = `p2p_voters: [h1]
 hosts:

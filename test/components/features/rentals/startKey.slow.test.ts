@@ -10,6 +10,7 @@ import {
   startKey,
   type StartKeyOptions,
 } from "../../../../components/features/rentals/startKey";
+import { itUnless, NEEDS_LOOPBACK_RANGE } from "../../../skip";
 import {
   cleanUp,
   daemon,
@@ -22,7 +23,6 @@ import {
   SECRET,
   temporaryFolder,
 } from "../paths/forwarders";
-import { itUnless, NEEDS_LOOPBACK_RANGE } from "../../../skip";
 
 const it = itUnless(NEEDS_LOOPBACK_RANGE);
 

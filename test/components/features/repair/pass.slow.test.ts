@@ -3,11 +3,11 @@
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { type Notes, NOTES_FOLDER } from "../../../../components/features/repair/notes";
+import { type FinishedPass, type RepairState } from "../../../../components/features/repair/state";
 import { type Recap } from "../../../../components/fleet/report/report";
 import { LOCK_TEST_VARIABLE, REPAIR_VARIABLE } from "../../../../components/fleet/unattended";
 import { type Facts } from "../../../../components/host/facts";
-import { type Notes, NOTES_FOLDER } from "../../../../components/features/repair/notes";
-import { type FinishedPass, type RepairState } from "../../../../components/features/repair/state";
 import { type SimulatedHosts } from "../../../../lab/simulation/hosts";
 import { SimulatedStack, withoutWaiting } from "../../../simulation/stack";
 

@@ -1,17 +1,17 @@
 /** How a self-managed node, studio, is judged by what the other nodes see. */
 
-import { type Task } from "../../../../components/fleet/run/task";
-import { VoterWatch } from "../../../../components/fleet/rollout/voterWatch";
-import { type Facts } from "../../../../components/host/facts";
-import { runningOf } from "../../../../components/fleet/membership/running";
-import { type Witnesses } from "../../../../components/fleet/membership/witnesses";
 import { awaitingFolders } from "../../../../components/features/selfManaged/handover";
 import { judgeMember, type MemberInput } from "../../../../components/features/selfManaged/member";
 import { type Sighting, sightingOf } from "../../../../components/features/selfManaged/sighting";
+import { judgeLeadership } from "../../../../components/fleet/leader/leadership";
+import { runningOf } from "../../../../components/fleet/membership/running";
+import { type Witnesses } from "../../../../components/fleet/membership/witnesses";
+import { VoterWatch } from "../../../../components/fleet/rollout/voterWatch";
+import { type Task } from "../../../../components/fleet/run/task";
+import { type Facts } from "../../../../components/host/facts";
 import { loadInventory } from "../../../../hosts/inventory";
 import { type FleetPlan } from "../../../../hosts/plan/types";
 import { daemon, stopped } from "../../fleet/leader/daemons";
-import { judgeLeadership } from "../../../../components/fleet/leader/leadership";
 
 interface View {
   /** Age of studio's last heartbeat. */

@@ -1,13 +1,13 @@
-import {
-  renderActivate,
-  type RenderOptions,
-  renderPrepare,
-} from "../../../../components/host/render";
 import { servicesPart } from "../../../../components/features/services/part";
 import {
   type Services,
   servicesSettings,
 } from "../../../../components/fleet/settings/features/services";
+import {
+  renderActivate,
+  type RenderOptions,
+  renderPrepare,
+} from "../../../../components/host/render";
 import { type DeployHostPlan } from "../../../../hosts/plan/types";
 
 export const readServices = (value: unknown): Services => servicesSettings.services.parse(value);

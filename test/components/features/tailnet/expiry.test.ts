@@ -1,7 +1,7 @@
-import { type Facts } from "../../../../components/host/facts";
-import { type Device } from "../../../../components/features/tailnet/api";
 import { renewalNotices } from "../../../../components/features/credentials/renewals/notice";
+import { type Device } from "../../../../components/features/tailnet/api";
 import { expiringNodeKeys } from "../../../../components/features/tailnet/expiry";
+import { type Facts } from "../../../../components/host/facts";
 
 const NOW = "2026-11-22T07:00:00Z";
 const noticesOf = (...given: Parameters<typeof expiringNodeKeys>): string[] =>

@@ -7,9 +7,9 @@ import {
   PolicyTextError,
 } from "../../../../components/features/tailnet/hujson";
 import { mergePolicy, otherOwners } from "../../../../components/features/tailnet/mergePolicy";
+import { fleetPolicies, teamPolicyText } from "../../../../components/features/tailnet/otherFleets";
 import { policyPart } from "../../../../components/features/tailnet/policy";
 import { fleetOf, OPTIONS } from "./plan";
-import { fleetPolicies, teamPolicyText } from "../../../../components/features/tailnet/otherFleets";
 
 const NO_SSH_TESTS = { sshTests: [], tests: [] };
 const SMALL = {

@@ -1,6 +1,6 @@
-import { type Facts } from "../../../../components/host/facts";
 import { type Device } from "../../../../components/features/tailnet/api";
 import { otherTailnetWarnings } from "../../../../components/features/tailnet/otherTailnets";
+import { type Facts } from "../../../../components/host/facts";
 
 const device = (nodeId: string, name: string): Device => ({
   id: `1${nodeId}`,

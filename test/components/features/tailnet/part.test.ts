@@ -1,4 +1,5 @@
-import { deviceName } from "../../../../hosts/plan/deviceName";
+import { withNetworking } from "../../../../components/features/tailnet/networking";
+import { stateDirectory, tailnetPart } from "../../../../components/features/tailnet/part";
 import { type Facts, type TailnetFact } from "../../../../components/host/facts";
 import {
   compareJoin,
@@ -13,8 +14,7 @@ import {
   tailnetNotes,
 } from "../../../../components/host/join";
 import { type PrepareSpec } from "../../../../components/host/spec";
-import { withNetworking } from "../../../../components/features/tailnet/networking";
-import { stateDirectory, tailnetPart } from "../../../../components/features/tailnet/part";
+import { deviceName } from "../../../../hosts/plan/deviceName";
 import { planOf } from "../../host/plans";
 
 const SUMS = { x86_64: "a".repeat(64), aarch64: "b".repeat(64) };

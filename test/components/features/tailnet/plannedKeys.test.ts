@@ -4,8 +4,8 @@ import {
   ownerWarnings,
   whyNoKey,
 } from "../../../../components/features/tailnet/plannedKeys";
-import { NO_TAILNET_STATE } from "../../../../components/fleet/state/tailnet";
 import { type TailnetSurvey } from "../../../../components/features/tailnet/survey";
+import { NO_TAILNET_STATE } from "../../../../components/fleet/state/tailnet";
 
 const OWNED = '{"tagOwners": {"tag:vast-nodes": ["autogroup:admin"]}}';
 const SEEN: TailnetSurvey = {

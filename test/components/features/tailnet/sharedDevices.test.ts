@@ -1,5 +1,5 @@
-import { type Facts } from "../../../../components/host/facts";
 import { sharedDeviceWarnings } from "../../../../components/features/tailnet/sharedDevices";
+import { type Facts } from "../../../../components/host/facts";
 
 const joined = (nodeId: string | null, backend = "Running") =>
   ({ tailnet: { nodeId, backend } }) as Facts;

@@ -1,13 +1,13 @@
-import {
-  foreignApplication,
-  type CloudflareSurvey,
-} from "../../../../components/features/tunnels/survey";
 import * as fc from "fast-check";
 import {
   DOMAINS_PER_APPLICATION,
   groupNames,
   validTokens,
 } from "../../../../components/features/tunnels/access";
+import {
+  foreignApplication,
+  type CloudflareSurvey,
+} from "../../../../components/features/tunnels/survey";
 
 const names = fc.uniqueArray(fc.stringMatching(/^[a-z]{1,3}$/), { maxLength: 30 });
 

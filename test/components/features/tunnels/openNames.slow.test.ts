@@ -2,14 +2,14 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stringify } from "yaml";
+import { isOpenResponse } from "../../../../components/features/tunnels/openNames";
 import { certificateFiles } from "../../../../lab/cloudflare/certificates";
 import { LAB_ACCOUNT_ID, LAB_ZONE } from "../../../../lab/cloudflare/names";
 import { run } from "../../../../lab/fleet/run";
-import { isOpenResponse } from "../../../../components/features/tunnels/openNames";
 import { root } from "../../../cli/run";
-import { describeUnless } from "../../../skip";
 import { whyNoCloudflared } from "../../../lab/cloudflare/closedNetwork";
 import { ACCOUNT, BUILD_MS, Loopback } from "../../../lab/cloudflare/loopback";
+import { describeUnless } from "../../../skip";
 
 describe("isOpenResponse", () => {
   it.each([

@@ -1,17 +1,17 @@
 import * as pulumi from "@pulumi/pulumi";
 import { type OtherStacks, otherStacks } from "../../../../components/features/tunnels/otherStacks";
-import { PartialRun } from "../../../../components/fleet/run/leftOut";
+import { planTunnels } from "../../../../components/features/tunnels/plan";
 import { openTunnels } from "../../../../components/features/tunnels/resources/tunnels";
 import { type TunnelsArgs } from "../../../../components/features/tunnels/runTypes";
-import { planTunnels } from "../../../../components/features/tunnels/plan";
 import { TYPES } from "../../../../components/features/tunnels/stateEntries";
 import { ownerMark, tunnelSecret } from "../../../../components/features/tunnels/token";
-import { type FleetPlan } from "../../../../hosts/plan/types";
+import { PartialRun } from "../../../../components/fleet/run/leftOut";
 import { type CloudflareSettings } from "../../../../components/fleet/settings/features/tunnels";
+import { type FleetPlan } from "../../../../hosts/plan/types";
 import { planOf } from "../../host/plans";
+import { type Registered } from "../../mocks";
 import { shortType, startCloudflareMocks } from "./resources/cloudflareMocks";
 import { type FakeCloudflare, startFakeCloudflare } from "./resources/fakeCloudflare";
-import { type Registered } from "../../mocks";
 
 const SECRET = "planted stack secret";
 const SETTINGS: CloudflareSettings = {

@@ -1,5 +1,5 @@
-import { type FleetPlan } from "../../../../hosts/plan/types";
 import { planTunnels } from "../../../../components/features/tunnels/plan";
+import { type FleetPlan } from "../../../../hosts/plan/types";
 import { planOf } from "../../host/plans";
 
 const NAMING = { zone: "example.com", hostname: "{node}.{zone}", entry: "p2p" };

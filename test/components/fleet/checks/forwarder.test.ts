@@ -1,5 +1,6 @@
 import { checksFact, type ForwarderReport } from "../../../../components/host/facts/checks";
 import { eventually } from "../../../eventually";
+import { itUnless, NEEDS_LOOPBACK_RANGE } from "../../../skip";
 import {
   ask,
   cleanUp,
@@ -8,7 +9,6 @@ import {
   type Link,
   pair,
 } from "../../features/paths/forwarders";
-import { itUnless, NEEDS_LOOPBACK_RANGE } from "../../../skip";
 
 const it = itUnless(NEEDS_LOOPBACK_RANGE);
 

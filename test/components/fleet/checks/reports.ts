@@ -1,5 +1,5 @@
-import { type ForwarderReport } from "../../../../components/host/facts/checks";
 import { type CheckedFacts } from "../../../../components/fleet/checks/judge";
+import { type ForwarderReport } from "../../../../components/host/facts/checks";
 
 export const SILENCE = "no connection within 3 s";
 

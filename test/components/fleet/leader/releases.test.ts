@@ -2,7 +2,7 @@
 
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
-import { RINGRIFT_COPIES } from "../../../../components/ringrift/copies";
+import { servicesPart } from "../../../../components/features/services/part";
 import { leaderPart } from "../../../../components/fleet/leader/part";
 import { isSpared } from "../../../../components/fleet/leader/spared";
 import { copiesSettings } from "../../../../components/fleet/settings/features/copies";
@@ -10,10 +10,10 @@ import { assignLeader } from "../../../../components/fleet/state/leader";
 import { renderActivate, renderPrepare } from "../../../../components/host/render";
 import { restartsDaemon } from "../../../../components/host/restart";
 import { type ActivatePresent } from "../../../../components/host/spec";
-import { servicesPart } from "../../../../components/features/services/part";
+import { RINGRIFT_COPIES } from "../../../../components/ringrift/copies";
 import { factsInOrder } from "../../../../lab/simulation/factsInOrder";
-import { planOf } from "../../host/plans";
 import { readServices } from "../../features/services/read";
+import { planOf } from "../../host/plans";
 
 const OPTIONS = { inventory: null, clusterToken: null };
 const LOOP = { loop: { command: ["python", "loop.py"], hosts: "leader" } };

@@ -7,6 +7,8 @@ import { join } from "node:path";
 import { parse } from "yaml";
 import { starterProgram } from "../../../../components/fleet/leader/part";
 import { eventually } from "../../../eventually";
+import { nextOutput } from "../../../nextOutput";
+import { itUnless, NEEDS_LOOPBACK_RANGE } from "../../../skip";
 import {
   atTheEnd,
   cleanUp,
@@ -16,8 +18,6 @@ import {
   freePort,
   type NodeEntry,
 } from "../../features/paths/forwarders";
-import { itUnless, NEEDS_LOOPBACK_RANGE } from "../../../skip";
-import { nextOutput } from "../../../nextOutput";
 
 const it = itUnless(NEEDS_LOOPBACK_RANGE);
 

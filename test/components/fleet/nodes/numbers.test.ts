@@ -1,10 +1,10 @@
-import { loadInventory } from "../../../../hosts/inventory";
-import { type FleetPlan } from "../../../../hosts/plan/types";
 import {
   type KnownNumbers,
   rememberLeft,
   reusedNumbers,
 } from "../../../../components/fleet/nodes/numbers";
+import { loadInventory } from "../../../../hosts/inventory";
+import { type FleetPlan } from "../../../../hosts/plan/types";
 
 const NOW = "2026-11-20T12:00:00.000Z";
 const NOTHING: KnownNumbers = { numbers: {}, leftNumbers: [] };

@@ -1,8 +1,8 @@
+import { renderNodes } from "../../../../components/fleet/nodes/list";
+import { planOutputs } from "../../../../components/fleet/run/outputs";
 import { loadInventory } from "../../../../hosts/inventory";
 import { type PlanOptions } from "../../../../hosts/plan/planFleet";
 import { type DeployHostPlan } from "../../../../hosts/plan/types";
-import { planOutputs } from "../../../../components/fleet/run/outputs";
-import { renderNodes } from "../../../../components/fleet/nodes/list";
 
 const paths = { inboundPort: 8779 };
 const TEXT = `

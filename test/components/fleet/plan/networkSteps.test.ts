@@ -1,7 +1,7 @@
+import { policyChanges } from "../../../../components/features/tailnet/policyChanges";
 import { networkEntries } from "../../../../components/fleet/plan/networkSteps";
 import { type PlannedStep, withOtherSteps } from "../../../../components/fleet/plan/steps";
 import { planLines } from "../../../../components/fleet/plan/text";
-import { policyChanges } from "../../../../components/features/tailnet/policyChanges";
 
 const urnOf = (parent: string, type: string, name: string) =>
   `urn:pulumi:prod::p2p::p2p:components:Fleet$p2p:components:${parent}$x:index/x:${type}::${name}`;

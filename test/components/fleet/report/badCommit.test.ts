@@ -1,5 +1,5 @@
-import { findBadCommit, type CommitAttempt } from "../../../../components/fleet/report/badCommit";
 import { adviceOf } from "../../../../components/fleet/report/advice";
+import { findBadCommit, type CommitAttempt } from "../../../../components/fleet/report/badCommit";
 
 const NEW = "1a2b3c4d5e";
 

@@ -2,8 +2,8 @@ import { type HostChange, summarizeChange } from "../../../../components/fleet/r
 import { describeTimes, progressLine } from "../../../../components/fleet/report/progress";
 import { type Recap } from "../../../../components/fleet/report/report";
 import { renderText } from "../../../../components/fleet/report/text";
-import { NO_TORCH } from "../../../../components/host/notes/jobs";
 import { type DriftKind } from "../../../../components/host/drift";
+import { NO_TORCH } from "../../../../components/host/notes/jobs";
 
 const drift = (...kinds: DriftKind[]) => kinds.map((kind) => ({ kind }));
 const NOTHING: HostChange = {

@@ -1,5 +1,5 @@
-import { type Finding } from "../../../../hosts/finding";
 import { summarizeFindings } from "../../../../components/fleet/report/findings";
+import { type Finding } from "../../../../hosts/finding";
 
 const finding = (path: string, message: string, changes: Partial<Finding> = {}): Finding => ({
   severity: "warning",

@@ -1,7 +1,7 @@
-import { hangFact } from "../../../../components/host/facts/hang";
-import { observedFact } from "../../../../components/host/facts/observed";
 import { hangRemark } from "../../../../components/fleet/report/hangRemark";
 import { watchdogSettings } from "../../../../components/fleet/settings/features/watchdog";
+import { hangFact } from "../../../../components/host/facts/hang";
+import { observedFact } from "../../../../components/host/facts/observed";
 
 const restart = {
   at: "2026-03-02T10:00:00Z",

@@ -1,3 +1,4 @@
+import { retryCommand } from "../../../../components/fleet/report/advice";
 import { renderMarkdown } from "../../../../components/fleet/report/markdown";
 import {
   debtsOf,
@@ -5,7 +6,6 @@ import {
   type OutcomeKind,
 } from "../../../../components/fleet/report/outcome";
 import { makeRecap, type RecapInput } from "../../../../components/fleet/report/report";
-import { retryCommand } from "../../../../components/fleet/report/advice";
 import { renderText } from "../../../../components/fleet/report/text";
 
 const outcomes: Outcome[] = [

@@ -1,7 +1,7 @@
 import { stateOf } from "../../../../components/fleet/report/state";
+import { judgeWork } from "../../../../components/fleet/work/judge";
 import { type Facts } from "../../../../components/host/facts";
 import { type ProbeResult } from "../../../../components/host/probe/types";
-import { judgeWork } from "../../../../components/fleet/work/judge";
 import { WORKING } from "../work/cases";
 
 const REASON = "u is neither root nor has passwordless sudo";

@@ -1,10 +1,10 @@
 import { joinWarnings, notesOf } from "../../../../components/fleet/report/warnings";
 import { type Facts } from "../../../../components/host/facts";
+import { textsOf } from "../../../../components/host/notes/note";
 import { renderActivate, renderPrepare } from "../../../../components/host/render";
 import { type FirewallSpec } from "../../../../components/host/spec";
 import { factsInOrder } from "../../../../lab/simulation/factsInOrder";
 import { planOf } from "../../host/plans";
-import { textsOf } from "../../../../components/host/notes/note";
 
 const FIREWALL: FirewallSpec = { ports: [8770], interfaces: ["lo"], ipv4: [], ipv6: [] };
 const specs = (listen: string, firewall: FirewallSpec | null) => {

@@ -9,8 +9,8 @@ import { type HostGoal } from "../../../../components/fleet/run/goals";
 import { decideToken } from "../../../../components/fleet/token";
 import { type Facts } from "../../../../components/host/facts";
 import { clusterTokenPath } from "../../../../components/host/names";
-import { renderActivate, renderPrepare } from "../../../../components/host/render";
 import { type ProbeResult } from "../../../../components/host/probe/types";
+import { renderActivate, renderPrepare } from "../../../../components/host/render";
 import { factsInOrder } from "../../../../lab/simulation/factsInOrder";
 import { planOf } from "../../host/plans";
 

@@ -1,24 +1,24 @@
 /** Size of one host in the state, computed from the inputs that the program registers for a fleet of 500. */
 
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { generateKeyPairSync } from "node:crypto";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 import { tailnetPart } from "../../../../components/features/tailnet/part";
 import { tunnelPart } from "../../../../components/features/tunnels/part";
-import { planFirewall } from "../../../../hosts/plan/firewall";
-import { inventoryOf } from "../../../bench/syntheticInventory";
-import { planOutputs } from "../../../../components/fleet/run/outputs";
-import { rollOut } from "../rollout/rollOut";
-import { type Task } from "../../../../components/fleet/run/task";
-import { makeGoals, type HostGoal } from "../../../../components/fleet/run/goals";
-import { readConfig } from "../../../../components/fleet/resources/config";
 import { type CommandDecision } from "../../../../components/fleet/commandDecision";
+import { readConfig } from "../../../../components/fleet/resources/config";
+import { makeGoals, type HostGoal } from "../../../../components/fleet/run/goals";
+import { planOutputs } from "../../../../components/fleet/run/outputs";
+import { type Task } from "../../../../components/fleet/run/task";
 import { readSource } from "../../../../components/host/sources";
 import { loadInventory } from "../../../../hosts/inventory";
+import { planFirewall } from "../../../../hosts/plan/firewall";
+import { inventoryOf } from "../../../bench/syntheticInventory";
 import { isSecret, ON_MOCKS, type Registered, startMocks, unwrapSecret } from "../../mocks";
 import { NO_SETTINGS } from "../../noSettings";
+import { rollOut } from "../rollout/rollOut";
 
 const HOSTS = 500;
 const folder = mkdtempSync(join(tmpdir(), "state-size-"));

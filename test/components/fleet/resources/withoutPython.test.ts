@@ -1,8 +1,8 @@
 import * as pulumi from "@pulumi/pulumi";
-import { type HostGoal } from "../../../../components/fleet/run/goals";
-import { type ProbeResult } from "../../../../components/host/probe/types";
-import { type RunStart } from "../../../../components/fleet/run/hooks";
 import { withPython } from "../../../../components/fleet/resources/withoutPython";
+import { type HostGoal } from "../../../../components/fleet/run/goals";
+import { type RunStart } from "../../../../components/fleet/run/hooks";
+import { type ProbeResult } from "../../../../components/host/probe/types";
 
 const found = (facts: object) =>
   ({ class: "degraded", facts, reason: "", milliseconds: 1 }) as ProbeResult;

@@ -1,8 +1,8 @@
-import { votersAlive } from "../../../../components/fleet/run/liveVoters";
-import { type CommandResult } from "../../../../components/fleet/run/commandResult";
 import { retryNotices } from "../../../../components/fleet/resources/predictedEnd";
-import { type Task } from "../../../../components/fleet/run/task";
 import { prepareFailure, verdictOf } from "../../../../components/fleet/rollout/forecast";
+import { type CommandResult } from "../../../../components/fleet/run/commandResult";
+import { votersAlive } from "../../../../components/fleet/run/liveVoters";
+import { type Task } from "../../../../components/fleet/run/task";
 import { type Facts } from "../../../../components/host/facts";
 import { renderActivate, renderPrepare } from "../../../../components/host/render";
 import { type Verdict } from "../../../../components/host/verdict";

@@ -1,9 +1,9 @@
 /** The whole program on simulated hosts: each preview is compared with the `up` that follows it. */
 
 import { renderText } from "../../../../components/fleet/report/text";
+import { FAULTS } from "../../../../lab/simulation/host";
 import { isSoak } from "../../../e2e/soak";
 import { courseOf, Dice, plannedStarts } from "../../../prediction";
-import { FAULTS } from "../../../../lab/simulation/host";
 import { commandsOf, SimulatedStack, sourceAt, withoutWaiting } from "../../../simulation/stack";
 
 withoutWaiting();

@@ -3,8 +3,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type Feature, Features, type RunStart } from "../../../../components/fleet/run/hooks";
 import { readSettings } from "../../../../components/fleet/settings/fleetSettings";
-import { quietly } from "../../mocks";
 import { sha256, shortened } from "../../../../components/host/digest";
+import { quietly } from "../../mocks";
 import { preview } from "../../preview";
 
 // The feature's entries in the two lists.

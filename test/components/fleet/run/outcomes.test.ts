@@ -1,9 +1,9 @@
-import { outcomesOf } from "../../../../components/fleet/run/outcomes";
 import { type CommandResult } from "../../../../components/fleet/run/commandResult";
+import { outcomesOf } from "../../../../components/fleet/run/outcomes";
 import { type Task, type TaskResult } from "../../../../components/fleet/run/task";
-import { type FleetPlan } from "../../../../hosts/plan/types";
-import { parseVerdict } from "../../../../components/host/verdict";
 import { renderAbsent } from "../../../../components/host/render";
+import { parseVerdict } from "../../../../components/host/verdict";
+import { type FleetPlan } from "../../../../hosts/plan/types";
 import { planOf } from "../../host/plans";
 import { CONNECTION } from "../../mocks";
 

@@ -1,10 +1,10 @@
-import { inventoryOf } from "../../../bench/syntheticInventory";
+import { readConfig } from "../../../../components/fleet/resources/config";
 import { correctedGoal, makeGoals, type GoalOptions } from "../../../../components/fleet/run/goals";
 import { makeTask } from "../../../../components/fleet/run/tasks";
-import { readConfig } from "../../../../components/fleet/resources/config";
-import { loadInventory } from "../../../../hosts/inventory";
 import { isForeign, machineOf } from "../../../../components/host/machine";
+import { loadInventory } from "../../../../hosts/inventory";
 import { factsInOrder } from "../../../../lab/simulation/factsInOrder";
+import { inventoryOf } from "../../../bench/syntheticInventory";
 import { NO_SETTINGS } from "../../noSettings";
 
 const { plan } = loadInventory(inventoryOf(4), "hosts.yaml");

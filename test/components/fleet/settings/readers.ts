@@ -1,7 +1,5 @@
 /** Reads one group of settings, as the program does. */
 
-import { cloudflare } from "../../../../components/fleet/settings/features/tunnels";
-import { firewall } from "../../../../components/fleet/settings/firewall";
 import { monitoring } from "../../../../components/fleet/settings/features/monitoring";
 import {
   activePaths,
@@ -9,9 +7,11 @@ import {
   type PathsSettings,
   type PathsConditions,
 } from "../../../../components/fleet/settings/features/paths";
-import { type Fail, readSetting } from "../../../../components/fleet/settings/readSetting";
 import { relay } from "../../../../components/fleet/settings/features/relay";
 import { tailnet } from "../../../../components/fleet/settings/features/tailnet";
+import { cloudflare } from "../../../../components/fleet/settings/features/tunnels";
+import { firewall } from "../../../../components/fleet/settings/firewall";
+import { type Fail, readSetting } from "../../../../components/fleet/settings/readSetting";
 
 export const readCloudflare = (raw: unknown, fail: Fail) =>
   readSetting(cloudflare, "cloudflare", raw, fail) ?? null;

@@ -1,8 +1,8 @@
+import { readSettings } from "../../../../components/fleet/settings/fleetSettings";
 import {
   carriesTransfers,
   transfersNotice,
 } from "../../../../components/fleet/settings/transfersMode";
-import { readSettings } from "../../../../components/fleet/settings/fleetSettings";
 
 const PATHS = { fleetSecret: "", paths: '{"enabled":true}' };
 const LOST = "models will not reach the leader, nor training data the workers";

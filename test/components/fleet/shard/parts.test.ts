@@ -1,3 +1,4 @@
+import { type ShardSettings } from "../../../../components/fleet/settings/features/shard";
 import {
   divisionOf,
   shardPlanOf,
@@ -5,7 +6,6 @@ import {
   stacksOfHosts,
 } from "../../../../components/fleet/shard/parts";
 import { type FleetPlan } from "../../../../hosts/plan/types";
-import { type ShardSettings } from "../../../../components/fleet/settings/features/shard";
 import { planOf } from "../../host/plans";
 
 const HOSTS = Array.from({ length: 300 }, (_, index) => `gpu-${index}`);

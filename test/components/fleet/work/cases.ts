@@ -1,7 +1,7 @@
 /** Workers near the daemon's limits. Both `fleet status` and Prometheus' rules have to find these causes. */
 
-import { type WorkFact } from "../../../../components/host/facts/work";
 import { type NoWorkCause, type WorkLimits } from "../../../../components/fleet/work/types";
+import { type WorkFact } from "../../../../components/host/facts/work";
 
 export const LIMITS: WorkLimits = { diskPercent: 70, memoryPercent: 75, minMemoryGb: 64 };
 

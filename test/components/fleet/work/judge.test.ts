@@ -1,10 +1,10 @@
-import { workLines } from "../../../../cli/status/work";
 import { type HostStatus } from "../../../../cli/status/fleetStatus";
-import { type Facts } from "../../../../components/host/facts";
-import { type WorkFact } from "../../../../components/host/facts/work";
+import { workLines } from "../../../../cli/status/work";
 import { judgeWork, leaderLimits } from "../../../../components/fleet/work/judge";
 import { describeWork, workRemark } from "../../../../components/fleet/work/text";
 import { type WorkLimits, type WorkStatus } from "../../../../components/fleet/work/types";
+import { type Facts } from "../../../../components/host/facts";
+import { type WorkFact } from "../../../../components/host/facts/work";
 import { LIMIT_CASES, LIMITS, WORKING } from "./cases";
 
 const NOTHING = { selfplay: false, training: false };

@@ -1,11 +1,11 @@
 /** Fleets whose daemons are all healthy. Both `fleet status` and Prometheus' rules have to find these problems. */
 
 import { execFileSync } from "node:child_process";
-import { type Facts } from "../../../../components/host/facts";
-import { type WorkFact } from "../../../../components/host/facts/work";
 import { type WorkView } from "../../../../components/fleet/work/problems";
-import { queueFact, type QueueFact } from "../../../../components/host/facts/queue";
 import { type Problem } from "../../../../components/fleet/work/types";
+import { type Facts } from "../../../../components/host/facts";
+import { queueFact, type QueueFact } from "../../../../components/host/facts/queue";
+import { type WorkFact } from "../../../../components/host/facts/work";
 import { WORKING } from "./cases";
 
 const [MINUTE, HOUR, DAY] = [60, 3600, 86_400];

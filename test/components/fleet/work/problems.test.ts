@@ -1,6 +1,6 @@
-import { type Facts } from "../../../../components/host/facts";
 import { workAlerts } from "../../../../components/fleet/settings/features/monitoring";
 import { queueOf, workProblems } from "../../../../components/fleet/work/problems";
+import { type Facts } from "../../../../components/host/facts";
 import { PROBLEM_CASES, viewOf } from "./problemCases";
 
 const DEFAULTS = workAlerts.parse({});

@@ -1,10 +1,10 @@
 /** Network volumes, as bindfs imitates them. */
 
 import { existsSync } from "node:fs";
+import { textsOf } from "../../../../components/host/notes/note";
 import { volumeWarnings } from "../../../../components/host/notes/volume";
 import { fromDebian } from "../../../payload/otherPrograms";
 import { describeInBox, SETTLED } from "../boxAgent";
-import { textsOf } from "../../../../components/host/notes/note";
 
 const KEY = "/etc/ssh/ssh_host_ed25519_key";
 const NEW_KEYS = `mkdir -p /etc/ssh; rm -f /etc/ssh/ssh_host_*; ssh-keygen -q -t ed25519 -N "" -f ${KEY}`;

@@ -3,12 +3,12 @@ import { type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type ServerChannel, utils } from "ssh2";
-import { type Connection } from "../../../../hosts/plan/types";
-import { fingerprint, parseHostKey } from "../../../../components/ssh/hostKey";
 import { FAULT_SIGNS } from "../../../../components/host/facts/codeFaults";
 import { probeFleet } from "../../../../components/host/probe/probe";
 import { type ProbeResult, type ProbeTarget } from "../../../../components/host/probe/types";
-import { FACTS, REQUEST } from "./facts";
+import { fingerprint, parseHostKey } from "../../../../components/ssh/hostKey";
+import { type Connection } from "../../../../hosts/plan/types";
+import { itUnless, NEEDS_LOOPBACK_RANGE } from "../../../skip";
 import {
   answer,
   chokedAfter,
@@ -19,7 +19,7 @@ import {
   startRaw,
   startServer,
 } from "../../ssh/sshServer";
-import { itUnless, NEEDS_LOOPBACK_RANGE } from "../../../skip";
+import { FACTS, REQUEST } from "./facts";
 
 const it = itUnless(NEEDS_LOOPBACK_RANGE);
 

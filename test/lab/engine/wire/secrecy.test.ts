@@ -1,7 +1,7 @@
 import fc from "fast-check";
-import { markOutputs, remarkSecrets } from "../../../../lab/engine/wire/secrecy";
-import { blindMap, equalContent } from "../../../../lab/engine/wire/compare";
 import { equalValues, hasSecret, secret, unwrapSecrets } from "../../../../lab/engine/wire";
+import { blindMap, equalContent } from "../../../../lab/engine/wire/compare";
+import { markOutputs, remarkSecrets } from "../../../../lab/engine/wire/secrecy";
 import { anyMap, anyValue } from "../values";
 
 describe("secrets", () => {

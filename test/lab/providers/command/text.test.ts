@@ -1,10 +1,10 @@
+import { UNKNOWN } from "../../../../lab/engine/wire";
 import { globToRegExp } from "../../../../lab/providers/command/assets";
 import { checkFields } from "../../../../lab/providers/command/fields";
 import { dialError, quote } from "../../../../lab/providers/command/goText";
 import { parseHostKey } from "../../../../lab/providers/command/hostKey";
 import { remoteCommandFields } from "../../../../lab/providers/command/inputs";
 import { LineSplitter } from "../../../../lab/providers/command/lines";
-import { UNKNOWN } from "../../../../lab/engine/wire";
 import { newKey } from "./sshServer";
 
 describe("quote", () => {

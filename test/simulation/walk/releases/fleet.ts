@@ -3,8 +3,8 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { rollback } from "../../../../cli/operate/rollback";
 import { type OperationReport } from "../../../../cli/operate/results";
+import { rollback } from "../../../../cli/operate/rollback";
 import { type Recap } from "../../../../components/fleet/report/report";
 import { renderText } from "../../../../components/fleet/report/text";
 import { type ActivatePresent } from "../../../../components/host/spec";

@@ -6,8 +6,13 @@ import * as fs from "node:fs";
 import { dirname, join } from "node:path";
 import { sshProgram } from "../../../../../components/features/copies/transfers/part";
 import { forwarderProgram } from "../../../../../components/features/paths/forwarder";
+import { certificateFiles } from "../../../../../lab/cloudflare/certificates";
 import { isSoak } from "../../../../e2e/soak";
 import { eventually } from "../../../../eventually";
+import { whyNoCloudflared } from "../../../../lab/cloudflare/closedNetwork";
+import { BUILD_MS, Loopback } from "../../../../lab/cloudflare/loopback";
+import { describeUnless } from "../../../../skip";
+import { certified } from "../../paths/certified";
 import {
   ask,
   cleanUp,
@@ -18,11 +23,6 @@ import {
   pair,
   temporaryFolder,
 } from "../../paths/forwarders";
-import { certificateFiles } from "../../../../../lab/cloudflare/certificates";
-import { whyNoCloudflared } from "../../../../lab/cloudflare/closedNetwork";
-import { BUILD_MS, Loopback } from "../../../../lab/cloudflare/loopback";
-import { describeUnless } from "../../../../skip";
-import { certified } from "../../paths/certified";
 import { isAt, relayed } from "../../relay/relayed";
 
 const MODEL = randomBytes(6 << 20);

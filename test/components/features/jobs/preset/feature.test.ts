@@ -1,9 +1,9 @@
-import { Features, type RunStart } from "../../../../../components/fleet/run/hooks";
-import { type GoalOptions } from "../../../../../components/fleet/run/goals";
-import { type Facts } from "../../../../../components/host/facts";
 import { presetFeature } from "../../../../../components/features/jobs/preset/feature";
-import { RINGRIFT_SERVICES } from "../../../../../components/ringrift/loop";
 import { servicesFeature } from "../../../../../components/features/services/feature";
+import { type GoalOptions } from "../../../../../components/fleet/run/goals";
+import { Features, type RunStart } from "../../../../../components/fleet/run/hooks";
+import { type Facts } from "../../../../../components/host/facts";
+import { RINGRIFT_SERVICES } from "../../../../../components/ringrift/loop";
 import { planOf } from "../../../host/plans";
 import { settingsOf } from "./read";
 

@@ -1,9 +1,9 @@
+import { limitsSettings } from "../../../../../components/fleet/settings/features/limits";
 import { EMPTY_PART } from "../../../../../components/host/hostPart";
 import { renderActivate } from "../../../../../components/host/render";
 import { renderSupport } from "../../../../../components/host/renderService";
 import { readSource } from "../../../../../components/host/sources";
 import { type Limits } from "../../../../../components/host/spec";
-import { limitsSettings } from "../../../../../components/fleet/settings/features/limits";
 import { unenforced } from "../../../../../components/host/unitLimits";
 import { planOf } from "../../../host/plans";
 

@@ -6,11 +6,11 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { hangFact } from "../../../../../components/host/facts/hang";
 import {
   starterScript,
   watchdogProgram,
 } from "../../../../../components/features/machine/watchdog/part";
+import { hangFact } from "../../../../../components/host/facts/hang";
 import { eventually } from "../../../../eventually";
 import { cleanUp, freePort } from "../../paths/forwarders";
 

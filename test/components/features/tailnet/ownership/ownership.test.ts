@@ -1,8 +1,6 @@
 /** Whose a device or a rule is, and what becomes of it. test/simulation/walk has whole runs. */
 
 import { deviceOrphans, tailnetOrphans } from "../../../../../cli/orphans/tailnet";
-import { type Revocation } from "../../../../../components/fleet/membership/revoked";
-import { previousRun } from "../../../../../components/fleet/run/previousRun";
 import { TailnetPolicy } from "../../../../../components/features/tailnet/access/policy";
 import { type Device, type TailnetApi } from "../../../../../components/features/tailnet/api";
 import {
@@ -19,6 +17,8 @@ import {
   knownDevices,
 } from "../../../../../components/features/tailnet/ownership/knownDevices";
 import { ownerOf } from "../../../../../components/features/tailnet/ownership/owner";
+import { type Revocation } from "../../../../../components/fleet/membership/revoked";
+import { previousRun } from "../../../../../components/fleet/run/previousRun";
 import { loadInventory } from "../../../../../hosts/inventory";
 import { inventoryText } from "../../identity/fleet";
 

@@ -1,16 +1,16 @@
 import * as pulumi from "@pulumi/pulumi";
 import * as sdk from "@pulumi/tailscale";
+import { type WantedKey } from "../../../../../components/features/tailnet/classKeys";
+import { keyDescription, stamped } from "../../../../../components/features/tailnet/plannedKeys";
+import { TailnetKeys, wantedKeys } from "../../../../../components/features/tailnet/resources/keys";
 import {
   type JoinKey,
   Tailnet,
   type TailnetArgs,
 } from "../../../../../components/features/tailnet/resources/tailnet";
-import { TailnetKeys, wantedKeys } from "../../../../../components/features/tailnet/resources/keys";
-import { type TailnetSettings } from "../../../../../components/fleet/settings/features/tailnet";
-import { type WantedKey } from "../../../../../components/features/tailnet/classKeys";
-import { NO_TAILNET_STATE, type TailnetState } from "../../../../../components/fleet/state/tailnet";
-import { keyDescription, stamped } from "../../../../../components/features/tailnet/plannedKeys";
 import { type TailnetSurvey } from "../../../../../components/features/tailnet/survey";
+import { type TailnetSettings } from "../../../../../components/fleet/settings/features/tailnet";
+import { NO_TAILNET_STATE, type TailnetState } from "../../../../../components/fleet/state/tailnet";
 
 const NOW = "2026-11-22T07:00:00.000Z";
 const MEMORY = { foreign: "f", base: null };

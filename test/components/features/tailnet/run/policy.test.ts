@@ -2,10 +2,10 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { policyDecision } from "../../../../../components/features/tailnet/run/policy";
-import { type FleetPlan, type HostPlan } from "../../../../../hosts/plan/types";
-import { type TailnetSettings } from "../../../../../components/fleet/settings/features/tailnet";
 import { type TailnetSurvey } from "../../../../../components/features/tailnet/survey";
+import { type TailnetSettings } from "../../../../../components/fleet/settings/features/tailnet";
 import { NO_TAILNET_STATE } from "../../../../../components/fleet/state/tailnet";
+import { type FleetPlan, type HostPlan } from "../../../../../hosts/plan/types";
 import { fleetOf, OPTIONS } from "../plan";
 
 const LIVE = `{"grants": []}`;

@@ -1,21 +1,17 @@
 import * as pulumi from "@pulumi/pulumi";
 import { MockMonitor } from "@pulumi/pulumi/runtime/mocks";
-import { openTunnels } from "../../../../../components/features/tunnels/resources/tunnels";
-import { type TunnelsArgs } from "../../../../../components/features/tunnels/runTypes";
-import { type FleetPlan, type HostPlan, type SkipKind } from "../../../../../hosts/plan/types";
-import { type Facts } from "../../../../../components/host/facts";
+import { ingressRules } from "../../../../../components/features/tunnels/ingress";
+import { wantedRecord } from "../../../../../components/features/tunnels/make";
 import {
   ACCESS_TOKEN,
   ENTRY_TOKEN,
   TUNNEL_TOKEN,
 } from "../../../../../components/features/tunnels/part";
-import { type CloudflareSettings } from "../../../../../components/fleet/settings/features/tunnels";
-import { ingressRules } from "../../../../../components/features/tunnels/ingress";
-import { wantedRecord } from "../../../../../components/features/tunnels/make";
-import { type TunnelState } from "../../../../../components/fleet/state/tunnels";
 import { NO_TUNNELS, planTunnels } from "../../../../../components/features/tunnels/plan";
-import { recordComment } from "../../../../../components/features/tunnels/survey";
+import { openTunnels } from "../../../../../components/features/tunnels/resources/tunnels";
+import { type TunnelsArgs } from "../../../../../components/features/tunnels/runTypes";
 import { TYPES } from "../../../../../components/features/tunnels/stateEntries";
+import { recordComment } from "../../../../../components/features/tunnels/survey";
 import {
   secretOfFleet,
   contentDigest,
@@ -23,12 +19,16 @@ import {
   tunnelSecret,
   tunnelToken,
 } from "../../../../../components/features/tunnels/token";
+import { hasRunFailed } from "../../../../../components/fleet/resources/stackRun";
+import { PartialRun } from "../../../../../components/fleet/run/leftOut";
+import { type CloudflareSettings } from "../../../../../components/fleet/settings/features/tunnels";
+import { type TunnelState } from "../../../../../components/fleet/state/tunnels";
+import { type Facts } from "../../../../../components/host/facts";
+import { type FleetPlan, type HostPlan, type SkipKind } from "../../../../../hosts/plan/types";
 import { planOf } from "../../../host/plans";
+import { isSecret, type Registered, unwrapSecret } from "../../../mocks";
 import { shortType, startCloudflareMocks } from "./cloudflareMocks";
 import { type FakeCloudflare, startFakeCloudflare } from "./fakeCloudflare";
-import { isSecret, type Registered, unwrapSecret } from "../../../mocks";
-import { PartialRun } from "../../../../../components/fleet/run/leftOut";
-import { hasRunFailed } from "../../../../../components/fleet/resources/stackRun";
 
 const ACCOUNT = "0123456789abcdef0123456789abcdef";
 const ZONE = "z".repeat(32);

@@ -1,8 +1,8 @@
 import { type CommandDecision } from "../../../../../components/fleet/commandDecision";
-import { rollOut } from "../rollOut";
 import { type Task } from "../../../../../components/fleet/run/task";
 import { type Facts, NOTHING_FOUND } from "../../../../../components/host/facts";
 import { CONNECTION, dialled, ON_MOCKS, quietly, startMocks } from "../../../mocks";
+import { rollOut } from "../rollOut";
 
 const NEEDED: CommandDecision = { kind: "needed", drift: [], nonce: "2026-01-01T00:00:00.000Z" };
 const IN_ORDER: CommandDecision = { kind: "in-order" };

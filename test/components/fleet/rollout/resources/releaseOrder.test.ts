@@ -1,10 +1,9 @@
+import { type CommandDecision } from "../../../../../components/fleet/commandDecision";
 import { type Outcome, debtsOf } from "../../../../../components/fleet/report/outcome";
 import { judge } from "../../../../../components/fleet/report/policy";
-import { rollOut } from "../rollOut";
 import { type RolloutOptions } from "../../../../../components/fleet/rollout/rolloutOptions";
-import { type Task } from "../../../../../components/fleet/run/task";
 import { keepRunningWork } from "../../../../../components/fleet/rollout/runningWork";
-import { type CommandDecision } from "../../../../../components/fleet/commandDecision";
+import { type Task } from "../../../../../components/fleet/run/task";
 import { type Facts, NOTHING_FOUND } from "../../../../../components/host/facts";
 import { type RunningJob } from "../../../../../components/host/facts/jobs";
 import { renderActivate, renderPrepare } from "../../../../../components/host/render";
@@ -12,6 +11,7 @@ import { specsWith } from "../../../features/services/read";
 import { planOf } from "../../../host/plans";
 import { CONNECTION, dialled, ON_MOCKS, quietly, startMocks } from "../../../mocks";
 import { hold } from "../../decisions";
+import { rollOut } from "../rollOut";
 
 const [OLD, NEW] = ["a".repeat(40), "b".repeat(40)];
 const VOTERS = ["v1", "v2", "v3"];

@@ -1,10 +1,9 @@
 import * as pulumi from "@pulumi/pulumi";
-import { Steps } from "../../../../../components/fleet/resources/steps";
+import { type CommandDecision } from "../../../../../components/fleet/commandDecision";
 import { missingContents } from "../../../../../components/fleet/resources/stage";
-import { rollOut } from "../rollOut";
+import { Steps } from "../../../../../components/fleet/resources/steps";
 import { type RolloutOptions } from "../../../../../components/fleet/rollout/rolloutOptions";
 import { type Task } from "../../../../../components/fleet/run/task";
-import { type CommandDecision } from "../../../../../components/fleet/commandDecision";
 import { type Facts, NOTHING_FOUND } from "../../../../../components/host/facts";
 import { type Verdict } from "../../../../../components/host/verdict";
 import {
@@ -19,6 +18,7 @@ import {
   ON_MOCKS,
 } from "../../../mocks";
 import { waiting } from "../../decisions";
+import { rollOut } from "../rollOut";
 
 const NEEDED: CommandDecision = {
   kind: "needed",

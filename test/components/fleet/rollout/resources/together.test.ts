@@ -1,10 +1,10 @@
 import * as pulumi from "@pulumi/pulumi";
-import { rollOut } from "../rollOut";
+import { type CommandDecision } from "../../../../../components/fleet/commandDecision";
 import { type RolloutOptions } from "../../../../../components/fleet/rollout/rolloutOptions";
 import { type Task } from "../../../../../components/fleet/run/task";
-import { type CommandDecision } from "../../../../../components/fleet/commandDecision";
 import { type Facts, NOTHING_FOUND } from "../../../../../components/host/facts";
 import { type Answer, dialled, ON_MOCKS, startMocks, quietly, CONNECTION } from "../../../mocks";
+import { rollOut } from "../rollOut";
 
 const NEEDED: CommandDecision = { kind: "needed", drift: [], nonce: "2026-01-01T00:00:00.000Z" };
 const IN_ORDER: CommandDecision = { kind: "in-order" };

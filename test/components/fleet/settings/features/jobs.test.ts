@@ -8,17 +8,17 @@ import {
   strayPatterns,
 } from "../../../../../components/features/jobs/secretEnv";
 import { tailnetPart } from "../../../../../components/features/tailnet/part";
-import { formatFinding } from "../../../../../hosts/finding";
-import { loadInventory } from "../../../../../hosts/inventory";
-import { type PlanOptions } from "../../../../../hosts/plan/planFleet";
-import { type DeployHostPlan } from "../../../../../hosts/plan/types";
-import { isReserved } from "../../../../../hosts/variables";
+import { readSettings } from "../../../../../components/fleet/settings/fleetSettings";
 import { briefOf } from "../../../../../components/host/brief";
 import { SECRET_ENV } from "../../../../../components/host/names";
 import { renderActivate } from "../../../../../components/host/render";
 import { startDigest } from "../../../../../components/host/restart";
 import { readSource } from "../../../../../components/host/sources";
-import { readSettings } from "../../../../../components/fleet/settings/fleetSettings";
+import { formatFinding } from "../../../../../hosts/finding";
+import { loadInventory } from "../../../../../hosts/inventory";
+import { type PlanOptions } from "../../../../../hosts/plan/planFleet";
+import { type DeployHostPlan } from "../../../../../hosts/plan/types";
+import { isReserved } from "../../../../../hosts/variables";
 
 function load(keys: string, options: PlanOptions = {}) {
   const text = `p2p_voters: [h1]

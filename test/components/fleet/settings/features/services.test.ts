@@ -1,5 +1,5 @@
-import { readSettings } from "../../../../../components/fleet/settings/fleetSettings";
 import { splitCommand } from "../../../../../components/fleet/settings/features/serviceCommand";
+import { readSettings } from "../../../../../components/fleet/settings/fleetSettings";
 import { readServices } from "../../../features/services/read";
 
 const ENTRY = { command: "python a.py", hosts: "all" };

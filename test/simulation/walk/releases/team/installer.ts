@@ -1,5 +1,9 @@
 /** Installs a folder on a simulated Mac, like payload/install/steps.py and payload/agent/release/installed_folder.py. */
 
+import {
+  MANIFEST,
+  type NodeFolder,
+} from "../../../../../components/features/selfManaged/packedFolder";
 import { type Facts } from "../../../../../components/host/facts";
 import { packContent, type Phase } from "../../../../../components/host/remoteText";
 import {
@@ -7,10 +11,6 @@ import {
   type PreparePresent,
   type SecretFile,
 } from "../../../../../components/host/spec";
-import {
-  MANIFEST,
-  type NodeFolder,
-} from "../../../../../components/features/selfManaged/packedFolder";
 import { type Answer } from "../../../../../lab/simulation/host";
 
 interface Manifest {

@@ -1,11 +1,11 @@
 /** Turns a simulated host into a Mac whose sudo needs a password. */
 
+import { unpackFolder } from "../../../../../components/features/selfManaged/packedFolder";
 import { type RunResult, type TimedScript } from "../../../../../components/host/connector";
 import { type Facts } from "../../../../../components/host/facts";
 import { type ProbeResult, type ProbeTarget } from "../../../../../components/host/probe/types";
 import { type Phase, phaseText } from "../../../../../components/host/remoteText";
 import { SUDO_REFUSED } from "../../../../../components/host/sudoPassword";
-import { unpackFolder } from "../../../../../components/features/selfManaged/packedFolder";
 import { type Connection } from "../../../../../hosts/plan/types";
 import { type SimulatedHosts } from "../../../../../lab/simulation/hosts";
 import { entryOf } from "../../../../../lab/simulation/inventory";
