@@ -168,7 +168,10 @@ function withdrawn(
  * Gives a fleet that an older version has deployed its first verdicts, from what its voters run and list as failed.
  * @param counts says whether a host's facts are used
  */
-function adopted(sources: VerdictSources, counts = (_: Facts): boolean => true): CodeVerdict[] {
+function adopted(
+  sources: VerdictSources,
+  counts: (facts: Facts) => boolean = () => true,
+): CodeVerdict[] {
   const { hosts, evidence } = sources;
   const agreed = <Item>(read: (facts: Facts) => Item[]): Item[] =>
     evidence.agreed((facts) => (counts(facts) ? read(facts) : []));
