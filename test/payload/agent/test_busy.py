@@ -358,7 +358,9 @@ class WantedRelease(Armed):
 
     def test_a_switch_of_an_older_agent_still_happens(self):
         stored = json.loads(files.text_of(record.FILE))
-        older = {key: value for key, value in stored.items() if key not in ("veto", *record.DEFAULTS)}
+        older = {
+            key: value for key, value in stored.items() if key not in ("veto", *record.DEFAULTS)
+        }
         files.write(record.FILE, json.dumps(older).encode())
         self.leader["release"]["deploy"] = "day 2"
         self.assertEqual(self.switch_within(20).phase, "activate")
