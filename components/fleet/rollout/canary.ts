@@ -99,7 +99,9 @@ function waitFor(peers: readonly CanaryHost[]): CanaryChoice {
   const [first] = peers;
   if (!first?.obstacle) return { kind: "none" };
   const { name, role, isProbed, obstacle } = first;
-  const advice = isProbed ? "" : "; a limit without the workers makes a voter the canary";
+  const advice = isProbed
+    ? ""
+    : "; --limit or P2P_LIMIT without the workers makes a voter the canary";
   const why = obstacle.why.replace(/^held: /, "");
   return held(`the new release has to be tried on a ${role} first (${name}: ${why})${advice}`);
 }

@@ -122,7 +122,7 @@ def claim_processes() -> int:
     return training + running_jobs.is_transferring()
 
 
-def job_counts(jobs: Sequence[Job], report: dict[str, Any]) -> dict[str, int | None]:
+def job_counts(jobs: Sequence[Job], report: dict[str, object]) -> dict[str, int | None]:
     """
     Counts the host's jobs by kind. A job that we see counts, whatever /health reports. The daemon's
     number can only add to that, because it also knows programs that we do not recognise.

@@ -226,7 +226,7 @@ def prune_secrets() -> None:
         os.unlink(path)
 
 
-def rollbacks_fact() -> dict[str, Any]:
+def rollbacks_fact() -> dict[str, object]:
     saved = state.load()
     return {"deploys": saved.get("deploys", []), "rolledBackFrom": saved.get("rolledBackFrom")}
 

@@ -3,7 +3,7 @@
 import { hostList } from "../../../shared/hostList";
 
 const PAGE = "docs/reference/daemon.md";
-const WAY_BACK = `p2p:providerAccess: true gives them back, so that RingRift rents machines by itself (${PAGE})`;
+const WAY_BACK = `p2p:providerAccess: true gives them back, and also brings back the renting (${PAGE})`;
 
 export interface Withheld {
   readonly leader: string | null;
