@@ -306,7 +306,8 @@ for (const [title, start, obstacle] of [
       const { service } = await factsOfWorker();
       world.stack.settings["daemonPaths"] = ["ai-service"];
       const commit = pin("text");
-      expect(await up()).toEqual(["fetch ok", "prepare ok", "activate ok"]);
+      // The voter fetches the commit for its digest, and the worker is not asked.
+      expect(await up()).toEqual(["prepare ok", "activate ok"]);
       expect(world.stack.outputs.report).not.toContain("restart");
       expect(await factsOfWorker()).toMatchObject({
         service: { pid: service?.pid },
