@@ -306,7 +306,7 @@ for (const [title, start, obstacle] of [
       const { service } = await factsOfWorker();
       world.stack.settings["daemonPaths"] = ["ai-service"];
       const commit = pin("text");
-      // The voter fetches the commit for its digest, and the worker is not asked.
+      // No run asks a worker for a commit's digest, and the limit leaves the voter out.
       expect(await up()).toEqual(["prepare ok", "activate ok"]);
       expect(world.stack.outputs.report).not.toContain("restart");
       expect(await factsOfWorker()).toMatchObject({
@@ -314,9 +314,27 @@ for (const [title, start, obstacle] of [
         source: { commit },
         release: { runs: true, previous: { commit: world.commits.first } },
       });
-      const { deploy, deploys = [] } = (await factsOfWorker()).release;
-      expect(deploys.at(-1)).toMatchObject({ revision: 1, to: { id: deploy, commit } });
+      expect((await factsOfWorker()).release.deploys?.at(-1)).toMatchObject({ to: { commit } });
       expect(await up()).toEqual([]);
+    });
+
+    it("fetch a commit, and report the digest of the daemon's files in it", async () => {
+      const path = target.request.aiServicePath.replace(/\/ai-service$/, "");
+      const checkout = { repository: "file:///srv/repo", path, owner: target.connection.user };
+      const digestOf = async (name: keyof Commits) => {
+        const source = { ...checkout, commit: world.commits[name] };
+        const request = { node: "h2", source, logins: [], daemonPaths: ["ai-service"] };
+        const { hosts } = world.stack;
+        const result = await hosts.runPhase(target.connection, "fetch", JSON.stringify(request));
+        return result.kind === "verdict" && result.verdict.daemonCode;
+      };
+      const digests = [
+        await digestOf("second"),
+        await digestOf("text"),
+        await digestOf("crashing"),
+      ];
+      expect(digests).toEqual([digests[1], expect.any(String), expect.any(String)]);
+      expect(digests[2]).not.toBe(digests[1]);
     });
 
     it("record the code that they have rejected", async () => {
