@@ -126,8 +126,25 @@ export class RollbackSwitches {
     // The leader's own rollback must not veto a switch that leads to the target.
     else if (deploy && keepsSwitch(one.facts, deploy))
       await send(one, { action: "release", deploy }, connector);
+    if (cancelled && !this.leaves(one) && isDrained)
+      return this.keepDrained(one, cancelled, connector);
     if (step?.kind !== "run") return cancelled;
     return { host: one.host.name, outcome: "held", detail: this.describeRun(one) };
+  }
+
+  /** Keeps jobs away from a worker on withdrawn code whose switch has just been cancelled. */
+  private async keepDrained(
+    one: Reached,
+    cancelled: HostResult,
+    connector: Connector,
+  ): Promise<HostResult> {
+    const armed = await send(one, this.wayBack(one, undefined), connector);
+    return armed.outcome === "done"
+      ? {
+          ...cancelled,
+          detail: `${cancelled.detail}; until a run, it claims nothing new, ${DRAINED}`,
+        }
+      : { ...armed, detail: `${cancelled.detail}; it could not be drained: ${armed.detail}` };
   }
 
   private async cancel(one: Reached, connector: Connector): Promise<HostResult> {

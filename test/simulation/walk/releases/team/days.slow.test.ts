@@ -92,6 +92,10 @@ describe("a rollback", () =>
 
 it.each([
   [
+    "a worker on withdrawn code stays drained when its switch is cancelled by name",
+    "rent w4; deploy idle; w4 loses SSH; deploy good on w3,h2; roll back; w4 answers again; deploy crashing; roll back w3",
+  ],
+  [
     "a rollback offers to restore the pin of a first trial on a silent worker",
     "w3 finishes; deploy good on w2; w2 loses SSH; roll back and stop",
   ],

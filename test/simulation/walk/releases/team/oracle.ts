@@ -13,7 +13,7 @@
 import { type TeamFleet, type Version } from "./fleet";
 import { type Ended, type Project, type Run } from "./project";
 import { Promises } from "./promises";
-import { commandsIn, includes, statementsIn } from "./screen";
+import { commandsIn, includes, promisesSwitch, statementsIn } from "./screen";
 import { Wishes } from "./wishes";
 
 type Words = readonly string[];
@@ -181,8 +181,7 @@ export class Oracle {
     );
     const isRejected = attempts.some(({ outcome }) => outcome === "rolled-back");
     const pinned = project.pin.commit;
-    const said = [...statementsIn(ended.text, []).values()];
-    const isPromised = pinned === commit && said.some(({ switches }) => switches);
+    const isPromised = pinned === commit && promisesSwitch(ended.text);
     if (hasArrived || (isPromised && attempts.length > 0))
       this.wishes.deployed(asked, [fleet.versionOn("h2"), fleet.versionOn("h3")]);
     const right = hasArrived ? [commit] : isRejected ? [old.commit] : [commit, old.commit];

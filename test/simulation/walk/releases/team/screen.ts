@@ -12,7 +12,7 @@ const TABLE_ROW = new RegExp(
   "gm",
 );
 const NOTICE = new RegExp(
-  `(?<hosts>${HOSTS}): (?<said>(?:claims nothing|will not switch|keeps its pending|the pending switch is|works on with)[^;]*)`,
+  `(?<hosts>${HOSTS}): (?<said>(?:claims nothing|will not switch|keeps its pending|the pending switch is|works on with)(?:(?!${HOSTS}: )[^;])*)`,
   "g",
 );
 const DRAINED = /claims nothing new/;
@@ -62,6 +62,10 @@ function statementsOf(text: string): Map<string, Statement> {
   }
   return statements;
 }
+
+/** Returns whether the last run on a screen has armed a switch to its own release. */
+export const promisesSwitch = (text: string): boolean =>
+  /switches by itself/.test(inOneLine(text.slice(text.lastIndexOf(RUN_BEGINS))));
 
 const inOneLine = (text: string): string => text.replace(/\s+/g, " ");
 
