@@ -26,6 +26,8 @@ beforeAll(() => {
   let now = 0;
   performance.now = () => (now += 600_000);
 });
+// All files of a worker share this object.
+afterAll(() => void Reflect.deleteProperty(performance, "now"));
 afterAll(() => jest.useRealTimers());
 
 /** Runs a situation without a lie, and notes what the hosts report before, during and after it. */

@@ -44,7 +44,9 @@ export function statementsIn(text: string, switched: readonly string[]): Map<str
 
   const earlier = statementsOf(beforeRuns.startsWith("Plan:") ? sinceRun(beforeRuns) : beforeRuns);
   if (runs.length === 0) return earlier;
-  const standing = [...earlier].filter(([host]) => !switched.includes(host));
+  // A later run's ending replaces that of an earlier run.
+  const isOfRun = beforeRuns.startsWith("Plan:");
+  const standing = [...earlier].filter(([host]) => !isOfRun && !switched.includes(host));
   return new Map([...standing, ...statementsOf(sinceRun(runs.at(-1) ?? ""))]);
 }
 
