@@ -49,7 +49,7 @@ describe("an idle worker", () =>
     [
       "takes the fix after a rollback although nobody installs the Mac",
       3,
-      `${DEPLOYED}; w1 finishes; roll back; deploy good; w1 finishes; half a day passes`,
+      `${DEPLOYED}; w1 finishes; roll back; deploy good; w1 finishes; w2 finishes; half a day passes`,
     ],
     [
       "on harmless code is not drained by a rollback that cancels its switch",
