@@ -38,6 +38,8 @@ async def main():
 # The program's `main` awaits `scene`. A thread that calls `forward` keeps the GIL, and uses no CPU.
 SCENE = """
 import concurrent.futures, resource, p2p_fleet_observer as observer
+if not hasattr(asyncio, "to_thread"):  # Python 3.8 lacks it.
+    asyncio.to_thread = lambda *call: asyncio.get_running_loop().run_in_executor(None, *call)
 keep_gil = ctypes.PyDLL(None).usleep
 def forward(seconds):
     keep_gil(int(seconds * 1e6))
@@ -46,9 +48,11 @@ def play_match(calls, seconds):
         forward(seconds)
 async def write_notes():
     while True:
-        for _ in range(3):
+        # Each pause lets another thread take the GIL, also on a loaded machine.
+        for _ in range(12):
             with open(__file__ + ".notes", "a") as notes:
                 notes.write("alive")
+            time.sleep(0.02)
         await asyncio.sleep(0.1)
 def wait_in_unknown_call():
     ctypes.CDLL(None).pause()
