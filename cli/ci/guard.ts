@@ -1,7 +1,7 @@
 /** Decides whether a job may deploy: a person has confirmed it, and its commit is still the head of the branch. */
 
 import { appendFileSync } from "node:fs";
-import { inline } from "../../components/fleet/report/markdownText";
+import { inline } from "../../components/shared/markdownText";
 import { UsageError } from "../usageError";
 import { type CiJob, ForgeError } from "./forge";
 import { forgeOf } from "./forgeOf";

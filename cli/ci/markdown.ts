@@ -4,8 +4,8 @@ import { withoutDigests } from "../../components/fleet/plan/hideSecrets";
 import { besidePlan, noticeLines, outlookLines } from "../../components/fleet/plan/outlook";
 import { planLines, summarizePlan } from "../../components/fleet/plan/text";
 import { type RunRecap } from "../../components/fleet/report/commits";
-import { fenced, harmlessLines, inline } from "../../components/fleet/report/markdownText";
 import { renderText } from "../../components/fleet/report/text";
+import { fenced, harmlessLines, inline } from "../../components/shared/markdownText";
 import { hiddenReview } from "./review";
 
 export interface PreviewResult {

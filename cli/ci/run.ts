@@ -9,7 +9,7 @@ import {
 } from "../../components/features/confirmation/shownInputs";
 import { engineEnvironment } from "../../components/fleet/engineCommand";
 import { withOtherSteps } from "../../components/fleet/plan/steps";
-import { inline } from "../../components/fleet/report/markdownText";
+import { inline } from "../../components/shared/markdownText";
 import { projectRoot } from "../../components/shared/projectRoot";
 import { foreground } from "../foreground";
 import { tellOfPreview } from "../monitors/tellPreview";

@@ -4,7 +4,9 @@
  */
 
 import { minute } from "../../components/fleet/report/text";
-import { clean } from "../../components/shared/untrusted";
+import { escapeHtml as escape } from "../../components/shared/html";
+
+export { escape };
 
 export interface Column<Row> {
   readonly title: string;
@@ -43,8 +45,3 @@ export function small(html: string): string {
 
 export const time = (iso: string): string =>
   `<time datetime="${escape(iso)}">${escape(minute(iso))}</time>`;
-
-/** Escapes texts that come from hosts, which are not trusted. */
-export function escape(text: string): string {
-  return clean(text).replace(/[&<>"']/g, (character) => `&#${character.charCodeAt(0)};`);
-}

@@ -36,7 +36,7 @@ export const DESTROY_OVERRIDES = [WAIT_FOR_JOBS, END_JOBS, ALLOW_CUT_OFF];
 export const flagOf = (variable: string): string =>
   variable.replace("P2P_", "--").replaceAll("_", "-").toLowerCase();
 
-const SWITCHES = Object.keys(OVERRIDES).filter((name) => name !== INSTALLED_VARIABLE);
+export const SWITCHES = Object.keys(OVERRIDES).filter((name) => name !== INSTALLED_VARIABLE);
 const ASSIGNMENT = `\\b(?:(?:${SWITCHES.join("|")})=(?:true|1)\\b|${INSTALLED_VARIABLE}=\\S+)`;
 const BEFORE_FLEET = new RegExp(`((?:${ASSIGNMENT} )+)(npx fleet (?:lab )?up)`, "g");
 const WITHOUT_PULUMI = new RegExp(`${ASSIGNMENT}(?!(?: P2P_\\S+)* (?:pulumi|npx) )`, "g");

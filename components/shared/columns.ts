@@ -23,6 +23,18 @@ export function clip(line: string, width: number): string {
   return `${start}…`;
 }
 
+/** Cuts a quoted text or a path to at most `width` columns in its middle, because its end often has the cause. */
+export function clipMiddle(line: string, width: number): string {
+  if (columnsOf(line) <= width) return line;
+  const start = clip(line, Math.ceil(width / 2));
+  let end = "";
+  for (const unit of [...unitsOf(line)].reverse()) {
+    if (columnsOf(start + unit + end) > width) break;
+    end = unit + end;
+  }
+  return start + end;
+}
+
 /** Yields a line in pieces of at most `width` columns. It divides no character and no colour code. */
 export function* divide(line: string, width: number): Generator<string> {
   let piece = "";

@@ -1,10 +1,10 @@
 /** Renders the recap as Markdown, for a pull request or a wiki. */
 
 import { hostList } from "../../shared/hostList";
+import { cell, inline, fenced } from "../../shared/markdownText";
 import { describeCheck } from "../checks/text";
 import { adviceOf } from "./advice";
 import { foldRecap } from "./foldRecap";
-import { cell, inline, fenced } from "./markdownText";
 import { describeVoters, type Recap } from "./report";
 
 /** One line names at most this many hosts. */

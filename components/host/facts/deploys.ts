@@ -39,9 +39,10 @@ export const isCommitId = (commit: string | null | undefined): commit is string 
 
 export const deployId = z.iso.datetime({ precision: 3 });
 
+export const isDeployId = (id: string | undefined): id is string => deployId.safeParse(id).success;
+
 /** Returns what a printed command needs in order to refuse after a deploy that is later than this one. */
-export const forFlag = (id: string | undefined): string =>
-  deployId.safeParse(id).success ? ` --for ${id}` : "";
+export const forFlag = (id: string | undefined): string => (isDeployId(id) ? ` --for ${id}` : "");
 
 const wanted = z.object({ id: text(40), commit: text(64).nullable() });
 

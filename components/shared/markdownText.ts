@@ -2,7 +2,7 @@
  * Escapes hosts' texts for Markdown on GitHub and GitLab, where they must cause no mention, reference, link or command.
  */
 
-import { clean, singleLine } from "../../shared/untrusted";
+import { clean, singleLine } from "./untrusted";
 
 /** Matches texts whose characters mean nothing in running text, or nothing after a backslash. */
 const PLAIN = /^[\p{L}\p{N} ,.;:()'"/=+?%\u2192\u2026\\|<>_-]*$/u;

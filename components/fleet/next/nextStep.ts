@@ -1,0 +1,66 @@
+/** Describes what a screen asks its reader to do next, and chooses the steps that it shows. Pure. */
+
+import { groupBy } from "../../shared/groupBy";
+
+/**
+ * Lists how urgent a step can be, most urgent first:
+ *
+ * - `fleet`: no host works, or data is at risk, until it is done.
+ * - `leader`: it is about the leader, which hands out all work.
+ * - `code`: it decides which code the fleet runs.
+ * - `host`: a host that answers does not work as it should.
+ * - `absent`: a host does not answer, such as a dead rental.
+ * - `later`: the work goes on without it.
+ */
+const URGENCIES = ["fleet", "leader", "code", "host", "absent", "later"] as const;
+export type Urgency = (typeof URGENCIES)[number];
+
+/** One way to take a step. */
+export interface Action {
+  /**
+   * Says what the command is for, or what to do by hand. It has no command in it. The renderer capitalizes it, so it
+   * does not begin with the name of a host, and ends it with a colon or a full stop.
+   */
+  readonly advice: string;
+  /** The line to type. A step that is done by hand may have none, or the command that follows it. */
+  readonly command?: string;
+}
+
+export interface NextStep extends Action {
+  /** Says whether the step only shows something, changes something, or needs a person to act outside `fleet`. */
+  readonly effect: "looks" | "changes" | "manual";
+  readonly urgency: Urgency;
+  /** Other ways, of which the reader takes at most one instead. */
+  readonly or?: readonly Action[];
+  /** The step is shown however many more urgent ones there are, because nothing else would remind the reader of it. */
+  readonly isAlwaysShown?: true;
+}
+
+export interface ChosenSteps {
+  readonly shown: readonly NextStep[];
+  /** The number of further steps. */
+  readonly more: number;
+}
+
+const SHOWN_STEPS = 3;
+
+/** Sorts steps by urgency, and makes one of those that ask for the same. Equally urgent steps keep their order. */
+export function sortSteps(steps: readonly NextStep[]): NextStep[] {
+  const rank = ({ urgency }: NextStep): number => URGENCIES.indexOf(urgency);
+  // Two steps by hand differ even if the same command follows both.
+  const keyOf = ({ effect, advice, command, or = [] }: NextStep): string =>
+    JSON.stringify([effect === "manual" || !command ? advice : "", command, or]);
+  return groupBy(
+    [...steps].sort((a, b) => rank(a) - rank(b)),
+    keyOf,
+    ([first], same) =>
+      same.some(({ isAlwaysShown }) => isAlwaysShown) ? { ...first, isAlwaysShown: true } : first,
+  );
+}
+
+/** Chooses the most urgent steps, and those that always show. */
+export function chooseSteps(steps: readonly NextStep[], most = SHOWN_STEPS): ChosenSteps {
+  const sorted = sortSteps(steps);
+  const shown = sorted.filter(({ isAlwaysShown }, index) => index < most || isAlwaysShown);
+  return { shown, more: sorted.length - shown.length };
+}
