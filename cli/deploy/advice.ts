@@ -1,125 +1,147 @@
-/** Says what is left to do after `fleet deploy`. That depends first of all on which commit is pinned in the end. Pure. */
+/** Chooses the steps that are left after `fleet deploy`. They depend first of all on which commit is pinned in the end. */
 
-import { withFlags, withOverrides } from "../../components/fleet/overrides";
+import { commandLine } from "../../components/fleet/next/commandLine";
+import { type NextStep } from "../../components/fleet/next/nextStep";
 import { type RunRecap } from "../../components/fleet/report/commits";
-import { forFlag, isCommitId } from "../../components/host/facts/deploys";
-import { hostList } from "../../components/shared/hostList";
-import { type MacResult } from "../mac/turn";
-import { busyCanaries, type Deployment, type Ending } from "./deployment";
+import { SPLITS_FLEET } from "../../components/fleet/rollout/holds";
+import { CLAIMS_REFUSED } from "../../components/fleet/work/conditions";
+import { isCommitId } from "../../components/host/facts/deploys";
+import { type MacResult, macStep } from "../mac/turn";
+import { busyCanaries, type Deployment, type Ending, scopeOf } from "./deployment";
 import { short } from "./lines";
-import { waitCommands } from "./waitText";
+import { waitStepFromNow } from "./waitText";
 
-export function adviceOf(
+const ABOUT_CODE = { effect: "changes", urgency: "code" } as const;
+
+export function stepsAfter(
   deployment: Deployment,
   ending: Ending,
-  macs: readonly MacResult[],
-): string[] {
-  if (ending.pin === "undecided") return afterUnfinishedRun(deployment);
-  const rolledBack = when(
-    ending.result?.isRolledBack === true,
-    "Hosts that the run has changed since need that rollback to be repeated.",
-  );
-  if (ending.pin === "old") return [...afterOldPin(deployment, ending), ...rolledBack];
-  const afterFailure = ending.result.isRolledBack
-    ? rolledBack
-    : adviceAfterFailure(deployment, ending.result, macs);
-  return afterFailure ?? afterNewPin(deployment, ending.result, macs);
+  macs: readonly MacResult[] = [],
+): NextStep[] {
+  if (ending.pin === "undecided") return [afterUnfinishedRun(deployment)];
+  if (ending.pin === "old")
+    return [...afterRollback(deployment, ending.result), ...afterOldPin(deployment, ending)];
+  const recap = ending.result;
+  if (recap.isRolledBack) return afterRollback(deployment, recap);
+  const mend = afterBadCommit(deployment, recap, macs);
+  if (mend) return [mend];
+  const leader = recap.leader?.planned;
+  return [
+    ...macs.flatMap((mac) => macStep("install", mac, leader)),
+    ...forOtherHosts(deployment, recap, macs),
+    ...afterNewPin(deployment),
+  ];
 }
-
-const when = (condition: boolean, line: string): string[] => (condition ? [line] : []);
 
 const hasNewCommit = ({ target, pinned }: Deployment): boolean => target.commit !== pinned;
 
-const suspendedUntil = ({ hasRepair }: Deployment, event: string): string[] =>
-  when(hasRepair, `fleet repair and failover are suspended until ${event}.`);
+/** Returns the command for all hosts. It lacks an override that was given for only some. */
+const onAllHosts = (deployment: Deployment, name: "up" | "deploy", ...words: string[]): string =>
+  commandLine({ ...scopeOf(deployment), limit: [] }, name, ...words);
 
-/** An override that was given for some hosts must not reach all of them unasked. */
-function upCommand({ limit, stackFlag }: Deployment): string {
-  const command = `npx fleet up${stackFlag}`;
-  return limit ? command : withFlags(withOverrides(command));
-}
-
-/** Returns the commands that wait for a canary, if busy workers were all that kept the commit from its trial. */
-function commandsToWait(deployment: Deployment, recap: RunRecap | undefined): string[] {
+/** Returns the step that waits for a canary, if busy workers were all that kept the commit from its trial. */
+function stepToWait(deployment: Deployment, recap: RunRecap | undefined): NextStep | undefined {
   const isBusy = busyCanaries(recap?.commits).length > 0 && !recap?.isRolledBack;
-  return isBusy ? waitCommands({ ...deployment, deployId: recap?.deployId }) : [];
+  return isBusy ? waitStepFromNow({ ...deployment, deployId: recap?.deployId }) : undefined;
 }
 
-function afterUnfinishedRun(deployment: Deployment): string[] {
-  const { file, target, pinned, stackFlag } = deployment;
-  const goOn = `${file} pins ${short(target.commit)}. To go on: ${upCommand(deployment)}`;
-  if (!hasNewCommit(deployment)) return [goOn];
-  const goBack = `To go back: npx fleet deploy ${short(pinned)}${stackFlag}`;
-  return [goOn, goBack, ...suspendedUntil(deployment, "one of these has run")];
+function afterUnfinishedRun(deployment: Deployment): NextStep {
+  const { pinned, stack } = deployment;
+  const goBack = { advice: "to go back", command: commandLine({ stack }, "deploy", short(pinned)) };
+  return {
+    advice: "To go on",
+    command: commandLine(scopeOf(deployment), "up"),
+    ...ABOUT_CODE,
+    or: hasNewCommit(deployment) ? [goBack] : [],
+  };
 }
 
-function afterOldPin(deployment: Deployment, ending: Extract<Ending, { pin: "old" }>): string[] {
-  const { file, pinned, stackFlag, hasRepair } = deployment;
+function afterRollback({ stack }: Deployment, recap: RunRecap | undefined): NextStep[] {
+  if (!recap?.isRolledBack) return [];
+  const command = commandLine({ stack, deployId: recap.deployId }, "rollback");
+  return [{ advice: "To take back what this run has changed since", command, ...ABOUT_CODE }];
+}
+
+function afterOldPin(deployment: Deployment, ending: Extract<Ending, { pin: "old" }>): NextStep[] {
   const { unconfirmed, wanted, result } = ending;
-  const back = `${file} pins ${short(pinned)} again`;
-  const wait = deployment.waitsNext ? [] : commandsToWait(deployment, result);
-  if (unconfirmed === null)
-    return [`${back}${hasRepair && result ? ", and fleet repair goes on" : ""}.`, ...wait];
-  const why =
-    typeof unconfirmed === "string" ? unconfirmed : `it would change ${hostList(unconfirmed, 2)}`;
+  const wait = deployment.waitsNext ? undefined : stepToWait(deployment, result);
+  const confirm = isCommitId(wanted)
+    ? {
+        advice: "To pin the commit to which the fleet has gone back",
+        command: commandLine({ stack: deployment.stack }, "deploy", wanted),
+      }
+    : {
+        advice: "To see what the old pin would change, and to apply it",
+        command: onAllHosts(deployment, "up"),
+      };
   return [
-    `${back}. That is not applied, because ${why}.`,
-    isCommitId(wanted)
-      ? `To pin the commit that it has gone back to: npx fleet deploy ${wanted}${stackFlag}`
-      : `To see the changes and apply them: ${upCommand(deployment)}`,
-    ...wait,
-    ...suspendedUntil(deployment, "then"),
+    ...(unconfirmed === null ? [] : [{ ...confirm, ...ABOUT_CODE, isAlwaysShown: true } as const]),
+    ...(result?.isRejected ? [shipFix(deployment)] : []),
+    ...(wait ? [wait] : []),
   ];
 }
 
-/** Returns the advice for a commit that stays pinned although a canary has rejected it, or a Mac has failed with it. */
-function adviceAfterFailure(
-  { file, target, stackFlag }: Deployment,
-  { isRejected, deployId }: RunRecap,
-  macs: readonly MacResult[],
-): string[] | undefined {
-  if (isRejected)
-    return [`${file} pins rejected code. To replace it: npx fleet deploy COMMIT${stackFlag}`];
-  const commit = short(target.commit);
-  const goOn = `${file} pins ${commit}. To go on: npx fleet deploy ${commit}${stackFlag}`;
-  const goBack = `To go back: npx fleet rollback${forFlag(deployId)}${stackFlag}`;
-  if (macs.some(({ hasSwitched }) => hasSwitched)) return [goBack];
-  return macs.some(({ outcome }) => outcome === "failed") ? [goOn, goBack] : undefined;
+function shipFix({ stack }: Deployment): NextStep {
+  return {
+    advice: "Fix or revert the rejected code, push that, and ship the new commit",
+    command: commandLine({ stack }, "deploy", "COMMIT"),
+    effect: "manual",
+    urgency: "code",
+  };
 }
 
-function afterNewPin(
+/** Returns the only step after a commit that stays pinned, although it has failed on a canary, after it, or on a Mac. */
+function afterBadCommit(
+  deployment: Deployment,
+  { light, next, conditions = [], isRejected, deployId }: RunRecap,
+  macs: readonly MacResult[],
+): NextStep | undefined {
+  const stopsWork = conditions.some(
+    ({ code }) => code === CLAIMS_REFUSED.code || code === SPLITS_FLEET.code,
+  );
+  if (next && light === "red" && stopsWork)
+    return { advice: next.text, command: next.command, effect: "changes", urgency: "fleet" };
+  if (isRejected) return shipFix(deployment);
+  const { target, stack } = deployment;
+  const goBack = { advice: "To go back", command: commandLine({ stack, deployId }, "rollback") };
+  if (macs.some(({ hasSwitched }) => hasSwitched)) return { ...goBack, ...ABOUT_CODE };
+  const failed = macs.find(({ outcome }) => outcome === "failed");
+  return (
+    failed && {
+      advice: `Remove the cause of the failure on ${failed.host}, and then go on`,
+      command: commandLine({ ...scopeOf(deployment), deployId }, "deploy", short(target.commit)),
+      effect: "manual",
+      urgency: "code",
+      or: [goBack],
+    }
+  );
+}
+
+function afterNewPin(deployment: Deployment): NextStep[] {
+  if (!hasNewCommit(deployment)) return [];
+  const advice = `Commit and push ${deployment.file}. Until then, other checkouts still pin ${short(deployment.pinned)}, and an up from there ships it again`;
+  return [{ advice, effect: "manual", urgency: "code", isAlwaysShown: true }];
+}
+
+/** Returns the step for the hosts that neither run the commit, nor switch to it by themselves. */
+function forOtherHosts(
   deployment: Deployment,
   recap: RunRecap,
   macs: readonly MacResult[],
-): string[] {
-  const { target, file, limit, hasOtherStacks } = deployment;
-  const push = `Commit and push ${file}, or an up from another checkout takes ${short(target.commit)} back.`;
-  const confirmation = limit
-    ? "an up without a limit"
-    : "it is pushed, and their checkout has fetched it";
-  return [
-    ...adviceForOtherHosts(deployment, recap, macs),
-    ...when(hasOtherStacks, "The fleet's other stacks get the commit with their next up."),
-    ...(hasNewCommit(deployment) ? [push, ...suspendedUntil(deployment, confirmation)] : []),
-  ];
-}
-
-/** Returns the command for the hosts that neither run the commit, nor switch to it by themselves. */
-function adviceForOtherHosts(
-  deployment: Deployment,
-  recap: RunRecap,
-  macs: readonly MacResult[],
-): string[] {
-  const { target, stackFlag } = deployment;
-  const wait = commandsToWait(deployment, recap);
-  if (wait.length > 0) return deployment.waitsNext ? [] : wait;
-  // `up` does not ask for a Mac's password.
-  if (macs.some(({ outcome }) => outcome === "held"))
-    return [`To update the other hosts: npx fleet deploy ${short(target.commit)}${stackFlag}`];
+): NextStep[] {
+  const { commit: wanted } = deployment.target;
+  const wait = stepToWait(deployment, recap);
+  if (wait) return deployment.waitsNext ? [] : [wait];
   const { commits = [], members, pendingHosts = [] } = recap;
   const isBehind = commits.some(
-    ({ host, commit }) =>
-      commit !== target.commit && !members?.[host] && !pendingHosts.includes(host),
+    ({ host, commit }) => commit !== wanted && !members?.[host] && !pendingHosts.includes(host),
   );
-  return when(isBehind, `To update the other hosts: ${upCommand(deployment)}`);
+  // `up` does not ask for a Mac's password.
+  const hasMac = macs.some(({ outcome }) => outcome === "held");
+  const command = hasMac
+    ? onAllHosts(deployment, "deploy", short(wanted))
+    : onAllHosts(deployment, "up");
+  return hasMac || isBehind
+    ? [{ advice: "To update the other hosts", command, ...ABOUT_CODE }]
+    : [];
 }

@@ -1,6 +1,9 @@
 /** Describes what `fleet deploy` is about to do and how it has ended, and makes the decisions between the two. Pure. */
 
 import { matchesLimit } from "../../components/fleet/limit";
+import { type CommandScope } from "../../components/fleet/next/commandLine";
+import { type NextStep } from "../../components/fleet/next/nextStep";
+import { isSet, SWITCHES } from "../../components/fleet/overrides";
 import { type PlanEntry } from "../../components/fleet/plan/types";
 import { type HostCommit, type RunRecap } from "../../components/fleet/report/commits";
 import { type MacResult } from "../mac/turn";
@@ -11,8 +14,8 @@ export interface Deployment {
   /** The commit that the stack's file had before. */
   readonly pinned: string;
   readonly file: string;
-  /** ` --stack NAME` if the user has named the stack, else empty. */
-  readonly stackFlag: string;
+  /** The stack, if the user has named it. */
+  readonly stack?: string;
   /** The patterns of `--limit` or `P2P_LIMIT`; null without them. */
   readonly limit: readonly string[] | null;
   /** The hosts that leave the fleet, according to the plan. @default none */
@@ -42,6 +45,8 @@ export interface Deployed {
   readonly code: number;
   /** The hosts that run the commit in the end. It is undefined if there was no run. */
   readonly updated?: readonly string[];
+  /** What is left to do. The caller prints it last. @default nothing */
+  readonly steps?: readonly NextStep[];
   /** Set if the commit has had no trial, because the hosts that seemed free have failed, and these were busy. */
   readonly stillBusy?: { readonly commit: string; readonly hosts: readonly string[] };
   /** True if `keepsSettings` has prevented the run. */
@@ -62,6 +67,12 @@ export type Ending =
       /** The fleet runs this commit, if it was rolled back from the old pin. */
       readonly wanted?: string;
     };
+
+/** Returns the stack, the limit and the overrides of a command that continues this deployment. */
+export function scopeOf({ stack, limit }: Deployment): CommandScope {
+  const overrides = { variables: SWITCHES.filter(isSet), limit: limit ?? [] };
+  return { stack, limit: limit ?? [], overrides };
+}
 
 /** Returns the recap as it is after the Macs' turns, with the self-managed hosts among the commits. */
 export function withMembers(recap: RunRecap, macs: readonly MacResult[]): RunRecap {

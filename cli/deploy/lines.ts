@@ -20,7 +20,7 @@ export function problemsOf({ groups }: Recap): string[] {
     ([first], alike) => {
       const others = alike.slice(1).flatMap((group) => group.hosts).length;
       const more = others > 0 ? ` (and ${others} for other reasons)` : "";
-      return `  ${first.kind} ${hostList(first.hosts, 3)}${more}: ${singleLine(reasonOf(first))}`;
+      return `${first.kind} ${hostList(first.hosts, 3)}${more}: ${singleLine(reasonOf(first))}`;
     },
   );
 }

@@ -1,6 +1,7 @@
 /** Previews a deployment, and prints its plan. */
 
 import { matchesLimit, uselessPatterns } from "../../components/fleet/limit";
+import { commandLine } from "../../components/fleet/next/commandLine";
 import { noticeLines, outlookLines } from "../../components/fleet/plan/outlook";
 import { planLines } from "../../components/fleet/plan/text";
 import { type RunRecap } from "../../components/fleet/report/commits";
@@ -12,7 +13,7 @@ import { interruptibly } from "../operate/approval";
 import { INTERRUPTED } from "../operate/results";
 import { tableWidth } from "../terminal";
 import { UsageError } from "../usageError";
-import { busyCanaries, type Deployment } from "./deployment";
+import { busyCanaries, type Deployment, scopeOf } from "./deployment";
 import { preview } from "./engine";
 import { historyLines, mayTakeBack, type Replaced, runningCommits } from "./history";
 import { tell } from "./lines";
@@ -45,7 +46,7 @@ export async function showPlan(
   { stack, pin, compare, isNamed, mayWait, busy }: PlanRequest,
   deployment: Deployment,
 ): Promise<PlanOutcome> {
-  const { target, stackFlag, limit } = deployment;
+  const { target, limit } = deployment;
   tell(`Previewing ${target.commit.slice(0, 7)} on the hosts...`);
   const previewOnce = () =>
     interruptibly("interrupted; nothing was changed", async (signal) => {
@@ -75,10 +76,9 @@ export async function showPlan(
   // Somebody may have shipped a branch on purpose.
   if (!isNamed && replaced.some(mayTakeBack)) {
     const name = target.name ?? target.commit;
-    const limitFlag = limit ? ` --limit '${limit.join()}'` : "";
     throw new UsageError(
       `the head of ${name} does not descend from every commit that the hosts run, so it would take changes back; nothing was changed`,
-      `to ship it all the same: npx fleet deploy ${name}${limitFlag}${stackFlag}`,
+      `to ship it all the same: ${commandLine(scopeOf(deployment), "deploy", name)}`,
     );
   }
   const { leaving, entries: shown } = previewed.plan ?? {};
@@ -104,7 +104,7 @@ function macsToInstall({ members = {} }: RunRecap, limit: Deployment["limit"]): 
 }
 
 function planText(
-  { target, hasRepair, limit, stackFlag }: Deployment,
+  { target, hasRepair, limit, stack }: Deployment,
   recap: RunRecap,
   replaced: readonly Replaced[],
 ): string {
@@ -116,7 +116,7 @@ function planText(
       (name) => `${name} is installed last, which needs the password of its sudo.`,
     ),
     ...outlookLines(recap, width),
-    ...noticeLines(recap, width, `npx fleet outputs${stackFlag}`),
+    ...noticeLines(recap, width, commandLine({ stack }, "outputs")),
     ...(hasRepair && limit
       ? ["With a limit, a new pin suspends fleet repair and failover until a run on all hosts."]
       : []),

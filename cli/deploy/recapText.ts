@@ -1,22 +1,16 @@
-/** Renders the lines with which `fleet deploy` ends: the verdict, the problems, and what is left to do. */
+/** Renders how `fleet deploy` has ended: the verdict, the problems and the notes. The steps follow this. Pure. */
 
 import { withFlags } from "../../components/fleet/overrides";
 import { lightOf } from "../../components/fleet/plan/outlook";
 import { counted } from "../../components/fleet/report/amounts";
-import { awaitedJobs } from "../../components/fleet/report/awaitedJobs";
+import { awaitedJobLines } from "../../components/fleet/report/awaitedJobs";
 import { type RunRecap } from "../../components/fleet/report/commits";
 import { describeTimes } from "../../components/fleet/report/progress";
-import { type Recap } from "../../components/fleet/report/report";
-import { SPLITS_FLEET } from "../../components/fleet/rollout/holds";
-import { CLAIMS_REFUSED } from "../../components/fleet/work/conditions";
-import { clip, wrap } from "../../components/shared/columns";
+import { wrap } from "../../components/shared/columns";
 import { hostList } from "../../components/shared/hostList";
 import { type MacResult } from "../mac/turn";
-import { adviceOf } from "./advice";
 import { type Deployment, type Ending, hasArrived, hostsOn } from "./deployment";
-import { problemsOf, titleOf } from "./lines";
-
-const MOST_ROWS = 10;
+import { problemsOf, short, titleOf } from "./lines";
 
 export function renderEnding(
   deployment: Deployment,
@@ -25,57 +19,32 @@ export function renderEnding(
   macs: readonly MacResult[] = [],
 ): string {
   const recap = ending.pin === "undecided" ? undefined : ending.result;
-  const facts = [
-    // After the way back, the colour of the first run is no longer the fleet's.
-    ...(ending.pin === "new" ? [`Fleet: ${lightOf(ending.result)}`] : []),
-    // The rows are needed for the problems of a fleet that is not green.
-    ...(recap?.times && recap.light === "green" ? [`Time: ${describeTimes(recap.times)}`] : []),
-  ].map((line) => clip(line, width));
-  const wayBack = ending.pin === "new" ? wayBackOf(ending.result) : [];
-  const head = [
-    ...wayBack,
-    headline(deployment, ending),
-    ...departures(deployment, recap),
-    ...facts,
+  const wrapped = (lines: readonly string[], indent = ""): string[] =>
+    lines.flatMap((line) => wrap(line, width, indent, `${indent}  `));
+  const rows = [
+    ...(ending.pin === "new" ? macs.flatMap(macRow) : []),
+    ...(recap ? problemsOf(recap) : []),
   ];
-  const advice = [
-    ...(ending.pin === "new" ? macs.flatMap(macLines) : []),
-    ...(wayBack.length > 0 ? [] : adviceOf(deployment, ending, macs)),
-  ];
-  const rows = [...head, ...advice].reduce((sum, line) => sum + Math.ceil(line.length / width), 0);
-  const problems = fit(recap ? problemsOf(recap) : [], Math.max(2, MOST_ROWS - rows), width);
-  const notes = (recap?.releaseNotices ?? [])
-    .filter((text) => ending.pin === "new" || !recap?.noticesForPin?.includes(text))
-    .flatMap((text) => wrap(`Note: ${text}`, width, "", "  "));
-  const jobs = recap
-    ? jobLines(recap, MOST_ROWS - rows - problems.length - notes.length, width)
-    : [];
-  return `${[...head, ...problems, ...jobs, ...notes, ...advice].join("\n")}\n`;
-}
-
-/** Gives the ages of the jobs that defer hosts, as far as rows are left. A job that may hang is always named. */
-function jobLines(recap: RunRecap, spareRows: number, width: number): string[] {
-  return awaitedJobs(recap).flatMap(([text, command], index) => {
-    if (command !== undefined) return [...wrap(text, width, "  ", "    "), `    ${command}`];
-    return index < spareRows ? clip(`  ${text}`, width) : [];
-  });
-}
-
-/** Returns the way back if the commit has proved bad after the canary. */
-function wayBackOf({ light, next, conditions = [] }: Recap): string[] {
-  const isBad = conditions.some(
-    ({ code }) => code === CLAIMS_REFUSED.code || code === SPLITS_FLEET.code,
+  const notes = (recap?.releaseNotices ?? []).filter(
+    (text) => ending.pin === "new" || !recap?.noticesForPin?.includes(text),
   );
-  return next && light === "red" && isBad ? [`${next.text} ${next.command}`] : [];
+  const lines = [
+    ...wrapped([
+      headline(deployment, ending, macs),
+      ...departures(deployment, recap),
+      // After the way back, the colour of the first run is no longer the fleet's.
+      ...(ending.pin === "new" ? [`Fleet: ${lightOf(ending.result)}`] : []),
+      ...(recap?.times && recap.light === "green" ? [`Time: ${describeTimes(recap.times)}`] : []),
+    ]),
+    ...wrapped(rows, "  "),
+    ...(recap ? awaitedJobLines(recap, width, "  ") : []),
+    ...wrapped([...notes.map((text) => `Note: ${text}`), ...aboutPin(deployment, ending)]),
+  ];
+  return `${lines.join("\n")}\n`;
 }
 
-function macLines({ host, outcome, detail, command }: MacResult): string[] {
-  if (outcome === "done") return [];
-  return [
-    `  ${outcome} ${host}: ${withFlags(detail)}`,
-    ...(command ? [`To install ${host}: ${command}`] : []),
-  ];
-}
+const macRow = ({ host, outcome, detail }: MacResult): string[] =>
+  outcome === "done" ? [] : [`${outcome} ${host}: ${withFlags(detail)}`];
 
 /** Says what the hosts do that were at work when the run ended. */
 function describeUnfinished({ target, found = [] }: Deployment, active: readonly string[]): string {
@@ -96,39 +65,78 @@ function describeUnfinished({ target, found = [] }: Deployment, active: readonly
     .join(" ");
 }
 
-function headline(deployment: Deployment, ending: Ending): string {
+function headline(deployment: Deployment, ending: Ending, macs: readonly MacResult[]): string {
   const { target } = deployment;
   const title = titleOf(target);
   if (ending.pin === "undecided") return describeUnfinished(deployment, ending.switching ?? []);
-  const running = hostsOn(target.commit, ending.result);
+  const { result } = ending;
+  const running = hostsOn(target.commit, result);
   const count = running.length;
-  if (ending.result?.isRolledBack)
+  if (!result) return `Not deployed: no host runs ${title}. The run has ended early; see above.`;
+  if (result.isRolledBack)
     return `Not deployed: somebody has rolled back during the run of ${title}.`;
-  if (count > 0 && ending.result?.isRejected)
+  if (count > 0 && result.isRejected)
     return `Not deployed: a canary has rejected ${title}. It still runs on ${hostList(running, 6)}.`;
-  if (count === 0 && hasArrived(target.commit, ending.result))
-    return `No host runs ${title} before its job has ended.`;
   if (count === 0)
-    return `Not deployed: no host runs ${title}.${ending.result ? "" : " The run has ended early; see above."}`;
-  const all = ending.result?.commits?.length ?? count;
-  return count === all
-    ? `Deployed ${title} to ${all === 1 ? "the only host" : `all ${all} hosts`}.`
-    : `Deployed ${title} to ${count} of ${counted(all, "host")}.`;
+    return hasArrived(target.commit, result)
+      ? `No host runs ${title} before its job has ended.`
+      : `Not deployed: no host runs ${title}.`;
+  const all = result.commits?.length ?? count;
+  const everywhere = all === 1 ? "the only host" : `all ${all} hosts`;
+  const hosts = count === all ? everywhere : `${count} of ${counted(all, "host")}`;
+  if (hasSpread(deployment, result, macs)) return `Deployed ${title} to ${hosts}.`;
+  const changed = result.groups.flatMap((one) => (one.kind === "changed" ? one.hosts : [])).sort();
+  const others = changed.length > 0 ? ` Other changes have reached ${hostList(changed, 6)}.` : "";
+  // Somebody who names a branch may have forgotten to push it.
+  const hint = count === all && target.name !== null ? " Is your commit pushed?" : "";
+  return `No new code was deployed: ${title} was on ${hosts} already.${others}${hint}`;
+}
+
+/** Returns whether this deploy has brought its commit to a further host, or has armed one to switch to it. */
+function hasSpread(
+  { target, found = [] }: Deployment,
+  result: RunRecap,
+  macs: readonly MacResult[],
+): boolean {
+  const before = (name: string) => found.find(({ host }) => host === name);
+  const gained = hostsOn(target.commit, result).filter(
+    (name) => !result.members?.[name] && before(name)?.commit !== target.commit,
+  );
+  const armed = (result.pendingHosts ?? []).filter((name) => {
+    const { commit, awaits, release } = before(name) ?? {};
+    return commit !== target.commit && (awaits === undefined || awaits !== release);
+  });
+  const hasMac = macs.some(({ outcome, hasSwitched }) => outcome === "done" || hasSwitched);
+  return gained.length + armed.length > 0 || hasMac;
 }
 
 /** Names the hosts that have left. A host whose removal has failed or waits is among the problems instead. */
-function departures({ leaving = [] }: Deployment, recap: Recap | undefined): string[] {
+function departures({ leaving = [] }: Deployment, recap: RunRecap | undefined): string[] {
   const staying = recap?.groups.flatMap(({ kind, hosts }) => (kind === "absent" ? [] : hosts));
   const left = leaving.filter((host) => staying?.includes(host) === false);
   return left.length > 0 ? [`Left the fleet: ${hostList(left, 6)}.`] : [];
 }
 
-/** Fits the problems into the rows. The worst one gets a spare row, because its cause is often at its end. */
-function fit(problems: readonly string[], rows: number, width: number): string[] {
-  if (problems.length > rows) {
-    const more = `  and ${problems.length - rows + 1} other outcomes: npx fleet status`;
-    return [...problems.slice(0, rows - 1).map((line) => clip(line, width)), more];
-  }
-  const spare = problems.length < rows ? width : 0;
-  return problems.map((line, index) => clip(line, width + (index === 0 ? spare : 0)));
+/** Says which commit the stack's file has in the end, and what that means for repair and for other stacks. */
+function aboutPin(deployment: Deployment, ending: Ending): string[] {
+  const { file, target, pinned, limit, hasRepair, hasOtherStacks } = deployment;
+  const suspended = (event: string): string[] =>
+    hasRepair ? [`Automatic repair and failover are suspended until ${event}.`] : [];
+  const isNew = target.commit !== pinned;
+  const fullRun = "a run on all hosts has finished";
+  if (ending.pin === "undecided")
+    return [`${file} pins ${short(target.commit)}.`, ...(isNew ? suspended(fullRun) : [])];
+  if (ending.pin === "new")
+    return [
+      ...(ending.result.isRejected ? [`${file} pins rejected code.`] : []),
+      ...(hasOtherStacks ? ["The fleet's other stacks get the commit with their next up."] : []),
+      ...(isNew ? suspended(limit ? fullRun : "their checkout has fetched the new pin") : []),
+    ];
+  const { unconfirmed, result } = ending;
+  const back = `${file} pins ${short(pinned)} again`;
+  if (unconfirmed === null)
+    return [`${back}${hasRepair && result ? ", and automatic repair goes on" : ""}.`];
+  const why =
+    typeof unconfirmed === "string" ? unconfirmed : `it would change ${hostList(unconfirmed, 2)}`;
+  return [`${back}. That is not applied, because ${why}.`, ...suspended(fullRun)];
 }

@@ -6,8 +6,8 @@ import { DETAILS_VARIABLE } from "../../components/fleet/report/recapFile";
 import { canAsk, confirm } from "../confirm";
 import { type ForOptions } from "../forOption";
 import { applyLimit, type LimitOptions } from "../limitOption";
+import { printNext } from "../operate/printNext";
 import { stackForPulumi } from "../stack/choice";
-import { stackFlagOf } from "../stack/flag";
 import { loadStackContext } from "../stack/settings";
 import { UsageError } from "../usageError";
 import { type Deployed, type Deployment } from "./deployment";
@@ -19,7 +19,7 @@ import { withTarget } from "./repository";
 import { refuseOutdatedPlan, ship, type Shipment } from "./ship";
 import { readPin, repositoryOf, type SourcePin } from "./sourcePin";
 import { afterWaitForCanary } from "./waitForCanary";
-import { waitCommands } from "./waitText";
+import { waitStep, waitStepFromNow } from "./waitText";
 
 export interface DeployOptions extends LimitOptions, ForOptions {
   readonly stack?: string;
@@ -43,7 +43,9 @@ interface Attempt {
 
 /** Deploys the ref, and returns the exit code. */
 export async function deploy(ref: string | undefined, options: DeployOptions): Promise<number> {
-  return (await deployWithResult(ref, options)).code;
+  const { code, steps = [] } = await deployWithResult(ref, options);
+  printNext(steps);
+  return code;
 }
 
 /** Deploys the ref. If the free workers all fail as canaries, `--wait-for-canary` tries again with the busy ones. */
@@ -59,7 +61,10 @@ export async function deployWithResult(
   if (!first.stillBusy || !options.waitForCanary) return first;
   tell("\nNo free host could try it. Planning again, with a wait for a busy one.");
   const { commit, hosts } = first.stillBusy;
-  return attempt({ ref: commit, stack, busy: hosts }, { ...options, limit });
+  const second = await attempt({ ref: commit, stack, busy: hosts }, { ...options, limit });
+  // Without a second run, what the first one has left open is still to do.
+  const steps = [...(second.steps ?? []), ...(second.updated ? [] : (first.steps ?? []))];
+  return { ...second, steps };
 }
 
 /** Returns the limit of `--limit` or `P2P_LIMIT`, without the workers that `--for` leaves alone. */
@@ -88,7 +93,9 @@ async function planAndShip(asked: Attempt, options: DeployOptions): Promise<Depl
     tell("fleet: no run was made, because the stack still has settings that were rolled back");
     return { code: 1, hasOtherSettings: true };
   }
-  if (!(await isApproved(deployment, options))) return { code: 1 };
+  const lacksWait = Boolean(deployment.awaited?.length) && !options.waitForCanary;
+  if (!(await isApproved(deployment, options, lacksWait)))
+    return { code: 1, steps: lacksWait ? [waitStep(deployment)] : [] };
 
   const shipment = { stack, deployment, settings, editedFiles, editedInputs: watchPreviews() };
   return deployment.awaited?.length ? shipAfterWait(shipment, options) : ship(shipment, options);
@@ -103,7 +110,7 @@ async function plan(
   const given = {
     pinned: pin.commit,
     file: pin.file,
-    stackFlag: stackFlagOf(options),
+    stack: options.stack,
     limit: options.limit === undefined ? null : splitPatterns(options.limit),
     hasYes: options.yes,
     waitsNext: options.waitForCanary === true && busy === undefined,
@@ -119,7 +126,8 @@ async function plan(
 
 async function isApproved(
   deployment: Deployment,
-  { yes, isConfirmed, waitForCanary }: DeployOptions,
+  { yes, isConfirmed }: DeployOptions,
+  lacksWait: boolean,
 ): Promise<boolean> {
   const commit = short(deployment.target.commit);
   const needsWait = Boolean(deployment.awaited?.length);
@@ -128,10 +136,8 @@ async function isApproved(
   const question = needsWait
     ? `Wait for the first free one, and deploy ${commit}?`
     : `Deploy ${commit}?`;
-  const lacksWait = needsWait && !waitForCanary;
   if (asks ? await confirm(question) : hasYes && !lacksWait) return true;
   tell(`fleet: nothing was changed${asks || lacksWait ? "" : "; --yes carries out the plan"}`);
-  if (lacksWait) process.stdout.write(`${waitCommands(deployment).join("\n")}\n`);
   return false;
 }
 
@@ -143,8 +149,7 @@ async function shipAfterWait(shipment: Shipment, options: DeployOptions): Promis
   return afterWaitForCanary(deployment.awaited ?? [], stack, deployment, async () => {
     const ended = await ship(shipment, options);
     // The plan was out of date, so the next one needs a new yes.
-    const [again] = waitCommands({ ...deployment, hasYes: false });
-    if (!ended.updated) process.stdout.write(`${again}\n`);
-    return ended;
+    const again = waitStepFromNow({ ...deployment, hasYes: false });
+    return ended.updated ? ended : { ...ended, steps: [again] };
   });
 }

@@ -8,6 +8,7 @@ import { interruptibly } from "../operate/approval";
 import { type OperateOptions } from "../operate/options";
 import { INTERRUPTED } from "../operate/results";
 import { tableWidth } from "../terminal";
+import { stepsAfter } from "./advice";
 import {
   busyCanaries,
   type Deployed,
@@ -72,14 +73,14 @@ async function pinAndRun(
   const shown = { ...deployment, waitsNext: deployment.waitsNext && !signal.aborted };
   process.stdout.write(`\n${renderEnding(shown, ending, tableWidth(), macs)}`);
 
-  const updated = hostsOn(commit, result);
+  const [updated, steps] = [hostsOn(commit, result), stepsAfter(shown, ending, macs)];
   if (signal.aborted || macs.some(({ interrupted }) => interrupted))
-    return { code: INTERRUPTED, updated };
+    return { code: INTERRUPTED, updated, steps };
   const hasFailed = run.code !== 0 || macs.some(({ outcome }) => outcome === "failed");
   const isShipped = ending.pin === "new" && hasArrived(commit, result);
   const hosts = result?.isRolledBack ? [] : busyCanaries(result?.commits);
   const stillBusy = hosts.length > 0 ? { commit, hosts } : undefined;
-  return { code: isShipped && !hasFailed ? 0 : 1, updated, stillBusy };
+  return { code: isShipped && !hasFailed ? 0 : 1, updated, steps, stillBusy };
 }
 
 /** @param changed names the inputs that are no longer those of the plan */

@@ -2,6 +2,8 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { type PendingRequest } from "../../components/features/busy/request";
+import { commandLine } from "../../components/fleet/next/commandLine";
+import { type NextStep } from "../../components/fleet/next/nextStep";
 import { hasIdleRhythm } from "../../components/fleet/work/activity";
 import { type Facts } from "../../components/host/facts";
 import { evaluationsOf, trainingOf } from "../../components/host/facts/jobs";
@@ -12,9 +14,9 @@ import { interruptibly } from "../operate/approval";
 import { HostSelection, partition, type Reached, runAgent } from "../operate/hostSelection";
 import { INTERRUPTED } from "../operate/results";
 import { NETWORK } from "../stack/mistakes";
-import { type Deployment } from "./deployment";
+import { type Deployed, type Deployment, scopeOf } from "./deployment";
 import { tell } from "./lines";
-import { waitCommands } from "./waitText";
+import { waitStep } from "./waitText";
 
 const POLL_SECONDS = 15;
 /** A drain is renewed after a third of this time, so it lapses soon after a command that was killed. */
@@ -28,12 +30,12 @@ const MAX_SECONDS = 86_400;
 const MAX_MISSES = 20;
 
 /** Runs the work once one of the hosts is free, and ends the drains in any case. */
-export async function afterWaitForCanary<T>(
+export async function afterWaitForCanary(
   names: readonly string[],
   stack: string,
   deployment: Deployment,
-  work: () => Promise<T>,
-): Promise<T | { readonly code: number }> {
+  work: () => Promise<Deployed>,
+): Promise<Deployed> {
   const selection = HostSelection.open(names, { stack }, NETWORK);
   if (!selection) return { code: 1 };
   const wait = new Wait(selection);
@@ -47,8 +49,15 @@ export async function afterWaitForCanary<T>(
       late: ", because no job has ended in a day",
     };
     tell(`fleet: nothing was deployed${why[ending]}`);
-    process.stdout.write(`${waitCommands(deployment)[0]}\n`);
-    return { code: ending === "interrupted" ? INTERRUPTED : 1 };
+    if (ending === "interrupted") return { code: INTERRUPTED, steps: [waitStep(deployment)] };
+    const look: NextStep = {
+      advice:
+        ending === "silent" ? "To see why the workers do not answer" : "To see whether a job hangs",
+      command: commandLine(scopeOf(deployment), "status"),
+      effect: "looks",
+      urgency: "code",
+    };
+    return { code: 1, steps: [look, waitStep(deployment)] };
   } finally {
     await wait.end();
   }

@@ -1,13 +1,14 @@
-/** Words what `fleet deploy` says while every host that could be the canary is busy. Pure. */
+/** Words what `fleet deploy` says while every host that could be the canary is busy. */
 
-import { flagOf, WAIT_FOR_JOBS, withOverrides } from "../../components/fleet/overrides";
+import { idAfter } from "../../components/fleet/deploys/hostRecord";
+import { commandLine } from "../../components/fleet/next/commandLine";
+import { type NextStep } from "../../components/fleet/next/nextStep";
+import { flagOf, WAIT_FOR_JOBS } from "../../components/fleet/overrides";
 import { IDLE_GPU } from "../../components/fleet/report/awaitedJobs";
-import { forFlag } from "../../components/host/facts/deploys";
-import { clip, wrap } from "../../components/shared/columns";
+import { wrap } from "../../components/shared/columns";
 import { hostList } from "../../components/shared/hostList";
 import { singleLine } from "../../components/shared/untrusted";
-import { shellWord } from "../../hosts/shellWord";
-import { type Deployment } from "./deployment";
+import { type Deployment, scopeOf } from "./deployment";
 import { short } from "./lines";
 
 const SHOWN_HOSTS = 12;
@@ -28,12 +29,12 @@ export function busyLines(
     ...busy
       .slice(0, SHOWN_HOSTS)
       .flatMap((one) => [
-        clip(`  ${one.host}: ${singleLine(one.jobs ?? "a job")}`, width),
+        ...wrap(`${one.host}: ${singleLine(one.jobs ?? "a job")}`, width, "  ", "    "),
         ...(one.idleJobCommand ? [`    ${IDLE_GPU}`, `    ${singleLine(one.idleJobCommand)}`] : []),
       ]),
     ...(more > 0 ? [`  and ${more} more`] : []),
     ...wrap(
-      `The plan is that of the run after a wait. It drains them, and makes the first free one the canary, here ${busy[0]?.host}. The stack is not locked meanwhile.${password}`,
+      `If you wait, they claim nothing new, and the first whose job ends is the canary. The plan above assumes that this is ${busy[0]?.host}. The stack is not locked meanwhile.${password}`,
       width,
       "",
       "",
@@ -41,13 +42,26 @@ export function busyLines(
   ];
 }
 
-/** Returns the commands that ship the commit although the hosts are busy. */
-export function waitCommands({ target, limit, deployId, stackFlag, hasYes }: Deployment): string[] {
-  const rest = `${limit ? ` --limit ${shellWord(limit.join())}` : ""}${forFlag(deployId)}${stackFlag}${hasYes ? " --yes" : ""}`;
-  const command = (flag: string) =>
-    withOverrides(`npx fleet deploy ${target.commit} ${flag}${rest}`);
-  return [
-    `To ship it once the first job has ended: ${command("--wait-for-canary")}`,
-    `To wait for every job, with the stack locked: ${command(flagOf(WAIT_FOR_JOBS))}`,
-  ];
+/** Returns the step that ships the commit although the hosts are busy. */
+export function waitStep(deployment: Deployment): NextStep {
+  const { target, deployId, hasYes } = deployment;
+  const scope = { ...scopeOf(deployment), deployId };
+  const command = (flag: string): string =>
+    commandLine(scope, "deploy", target.commit, flag, ...(hasYes ? ["--yes"] : []));
+  return {
+    advice: "To ship it once the first job has ended",
+    command: command("--wait-for-canary"),
+    effect: "changes",
+    urgency: "code",
+    or: [
+      {
+        advice: "to wait for every job, with the stack locked",
+        command: command(flagOf(WAIT_FOR_JOBS)),
+      },
+    ],
+  };
 }
+
+/** Returns that step where a deploy may have happened since the plan. With the plan's ID, its command would refuse. */
+export const waitStepFromNow = (deployment: Deployment): NextStep =>
+  waitStep({ ...deployment, deployId: idAfter(deployment.deployId, new Date().toISOString()) });

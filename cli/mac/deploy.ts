@@ -1,5 +1,6 @@
 /** Installs the Macs whose sudo needs a password, after the run of `fleet deploy` has changed the other hosts. */
 
+import { commandLine } from "../../components/fleet/next/commandLine";
 import { type RunRecap } from "../../components/fleet/report/commits";
 import { type Connector } from "../../components/host/connector";
 import { readFolder } from "../nodeFolder";
@@ -12,7 +13,7 @@ import { whyUnproven } from "./code";
 import { disarmWorkers } from "./disarm";
 import { type FleetFacts, whyRunHolds } from "./holds";
 import { sendFolder } from "./install";
-import { installCommandLine, releaseOn, takeTurn, type MacResult } from "./turn";
+import { releaseOn, takeTurn, type MacResult } from "./turn";
 
 /**
  * Gives each Mac whose folder is out of date its turn, the leader last.
@@ -88,6 +89,14 @@ async function deployTo(
       hasSwitched,
     };
   };
-  const command = installCommandLine(name, ["--folder", folder.digest, ...flags], options);
+  const { stack, file } = options;
+  const command = commandLine(
+    { stack, file },
+    "install",
+    name,
+    "--folder",
+    folder.digest,
+    ...flags,
+  );
   return takeTurn(selection, { host, command, whyHeld, act }, options);
 }

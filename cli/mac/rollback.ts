@@ -1,5 +1,6 @@
 /** Rolls back the Macs whose sudo needs a password. Their turn comes after that of all other hosts. */
 
+import { commandLine } from "../../components/fleet/next/commandLine";
 import { type Connector } from "../../components/host/connector";
 import { type Deploy } from "../../components/host/facts/deploys";
 import { lockedFacts } from "../../components/host/sudoPassword";
@@ -9,7 +10,7 @@ import { restartRequest } from "../operate/restart";
 import { type HostResult, type OperationReport, resultOf, tell } from "../operate/results";
 import { describeMove } from "../operate/rollbackPlan";
 import { type RollbackPlan, type RollbackStep } from "../operate/rollbackSteps";
-import { installCommandLine, NEEDS_PASSWORD, releaseOn, takeTurn, type MacResult } from "./turn";
+import { NEEDS_PASSWORD, releaseOn, takeTurn, type MacResult } from "./turn";
 
 /** Returns the chosen Macs that need a password and have a release, with the facts that a probe gets without root. */
 export function lockedMacs({ chosen }: HostSelection, probes: Probes): Reached[] {
@@ -34,7 +35,7 @@ export function planForMac(
   }
   return step.kind === "run"
     ? { host, outcome: "held", detail: "it does not have the earlier release, and needs a deploy" }
-    : { host, outcome: "failed", detail: step.why };
+    : { host, outcome: "failed", detail: step.why, cause: "no-way-back" };
 }
 
 /** @param deploy the rollback of the whole fleet that this one belongs to */
@@ -62,7 +63,8 @@ export async function withMacsRolledBack(
   options: RestartOptions,
 ): Promise<OperationReport> {
   if (!report.confirmed) return report;
-  const flags = ["--rollback", "--for", id, ...(options.endJobs ? ["--end-jobs"] : [])];
+  const scope = { stack: options.stack, file: options.file, deployId: id };
+  const flags = ["--rollback", ...(options.endJobs ? ["--end-jobs"] : [])];
   const hosts: MacResult[] = [];
   const isInterrupted = (): boolean => report.interrupted || hosts.some((one) => one.interrupted);
   for (const row of report.hosts) {
@@ -70,7 +72,7 @@ export async function withMacsRolledBack(
     if (!mac) hosts.push(row);
     else if (isInterrupted()) hosts.push({ ...row, outcome: "held", detail: "interrupted" });
     else {
-      const command = installCommandLine(row.host, flags, options);
+      const command = commandLine(scope, "install", row.host, ...flags);
       const act = async (asRoot: Connector): Promise<HostResult> =>
         (await releaseOn(mac.host))?.current === mac.facts.release.current
           ? rollBackMac(selection, mac, asRoot, { endJobs: options.endJobs, deploy })

@@ -1,18 +1,18 @@
 /** Takes a Mac whose sudo needs a password through its turn in a deploy or a rollback. */
 
 import { factsIn, factsOf } from "../../components/fleet/commandDecision";
+import { type NextStep } from "../../components/fleet/next/nextStep";
 import { type Connector } from "../../components/host/connector";
 import { type Facts } from "../../components/host/facts";
 import { withSsh } from "../../components/host/sshConnector";
 import { lockedFacts } from "../../components/host/sudoPassword";
 import { type DeployHostPlan } from "../../hosts/plan/types";
-import { shellWord } from "../../hosts/shellWord";
 import { canAsk } from "../confirm";
 import { type HostSelection, type Probes } from "../operate/hostSelection";
+import { nameHosts } from "../operate/hostSteps";
 import { type OperateOptions } from "../operate/options";
 import { type HostResult } from "../operate/results";
 import { probeHosts } from "../probeHosts";
-import { type InventoryOptions } from "../remote/target";
 import { requestOf } from "../statusRequest";
 import { type FleetFacts, whyVoteIsNeeded } from "./holds";
 import { NOT_UNLOCKED, unlock } from "./unlock";
@@ -36,13 +36,15 @@ export interface MacResult extends HostResult {
 
 export const NEEDS_PASSWORD = "its sudo needs a password";
 
-export function installCommandLine(
-  name: string,
-  flags: readonly string[],
-  { file, stack }: InventoryOptions,
-): string {
-  const place = [...(file ? ["--file", file] : []), ...(stack ? ["--stack", stack] : [])];
-  return ["npx fleet install", ...[name, ...flags, ...place].map(shellWord)].join(" ");
+/** Returns the step for a Mac whose turn has ended with a command, because its password was not given. */
+export function macStep(
+  verb: "install" | "roll back",
+  { host, command }: MacResult,
+  leader: string | null | undefined,
+): NextStep[] {
+  if (command === undefined) return [];
+  const advice = `To ${verb} ${nameHosts([host], leader)}, whose sudo needs a password`;
+  return [{ advice, command, effect: "changes", urgency: host === leader ? "leader" : "code" }];
 }
 
 /** Probes a Mac without its password. A selection no longer does that once it knows that the Mac needs one. */
@@ -64,10 +66,12 @@ export async function takeTurn(
   const findHold = async (): Promise<HostResult | undefined> => {
     const facts = factsIn(await surveyAll(selection));
     const { plan, settings } = selection;
-    const detail =
-      whyHeld?.(facts) ??
-      (settings.allowQuorumLoss ? undefined : whyVoteIsNeeded(name, plan, facts));
-    return detail === undefined ? undefined : { host: name, outcome: "held", detail };
+    const own = whyHeld?.(facts);
+    if (own !== undefined) return { host: name, outcome: "held", detail: own };
+    const detail = settings.allowQuorumLoss ? undefined : whyVoteIsNeeded(name, plan, facts);
+    return detail === undefined
+      ? undefined
+      : { host: name, outcome: "held", detail, cause: "vote-needed" };
   };
   const held = await findHold();
   if (held) return held;

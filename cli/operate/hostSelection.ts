@@ -179,9 +179,10 @@ export function partition(
     const probe = probes.get(host.name);
     const facts = factsOf(probe);
     const tooNew = whyTooNew("it", facts?.writtenBy);
-    if (tooNew !== undefined) unusable.push({ host: host.name, outcome: "held", detail: tooNew });
+    if (tooNew !== undefined)
+      unusable.push({ host: host.name, outcome: "held", detail: tooNew, cause: "too-new" });
     else if (facts && facts.release.current !== null) reached.push({ host, facts });
-    else if (facts) unusable.push({ host: host.name, outcome: "failed", detail: NOT_INSTALLED });
+    else if (facts) unusable.push({ host: host.name, ...NOT_INSTALLED });
     else
       unusable.push({
         host: host.name,
@@ -192,7 +193,11 @@ export function partition(
   return { reached, unusable };
 }
 
-export const NOT_INSTALLED = "no release is installed; `fleet up` installs one";
+const NOT_INSTALLED = {
+  outcome: "failed",
+  detail: "no release is installed; `fleet up` installs one",
+  cause: "not-installed",
+} as const;
 
 /** Returns the inventory as it was before these hosts were retired. Until the next `up`, that is what runs. */
 function beforeRetiring(names: readonly string[], fleet: CheckedInventory): CheckedInventory {

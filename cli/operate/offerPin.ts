@@ -7,12 +7,19 @@ import { UsageError } from "../usageError";
 import { type HostSelection } from "./hostSelection";
 import { type RollbackOptions } from "./options";
 
-/** Offers to write the commit, and returns it with advice, or undefined if the file stays as it is. */
+interface WrittenPin {
+  readonly commit: string;
+  readonly file: string;
+  /** The entries of `advice` in JSON. */
+  readonly advice: readonly string[];
+}
+
+/** Offers to write the commit. Returns undefined if the file stays as it is. */
 export async function offerPin(
   { stack, settings }: HostSelection,
   commit: string,
   options: RollbackOptions,
-): Promise<{ readonly commit: string; readonly advice: readonly string[] } | undefined> {
+): Promise<WrittenPin | undefined> {
   const asks = !options.yes && !options.json && canAsk();
   if (stack === undefined || settings.source?.commit === commit || !(options.write ?? asks))
     return undefined;
@@ -28,7 +35,7 @@ export async function offerPin(
       `${pin.file} pins ${commit.slice(0, 7)} again. Commit and push it.`,
       ...(settings.repair ? [`fleet repair and failover are suspended until you run: ${up}`] : []),
     ];
-    return { commit, advice };
+    return { commit, file: pin.file, advice };
   } catch (error) {
     // The hosts are rolled back, and the advice says what to set by hand.
     if (!(error instanceof UsageError)) throw error;

@@ -2,6 +2,7 @@
 
 import { factsIn, factsOf } from "../../components/fleet/commandDecision";
 import { leads } from "../../components/fleet/leader/leadership";
+import { commandLine } from "../../components/fleet/next/commandLine";
 import { operatorName } from "../../components/fleet/operator";
 import { misnamedAmong, votesOf, whyNotDown } from "../../components/fleet/quorum";
 import { type Blame, blameFor } from "../../components/fleet/rollout/failures";
@@ -13,6 +14,7 @@ import {
   describeJobs,
   evaluationsOf,
   interruptedJobs,
+  type RunningJob,
   trainingOf,
 } from "../../components/host/facts/jobs";
 import { reachableFromItself } from "../../components/host/render";
@@ -24,10 +26,14 @@ import { pauseForRollback } from "../repair/pause";
 import { NETWORK } from "../stack/mistakes";
 import { approve, interruptibly } from "./approval";
 import { HostSelection, partition, type Probes, type Reached, runAgent } from "./hostSelection";
+import { hostSteps, isFinished, type Operation, whereFinished } from "./hostSteps";
 import { type RestartOptions } from "./options";
+import { printNext } from "./printNext";
 import { restartService } from "./restartService";
 import {
+  hasEnded,
   type HostResult,
+  printEnding,
   INTERRUPT_NOTICE,
   printReport,
   type OperationReport,
@@ -68,13 +74,20 @@ export const WAVE_SETTINGS = [
 export async function restart(patterns: readonly string[], options: RestartOptions): Promise<void> {
   const selection = HostSelection.open(patterns, options, WAVE_SETTINGS);
   if (!selection) return;
-  if (options.service !== undefined)
-    return printReport(await restartService(selection, options.service, options), options);
+  if (options.service !== undefined) {
+    const report = await restartService(selection, options.service, options);
+    return endRestart(report, operationOn(selection, new Map(), options), options);
+  }
   const probes = await surveyWithVoters(selection);
   const { reached, unusable } = partition(selection.chosen, probes);
   const old = reached.filter(({ facts }) => facts.oldDaemon);
   const detail = "an old daemon runs here, which only `up` with p2p:takeover replaces";
-  const held = old.map(({ host }): HostResult => ({ host: host.name, outcome: "held", detail }));
+  const held = old.map(({ host }): HostResult => ({
+    host: host.name,
+    outcome: "held",
+    detail,
+    cause: "old-daemon",
+  }));
   const hosts = reached.filter((one) => !old.includes(one));
   const change: RestartPlan = {
     phase: "restart",
@@ -82,7 +95,38 @@ export async function restart(patterns: readonly string[], options: RestartOptio
     others: [...held, ...unusable],
     describe: () => "",
   };
-  printReport(await applyChange(selection, probes, change, options), options);
+  const report = await applyChange(selection, probes, change, options);
+  endRestart(report, operationOn(selection, probes, options), options);
+}
+
+function endRestart(report: OperationReport, fleet: FleetNow, options: RestartOptions): void {
+  if (options.json) return printReport(report, options);
+  const { service } = options;
+  const words = service === undefined ? [] : ["--service", service];
+  const again = (hosts: readonly string[], ...flags: string[]): string =>
+    commandLine(fleet.scope, "restart", ...hosts, ...words, ...flags);
+  const concerned = report.hosts.filter(({ outcome }) => outcome !== "unchanged");
+  const what = service === undefined ? "The daemon" : `The service ${service}`;
+  const verdict = `${what} was restarted on ${whereFinished(concerned, fleet.leader)}.`;
+  printEnding(report.interrupted ? `Interrupted. ${verdict}` : verdict, report, options);
+  const open = report.hosts.filter((one) => !isFinished(one));
+  if (hasEnded(report, options)) printNext(hostSteps(open, { ...fleet, verb: "restart", again }));
+}
+
+type FleetNow = Omit<Operation, "verb" | "again">;
+
+/** Returns what the steps after a command have to know of the fleet. Only a voter's word counts for who leads. */
+export function operationOn(
+  { plan }: HostSelection,
+  probes: Probes,
+  { stack, file }: RestartOptions,
+): FleetNow {
+  const facts = factsIn(probes);
+  return {
+    scope: { stack, file },
+    leader: plan.voters.declared.find((name) => leads(name, facts.get(name))) ?? plan.coordinator,
+    drained: [...facts].flatMap(([name, { drain }]) => (drain ? name : [])),
+  };
 }
 
 /** Probes the hosts, and all voters if one of them is among those. */
@@ -106,8 +150,10 @@ export async function applyChange(
   options: RestartOptions,
 ): Promise<OperationReport> {
   const plan = [...planOf(selection, surveyed, change, options), ...change.others];
-  if (!(await approve(WORDS[change.phase].verb, plan, options)))
-    return { confirmed: false, interrupted: false, hosts: plan, advice: [] };
+  const unconfirmed = { confirmed: false, interrupted: false, hosts: plan, advice: [] };
+  // Without anything to do, the ending has the only table.
+  if (hasEnded(unconfirmed, options) || !(await approve(WORDS[change.phase].verb, plan, options)))
+    return unconfirmed;
   // The question may have been open for long, and a voter that was down may be up again.
   const probes = options.yes ? surveyed : await surveyWithVoters(selection);
   if (change.phase === "rollback" && selection.settings.repair) await pauseForRollback(selection);
@@ -157,18 +203,20 @@ function planOf(
     const { name } = host;
     const refusal = voter.includes(name) ? whyNotDown(name, votes) : undefined;
     const role = voters.declared.includes(name) ? "voter" : "worker";
+    const kept = keptJobs(facts, endJobs, waitsForEvaluation(name, phase, plan));
+    const jobsText = describeJobs(kept.length > 0 ? kept : interruptedJobs(facts));
     const remarks = [
       leads(name, facts) ? "leader" : role,
       starting.includes(name) ? "its daemon is down" : "",
       describe({ host, facts }),
-      jobsRemark(facts, endJobs, waitsForEvaluation(name, phase, plan)),
+      jobsText && `${kept.length > 0 ? "will be deferred:" : "ends"} ${jobsText}`,
       refusal === undefined
         ? ""
         : settings.allowQuorumLoss
           ? "breaks the quorum"
           : `will be held: ${refusal}`,
     ];
-    return { host: name, outcome: "planned", detail: remarks.filter(Boolean).join("; ") };
+    return { host: name, outcome: "planned", detail: remarks.filter(Boolean).join("; "), jobsText };
   });
 }
 
@@ -181,11 +229,9 @@ function waitsForEvaluation(
   return phase === "restart" && !plan.voters.declared.includes(name);
 }
 
-function jobsRemark(facts: Facts, endJobs: boolean, keepsClaims: boolean): string {
-  const kept = [...trainingOf(facts), ...(keepsClaims ? evaluationsOf(facts) : [])];
-  if (kept.length > 0 && !endJobs) return `will be deferred: ${describeJobs(kept)}`;
-  const ended = interruptedJobs(facts);
-  return ended.length > 0 ? `ends ${describeJobs(ended)}` : "";
+/** Returns the jobs that defer a host. */
+function keptJobs(facts: Facts, endJobs: boolean, keepsClaims: boolean): RunningJob[] {
+  return endJobs ? [] : [...trainingOf(facts), ...(keepsClaims ? evaluationsOf(facts) : [])];
 }
 
 async function restartAll(

@@ -7,7 +7,14 @@ import { UsageError } from "../usageError";
 import { approve, interruptibly } from "./approval";
 import { type HostSelection, partition, type Reached, runAgent } from "./hostSelection";
 import { type RestartOptions } from "./options";
-import { type HostResult, INTERRUPT_NOTICE, type OperationReport, resultOf, tell } from "./results";
+import {
+  hasEnded,
+  type HostResult,
+  INTERRUPT_NOTICE,
+  type OperationReport,
+  resultOf,
+  tell,
+} from "./results";
 import { runWaves } from "./waves";
 
 const NO_VOTES = {
@@ -42,8 +49,9 @@ export async function restartService(
       suggestFrom(known)(service).hint ?? `They have: ${[...new Set(known)].join(", ") || "none"}.`,
     );
   const plan = [...reached.map((one) => planFor(service, one)), ...unusable];
-  if (!(await approve("restart", plan, options)))
-    return { confirmed: false, interrupted: false, hosts: plan, advice: [] };
+  const unconfirmed = { confirmed: false, interrupted: false, hosts: plan, advice: [] };
+  if (hasEnded(unconfirmed, options) || !(await approve("restart", plan, options)))
+    return unconfirmed;
   const connector = sshConnector(selection.settings.probeParallel);
   const act = async (name: string): Promise<HostResult> => {
     const { host, facts } = reached.find((one) => one.host.name === name) as Reached;

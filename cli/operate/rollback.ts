@@ -5,13 +5,7 @@ import { shellWord } from "../../hosts/shellWord";
 import { lockedMacs, planForMac, withMacsRolledBack } from "../mac/rollback";
 import { stackFlagOf } from "../stack/flag";
 import { deploysIn, refuseIfOvertaken } from "./fleetDeploys";
-import {
-  HostSelection,
-  NOT_INSTALLED,
-  partition,
-  type Probes,
-  type Reached,
-} from "./hostSelection";
+import { HostSelection, partition, type Probes, type Reached } from "./hostSelection";
 import { type RollbackOptions } from "./options";
 import { applyChange, type RestartPlan, surveyWithVoters, WAVE_SETTINGS } from "./restart";
 import { type HostResult } from "./results";
@@ -61,8 +55,8 @@ export async function rollback(
   };
   const ofOthers = await applyChange(selection, probes, change, options);
   const report = await withMacsRolledBack(selection, macs, ofOthers, plan, options);
-  const advice = [...report.advice, ...unseenSwitches(selection, plan, unusable)];
-  await endRollback({ selection, plan, hosts }, { ...report, advice }, options);
+  const notes = unseenSwitches(selection, plan, unusable);
+  await endRollback({ selection, probes, plan, hosts, notes }, report, options);
 }
 
 /** Sorts the chosen hosts into Macs that need a password, other hosts that answer, and the results of the rest. */
@@ -72,7 +66,7 @@ function sortHosts(selection: HostSelection, probes: Probes, isNamed: boolean) {
   const { reached, unusable } = partition(open, probes);
   // A host without any release has not got the bad one either.
   const others = unusable.map((one): HostResult =>
-    !isNamed && one.detail === NOT_INSTALLED ? { ...one, outcome: "unchanged" } : one,
+    !isNamed && one.cause === "not-installed" ? { ...one, outcome: "unchanged" } : one,
   );
   return { macs, reached, unusable: others };
 }

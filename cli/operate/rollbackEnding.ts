@@ -1,81 +1,124 @@
-/** Ends a rollback: prints its results, offers the old pin, and says or does what is left. */
+/** Ends a rollback: prints its results, offers the old pin and the run that is left, and prints the next steps. */
 
-import { minute } from "../../components/fleet/report/text";
-import { forFlag, isCommitId } from "../../components/host/facts/deploys";
-import { hostList } from "../../components/shared/hostList";
-import { shellWord } from "../../hosts/shellWord";
+import { commandLine } from "../../components/fleet/next/commandLine";
+import { type NextStep } from "../../components/fleet/next/nextStep";
+import { isCommitId } from "../../components/host/facts/deploys";
 import { canAsk } from "../confirm";
-import { stackFlagOf } from "../stack/flag";
-import { type HostSelection, type Reached } from "./hostSelection";
+import { type HostSelection, type Probes, type Reached } from "./hostSelection";
+import { type Operation, whereFinished } from "./hostSteps";
 import { offerPin } from "./offerPin";
 import { type RollbackOptions } from "./options";
-import { exitCodeOf, type HostResult, type OperationReport, printReport } from "./results";
+import { adviceOnSettings } from "./pinAdvice";
+import { printNext } from "./printNext";
+import { operationOn } from "./restart";
 import {
-  adviceAfter,
+  exitCodeOf,
+  hasEnded,
+  type HostResult,
+  type OperationReport,
+  printEnding,
+  printReport,
+} from "./results";
+import {
+  adviceForFleet,
+  adviceForOpenHosts,
+  adviceForRun,
+  adviceForVoters,
   adviceWithoutMove,
-  commitAfter,
-  type ReleaseMove,
-  rollbackCommandLine,
-} from "./rollbackPlan";
-import { type RollbackPlan, takesCodeBack } from "./rollbackSteps";
+  type Aftermath,
+  hostsForRun,
+  isOnItsWay,
+} from "./rollbackAdvice";
+import { commitAfter, type ReleaseMove } from "./rollbackPlan";
+import { nameOf, type RollbackPlan, takesCodeBack } from "./rollbackSteps";
 
 export interface Ended {
   readonly selection: HostSelection;
+  readonly probes: Probes;
   readonly plan: RollbackPlan;
   readonly hosts: readonly Reached[];
+  /** What the operator should know, and can do nothing about now. */
+  readonly notes: readonly string[];
 }
 
-/** Says how a run gives hosts the release to which the fleet has gone back. */
-interface Finish {
-  /** This is undefined if the operator has to restore the settings first. */
-  readonly commit: string | undefined;
-  readonly id: string;
-  readonly stack: string | undefined;
-}
-
-const SHOWN_HOSTS = 6;
+const FINISH = "To finish the rollback on";
 
 export async function endRollback(
   ended: Ended,
   given: OperationReport,
   options: RollbackOptions,
 ): Promise<void> {
-  const { selection, plan } = ended;
+  const { selection, plan, notes } = ended;
+  const { settings } = selection;
   const results = given.confirmed ? given.hosts.map(heldIfMissed) : given.hosts;
   const report = { ...given, hosts: results.map((one) => withMove(one, plan.steps)) };
+  const operation = operationOf(ended, options);
   // The results come before the question.
-  if (!options.json) printReport(report, options);
-  const hasPlan = report.hosts.some(({ outcome }) => outcome === "planned");
-  const isFinal = report.confirmed || !(hasPlan || options.dryRun);
+  if (!options.json) printEnding(verdictOn(plan, report, operation), report, options, notes);
+  const isFinal = hasEnded(report, options);
   const moves = movesMade(report, plan.steps);
 
   const target = isFinal ? commitToPin(ended, moves, report.confirmed) : undefined;
   const written = target === undefined ? undefined : await offerPin(selection, target, options);
-  const commit = written?.commit ?? selection.settings.source?.commit ?? null;
+  const commit = written?.commit ?? settings.source?.commit ?? null;
   const isOfSettings = plan.rollback && !takesCodeBack(plan);
-  const finish = { commit: isOfSettings ? undefined : target, id: plan.id, stack: options.stack };
+  const toShip = isOfSettings ? undefined : target;
+  const after: Aftermath = {
+    ...{ plan, results, operation, limit: settings.limit },
+    commit: toShip,
+    isPinned: toShip === commit,
+    isPaused: settings.repair !== null && (report.confirmed || written !== undefined),
+  };
 
-  const lacking = isFinal ? hostsForRun(plan, report) : [];
+  const lacking = isFinal ? hostsForRun(plan, results) : [];
   const mayRun = options.deploy ?? (!options.yes && !options.json && canAsk());
-  const runs = mayRun && lacking.length > 0 && finish.commit === commit && !report.interrupted;
-  const hasRequirementsFile = "file" in (selection.settings.requirements ?? {});
-  const pin = { stack: options.stack, commit, hasRequirementsFile, target, isOfSettings };
+  const runs = mayRun && lacking.length > 0 && after.isPinned && !report.interrupted;
+  const hasRequirementsFile = "file" in (settings.requirements ?? {});
+  const pin = { stack: options.stack, commit, writtenTo: written?.file, target, isOfSettings };
+  const hasPlan = results.some(({ outcome }) => outcome === "planned");
   const isIdle = !report.confirmed && !hasPlan && !written && lacking.length === 0;
-  const advice = [
-    ...(written?.advice ?? []),
-    ...(isIdle ? adviceIfIdle(ended, options) : []),
-    ...adviceAfter(moves, pin),
-    ...(runs ? [] : adviceForRun("To finish the rollback on", lacking, finish)),
-    ...(isFinal ? adviceForRest(ended, report, finish, commit, options) : []),
-    ...adviceForVoters(ended, options),
+  const idle = isIdle && ended.hosts.length > 0 ? [adviceWithoutMove(ended.hosts, after)] : [];
+  const onSettings = adviceOnSettings(moves, { ...pin, hasRequirementsFile });
+  const run = runs ? [] : adviceForRun(FINISH, lacking, after);
+  const rest = [
+    ...(isFinal ? [adviceForOpenHosts(after), ...adviceForFleet(after)] : []),
+    ...adviceForVoters(after),
   ];
   if (options.json) {
+    const entries = [...idle, onSettings, ...run, ...rest].flatMap((one) => one.entries);
+    const advice = [...report.advice, ...notes, ...(written?.advice ?? []), ...entries];
     const deploy = plan.rollback && { from: plan.rollback.from, to: plan.rollback.to };
-    const whole = { ...report, deploy, advice: [...report.advice, ...advice] };
-    printReport({ ...whole, ...(written && { pinned: written.commit }) }, options);
-  } else if (advice.length > 0) process.stdout.write(`\n${advice.join("\n")}\n`);
-  if (runs && commit) await runFor(lacking, { ...finish, commit }, report, options);
+    printReport({ ...report, deploy, advice, ...(written && { pinned: written.commit }) }, options);
+  } else {
+    const ofRun = runs && commit ? await runFor(lacking, commit, after, options) : [];
+    // A run pins its commit too, but has to wait for other settings.
+    const inOrder =
+      toShip === undefined ? [onSettings, ...run, ...rest] : [...run, ...rest, onSettings];
+    printNext([...ofRun, ...[...idle, ...inOrder].flatMap(({ steps }) => steps)]);
+  }
   if (options.write && target !== undefined && target !== commit) process.exitCode ||= 1;
+}
+
+function operationOf({ selection, probes, plan }: Ended, options: RollbackOptions): Operation {
+  const { stack, file } = options;
+  const scope = { stack, file, deployId: plan.id };
+  // With the hosts' names, the command would return each to its own previous release, and not finish this rollback.
+  const again: Operation["again"] = (hosts, ...flags) =>
+    plan.rollback
+      ? commandLine({ ...scope, limit: hosts }, "rollback", ...flags)
+      : commandLine(scope, "rollback", ...hosts, ...flags);
+  return { ...operationOn(selection, probes, options), verb: "roll back", again };
+}
+
+function verdictOn(
+  { rollback, deploys }: RollbackPlan,
+  { confirmed, interrupted, hosts }: OperationReport,
+  { leader }: Operation,
+): string {
+  if (!confirmed) return "Nothing was rolled back.";
+  const way = rollback && deploys.fleet.changesCode(rollback) ? ` to ${nameOf(rollback.to)}` : "";
+  const state = interrupted ? "was interrupted. It is finished" : "is finished";
+  return `The rollback${way} ${state} on ${whereFinished(hosts, leader)}.`;
 }
 
 /** The probe after the question may find a host without its switch, or not at all. */
@@ -89,9 +132,6 @@ function withMove(result: HostResult, steps: RollbackPlan["steps"]) {
   const move = step?.kind === "return" ? step.move : undefined;
   return { ...result, from: move?.from ?? null, to: move?.to ?? null };
 }
-
-/** Returns whether the host goes back by itself, or by a Mac's printed command. */
-const isOnItsWay = (one: HostResult): boolean => one.isArmed === true || "command" in one;
 
 /** Returns the moves that were made, or are on their way. */
 function movesMade(
@@ -125,91 +165,26 @@ function commitToPin(
   return hasBegun && (source || takesCodeBack(plan)) ? target.commit : undefined;
 }
 
-/** Returns the hosts that lack the release, or have failed to go back to it. */
-function hostsForRun({ steps }: RollbackPlan, { hosts }: OperationReport): string[] {
-  return hosts
-    .flatMap(({ host, needsRun }) => (needsRun || steps.get(host)?.kind === "run" ? host : []))
-    .sort();
-}
-
-function adviceIfIdle({ plan, hosts }: Ended, options: RollbackOptions): string[] {
-  const found = plan.rollback ? [] : hosts.map(({ host, facts }) => [host.name, facts] as const);
-  return hosts.length > 0 ? adviceWithoutMove(new Map(found), plan.id, options) : [];
-}
-
-function adviceForRun(words: string, names: readonly string[], finish: Finish): string[] {
-  if (names.length === 0) return [];
-  const start = `${words} ${hostList(names, SHOWN_HOSTS)}`;
-  if (finish.commit === undefined)
-    return [`${start}, restore the settings first, and then apply them with a run.`];
-  const flags = `--limit ${shellWord(names.join())}${forFlag(finish.id)}${stackFlagOf(finish)}`;
-  return [`${start}: npx fleet deploy ${finish.commit} ${flags}`];
-}
-
 /**
- * Names the commands for hosts that the rollback of a deploy has not finished, or has found on an older release.
- * @param pinned the commit that the stack's file has now. A plain run is safe only if that is the rollback's.
+ * Deploys the commit to the hosts that lack it, with a plan and a question of its own unless `--deploy` is given.
+ * @returns the steps that are left on those hosts
  */
-function adviceForRest(
-  { plan, selection }: Ended,
-  report: OperationReport,
-  finish: Finish,
-  pinned: string | null,
-  { stack, file }: RollbackOptions,
-): string[] {
-  if (!plan.rollback) return [];
-  const lacking = hostsForRun(plan, report);
-  const namesOf = (fits: (one: HostResult) => boolean | undefined): string[] =>
-    report.hosts
-      .flatMap((one) => (fits(one) && !lacking.includes(one.host) ? one.host : []))
-      .sort();
-  const open = namesOf((one) => !isOnItsWay(one) && !["done", "unchanged"].includes(one.outcome));
-  const behind = namesOf(({ host }) => {
-    const step = plan.steps.get(host);
-    return step && "isBehind" in step && step.isBehind;
-  });
-  const { limit } = selection.settings;
-  const line = (words: string, names: readonly string[], command: string): string[] =>
-    names.length === 0 ? [] : [`${words} ${hostList(names, SHOWN_HOSTS)}: ${command}`];
-  const up = `npx fleet up${limit.length > 0 ? ` --limit ${shellWord(limit.join())}` : ""}`;
-  const alsoTo = "To bring that release also to";
-  return [
-    ...line(
-      "To try again later on",
-      open,
-      rollbackCommandLine([], plan.id, { stack, file, limit }),
-    ),
-    ...(finish.commit === pinned
-      ? line(alsoTo, behind, up + stackFlagOf({ stack }))
-      : adviceForRun(alsoTo, behind, finish)),
-  ];
-}
-
-/** Names the way round the workers whose later deploy has narrowed the rollback. */
-function adviceForVoters({ plan }: Ended, { stack, file }: RollbackOptions): string[] {
-  const last = plan.deploys.fleet.lastOfVoters;
-  if (!plan.rollback?.ofWorkers || last?.action !== "up") return [];
-  const command = rollbackCommandLine([], last.id, { stack, file });
-  return [`To take back the voters' deploy of ${minute(last.id)}: ${command}`];
-}
-
-/** Deploys the commit to the hosts that lack it, with a plan and a question of its own unless `--deploy` is given. */
 async function runFor(
   names: readonly string[],
-  finish: Finish & { readonly commit: string },
-  report: OperationReport,
+  commit: string,
+  after: Aftermath,
   { stack, yes, deploy: isAsked }: RollbackOptions,
-): Promise<void> {
+): Promise<readonly NextStep[]> {
   const { deployWithResult } = await import("../deploy/run");
   const approval = isAsked && (yes ? { yes } : { isConfirmed: true });
   const options = { stack, limit: names.join(), keepsSettings: true, ...approval };
-  const { code, updated, hasOtherSettings } = await deployWithResult(finish.commit, options);
-  const rest = hasOtherSettings ? { ...finish, commit: undefined } : finish;
-  if (code !== 0 && updated === undefined)
-    process.stdout.write(`${adviceForRun("To finish the rollback on", names, rest).join("\n")}\n`);
-  const outcomes = report.hosts.map((one): HostResult => {
+  const { code, updated, steps = [], hasOtherSettings } = await deployWithResult(commit, options);
+  const outcomes = after.results.map((one): HostResult => {
     if (!names.includes(one.host) || updated === undefined) return one;
     return { ...one, outcome: updated.includes(one.host) ? "done" : "deferred" };
   });
   process.exitCode = code || exitCodeOf({ hosts: outcomes, interrupted: false });
+  if (code === 0 || updated !== undefined || steps.length > 0) return steps;
+  const rest = hasOtherSettings ? { ...after, commit: undefined } : after;
+  return adviceForRun(FINISH, names, rest).flatMap((one) => one.steps);
 }

@@ -65,7 +65,8 @@ export class RollbackSwitches {
       return { host, outcome: "planned", detail: `only cancels ${switchOf(one)}${worksOn(step)}` };
     const isKept = step.kind === "stay" && keepsSwitch(one.facts, this.plan.rollback);
     const detail = step.why + (isKept ? `; it keeps ${switchOf(one)}` : worksOn(step));
-    return { host, outcome: step.kind === "refuse" ? "failed" : "unchanged", detail };
+    if (step.kind === "refuse") return { host, outcome: "failed", detail, cause: "no-way-back" };
+    return { host, outcome: "unchanged", detail };
   }
 
   /** Runs the restarts between the two parts of this work, and returns the results of both. */
@@ -164,6 +165,7 @@ export class RollbackSwitches {
       ...ended,
       outcome: "failed",
       detail: `it has switched meanwhile${drain}; run ${again}`,
+      cause: "switched",
     };
   }
 

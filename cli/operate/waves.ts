@@ -42,6 +42,8 @@ export interface TurnResult extends HostResult {
   readonly blame?: Blame;
 }
 
+type Hold = Pick<HostResult, "detail" | "cause">;
+
 export interface WaveOptions {
   /** Restarts one host. */
   readonly act: (name: string) => Promise<TurnResult>;
@@ -65,25 +67,29 @@ export async function runWaves(restarts: Restarts, options: WaveOptions): Promis
   const { act, watch, signal, tell, grouping } = options;
   const results: HostResult[] = [];
   const failures = new Failures();
-  const whyStopped = () => (signal.aborted ? "interrupted" : failures.stopped);
+  const whyStopped = (): Hold | undefined => {
+    if (signal.aborted) return { detail: "interrupted" };
+    const { stopped: detail } = failures;
+    return detail === undefined ? undefined : { detail, cause: "stopped" };
+  };
   const unlessInterrupted = <T>(waiting: Promise<T>): Promise<T | undefined> =>
     waiting.catch((error: unknown) => {
       if (!signal.aborted) throw error;
       return undefined;
     });
 
-  const whyHeld = async (host: string, wave: Wave): Promise<string | undefined> => {
+  const whyHeld = async (host: string, wave: Wave): Promise<Hold | undefined> => {
     if (wave !== "voter" || whyStopped() !== undefined) return whyStopped();
     const refusal = await unlessInterrupted(watch.whyRefused(host));
     if (refusal === undefined || whyStopped() !== undefined) return whyStopped();
-    if (!options.allowQuorumLoss) return refusal;
+    if (!options.allowQuorumLoss) return { detail: refusal, cause: "vote-needed" };
     tell(host, `allowed by p2p:allowQuorumLoss: ${refusal}`);
     return undefined;
   };
 
   const perform = async (host: string, wave: Wave): Promise<TurnResult> => {
-    const reason = await whyHeld(host, wave);
-    if (reason !== undefined) return { host, outcome: "held", detail: reason };
+    const hold = await whyHeld(host, wave);
+    if (hold) return { host, outcome: "held", ...hold };
     const result = await act(host);
     const hasRestarted = result.outcome === "done" || result.blame === "probably host";
     if (!hasRestarted || wave !== "voter" || !options.effective.includes(host)) return result;
