@@ -59,7 +59,13 @@ function afterUnfinishedRun(deployment: Deployment): NextStep {
 function afterRollback({ stack }: Deployment, recap: RunRecap | undefined): NextStep[] {
   if (!recap?.isRolledBack) return [];
   const command = commandLine({ stack, deployId: recap.deployId }, "rollback");
-  return [{ advice: "To take back what this run has changed since", command, ...ABOUT_CODE }];
+  return [
+    {
+      advice: "To repeat the rollback on hosts that this run has changed since",
+      command,
+      ...ABOUT_CODE,
+    },
+  ];
 }
 
 function afterOldPin(deployment: Deployment, ending: Extract<Ending, { pin: "old" }>): NextStep[] {

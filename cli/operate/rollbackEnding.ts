@@ -88,7 +88,8 @@ export async function endRollback(
     const entries = [...idle, onSettings, ...run, ...rest].flatMap((one) => one.entries);
     const advice = [...report.advice, ...notes, ...(written?.advice ?? []), ...entries];
     const deploy = plan.rollback && { from: plan.rollback.from, to: plan.rollback.to };
-    printReport({ ...report, deploy, advice, ...(written && { pinned: written.commit }) }, options);
+    const whole = { ...report, deploy, advice, ...(written && { pinned: written.commit }) };
+    printReport(whole, options);
   } else {
     const ofRun = runs && commit ? await runFor(lacking, commit, after, options) : [];
     // A run pins its commit too, but has to wait for other settings.

@@ -1,8 +1,7 @@
 /** When a Mac whose sudo needs a password may change, and how a deploy ends. test/e2e/macPassword.soak.test.ts types the password. */
 
 import { stringify } from "yaml";
-import { type Deployment, withMembers } from "../../cli/deploy/deployment";
-import { renderEnding } from "../../cli/deploy/recapText";
+import { withMembers } from "../../cli/deploy/deployment";
 import { FLEET_HOLDS, whyRunHolds, whyVoteIsNeeded } from "../../cli/mac/holds";
 import { type MacResult } from "../../cli/mac/turn";
 import { catalogue } from "../../components/fleet/conditions/catalogue";
@@ -12,6 +11,7 @@ import "../../components/program/program";
 import { loadInventory } from "../../hosts/inventory";
 import { type FleetPlan } from "../../hosts/plan/types";
 import { entryOf } from "../../lab/simulation/inventory";
+import { endingAfter } from "./deploy/screen";
 
 const [OLD, NEW] = ["a".repeat(40), "b".repeat(40)];
 const recapWith = (more: object = {}) =>
@@ -72,18 +72,22 @@ describe("the Mac's turn", () => {
 });
 
 it.each([
-  ["without a turn", undefined, /to 1 of 2 hosts.\nFleet: yellow \(install h1\)\nCommit/],
-  ["installed", { outcome: "done" }, /to all 2 hosts.\nFleet: green\nCommit/],
-  ["deferred", { outcome: "deferred", command: "npx x" }, /1 of 2.*To install h1: npx x/s],
-  ["held", { outcome: "held" }, /1 of 2.*other hosts: npx fleet deploy bbbbbbb/s],
-  ["that refuses work", { outcome: "failed", hasSwitched: true }, /red.*npx fleet rollback\n$/s],
+  [
+    "without a turn",
+    undefined,
+    /to 1 of 2 hosts.\nFleet: yellow \(install h1\)\nNext:\n +1. Commit/,
+  ],
+  ["installed", { outcome: "done" }, /to all 2 hosts.\nFleet: green\nNext:\n +1. Commit/],
+  [
+    "deferred",
+    { outcome: "deferred", command: "npx x" },
+    /1 of 2.*1\. To install h1, .*:\s+npx x/s,
+  ],
+  ["held", { outcome: "held" }, /1 of 2.*other hosts:\s+npx fleet deploy bbbbbbb/s],
+  ["that refuses work", { outcome: "failed", hasSwitched: true }, /red.*npx fleet rollback$/s],
 ])("a deploy ends truthfully with a Mac %s", (_, turn, expected) => {
   const macs = turn ? [{ host: "h1", detail: "why", ...turn } as MacResult] : [];
-  const deployment = {
-    target: { commit: NEW, name: null },
-    pinned: OLD,
-    stackFlag: "",
-  } as Deployment;
+  const deployment = { target: { commit: NEW, name: null }, pinned: OLD };
   const result = withMembers(recapWith(), macs);
-  expect(renderEnding(deployment, { pin: "new", result }, 100, macs)).toMatch(expected);
+  expect(endingAfter(deployment, result, macs)).toMatch(expected);
 });

@@ -220,7 +220,7 @@ describe("fleet rollback", () => {
     expect(flat(stdout)).toContain("w1 roll back worker; from commit ccccccc to bbbbbbb");
     expect(flat(stdout)).toContain("w2 unchanged it does not run the newest release");
     expect(stdout).toContain(
-      `\n  pulumi config set --path p2p:source.commit ${OLD} --stack prod\n`,
+      `\n       pulumi config set --path p2p:source.commit ${OLD} --stack prod\n`,
     );
   });
 
@@ -238,7 +238,7 @@ describe("fleet rollback", () => {
     const { code, stdout } = await fleet("rollback", "--yes", "--stack", "prod");
     expect([code, hosts.calls]).toEqual([1, []]);
     expect(stdout).toMatch(
-      /from commit ccccccc to bbbbbbb: npx fleet rollback v2 w1 --for \S+Z --stack prod\n/,
+      /from commit ccccccc to bbbbbbb:\n +npx fleet rollback v2 w1 --for \S+Z --stack prod\n/,
     );
   });
 

@@ -1,6 +1,7 @@
 /** The decisions of `fleet rollback`, `restart` and `drain`. */
 
-import { adviceAfter, type ReleaseMove } from "../../cli/operate/rollbackPlan";
+import { adviceOnSettings } from "../../cli/operate/pinAdvice";
+import { type ReleaseMove } from "../../cli/operate/rollbackPlan";
 import { waitForJobs } from "../../cli/operate/waitForJobs";
 import { runWaves, type WaveOptions } from "../../cli/operate/waves";
 import { withReleases } from "../../cli/status/history";
@@ -31,7 +32,7 @@ describe("the advice after a rollback", () => {
     otherPackages,
   });
   const advice = (moves: Record<string, ReleaseMove>, commit: string = BAD) =>
-    adviceAfter(new Map(Object.entries(moves)), { stack: "prod", commit }).join("\n");
+    adviceOnSettings(new Map(Object.entries(moves)), { stack: "prod", commit }).entries.join("\n");
 
   it("puts no commit into a command that only the hosts name", () => {
     const text = advice({ a: move(OLD), b: move(OLDER) });

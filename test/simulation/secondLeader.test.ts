@@ -1,7 +1,7 @@
 /** A commit that passes the canary, and then makes another host a second leader. */
 
+import { stepsAfter } from "../../cli/deploy/advice";
 import { type Deployment } from "../../cli/deploy/deployment";
-import { renderEnding } from "../../cli/deploy/recapText";
 import { type Facts } from "../../components/host/facts";
 import { recapOf } from "../components/fleet/plan/screens";
 import { SimulatedStack, sourceAt, withoutWaiting } from "./stack";
@@ -87,13 +87,16 @@ it("is found at the end, after the leader's own restart", async () => {
   expect([updated(), stateOfCode()]).toEqual([[...VOTERS, "w1"], "untried"]);
 });
 
-it("makes a deploy's ending begin with the way back", async () => {
+it("makes the way back the only step after a deploy", async () => {
   leads("h2");
   const result = await recapOf(stack, "up");
-  const deployment = { target: { commit: NEW, name: null }, pinned: OLD, stackFlag: "" };
-  const text = renderEnding(deployment as Deployment, { pin: "new", result }, 200);
-  expect(text).toMatch(/^The release splits the fleet. To go back: npx fleet rollback/);
-  expect(text).not.toMatch(/Commit and push|To try again|To update/);
+  const deployment = { target: { commit: NEW, name: null }, pinned: OLD };
+  expect(stepsAfter(deployment as Deployment, { pin: "new", result })).toMatchObject([
+    {
+      advice: expect.stringMatching(/^The release splits the fleet. To go back/),
+      command: expect.stringMatching(/^npx fleet rollback/),
+    },
+  ]);
 });
 
 it("ends the wait of a run for the trainers", async () => {

@@ -3,8 +3,6 @@
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type Deployment } from "../../../cli/deploy/deployment";
-import { renderEnding } from "../../../cli/deploy/recapText";
 import { outlookLines } from "../../../components/fleet/plan/outlook";
 import { type RunRecap } from "../../../components/fleet/report/commits";
 import { recapVariable } from "../../../components/fleet/report/recapFile";
@@ -12,6 +10,7 @@ import { renderText } from "../../../components/fleet/report/text";
 import { TRAINING } from "../../../lab/simulation/host";
 import { withoutWaiting } from "../../simulation/stack";
 import { ReleasingFleet } from "../../simulation/walk/releases/fleet";
+import { endingAfter } from "./screen";
 
 const folder = mkdtempSync(join(tmpdir(), "busy-hosts-"));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -29,8 +28,7 @@ it.each([
   for (const name of busy) fleet.hosts.faults.set(name, "training");
   await fleet.up({ [recapVariable("up")]: file });
   const result = JSON.parse(readFileSync(file, "utf8")) as RunRecap;
-  const deployment = { target, pinned, stackFlag: "" } as Deployment;
-  const text = renderEnding(deployment, { pin: "new", result }, 200);
+  const text = endingAfter({ target, pinned }, result);
   expect(text).toContain("switches by itself");
   expect(text.includes("To update the other hosts")).toBe(isAdvised);
 });
@@ -46,11 +44,7 @@ it.each(["drain", "defer"])("shows a training that hangs with busyWorkers: %s", 
     fleet.hosts.moreFacts = (name) => (name === "w1" ? { gpuPercent, runningJobs: [job] } : {});
     await fleet.up({ [recapVariable("up")]: file });
     const result = JSON.parse(readFileSync(file, "utf8")) as RunRecap;
-    const ending = renderEnding(
-      { ...deployment, stackFlag: "" } as Deployment,
-      { pin: "new", result },
-      300,
-    );
+    const ending = endingAfter(deployment, result);
     const screens = [renderText(result, 300), outlookLines(result, 300).join("\n"), ending];
     return { screens, stored: JSON.stringify([result.groups, result.notes, result.notices]) };
   }

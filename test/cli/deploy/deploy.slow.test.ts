@@ -75,9 +75,11 @@ async function run(options: DeployOptions = { yes: true }, ref?: string) {
   ];
   try {
     const code = await deploy(ref, options);
-    const [plan = "", recap = ""] = printed;
+    const [plan = "", ending = "", next = ""] = printed;
+    // Nothing is cut, and the steps follow, so the whole ending has to fit a terminal of 24 rows.
+    const recap = ending + next;
     const rows = recap.trim().split("\n");
-    expect(rows.reduce((sum, row) => sum + Math.ceil(row.length / 100), 0)).toBeLessThanOrEqual(10);
+    expect(rows.reduce((sum, row) => sum + Math.ceil(row.length / 100), 0)).toBeLessThanOrEqual(24);
     return { code, plan, recap, told, screen: plan + recap };
   } finally {
     for (const spy of spies) spy.mockRestore();
@@ -211,7 +213,7 @@ it("does not confirm the old pin if that would change a host outside the limit",
   const { recap } = await run({ yes: true, limit: "h4" });
   expect([runs, text()]).toEqual([["preview", "up", "preview"], fileWith(OLD)]);
   expect(recap).toContain("because it would change h1, h2 and 2 more");
-  expect(recap).toContain("fleet repair and failover are suspended until then");
+  expect(recap).toContain("repair and failover are suspended until a run on all hosts");
 });
 
 it("does not ship an old pin that the hosts have been taken back from", async () => {
@@ -259,7 +261,7 @@ it("starts nothing more after two Ctrl-C, and names the switching host and both 
   const { code, recap } = await run();
   expect([code, runs, text()]).toEqual([130, ["preview", "up"], fileWith(NEW)]);
   expect(recap).toContain("finish by themselves: h4.");
-  expect(recap).toContain(`To go back: npx fleet deploy ${OLD.slice(0, 7)}`);
+  expect(recap).toContain(`to go back:\n       npx fleet deploy ${OLD.slice(0, 7)}`);
 });
 
 it("keeps the pin if Pulumi was killed while the canary was switching", async () => {
@@ -307,7 +309,7 @@ it("shows the steps of the team's own resources", async () => {
   expect((await run({})).plan).toContain("Cannot be undone:\n  Bucket games: deleted\n");
 });
 
-it("has ten lines of recap at most for 45 hosts with several problems", async () => {
+it("fits its ending on one screen for 45 hosts with several problems", async () => {
   await install(Array.from({ length: 45 }, (_, index) => `h${index + 1}`));
   for (const name of ["h10", "h11", "h12", "h13", "h14", "h15"])
     stack.hosts.faults.set(name, "off");

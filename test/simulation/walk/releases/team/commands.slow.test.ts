@@ -5,6 +5,7 @@ import type * as prompts from "../../../../../cli/confirm";
 import { withoutWaiting } from "../../../stack";
 import { simulateDate } from "../../search";
 import { Operator } from "./operator";
+import { commandAfter } from "./screen";
 
 withoutWaiting();
 
@@ -25,8 +26,8 @@ function rest(name: string): void {
 /** Runs a command, and then the one that it prints for the Mac. */
 async function runWithMac(line: string) {
   const ended = await operator.project.run(line.split(" "));
-  const [, forMac] = /h1: npx fleet (install h1.*)/.exec(ended.text) ?? [];
-  if (forMac) await run(forMac.trim());
+  const forMac = commandAfter(ended.text, "h1, whose sudo needs a password");
+  if (forMac) await run(forMac);
   operator.fleet.wait(1);
   return { ...ended, text: ended.text.replace(/\s+/g, " ") };
 }
@@ -102,7 +103,7 @@ describe("a deploy while every worker trains", () => {
   it("changes nothing in a script without the flag", async () => {
     const { code, runs, text } = await run(`deploy ${operator.fleet.push("good")} --yes`);
     expect([code, runs, pinned(), operator.fleet.drained]).toEqual([1, [], 1, []]);
-    expect(text).toMatch(/npx fleet deploy 2a{39} --wait-for-canary --for \S+Z --yes/);
+    expect(text).toMatch(/npx fleet deploy 2a{39} --wait-for-canary --yes --for \S+Z/);
   });
 
   it("keeps the old pin during the wait, and ends its drains after Ctrl-C", async () => {
@@ -302,8 +303,8 @@ it("holds a trainer that switches, or stops answering, while a rollback asks", a
     return Promise.resolve(nextJobsOn("w1")[0] === 2);
   });
   const { code, text } = await run("rollback --write");
-  expect(text).toMatch(/RESULT.* w1 held it has changed since the plan.* w2 held/);
-  expect([code, text]).toEqual([1, expect.stringContaining("To try again later on w1, w2")]);
+  expect(text).toMatch(/RESULT.* w1, w2 held it has changed since the plan/);
+  expect([code, text]).toEqual([1, expect.stringContaining("To try again on w1, w2")]);
 });
 
 it("does not roll back to a commit that has split the fleet", async () => {

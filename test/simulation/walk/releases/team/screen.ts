@@ -8,7 +8,7 @@ const HOSTS = `${HOST}(?:, ${HOST})*`;
 
 /** Each of these matches some hosts, and what is said of them. */
 const TABLE_ROW = new RegExp(
-  String.raw`^(?<hosts>${HOST}) +(?<said>(?:done|unchanged|failed|held|deferred)\b.*(?:\n +.*)*)`,
+  String.raw`^(?<hosts>${HOSTS}) +(?<said>(?:done|unchanged|failed|held|deferred)\b.*(?:\n +.*)*)`,
   "gm",
 );
 const NOTICE = new RegExp(
@@ -24,7 +24,11 @@ const COMMAND = new RegExp(
   String.raw`npx fleet (up|rollback(?: ${HOST})*|install \w+|deploy \w+)\b((?:${FLAG})*)`,
   "g",
 );
-const WAY_BACK = /^To (go|take) back\b.*$/gm;
+/** Matches an action of the block `Next:`, with its advice, which may be wrapped, and its command. */
+const ACTION = /^(?: +\d+\.| {5}Or) (?<advice>.*(?:\n {5}(?!Or )\S.*)*)\n {7}(?<command>\S.*)$/gm;
+const WAY_BACK = /\bto (go|take) back\b/i;
+/** The operator takes no alternative that ends a job, or breaks the quorum. */
+const HARMFUL = /--end-jobs|QUORUM_LOSS/;
 const PLACEHOLDER = "COMMIT";
 
 /** Either field is undefined if the screen does not say. */
@@ -75,11 +79,20 @@ const sinceRun = (text: string): string => text.slice(Math.max(0, text.indexOf(R
 
 /** Returns the words of the printed commands that lead on, in their order. */
 export function commandsIn(text: string): string[][] {
-  const ending = sinceRun(text).replace(WAY_BACK, "");
+  const ending = sinceRun(text).replace(ACTION, (action, advice: string, command: string) =>
+    WAY_BACK.test(inOneLine(advice)) || HARMFUL.test(command) ? "" : action,
+  );
   // A long line goes on in the next one, which is indented.
   return [...ending.replace(/\n +(?!npx )/g, " ").matchAll(COMMAND)]
     .map(([, verb, flags]) => `${verb}${flags}`.replaceAll("'", "").split(" "))
     .filter((words) => !words.includes(PLACEHOLDER));
+}
+
+/** Returns the words after `npx fleet` of the last step's command whose advice has these words. */
+export function commandAfter(text: string, words: string): string | undefined {
+  const actions = [...text.matchAll(ACTION)].map(({ groups }) => groups ?? {});
+  const found = actions.filter(({ advice = "" }) => inOneLine(advice).includes(words)).at(-1);
+  return found?.["command"]?.replace(/^npx fleet /, "");
 }
 
 /** Returns whether a printed command is one of those that have to refuse after a later deploy. */

@@ -121,7 +121,7 @@ describe("after a deploy of commit 2", () => {
     const first = await rollBack();
     withoutSsh.clear();
     withoutSsh.add("h2");
-    const retry = await run(`${printed(first, "To try again later")} --yes --write`);
+    const retry = await run(`${printed(first, "to try again later")} --yes --write`);
     expect([retry.code, pinned()]).toEqual([1, 2]);
   });
 
@@ -222,8 +222,8 @@ describe("after a deploy of commit 2", () => {
     await deploy();
     fleet.hosts.withoutSsh.clear();
     const stale = [
-      `${printed(ended, "To try again later")} --yes --write`,
-      printed(ended, "To roll back h1"),
+      `${printed(ended, "to try again later")} --yes --write`,
+      printed(ended, "To roll back the leader h1"),
     ];
     for (const line of stale) {
       const { code, text } = await run(line);
@@ -252,7 +252,9 @@ describe("after a deploy of commit 2", () => {
     fleet.hosts.withoutSsh.clear();
     const unpinned = await run("rollback --yes");
     expect(unpinned.text).not.toContain("npx fleet up");
-    expect(printed(unpinned, "also to h1, w1")).toMatch(/^deploy 3a{39} --limit h1,w1/);
+    expect(printed(unpinned, "also to the leader h1 and w1")).toMatch(
+      /^deploy 3a{39} --limit h1,w1/,
+    );
     expect((await rollBack()).text).toContain("also to h1, w1: npx fleet up");
   });
 
