@@ -16,8 +16,6 @@ import { parseUrn } from "./urn";
 export interface ProviderState<Config> {
   readonly spec: ProviderSpec<Config>;
   readonly log: EngineLog;
-  /** Aborted by Cancel. */
-  readonly cancelled: AbortController;
   config: Config | undefined;
   isConfigured: boolean;
 }
@@ -92,7 +90,7 @@ async function answer<Config, Request, Response>(
   try {
     facts = factsOf(call.request);
     scope = createSecretScope(state.spec.quotesSecrets ? [] : facts.values);
-    const signal = signalOf(call, state.cancelled.signal, facts.timeout ?? 0);
+    const signal = signalOf(call, facts.timeout ?? 0);
     const context: CallContext<Config> = {
       urn: facts.urn,
       name: parseUrn(facts.urn).name,
@@ -119,19 +117,13 @@ async function answer<Config, Request, Response>(
   }
 }
 
-/**
- * Aborts when the provider is cancelled, the engine disconnects, or the request's timeout (seconds, 0 for none) ends.
- */
-function signalOf(
-  call: ServerUnaryCall<unknown, unknown>,
-  cancelled: AbortSignal,
-  timeout: number,
-): AbortSignal {
+/** Aborts when the engine disconnects, or the request's timeout (seconds, 0 for none) ends. */
+function signalOf(call: ServerUnaryCall<unknown, unknown>, timeout: number): AbortSignal {
   const hungUp = new AbortController();
   call.once("cancelled", () => {
     hungUp.abort(new DOMException("the engine closed the connection", "AbortError"));
   });
-  const signals = [cancelled, hungUp.signal];
+  const signals = [hungUp.signal];
   if (timeout > 0) {
     const ms = timeout * 1000;
     // Longer than a timer supports: no timeout.

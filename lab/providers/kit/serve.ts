@@ -18,7 +18,6 @@ export async function serve<Config>(
   const state: ProviderState<Config> = {
     spec,
     log: new EngineLog(argv.find((argument) => /^[^-].*:\d+$/.test(argument))),
-    cancelled: new AbortController(),
     config: undefined,
     isConfigured: false,
   };

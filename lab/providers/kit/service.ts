@@ -90,9 +90,7 @@ export function createService<Config>(
       },
     ),
 
-    cancel: (_call, callback) => {
-      state.cancelled.abort(new DOMException("cancelled by the engine", "AbortError"));
-      callback(null, new Empty());
-    },
+    // The official providers answer Cancel, but abort no request, so Ctrl-C waits for those that are open.
+    cancel: (_call, callback) => callback(null, new Empty()),
   };
 }

@@ -9,7 +9,7 @@ export interface CallContext<Config> {
   readonly name: string;
   /** What `configure` returned. */
   readonly config: Config;
-  /** Aborts on the engine's Cancel, when the engine disconnects, and when the resource's customTimeouts end. */
+  /** Aborts when the engine disconnects, and when the resource's customTimeouts end. */
   readonly signal: AbortSignal;
   /** Logs to the user, shown with the resource and with its secrets masked. */
   readonly log: Logger;

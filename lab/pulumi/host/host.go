@@ -13,6 +13,7 @@ import (
 	"strings"
 	"sync"
 	"syscall"
+	"time"
 
 	pulumirpc "github.com/pulumi/pulumi/sdk/v3/proto/go"
 	"golang.org/x/sys/unix"
@@ -22,11 +23,29 @@ import (
 // Exit code of the SDK's runner after it has printed the error itself.
 const alreadyReported = 32
 
+// How long an interrupted program has before it is killed, as with the official host.
+const timeToEnd = 5 * time.Second
+
 // host is Pulumi's LanguageRuntime service. Methods that it lacks answer that they are not implemented.
 type host struct {
 	pulumirpc.UnimplementedLanguageRuntimeServer
 	// Address of the engine.
 	engine string
+	// Is done once the CLI has called Cancel.
+	cancelled context.Context
+	cancel    context.CancelFunc
+	programs  sync.WaitGroup
+}
+
+func newHost(engine string) *host {
+	cancelled, cancel := context.WithCancel(context.Background())
+	return &host{engine: engine, cancelled: cancelled, cancel: cancel}
+}
+
+// Cancel interrupts the program without waiting for it. The CLI calls it at the first Ctrl-C.
+func (host *host) Cancel(context.Context, *emptypb.Empty) (*emptypb.Empty, error) {
+	host.cancel()
+	return &emptypb.Empty{}, nil
 }
 
 func (*host) GetPluginInfo(context.Context, *emptypb.Empty) (*pulumirpc.PluginInfo, error) {
@@ -41,7 +60,7 @@ func (*host) GetRequiredPackages(
 }
 
 // Run runs a program. What that prints goes to the CLI, which shows it.
-func (host *host) Run(_ context.Context, request *pulumirpc.RunRequest) (*pulumirpc.RunResponse, error) {
+func (host *host) Run(call context.Context, request *pulumirpc.RunRequest) (*pulumirpc.RunResponse, error) {
 	arguments, err := host.programArguments(request)
 	if err != nil {
 		return nil, err
@@ -50,7 +69,14 @@ func (host *host) Run(_ context.Context, request *pulumirpc.RunRequest) (*pulumi
 	if err != nil {
 		return nil, err
 	}
-	program := exec.Command("node", arguments...)
+	host.programs.Add(1)
+	defer host.programs.Done()
+	lifetime, end := context.WithCancel(call)
+	defer end()
+	defer context.AfterFunc(host.cancelled, end)()
+	program := exec.CommandContext(lifetime, "node", arguments...)
+	program.Cancel = func() error { return program.Process.Signal(syscall.SIGINT) }
+	program.WaitDelay = timeToEnd
 	program.Dir = request.GetPwd()
 	program.Env = append(os.Environ(), environment...)
 	program.Stdout, program.Stderr = os.Stdout, os.Stderr
@@ -64,7 +90,7 @@ func (host *host) Run(_ context.Context, request *pulumirpc.RunRequest) (*pulumi
 func runResponse(err error) (*pulumirpc.RunResponse, error) {
 	var ended *exec.ExitError
 	if !errors.As(err, &ended) {
-		return nil, err
+		return &pulumirpc.RunResponse{Error: "Program did not run to its end: " + err.Error()}, nil
 	}
 	if ended.ExitCode() == alreadyReported {
 		return &pulumirpc.RunResponse{Bail: true}, nil

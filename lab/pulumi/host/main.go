@@ -29,7 +29,6 @@ func main() {
 		fmt.Fprintln(os.Stderr, "usage: pulumi-language-nodejs ENGINE_ADDRESS (the Pulumi CLI starts it)")
 		os.Exit(2)
 	}
-	go endWithEngine()
 	if err := serve(engine); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
@@ -42,15 +41,18 @@ func serve(engine string) error {
 		return err
 	}
 	server := grpc.NewServer()
-	pulumirpc.RegisterLanguageRuntimeServer(server, &host{engine: engine})
+	host := newHost(engine)
+	pulumirpc.RegisterLanguageRuntimeServer(server, host)
+	go endWithEngine(host)
 	// The CLI reads the port from the first line.
 	fmt.Println(listener.Addr().(*net.TCPAddr).Port)
 	return server.Serve(listener)
 }
 
 // endWithEngine ends this process on a signal, and when standard input closes, which happens when the engine is killed.
-// The programs that it runs end with it.
-func endWithEngine() {
+// The programs that it runs end with it. After SIGINT, with which the CLI closes its plugins, they first get their time
+// to end, as with the official host.
+func endWithEngine(host *host) {
 	signals := make(chan os.Signal, 1)
 	signal.Notify(signals, syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP)
 	if info, err := os.Stdin.Stat(); err == nil && info.Mode()&(os.ModeNamedPipe|os.ModeSocket) != 0 {
@@ -64,7 +66,10 @@ func endWithEngine() {
 			}
 		}()
 	}
-	<-signals
+	if <-signals == syscall.SIGINT {
+		host.cancel()
+		host.programs.Wait()
+	}
 	os.Exit(0)
 }
 

@@ -86,8 +86,9 @@ describe("a host that accepts connections and then stalls", () => {
   });
 });
 
-describe("Cancel", () => {
-  const cancelled = [status.CANCELLED, "cancelled by the engine"];
+describe("a timeout, after a Cancel that aborts nothing,", () => {
+  const limit = { timeout: 3 };
+  const timedOut = [status.DEADLINE_EXCEEDED, "not done within 3 s (customTimeouts)"];
 
   it("ends a stalled handshake and closes its connection", async () => {
     let closed = false;
@@ -98,36 +99,38 @@ describe("Cancel", () => {
       socket.on("close", () => (closed = true));
     });
     const connection = connectionTo(stalling.port, { perDialTimeout: 0 });
-    const call = failure(provider.create(remote, { connection, create: "x" }));
+    const call = failure(provider.create(remote, { connection, create: "x" }, limit));
     await until(() => accepted);
     await provider.cancel();
     const error = await call;
-    expect([error.code, error.details]).toEqual(cancelled);
+    expect([error.code, error.details]).toEqual(timedOut);
     await until(() => closed);
   });
 
   it("ends a running command and closes its connection", async () => {
     server = await SshServer.start({ password });
     const connection = connectionTo(server.port, { password });
-    const call = failure(provider.create(remote, { connection, create: "echo on; sleep 600" }));
+    const call = failure(
+      provider.create(remote, { connection, create: "echo on; sleep 600" }, limit),
+    );
     await until(() => engine.lines.length > 0);
     await provider.cancel();
     const error = await call;
-    expect([error.code, error.details]).toEqual(cancelled);
+    expect([error.code, error.details]).toEqual(timedOut);
     await server.allClosed();
   });
 
   it("ends the pause between two attempts, and the wait for a server that never starts the command", async () => {
     stalling = await StallingServer.start((socket) => socket.destroy());
     const dialing = connectionTo(stalling.port, { dialErrorLimit: -1 });
-    const retried = failure(provider.create(remote, { connection: dialing, create: "x" }));
+    const retried = failure(provider.create(remote, { connection: dialing, create: "x" }, limit));
     server = await SshServer.start({ password, muteExec: true });
     const connection = connectionTo(server.port, { password });
-    const mute = failure(provider.create(remote, { connection, create: "x" }));
+    const mute = failure(provider.create(remote, { connection, create: "x" }, limit));
     await until(() => server!.commands.length > 0 && stalling!.sockets.length >= 5);
     await provider.cancel();
     for (const error of [await retried, await mute]) {
-      expect([error.code, error.details]).toEqual(cancelled);
+      expect([error.code, error.details]).toEqual(timedOut);
     }
     await server.allClosed();
     expect(engine.take()[0]).toEqual({

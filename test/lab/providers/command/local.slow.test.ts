@@ -136,16 +136,15 @@ describe("local.Command", () => {
 describe("processes of a local command", () => {
   const create = "echo $$; sleep 600 & echo $!; wait";
 
-  it.each(["cancel", "SIGINT", "SIGKILL", "stdin"] as const)("ends with %s", async (how) => {
+  it.each(["SIGINT", "SIGKILL", "stdin"] as const)("ends with %s", async (how) => {
     const call = failure(provider.create(local, { create }));
     await until(() => engine.lines.length >= 2);
     const pids = engine.take().map(({ text }) => Number(text));
     expect(pids.map(isAlive)).toEqual([true, true]);
-    if (how === "cancel") await provider.cancel();
-    else if (how === "stdin") provider.process.stdin?.end();
+    if (how === "stdin") provider.process.stdin?.end();
     else provider.process.kill(how);
     await until(() => !pids.some(isAlive));
-    expect((await call).code).toBe(how === "cancel" ? status.CANCELLED : status.UNAVAILABLE);
+    expect((await call).code).toBe(status.UNAVAILABLE);
   });
 });
 

@@ -246,14 +246,17 @@ describe("a call that takes long", () => {
     await toy.configure();
   });
 
-  it.each(["wait", "deaf"])("ends with CANCELLED when the engine cancels (%s)", async (mode) => {
-    const call = failure(toy.create(thing, { mode }));
-    // Cancel is answered during a running call, and aborts it.
-    await toy.create(thing, {});
-    await toy.cancel();
-    expect((await call).code).toBe(status.CANCELLED);
-    expect((await failure(toy.create(thing, {}))).code).toBe(status.CANCELLED);
-  });
+  it.each(["wait", "deaf"])(
+    "goes on after Cancel, as with the official providers (%s)",
+    async (mode) => {
+      const call = failure(toy.create(thing, { mode }, { timeout: 2 }));
+      // Cancel is answered during a running call.
+      await toy.create(thing, {});
+      await toy.cancel();
+      expect((await toy.create(thing, {})).id).toBe("thing-1");
+      expect((await call).code).toBe(status.DEADLINE_EXCEEDED);
+    },
+  );
 
   it("ends with DEADLINE_EXCEEDED when its customTimeouts are over", async () => {
     const error = await failure(toy.create(thing, { mode: "deaf" }, { timeout: 1 }));
