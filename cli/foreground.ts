@@ -1,6 +1,7 @@
 import { spawn } from "node:child_process";
 import { constants } from "node:os";
 import { StringDecoder } from "node:string_decoder";
+import { WAITING_FOR_PULUMI } from "../components/fleet/report/stepNotes";
 
 export const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
@@ -14,6 +15,8 @@ export function foreground(
     env?: NodeJS.ProcessEnv;
     cwd?: string;
     stdout?: "inherit" | 2;
+    /** The command is a run of Pulumi, so the first signal is answered with what this process now waits for. */
+    isPulumi?: true;
     /** Receives the command's output, which is also printed. The command then has no terminal. */
     onOutput?: (text: string) => void;
     /** Prints the command's output in its place. The command then has no terminal. */
@@ -37,7 +40,10 @@ export function foreground(
   }
   // A terminal sends Ctrl-C to the command as well, and a second signal would end it at once.
   const isOnTerminal = [process.stdin, process.stdout, process.stderr].some(({ isTTY }) => isTTY);
+  let signals = 0;
   const passOn = (signal: NodeJS.Signals): void => {
+    if (options.isPulumi && ++signals === 1)
+      process.stderr.write(`\nfleet: ${WAITING_FOR_PULUMI}\n`);
     if (signal !== "SIGINT" || !isOnTerminal) child.kill(signal);
   };
   for (const signal of SIGNALS) process.on(signal, passOn);

@@ -2,13 +2,13 @@
 
 import { readRefusal } from "../components/features/confirmation/shownInputs";
 import { readEngineCommand } from "../components/fleet/engineCommand";
-import { withFlags } from "../components/fleet/overrides";
 import { hasSwitch, parseArguments, valuesOf, wordsOf } from "../components/fleet/pulumiArguments";
-import { interruptedText } from "../components/fleet/report/stepNotes";
+import { type Interruption } from "../components/fleet/report/progress";
+import { interruptedPreviewText, interruptedText } from "../components/fleet/report/stepNotes";
+import { shellWord } from "../hosts/shellWord";
 import { engineSettings } from "./engineSettings";
 import { foreground } from "./foreground";
 import { clearPendingCreates } from "./pendingCreates";
-import { withProgressLines } from "./progress";
 import { type ProgramRun, recapLast } from "./recapLast";
 import { stackForPulumi } from "./stack/choice";
 import { choosePulumi, runPulumi } from "./stack/pulumi";
@@ -61,44 +61,49 @@ export async function launchProgram(
     recapLast([verb, ...words], retry, (all, ofRecap) =>
       foreground([pulumi.command, ...all], {
         env: { ...env, ...ofRecap, ...ofProgress },
+        isPulumi: true,
         print: collect && ((stream, text) => collect(text, stream)),
       }),
     );
-  let interrupted: ProgramRun["interrupted"];
+  let interruption: Interruption | undefined;
   // On a terminal of its own, Pulumi shows that it works, and a line of ours could fall into its question.
   const hasTerminal = !collect && process.stdin.isTTY && process.stdout.isTTY;
-  const lines = hasTerminal ? null : "lines";
-  const result = await (verb === "up"
-    ? withProgress(run, showsProgress(args) ? process.stdout : lines, (running) => {
-        interrupted = running;
-      })
-    : lines
-      ? withProgressLines(
-          () => run({}),
-          () => "making the plan",
-        )
-      : run({}));
+  const hasRow = verb === "up" && showsProgress(args);
+  const result = await withProgress(
+    run,
+    hasRow ? process.stdout : hasTerminal ? null : "lines",
+    (reported) => (interruption = reported),
+    verb === "preview" ? "making the plan" : undefined,
+  );
   // The program's error says what has changed, and the recap of the outdated preview would bury that.
   if (readRefusal()) return { code: result.code || 1, recap: "" };
   if (verb === "up" && result.recap !== "") await tidyState(place);
   // With --json, standard output contains nothing else.
   if (showsRecap)
     process[hasSwitch(parseArguments(args), "json") ? "stderr" : "stdout"].write(result.recap);
-  if (showsRecap && interrupted && result.code !== 0) {
+  if ((showsRecap || verb === "preview") && interruption && result.code !== 0) {
     const { selection } = readEngineCommand([verb, ...args], process.env);
-    process.stderr.write(`${withFlags(interruptedText(interrupted, retry.up, selection))}\n`);
+    const text =
+      verb === "preview" || interruption.isPreview
+        ? interruptedPreviewText(typedCommand())
+        : interruptedText(interruption.running, retry.up, selection);
+    process.stderr.write(`${text}\n`);
   }
   // A refresh comes before the program, so its failure leaves no recap.
   if (
     result.code !== 0 &&
+    !interruption &&
     result.recap === "" &&
     readEngineCommand([verb, ...args], process.env).refreshes
   )
     process.stderr.write(
       `A refresh uses the earlier credentials that the state has. If you have replaced Cloudflare's or Tailscale's, store the new ones first: ${retry.up} --refresh=false\n`,
     );
-  return { ...result, interrupted };
+  return { ...result, interrupted: interruption?.running };
 }
+
+/** Returns this command as the user has typed it. */
+const typedCommand = (): string => ["npx fleet", ...process.argv.slice(2).map(shellWord)].join(" ");
 
 function placeOf(args: readonly string[]): Place {
   const parsed = parseArguments(args);

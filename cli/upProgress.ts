@@ -5,11 +5,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { hasSwitch, parseArguments } from "../components/fleet/pulumiArguments";
 import {
+  type Interruption,
   type Progress,
   progressLine,
   PROGRESS_VARIABLE,
 } from "../components/fleet/report/progress";
-import { type RunningCommand } from "../components/fleet/report/stepNotes";
+import { type RunningCommand, WAITING_FOR_PULUMI } from "../components/fleet/report/stepNotes";
 import { clip } from "../components/shared/columns";
 import { SIGNALS } from "./foreground";
 import { withProgressLines } from "./progress";
@@ -35,12 +36,14 @@ export function showsProgress(
  * Shows the program's progress while it runs. No terminal mode is changed, so there is nothing to restore after a kill.
  * @param run starts Pulumi with these additional environment variables
  * @param display is the terminal, or `lines` for lines on standard error; with null nothing is shown
- * @param onInterrupt gets the commands that are at work at the moment of Ctrl-C, or of another signal
+ * @param onInterrupt gets what the run was doing at Ctrl-C, or at another signal, once the run has ended
+ * @param otherwise is the line while the program reports no progress
  */
 export async function withProgress<T>(
   run: (environment: Record<string, string>) => Promise<T>,
   display: Terminal | "lines" | null,
-  onInterrupt?: (running: readonly RunningCommand[]) => void,
+  onInterrupt?: (interruption: Interruption) => void,
+  otherwise?: string,
 ): Promise<T> {
   const folder = mkdtempSync(join(tmpdir(), "fleet-progress-"));
   const file = join(folder, "progress.json");
@@ -55,7 +58,8 @@ export async function withProgress<T>(
   };
   const describe = (): string | undefined => {
     const progress = progressIn(file);
-    return progress === null ? undefined : progressLine(progress);
+    if (progress === null) return otherwise;
+    return "wave" in progress ? progressLine(progress) : WAITING_FOR_PULUMI;
   };
   const drawLine = (): void => draw(describe() ?? "");
   const timer = terminal === null ? undefined : setInterval(drawLine, DRAW_MILLISECONDS);
@@ -63,9 +67,10 @@ export async function withProgress<T>(
     clearInterval(timer);
     draw("");
   };
+  let atSignal: Interruption | undefined;
   const interrupted = (): void => {
     stop();
-    onInterrupt?.(progressIn(file)?.running ?? []);
+    atSignal = { isPreview: false, running: progressIn(file)?.running ?? [] };
   };
   for (const signal of SIGNALS) process.once(signal, interrupted);
   try {
@@ -74,11 +79,17 @@ export async function withProgress<T>(
   } finally {
     for (const signal of SIGNALS) process.off(signal, interrupted);
     stop();
+    const last = progressIn(file);
+    const reported = last === null || "wave" in last ? undefined : last;
+    // Where the signal reaches this process, only that counts: Pulumi also interrupts a program after its own errors.
+    const interruption =
+      display === "lines" ? atSignal && (reported ?? atSignal) : (reported ?? atSignal);
+    if (interruption) onInterrupt?.(interruption);
     rmSync(folder, { recursive: true, force: true });
   }
 }
 
-type Written = Progress & { readonly running?: readonly RunningCommand[] };
+type Written = (Progress & { readonly running?: readonly RunningCommand[] }) | Interruption;
 
 /** Reads the program's progress, which is null before it has begun, and after its end. */
 function progressIn(file: string): Written | null {

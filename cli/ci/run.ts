@@ -204,6 +204,7 @@ async function preview(args: readonly string[], stack: string): Promise<PreviewR
           ...environment,
           ...engineEnvironment([...words, ...given]),
         },
+        isPulumi: true,
         onOutput,
       }),
     );

@@ -19,7 +19,7 @@ export interface Previewed extends RunRecap {
 
 /**
  * Previews the stack with other settings, so that its own file stays as it is until the user agrees.
- * @returns undefined if the preview has failed; its errors are printed then
+ * @returns undefined if the preview has failed or was interrupted, which is printed then
  */
 export async function preview(
   stack: string,
@@ -30,9 +30,10 @@ export async function preview(
   const copy = join(folder, basename(file));
   writeFileSync(copy, text);
   const args = ["--stack", stack, "--config-file", copy, "--json", "--non-interactive"];
-  const { code, result, stdout, stderr } = await collected("preview", args).finally(() =>
-    rmSync(folder, { recursive: true, force: true }),
+  const { code, result, interrupted, stdout, stderr } = await collected("preview", args).finally(
+    () => rmSync(folder, { recursive: true, force: true }),
   );
+  if (interrupted && code !== 0) return undefined;
   const json = parsePreview(stdout);
   const messages = (...severities: string[]): string =>
     (json?.diagnostics ?? [])

@@ -48,7 +48,7 @@ export async function showPlan(
   const { target, stackFlag, limit } = deployment;
   tell(`Previewing ${target.commit.slice(0, 7)} on the hosts...`);
   const previewOnce = () =>
-    interruptibly("interrupted; nothing was changed", async (signal) => {
+    interruptibly("stopping the preview", async (signal) => {
       const result = await preview(stack, pin.file, withCommit(pin, target.commit));
       return signal.aborted ? INTERRUPTED : result;
     });

@@ -38,7 +38,8 @@ export async function afterWaitForCanary<T>(
   if (!selection) return { code: 1 };
   const wait = new Wait(selection);
   try {
-    const notice = "ending the drains; every host keeps its release and its pending switch";
+    const notice =
+      "ending the drains, and every host keeps its release and its pending switch; a second Ctrl-C stops at once, and leaves the drains";
     const ending = await interruptibly(notice, (signal) => wait.forFreeHost(signal));
     if (ending === "free") return await work();
     const why = {

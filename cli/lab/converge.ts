@@ -57,6 +57,7 @@ async function start(
   return foreground(last.argv, {
     env: { ...PARALLELISM, ...last.env, ...environment },
     cwd: last.cwd,
+    isPulumi: true,
     stdout,
   });
 }

@@ -26,6 +26,8 @@ export async function approve(
 }
 
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
+/** Where `sh` is bash, as on macOS, one Ctrl-C arrives twice within this time: from the terminal, and from npx. */
+const ECHO_MILLISECONDS = 200;
 
 /**
  * Runs work that the first Ctrl-C asks to stop. The second ends the process, which is safe too: a host's agent finishes
@@ -39,8 +41,10 @@ export async function interruptibly<T>(
   endsAt = 2,
 ): Promise<T> {
   const controller = new AbortController();
-  let signals = 0;
+  let [signals, lastAt] = [0, -Infinity];
   const onSignal = (): void => {
+    if (process.stdin.isTTY && Date.now() - lastAt < ECHO_MILLISECONDS) return;
+    lastAt = Date.now();
     if (++signals >= endsAt) process.exit(INTERRUPTED);
     if (controller.signal.aborted) return;
     process.stderr.write(`\nfleet: ${notice}\n`);

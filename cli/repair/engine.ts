@@ -85,6 +85,7 @@ export async function runUnattended(
           [REPAIR_VARIABLE]: file,
           ...(kind === "lockTest" && { [LOCK_TEST_VARIABLE]: "true" }),
         },
+        isPulumi: true,
         print: (_, text) => chunks.push(text),
       }),
     );

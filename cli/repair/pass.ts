@@ -148,6 +148,8 @@ async function run(
       ...(await start(signal)),
       isInterrupted: signal.aborted,
     }),
+    // The second Ctrl-C ends Pulumi at once, and the report has to follow that.
+    3,
   );
   if (result && result.outcome !== "finished")
     return { report: withoutRun(result.outcome, result.why) };

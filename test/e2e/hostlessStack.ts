@@ -1,5 +1,7 @@
 /** Runs the unmodified program on the real CLI, without a lab. Its hosts cannot be logged in to, or are simulated. */
 
+import { spawn } from "node:child_process";
+import { once } from "node:events";
 import {
   existsSync,
   mkdirSync,
@@ -15,6 +17,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
 import { projectRoot } from "../../components/shared/projectRoot";
+import { clean } from "../../components/shared/untrusted";
+import { singleQuoted } from "../../hosts/shellWord";
 import { pathForRealCli } from "../../lab/engine/launch/plugins";
 import { silent } from "../../lab/fleet/progress";
 import { ensurePulumi } from "../../lab/fleet/pulumiCli";
@@ -117,6 +121,25 @@ export abstract class HostlessStack {
       cwd: join(this.folder, "project"),
       env: { ...this.env(), FLEET_PULUMI: this.#cli },
     });
+  }
+
+  /** Starts `fleet` like `command`, on a terminal or with pipes, and lets the test press Ctrl-C. */
+  startCommand(hasTerminal: boolean, ...args: string[]) {
+    const words = [process.execPath, join(projectRoot(), "bin", "fleet.js"), ...args];
+    const line = `stty cols 200 rows 50; exec ${words.map(singleQuoted).join(" ")}`;
+    const [program = "", ...rest] = hasTerminal ? ["script", "-qec", line, "/dev/null"] : words;
+    // With CI set, Pulumi takes no terminal for one.
+    const env = { ...this.env(), FLEET_PULUMI: this.#cli, CI: undefined, TERM: "xterm" };
+    const child = spawn(program, rest, { cwd: join(this.folder, "project"), env });
+    let said = "";
+    for (const stream of [child.stdout, child.stderr])
+      stream.on("data", (text: Buffer) => (said += text.toString()));
+    return {
+      // The progress in the last row is drawn between a saved and a restored cursor, and erased at the end.
+      said: () => clean(said.replace(/\u001b7.*?\u001b8/g, "")),
+      pressCtrlC: () => void (hasTerminal ? child.stdin.write("\x03") : child.kill("SIGINT")),
+      code: once(child, "close").then(([code]) => code as number),
+    };
   }
 
   /** Runs a Pulumi command with the current settings and inventory. */

@@ -85,10 +85,8 @@ onLab("commands as steps", () => {
     lab.select("first");
     await lab.slowDown(CANARY);
     const starting = `${rootFromOutside(fleet.lab, CANARY)}/srv/starting`;
-    // The official language host passes the signal on to the program; the lab's does not.
-    const program = "$(pgrep -P $(pgrep -P $$ -f pulumi-language-nodejs))";
     const script = `#!/bin/sh
-[ $1 != up ] || (until [ -e ${starting} ]; do sleep 0.1; done; kill -INT $PPID ${program}) &
+[ $1 != up ] || (until [ -e ${starting} ]; do sleep 0.1; done; kill -INT $PPID) &
 exec ${await ensurePulumi(silent)} "$@"
 `;
     fleet.environment = { FLEET_PULUMI: join(lab.folder, "pulumi") };
@@ -97,10 +95,11 @@ exec ${await ensurePulumi(silent)} "$@"
     fleet.environment = {};
     await lab.sh(CANARY, "rm /srv/slow");
     const words =
-      "interrupted while these hosts were still finishing, which they do by themselves: c1 (activate). To do the rest, run: npx fleet up --stack lab\n";
+      "Interrupted while these hosts were still finishing, which they do by themselves: c1 (activate).\n";
+    const next = "Next:\n  1. To do the rest:\n       npx fleet up --stack lab\n";
     expect(code).not.toBe(0);
     expect(said).toContain(`warning: ${words}`);
-    expect(said.slice(-words.length)).toBe(words);
+    expect(said.slice(-(words + next).length)).toBe(words + next);
     expect(await lab.up()).toEqual(ended(0, "Fleet: green"));
   });
 });

@@ -182,10 +182,12 @@ describe("printed commands", () => {
   it("keep them after Ctrl-C only with the same targets", () => {
     jest.replaceProperty(process, "env", { P2P_END_JOBS: "true" });
     const after = (isExact: boolean) =>
-      interruptedText([], "up", { targets: ["**a"], excluded: [], isExact }).split("run: ")[1];
+      interruptedText([], "npx fleet up", { targets: ["**a"], excluded: [], isExact })
+        .split(/\n +/)
+        .at(-1);
     expect([after(true), after(false)]).toEqual([
-      "P2P_END_JOBS=true up --target '**a'",
-      "up --target '**a'",
+      "npx fleet up --end-jobs --target '**a'",
+      "npx fleet up --target '**a'",
     ]);
   });
 
@@ -199,9 +201,7 @@ describe("printed commands", () => {
 
   it("keep them, and the limit, after Ctrl-C", () => {
     jest.replaceProperty(process, "env", { P2P_CHOWN: "true", P2P_LIMIT: "w*" });
-    expect(interruptedText([], "npx fleet up")).toMatch(
-      /: P2P_CHOWN=true npx fleet up --limit 'w\*'$/,
-    );
+    expect(interruptedText([], "npx fleet up")).toMatch(/\n +npx fleet up --chown --limit 'w\*'$/);
   });
 });
 

@@ -1,6 +1,7 @@
 /** Describes the progress of `up`, which the program writes to a file and `fleet up` shows in one line. Pure. */
 
 import { hostList } from "../../shared/hostList";
+import { type RunningCommand } from "./stepNotes";
 
 /** This environment variable has the path of the progress file. */
 export const PROGRESS_VARIABLE = "P2P_UP_PROGRESS";
@@ -18,6 +19,13 @@ export interface Progress {
     /** When the wait ends, in milliseconds since 1970, if that is known. */
     readonly end?: number;
   }[];
+}
+
+/** Says what a run was doing at Ctrl-C. It replaces the progress in the file. */
+export interface Interruption {
+  /** The run was still in its preview, and so has changed nothing. */
+  readonly isPreview: boolean;
+  readonly running: readonly RunningCommand[];
 }
 
 const SHOWN_HOSTS = 2;

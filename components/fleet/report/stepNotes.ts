@@ -3,7 +3,8 @@
 import { groupBy } from "../../shared/groupBy";
 import { hostList } from "../../shared/hostList";
 import { type Selection } from "../engineCommand";
-import { asThisRun } from "../overrides";
+import { asText, renderNext } from "../next/render";
+import { asThisRun, withFlags } from "../overrides";
 
 /**
  * `fleet up` and the workflow give the engine this many slots. Its default is four for each core, and a command takes
@@ -26,8 +27,16 @@ export interface RunningCommand {
   readonly phase: string;
 }
 
+/** The official providers abort no request, so Pulumi can take long to end after Ctrl-C. */
+export const WAITING_FOR_PULUMI =
+  "waiting for Pulumi to finish its open requests and save the state; a second Ctrl-C ends it at once";
+
+/** Pulumi shows this as the error of each step that was open at Ctrl-C. */
+export const STEP_INTERRUPTED =
+  "the run was interrupted; a command that has begun on the host finishes by itself";
+
 /**
- * Says which hosts were at work when the run was interrupted.
+ * Says which hosts were at work when the run was interrupted, and how to go on.
  * @param up the command that continues the run, without its overrides and its limit
  */
 export function interruptedText(
@@ -48,5 +57,14 @@ export function interruptedText(
     phases.length === 0
       ? "while no host was at work"
       : `while these hosts were still finishing, which they do by themselves: ${phases.join("; ")}`;
-  return `interrupted ${hosts}. To do the rest, run: ${asThisRun(up, selection)}`;
+  return ending(`Interrupted ${hosts}.`, "to do the rest", withFlags(asThisRun(up, selection)));
+}
+
+/** Says that Ctrl-C has ended a command before it changed anything. */
+export const interruptedPreviewText = (command: string): string =>
+  ending("Interrupted during the plan; nothing was changed.", "to begin again", command);
+
+function ending(verdict: string, advice: string, command: string): string {
+  const step = { advice, command, effect: "changes", urgency: "code" } as const;
+  return [verdict, ...renderNext([step], asText(Infinity))].join("\n");
 }

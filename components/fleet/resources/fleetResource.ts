@@ -29,6 +29,7 @@ import { type CommonOutputs, type Feature } from "../run/hooks";
 import { readFleetConfig } from "../shard/resources/fromVoters";
 import { unreadableFields } from "../state/read";
 import { convergeFleet } from "./converge";
+import { endOnInterrupt } from "./interrupt";
 import { planInventory, type Planned } from "./inventory";
 import { keptOutputs, outputsForPlan } from "./operations";
 import { isInline, preventDeletions, requireSdkMembers, untestedSdkWarning } from "./sdk";
@@ -72,6 +73,7 @@ export class FleetResource extends pulumi.ComponentResource {
 
   constructor(name: string, args: FleetResourceArgs, opts: pulumi.ComponentResourceOptions = {}) {
     requireSdkMembers();
+    endOnInterrupt();
     const names = declare(name, args, opts);
     const prepared = prepare(names, args);
     /** Maps `pathInFleet` of each resource that moves to its URN in the state. */

@@ -3,7 +3,12 @@
 import * as pulumi from "@pulumi/pulumi";
 import { atomicWrite } from "../../shared/atomicWrite";
 import { groupBy } from "../../shared/groupBy";
-import { type Progress, PROGRESS_VARIABLE, type StepTimes } from "../report/progress";
+import {
+  type Interruption,
+  type Progress,
+  PROGRESS_VARIABLE,
+  type StepTimes,
+} from "../report/progress";
 import { type RunningCommand } from "../report/stepNotes";
 
 /** The file is written this long after an event, so that the events of many hosts are written together. */
@@ -25,6 +30,7 @@ class RunProgress {
   private readonly finished = new Set<string>();
   private readonly waits = new Set<Wait>();
   private running: Iterable<RunningCommand> = [];
+  private interruption: Interruption | undefined;
   private timer: NodeJS.Timeout | undefined;
   /** When each host's wait ends, where that is known. */
   private readonly ends = new Map<string, number>();
@@ -82,6 +88,12 @@ class RunProgress {
     this.changed();
   }
 
+  /** Tells `fleet up` of Ctrl-C. On a terminal Pulumi reads that key itself, so `fleet up` gets no signal. */
+  interrupt(): void {
+    this.interruption = { isPreview: pulumi.runtime.isDryRun(), running: [...this.running] };
+    this.write(process.env[PROGRESS_VARIABLE]);
+  }
+
   finish(host: string): void {
     if (this.changing.has(host)) this.finished.add(host);
     this.changed();
@@ -137,13 +149,12 @@ class RunProgress {
     };
   }
 
-  private write(): void {
+  private write(file = progressFile()): void {
     clearTimeout(this.timer);
     this.timer = undefined;
-    const file = progressFile();
-    if (file === undefined) return;
+    if (!file) return;
     try {
-      atomicWrite(file, JSON.stringify(this.current()), { mode: 0o600 });
+      atomicWrite(file, JSON.stringify(this.interruption ?? this.current()), { mode: 0o600 });
     } catch {
       // A failure to show progress must not fail the run.
     }

@@ -5,18 +5,24 @@
  * engine or for another host's command, and not for a log message either, which may be queued behind a resource.
  */
 
+import { setTimeout as sleep } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
 import { PLAIN_UPDATE } from "../engineCommand";
-import { interruptedText, type RunningCommand, slowedText } from "../report/stepNotes";
+import { commandLine } from "../next/commandLine";
+import {
+  interruptedText,
+  type RunningCommand,
+  slowedText,
+  STEP_INTERRUPTED,
+} from "../report/stepNotes";
 import { runProgress } from "./progress";
-import { isInline } from "./sdk";
 import { engineCommand, stackRun } from "./stackRun";
 
 /** Do not rename this hook: the state stores its name with every command, and would be rewritten once for each. */
 const HOOK = "p2p";
 
-/** How long an interrupted program waits for the engine to take its last message, in milliseconds. */
-const FINAL_LOG_MS = 2000;
+/** The SDK does not say when it has sent the reply of a hook, so an interrupted program leaves it this long. */
+const REPLY_MILLISECONDS = 300;
 
 /** A step that the engine has begun. */
 export interface OpenStep {
@@ -33,6 +39,7 @@ export class Steps {
   readonly hooks: pulumi.ResourceHookBinding | undefined;
   private readonly expected = new Map<string, (step: OpenStep) => void>();
   private readonly running = new Set<RunningCommand>();
+  private readonly open = new Set<OpenStep>();
   private queued = 0;
   private occupied = 0;
   private readonly selection = engineCommand().selection;
@@ -75,8 +82,6 @@ export class Steps {
 
   /** Counts a command that is at work on its host. */
   async whileRunning<T>(command: RunningCommand, work: () => Promise<T>): Promise<T> {
-    // An inline program's process is not ours to end.
-    if (this.running.size === 0 && !isInline()) process.once("SIGINT", this.interrupted);
     this.running.add(command);
     runProgress.setRunning(this.running);
     try {
@@ -84,7 +89,6 @@ export class Steps {
     } finally {
       this.running.delete(command);
       runProgress.setRunning(this.running);
-      if (this.running.size === 0) process.off("SIGINT", this.interrupted);
     }
   }
 
@@ -93,12 +97,30 @@ export class Steps {
     return this.occupied > 0;
   }
 
-  private begin(resourceName: string): Promise<void> {
-    const open = this.expected.get(resourceName);
+  /**
+   * Fails the open steps after Ctrl-C, and says which hosts go on. Without that, the engine would only report a broken
+   * connection for each step.
+   * @returns settles when the engine has the message
+   */
+  async interrupt(): Promise<void> {
+    if (pulumi.runtime.isDryRun() || this.open.size + this.running.size === 0) return;
+    const up = commandLine({ stack: pulumi.getStack() }, "up");
+    const said = pulumi.log.warn(interruptedText([...this.running], up, this.selection));
+    for (const step of this.open) step.refuse(STEP_INTERRUPTED);
+    await Promise.all([said, sleep(REPLY_MILLISECONDS)]);
+  }
+
+  private async begin(resourceName: string): Promise<void> {
+    const take = this.expected.get(resourceName);
     this.expected.delete(resourceName);
-    return new Promise((close, reject) =>
-      open ? open({ close, refuse: (why) => reject(new Error(why)) }) : close(),
-    );
+    if (!take) return;
+    let step!: OpenStep;
+    const ended = new Promise<void>((close, reject) => {
+      step = { close, refuse: (why) => reject(new Error(why)) };
+    });
+    this.open.add(step);
+    take(step);
+    await ended.finally(() => this.open.delete(step));
   }
 
   private warnIfSlowed(): void {
@@ -107,13 +129,6 @@ export class Steps {
     this.hasWarned = true;
     void pulumi.log.warn(slowedText(slots));
   }
-
-  private readonly interrupted = (): void => {
-    const end = (): void => void process.kill(process.pid, "SIGINT");
-    setTimeout(end, FINAL_LOG_MS);
-    const up = `npx fleet up --stack ${pulumi.getStack()}`;
-    pulumi.log.warn(interruptedText([...this.running], up, this.selection)).then(end, end);
-  };
 }
 
 const ofRun = new WeakMap<object, Steps>();
