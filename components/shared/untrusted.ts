@@ -38,11 +38,20 @@ export function singleLine(value: string): string {
 const startOf = (value: string, max: number): string =>
   value.slice(0, max).replace(/[\ud800-\udbff]$/, "");
 
-/** Accepts a text, and makes it one clean line of at most `max` characters. One that was cut ends with `…`. */
+/** Returns the last `max` code units of a text, without half a character at the start. */
+const endOf = (value: string, max: number): string =>
+  value.slice(value.length - max).replace(/^[\udc00-\udfff]/, "");
+
+/**
+ * Accepts a text, and makes it one clean line of at most `max` characters. A longer one gets `…` in place of its middle,
+ * because its end often has the cause.
+ */
 export const text = (max: number) =>
   z.string().transform((value) => {
     const line = singleLine(value);
-    return line.length <= max ? line : `${startOf(line, max - 1)}…`;
+    if (line.length <= max) return line;
+    const half = Math.floor(max / 2);
+    return `${startOf(line, half)}…${endOf(line, max - half - 1)}`;
   });
 
 /** Accepts a text like `text`, but keeps its line breaks: for the content of a file, or a diff. */

@@ -47,11 +47,13 @@ describe("parseVerdict", () => {
     ]);
   });
 
-  it("removes terminal control characters, and cuts long texts", () => {
+  it("removes terminal control characters, and cuts long texts in their middle", () => {
     const result = parseVerdict(
-      withChange({ error: `\u001b[2Jgone\u0007\u202e${"x".repeat(5000)}` }),
+      withChange({ error: `\u001b[2Jgone\u0007\u202e${"x".repeat(5000)}: the cause` }),
     );
-    expect(result.ok && result.value.error).toBe(`gone${"x".repeat(1195)}…`);
+    expect(result.ok && result.value.error).toBe(
+      `gone${"x".repeat(596)}…${"x".repeat(588)}: the cause`,
+    );
   });
 
   it("drops steps beyond a limit, and unknown keys", () => {
@@ -93,7 +95,7 @@ describe("parseFacts", () => {
     const fewer = Object.fromEntries(Object.entries(many).slice(0, 100));
     const cut = parseFacts(JSON.stringify({ ...facts, missing: fewer }));
     expect(cut.ok && Object.keys(cut.value.missing).length).toBe(64);
-    expect(cut.ok && cut.value.missing["m0"]).toBe(`${"x".repeat(299)}…`);
+    expect(cut.ok && cut.value.missing["m0"]).toBe(`${"x".repeat(150)}…${"x".repeat(149)}`);
   });
 
   it("keeps every node of a large fleet", () => {
