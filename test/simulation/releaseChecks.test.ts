@@ -238,8 +238,8 @@ describe("job starts that fail", () => {
     commit: `c${second}`,
     outcome: "ok",
   }));
-  const work = { expected: { selfplay: true }, diskPercent: 80, limits: { diskPercent: 70 } };
-  const problems = (starts: Partial<Answers>) => {
+  const problems = (starts: Partial<Answers>, selfplay = true) => {
+    const work = { expected: { selfplay }, diskPercent: 80, limits: { diskPercent: 70 } };
     const jobStarts = { ...REFUSING, lastStatus: 400, ...starts };
     const facts = factsAt(1100, { jobStarts }, { history, work });
     return activityProblems(new Map([["h1", facts]]), undefined).map(({ text }) => text);
@@ -249,6 +249,12 @@ describe("job starts that fail", () => {
     expect(problems({ failingSeconds: 490, servedAgeSeconds: 550 })).toEqual([
       "the last 15 job starts have all failed (HTTP 400), beginning with commit c600",
     ]);
+  });
+
+  it("are excused for a 403 only where selfplay is turned off", () => {
+    const count = (lastStatus: number, selfplay: boolean) =>
+      problems({ failingSeconds: 490, lastStatus }, selfplay).length;
+    expect([count(403, false), count(403, true), count(400, false)]).toEqual([0, 1, 1]);
   });
 
   it("are not named if a full disk explains them", () => {

@@ -72,10 +72,16 @@ const SHOWN = 6;
 const isGuestsClaim = ({ role, path }: CertificateRefusal): boolean =>
   role === "guest" && /^\/work(_queue)?\/(peer_)?claim(_[a-z]+)?$/.test(path);
 
+/** A worker that has claimed a tournament from the queue sends its matches to its peers. */
+const isWorkersMatch = ({ role, method, path }: CertificateRefusal): boolean =>
+  role === "worker" && method === "POST" && path === "/tournament/match";
+
 /** Returns a summary, then a line for each finding. */
 export function describeIdentity(status: IdentityStatus): string[] {
   const { mode, stragglers, outdated, refusals } = status;
-  const guests = [...new Set(refusals.filter(isGuestsClaim).map(({ node }) => node))].sort();
+  const sendersOf = (fits: typeof isGuestsClaim): string[] =>
+    [...new Set(refusals.filter(fits).map(({ node }) => node))].sort();
+  const [guests, organizers] = [sendersOf(isGuestsClaim), sendersOf(isWorkersMatch)];
   const some = (lines: readonly string[]): readonly string[] =>
     lines.length <= SHOWN ? lines : [...lines.slice(0, SHOWN), `and ${lines.length - SHOWN} more`];
   return [
@@ -91,11 +97,16 @@ export function describeIdentity(status: IdentityStatus): string[] {
       : []),
     ...some(
       refusals
-        .filter((refusal) => !isGuestsClaim(refusal))
+        .filter((refusal) => !isGuestsClaim(refusal) && !isWorkersMatch(refusal))
         .map(
           ({ host, node, role, method, path, count: times }) =>
             `${host} refused ${method} ${path} from ${node} (${role}), ${plural(times, "time")}`,
         ),
     ),
+    ...(organizers.length > 0
+      ? [
+          `tournament matches from ${hostList(organizers, SHOWN)} were not played, because workers may not start jobs on other nodes; this is expected`,
+        ]
+      : []),
   ].map((line) => line.replace(/\s+/g, " "));
 }

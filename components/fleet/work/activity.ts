@@ -81,7 +81,10 @@ function describeFailingStarts(facts: Facts): string | undefined {
   // The daemon declines a job with 500, and answers an exception with 400.
   const mayDecline =
     starts.lastStatus === 500 && (facts.drain || work?.excused !== null || work.causes.length > 0);
-  if (mayDecline || !isSinceStart(starts.lastAgeSeconds, facts)) return undefined;
+  // The leader asks every node with an idle GPU for selfplay. A daemon on which that is turned off answers 403.
+  const declinesSelfplay = starts.lastStatus === 403 && facts.work?.expected.selfplay === false;
+  if (mayDecline || declinesSelfplay || !isSinceStart(starts.lastAgeSeconds, facts))
+    return undefined;
   const releaseAt = (age: number | null) =>
     releasesIn(facts.history).find(
       ({ at, began = at }) =>

@@ -44,3 +44,26 @@ it("tells a guest's ordinary claims from what no daemon asks", () => {
     "h1 refused GET /admin/restart from vast-9 (guest), 2 times",
   ]);
 });
+
+it("makes a note of a worker's tournament matches, and of no other refusal", () => {
+  const match = {
+    node: "gpu-1",
+    role: "worker",
+    method: "POST",
+    path: "/tournament/match",
+    count: 25,
+  };
+  const others = [
+    { ...match, path: "/tournament/start" },
+    { ...match, node: "vast-9", role: "guest" },
+  ];
+  const seen = {
+    h1: reporting({ refusals: [match, ...others] }),
+    h2: reporting({ refusals: [match] }),
+  };
+  expect(describeIdentity(statusOf(seen)!).slice(1)).toEqual([
+    "h1 refused POST /tournament/start from gpu-1 (worker), 25 times",
+    "h1 refused POST /tournament/match from vast-9 (guest), 25 times",
+    "tournament matches from gpu-1 were not played, because workers may not start jobs on other nodes; this is expected",
+  ]);
+});
