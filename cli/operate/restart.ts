@@ -44,6 +44,10 @@ export interface RestartPlan {
   readonly others: readonly HostResult[];
   /** The hosts record this rollback of the whole fleet. */
   readonly deploy?: Deploy;
+  /** Waits for what has to happen before any restart, and returns the change as it has to be made then. */
+  readonly revise?: (
+    signal: AbortSignal,
+  ) => Promise<{ readonly probes: Probes; readonly change: RestartPlan }>;
   /** Does further work before and after the restarts, and returns the results of all hosts that it has changed. */
   readonly around?: (
     probes: Probes,
@@ -102,16 +106,17 @@ export function surveyWithVoters(
 export async function applyChange(
   selection: HostSelection,
   surveyed: Probes,
-  change: RestartPlan,
+  shown: RestartPlan,
   options: RestartOptions,
 ): Promise<OperationReport> {
-  const plan = [...planOf(selection, surveyed, change, options), ...change.others];
-  if (!(await approve(WORDS[change.phase].verb, plan, options)))
+  const plan = [...planOf(selection, surveyed, shown, options), ...shown.others];
+  if (!(await approve(WORDS[shown.phase].verb, plan, options)))
     return { confirmed: false, interrupted: false, hosts: plan, advice: [] };
   // The question may have been open for long, and a voter that was down may be up again.
-  const probes = options.yes ? surveyed : await surveyWithVoters(selection);
-  if (change.phase === "rollback" && selection.settings.repair) await pauseForRollback(selection);
+  const latest = options.yes || shown.revise ? surveyed : await surveyWithVoters(selection);
+  if (shown.phase === "rollback" && selection.settings.repair) await pauseForRollback(selection);
   return interruptibly(INTERRUPT_NOTICE, async (signal) => {
+    const { probes, change } = (await shown.revise?.(signal)) ?? { probes: latest, change: shown };
     const restart = (except: readonly string[]): Promise<HostResult[]> => {
       const hosts = change.hosts.filter(({ host }) => !except.includes(host.name));
       return restartAll(selection, probes, { ...change, hosts }, options, signal);
@@ -208,7 +213,8 @@ async function restartAll(
       return { host: name, outcome: "held", detail: "its release has changed since the plan" };
     tell(name, WORDS[phase].doing);
     const keepsClaims = waitsForEvaluation(name, phase, plan);
-    const request = { ...restartRequest(selection, host, deploy), endJobs, keepsClaims };
+    const leaves = planned.facts.release.good ?? undefined;
+    const request = { ...restartRequest(selection, host, deploy), endJobs, keepsClaims, leaves };
     const result = await runAgent(host, facts, phase, request, connector);
     const ended = resultOf(name, result, WORDS[phase].done);
     if (ended.outcome !== "failed") return ended;

@@ -377,6 +377,8 @@ export type RestartRequest = Pick<
 > & {
   /** A rollback of the whole fleet has its ID here, which is the same on all hosts. */
   readonly ofFleet?: string;
+  /** The digest of the release that a rollback was planned to leave. A host that has switched since stays as it is. */
+  readonly leaves?: string;
 };
 
 export type ActivateSpec = ActivatePresent | Absent;

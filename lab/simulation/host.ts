@@ -407,10 +407,12 @@ export class SimulatedHost {
     return { ok: true, steps: [SERVICE_RESTART], ...(soaks && { soaked: spec.soakSeconds }) };
   }
 
-  private rollBack({ endJobs, ofFleet, deploy }: Partial<RestartRequest>): Answer {
+  private rollBack({ endJobs, ofFleet, deploy, leaves }: Partial<RestartRequest>): Answer {
     const { releases } = this;
     this.rolledBackAt = Date.now();
     releases.record(deploy);
+    if (leaves !== undefined && leaves !== this.active?.digest)
+      return { ...failed("its release has changed since the plan"), outcome: "blocked" };
     if (releases.previous && this.fault === "training" && !endJobs) {
       this.pending.remove();
       return { ok: true, outcome: "deferred" };

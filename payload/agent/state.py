@@ -31,6 +31,16 @@ def update(**values):
     save(state)
 
 
+def is_locked() -> bool:
+    """Tells whether a run is at work on this host."""
+    try:
+        with open(STATE + "/lock", "rb") as stream:
+            fcntl.flock(stream, fcntl.LOCK_SH | fcntl.LOCK_NB)
+    except OSError as error:
+        return isinstance(error, BlockingIOError)
+    return False
+
+
 def lock(seconds=120):
     """Allows one run at a time on a host. The kernel releases the lock when the process ends."""
     above = os.path.dirname(BASE)

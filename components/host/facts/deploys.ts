@@ -65,5 +65,16 @@ export const KEPT_DEPLOYS = 10;
 /** The oldest comes first. A damaged record does not hide the host's other facts. */
 export const deploysFact = list(deploy, KEPT_DEPLOYS).catch([]).optional();
 
+/** Describes the release that a host is trying now, as during a soak. A saved plan under the plugin has no `deploy`. */
+export const switchingFact = z
+  .object({
+    digest: text(64),
+    commit: text(64).nullable(),
+    otherPackages: z.boolean(),
+    deploy: deploy.nullable(),
+  })
+  .nullish()
+  .catch(null);
+
 /** Says which deploy has brought a release. Older versions have not recorded that. */
 export const deployIdFact = text(40).nullish();

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import os
 
+from agent import state
 from agent.journal import Failed, Run
 from agent.paths import VENV
 from agent.pending import record
@@ -65,6 +66,10 @@ def rollback(run: Run, request: dict[str, Any]) -> None:
     run.more["release"] = release.current() or ""
     record.announce("rollback")
     deploys.keep(request.get("deploy"))
+    # The request may have waited for another switch, after which the previous release is another.
+    if request.get("leaves") not in (None, state.load()["good"]):
+        run.outcome, run.error = "blocked", "its release has changed since the plan"
+        return
     if not run.step("previous release", check_previous):
         return
     previous, service = versions.must_have_previous(), service_in_use()

@@ -21,7 +21,7 @@ import os
 from agent import state
 from agent.journal import Failed, now
 from agent.paths import BASE, SECRET_ENV, STATE, SWITCH_JOURNAL
-from agent.release import deploys, leadership, release
+from agent.release import deploys, leadership, release, switch_journal
 from agent.system import files
 
 TYPE_CHECKING = False
@@ -231,6 +231,22 @@ def rollbacks_fact() -> dict[str, object]:
     return {"deploys": saved.get("deploys", []), "rolledBackFrom": saved.get("rolledBackFrom")}
 
 
+def switching_fact() -> dict[str, object] | None:
+    """Describes the new release that the host is trying now, which it records only afterwards."""
+    if not os.path.exists(SWITCH_JOURNAL) or not state.is_locked():
+        return None
+    switch = switch_journal.load()
+    if not switch or switch["action"] != "up" or switch.get("leadershipOnly") or "sameAs" in switch:
+        return None
+    target, fallback = switch["target"], switch["fallback"]
+    return {
+        "digest": target["digest"],
+        "commit": target["commit"],
+        "otherPackages": fallback["venv"] is not None,
+        "deploy": switch.get("deploy"),
+    }
+
+
 def fact() -> dict[str, Any]:
     saved, record = state.load(), rollback_target()
     content = previous_content(record) if record else None
@@ -249,4 +265,5 @@ def fact() -> dict[str, Any]:
         "failed": saved.get("failed", []),
         "verdicts": saved.get("verdicts", []),
         "unfinished": os.path.exists(SWITCH_JOURNAL),
+        "switching": switching_fact(),
     }
