@@ -60,6 +60,11 @@ export function loadInventory(text: string, file: string, options: PlanOptions =
   return { ...checked, root: parsed.document.root, findings: sorted([...findings, ...located]) };
 }
 
+/** Finds the line of a report that no rule has made, because it depends on more than the file. */
+export function locateReport(report: Report, text: string, file: string): Finding {
+  return toFinding(report, file, parseInventory(text));
+}
+
 function otherFormatOf(text: string, { document }: ParsedText): OtherFormat | undefined {
   if (isAnsibleYaml(document?.root)) return "an Ansible inventory";
   return isMapping(document?.root) ? undefined : recogniseText(text);

@@ -33,6 +33,7 @@ import { servicesFeature } from "../features/services/feature";
 import { tailnetFeature } from "../features/tailnet/feature";
 import { tunnelsFeature } from "../features/tunnels/feature";
 import { leaderFeature } from "../fleet/leader/feature";
+import { leaderGuardFeature } from "../fleet/leader/resources/guard";
 import { membershipFeature } from "../fleet/membership/feature";
 import { type Feature } from "../fleet/run/hooks";
 import { takeoverFeature } from "../fleet/takeover/feature";
@@ -43,6 +44,7 @@ import { shardFeature } from "./shard";
 export const FEATURES: readonly Feature[] = [
   confirmationFeature,
   repairFeature,
+  leaderGuardFeature,
   membershipFeature,
   tailnetFeature,
   tunnelsFeature,

@@ -26,8 +26,12 @@ export function summarizeFindings(findings: readonly Finding[], file: string): s
   });
 }
 
+const hintOf = ({ hint }: Finding): string => (hint === null ? "" : ` (${hint})`);
+
+/** Returns a finding with its place and its hint. */
+export const findingLine = (finding: Finding): string => formatFinding(finding) + hintOf(finding);
+
 function lineOf({ finding, hosts }: FindingGroup): string {
-  const hint = finding.hint === null ? "" : ` (${finding.hint})`;
-  if (hosts.length < 2) return `${formatFinding(finding)}${hint}`;
-  return `${finding.file}: ${hostList(hosts, SHOWN_HOSTS)}: ${finding.message}${hint}`;
+  if (hosts.length < 2) return findingLine(finding);
+  return `${finding.file}: ${hostList(hosts, SHOWN_HOSTS)}: ${finding.message}${hintOf(finding)}`;
 }

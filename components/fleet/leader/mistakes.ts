@@ -1,0 +1,140 @@
+/** Finds the mistakes in the inventory that would take the lead from the host that has it. Pure. */
+
+import { type CheckedInventory, type Host } from "../../../hosts/checkedInventory";
+import { type Finding, formatPath, type Path, quote, type Report } from "../../../hosts/finding";
+import { relayReason } from "../../../hosts/plan/addresses";
+import { type Failover, type FleetPlan } from "../../../hosts/plan/types";
+import { findNearIn } from "../../../hosts/suggestions";
+
+export interface LeaderChange {
+  /** The leader that the stack has recorded. */
+  readonly leader: string;
+  /** The failover that has made it the leader, if one has. */
+  readonly failover: Failover | undefined;
+  readonly fleet: CheckedInventory;
+  readonly plan: FleetPlan;
+  readonly findings: readonly Finding[];
+}
+
+/** A mistake is a finding of `fleet check`, or a line that is wrong only because of who leads now. */
+export type Mistake = Finding | Report;
+
+const isNear = (word: string, to: string): boolean => findNearIn([to])(word) === to;
+
+/** Returns the mistakes, or none if the leader stays, or the inventory replaces it on purpose. */
+export function leaderMistakes(change: LeaderChange): Mistake[] {
+  const { leader, fleet, plan } = change;
+  if (plan.coordinator === leader || isTakenOut(change) || namesSuccessor(change)) return [];
+  const host = fleet.hosts.get(leader);
+  const misspelt = host ? misspeltRole(host, change) : [];
+  const hasOtherRole = host !== undefined && host.role !== "coordinator" && misspelt.length === 0;
+  const stepsAside = hasOtherRole && hasHeir(change);
+  // A standby that has taken over has never needed the role, so lacking it shows no intention.
+  if (stepsAside && !change.failover) return [];
+  const refusals = fleet.refused.has(leader) ? errorsOf(leader, change.findings) : [];
+  if (refusals.length > 0 && !stepsAside) return refusals;
+  if (misspelt.length > 0) return misspelt;
+  if (host && (hasOtherRole || relayReason(host) !== null) && !hasHeir(change))
+    return [lostRole(host, change)];
+  const ofVoters = misspeltVoter(change);
+  return ofVoters.length > 0 ? ofVoters : misspeltChoice(change);
+}
+
+/** Returns whether the leader's entry is deleted, renamed or switched off, even if it has an error too. */
+function isTakenOut({ leader, fleet, plan }: LeaderChange): boolean {
+  const [planned, host] = [plan.hosts.get(leader), fleet.hosts.get(leader)];
+  if (!planned) return true;
+  if (planned.action === "skip") return planned.skipKind !== "proxy";
+  return host?.status.kind === "inactive" || host?.p2pEnabled === false;
+}
+
+function namesSuccessor({ fleet, plan, failover }: LeaderChange): boolean {
+  const isUndone = failover !== undefined && fleet.undoFailover === failover.at;
+  return plan.coordinator !== null && (plan.coordinator === fleet.preferredLeader || isUndone);
+}
+
+/** Returns whether a voter with the role would lead, and nothing in the file still asks for the old leader. */
+function hasHeir({ leader, fleet, plan }: LeaderChange): boolean {
+  return plan.voters.declared.includes(plan.coordinator ?? "") && fleet.preferredLeader !== leader;
+}
+
+function errorsOf(name: string, findings: readonly Finding[]): Finding[] {
+  const entry = formatPath(["hosts", name]);
+  const isInEntry = (path: string): boolean =>
+    path.startsWith(entry) && /^($|[.[])/.test(path.slice(entry.length));
+  return findings.filter(({ severity, path }) => severity === "error" && isInEntry(path));
+}
+
+/** Returns the findings about a key, and about the keys beside it that look like a misspelling of it. */
+function findingsAbout(parent: Path, key: string, findings: readonly Finding[]): Finding[] {
+  const prefix = parent.length === 0 ? "" : `${formatPath(parent)}.`;
+  return findings.filter(({ code, path }) => {
+    const written = path.startsWith(prefix) ? path.slice(prefix.length) : "";
+    return code === "invalid-value"
+      ? written === key
+      : code === "misspelt-key" && isNear(written, key);
+  });
+}
+
+/** Any word is a role for the daemon, so only its likeness to `coordinator` shows that one is a typo. */
+function misspeltRole({ name, role }: Host, { findings }: LeaderChange): Mistake[] {
+  if (role === "") return findingsAbout(["hosts", name], "role", findings);
+  if (!isNear(role, "coordinator")) return [];
+  return [
+    {
+      code: "coordinator-missing",
+      path: ["hosts", name, "role"],
+      message: `only a host with role: coordinator can lead, and this says ${quote(role)}`,
+      hint: 'Did you mean "coordinator"?',
+    },
+  ];
+}
+
+function lostRole(host: Host, { fleet }: LeaderChange): Report {
+  const { name, role } = host;
+  const relayed = relayReason(host);
+  const lack =
+    relayed !== null
+      ? `is in relay mode (${relayed}), in which it cannot lead`
+      : `has ${role === "" ? "no role" : `the role ${quote(role)}`}`;
+  const conflict =
+    fleet.preferredLeader === name
+      ? "preferred_leader still names it"
+      : "no other voter has role: coordinator";
+  return {
+    code: "coordinator-missing",
+    path: ["hosts", name, "role"],
+    message: `the leader ${lack}, but ${conflict}`,
+    hint: relayed === null ? "set role: coordinator" : "turn its relay mode off",
+  };
+}
+
+/** A voter with the role is preferred, so a typo in the leader's line of `p2p_voters` can move the lead too. */
+function misspeltVoter({ leader, plan, findings }: LeaderChange): Finding[] {
+  const { declared } = plan.voters;
+  const isMisspelt =
+    !declared.includes(leader) &&
+    declared.some((name) => !plan.hosts.has(name) && isNear(name, leader));
+  return isMisspelt ? findings.filter(({ code }) => code === "voter-unknown") : [];
+}
+
+/** Finds the typo by which the file no longer chooses the leader among several hosts with the role. */
+function misspeltChoice({ leader, fleet, plan, findings, failover }: LeaderChange): Mistake[] {
+  const { preferredLeader: preferred, eloCoordinator: elo } = fleet;
+  // After a failover, the file goes on naming the host that has failed.
+  const meant = failover?.from ?? leader;
+  const wrongName = (path: Path, name: string): Report => ({
+    code: "preferred-leader",
+    path,
+    message: `${quote(name)} ${plan.hosts.has(name) ? "cannot lead" : "is not a host of the file"}`,
+    hint: `Did you mean ${quote(meant)}?`,
+  });
+  if (preferred === leader) return findings.filter(({ code }) => code === "preferred-leader");
+  if (preferred !== undefined) {
+    const isChosenByElo = elo === plan.coordinator && !isNear(preferred, meant);
+    return isChosenByElo ? [] : [wrongName(["preferred_leader"], preferred)];
+  }
+  const ofKey = findingsAbout([], "preferred_leader", findings);
+  if (ofKey.length > 0 || elo === undefined || plan.hosts.has(elo)) return ofKey;
+  return isNear(elo, meant) ? [wrongName(["elo_sync", "coordinator"], elo)] : [];
+}
