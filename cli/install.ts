@@ -39,7 +39,7 @@ export function installCommand(): Command {
     .addHelpText(
       "after",
       notes(
-        "If sudo needs a password there, it is asked for, or read from standard input. Unlike deploy and rollback, this does not check the quorum. On a leader, it fails if the workers' claims are refused afterwards. After Ctrl-C, an installer that has begun finishes.",
+        "If sudo needs a password there, it is asked for, or read from standard input. Unlike deploy and rollback, this does not check the quorum. If no canary has tried the code yet, a terminal asks first, and a script gets a warning. On a leader, it fails if the workers' claims are refused afterwards. After Ctrl-C, an installer that has begun finishes.",
         "Exit codes: 0 done, 1 failed, refused or waiting for training, 2 wrong usage, 130 interrupted, 255 no login.",
         "Example: fleet install studio --check",
       ),

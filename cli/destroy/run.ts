@@ -4,14 +4,15 @@ import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { readRefusal, withShownInputs } from "../../components/features/confirmation/shownInputs";
 import { wasDeployed } from "../../components/fleet/membership/dropped";
+import { type NextStep } from "../../components/fleet/next/nextStep";
 import {
   DESTROY_OVERRIDES,
   END_JOBS,
-  flagOf,
   isSet,
   WAIT_FOR_JOBS,
 } from "../../components/fleet/overrides";
 import { type RunRecap } from "../../components/fleet/report/commits";
+import { MAX_DRAIN } from "../../components/fleet/settings/rollout";
 import { type Division } from "../../components/fleet/shard/parts";
 import { readState } from "../../components/fleet/state/read";
 import { projectRoot } from "../../components/shared/projectRoot";
@@ -20,10 +21,10 @@ import { canAsk, confirm } from "../confirm";
 import { preview, up } from "../deploy/engine";
 import { foreground } from "../foreground";
 import { planOrErrors, readInventory } from "../inventoryFile";
+import { printNext } from "../operate/printNext";
 import { writeSetting } from "../pin/edit";
 import { stackForDeleting } from "../stack/choice";
 import { requireEnvironment } from "../stack/files";
-import { stackFlagOf } from "../stack/flag";
 import { recordedOutputs } from "../stack/fleetOutputs";
 import { shortName, siblingOf } from "../stack/name";
 import { choosePulumi } from "../stack/pulumi";
@@ -34,6 +35,14 @@ import { replaceFile } from "../trust/replaceFile";
 import { UsageError } from "../usageError";
 import { type DestroyPlan, installedMacs, isNothingLeft, planDestroy, trainersIn } from "./plan";
 import { cleanMacs, describeOrphans, type SearchScope } from "./search";
+import {
+  forLeftovers,
+  type Invocation,
+  keepFleet,
+  pastObstacles,
+  pushAbsent,
+  waitAgain,
+} from "./steps";
 import { goingLines, obstacleLines, stayingLines, waitLine } from "./text";
 
 export interface DestroyOptions {
@@ -59,7 +68,12 @@ interface Work {
   readonly clean: readonly string[];
   /** These hosts finish their jobs before the Macs are uninstalled. */
   readonly drained: readonly string[];
+  /** This attempt or an earlier one may have drained these hosts. */
+  readonly mayBeDrained: readonly string[];
 }
+
+/** `fleet drain` ends with this exit code at its time limit. */
+const JOBS_STILL_RUN = 3;
 
 const BY_HAND = "take the steps by hand: docs/operate/runs.md#uninstalling-everything";
 
@@ -117,9 +131,11 @@ class Destruction {
     const plan = planDestroy(recap, state.resources, macs, clean);
     // A leading Mac receives the jobs' results. Without a drain, it would hand out new jobs all the while.
     const hasToWait = macs.includes(scope.plan.coordinator ?? "") && trainersIn(plan).length > 0;
-    const leaving = hasToWait ? [...plan.uninstall, ...trainersIn(plan)] : [];
-    const drained = leaving.filter((name) => wasDeployed(hosts[name]) && !macs.includes(name));
-    const ending = await this.carryOut({ plan, recap, scope, drained, clean }, state);
+    const leaving = [...plan.uninstall, ...trainersIn(plan)].filter((name) => !macs.includes(name));
+    const drained = hasToWait ? leaving.filter((name) => wasDeployed(hosts[name])) : [];
+    // An earlier attempt has uninstalled that Mac only after its wait.
+    const mayBeDrained = clean.includes(scope.plan.coordinator ?? "") ? leaving : drained;
+    const ending = await this.carryOut({ plan, recap, scope, drained, mayBeDrained, clean }, state);
     const { code, destroyed = false, left: { stays, failures } = plan } = ending;
     if (options.json) printJson({ stack, ...plan, stays, failures, destroyed });
     return code;
@@ -127,60 +143,74 @@ class Destruction {
 
   private async carryOut(work: Work, state: StackState): Promise<Ending> {
     const { plan, scope } = work;
+    const { invocation } = this;
     if (state.resources.length === 0 && isNothingLeft(plan, this.before === this.after)) {
-      this.say(
-        "Nothing to destroy: the stack is empty, and the hosts that were checked are clean.",
-      );
-      return this.end({ ...plan, untouched: [...plan.untouched, ...plan.obstacles] }, scope);
+      const left = { ...plan, untouched: [...plan.untouched, ...plan.obstacles] };
+      const verdict =
+        "Nothing to destroy: the stack is empty, and the hosts that were checked are clean.";
+      return this.end(verdict, left, scope);
     }
-    if (!this.showPlan(work)) return this.stop("nothing was changed");
-    if (this.options.dryRun) return { code: 0 };
+    const blocking = this.showPlan(work);
+    if (blocking.obstacles.length + blocking.failures.length > 0)
+      return this.stop("nothing was changed", pastObstacles(plan, invocation, []), blocking);
+    if (this.options.dryRun) {
+      printNext(forLeftovers({ ...plan, stays: [] }, invocation), this.stream);
+      return { code: 0 };
+    }
     const { yes, json } = this.options;
     const asks = !yes && !json && canAsk();
     if (!(asks ? await confirm(`Destroy the stack ${shortName(this.stack)}?`) : yes))
       return this.stop(`nothing was changed${asks ? "" : "; --yes carries out the plan"}`);
 
     // The Macs go first, because the run with p2p:state: absent drops their installers' folders from the stack.
-    const whyStopped = await this.uninstallMacs(work);
-    if (whyStopped !== undefined) return this.stop(whyStopped);
+    const stopped = await this.uninstallMacs(work);
+    if (stopped) return stopped;
     if (this.after !== this.before) replaceFile(this.file, this.before, this.after);
     // While a host or a device is left, a repeat needs the stack's records, and the host its tunnel.
-    const { isComplete, left } = await this.uninstallHosts(work);
-    if (!isComplete || (await this.deleteResources()) !== 0) return { ...this.unfinished(), left };
-    const ending = await this.end(left, scope);
-    this.say(
-      `Destroyed. ${this.file} now has p2p:state: absent, so up installs nothing. To begin anew:`,
-      `  ${this.restore}`,
-    );
-    return ending;
+    const { isComplete, left, hasResult } = await this.uninstallHosts(work);
+    if (!isComplete || (await this.deleteResources()) !== 0) {
+      const open = hasResult ? left : { ...left, obstacles: [], failures: [] };
+      const step = pastObstacles(open, invocation, keepFleet(invocation, work.mayBeDrained, true));
+      return { ...this.stop("the stack is only partly destroyed", step, open), left };
+    }
+    const verdict = `Destroyed. ${this.file} now has p2p:state: absent, so up installs nothing.`;
+    return this.end(verdict, left, scope, pushAbsent(this.file, invocation));
   }
 
-  /** Prints the plan, and returns whether all its steps can be taken. */
-  private showPlan({ plan, recap, scope: { settings }, drained }: Work): boolean {
-    const mayWait = isSet(WAIT_FOR_JOBS);
-    const obstacles = plan.obstacles.filter(({ kind }) => kind !== "deferred" || !mayWait);
+  /** Prints the plan, and returns it with only the obstacles that the command does not wait for. */
+  private showPlan({ plan, recap, scope: { settings }, drained }: Work): DestroyPlan {
     this.say(
       ...goingLines(plan, recap.plan?.entries ?? [], settings),
-      ...stayingLines(plan, settings, this.again()),
-      ...obstacleLines({ ...plan, obstacles }, this.again),
+      ...stayingLines(plan, settings),
     );
-    if (obstacles.length + plan.failures.length > 0) return false;
     const trainers = trainersIn(plan);
-    if (trainers.length > 0) this.say(waitLine(trainers, drained.length > 0));
-    return true;
+    if (trainers.length === 0 || !isSet(WAIT_FOR_JOBS)) return plan;
+    this.say(waitLine(trainers, drained.length > 0));
+    return { ...plan, obstacles: plan.obstacles.filter(({ kind }) => kind !== "deferred") };
   }
 
-  /** Returns why the command has to stop, or undefined if every Mac is clean. */
-  private async uninstallMacs({ plan, drained }: Work): Promise<string | undefined> {
-    const endDrain = `npx fleet drain ${drained.join(" ")} --end${stackFlagOf(this.options)}`;
-    const toKeep =
-      drained.length > 0 ? `. To let the hosts work again instead:\n  ${endDrain}` : "";
-    if (drained.length > 0 && (await this.runFleet("drain", ...drained, "--yes")) !== 0)
-      return `nothing is uninstalled; ${this.again()} waits again${toKeep}`;
+  /** Returns the ending if the command has to stop, or undefined if every Mac is clean. */
+  private async uninstallMacs({ plan, drained }: Work): Promise<Ending | undefined> {
+    const { invocation } = this;
+    const keep = keepFleet(invocation, drained, false);
+    const limit = ["--timeout", String(MAX_DRAIN)];
+    const code =
+      drained.length > 0 ? await this.runFleet("drain", ...drained, "--yes", ...limit) : 0;
+    if (code !== 0) {
+      const why =
+        code === JOBS_STILL_RUN
+          ? "jobs still run after a day"
+          : "the wait for the jobs has not finished";
+      const verdict = `nothing is uninstalled, because ${why}; no job was ended, and the hosts stay drained`;
+      return this.stop(verdict, waitAgain(invocation, keep));
+    }
     const flags = isSet(END_JOBS) ? ["--end-jobs"] : [];
     for (const name of plan.macs)
       if ((await this.runFleet("install", name, "--uninstall", ...flags)) !== 0)
-        return `${name} is not uninstalled; ${this.again()} tries again${toKeep}`;
+        return this.stop(
+          `${name} is not uninstalled`,
+          pastObstacles({ ...plan, obstacles: [] }, invocation, keep),
+        );
     return undefined;
   }
 
@@ -194,20 +224,26 @@ class Destruction {
     process.stderr.write("Uninstalling the hosts...\n");
     const { code, result } = await up(this.stack, "fleet destroy");
     if (readRefusal()) process.stderr.write("fleet: the fleet has changed since the plan\n");
-    if (!result || result.plan) return { isComplete: false, left: plan };
+    if (!result || result.plan) return { isComplete: false, left: plan, hasResult: false };
     const left = planDestroy(result, [], plan.macs, clean);
     for (const note of result.notices ?? [])
       if (!result.leftovers?.some(({ reason }) => reason === note))
         this.say(...`Note: ${note}`.split("\n"));
-    this.say(...obstacleLines(left, this.again));
-    return { isComplete: code === 0 && left.obstacles.length + left.failures.length === 0, left };
+    const isComplete = code === 0 && left.obstacles.length + left.failures.length === 0;
+    return { isComplete, left, hasResult: true };
   }
 
   /** Asks the APIs for what no state had, and prints everything that stays. */
-  private async end(known: DestroyPlan, scope: SearchScope): Promise<Ending> {
+  private async end(
+    verdict: string,
+    known: DestroyPlan,
+    scope: SearchScope,
+    ...steps: NextStep[]
+  ): Promise<Ending> {
     const orphans = await describeOrphans(this.stack, scope);
     const left = { ...known, stays: [...known.stays, ...orphans] };
-    this.say(...stayingLines(left, scope.settings, this.again()));
+    this.say(verdict, ...stayingLines(left, scope.settings));
+    printNext([...steps, ...forLeftovers(left, this.invocation)], this.stream);
     return { code: 0, destroyed: true, left };
   }
 
@@ -218,30 +254,25 @@ class Destruction {
     return foreground([command, ...words, "--suppress-outputs"], { env, stdout: 2 });
   }
 
-  /** Returns this command with its overrides, and with one more if that is given. */
-  private readonly again = (more?: string): string => {
-    const flags = DESTROY_OVERRIDES.filter((name) => name === more || isSet(name)).map(flagOf);
-    return ["npx fleet destroy", ...flags].join(" ") + stackFlagOf(this.options);
-  };
-
-  private get restore(): string {
-    return `pulumi config set p2p:state present --stack ${shortName(this.stack)} && npx fleet up${stackFlagOf(this.options)}`;
+  private get invocation(): Invocation {
+    const overrides = DESTROY_OVERRIDES.filter(isSet);
+    return { stack: this.options.stack, pulumiStack: shortName(this.stack), overrides };
   }
 
-  private unfinished(): Ending {
-    return this.stop(
-      `not finished; ${this.again()} goes on from here. To keep the fleet instead:\n  ${this.restore}`,
-    );
-  }
-
-  private stop(why: string): Ending {
-    process.stderr.write(`fleet: ${why}\n`);
+  /** Ends with the verdict, what is in the way, and the step past that. */
+  private stop(verdict: string, step?: NextStep, inTheWay?: DestroyPlan): Ending {
+    process.stderr.write(`fleet: ${verdict}\n`);
+    if (inTheWay) this.say(...obstacleLines(inTheWay));
+    printNext(step ? [step] : [], this.stream);
     return { code: 1 };
   }
 
+  private get stream(): NodeJS.WriteStream {
+    return this.options.json ? process.stderr : process.stdout;
+  }
+
   private say(...lines: string[]): void {
-    const stream = this.options.json ? process.stderr : process.stdout;
-    for (const line of lines) stream.write(`${escapeControls(line)}\n`);
+    for (const line of lines) this.stream.write(`${escapeControls(line)}\n`);
   }
 }
 

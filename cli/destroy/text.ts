@@ -1,11 +1,10 @@
 /** Renders the screens of `fleet destroy`. Pure. */
 
-import { WAIT_FOR_JOBS } from "../../components/fleet/overrides";
 import { type PlanEntry } from "../../components/fleet/plan/types";
 import { plural } from "../../components/fleet/report/amounts";
 import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
 import { hostList } from "../../components/shared/hostList";
-import { type DestroyPlan, type DestroyObstacle } from "./plan";
+import { type DestroyPlan } from "./plan";
 
 const SHOWN = 12;
 
@@ -49,13 +48,10 @@ export function goingLines(
 export function stayingLines(
   { untouched, stays }: DestroyPlan,
   { tailnet }: FleetSettings,
-  again: string,
 ): string[] {
-  const wayToRemove = `  (if runs get root on a skipped host, you can uninstall it: start it, set status: retired, and run ${again})`;
   return section("This stays", [
     "the machines, with their checkouts, games and models; rented ones still cost money",
     ...untouched.map(({ hosts, why }) => `whatever runs on ${hostList(hosts, Infinity)} (${why})`),
-    ...(untouched.length > 0 ? [wayToRemove] : []),
     ...stays,
     ...(tailnet ? ["your own rules in the tailnet's policy, and your own devices"] : []),
     ...(tailnet?.dns ? ["the tailnet's DNS settings; change them in the admin console"] : []),
@@ -65,27 +61,15 @@ export function stayingLines(
 
 /** @param isLeaderWaiting is true if the leader is a Mac, which the other hosts' run cannot uninstall after them */
 export function waitLine(trainers: readonly string[], isLeaderWaiting: boolean): string {
-  const drain = " Until then, the hosts are drained, and the leader stays to receive the results.";
+  const drain =
+    " Until then, the hosts are drained, and the leader stays to receive the results. After a day, the command stops waiting, and ends no job.";
   return `${hostList(trainers, SHOWN)}: uninstalled once the job has ended.${isLeaderWaiting ? drain : ""}`;
 }
 
-/** @param again returns this command for the same stack, with a further override */
-export function obstacleLines(
-  { obstacles, failures }: DestroyPlan,
-  again: (override?: string) => string,
-): string[] {
-  if (obstacles.length + failures.length === 0) return [];
-  const has = (...kinds: DestroyObstacle["kind"][]): boolean =>
-    obstacles.some(({ kind }) => kinds.includes(kind));
+export function obstacleLines({ obstacles, failures }: DestroyPlan): string[] {
   const reasons = obstacles.map(({ hosts, why }) => `${hostList(hosts, SHOWN)}: ${why}`);
   return [
     ...section("These steps cannot be taken now", failures),
     ...section("These hosts cannot be uninstalled now", reasons),
-    ...(has("unreachable", "untrusted")
-      ? ["If a machine is gone for good, write status: terminated in its entry."]
-      : []),
-    ...(has("deferred")
-      ? ["To let the jobs finish first (--end-jobs ends them):", `  ${again(WAIT_FOR_JOBS)}`]
-      : ["When that is settled:", `  ${again()}`]),
   ];
 }

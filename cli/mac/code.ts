@@ -111,3 +111,18 @@ export function whyUnproven(evidence: FolderEvidence, skipsChecks = false): stri
     ? undefined
     : "no canary has proven this code, and none can, because all hosts run it already; deploy again with P2P_SKIP_CHECKS=true";
 }
+
+/**
+ * Returns whether the Mac would get other code that a canary has yet to try. A first installation, a takeover and the way
+ * back need no canary.
+ * @param deploys also has the record of a Mac whose sudo needs a password
+ */
+export function lacksTrial(evidence: FolderEvidence, name: string, deploys: Deploys): boolean {
+  const [{ fleet }, commit] = [deploys, commitIn(evidence.folder)];
+  const last = fleet.lastOfVoters;
+  const isWayBack = last?.action === "rollback" && fleet.isSameCode(last.to.commit, commit);
+  // The running commit is unknown before the first installation, and differs from none then.
+  if (isWayBack || fleet.isSameCode(deploys.releaseOn(name).commit, commit)) return false;
+  const facts = new Map([...evidence.facts].filter(([host]) => host !== name));
+  return whyUnproven({ ...evidence, facts }, true) !== undefined;
+}

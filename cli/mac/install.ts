@@ -2,26 +2,40 @@
 
 import { runInstaller } from "../../components/features/selfManaged/installer";
 import { type NodeFolder } from "../../components/features/selfManaged/packedFolder";
-import { factsIn } from "../../components/fleet/commandDecision";
-import { factsOf } from "../../components/fleet/commandDecision";
+import { factsIn, factsOf } from "../../components/fleet/commandDecision";
+import { commandLine } from "../../components/fleet/next/commandLine";
+import { type NextStep } from "../../components/fleet/next/nextStep";
+import { shortCommit } from "../../components/fleet/report/versions";
 import { type Connector } from "../../components/host/connector";
 import { withSsh } from "../../components/host/sshConnector";
 import { lockedFacts } from "../../components/host/sudoPassword";
+import { wrap } from "../../components/shared/columns";
 import { hostList } from "../../components/shared/hostList";
-import { clean } from "../../components/shared/untrusted";
+import { clean, singleLine } from "../../components/shared/untrusted";
+import { canAsk, confirm } from "../confirm";
 import { type ForOptions } from "../forOption";
 import { readFolder } from "../nodeFolder";
 import { deploysIn, refuseIfOvertaken } from "../operate/fleetDeploys";
-import { HostSelection, partition } from "../operate/hostSelection";
-import { INTERRUPTED, tell } from "../operate/results";
-import { moveOf } from "../operate/rollbackPlan";
+import { HostSelection, partition, type Probes } from "../operate/hostSelection";
+import { hostSteps } from "../operate/hostSteps";
+import { printNext } from "../operate/printNext";
+import { operationOn } from "../operate/restartEnding";
+import { type HostResult, INTERRUPTED, tell } from "../operate/results";
+import { describeMove, moveOf } from "../operate/rollbackPlan";
 import { stepByName } from "../operate/rollbackSteps";
 import { findTarget, type InventoryOptions, type Target } from "../remote/target";
-import { stackFlagOf } from "../stack/flag";
 import { readOutputs } from "../stack/outputs";
+import { tableWidth } from "../terminal";
 import { UsageError } from "../usageError";
-import { commitIn, hostsLeftBehind, whyTakenBack } from "./code";
+import { commitIn, hostsLeftBehind, lacksTrial, whyTakenBack } from "./code";
 import { disarmWorkers } from "./disarm";
+import {
+  afterMacRollback,
+  replaceFolder,
+  type Surroundings,
+  tryFirst,
+  updateOthers,
+} from "./installSteps";
 import { rollBackMac } from "./rollback";
 import { releaseOn, surveyAll } from "./turn";
 import { NOT_UNLOCKED, unlock } from "./unlock";
@@ -38,57 +52,135 @@ export interface InstallOptions extends InventoryOptions, ForOptions {
 
 type Login = Pick<Target, "name" | "connection">;
 
+interface Ending {
+  readonly code: number;
+  readonly verdict: string;
+  readonly note?: string;
+  readonly steps?: readonly NextStep[];
+}
+
 const NO_LOGIN = 255;
 
 /** Returns the exit code. */
 export async function install(name: string, options: InstallOptions): Promise<number> {
   const target = findTarget(name, options);
-  if (!target) return 1;
-  if (options.rollback) return rollBack(name, options);
-  const outputs = readOutputs({ stack: options.stack });
-  const folder = readFolder(name, { stack: options.stack });
-  const { check, uninstall, force, endJobs, allowDowngrade } = options;
-  if ((options.folder ?? folder.digest) !== folder.digest) {
-    tell(
-      name,
-      "nothing was changed, because the stack has another folder by now; run fleet deploy again",
-    );
-    return 1;
-  }
-  const isOverruled = force && options.folder === undefined;
-  const selection =
-    check || uninstall || isOverruled ? undefined : HostSelection.open([name], options);
-  const probes = selection && (await surveyAll(selection));
-  const facts = probes && factsIn(probes);
-  const why = facts && whyTakenBack({ folder, outputs, plan: selection.plan, facts });
-  if (why !== undefined) {
-    tell(name, `nothing was changed, because ${why}`);
-    tell(name, "make a new folder with fleet deploy or fleet up, or use --force without --folder");
-    return 1;
-  }
-  const given = { check, uninstall, force, "end-jobs": endJobs, "allow-downgrade": allowDowngrade };
-  const flags = Object.entries(given).flatMap(([flag, isSet]) => (isSet ? [`--${flag}`] : []));
-  const [mac] = selection?.chosen ?? [];
-  const before = factsOf(probes?.get(name)) ?? lockedFacts(probes?.get(name));
-  const isNewCommit = before?.release.goodCommit !== commitIn(folder);
-  const code = await withRoot(target, (asRoot) => sendFolder(asRoot, target, folder, flags));
-  const after = code === 1 && mac && isNewCommit ? await releaseOn(mac) : undefined;
-  if (selection && after?.goodCommit === commitIn(folder))
-    await disarmWorkers(selection, name, folder, outputs);
-  const behind =
-    code === 0 && facts
-      ? hostsLeftBehind({ folder, outputs, plan: selection.plan, facts }).filter(
-          (one) => one !== name,
-        )
-      : [];
-  if (behind.length > 0)
-    process.stdout.write(
-      `${hostList(behind, 6)}: runs other code, and will not switch by itself. To update: ${upCommand(options)}\n`,
-    );
+  const ending =
+    target && (await (options.rollback ? rollBack(name, options) : send(target, options)));
+  if (!ending) return 1;
+  const { code, verdict, note, steps = [] } = ending;
+  const stream = code === 0 ? process.stdout : process.stderr;
+  for (const text of [verdict, ...(note ? [`Note: ${note}`] : [])])
+    stream.write(`${wrap(singleLine(text), tableWidth(), "", "  ").join("\n")}\n`);
+  printNext(steps, stream);
   return code;
 }
 
-const upCommand = (options: InstallOptions): string => `npx fleet up${stackFlagOf(options)}`;
+const refused = (name: string, why: string, ...steps: NextStep[]): Ending => ({
+  code: 1,
+  verdict: `Nothing was changed on ${name}, because ${why}.`,
+  steps,
+});
+
+function surroundingsOf(
+  selection: HostSelection,
+  probes: Probes,
+  { stack, file }: InstallOptions,
+): Surroundings {
+  const { source, repair } = selection.settings;
+  const deploys = deploysIn(selection, probes);
+  return { scope: { stack, file }, deploys, pinned: source?.commit, hasRepair: repair !== null };
+}
+
+/** Runs the installer with the stack's folder, unless the fleet knows something against its code. */
+async function send(target: Target, options: InstallOptions): Promise<Ending> {
+  const [{ name }, { stack, file, check, uninstall, force }] = [target, options];
+  const outputs = readOutputs({ stack });
+  const folder = readFolder(name, { stack });
+  const isOverruled = force && options.folder === undefined;
+  const selection =
+    check || uninstall || isOverruled ? undefined : HostSelection.open([name], options);
+  const run = () => withRoot(target, (asRoot) => runWith(asRoot, target, folder, options));
+  const isOutdated = (options.folder ?? folder.digest) !== folder.digest;
+  const outdated = (step: NextStep) => refused(name, "the stack has another folder by now", step);
+  const withNewFolder: NextStep = {
+    advice: "To use that folder",
+    command: commandLine({ stack, file }, "install", name, ...(check ? ["--check"] : [])),
+    effect: "changes",
+    urgency: "code",
+  };
+  if (!selection) return isOutdated ? outdated(withNewFolder) : run();
+
+  const probes = await surveyAll(selection);
+  const around = surroundingsOf(selection, probes, options);
+  const evidence = { folder, outputs, plan: selection.plan, facts: factsIn(probes) };
+  const [commit, why] = [commitIn(folder), whyTakenBack(evidence)];
+  if (why !== undefined) {
+    const step = replaceFolder(name, commit, around);
+    return isOutdated ? outdated(step) : refused(name, why, step);
+  }
+  const trial = lacksTrial(evidence, name, around.deploys) ? tryFirst(commit, around) : undefined;
+  if (isOutdated) return outdated(trial ?? withNewFolder);
+  if (trial && !(await acceptsUntried(name, commit)))
+    return refused(name, "no canary has tried the code yet", trial);
+
+  const ending = await run();
+  if (ending.code === 0) {
+    const behind = hostsLeftBehind(evidence).filter((one) => one !== name);
+    if (behind.length === 0) return ending;
+    const note = `${hostList(behind, 6)}: runs other code, and will not switch by itself.`;
+    return { ...ending, note, steps: [trial ?? updateOthers(behind, commit, around)] };
+  }
+  const [mac] = selection.chosen;
+  const before = factsOf(probes.get(name)) ?? lockedFacts(probes.get(name));
+  const mayHaveSwitched = ending.code === 1 && mac && before?.release.goodCommit !== commit;
+  if (!mayHaveSwitched || (await releaseOn(mac))?.goodCommit !== commit) return ending;
+  await disarmWorkers(selection, name, folder, outputs);
+  const scope = { stack, file, deployId: around.deploys.fleet.lastOfVoters?.id };
+  // Without a trial, only the Mac has the code, and the fleet's last deploy is not at fault.
+  const command = trial
+    ? commandLine({ stack, file }, "install", name, "--rollback")
+    : commandLine(scope, "rollback");
+  return {
+    code: ending.code,
+    verdict: `${name} runs the new code, but has failed the installer's check; see the error above.`,
+    steps: [{ advice: "To go back", command, effect: "changes", urgency: "fleet" }],
+  };
+}
+
+/** A script cannot answer, and has always been allowed to do this. */
+async function acceptsUntried(name: string, commit: string | null): Promise<boolean> {
+  const code = commit === null ? "the code" : `commit ${shortCommit(commit)}`;
+  const warning = `no canary has tried ${code} yet. If it is bad, ${name} is the first host to find out`;
+  process.stderr.write(`warning: ${warning}\n`);
+  return !canAsk() || confirm(`Install it on ${name} anyway?`);
+}
+
+async function runWith(
+  asRoot: Connector,
+  target: Target,
+  folder: NodeFolder,
+  options: InstallOptions,
+): Promise<Ending> {
+  const [{ name }, { stack, file, check, uninstall, force, endJobs, allowDowngrade }] = [
+    target,
+    options,
+  ];
+  const given = { check, uninstall, force, "end-jobs": endJobs, "allow-downgrade": allowDowngrade };
+  const flags = Object.entries(given).flatMap(([flag, isSet]) => (isSet ? [`--${flag}`] : []));
+  const code = await sendFolder(asRoot, target, folder, flags);
+  const what = check ? "check" : uninstall ? "uninstall" : "installation";
+  if (code === 0) return { code, verdict: `The ${what} of ${name} has succeeded.` };
+  const verdict = `The ${what} of ${name} has not finished; see the error above.`;
+  if (code === NO_LOGIN) {
+    const command = commandLine({ stack, file }, "why", name);
+    const advice = `To see why ${name} does not answer`;
+    return { code, verdict, steps: [{ advice, command, effect: "looks", urgency: "absent" }] };
+  }
+  const digest = options.folder === undefined ? [] : ["--folder", options.folder];
+  const command = commandLine({ stack, file }, "install", name, ...digest, ...flags);
+  const advice = "Do what the installer's error says, and then try again";
+  return { code, verdict, steps: [{ advice, command, effect: "manual", urgency: "host" }] };
+}
 
 /** Runs the installer, prints what it has said, and returns the exit code of `fleet install`. */
 export async function sendFolder(
@@ -109,51 +201,54 @@ export async function sendFolder(
 }
 
 /** Needs no folder, so that the way back is open without the stack's state. */
-async function rollBack(name: string, options: InstallOptions): Promise<number> {
+async function rollBack(name: string, options: InstallOptions): Promise<Ending | undefined> {
   const selection = HostSelection.open([name], options, ["healthSeconds"]);
   const [host] = selection?.chosen ?? [];
-  if (!selection || !host) return 1;
+  if (!selection || !host) return undefined;
+  const { stack, file } = options;
   if (!host.byInstaller)
     throw new UsageError(
       `${name} does not have p2p_managed: installer`,
-      `npx fleet rollback ${name}`,
+      commandLine({ stack, file }, "rollback", name),
     );
   // The other hosts know of the deploys and rollbacks that the Mac has missed.
   const probes = await surveyAll(selection);
+  const again = (_: readonly string[], ...flags: string[]): string =>
+    commandLine({ stack, file, deployId: options.for }, "install", name, "--rollback", ...flags);
+  const operation = { ...operationOn(selection, probes, options), verb: "roll back", again };
+  const unfinished = (code: number, result: HostResult): Ending => ({
+    code,
+    verdict: `${name} was not rolled back: ${result.detail}`,
+    steps: hostSteps([result], operation),
+  });
   const facts = factsOf(probes.get(name)) ?? lockedFacts(probes.get(name));
   if (!facts) {
-    for (const { detail } of partition([host], probes).unusable) tell(name, detail);
-    return NO_LOGIN;
+    const [result] = partition([host], probes).unusable;
+    return result && unfinished(NO_LOGIN, result);
   }
-  const deploys = deploysIn(selection, probes);
+  const around = surroundingsOf(selection, probes, options);
+  const { deploys } = around;
   refuseIfOvertaken(deploys, options, true);
+  if (options.for !== undefined && deploys.keepsLaterDeploy(name, options.for))
+    return refused(name, "it has a later deploy");
   const [move, step] = [moveOf(facts), stepByName(facts, deploys.on(name))];
-  const isOvertaken = options.for !== undefined && deploys.keepsLaterDeploy(name, options.for);
-  const why = isOvertaken ? "it has a later deploy" : move && step.kind === "refuse" && step.why;
-  if (why) {
-    tell(name, `nothing was changed, because ${why}`);
-    return 1;
-  }
-  const pinned = selection.settings.source?.commit;
-  const agrees = move?.to.commit === pinned && move?.from.commit !== pinned;
-  const next = agrees
-    ? `The stack's file agrees with the rollback. To renew the folder: ${upCommand(options)}`
-    : "The next run renews it; restore the stack's commit and settings before that.";
+  if (move && step.kind === "refuse")
+    return unfinished(1, { host: name, outcome: "failed", detail: step.why, cause: "no-way-back" });
   return withRoot(host, async (asRoot) => {
-    const { outcome, detail } = await rollBackMac(selection, { host, facts }, asRoot, options);
-    tell(name, detail);
-    if (outcome === "done") process.stdout.write(`Its folder in the stack is unchanged. ${next}\n`);
-    return outcome === "done" ? 0 : 1;
+    const result = await rollBackMac(selection, { host, facts }, asRoot, options);
+    if (result.outcome !== "done") return unfinished(1, result);
+    const verdict = `${name} was rolled back${move ? ` ${describeMove(move)}` : ""}.`;
+    return { code: 0, verdict, steps: afterMacRollback(name, move, around) };
   });
 }
 
-function withRoot(host: Login, work: (asRoot: Connector) => Promise<number>): Promise<number> {
+function withRoot(host: Login, work: (asRoot: Connector) => Promise<Ending>): Promise<Ending> {
   return withSsh(async (connector) => {
     const asRoot = await unlock(connector, host);
     if (typeof asRoot !== "string") return work(asRoot);
     if (asRoot === "cancelled" && !process.stdin.isTTY)
       throw new UsageError(`sudo on ${host.name} needs a password`, "run this on a terminal");
-    tell(host.name, NOT_UNLOCKED[asRoot]);
-    return asRoot === "cancelled" ? INTERRUPTED : 1;
+    const code = asRoot === "cancelled" ? INTERRUPTED : 1;
+    return { code, verdict: `${host.name}: ${NOT_UNLOCKED[asRoot]}` };
   });
 }

@@ -111,9 +111,13 @@ function stepsFor(
     return [step("manual", advice, commandLine(scope, "trust", ...names))];
   }
   if (outcome !== "unreachable") return [step("changes", `To try again on ${hosts}`, again)];
-  const look = step("looks", `To see why ${first} does not answer`, why);
-  const later = { advice: `to try again later on ${hosts}`, command: again };
-  return [{ ...look, urgency: rank("absent"), or: [later] }];
+  const later = step(
+    "manual",
+    `No answer comes from ${hosts}. Check or reboot the machine, and then try again`,
+    again,
+  );
+  const look = { advice: "to see what the other hosts know of it", command: why };
+  return [{ ...later, urgency: rank("absent"), or: [look] }];
 }
 
 /** With a full queue, a host that is not drained begins its next job at once. */

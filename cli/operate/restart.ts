@@ -2,7 +2,6 @@
 
 import { factsIn, factsOf } from "../../components/fleet/commandDecision";
 import { leads } from "../../components/fleet/leader/leadership";
-import { commandLine } from "../../components/fleet/next/commandLine";
 import { operatorName } from "../../components/fleet/operator";
 import { misnamedAmong, votesOf, whyNotDown } from "../../components/fleet/quorum";
 import { type Blame, blameFor } from "../../components/fleet/rollout/failures";
@@ -26,16 +25,13 @@ import { pauseForRollback } from "../repair/pause";
 import { NETWORK } from "../stack/mistakes";
 import { approve, interruptibly } from "./approval";
 import { HostSelection, partition, type Probes, type Reached, runAgent } from "./hostSelection";
-import { hostSteps, isFinished, type Operation, whereFinished } from "./hostSteps";
 import { type RestartOptions } from "./options";
-import { printNext } from "./printNext";
+import { endRestart, operationOn } from "./restartEnding";
 import { restartService } from "./restartService";
 import {
   hasEnded,
   type HostResult,
-  printEnding,
   INTERRUPT_NOTICE,
-  printReport,
   type OperationReport,
   resultOf,
   tell,
@@ -101,36 +97,6 @@ export async function restart(patterns: readonly string[], options: RestartOptio
   };
   const report = await applyChange(selection, probes, change, options);
   endRestart(report, operationOn(selection, probes, options), options);
-}
-
-function endRestart(report: OperationReport, fleet: FleetNow, options: RestartOptions): void {
-  if (options.json) return printReport(report, options);
-  const { service } = options;
-  const words = service === undefined ? [] : ["--service", service];
-  const again = (hosts: readonly string[], ...flags: string[]): string =>
-    commandLine(fleet.scope, "restart", ...hosts, ...words, ...flags);
-  const concerned = report.hosts.filter(({ outcome }) => outcome !== "unchanged");
-  const what = service === undefined ? "The daemon" : `The service ${service}`;
-  const verdict = `${what} was restarted on ${whereFinished(concerned, fleet.leader)}.`;
-  printEnding(report.interrupted ? `Interrupted. ${verdict}` : verdict, report, options);
-  const open = report.hosts.filter((one) => !isFinished(one));
-  if (hasEnded(report, options)) printNext(hostSteps(open, { ...fleet, verb: "restart", again }));
-}
-
-type FleetNow = Omit<Operation, "verb" | "again">;
-
-/** Returns what the steps after a command have to know of the fleet. Only a voter's word counts for who leads. */
-export function operationOn(
-  { plan }: HostSelection,
-  probes: Probes,
-  { stack, file }: RestartOptions,
-): FleetNow {
-  const facts = factsIn(probes);
-  return {
-    scope: { stack, file },
-    leader: plan.voters.declared.find((name) => leads(name, facts.get(name))) ?? plan.coordinator,
-    drained: [...facts].flatMap(([name, { drain }]) => (drain ? name : [])),
-  };
 }
 
 /** Probes the hosts, and all voters if one of them is among those. */

@@ -89,7 +89,7 @@ export const INTERRUPT_NOTICE =
 export function resultOf(host: string, result: PhaseResult, done: string): HostResult {
   if (result.kind === "lost") return { host, outcome: "failed", detail: result.why };
   const { ok, outcome, error = outcome, notes, rollback } = result.verdict;
-  const jobsText = notes.join("; ");
+  const jobsText = notes.join("; ") || "a job runs there";
   if (outcome === "deferred") return { host, outcome, detail: jobsText, jobsText };
   if (outcome === "blocked") return { host, outcome: "held", detail: error };
   if (ok) return { host, outcome: "done", detail: done };

@@ -10,7 +10,7 @@ import { offerPin } from "./offerPin";
 import { type RollbackOptions } from "./options";
 import { adviceOnSettings } from "./pinAdvice";
 import { printNext } from "./printNext";
-import { operationOn } from "./restart";
+import { operationOn } from "./restartEnding";
 import {
   exitCodeOf,
   hasEnded,

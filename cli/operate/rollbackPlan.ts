@@ -35,7 +35,7 @@ export function describeMove({ from, to, otherPackages }: ReleaseMove): string {
   if (from.commit !== null && to.commit !== null && from.commit !== to.commit)
     return `from commit ${shortCommit(from.commit)} to ${shortCommit(to.commit)}`;
   const what = otherPackages ? "packages and settings" : "settings";
-  return `to the ${what} of release ${to.release}`;
+  return `to its previous ${what}`;
 }
 
 export const changesCommit = ({ from, to }: ReleaseMove): boolean =>

@@ -31,7 +31,7 @@ export async function showDeploys(options: OperateOptions): Promise<void> {
   const history = fleet.with(deploysOfWorkers(deploys, undefined));
   const rows = history.all.map((one) => rowOf(one, history, !fleet.find(one.id))).reverse();
   if (options.json) return printJson(rows);
-  process.stdout.write(rows.length > 0 ? `${render(rows)}\n` : "deploys: none recorded\n");
+  process.stdout.write(rows.length > 0 ? `${render(rows, history)}\n` : "deploys: none recorded\n");
   if (fleet.all.length >= KEPT_DEPLOYS)
     process.stdout.write(
       `Hosts keep only the last ${KEPT_DEPLOYS}. The git log of the stack's file has the earlier commits.\n`,
@@ -49,12 +49,29 @@ function rowOf(deploy: Deploy, history: History, isOnlyOnWorkers: boolean) {
   return { ...row, ...((isOnlyOnWorkers || deploy.ofWorkers) && { onlyWorkers: true }) };
 }
 
-function render(rows: readonly ReturnType<typeof rowOf>[]): string {
+/**
+ * Returns the commit to which a rollback went, if its record has another by now. A later commit with the same code, such as
+ * a revert, takes that place in the record. The deploy that was taken back still names the first one.
+ */
+function firstTargetOf(id: string, history: History): string | undefined {
+  const rollback = history.find(id);
+  if (rollback?.action !== "rollback" || rollback.revision === 0) return undefined;
+  const { to } = rollback;
+  const left = history.all
+    .filter((one) => one.id < id && one.action === "up" && one.from.id === to.id)
+    .at(-1);
+  const first = left?.from.commit ?? undefined;
+  return first === to.commit ? undefined : first;
+}
+
+function render(rows: readonly ReturnType<typeof rowOf>[], history: History): string {
   const header = ["TIME", "ACTION", "FROM", "TO", "CHANGES", "OPERATOR", "STATE"];
   const short = (commit: WantedRelease["commit"]): string => shortCommit(commit ?? "-");
   const cells = rows.map(({ at, action, from, to, changes, operator, state, onlyWorkers }) => {
     const what = onlyWorkers ? `${changes}, on workers` : changes;
-    return [minute(at), action, short(from), short(to), what, operator ?? "-", state].map(oneLine);
+    const first = firstTargetOf(at, history);
+    const target = first === undefined ? short(to) : `${short(first)}, then ${short(to)}`;
+    return [minute(at), action, short(from), target, what, operator ?? "-", state].map(oneLine);
   });
   return renderTable([header.map((name) => colour.bold(name)), ...cells], tableWidth());
 }

@@ -106,6 +106,14 @@ it("shows what goes and what stays, and changes nothing without a yes", async ()
   expectUnchanged();
 });
 
+it("ends with the verdict, what stays, and the steps for the leftovers and the stack's file", async () => {
+  stack.edit("w1", { status: "stopped" });
+  const { stdout } = await destroy("--yes");
+  expect(stdout).toMatch(
+    /\nDestroyed\..*\nThis stays:\n.*\nNext:\n +1\. Commit and push Pulumi.prod.yaml.*2\. Our software may be left on w1.*npx fleet destroy\n$/s,
+  );
+});
+
 it("takes the three steps, and then has nothing left to do", async () => {
   const { code, stdout } = await destroy("--yes", "--json");
   expect([code, installed(), read("destroyed")]).toEqual([0, [], "prod\n"]);
@@ -124,7 +132,9 @@ it.each([
   train();
   const refused = await destroy("--yes");
   expect([refused.code, installed(), read(FILE)]).toEqual([1, HOSTS, SETTINGS + setting]);
-  expect(refused.stdout).toMatch(/w1: .*training.*\n {2}npx fleet destroy --wait-for-jobs\n/s);
+  expect(refused.stdout).toMatch(
+    /w1: .*training.*Next:\n.*\n +npx fleet destroy --wait-for-jobs\n.*destroy --end-jobs\n$/s,
+  );
   const { code, stdout } = await destroy("--yes", "--end-jobs");
   expect([code, installed()]).toEqual([0, []]);
   expect(stdout).toMatch(/w1: these jobs end: training/);
@@ -146,9 +156,12 @@ it("does not begin while a host is unreachable, unless its machine is gone", asy
 
 it("keeps the resources if a host fails after the plan, and goes on from there", async () => {
   meanwhile = () => void stack.hosts.faults.set("w1", "off");
-  const { code, stderr } = await destroy("--yes");
+  const { code, stdout, stderr } = await destroy("--yes");
   expect([code, installed(), read("destroyed")]).toEqual([1, ["w1"], ""]);
-  expect(stderr).toContain("npx fleet destroy goes on");
+  expect(stderr).toContain("the stack is only partly destroyed");
+  expect(stdout).toMatch(
+    /1\. Make w1 reachable.*go on:\s+npx fleet destroy\n.*keep the fleet:.*fleet up\n$/s,
+  );
   meanwhile = () => undefined;
   stack.hosts.faults.delete("w1");
   expect([(await destroy("--yes")).code, installed()]).toEqual([0, []]);
@@ -179,8 +192,8 @@ it("keeps its flags in the commands that it prints", async () => {
     "npx fleet destroy --wait-for-jobs --allow-cut-off\n",
   );
   meanwhile = () => void stack.hosts.faults.set("w1", "off");
-  expect((await destroy("--yes", "--wait-for-jobs", "--stack", "prod")).stderr).toContain(
-    "npx fleet destroy --wait-for-jobs --stack prod goes on",
+  expect((await destroy("--yes", "--wait-for-jobs", "--stack", "prod")).stdout).toContain(
+    "npx fleet destroy --wait-for-jobs --stack prod\n",
   );
 });
 
@@ -238,23 +251,47 @@ describe("with Macs whose sudo needs a password, of which h1 leads", () => {
     expect([(await destroy("--yes")).code, started()[0]]).toEqual([0, "install h1 --uninstall"]);
   });
 
+  it("stops waiting after a day, and ends no job", async () => {
+    trainer = "w1";
+    run.mockResolvedValueOnce(3);
+    const { code, stdout, stderr } = await destroy("--yes", "--wait-for-jobs");
+    expect([code, started()]).toEqual([1, ["drain h3 w1 --yes --timeout 86400"]]);
+    expect(stderr).toContain("jobs still run after a day; no job was ended");
+    expect(stdout).toMatch(/1\. To wait again:\s+npx fleet destroy --wait-for-jobs\n/);
+    expectUnchanged();
+  });
+
+  it("ends the drains in its way to keep the fleet, also in a repeat", async () => {
+    const keep =
+      /keep the fleet:\s+pulumi config set .* npx fleet up; npx fleet drain (.*) --end\n$/;
+    trainer = "w1";
+    for (const _ of ["drain", ...MACS]) run.mockResolvedValueOnce(0);
+    meanwhile = () => void stack.hosts.faults.set("w1", "off");
+    expect(keep.exec((await destroy("--yes", "--wait-for-jobs")).stdout)?.[1]).toBe("h3 w1");
+    for (const name of MACS)
+      await stack.hosts.host(name).run("activate", { state: "absent", node: name });
+    stack.hosts.faults.clear();
+    expect(keep.exec((await destroy("--yes", "--wait-for-jobs")).stdout)?.[1]).toBe("w1");
+  });
+
   it("drains the workers, and keeps the leader until their jobs have ended", async () => {
     trainer = "w1";
     run.mockResolvedValueOnce(130);
     const stopped = await destroy("--yes", "--wait-for-jobs");
-    expect([stopped.code, started()]).toEqual([1, ["drain h3 w1 --yes"]]);
+    expect([stopped.code, started()]).toEqual([1, ["drain h3 w1 --yes --timeout 86400"]]);
     expect(stopped.stdout).toMatch(/w1: uninstalled once the job has ended.*the leader stays/);
-    expect(stopped.stderr).toContain("npx fleet drain h3 w1 --end");
+    expect(stopped.stdout).toContain("npx fleet drain h3 w1 --end");
     run.mockResolvedValueOnce(0).mockResolvedValueOnce(1);
-    expect((await destroy("--yes", "--wait-for-jobs")).stderr).toMatch(
-      /h2 is not uninstalled.*npx fleet drain h3 w1 --end/s,
-    );
+    expect(await destroy("--yes", "--wait-for-jobs")).toMatchObject({
+      stderr: expect.stringContaining("h2 is not uninstalled"),
+      stdout: expect.stringMatching(/keep the fleet:\s+npx fleet drain h3 w1 --end\n$/),
+    });
     expectUnchanged();
     meanwhile = () => void (trainer = undefined);
     run.mockClear().mockResolvedValueOnce(0).mockResolvedValueOnce(0).mockResolvedValueOnce(0);
     expect((await destroy("--yes", "--wait-for-jobs")).code).toBe(0);
     expect(started().slice(0, 3)).toEqual([
-      "drain h3 w1 --yes",
+      "drain h3 w1 --yes --timeout 86400",
       "install h2 --uninstall",
       "install h1 --uninstall",
     ]);

@@ -13,7 +13,7 @@ const MAX_SOAK = 600;
 /** A host ends a command after 900 s. The rest is for stopping the daemon and switching. */
 const MAX_START_AND_SOAK = 780;
 /** A restart waits for at most a day. The controller does this waiting, in several commands. */
-const MAX_DRAIN = 86_400;
+export const MAX_DRAIN = 86_400;
 const MAX_CHECK = 3600;
 
 function wholeSeconds(fallback: number, maximum: number) {

@@ -260,7 +260,7 @@ it("starts nothing more after two Ctrl-C, and names the switching host and both 
   };
   const { code, recap } = await run();
   expect([code, runs, text()]).toEqual([130, ["preview", "up"], fileWith(NEW)]);
-  expect(recap).toContain("finish by themselves: h4.");
+  expect(recap).toMatch(/finish by themselves:\s+h4\./);
   expect(recap).toContain(`to go back:\n       npx fleet deploy ${OLD.slice(0, 7)}`);
 });
 
@@ -271,7 +271,7 @@ it("keeps the pin if Pulumi was killed while the canary was switching", async ()
     });
     return Promise.resolve({ code: 137, recap: "" });
   };
-  expect((await run()).recap).toContain("finish by themselves: h4.");
+  expect((await run()).recap).toMatch(/finish by themselves:\s+h4\./);
   expect(text()).toBe(fileWith(NEW));
 });
 

@@ -1,0 +1,122 @@
+/** Chooses the steps with which `fleet install` ends. Pure. */
+
+import { type Deploys } from "../../components/fleet/deploys/deploys";
+import { idAfter } from "../../components/fleet/deploys/hostRecord";
+import { commandLine, type CommandScope } from "../../components/fleet/next/commandLine";
+import { type NextStep } from "../../components/fleet/next/nextStep";
+import { shortCommit } from "../../components/fleet/report/versions";
+import { isCommitId } from "../../components/host/facts/deploys";
+import { hostList } from "../../components/shared/hostList";
+import { type ReleaseMove } from "../operate/rollbackPlan";
+import { stepInRollback } from "../operate/rollbackSteps";
+
+const SHOWN_HOSTS = 6;
+const ABOUT_CODE = { effect: "changes", urgency: "code" } as const;
+const BY_HAND = { effect: "manual", urgency: "code" } as const;
+
+/** Says how the fleet and this checkout stand. */
+export interface Surroundings {
+  readonly scope: Pick<CommandScope, "stack" | "file">;
+  readonly deploys: Deploys;
+  /** The commit that the stack's file has in this checkout. */
+  readonly pinned: string | undefined;
+  readonly hasRepair: boolean;
+}
+
+/** Returns the step that has a canary try the commit, and then ships it to all hosts. */
+export function tryFirst(commit: string | null, { scope, deploys }: Surroundings): NextStep {
+  const advice = "To have a worker try the code first, and then ship it to every host";
+  const deployId = idAfter(deploys.fleet.lastAskedAt, new Date().toISOString());
+  const command = isCommitId(commit)
+    ? commandLine({ ...scope, deployId }, "deploy", commit, "--wait-for-canary")
+    : commandLine(scope, "up");
+  return { advice, command, ...ABOUT_CODE };
+}
+
+/** Returns the step after the refusal of a folder whose code was rejected or rolled back. */
+export function replaceFolder(name: string, commit: string | null, around: Surroundings): NextStep {
+  const { scope, pinned } = around;
+  const or = [
+    {
+      advice: "to install that code anyway",
+      command: commandLine(scope, "install", name, "--force"),
+    },
+  ];
+  if (pinned !== undefined && pinned !== commit) {
+    const advice = `To make a new folder from the pinned commit, ${shortCommit(pinned)}`;
+    return { advice, command: commandLine(scope, "up"), ...ABOUT_CODE, or };
+  }
+  const command = commandLine(scope, "deploy", "COMMIT");
+  return { advice: "Choose a commit that works, and ship it", command, ...BY_HAND, or };
+}
+
+/** Returns the step for the hosts that have other code than the Mac has just got. */
+export function updateOthers(
+  hosts: readonly string[],
+  commit: string | null,
+  around: Surroundings,
+): NextStep {
+  const { scope, pinned } = around;
+  const [names, command] = [hostList(hosts, SHOWN_HOSTS), commandLine(scope, "up")];
+  // With another pin, a run would take the Mac's commit back everywhere.
+  if (commit === null || pinned === undefined || pinned === commit)
+    return { advice: `To update ${names}`, command, ...ABOUT_CODE };
+  const advice = `This checkout pins ${shortCommit(pinned)}, and not ${shortCommit(commit)}. Pull, and then update ${names}`;
+  return { advice, command, ...BY_HAND };
+}
+
+/**
+ * Returns what is left once a Mac has gone back. The fleet's rollback may have been hours ago, or somebody else's, so this
+ * repeats what is still open of it.
+ */
+export function afterMacRollback(
+  name: string,
+  move: ReleaseMove | undefined,
+  around: Surroundings,
+): NextStep[] {
+  const { scope, deploys, pinned, hasRepair } = around;
+  const last = deploys.fleet.lastOfVoters;
+  const up = commandLine(scope, "up");
+  const isOfCode = !deploys.fleet.isSameCode(move?.from.commit ?? null, move?.to.commit ?? null);
+  const resumes = hasRepair ? ", which also resumes automatic repair and failover" : "";
+  const always = hasRepair ? ({ isAlwaysShown: true } as const) : {};
+  const commit = last?.to.commit;
+  const isFleetBack = last?.action === "rollback" && deploys.fleet.changesCode(last);
+  if (isOfCode && !isFleetBack) {
+    const hasLeftFleet = deploys.fleet.isSameCode(move?.from.commit ?? null, commit ?? null);
+    if (last?.action !== "up" || !hasLeftFleet) return [];
+    const advice = `The other hosts keep the last deploy, and the next one installs ${name} again. To take it back on them too`;
+    const command = commandLine({ ...scope, deployId: last.id }, "rollback");
+    return [{ advice, command, ...BY_HAND }];
+  }
+  if (!isFleetBack || !isCommitId(commit)) {
+    const advice = `Revert the change of the stack's settings or the inventory that was rolled back, if you have not yet. Then apply that${resumes}`;
+    return [{ advice, command: up, ...BY_HAND, ...always }];
+  }
+  if (pinned !== commit) {
+    const advice = `The next up would undo the rollback. To pin ${shortCommit(commit)} again, and apply it`;
+    const command = commandLine({ ...scope, deployId: last.id }, "deploy", commit);
+    return [{ advice, command, ...ABOUT_CODE, isAlwaysShown: true }];
+  }
+  const behind = [...deploys.evidence.hosts].flatMap(([host, facts]) => {
+    const step = stepInRollback(host, facts, deploys, last);
+    const needsRun = step.kind === "run" || (step.kind === "stay" && step.isBehind);
+    return needsRun && host !== name ? host : [];
+  });
+  const run: NextStep =
+    behind.length > 0
+      ? {
+          advice: `To finish the rollback on ${hostList(behind.sort(), SHOWN_HOSTS)}${resumes}`,
+          ...ABOUT_CODE,
+        }
+      : {
+          advice: `To renew the folder of ${name} in the stack${resumes}`,
+          effect: "changes",
+          urgency: "later",
+        };
+  const push = `Pull, make sure that the stack's file still pins ${shortCommit(commit)}, and push it, if you have not yet. Otherwise an up from another checkout undoes the rollback`;
+  return [
+    { ...run, command: up, ...always },
+    { advice: push, ...BY_HAND, isAlwaysShown: true },
+  ];
+}
