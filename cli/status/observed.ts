@@ -6,6 +6,8 @@ import { nameRelease, releasesIn } from "../../components/host/facts/history";
 import { type Shortage, type Stall } from "../../components/host/facts/observed";
 
 const DAY_MS = 24 * 3600 * 1000;
+/** A record has only the last time of each place, so other parts may lie between the two. */
+const PART_GAP_SECONDS = 30;
 
 /** This key is part of a host's status. It is left out unless `p2p:observer` is on there. */
 export interface HostObserved {
@@ -13,7 +15,7 @@ export interface HostObserved {
     readonly isActive: boolean;
     /**
      * One that lasts comes first, then those of the running release, and then those with `isEarlier`, each the longest
-     * first. `release` is the one under which its place was first seen.
+     * first. A part of a stall without a place comes last. `release` is the one under which its place was first seen.
      */
     readonly stalls: readonly (Stall & {
       readonly release?: string;
@@ -22,6 +24,20 @@ export interface HostObserved {
     /** The newest comes first. Only those of the last 24 hours have `isRecent`. */
     readonly shortages: readonly (Shortage & { readonly isRecent: boolean })[];
   };
+}
+
+/** Returns whether a stall has no place, and borders on one that has. They are parts of one stall, whose cause the other names. */
+function isUnplacedPart(stall: Stall, all: readonly Stall[]): boolean {
+  const hasPlace = ({ cause, stack }: Stall): boolean => cause !== "unseen" || stack.length > 0;
+  const borders = (other: Stall): boolean =>
+    Math.abs(Date.parse(other.at) - Date.parse(stall.at)) / 1000 <=
+    other.seconds + stall.seconds + PART_GAP_SECONDS;
+  const isOtherPart = (other: Stall): boolean =>
+    other.program === stall.program &&
+    other.cause !== "frozen" &&
+    hasPlace(other) &&
+    borders(other);
+  return !hasPlace(stall) && all.some(isOtherPart);
 }
 
 export function hostObserved({ observed, history, at: now }: Facts): HostObserved {
@@ -37,6 +53,7 @@ export function hostObserved({ observed, history, at: now }: Facts): HostObserve
     })
     .sort(
       (a, b) =>
+        Number(isUnplacedPart(a, observed.stalls)) - Number(isUnplacedPart(b, observed.stalls)) ||
         Number(b.lasts) - Number(a.lasts) ||
         Number(a.isEarlier) - Number(b.isEarlier) ||
         b.longestSeconds - a.longestSeconds,

@@ -77,6 +77,14 @@ it("has the worst place in status, and the others and the stack in why", async (
   expect([code, observed?.stalls.length, observed?.shortages.length]).toEqual([0, 2, 1]);
 });
 
+it("lets no part of a stall without a place hide the part that has one", async () => {
+  const unplaced = { ...STALL, cause: "unseen", stack: [], count: 1, longestSeconds: 300 };
+  record([{ ...unplaced, seconds: 300, at: STALL.at - STALL.seconds }, STALL]);
+  expect(await flat("status")).toContain("count_jobs");
+  record([{ ...unplaced, seconds: 300, at: STALL.at - 1800 }, STALL]);
+  expect(await flat("status")).toContain("for 300 s, since commit b023ffc: no place was seen");
+});
+
 it("leads with the running release's stall, named by its coroutine and with its last time", async () => {
   const frames = ["time.sleep", "read", "load", "count", "initialize", "run_once", "forever"];
   const stack = frames.map((name, line) => [name, line === 0 ? "" : "a.py", line]);

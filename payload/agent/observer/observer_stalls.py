@@ -40,6 +40,8 @@ STALL_SECONDS, SAVE_SECONDS, LONG_SECONDS = 3, 2, 60
 MAX_PLACES, MAX_SAMPLES, HOURS = 16, 500, 24
 # A function that has filled less of a thread pool than this is not blamed for it.
 MIN_POOL_PERCENT = 25
+# A loop that stalls again within this many seconds may still be in the same stall.
+PART_GAP_SECONDS = 1
 
 
 def place_of(stall: Mapping[str, Any]) -> tuple[str, str, str, str]:
@@ -118,6 +120,16 @@ def summary(samples: dict[Sample, float], seconds: float) -> Stall:
     return stall_of(sample, seconds, percent)
 
 
+def are_one_stall(*parts: dict[Sample, float]) -> bool:
+    """
+    Tells whether parts that follow each other have one cause. A thread that keeps the GIL in
+    several calls lets the loop answer between them, and may move on before a part is sampled.
+    """
+    places = {place_of(summary(part, 0)) for part in parts}
+    no_place = place_of(stall_of(UNEXPLAINED))
+    return no_place in places and all(one == no_place or one[0] == "starved" for one in places)
+
+
 class StallRecord:
     """Collects the samples of the current stall, and keeps the places in a file."""
 
@@ -169,6 +181,8 @@ class StallWatch(StallRecord):
         super().__init__(path)
         self.main, self.seen = main, 0.0
         self.usage: Usage | None = None
+        # This has the last stall's end, length and samples, and the places as they were before it.
+        self.last_part: tuple[float, float, dict[Sample, float], list[Place]] | None = None
         self.follow(None)
 
     def follow(self, loop: AbstractEventLoop | None) -> None:
@@ -196,6 +210,19 @@ class StallWatch(StallRecord):
         if sample and not has_missed_stall:
             self.add(sample, now.at - before.at)
             self.save_lasting_stall(now.at - answered)
+
+    def end_stall(self, seconds: float) -> None:
+        """Records a stall, in place of its earlier part if one of the two has no place."""
+        if self.samples and self.last_part:
+            ended, earlier_seconds, earlier, places = self.last_part
+            is_adjacent = self.seen - seconds - ended < PART_GAP_SECONDS
+            if is_adjacent and are_one_stall(earlier, self.samples):
+                self.places, seconds = places, seconds + earlier_seconds
+                for sample, weight in earlier.items():
+                    self.add(sample, weight)
+        if self.samples:
+            self.last_part = self.seen, seconds, self.samples, self.places
+        super().end_stall(seconds)
 
     def save(self, current: Stall | None) -> None:
         try:

@@ -96,6 +96,28 @@ class Records(InFolder):
         stall = observer_stalls.summary({**samples, blocked("d", "other"): 4}, 13)
         self.assertEqual((stall["stack"][1][0], stall["percent"]), ("many", 69))
 
+    def test_a_part_without_a_place_joins_the_part_that_names_the_thread(self):
+        unseen, nowhere = observer_gil.UNEXPLAINED, ((), 0)
+        starved = "starved", nowhere, "pool-1", ((("play", "app.py", 1),), 0)
+        blocked = "blocked", ((("save", "app.py", 2),), 0), "", nowhere
+        for parts, gap, expected in (
+            ((unseen, unseen, starved), 0.3, [("starved", 12)]),
+            ((starved, unseen), 0.3, [("starved", 8)]),
+            ((starved, unseen), 20, [("unseen", 4), ("starved", 4)]),
+            ((blocked, unseen), 0.3, [("unseen", 4), ("blocked", 4)]),
+        ):
+            with self.subTest(parts=[one[0] for one in parts], gap=gap):
+                watch = observer_stalls.StallWatch(str(self.top / "daemon.json"), 0)
+                for sample in parts:
+                    watch.add(sample, 4)
+                    watch.seen += gap + 4
+                    watch.end_stall(4)
+                stalls = observed.stalls_of("daemon")
+                self.assertEqual(
+                    [(one["cause"], one["longestSeconds"]) for one in stalls], expected
+                )
+                self.assertEqual({one["count"] for one in stalls}, {1})
+
 
 class Memory(InFolder):
     def setUp(self):

@@ -48,13 +48,13 @@ def play_match(calls, seconds):
     is_playing.set()
     for _ in range(calls):
         forward(seconds)
-async def write_notes():
+async def write_notes(more=11):
     while True:
-        for _ in range(12):
+        for _ in range(1 + more):
             with open(__file__ + ".notes", "a") as notes:
                 notes.write("alive")
             # Each pause lets the match take the GIL, also on a loaded machine.
-            if is_playing.is_set():
+            if more and is_playing.is_set():
                 time.sleep(0.02)
         await asyncio.sleep(0.1)
 def wait_in_unknown_call():
@@ -177,6 +177,16 @@ async def scene():
                     [(one["cause"], [frame[0] for frame in one["threadStack"]]) for one in stalls],
                     [("starved", ["forward", "play_match"])],
                 )
+
+    def test_the_longest_stall_names_the_thread_although_the_loop_answers_between_its_calls(self):
+        scene = """
+async def scene():
+    task = asyncio.create_task(write_notes(0))
+    await asyncio.sleep(2)
+    await asyncio.to_thread(play_match, 4, 4)
+    await asyncio.sleep(2)"""
+        longest = max(self.stalls_of_scene(scene), key=lambda one: one["longestSeconds"])
+        self.assertEqual([frame[0] for frame in longest["threadStack"]], ["forward", "play_match"])
 
     def test_it_blames_no_bystander_that_has_begun_to_wait_at_the_same_time(self):
         scene = """
