@@ -1,6 +1,7 @@
 /** Gathers what status has found about one host. Pure; every verdict is that of `fleet status`. */
 
 import { describeDrain } from "../../components/features/drain/text";
+import { type MissingAws, missingAws } from "../../components/features/jobs/programs/notes";
 import { type Sighting, sightingOf } from "../../components/features/selfManaged/sighting";
 import { describeLostContact, isAffected } from "../../components/fleet/checks/leaderContact";
 import { type FailedCheck } from "../../components/fleet/checks/text";
@@ -13,6 +14,7 @@ import { type HistoryEntry } from "../../components/host/facts/history";
 import { type RunningJob } from "../../components/host/facts/jobs";
 import { type QueueNodeRow } from "../../components/host/facts/queue";
 import { type ProbeResult } from "../../components/host/probe/types";
+import { lockedFacts } from "../../components/host/sudoPassword";
 import { type UnreachableKind, type KeyFault } from "../../components/ssh/failure";
 import { type Finding, formatPath } from "../../hosts/finding";
 import { hostPort } from "../../hosts/plan/addresses";
@@ -106,6 +108,8 @@ export interface Explanation {
   readonly queue: readonly QueueNodeRow[] | null;
   /** The jobs that the leader counts as the host's, although its daemon runs none. It is left out if there are none. */
   readonly lostClaims?: readonly string[];
+  /** An `aws` that its daemon does not find. It is left out if there is none, and does not count for `ok`. */
+  readonly missingAws?: MissingAws;
   /** The host's own problems, then those of the whole fleet. They do not count for `ok`. */
   readonly problems: readonly Problem[];
 }
@@ -145,6 +149,7 @@ export function explain(
       ...claims.flatMap(({ node, id }) => (node === name ? id : [])),
     ]),
   ];
+  const aws = missingAws(facts ?? lockedFacts(probe));
   return {
     host: name,
     provider: host.provider,
@@ -176,6 +181,7 @@ export function explain(
     obstacles,
     queue: queue?.error === null ? queue.nodes.filter(({ node }) => node === name) : null,
     ...(lostClaims.length > 0 && { lostClaims }),
+    ...(aws && { missingAws: aws }),
     problems: [name, null].flatMap((about) => problems.filter((one) => one.host === about)),
   };
 }

@@ -1,5 +1,6 @@
 /** Renders `fleet why` as text for a terminal. */
 
+import { describeMissingAws } from "../../components/features/jobs/programs/notes";
 import { describePaths } from "../../components/features/paths/health";
 import { describeCheck } from "../../components/fleet/checks/text";
 import { describeStragglers, stragglers } from "../../components/fleet/leader/followers";
@@ -62,6 +63,7 @@ export function renderWhy(explanation: Explanation, next: NextCommand, width: nu
     ...listed("queue", (explanation.queue ?? []).map(describeNodeJobs)),
     ...listed("services", services.map(describeTeamService)),
     ["copies", status?.copies && describeLag(status.copies)],
+    ...awsRows(explanation),
     ...explanation.obstacles.map(({ text }, index): Row => [index === 0 ? "no work" : "", text]),
     ...explanation.problems.map(({ host, text }): Row => [
       host === null ? "fleet" : "problem",
@@ -102,6 +104,14 @@ function headline({ host, provider, plan, status, ok, problems }: Explanation): 
 function listed(label: string, lines: readonly string[], shown = SHOWN): Row[] {
   const more = lines.length > shown ? [`and ${lines.length - shown} more`] : [];
   return [...lines.slice(0, shown), ...more].map((line, index) => [index === 0 ? label : "", line]);
+}
+
+function awsRows({ missingAws }: Explanation): Row[] {
+  if (!missingAws) return [];
+  return [
+    ["aws", `${describeMissingAws(missingAws)}, run this on the host:`, true],
+    ["", missingAws.link, true],
+  ];
 }
 
 /** Lists the places of stalls, with the stack of the first, and the memory shortages. */

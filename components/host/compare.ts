@@ -75,6 +75,11 @@ export function factsRequest(
     interpreter: prepare.python.interpreter,
     imports: [...Object.keys(prepare.python.required), ...Object.keys(prepare.python.wanted)],
     python: prepare.python,
+    daemonVariables: Object.fromEntries(
+      Object.entries(activate.release.launch.environment).filter(
+        ([name, value]) => name === "PATH" || value === "",
+      ),
+    ),
     trains: prepare.python.trains ?? false,
     user: prepare.python.user,
     files: [...prepare.files, ...activate.release.files].map((file) => ({

@@ -405,6 +405,8 @@ export interface FactsRequest {
   readonly imports: readonly string[];
   /** What the venv is compared with. @default no comparison */
   readonly python?: PythonSpec;
+  /** The daemon's `PATH`, and its empty variables, which withhold providers' keys. @default the installed release's */
+  readonly daemonVariables?: Readonly<Record<string, string>>;
   /** Look for torch. @default false */
   readonly trains?: boolean;
   readonly user: string;

@@ -73,15 +73,19 @@ export function brokerSources(
   return allowedSources(relay, settings, fleetSources(relay, plan, settings));
 }
 
+/** Returns the host's own `allow` list, or else the general one. */
+export function allowedBySettings(host: string, settings: FirewallSettings): readonly string[] {
+  const own = settings.hosts[host];
+  return own === undefined || own === "off" ? settings.allow : own.allow;
+}
+
 /** Returns the addresses that the settings allow on this host, and those in `fleet`. */
 function allowedSources(
   host: DeployHostPlan,
   settings: FirewallSettings,
   fleet: readonly string[],
 ): Sources {
-  const own = settings.hosts[host.name];
-  const named = own === undefined || own === "off" ? settings.allow : own.allow;
-  const sources = [...new Set([...named, ...fleet])].sort();
+  const sources = [...new Set([...allowedBySettings(host.name, settings), ...fleet])].sort();
   return {
     ipv4: sources.filter((source) => !source.includes(":")),
     ipv6: sources.filter((source) => source.includes(":")),

@@ -17,6 +17,7 @@ import launchd
 import mac_checks
 import new_hosts
 import preflight
+import program_notes
 import provider_notes
 import rehearsal
 import shell_texts
@@ -203,11 +204,13 @@ def install(folder: NodeFolder, end_jobs: bool, only_checks: bool, is_forced: bo
         preflight.check_identity(folder)
         preflight.check_machine(folder)
         print_notes(mac_checks.old_managers(folder))
+        print_notes(program_notes.about_old_daemon(folder))
     programs = check(folder, end_jobs, dry_run=only_checks)
     if not is_forced:
         refuse_withdrawn(folder, programs)
     if only_checks:
         print_notes(mac_checks.preview_notes(folder))
+        print_notes(program_notes.about_aws(folder))
         print(f"{folder.node} has passed the checks; nothing was changed")
         return
     health = folder.activate["health"]
@@ -221,6 +224,7 @@ def install(folder: NodeFolder, end_jobs: bool, only_checks: bool, is_forced: bo
     new_hosts.forget()
     record_folder(folder)
     print_notes(provider_notes.find(folder.activate["release"]))
+    print_notes(program_notes.about_aws(folder))
     if leadership.leads(folder.activate["release"]) and not folder.manifest.get("skipsChecks"):
         has_restarted = daemon_fact(folder).get("pid") != old_pid
         if doubt := leader_check.run(has_restarted, folder.manifest["wayBack"]):

@@ -23,6 +23,7 @@ import { firewall, ownTailscaledFact, pathsFact, sshSessionFact, tailnetFact } f
 import { newErrorsFact } from "./newErrors";
 import { observedFact } from "./observed";
 import { pendingSwitchFact } from "./pending";
+import { programsFact } from "./programs";
 import { proxyFact } from "./proxy";
 import { alteration, fileFact, service, support, tool } from "./service";
 import { storageFact } from "./storage";
@@ -218,6 +219,7 @@ export const factsSchema = z.object({
   oldDaemon: oldDaemon.nullable().default(null),
   succession: succession.nullish(),
   oldEnvironment: oldEnvironment.optional(),
+  programs: programsFact,
   holdings: holdings.optional(),
   /** This is null if the probe did not ask, or the host has no tailscale. */
   tailnet: tailnetFact.nullable().default(null),

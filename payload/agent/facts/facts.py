@@ -4,7 +4,7 @@ probe, so modules of the standard library that only changes need are imported wh
 """
 import os, sys, time
 from agent import state, written_by
-from agent.facts import checks, code_faults, cpu_quota, forwarder_status, gpu, hangs, installation, installed, listed_nodes, observed, stale_keys, storage, unmanaged, work, workload
+from agent.facts import checks, code_faults, cpu_quota, forwarder_status, gpu, hangs, installation, installed, listed_nodes, observed, programs, stale_keys, storage, unmanaged, work, workload
 from agent.journal import now
 from agent.macos import IS_MAC
 from agent.network import firewall, ports, proxy_services, tailnet, transfers
@@ -253,6 +253,8 @@ def collect(request, modules, packed):
         guarded(facts, "succession", lambda: succession.fact(request["aiServicePath"], request["user"], facts["oldDaemon"]))
         if facts["oldDaemon"] and "python" in request and not facts["release"]["good"]:
             guarded(facts, "oldEnvironment", lambda: old_environment.fact(facts["oldDaemon"]["pid"], request["python"], request["aiServicePath"]))
+    if request["aiServicePath"]:
+        guarded(facts, "programs", lambda: programs.fact(request, None if facts["release"]["good"] else facts["oldDaemon"]))
     if request.get("takeover"):
         guarded(facts, "holdings", lambda: holdings.fact(request["aiServicePath"], request["user"]))
     if request["aiServicePath"] and facts["elevated"] and ("python" in request or not facts["release"]["good"]):

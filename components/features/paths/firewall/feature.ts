@@ -4,10 +4,11 @@ import * as pulumi from "@pulumi/pulumi";
 import { findLostContact } from "../../../fleet/checks/leaderContact";
 import { wasDeployed } from "../../../fleet/membership/dropped";
 import { isChangeHeld, membershipFeature } from "../../../fleet/membership/feature";
+import { outsideCallersWarning } from "../../../fleet/network/outsideCallers";
 import { networkStateOf } from "../../../fleet/network/resources";
 import { warn } from "../../../fleet/plan/resources/previewLog";
 import { type Notice } from "../../../fleet/report/notice";
-import { type Feature, type RunEnd } from "../../../fleet/run/hooks";
+import { type Feature, type RunEnd, type RunStart } from "../../../fleet/run/hooks";
 import { brokerOf } from "../../../fleet/settings/features/relay";
 import { groupBy } from "../../../shared/groupBy";
 import { hostList } from "../../../shared/hostList";
@@ -45,7 +46,7 @@ export const firewallFeature: Feature = (start, before = []) => {
       return Promise.resolve();
     },
     finish(end) {
-      notices = forwardedPortNotices(end);
+      notices = [...outsideCallerNotices(start, end), ...forwardedPortNotices(end)];
       return Promise.resolve();
     },
     notices: () => (cutOff ? [cutOff, ...notices] : notices),
@@ -58,6 +59,17 @@ export const firewallFeature: Feature = (start, before = []) => {
   });
 };
 firewallFeature.needs = [membershipFeature, identityFeature];
+
+/** Warns while the run is to put a forwarder in front of a daemon that has run without one. */
+function outsideCallerNotices({ config }: RunStart, { tasks }: RunEnd): Notice[] {
+  if (!config.paths) return [];
+  const names = [...tasks.values()].flatMap(({ name, facts, activate }) => {
+    const hasBareDaemon = facts && !facts.paths && (facts.release.good ?? facts.oldDaemon);
+    return hasBareDaemon && activate.spec.state === "present" ? name : [];
+  });
+  const reason = outsideCallersWarning(config.firewall, names);
+  return reason === undefined ? [] : [{ light: "green", reason }];
+}
 
 /** Returns a note for each list of ports that a DNAT rule forwards. It is no fault, because another firewall may guard them. */
 export function forwardedPortNotices({

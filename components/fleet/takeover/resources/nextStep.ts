@@ -6,6 +6,7 @@ import { trainingOf } from "../../../host/facts/jobs";
 import { hostList } from "../../../shared/hostList";
 import { leads } from "../../leader/leadership";
 import { matchesLimit } from "../../limit";
+import { outsideCallersWarning } from "../../network/outsideCallers";
 import { CHOWN, INSTALLED_VARIABLE, withOverrides } from "../../overrides";
 import { type NextStep } from "../../report/report";
 import { overrideLimit } from "../../resources/partialRun";
@@ -120,8 +121,10 @@ function turnOnForwarders(
     silent.length > 0
       ? ` The next step cuts off ${hostList(silent, SHOWN_HOSTS)}, which this run has not reached.`
       : "";
+  const callers = outsideCallersWarning(start.config.firewall, [...end.tasks.keys()]);
+  const cutsOff = callers === undefined ? "" : ` In the next step, ${callers}.`;
   return {
-    text: `No old daemon is left on the hosts that answer.${waits}${warning} Next, turn on the forwarders and take the logins from the leader, which restarts every daemon:`,
+    text: `No old daemon is left on the hosts that answer.${waits}${warning}${cutsOff} Next, turn on the forwarders and take the logins from the leader, which restarts every daemon:`,
     command: [...secondStageSettings(start), "npx fleet secrets", "npx fleet up"]
       .map((command) => `${command} ${option}`)
       .join(" && "),
