@@ -13,32 +13,34 @@ export async function setPause({ stack, json, pause = false }: RepairOptions): P
   const fleet = HostSelection.open([], { stack }, NETWORK);
   if (!fleet) return;
   const keepers = keepersIn(fleet);
-  const at = timeAfter((await readNotes(keepers))?.pause);
-  const operator = operatorName();
-  const hosts = await writeNote(keepers, { kind: "pause", at, operator, isPaused: pause });
-  const missed = keepers.map(({ name }) => name).filter((name) => !hosts.includes(name));
-  // A pass may reach other hosts than this machine does.
-  const isRecorded = hosts.length > missed.length;
+  const former = (await readNotes(keepers))?.pause;
+  const note = { at: timeAfter(former), operator: operatorName(), isPaused: pause };
+  const { hosts, missed, isRecorded } = await writeNote(keepers, { kind: "pause", ...note });
+  const paused = isRecorded ? pause : !pause && former?.isPaused === true;
   const done = pause
     ? "Repair is paused; a pass that has begun finishes. To go on: npx fleet repair --resume"
     : "The pause is over. A pause by fleet rollback lasts until the next confirmed up.";
-  if (json) process.stdout.write(`${JSON.stringify({ paused: pause, hosts, missed }, null, 2)}\n`);
+  if (json) process.stdout.write(`${JSON.stringify({ paused, hosts, missed }, null, 2)}\n`);
   else if (isRecorded) process.stdout.write(`${done}\n`);
   if (isRecorded) return;
   process.stderr.write(
-    `fleet: a pass may not learn of this, because it could not be recorded on ${missed.join(", ") || "any host"}\n  try again${pause ? ", or stop the timer" : ""}\n`,
+    `fleet: a pass may not learn of this, because it ${unrecordedOn(missed)}\n  try again${pause ? ", or stop the timer" : ""}\n`,
   );
   process.exitCode = 1;
 }
 
-/** Before the first host is rolled back, so that no pass works against it. */
+/** Pauses repair before the first host is rolled back, so that no pass works against it. A failure stops no rollback. */
 export async function pauseForRollback(fleet: HostSelection): Promise<void> {
   const keepers = keepersIn(fleet);
   const at = timeAfter((await readNotes(keepers))?.rollback);
-  const hosts = await writeNote(keepers, { kind: "rollback", at, operator: operatorName() });
+  const note = { kind: "rollback", at, operator: operatorName() } as const;
+  const { missed, isRecorded } = await writeNote(keepers, note);
   process.stderr.write(
-    hosts.length > 0
+    isRecorded
       ? "fleet repair is paused until the next confirmed up\n"
-      : "warning: fleet repair could not be paused; it pauses once it reaches a host that was rolled back\n",
+      : `warning: fleet repair could not be paused, because the pause ${unrecordedOn(missed)}. The rollback goes on without the pause. A pass pauses once it reaches a voter that was rolled back; to be sure, stop its timer\n`,
   );
 }
+
+const unrecordedOn = (missed: readonly string[]): string =>
+  `could not be recorded on ${missed.join(", ") || "any host"}`;

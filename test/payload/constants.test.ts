@@ -7,7 +7,8 @@ import { CATEGORY_NAMES } from "../../components/features/copies/standbyCopy";
 import { NOTES_FOLDER } from "../../components/features/repair/notes";
 import { NO_TORCH } from "../../components/host/notes/jobs";
 import { CAP_PERCENT, CLEAN_UP_PERCENT } from "../../components/ringrift/cleanUp";
-import { PROVIDER_KEYS } from "../../components/ringrift/providers";
+import { AWS_FOLDERS } from "../../components/host/facts/programs";
+import { PROVIDER_COMMANDS, PROVIDER_KEYS } from "../../components/ringrift/providers";
 
 const root = join(__dirname, "../..");
 
@@ -23,6 +24,14 @@ const jsonIn = (file: string, pattern: RegExp): unknown =>
 
 /** Maps a Python module, and an expression in it, to the value in TypeScript. */
 const SHARED: Record<string, Record<string, unknown>> = {
+  "agent.facts.programs": {
+    AWS_FOLDERS,
+    "{'aws': None, **PROVIDER_KEYS}": PROVIDER_COMMANDS,
+    "':'.join(STAND_IN_FOLDERS).replace('~', '$HOME')": textIn(
+      "features/credentials/providerAccess/standIn.sh",
+      /folders=\$PATH:(.*):/,
+    ),
+  },
   "agent.facts.standby_coverage": { NAMES: CATEGORY_NAMES },
   "agent.phases.activate": { COMMAND_SECONDS: jsonIn("host/shell.ts", /COMMAND_SECONDS = (.*);/) },
   "agent.python.runtime": { NO_TORCH: NO_TORCH.text },

@@ -100,7 +100,7 @@ export async function readNotes(
   keepers: readonly Keeper[],
   connector?: Connector,
 ): Promise<Notes | undefined> {
-  const outputs = await onKeepers(
+  const { outputs } = await onKeepers(
     connector,
     keepers,
     `cat ${NOTES_FOLDER}/*.json 2>/dev/null; true`,
@@ -117,38 +117,67 @@ export async function readNotes(
   return newestNotes([...trusted, ...shared]);
 }
 
-/** @returns the hosts that have it now; a host without our software gets none */
+export interface WrittenNote {
+  /** These hosts have the note now. A host without our software gets none. */
+  readonly hosts: readonly string[];
+  readonly missed: readonly string[];
+  /** A pass will see the note, although it may reach other hosts than this machine does. */
+  readonly isRecorded: boolean;
+}
+
+/**
+ * Writes a note to all keepers. It is recorded if most of the voters among them have it or, while no voter answers, most
+ * of the keepers. Workers cannot stand in for a voter that answers, because a pass that hears it may miss them.
+ */
 export async function writeNote(
   keepers: readonly DeployHostPlan[],
   one: PassRecord,
   connector?: Connector,
-): Promise<string[]> {
+): Promise<WrittenNote> {
   // The monitors take the time of pass.json for a sign of life.
   const name = one.kind === "pass" && one.actedAt !== undefined ? "hindered-pass" : one.kind;
   const file = `${NOTES_FOLDER}/${name}.json`;
   // sh expands $$ to the login's process, so that two writers do not share a temporary file.
   const script = `umask 022 && [ -d ${BASE} ] && mkdir -p ${NOTES_FOLDER} && cat > ${file}.$$ && [ -s ${file}.$$ ] && mv ${file}.$$ ${file}`;
-  return [...(await onKeepers(connector, keepers, script, `${JSON.stringify(one)}\n`)).keys()];
+  const input = `${JSON.stringify(one)}\n`;
+  const { outputs, answered } = await onKeepers(connector, keepers, script, input);
+  const voters = keepers.filter(({ voter }) => voter);
+  const deciding = voters.some(({ name }) => answered.has(name)) ? voters : keepers;
+  return {
+    hosts: [...outputs.keys()],
+    missed: keepers.flatMap(({ name }) => (outputs.has(name) ? [] : name)),
+    isRecorded: deciding.filter(({ name }) => outputs.has(name)).length > deciding.length / 2,
+  };
 }
 
-/** @returns the output of each host on which the script has succeeded */
+interface Answers {
+  /** The output of each host on which the script has succeeded. */
+  readonly outputs: ReadonlyMap<string, string>;
+  /** The hosts that have run the script, even if it has failed. */
+  readonly answered: ReadonlySet<string>;
+}
+
 async function onKeepers(
   connector: Connector | undefined,
   keepers: readonly DeployHostPlan[],
   script: string,
   stdin = "",
-): Promise<Map<string, string>> {
+): Promise<Answers> {
   if (!connector) return withSsh((ssh) => onKeepers(ssh, keepers, script, stdin));
   const command = throughSh([
     ...elevated("notes", SECONDS),
     `"$@" sh -c "${script}" && echo ${DONE}`,
   ]);
-  const outputs = await Promise.all(
+  const results = await Promise.all(
     keepers.map(async ({ name, connection }) => {
       const request = { command, stdin, deadline: SECONDS * 1000 };
       const result = await connector.run(connection, request);
-      return result.ok && result.stdout.includes(DONE) ? [[name, result.stdout] as const] : [];
+      return result.ok ? [[name, result.stdout] as const] : [];
     }),
   );
-  return new Map(outputs.flat());
+  const answers = results.flat();
+  return {
+    outputs: new Map(answers.filter(([, output]) => output.includes(DONE))),
+    answered: new Set(answers.map(([name]) => name)),
+  };
 }

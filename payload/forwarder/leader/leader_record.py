@@ -87,7 +87,10 @@ def after_hearing(record: Record, heard: Assignment, confirmed: bool, own_name: 
         is_settled = updated.deposes(own_name) or heard.node == own_name
         return updated if is_settled else with_hearsay(updated, record.leader)
     known = record.leader
-    if heard == known:
+    # A disk from another fleet or an earlier stack can have a higher term than any voter's. An
+    # answer from before the list's term says nothing about this assignment.
+    is_listed = own_name != heard.node == known.node == record.deployed.node
+    if heard == known or (is_listed and record.deployed.term <= heard.term < known.term):
         return record._replace(confirmed=record.confirmed or confirmed)
     is_credible = confirmed or heard.node in (known.node, own_name)
     if heard.term <= known.term or not is_credible:

@@ -26,6 +26,7 @@ import leader_check
 import mac_checks
 import mac_network
 import new_hosts
+import program_notes
 import rehearsal
 import shell_texts
 import steps
@@ -160,6 +161,25 @@ class Checks(unittest.TestCase):
         with old, on_mac, survey, mock.patch("os.geteuid", lambda: 0):
             with self.assertRaisesRegex(InstallError, "there is no user no-such-user"):
                 steps.install(self.folder, end_jobs=False, only_checks=True)
+
+    def test_programs_that_the_daemon_would_not_find_are_named(self):
+        for name in ("aws-cli/aws", "conda/aria2c"):
+            self.program(name, "exit 1")
+        (self.place / "local").symlink_to(self.place)
+        self.folder.activate["release"]["launch"]["environment"]["PATH"] = "/nowhere"
+        account = mock.patch.object(
+            pwd, "getpwnam", return_value=mock.Mock(pw_dir=str(self.place), pw_uid=501)
+        )
+        old = mock.patch("agent.takeover.succession.first_daemon", lambda: {"pid": os.getpid()})
+        variables = {"PATH": f"{self.place}/conda"}
+        path = mock.patch("agent.takeover.old_processes.environment_of", lambda _: variables)
+        python = mock.patch("agent.python.runtime.Wanted", lambda *_: mock.Mock(environment={}))
+        with account, old, path, python:
+            (about_aws,) = program_notes.about_aws(self.folder)
+            (about_others,) = program_notes.about_old_daemon(self.folder)
+        self.assertIn("even with an older one", about_aws)
+        self.assertTrue(about_aws.endswith("sudo ln -sf ~/local/aws-cli/aws /usr/local/bin/aws"))
+        self.assertIn(f"the old one's {self.place}/conda/aria2c; link", about_others)
 
     def test_a_text_that_sh_cannot_parse_is_named(self):
         with mock.patch.object(pwd, "getpwnam", return_value=pwd.getpwuid(0)):
