@@ -15,6 +15,7 @@ import { faultsFeature } from "../features/faults/feature";
 import { identityFeature } from "../features/identity/feature";
 import { jobsFeature } from "../features/jobs/feature";
 import { presetFeature } from "../features/jobs/preset/feature";
+import { programsFeature } from "../features/jobs/programs/feature";
 import { gpuFeature } from "../features/machine/gpu/feature";
 import { limitsFeature } from "../features/machine/limits/feature";
 import { observerFeature } from "../features/machine/observer/feature";
@@ -70,6 +71,8 @@ export const FEATURES: readonly Feature[] = [
   servicesFeature,
   firewallFeature,
   providerAccessFeature,
+  // This has to see the folder of stand-ins that providerAccess puts on the PATH.
+  programsFeature,
   presetFeature,
   faultsFeature,
   rentalsFeature,

@@ -1,7 +1,7 @@
 /** When `fleet repair --pause` and a rollback report a pause. The voters h1 to h3 and the workers w1 and w2 keep the notes. */
 
-import { pauseForRollback, setPause } from "../../cli/repair/pause";
 import { type HostSelection } from "../../cli/operate/hostSelection";
+import { pauseForRollback, setPause } from "../../cli/repair/pause";
 import { keepersOf, readNotes } from "../../components/features/repair/notes";
 
 const NAMES = ["h1", "h2", "h3", "w1", "w2"];

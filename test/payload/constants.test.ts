@@ -5,9 +5,9 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { CATEGORY_NAMES } from "../../components/features/copies/standbyCopy";
 import { NOTES_FOLDER } from "../../components/features/repair/notes";
+import { AWS_FOLDERS } from "../../components/host/facts/programs";
 import { NO_TORCH } from "../../components/host/notes/jobs";
 import { CAP_PERCENT, CLEAN_UP_PERCENT } from "../../components/ringrift/cleanUp";
-import { AWS_FOLDERS } from "../../components/host/facts/programs";
 import { PROVIDER_COMMANDS, PROVIDER_KEYS } from "../../components/ringrift/providers";
 
 const root = join(__dirname, "../..");
