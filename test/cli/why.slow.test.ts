@@ -102,6 +102,18 @@ describe("a host with a login", () => {
     expect(stdout).toContain("commit bbbbbbb, and not the pinned ccccccc");
   });
 
+  it("names an aws that its daemon does not find, also on a Mac without root", async () => {
+    const programs = { awsFolder: "~/.local/bin" as const, lost: [], needsSudo: true };
+    const link = "sudo ln -sf ~/.local/bin/aws /usr/local/bin/aws";
+    hosts.change("w1", { programs });
+    const { code, stdout } = await fleet("why", "w1");
+    expect([code, stdout]).toEqual([0, expect.stringContaining(link)]);
+    expect(flat(stdout)).toContain("even with an older one");
+    edit({ p2p_managed: "installer", supervisor: "launchd" });
+    hosts.change("w1", { init: "launchd", elevated: false });
+    expect((await why("w1")).missingAws?.link).toBe(`sudo mkdir -p /usr/local/bin && ${link}`);
+  });
+
   it("is explained on one screen that ends with a command", async () => {
     hosts.change("w1", {
       work: { ...IDLE, diskPercent: 72.4 },
