@@ -30,6 +30,7 @@ onLab("what the team's programs lose", () => {
   beforeAll(async () => {
     fleet = await LabFleet.up(smallLab(folder, { hosts: [LEADER, WORKER], voters: [LEADER] }));
     await fleet.stopQuickly([LEADER, WORKER]);
+    await fleet.setSecret("p2p:identitySecret", randomBytes(32).toString("hex"));
     fleet.configure("p2p:firewall", { allow: [CALLER] });
   });
   afterAll(async () => {
@@ -55,8 +56,8 @@ onLab("what the team's programs lose", () => {
     const { address } = fleet.lab.machine(LEADER);
     const health = () => outside(`curl -sf -m 5 http://${address}:8770/health`);
     expect(await health()).toMatchObject({ code: 0 });
-    await fleet.setSecret("p2p:identitySecret", randomBytes(32).toString("hex"));
     fleet.configure("p2p:paths", { enabled: true });
+    fleet.configure("p2p:allowQuorumLoss", true);
     const { stdout, stderr } = await fleet.pulumi("preview");
     expect(flat(stdout + stderr)).toContain(
       `cut off the callers in p2p:firewall.allow (${CALLER})`,
