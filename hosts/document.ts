@@ -55,6 +55,14 @@ export interface ParsedText {
  * and any line endings. Whatever PyYAML rejects is an error here too. Errors are returned, never thrown.
  */
 export function parseInventory(text: string): ParsedText {
+  if (last?.text !== text) last = { text, parsed: parseAnew(text) };
+  return last.parsed;
+}
+
+/** A command plans the same text several times, with other options. */
+let last: { readonly text: string; readonly parsed: ParsedText } | undefined;
+
+function parseAnew(text: string): ParsedText {
   if (Buffer.byteLength(text) > MAX_BYTES) {
     const message = `the file has more than ${MAX_BYTES} bytes`;
     return located(refused({ code: "file-too-large", offset: 0, message }), new LineCounter());

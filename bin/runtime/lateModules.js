@@ -16,6 +16,12 @@ function whenAsked(load) {
         return isWhole ? load() : Reflect.get(load(), key);
       },
       has: (_, key) => Reflect.has(load(), key),
+      // `export *` lists the exports. A proxy may only report properties as configurable that its target lacks.
+      ownKeys: () => Reflect.ownKeys(load()),
+      getOwnPropertyDescriptor(_, key) {
+        const descriptor = Reflect.getOwnPropertyDescriptor(load(), key);
+        return descriptor && { ...descriptor, configurable: true };
+      },
     },
   );
 }
@@ -51,6 +57,13 @@ const LATE_MODULES = [
   // These two serialize functions. Only the SDK versions for Node 20 have the second.
   "@pulumi/pulumi/typescript-shim.js",
   "@npmcli/arborist",
+  // The SDK needs these only for `pulumi --tracing`.
+  "@opentelemetry/exporter-zipkin",
+  "@opentelemetry/instrumentation",
+  "@opentelemetry/instrumentation-grpc",
+  "@opentelemetry/resources",
+  "@opentelemetry/sdk-trace-base",
+  "@opentelemetry/sdk-trace-node",
 ];
 
 /** @param from a file beside which the SDK is installed */

@@ -2,7 +2,7 @@
 
 import { existsSync, readFileSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
-import { isMap, isScalar, LineCounter, parse, parseDocument } from "yaml";
+import { type Document, isMap, isScalar, LineCounter, parseDocument } from "yaml";
 import { type Finding, escapeControls, severityOf } from "../../../hosts/finding";
 import { SETTINGS } from "./schema";
 import { SECRETS } from "./secrets";
@@ -14,12 +14,27 @@ const INIT_PROJECT = /^p2p-[0-9a-f]{8}$/;
 
 type Fault = Pick<Finding, "message" | "hint">;
 
+interface ParsedFile {
+  readonly file: string;
+  readonly document: Document;
+  readonly lineCounter: LineCounter;
+}
+
+function parseFile(text: string, file: string): ParsedFile {
+  const lineCounter = new LineCounter();
+  return { file, document: parseDocument(text, { lineCounter }), lineCounter };
+}
+
 /**
  * Finds the settings beside `config:`.
  * @param file the name that the findings carry
  */
 export function settingsOutsideConfig(text: string, file: string): Finding[] {
-  return findKeys(text, file, [], (key) =>
+  return besideConfig(parseFile(text, file));
+}
+
+function besideConfig(parsed: ParsedFile): Finding[] {
+  return findKeys(parsed, [], (key) =>
     /^p2p(:|$)/.test(key)
       ? {
           message: "is outside config:, so it has no effect",
@@ -30,8 +45,8 @@ export function settingsOutsideConfig(text: string, file: string): Finding[] {
 }
 
 /** Finds the settings without `p2p:`. Pulumi gives such a key to the project, as `pulumi config set limit` shows. */
-function settingsOfProject(text: string, file: string, project: string): Finding[] {
-  return findKeys(text, file, ["config"], (key) => {
+function settingsOfProject(parsed: ParsedFile, project: string): Finding[] {
+  return findKeys(parsed, ["config"], (key) => {
     const name = key.replace(`${project}:`, "");
     return [...Object.keys(SETTINGS.shape), ...SECRETS].includes(name)
       ? { message: "lacks the prefix p2p:, so it has no effect", hint: `rename it to p2p:${name}` }
@@ -41,13 +56,11 @@ function settingsOfProject(text: string, file: string, project: string): Finding
 
 /** Returns a finding for each key of the mapping at `path` that has a fault. */
 function findKeys(
-  text: string,
-  file: string,
+  { file, document, lineCounter }: ParsedFile,
   path: readonly string[],
   faultOf: (key: string) => Fault | undefined,
 ): Finding[] {
-  const lineCounter = new LineCounter();
-  const mapping = parseDocument(text, { lineCounter }).getIn(path, true);
+  const mapping = document.getIn(path, true);
   return (isMap(mapping) ? mapping.items : []).flatMap(({ key }): Finding[] => {
     if (!isScalar(key)) return [];
     const fault = faultOf(String(key.value));
@@ -64,23 +77,31 @@ function findKeys(
  */
 export function outsideConfigOf(folder: string, stack: string): Finding[] {
   const project = projectIn(folder);
-  const { name = "" } = project;
-  return [join(folder, "Pulumi.yaml"), stackFileOf(folder, stack, project)].flatMap((path) => {
-    const [text, file] = [read(path), relative(".", path)];
-    return [
-      ...settingsOutsideConfig(text, file),
-      ...(INIT_PROJECT.test(name) ? settingsOfProject(text, file, name) : []),
-    ];
-  });
+  const name = settingsOf(project).name ?? "";
+  return [project, read(stackFileOf(folder, stack, project))].flatMap((parsed) => [
+    ...besideConfig(parsed),
+    ...(INIT_PROJECT.test(name) ? settingsOfProject(parsed, name) : []),
+  ]);
 }
 
 /** Returns the path of a stack's own file, which may not exist. */
 export function stackFileOf(folder: string, stack: string, project = projectIn(folder)): string {
-  return resolve(folder, project.stackConfigDir ?? ".", `Pulumi.${stack}.yaml`);
+  return resolve(folder, settingsOf(project).stackConfigDir ?? ".", `Pulumi.${stack}.yaml`);
 }
 
-function projectIn(folder: string): { readonly name?: string; readonly stackConfigDir?: string } {
-  return (parse(read(join(folder, "Pulumi.yaml"))) ?? {}) as Record<string, string>;
-}
+const settingsOf = ({ document }: ParsedFile): { name?: string; stackConfigDir?: string } =>
+  document.toJS() ?? {};
 
-const read = (file: string): string => (existsSync(file) ? readFileSync(file, "utf8") : "");
+const projectIn = (folder: string): ParsedFile => read(join(folder, "Pulumi.yaml"));
+
+/** A run asks for Pulumi.yaml several times, so each file is parsed again only if its text has changed. */
+const parsedFiles = new Map<string, { readonly text: string; readonly parsed: ParsedFile }>();
+
+function read(path: string): ParsedFile {
+  const [text, file] = [existsSync(path) ? readFileSync(path, "utf8") : "", relative(".", path)];
+  const known = parsedFiles.get(file);
+  if (known?.text === text) return known.parsed;
+  const parsed = parseFile(text, file);
+  parsedFiles.set(file, { text, parsed });
+  return parsed;
+}

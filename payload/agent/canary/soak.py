@@ -22,7 +22,7 @@ def watch(
     `sample` is called periodically, and returns by how many seconds to extend or shorten the test.
     """
     check = spec["health"]
-    pid, began = (service.fact() or {}).get("pid"), time.monotonic()
+    pid, began = services.recent_fact(service).get("pid"), time.monotonic()
     next_sample = extra = 0.0
     while True:
         elapsed = time.monotonic() - began

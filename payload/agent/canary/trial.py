@@ -27,6 +27,7 @@ from agent.facts import forwarder_status, stale_keys
 from agent.journal import Failed, Run
 from agent.logs import new_errors
 from agent.release.content import Release
+from agent.services import services
 
 # A daemon with less uptime may not have sent enough requests to measure their intervals.
 YOUNG_SECONDS = 120
@@ -98,7 +99,7 @@ class Trial:
         self._baseline, self._excuses = Baseline(), Excuses()
         self._failed_before = spec["trial"]["checks"] if "trial" in spec else []
         self._leader_before: str | None = None
-        started = (service.fact() or {}).get("startedAt")
+        started = services.recent_fact(service).get("startedAt")
         if self._checks and self._seconds and started:
             self._baseline, self._leader_before = take_baseline(self._observer().sample())
             self._excuses = other_changes(before, after, started)
@@ -120,7 +121,7 @@ class Trial:
         """Tests the new daemon, which has just become healthy. Records the results in `run`."""
         if not self._checks:
             return bool(run.step("soak", soak.watch, self._service, self._spec, self._seconds))
-        daemon = self._service.fact() or {}
+        daemon = services.recent_fact(self._service)
         has_passed = not self._seconds or self._soak(run, self._checks["extraSeconds"])
         if has_passed and self._checks.get("command"):
             given = self._checks["command"], self._checks["commandSeconds"]

@@ -143,7 +143,7 @@ def activate(run, spec):
     if same_as and release.starts_alike(digest, release.current(), same_as):
         switch["sameAs"] = same_as
     if same_as and not switch["restarts"]:
-        release.note_same_code((service.fact() or {}).get("pid"), [same_as, switch["target"]["commit"]])
+        release.note_same_code(services.recent_fact(service).get("pid"), [same_as, switch["target"]["commit"]])
     try:
         if not may_switch(run, switch, spec, service):
             return

@@ -124,7 +124,7 @@ def observe_old(switch: dict[str, Any], spec: Any, service: Any) -> Trial | None
         return None
     from agent.logs import new_errors
 
-    new_errors.remember(service.manager, (service.fact() or {}).get("startedAt"))
+    new_errors.remember(service.manager, services.recent_fact(service).get("startedAt"))
     if not switch_steps.is_code_new(switch) or not (spec.get("soakSeconds") or spec.get("checks")):
         return None
     from agent.canary.trial import Trial

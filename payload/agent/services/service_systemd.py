@@ -47,6 +47,7 @@ class Systemd:
         self.path = "/etc/systemd/system/" + self.unit
         # What `install` has seen of the unit, for the restart that follows it.
         self.installed = {}
+        self.last_fact: "dict | None" = None
 
     def show(self):
         if self.unit in SHOWN:
@@ -68,7 +69,8 @@ class Systemd:
         fact = {"manager": "systemd", "state": state, "enabled": now["UnitFileState"] == "enabled", "pid": pid}
         fact.update(startedAt=stat_of(pid)[1] if pid else None, restarts=int(now["NRestarts"]), detail=detail, boot=self.path)
         fact.update(alterations=[self.override(path) for path in self.overrides()][:8])
-        return dict(fact, stale=self.is_stale(now))
+        self.last_fact = dict(fact, stale=self.is_stale(now))
+        return self.last_fact
 
     def is_stale(self, shown: dict) -> bool:
         """

@@ -35,6 +35,17 @@ def here(name=SERVICE):
     return [kind(name=name) for kind in kinds.get(inspection.init(), [])]
 
 
+def recent_fact(service: "Systemd | Supervisord") -> dict:
+    """
+    Returns the service's state, PID and start, or nothing if it is not installed. systemd is not asked
+    again while the process that it has last named still runs, because each question starts a program.
+    """
+    seen = getattr(service, "last_fact", None)
+    if seen and seen["state"] == "running" and seen["startedAt"] and inspection.stat_of(seen["pid"])[1] == seen["startedAt"]:
+        return seen
+    return service.fact() or {}
+
+
 def why_ended(service: "Systemd | Supervisord") -> "str | None":
     """Returns the cause of a service's last exit."""
     return last_error(*service.last_exit())

@@ -43,4 +43,17 @@ describe("modules that the SDK loads late", () => {
         console.log(JSON.stringify(["Arborist" in late, require("@npmcli/arborist") === Arborist, loaded()[1]]))`),
     ).toEqual([true, true, true]);
   });
+
+  it("include OpenTelemetry, which the runner loads only to trace", () => {
+    expect(
+      inNode(`const tracing = require("@pulumi/pulumi/cmd/run/tracing.js");
+        const isLoaded = () => Object.keys(require.cache).some((file) => file.endsWith("/NodeTracerProvider.js"));
+        const before = [isLoaded(), tracing.newSpan("run").isRecording()];
+        tracing.start("http://127.0.0.1:1");
+        // This package passes on the exports of another late one.
+        const hasAll = "SimpleSpanProcessor" in require("@opentelemetry/sdk-trace-node");
+        console.log(JSON.stringify([...before, isLoaded(), tracing.newSpan("run").isRecording(), hasAll]));
+        process.exit()`),
+    ).toEqual([false, false, true, true, true]);
+  });
 });

@@ -2,7 +2,7 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { type Facts } from "../../../host/facts";
-import { withoutGpuCheck } from "../../../host/probe/types";
+import { daemonOnly } from "../../../host/probe/types";
 import { factsOf } from "../../commandDecision";
 import { type RecapLeader } from "../../report/report";
 import { type RunEnd, type RunStart } from "../../run/hooks";
@@ -65,7 +65,7 @@ function activateOf({ name }: Task, { results }: RunEnd): string {
   return results.get(name)?.activate.kind ?? "not run";
 }
 
-/** Asks the restarted hosts that led or should lead, and a sample of the others. */
+/** Asks the daemons of the restarted hosts that led or should lead, and of a sample of the others. */
 async function probeAfterRun(
   restarted: readonly Task[],
   { config, connector, plan }: RunStart,
@@ -75,7 +75,7 @@ async function probeAfterRun(
   const targets = [...restarted.filter(matters), ...others].flatMap(({ target }) => target ?? []);
   if (targets.length === 0) return [];
   const options = { parallel: config.probeParallel, longest: config.probeSeconds * 1000 };
-  const probes = await connector.probe(targets.map(withoutGpuCheck), options);
+  const probes = await connector.probe(targets.map(daemonOnly), options);
   return [...probes].map(([name, probe]) => [name, factsOf(probe)]);
 }
 
