@@ -6,10 +6,10 @@ import { join } from "node:path";
 import { remediesFor } from "../components/fleet/conditions/catalogue";
 import { PULUMI_FAILED } from "../components/fleet/conditions/run";
 import { engineEnvironment } from "../components/fleet/engineCommand";
+import { splitPatterns } from "../components/fleet/limit";
 import { recapWithFlags } from "../components/fleet/overrides";
 import { renderRun } from "../components/fleet/plan/outlook";
 import { hasSwitch, parseArguments } from "../components/fleet/pulumiArguments";
-import { type RetryWith } from "../components/fleet/report/advice";
 import { type RunRecap } from "../components/fleet/report/commits";
 import {
   DETAILS_VARIABLE,
@@ -18,6 +18,7 @@ import {
 } from "../components/fleet/report/recapFile";
 import { failsPreview, type Recap } from "../components/fleet/report/report";
 import { type RunningCommand } from "../components/fleet/report/stepNotes";
+import { type Caller } from "../components/fleet/report/steps";
 import { tableWidth } from "./terminal";
 
 type RunKind = "preview" | "up";
@@ -39,12 +40,11 @@ export const PULUMI_EXIT_CODE = "FLEET_PULUMI_EXIT_CODE";
 /**
  * Runs Pulumi, and returns its exit code with the recap as text.
  * @param args `up` or `preview`, with arguments; `--details` is ours, and Pulumi gets the others
- * @param retry commands for the recap's advice
  * @param run starts Pulumi with these arguments and additional environment variables
  */
 export async function recapLast(
   args: readonly string[],
-  retry: RetryWith,
+  caller: Caller,
   run: (args: readonly string[], environment: Record<string, string>) => Promise<number>,
 ): Promise<ProgramRun> {
   const given = parseArguments(args);
@@ -60,26 +60,32 @@ export async function recapLast(
   const start = (environment: Record<string, string>) =>
     run(words, { ...environment, ...skipDebug, ...recapOptions, ...engineEnvironment(words) });
   const { code, recaps } = await recapsOf(isAsked(args) ? ["up"] : ["preview", "up"], start);
-  const written = kind === "up" ? recapOfUp(code, recaps) : recaps.preview;
+  const written = kind === "up" ? recapOfUp(code, recaps, caller) : recaps.preview;
   const recap = written && recapWithFlags(written);
   // Pulumi exits with 0 after a preview, so that a red one does not keep `up` from repairing the fleet.
   const isJudged = kind === "preview" && code === 0 && !process.env[PULUMI_EXIT_CODE];
   return {
     code: isJudged && recap !== undefined && failsPreview(recap) ? 1 : code,
-    recap: recap === undefined ? "" : renderRun(recap, tableWidth(), retry, details),
+    recap: recap === undefined ? "" : renderRun(recap, tableWidth(), caller, details),
     result: recap,
   };
 }
 
 /** Chooses the recap with which `up` ends. If Pulumi failed, it is red or there is none. */
-function recapOfUp(code: number, { preview, up }: Recaps): RunRecap | undefined {
+function recapOfUp(code: number, { preview, up }: Recaps, caller: Caller): RunRecap | undefined {
   const last = up ?? preview;
   if (code === 0 || last === undefined || last.light === "red") return last;
   // The preview says nothing about a run that ended early.
   if (up === undefined) return undefined;
   const reason = `Pulumi failed with exit code ${code}: see its errors above`;
   const conditions = [...remediesFor([PULUMI_FAILED.code]), ...(up.conditions ?? [])];
-  return { ...up, light: "red", reasons: [reason, ...up.reasons], conditions };
+  const advice =
+    "Pulumi's errors stand above this recap. Remove their cause, and then repeat the run";
+  const limit = splitPatterns(process.env["P2P_LIMIT"] ?? "");
+  const again = { ...(caller.by === "fleet" && { stack: caller.stack }), limit };
+  const step = { advice, up: again, effect: "manual", urgency: "fleet" } as const;
+  const steps = [step, ...(up.steps ?? [])];
+  return { ...up, light: "red", reasons: [reason, ...up.reasons], conditions, steps };
 }
 
 /**

@@ -2,6 +2,7 @@
 
 import { readRefusal } from "../components/features/confirmation/shownInputs";
 import { readEngineCommand } from "../components/fleet/engineCommand";
+import { commandLine } from "../components/fleet/next/commandLine";
 import { withFlags } from "../components/fleet/overrides";
 import { hasSwitch, parseArguments, valuesOf, wordsOf } from "../components/fleet/pulumiArguments";
 import { interruptedText } from "../components/fleet/report/stepNotes";
@@ -44,11 +45,8 @@ export async function launchProgram(
 ): Promise<ProgramRun> {
   const pulumi = choosePulumi();
   const place = placeOf(args);
-  const retry = {
-    up: ["npx fleet up", ...place.given].join(" "),
-    outputs: ["npx fleet outputs", ...place.given].join(" "),
-    trust: ["npx fleet trust --all", ...place.given].join(" "),
-  };
+  const stack = valuesOf(parseArguments(args), "stack").at(-1);
+  const up = commandLine({ stack }, "up");
   const words = await withCurrentUrns([...place.added, ...args], (...asked) =>
     runPulumi(asked, undefined, "no state"),
   );
@@ -58,7 +56,7 @@ export async function launchProgram(
     ...pulumi.env,
   };
   const run = (ofProgress: Record<string, string>): Promise<ProgramRun> =>
-    recapLast([verb, ...words], retry, (all, ofRecap) =>
+    recapLast([verb, ...words], { by: "fleet", stack }, (all, ofRecap) =>
       foreground([pulumi.command, ...all], {
         env: { ...env, ...ofRecap, ...ofProgress },
         print: collect && ((stream, text) => collect(text, stream)),
@@ -86,7 +84,7 @@ export async function launchProgram(
     process[hasSwitch(parseArguments(args), "json") ? "stderr" : "stdout"].write(result.recap);
   if (showsRecap && interrupted && result.code !== 0) {
     const { selection } = readEngineCommand([verb, ...args], process.env);
-    process.stderr.write(`${withFlags(interruptedText(interrupted, retry.up, selection))}\n`);
+    process.stderr.write(`${withFlags(interruptedText(interrupted, up, selection))}\n`);
   }
   // A refresh comes before the program, so its failure leaves no recap.
   if (
@@ -95,7 +93,7 @@ export async function launchProgram(
     readEngineCommand([verb, ...args], process.env).refreshes
   )
     process.stderr.write(
-      `A refresh uses the earlier credentials that the state has. If you have replaced Cloudflare's or Tailscale's, store the new ones first: ${retry.up} --refresh=false\n`,
+      `A refresh uses the earlier credentials that the state has. If you have replaced Cloudflare's or Tailscale's, store the new ones first: ${up} --refresh=false\n`,
     );
   return { ...result, interrupted };
 }

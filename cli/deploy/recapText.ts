@@ -1,12 +1,11 @@
 /** Renders the lines with which `fleet deploy` ends: the verdict, the problems, and what is left to do. */
 
 import { withFlags } from "../../components/fleet/overrides";
-import { lightOf } from "../../components/fleet/plan/outlook";
 import { counted } from "../../components/fleet/report/amounts";
 import { awaitedJobs } from "../../components/fleet/report/awaitedJobs";
 import { type RunRecap } from "../../components/fleet/report/commits";
 import { describeTimes } from "../../components/fleet/report/progress";
-import { type Recap } from "../../components/fleet/report/report";
+import { type Recap, lightOf } from "../../components/fleet/report/report";
 import { SPLITS_FLEET } from "../../components/fleet/rollout/holds";
 import { CLAIMS_REFUSED } from "../../components/fleet/work/conditions";
 import { clip, wrap } from "../../components/shared/columns";

@@ -15,9 +15,8 @@ export async function converge(
   args: readonly string[],
   stdout: "inherit" | 2,
 ): Promise<ProgramRun> {
-  const retry = { up: `npx fleet lab up --id ${lab.id}`, outputs: null };
   const given = await withCurrentUrns(args, (...words) => quietly(lab, words));
-  const ended = await recapLast(given, retry, (words, environment) =>
+  const ended = await recapLast(given, { by: "lab", id: lab.id }, (words, environment) =>
     start(lab, words, environment, stdout),
   );
   if (args[0] === "up" && ended.recap !== "")

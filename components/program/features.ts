@@ -52,7 +52,7 @@ export const FEATURES: readonly Feature[] = [
   watchdogFeature,
   observerFeature,
   leaderFeature,
-  // A recap has one next step, and the way back from a bad release is more urgent than a takeover's.
+  // `recap.next` has one step, and the way back from a bad release is more urgent than a takeover's.
   releaseChecksFeature,
   staleKeysFeature,
   takeoverFeature,

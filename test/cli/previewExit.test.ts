@@ -23,17 +23,13 @@ it.each([
 ])(
   "fleet %s with a %s preview and Pulumi's exit code %d exits with %d",
   async (kind, light, code, wanted) => {
-    const ended = await recapLast(
-      [kind, "--yes"],
-      { up: "up", outputs: null },
-      (_, environment) => {
-        writeFileSync(
-          environment[recapVariable("preview")] ?? "",
-          JSON.stringify({ ...RECAP, light }),
-        );
-        return Promise.resolve(code);
-      },
-    );
+    const ended = await recapLast([kind, "--yes"], { by: "fleet" }, (_, environment) => {
+      writeFileSync(
+        environment[recapVariable("preview")] ?? "",
+        JSON.stringify({ ...RECAP, light }),
+      );
+      return Promise.resolve(code);
+    });
     expect(ended.code).toBe(wanted);
   },
 );

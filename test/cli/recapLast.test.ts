@@ -28,19 +28,15 @@ it.each([
 ])(
   "%s: preview %s, update %s, exit code %d: ends with %j",
   async (kind, preview, up, code, line) => {
-    const ended = await recapLast(
-      [kind, "--yes"],
-      { up: "up", outputs: null },
-      (_, environment) => {
-        for (const [run, light] of [
-          ["preview", preview],
-          ["up", up],
-        ] as const)
-          if (light !== null)
-            writeFileSync(environment[recapVariable(run)] ?? "", JSON.stringify(recap(light, run)));
-        return Promise.resolve(code);
-      },
-    );
+    const ended = await recapLast([kind, "--yes"], { by: "fleet" }, (_, environment) => {
+      for (const [run, light] of [
+        ["preview", preview],
+        ["up", up],
+      ] as const)
+        if (light !== null)
+          writeFileSync(environment[recapVariable(run)] ?? "", JSON.stringify(recap(light, run)));
+      return Promise.resolve(code);
+    });
     expect([ended.code, ended.recap.split("\nVoters")[0]?.replace(/\s+/g, " ")]).toEqual([
       code,
       line,

@@ -2,8 +2,11 @@
 
 import { shellWord } from "../../../hosts/shellWord";
 import { condition } from "../../fleet/conditions/catalogue";
+import { change, look, type RunStep, TOPICS } from "../../fleet/conditions/step";
+import { commandLine } from "../../fleet/next/commandLine";
 import { flagOf, WAIT_FOR_JOBS } from "../../fleet/overrides";
-import { type Notice, notice } from "../../fleet/report/notice";
+import { type Notice, notice, withAdvice } from "../../fleet/report/notice";
+import { EVALUATES, TRAINS } from "../../fleet/rollout/holds";
 import { type Facts } from "../../host/facts";
 import { evaluationsOf, trainingOf } from "../../host/facts/jobs";
 import { type PendingSwitch, targetOf } from "../../host/facts/pending";
@@ -16,6 +19,8 @@ const SWITCH_UNSETTLED = condition({
   light: "yellow",
   text: "A host's pending switch could not be armed or cancelled.",
   remedy: "see what is pending with fleet status, and run up again",
+  step: ({ command }) =>
+    look("See which switches are pending, before you repeat the run", command("status")),
 });
 
 const SHOWN_HOSTS = 6;
@@ -79,14 +84,30 @@ export function busyNotices(hosts: BusyHosts, stack: string, limit: readonly str
       hosts.needRun,
       `claims nothing new until a run gives it the fleet's release, for at most ${PENDING_HOURS} hours`,
     ),
-    ...about(
-      hosts.waiting,
-      `will not switch by itself${because}; to wait for its job: ${command}`,
-    ).map((one) => ({ ...one, needsPin: true as const })),
+    ...about(hosts.waiting, `will not switch by itself${because}`).map((one) => ({
+      ...withAdvice(one, `; to wait for its job: ${command}`, waitStep(hosts.waiting, limit)),
+      needsPin: true as const,
+    })),
     // This has no exact age, so that the next run has the same outputs.
-    ...about(
-      hosts.overdue,
-      `its job has run for more than ${PENDING_HOURS} hours; fleet why shows whether it still uses the GPU`,
+    ...about(hosts.overdue, `its job has run for more than ${PENDING_HOURS} hours`).map((one) =>
+      withAdvice(one, "; fleet why shows whether it still uses the GPU", overdueStep(hosts, stack)),
     ),
   ];
+}
+
+/** The run that waits also updates the hosts that wait for these, such as voters that lack a canary. */
+const waitStep = (names: readonly string[], limit: readonly string[]): RunStep => ({
+  ...change(
+    `Wait for the ${names.length === 1 ? "job" : "jobs"} on ${hostList(names, SHOWN_HOSTS)} to end, and then finish the update. This can take hours, and keeps the stack locked`,
+    { limit, variables: [WAIT_FOR_JOBS] },
+  ),
+  urgency: "code",
+  topic: TOPICS.wait,
+  covers: { codes: [TRAINS.code, EVALUATES.code] },
+});
+
+function overdueStep({ overdue: [host = ""] }: BusyHosts, stack: string): RunStep {
+  const advice = `See whether the long job on ${host} still uses the GPU`;
+  const command = commandLine({ stack }, "why", host);
+  return { ...look(advice, command), urgency: "code", topic: TOPICS.hangingJob };
 }

@@ -3,6 +3,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
 import { factsOf } from "../../fleet/commandDecision";
+import { type RunStep } from "../../fleet/conditions/step";
 import { type Notice, notice } from "../../fleet/report/notice";
 import { runProgress } from "../../fleet/resources/progress";
 import { UNSKIPPABLE } from "../../fleet/rollout/trials";
@@ -17,6 +18,7 @@ import {
 } from "../../fleet/work/activity";
 import { CLAIMS_REFUSED } from "../../fleet/work/conditions";
 import { type Facts } from "../../host/facts";
+import { type CodeVerdict } from "../../host/facts/verdicts";
 import { daemonOnly, type ProbeTarget, withoutGpuCheck } from "../../host/probe/types";
 import { bringsNewCode } from "../../host/restart";
 import { watchLeader } from "./leaderWatch";
@@ -31,6 +33,7 @@ import {
   rolledBackNotices,
   splitNotices,
   wayBackFor,
+  rejectionStep,
 } from "./notices";
 
 const SKIPPED = "the checks of the release are skipped: nothing shows that the work goes on";
@@ -40,12 +43,17 @@ const FEW_ASKERS = 16;
 
 export const releaseChecksFeature: Feature = (start) => {
   let notices: Notice[] = [];
+  let steps: RunStep[] = [];
   return Promise.resolve({
     finish: async (end) => {
       const checked = await check(start, end);
-      notices = [...(await lateNotices(end)), ...checked, ...rejections(end)];
+      const late = await lateNotices(end);
+      const rejection = end.trials?.rejection(verdictsAfter(end)?.code);
+      notices = [...late, ...checked, ...rejections(end, rejection)];
+      steps = rejection ? [rejectionStep(rejection, rejectingCanaries(end))] : [];
     },
     notices: () => notices,
+    steps: () => steps,
     outputs: (end) => Promise.resolve({ verdicts: verdictsAfter(end) }),
   });
 };
@@ -54,9 +62,13 @@ export const releaseChecksFeature: Feature = (start) => {
 const verdictsAfter = ({ trials }: RunEnd) =>
   pulumi.runtime.isDryRun() ? trials?.atStart : trials?.state;
 
+const rejectingCanaries = ({ results }: RunEnd): string[] =>
+  [...results].flatMap(([name, { activate }]) =>
+    activate.kind === "verdict" && activate.verdict.failedChecks ? name : [],
+  );
+
 /** Reports rejected code if it failed a skippable check. If it did not even run, the host's error says enough. */
-function rejections(end: RunEnd): Notice[] {
-  const rejection = end.trials?.rejection(verdictsAfter(end)?.code);
+function rejections(end: RunEnd, rejection: CodeVerdict | undefined): Notice[] {
   const isSkippable = rejection?.checks?.some((one) => !UNSKIPPABLE.includes(one));
   const remembered = end.trials?.failureOnWorker;
   return [

@@ -1,9 +1,23 @@
 /** Words what the checks of a release have found, and what they could not show. Pure. */
 
 import { shellWord } from "../../../hosts/shellWord";
+import { NO_SINGLE_LEADER } from "../../fleet/conditions/run";
+import {
+  ALL_HOSTS,
+  change,
+  fixThenUp,
+  look,
+  type RunStep,
+  TOPICS,
+} from "../../fleet/conditions/step";
 import { withOverrides } from "../../fleet/overrides";
-import { type Notice, notice } from "../../fleet/report/notice";
-import { ROLLED_BACK, SPLITS_FLEET } from "../../fleet/rollout/holds";
+import { type Notice, notice, nextNotice } from "../../fleet/report/notice";
+import {
+  ROLLED_BACK,
+  SPLITS_FLEET,
+  CODE_REJECTED,
+  RELEASE_FAILED_BEFORE,
+} from "../../fleet/rollout/holds";
 import { CLAIMS_REFUSED } from "../../fleet/work/conditions";
 import { type Facts } from "../../host/facts";
 import { type Deploy, forFlag, isCommitId } from "../../host/facts/deploys";
@@ -12,6 +26,7 @@ import { type NewError, quoteError } from "../../host/facts/newErrors";
 import { type CanaryCheck, type CodeVerdict } from "../../host/facts/verdicts";
 import { type Verdict } from "../../host/verdict";
 import { groupBy } from "../../shared/groupBy";
+import { hostList } from "../../shared/hostList";
 import { type LeaderResult } from "./leaderWatch";
 
 export const remark = (reason: string): Notice => ({
@@ -59,8 +74,30 @@ export function rejectionNotice({ commit, hosts = [], checks = [] }: CodeVerdict
   const code = commit === null ? "this release" : `the release of ${commit.slice(0, 7)}`;
   const passes = checks.map((check) => TO_PASS[check]).join(" and ");
   return remark(
-    `${code} was rejected on ${hosts.join(" and ")}. A later up ships it if an idle canary ${passes} with it; if the check is wrong, P2P_SKIP_CHECKS=true ships the release`,
+    `${code} was rejected on ${hosts.join(" and ")}. No other host gets it until it passes a new trial, in which a worker without a job ${passes}. If the check is wrong, P2P_SKIP_CHECKS=true ships the release`,
   );
+}
+
+/**
+ * Returns the step for code that a canary has rejected. Repeating the run would only try the same code again.
+ * @param canaries the hosts that have rejected it in this run
+ */
+export function rejectionStep(
+  { commit, hosts = [] }: CodeVerdict,
+  canaries: readonly string[],
+): RunStep {
+  const where = hostList(hosts, 3);
+  const advice =
+    commit === null
+      ? `The release has failed on ${where}. Fix or revert the change`
+      : `Commit ${commit.slice(0, 7)} failed on ${where}. Fix or revert it, and set p2p:source to that commit`;
+  return {
+    ...fixThenUp(advice, ALL_HOSTS),
+    urgency: "code",
+    topic: TOPICS.rejected,
+    isDecisive: true,
+    covers: { hosts: canaries, codes: [CODE_REJECTED.code, RELEASE_FAILED_BEFORE.code] },
+  };
 }
 
 /** Names the worker on whose word alone the run's code needs a canary. */
@@ -74,6 +111,14 @@ export function newestErrors({ history, newErrors = [] }: Facts): NewError[] {
   const [newest] = releasesIn(history);
   return newErrors.filter(({ since }) => since === newest?.at);
 }
+
+const goBack = (why: string, command: string): Notice =>
+  nextNotice({
+    ...change(`${why}. To go back`, command),
+    urgency: "fleet",
+    topic: TOPICS.wayBack,
+    covers: { codes: [CLAIMS_REFUSED.code, SPLITS_FLEET.code, NO_SINGLE_LEADER.code] },
+  });
 
 /** @param wayBack the command that takes the leader back to its previous release */
 export function leaderNotices(host: string, result: LeaderResult, wayBack: string): Notice[] {
@@ -91,7 +136,7 @@ export function leaderNotices(host: string, result: LeaderResult, wayBack: strin
     case "refuses":
       return [
         notice(CLAIMS_REFUSED, `with the new release, the leader ${host} ${result.why}`),
-        { light: "green", reason: "The leader hands out no work. To go back:", command: wayBack },
+        goBack("The leader hands out no work", wayBack),
       ];
   }
 }
@@ -99,7 +144,7 @@ export function leaderNotices(host: string, result: LeaderResult, wayBack: strin
 export function splitNotices(host: string, wayBack: string): Notice[] {
   return [
     notice(SPLITS_FLEET, `with the new release, ${host} has made itself a second leader`),
-    { light: "green", reason: "The release splits the fleet. To go back:", command: wayBack },
+    goBack("The release splits the fleet", wayBack),
   ];
 }
 
@@ -107,11 +152,10 @@ export function rolledBackNotices(host: string, stack: string): Notice[] {
   const command = `npx fleet status --history --stack ${shellWord(stack)}`;
   return [
     notice(ROLLED_BACK, `${host} has recorded a rollback during this run`),
-    {
-      light: "green",
-      reason: "No further host has got the release. To see who rolled back:",
-      command,
-    },
+    nextNotice({
+      ...look("No further host has got the release. To see who rolled back", command),
+      covers: { codes: [ROLLED_BACK.code] },
+    }),
   ];
 }
 

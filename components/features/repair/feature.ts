@@ -2,9 +2,16 @@
 
 import { writeFileSync } from "node:fs";
 import * as pulumi from "@pulumi/pulumi";
+import { type RunStep } from "../../fleet/conditions/step";
 import { isSameList } from "../../fleet/membership/lease";
 import { type StackPlan, voterFactsOf } from "../../fleet/membership/voterFacts";
-import { engineCommand, failRun, hasRunFailed, stackRun } from "../../fleet/resources/stackRun";
+import {
+  engineCommand,
+  failRun,
+  hasRunFailed,
+  stackRun,
+  stackName,
+} from "../../fleet/resources/stackRun";
 import { LEFT_OUT } from "../../fleet/rollout/resources/hostRun";
 import {
   type CommonOutputs,
@@ -39,6 +46,7 @@ import {
   type RepairState,
   repairStateIn,
 } from "./state";
+import { suspensionSteps } from "./suspension";
 
 /** Decides whether a pass may run. It is listed early, so a refusal comes before any resource or API call. */
 export const repairFeature: Feature = async (start) => {
@@ -131,8 +139,10 @@ function confirming(start: RunStart, inputs: Inputs): FeatureRun {
   const { config, now } = start;
   const stackFile = stackFileDigest();
   const notes = config.probe ? notesOf(start) : undefined;
+  let repair = repairStateIn(config.scope.lastOutputs);
+  let steps: RunStep[] = [];
   return {
-    async outputs(end) {
+    async finish(end) {
       const rollbacks = [
         (await notes)?.rollback?.at,
         ...[...end.tasks.values()].map(({ facts }) => facts?.release.rolledBackFrom?.at),
@@ -143,8 +153,13 @@ function confirming(start: RunStart, inputs: Inputs): FeatureRun {
         [...end.results.values()].some(({ activateDecision }) => activateDecision === LEFT_OUT);
       const hasSource = config.source !== null;
       const run = { inputs, stackFile, now, isPartial, hasSource, rollbacks };
-      return { repair: afterUp(repairStateIn(config.scope.lastOutputs), end, run) };
+      repair = afterUp(repair, end, run);
+      const pause = (await notes)?.pause;
+      if (config.state === "present")
+        steps = suspensionSteps(repair.confirmed, rollbacks, pause, stackName());
     },
+    steps: () => steps,
+    outputs: () => Promise.resolve({ repair }),
   };
 }
 

@@ -12,6 +12,7 @@ import { INSTALLED_VARIABLE } from "../../fleet/overrides";
 import { witnessed } from "../../fleet/quorum";
 import { fatalCommandWarnings } from "../../fleet/report/fatalCommands";
 import { type Notice, notice } from "../../fleet/report/notice";
+import { stackName } from "../../fleet/resources/stackRun";
 import { type GoalOptions, presentGoal } from "../../fleet/run/goals";
 import { type Feature, type FeatureRun, type RunStart } from "../../fleet/run/hooks";
 import { type Task } from "../../fleet/run/task";
@@ -22,6 +23,7 @@ import { NO_DATA_GUARD } from "../../host/notes/disk";
 import { writtenBySchema } from "../../shared/version";
 import { renderFolder, withDeploy } from "./folder";
 import { awaitingFolders } from "./handover";
+import { awaitsCanary, memberNotices } from "./installStep";
 import { judgeMember, MEMBER_OUTDATED } from "./member";
 import { type NodeFolder, packFolder } from "./packedFolder";
 import { assumedMachine, macPart } from "./part";
@@ -45,6 +47,7 @@ export const selfManagedFeature: Feature = (start): Promise<FeatureRun> => {
   const members = new Map<string, Member>();
   let latest: GoalOptions;
   let refusals: string | undefined;
+  let outdated: Notice[] = [];
   const warnings: string[] = [];
   return Promise.resolve({
     part: (host) =>
@@ -76,11 +79,21 @@ export const selfManagedFeature: Feature = (start): Promise<FeatureRun> => {
         awaitingFolders(tasks, members, plan.coordinator, paths !== null, witnesses),
       );
     },
+    finish(end) {
+      const isUntried = awaitsCanary(end, config.source?.commit ?? null, pulumi.runtime.isDryRun());
+      const context = {
+        stack: stackName(),
+        leader: plan.coordinator,
+        isForwarded: paths !== null,
+        isUntried,
+      };
+      outdated = [...members].flatMap(([name, member]) => memberNotices(name, member, context));
+      return Promise.resolve();
+    },
     notices: () => [
       ...(refusals ? [notice(CLAIMS_REFUSED, refusals, "yellow")] : []),
-      ...[...[...members.values()].flatMap(({ advice }) => advice ?? []), ...warnings].map(
-        (reason): Notice => notice(MEMBER_OUTDATED, reason),
-      ),
+      ...outdated,
+      ...warnings.map((reason) => notice(MEMBER_OUTDATED, reason)),
     ],
     outputs({ wish, tasks, results }, common) {
       const withFolder = Object.entries(common.hosts).map(([name, host]) => {

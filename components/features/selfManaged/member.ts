@@ -1,7 +1,8 @@
 /** A self-managed node in a run: whether it runs its present folder, and what the recap says about it. Pure. */
 
 import { condition } from "../../fleet/conditions/catalogue";
-import { type FolderOutput, type Member } from "../../fleet/member";
+import { byHand } from "../../fleet/conditions/step";
+import { type FolderOutput, type Member, type Need } from "../../fleet/member";
 import { INSTALLED_VARIABLE } from "../../fleet/overrides";
 import { memberWarnings, SIGHTING_TEXT, type Sighting } from "./sighting";
 
@@ -10,6 +11,10 @@ export const MEMBER_OUTDATED = condition({
   light: "yellow",
   text: "A host that you install yourself is outdated.",
   remedy: "run its installer there, or fleet install HOST for a Mac",
+  step: ({ detail }) => ({
+    ...byHand(`Install the folder again when a run has made a complete one: ${detail}`),
+    isConsequence: true,
+  }),
 });
 
 export interface MemberInput {
@@ -43,7 +48,12 @@ export function judgeMember(input: MemberInput): Member {
   const isOutdated = sighting.folder === null || wasManaged ? isNew : sighting.folder !== digest;
   const isCurrent =
     !isOutdated && (isForwarded ? sighting.folder !== null : sighting.state === "up");
-  const install = `${isNew && input.isPreview ? "after up, " : ""}${howToInstall(input)}`;
+  const isUnmade = isNew && input.isPreview === true;
+  const install = `${isUnmade ? "after up, " : ""}${howToInstall(input)}`;
+  const asking = (fact: string, need: Need): Pick<Member, "advice" | "lag"> => ({
+    advice: `${fact}: ${need === "run" ? "run up again" : install}`,
+    lag: { fact, need, isUnmade },
+  });
   const isAhead = input.isFirstForwarded === true && folder.confirmed === true;
   if (sighting.state !== "up" && (!wasSeen || isAhead) && !sighting.folder) {
     const outcome = {
@@ -51,17 +61,20 @@ export function judgeMember(input: MemberInput): Member {
       detail: "self-managed; not heard from yet",
       notes: [],
     } as const;
-    const advice = isAhead
-      ? `only hosts with a forwarder can hear from ${name}: run up again`
-      : `${name} waits for its installation: ${install}`;
-    return { folder, isCurrent, outcome, advice };
+    const asked = isAhead
+      ? asking(`only hosts with a forwarder can hear from ${name}`, "run")
+      : asking(`${name} waits for its installation`, "first installation");
+    return { folder, isCurrent, outcome, ...asked };
   }
   // An old daemon under the same name is heard too, so being heard proves no installation.
   const isProven = isForwarded ? sighting.folder !== null : folder.confirmed;
   const doubt =
     sighting.state === "up" && !isProven
-      ? `nothing shows that ${name} runs its folder of ${folder.since.slice(0, 10)}: ${install}`
-      : undefined;
+      ? asking(
+          `nothing shows that ${name} runs its folder of ${folder.since.slice(0, 10)}`,
+          "update",
+        )
+      : { advice: undefined };
   return {
     folder,
     isCurrent,
@@ -70,7 +83,7 @@ export function judgeMember(input: MemberInput): Member {
       detail: SIGHTING_TEXT[sighting.state],
       notes: memberWarnings(sighting),
     },
-    advice: isOutdated ? `the folder of ${name} is out of date: ${install}` : doubt,
+    ...(isOutdated ? asking(`the folder of ${name} is out of date`, "update") : doubt),
   };
 }
 

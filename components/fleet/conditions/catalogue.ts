@@ -3,6 +3,8 @@
  * problem. An entry stands beside the code that finds it, and enters the catalogue when that module is loaded.
  */
 
+import { type StepRule } from "./step";
+
 export interface Condition {
   /** Programs read the code in JSON, so it never changes. */
   readonly code: string;
@@ -12,6 +14,8 @@ export interface Condition {
   readonly text: string;
   /** Says what to do, as a clause without a full stop. */
   readonly remedy: string;
+  /** Chooses the step with which a run ends. @default the remedy, which then must name no command */
+  readonly step?: StepRule;
   /** The alert that reports the same thing. @default none */
   readonly alert?: string;
 }

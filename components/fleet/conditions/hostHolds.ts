@@ -10,6 +10,7 @@ import { successionHolds } from "../takeover/succession";
 import { condition } from "./catalogue";
 import { hold, type Hold, type Waiting } from "./hold";
 import { refusalsOf } from "./refusals";
+import { byHand, fixAsReasonSays, fixThenUp } from "./step";
 import { STORAGE_FAILS, storageHold } from "./storage";
 
 const NEWER_VERSION = condition({
@@ -18,6 +19,17 @@ const NEWER_VERSION = condition({
   scope: "host",
   text: "A newer p2p-fleet has written to the host.",
   remedy: "run fleet upgrade, or go back with --allow-downgrade",
+  step: ({ hosts, names }) => ({
+    ...byHand(
+      `Install the newer version of p2p-fleet that has written to ${names}, which is named above`,
+    ),
+    or: [
+      {
+        advice: "take the host back to this version",
+        up: { limit: hosts, variables: [DOWNGRADE_VARIABLE] },
+      },
+    ],
+  }),
 });
 
 const PROGRAM_UNPINNED = condition({
@@ -26,6 +38,7 @@ const PROGRAM_UNPINNED = condition({
   scope: "host",
   text: "A program has no checksum for the host's processor.",
   remedy: "run fleet pin",
+  step: fixAsReasonSays,
 });
 
 const NOT_INSTALLABLE = condition({
@@ -34,6 +47,7 @@ const NOT_INSTALLABLE = condition({
   scope: "host",
   text: "The host lacks what its first installation needs, such as its venv or free space.",
   remedy: "do what the reason says, and run up again",
+  step: fixAsReasonSays,
 });
 
 const SSH_OVER_TAILNET = condition({
@@ -42,6 +56,7 @@ const SSH_OVER_TAILNET = condition({
   scope: "host",
   text: "The change would cut the run's SSH connection over the tailnet.",
   remedy: "give the host another ssh_host for one run",
+  step: fixAsReasonSays,
 });
 
 export const PORT_TAKEN = condition({
@@ -52,6 +67,10 @@ export const PORT_TAKEN = condition({
   prevails: true,
   text: "Another process has the daemon's port.",
   remedy: "stop that process, or set p2p:takeover",
+  step: ({ names }) =>
+    fixThenUp(
+      `Stop the process that has the daemon's port on ${names}, or set p2p:takeover if it is your old daemon`,
+    ),
 });
 
 export const TAILNET_LOGIN = condition({
@@ -60,6 +79,7 @@ export const TAILNET_LOGIN = condition({
   scope: "join",
   text: "The host cannot join the tailnet in this run.",
   remedy: "remove the obstacle that the reason names, such as a login to another tailnet",
+  step: fixAsReasonSays,
 });
 
 interface Goal {

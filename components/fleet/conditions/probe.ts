@@ -1,6 +1,8 @@
 /** Has the conditions of hosts that a run cannot use, or is not meant to change. */
 
+import { CLAIM_HOSTS } from "../overrides";
 import { condition } from "./catalogue";
+import { fixThenUp, change, byHand, ALL_HOSTS } from "./step";
 
 export const UNREACHABLE = condition({
   code: "unreachable",
@@ -12,6 +14,15 @@ export const UNREACHABLE = condition({
   text: "The SSH login or the probe failed, or no peer hears a self-managed node.",
   remedy:
     "run up when the host is back; if the machine is gone, delete its entry, even a retired one",
+  step: ({ hosts: [first = "", ...others], names, leader, command }) => {
+    const ifGone =
+      others.length > 0
+        ? "the entries of machines that are gone"
+        : "its entry if the machine is gone";
+    const advice = `Bring back ${names}${first === leader ? "" : `, or delete ${ifGone}`}`;
+    const why = { advice: `find out why ${first} does not answer`, command: command("why", first) };
+    return { ...fixThenUp(advice), or: [why] };
+  },
 });
 
 export const UNTRUSTED = condition({
@@ -21,6 +32,11 @@ export const UNTRUSTED = condition({
   cause: "untrusted",
   text: "The host's SSH key is not recorded.",
   remedy: "run fleet trust HOST",
+  step: ({ hosts, names, command }) =>
+    change(
+      `Record the SSH key of ${names}`,
+      command("trust", ...(hosts.length > 1 ? ["--all"] : hosts)),
+    ),
 });
 
 export const HOST_KEY_CHANGED = condition({
@@ -30,6 +46,12 @@ export const HOST_KEY_CHANGED = condition({
   cause: "unreachable",
   text: "The host's SSH key has changed.",
   remedy: "find out why, and only then run fleet trust --replace HOST",
+  step: ({ hosts: [first = ""], command }) => ({
+    ...byHand(
+      `Find out why the SSH key of ${first} has changed. Only if the machine was set up anew, record its new key`,
+    ),
+    command: command("trust", "--replace", first),
+  }),
 });
 
 export const OTHER_FLEET = condition({
@@ -38,6 +60,10 @@ export const OTHER_FLEET = condition({
   scope: "host",
   text: "The host belongs to a fleet with another ID.",
   remedy: "remove it from this inventory, or take it with --claim-hosts",
+  step: ({ hosts, names }) => ({
+    ...fixThenUp(`Remove ${names} from this inventory, because another fleet has it`, ALL_HOSTS),
+    or: [{ advice: "take it from that fleet", up: { limit: hosts, variables: [CLAIM_HOSTS] } }],
+  }),
 });
 
 export const PROBE_OFF = condition({
@@ -47,6 +73,10 @@ export const PROBE_OFF = condition({
   cause: "unchecked",
   text: "No host was probed, so none is changed.",
   remedy: "turn p2p:probe on",
+  step: ({ hosts }) =>
+    hosts.length > 0
+      ? undefined
+      : byHand("Turn p2p:probe on, so that runs check and change the hosts"),
 });
 
 export const LIMITED = condition({

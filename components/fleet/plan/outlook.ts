@@ -2,7 +2,7 @@
 
 import { wrap } from "../../shared/columns";
 import { hostList } from "../../shared/hostList";
-import { type RetryWith } from "../report/advice";
+import { commandLine } from "../next/commandLine";
 import { counted } from "../report/amounts";
 import { awaitedJobLines } from "../report/awaitedJobs";
 import { type RunRecap } from "../report/commits";
@@ -10,9 +10,10 @@ import { foldRecap } from "../report/foldRecap";
 import { type Notice } from "../report/notice";
 import { type Outcome, type OutcomeKind, allReasons } from "../report/outcome";
 import { type FleetPolicy, judge } from "../report/policy";
-import { DETAILS_VARIABLE } from "../report/recapFile";
-import { type Recap } from "../report/report";
+import { withDetailsVariable } from "../report/recapFile";
+import { lightOf, type Recap } from "../report/report";
 import { foldStanding } from "../report/standing";
+import { type Caller, PULUMI } from "../report/steps";
 import { renderText } from "../report/text";
 import { planLines } from "./text";
 import { type ChangePlan } from "./types";
@@ -36,10 +37,6 @@ const AFTER_UP = "Expected after up:";
 const SHOWN_HOSTS = 6;
 const SHOWN_REASONS = 3;
 
-export function lightOf({ light, reasons }: Recap): string {
-  return `${light}${reasons.length > 0 ? ` (${reasons.join("; ")})` : ""}`;
-}
-
 /** Returns a group's reason without the outcome's name at its start. */
 export function reasonOf({ kind, ...reasons }: Recap["groups"][number]): string {
   return allReasons(reasons).replace(new RegExp(`^(${kind}|held): `), "");
@@ -49,16 +46,15 @@ export function reasonOf({ kind, ...reasons }: Recap["groups"][number]): string 
 export function renderRun(
   recap: RunRecap,
   width: number,
-  retryWith?: RetryWith,
+  caller: Caller = PULUMI,
   details = false,
 ): string {
-  // Without the commands of `fleet`, the text is for Pulumi's own, which have no such flag.
   const forCommand = (text: string): string =>
-    retryWith ? text : text.replace(/--details(?=\s+(shows|says)\b)/g, `${DETAILS_VARIABLE}=1`);
+    caller.by === "pulumi" ? withDetailsVariable(text) : text;
   if (recap.plan?.awaitsTrust && !details)
-    return forCommand(`${beforeTrust(recap, recap.plan, width, retryWith).join("\n")}\n`);
+    return forCommand(`${beforeTrust(recap, recap.plan, width, caller).join("\n")}\n`);
   const plan = recap.plan ? [...planLines(recap.plan, width, details), AFTER_UP] : [];
-  const rest = renderText(details ? recap : besidePlan(recap), width, retryWith, details);
+  const rest = renderText(details ? recap : besidePlan(recap), width, caller, details);
   return forCommand([...plan, rest].join("\n"));
 }
 
@@ -80,8 +76,9 @@ function beforeTrust(
   { light, groups }: Recap,
   plan: ChangePlan,
   width: number,
-  { trust = "npx fleet trust --all" }: Partial<RetryWith> = {},
+  caller: Caller,
 ): string[] {
+  const trust = commandLine(caller.by === "fleet" ? caller : {}, "trust", "--all");
   const entries = plan.entries.filter(({ section }) => section !== "unprobed");
   const count = groups.flatMap(({ kind, hosts }) => (kind === "untrusted" ? hosts : [])).length;
   return [

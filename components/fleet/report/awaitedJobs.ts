@@ -1,6 +1,8 @@
 /** Words the jobs for which a run has deferred hosts. The stack's outputs lack these lines, because ages change. Pure. */
 
 import { wrap } from "../../shared/columns";
+import { TOPICS } from "../conditions/step";
+import { type StoredStep } from "../state/recap";
 import { type HostCommit, type RunRecap } from "./commits";
 
 const SHOWN_HOSTS = 6;
@@ -23,6 +25,23 @@ export function awaitedJobs({
     });
   const more = all.length - SHOWN_HOSTS;
   return more > 1 ? [...all.slice(0, SHOWN_HOSTS), [`${more} more hosts wait for jobs`]] : all;
+}
+
+/** Returns a step for each training that defers a host although its GPU is idle. It may only load data, so looking comes first. */
+export function hangingJobSteps({ groups, commits = [] }: RunRecap): StoredStep[] {
+  const deferred = groups.flatMap(({ kind, hosts }) => (kind === "deferred" ? hosts : []));
+  return commits.flatMap(({ host, idleJobCommand, whyCommand }) =>
+    idleJobCommand === undefined || !deferred.includes(host)
+      ? []
+      : {
+          advice: `The training on ${host} may hang, because its GPU is idle. See what it does`,
+          command: whyCommand,
+          or: [{ advice: "if you know that it hangs, end it", command: idleJobCommand }],
+          effect: "looks",
+          urgency: "code",
+          topic: TOPICS.hangingJob,
+        },
+  );
 }
 
 /** Renders them. A command has its own line, because one that is wrapped is not safe to paste. */

@@ -36,6 +36,8 @@ export interface HostJobs {
   readonly jobSeconds?: number;
   /** This command ends its training. It is given only if the GPU is idle. */
   readonly idleJobCommand?: string;
+  /** This command shows what such a training does. */
+  readonly whyCommand?: string;
 }
 
 /** Adds the plan, the commits and the times to the recap. The stack's outputs lack them, because they differ in every run. */

@@ -2,6 +2,7 @@
 
 import { type Facts } from "../../host/facts";
 import { condition } from "../conditions/catalogue";
+import { look } from "../conditions/step";
 import { isAlive } from "../quorum";
 import { type Outcome } from "./outcome";
 
@@ -11,6 +12,8 @@ export const NO_PEER = condition({
   alert: "DaemonIsolated",
   text: "The daemon reaches no other daemon.",
   remedy: "read in its log why it reaches no peer",
+  step: ({ hosts: [first = ""], command }) =>
+    look(`Find out why ${first} reaches no other daemon`, command("why", first)),
 });
 
 /** A daemon should have found its first peer within this many seconds, which are four heartbeats. */

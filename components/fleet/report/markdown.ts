@@ -1,11 +1,12 @@
 /** Renders the recap as Markdown, for a pull request or a wiki. */
 
 import { hostList } from "../../shared/hostList";
-import { cell, inline, fenced } from "../../shared/markdownText";
+import { cell, inline } from "../../shared/markdownText";
 import { describeCheck } from "../checks/text";
-import { adviceOf } from "./advice";
+import { asMarkdown, renderNext } from "../next/render";
 import { foldRecap } from "./foldRecap";
-import { describeVoters, type Recap } from "./report";
+import { describeVoters, type Recap, shortReasons } from "./report";
+import { stepsOf } from "./steps";
 
 /** One line names at most this many hosts. */
 const SHOWN_HOSTS = 12;
@@ -15,9 +16,10 @@ const SHOWN_LINES = 20;
 export function renderMarkdown(whole: Recap): string {
   const recap = foldRecap(whole, SHOWN_LINES);
   const list = (hosts: readonly string[]) => hostList(hosts, SHOWN_HOSTS);
-  const advice = adviceOf(recap);
+  const reasons = shortReasons(recap).map((reason) => inline(reason));
+  const next = renderNext(stepsOf(recap), asMarkdown);
   const lines = [
-    `**Fleet: ${recap.light}**${recap.reasons.length > 0 ? ` (${recap.reasons.map((reason) => inline(reason)).join("; ")})` : ""}`,
+    `**Fleet: ${recap.light}**${reasons.length > 0 ? ` (${reasons.join("; ")})` : ""}`,
     "",
     `Voters: ${describeVoters(recap)}.`,
     ...(recap.leader ? ["", `Leader: ${inline(recap.leader.text)}.`] : []),
@@ -54,7 +56,7 @@ export function renderMarkdown(whole: Recap): string {
         ...(recap.notices ?? []).map((notice) => [notice, "the fleet"]),
       ],
     ),
-    ...(advice === null ? [] : ["", inline(advice.text), "", ...fenced(advice.command, "bash")]),
+    ...(next.length > 0 ? ["", ...next] : []),
   ];
   return `${lines.join("\n")}\n`;
 }

@@ -2,6 +2,8 @@
 
 import { type ProbeResult } from "../../host/probe/types";
 import { type Condition, condition } from "../conditions/catalogue";
+import { UNREACHABLE } from "../conditions/probe";
+import { fixThenUp, type RunStep } from "../conditions/step";
 
 /** Says what to suspect on this machine. */
 export type NoContact = "network" | "login";
@@ -25,6 +27,13 @@ export const NO_CONTACT: Readonly<Record<NoContact, Condition & { readonly reaso
 
 export const describeNoContact = (kind: NoContact): string =>
   `${NO_CONTACT[kind].reason}, so ${NO_CONTACT[kind].remedy}`;
+
+/** Returns the one step for all the hosts that this machine cannot reach. */
+export const noContactStep = (kind: NoContact): RunStep => ({
+  ...fixThenUp(describeNoContact(kind)),
+  urgency: "fleet",
+  covers: { codes: [UNREACHABLE.code] },
+});
 
 export const NOBODY_ASKED = "unknown: no host could be asked";
 

@@ -1,5 +1,6 @@
 import { type Note } from "../../host/notes/note";
 import { type Condition } from "../conditions/catalogue";
+import { type RunStep } from "../conditions/step";
 
 export type Light = "green" | "yellow" | "red";
 
@@ -23,8 +24,30 @@ export function notice(
 }
 
 /**
+ * Appends advice to a notice's reason, for the JSON and the chat. Screens leave it out, because they end with the step.
+ * @param step @default the step of its condition
+ */
+export const withAdvice = (given: Notice, advice: string, step?: RunStep | null): Notice => ({
+  ...given,
+  reason: given.reason + advice,
+  short: given.reason,
+  step,
+});
+
+/**
+ * Returns the notice for a step that says how the run goes on.
+ * @param text is the step's advice for `recap.next`
+ */
+export const nextNotice = (step: RunStep, text = `${step.advice}:`): Notice => ({
+  light: "green",
+  reason: text,
+  isNext: true,
+  step: { urgency: "code", isDecisive: true, isAlwaysShown: true, ...step },
+});
+
+/**
  * The recap prints every notice. The flags say who else repeats it: `fleet deploy` in its last lines, or `fleet repair`
- * in its report and the chat. `short` and `isBackground` apply to green notices, as they do to a note about one host.
+ * in its report and the chat. `isBackground` applies to green notices, as it does to a note about one host.
  */
 interface Remark extends Omit<Note, "text"> {
   readonly reason: string;
@@ -42,8 +65,10 @@ interface Remark extends Omit<Note, "text"> {
   readonly isForOperator?: true;
   /** A pass of `fleet repair` reports it also when the run is not red. */
   readonly isNews?: true;
-  /** Makes a green notice the next step, with which the recap ends. */
-  readonly command?: string;
+  /** Says what to do about it; null if nothing. @default the step of its condition, and none if it is green */
+  readonly step?: RunStep | null;
+  /** The notice says only what its step does. It is no note, but `recap.next`. */
+  readonly isNext?: true;
   /** It asks a person to renew a credential. A pass of `fleet repair` tells the chat of it. */
   readonly isRenewal?: true;
   /** It names what an uninstall leaves: on purpose, or because a step has failed. `fleet destroy` ends with these. */

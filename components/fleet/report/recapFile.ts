@@ -15,3 +15,7 @@ export const DETAILS_VARIABLE = "P2P_DETAILS";
 export function wantsDetails(environment: NodeJS.ProcessEnv = process.env): boolean {
   return ["1", "true"].includes(environment[DETAILS_VARIABLE] ?? "");
 }
+
+/** Words a screen for Pulumi's own commands, which have no `--details`. */
+export const withDetailsVariable = (text: string): string =>
+  text.replace(/--details(?=\s+(shows|says)\b)/g, `${DETAILS_VARIABLE}=1`);

@@ -4,13 +4,20 @@ import { type VoterPlan } from "../../../hosts/plan/types";
 import { groupBy } from "../../shared/groupBy";
 import { remediesFor } from "../conditions/catalogue";
 import { PROBE_OFF } from "../conditions/probe";
-import { type NextStep, type Recap, type RecapLeader } from "../state/recap";
-import { NO_CONTACT, NOBODY_ASKED, type NoContact, describeNoContact } from "./noContact";
+import { type Recap, type RecapLeader } from "../state/recap";
+import { collectSteps, type StepSources } from "./collectSteps";
+import {
+  NO_CONTACT,
+  NOBODY_ASKED,
+  type NoContact,
+  describeNoContact,
+  noContactStep,
+} from "./noContact";
 import { type Debt, type Outcome, type OutcomeKind } from "./outcome";
 import { type Judgement } from "./policy";
 import { limitFor } from "./retry";
 
-export type { NextStep, Recap, RecapLeader };
+export type { Recap, RecapLeader };
 
 export interface RecapInput extends Pick<
   Recap,
@@ -37,6 +44,8 @@ export interface RecapInput extends Pick<
   readonly noContact?: NoContact;
   /** Hosts that another run cannot help. @default none */
   readonly selfManaged?: readonly string[];
+  /** Has what the steps are made from, besides the outcomes. @default nothing */
+  readonly forSteps?: Partial<Pick<StepSources, "notices" | "others" | "stack" | "limit">>;
 }
 
 const ORDER: readonly OutcomeKind[] = [
@@ -79,6 +88,8 @@ export function makeRecap(input: RecapInput): Recap {
     ({ text }) => text,
     ([{ text, short }]) => ({ text, short }),
   );
+  const retry = retryLimit(input);
+  const steps = stepsFor(input, retry);
   return {
     version: input.version,
     light,
@@ -93,14 +104,29 @@ export function makeRecap(input: RecapInput): Recap {
     notices,
     ...(shortForms.length > 0 && { shortForms }),
     ...(input.next && { next: input.next }),
+    // A recap that has hosts to retry, but lacks this key, is that of an older version.
+    ...((steps.length > 0 || retry !== null) && { steps }),
     ...(input.forOperator?.length ? { forOperator: input.forOperator } : {}),
     ...(input.failedChecks?.length ? { failedChecks: input.failedChecks } : {}),
     debts: openDebts(input),
     paid: paidDebts(input),
     ...(input.badCommit ? { badCommit: input.badCommit } : {}),
     ...(input.overrideLimit?.length ? { overrideLimit: input.overrideLimit } : {}),
-    retry: retryLimit(input),
+    retry,
   };
+}
+
+function stepsFor({ outcomes, leader, noContact, forSteps }: RecapInput, retry: string | null) {
+  const { notices = [], others = [], stack, limit = [] } = forSteps ?? {};
+  return collectSteps({
+    outcomes,
+    notices,
+    others: noContact ? [noContactStep(noContact), ...others] : others,
+    leader: leader?.planned ?? null,
+    stack,
+    retry,
+    limit,
+  });
 }
 
 const names = (members: readonly { readonly host: string }[]): string[] =>
@@ -214,6 +240,16 @@ export function describeVoters({
   const count = `${votes} of ${declared} ${state}${unable ? ` (${declared - effective} cannot vote)` : ""}`;
   if (votes < quorum) return `${count}, but the quorum needs ${quorum}`;
   return `${count}, and ${votes === quorum ? "none" : votes - quorum} may fail`;
+}
+
+/** Returns the reasons for the light as screens word them, without the advice that some have in the JSON. */
+export const shortReasons = ({ reasons, shortForms = [] }: Recap): string[] =>
+  reasons.map((reason) => shortForms.find(({ text }) => text === reason)?.short ?? reason);
+
+/** Returns the light, with its reasons in parentheses. */
+export function lightOf(recap: Recap): string {
+  const reasons = shortReasons(recap);
+  return `${recap.light}${reasons.length > 0 ? ` (${reasons.join("; ")})` : ""}`;
 }
 
 /** Returns whether `fleet preview` fails. A preview that has asked no host knows of none that is missing. */

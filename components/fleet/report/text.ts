@@ -1,46 +1,70 @@
 /** Renders the recap as text for a terminal. */
 
-import { clip, columnsOf, wrap } from "../../shared/columns";
+import { clipMiddle, columnsOf, wrap } from "../../shared/columns";
 import { groupBy } from "../../shared/groupBy";
 import { hostList } from "../../shared/hostList";
 import { singleLine } from "../../shared/untrusted";
 import { describeCheck } from "../checks/text";
-import { adviceOf, type RetryWith } from "./advice";
-import { awaitedJobLines } from "./awaitedJobs";
+import { commandLine } from "../next/commandLine";
+import { asText, renderNext } from "../next/render";
+import { awaitedJobs } from "./awaitedJobs";
 import { type RunRecap } from "./commits";
 import { ALIKE, foldRecap } from "./foldRecap";
 import { type Reason } from "./outcome";
 import { describeTimes } from "./progress";
-import { describeVoters, type Recap } from "./report";
+import { describeVoters, lightOf, type Recap } from "./report";
 import { foldStanding } from "./standing";
+import { type Caller, PULUMI, stepsOf } from "./steps";
 
 export { wrap } from "../../shared/columns";
 
 /** At most this many groups of one kind, or entries of any other list, are shown. The JSON has all of them. */
 const SHOWN_GROUPS = 6;
 const SHOWN_HOSTS = 12;
-/** A group's detail is cut at this many characters, because a journal's last error may fill a page. */
+/** A host's error loses its middle beyond this many characters, because a journal's last error may fill a page. */
 const SHOWN_DETAIL = 400;
 
 /**
- * Renders the whole recap.
- * @param width columns; only the command for copying may be longer
- * @param retryWith commands for retrying; by default Pulumi's own
- * @param details lists files and steps instead of the summary of a change, and all notes in full
+ * Renders the whole recap, which ends with its steps.
+ * @param width columns; only the commands for copying may be longer
+ * @param details lists files and steps instead of the summary of a change, all notes in full, and all steps
  */
 export function renderText(
-  whole: RunRecap,
+  recap: RunRecap,
   width: number,
-  retryWith?: RetryWith,
+  caller: Caller = PULUMI,
   details = false,
 ): string {
-  const shown = details ? whole : brief(foldStanding(whole, retryWith?.outputs));
-  const recap = foldRecap(shown, SHOWN_GROUPS);
-  const reasons = recap.reasons.length > 0 ? ` (${recap.reasons.join("; ")})` : "";
-  const advice = adviceOf(recap, retryWith);
-  const indent = 2 + Math.max(0, ...recap.groups.map(({ kind }) => kind.length));
   const lines = [
-    ...wrap(`Fleet: ${recap.light}${reasons}`, width, "", "  "),
+    ...recapLines(recap, width, caller, details),
+    ...nextLines(recap, width, caller, details),
+  ];
+  return `${lines.join("\n")}\n`;
+}
+
+export const nextLines = (
+  recap: RunRecap,
+  width: number,
+  caller: Caller,
+  details = false,
+): string[] => renderNext(stepsOf(recap, caller), asText(width), details ? Infinity : undefined);
+
+/** Returns the command that prints the stack's outputs, or null in a lab, which has none. */
+const outputsCommand = (caller: Caller): string | null =>
+  caller.by === "lab" ? null : commandLine(caller.by === "fleet" ? caller : {}, "outputs");
+
+/** Renders the recap without its steps. */
+export function recapLines(
+  whole: RunRecap,
+  width: number,
+  caller: Caller = PULUMI,
+  details = false,
+): string[] {
+  const shown = details ? whole : brief(foldStanding(whole, outputsCommand(caller)));
+  const recap = foldRecap(shown, SHOWN_GROUPS);
+  const indent = 2 + Math.max(0, ...recap.groups.map(({ kind }) => kind.length));
+  return [
+    ...wrap(`Fleet: ${lightOf(recap)}`, width, "", "  "),
     ...wrap(`Voters: ${describeVoters(recap)}`, width, "", "  "),
     ...(recap.leader ? wrap(`Leader: ${recap.leader.text}`, width, "", "  ") : []),
     ...(recap.version ? [`Version: p2p-fleet ${recap.version}`] : []),
@@ -56,7 +80,7 @@ export function renderText(
       recap.debts.map(({ hosts, since, why }) => `${named(hosts)} since ${minute(since)}: ${why}`),
       width,
     ),
-    ...awaitedJobLines(whole, width, ""),
+    ...awaitedJobs(whole).flatMap(([text]) => wrap(text, width, "", "  ")),
     ...section(
       "Caught up",
       recap.paid.map(({ hosts, since }) => `${named(hosts)}, pending since ${minute(since)}`),
@@ -64,9 +88,7 @@ export function renderText(
     ),
     ...codeLines(recap, width, details),
     ...notesOf(details ? whole : recap, width, details),
-    ...(advice === null ? [] : [...wrap(advice.text, width, "", ""), `  ${advice.command}`]),
   ];
-  return `${lines.join("\n")}\n`;
 }
 
 /** Replaces details by summaries and notes by short ones, and merges the hosts that then have the same text. */
@@ -176,7 +198,7 @@ function withoutKind(kind: string, detail: string, longest: number): string {
   const text = detail.startsWith(`${kind}: `) ? detail.slice(kind.length + 2) : detail;
   const alike = text.endsWith(ALIKE) ? ALIKE : "";
   const own = text.slice(0, text.length - alike.length);
-  return clip(own, longest + 1) + alike;
+  return (kind === "failed" ? clipMiddle(own, longest + 1) : own) + alike;
 }
 
 const named = (hosts: readonly string[]): string => hostList(hosts, SHOWN_HOSTS);

@@ -7,16 +7,10 @@ import { judgeLeader, type LeaderVerdict } from "../leader/resources/recap";
 import { type Notice, notice } from "../report/notice";
 import { type Outcome } from "../report/outcome";
 import { afterRestart, isPlanned, verdictOf } from "../rollout/forecast";
+import { RELEASE_FAILED_BEFORE } from "../rollout/holds";
 import { type RunEnd, type RunStart } from "../run/hooks";
 import { retriedFailure } from "../run/outcomes";
 import { type Task } from "../run/task";
-
-const RELEASE_FAILED_BEFORE = condition({
-  code: "release-failed-before",
-  light: "yellow",
-  text: "The wanted release has failed on a host before.",
-  remedy: "fix or revert it before you run up",
-});
 
 const STEP_FAILED_BEFORE = condition({
   code: "step-failed-before",

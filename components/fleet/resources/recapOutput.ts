@@ -9,7 +9,14 @@ import { recapWithFlags, withVariables } from "../overrides";
 import { renderRun } from "../plan/outlook";
 import { counted } from "../report/amounts";
 import { type RunRecap } from "../report/commits";
-import { recapVariable, wantsDetails, isRunByFleet } from "../report/recapFile";
+import {
+  recapVariable,
+  wantsDetails,
+  isRunByFleet,
+  withDetailsVariable,
+} from "../report/recapFile";
+import { PULUMI } from "../report/steps";
+import { nextLines, recapLines } from "../report/text";
 import { type Scope } from "../run/fleetConfig";
 import { type CommonOutputs } from "../run/hooks";
 import { stackRun } from "./stackRun";
@@ -27,14 +34,16 @@ export function writeRecap(recap: RunRecap, outputs: CommonOutputs, { parent }: 
     ...one,
     remedy: withVariables(one.remedy),
   }));
-  const text = renderRun(
-    isRunByFleet() ? recapWithFlags(recap) : { ...recap, conditions },
-    WIDTH,
-    undefined,
-    wantsDetails(),
-  );
-  const read = pulumi.runtime.isDryRun() ? [] : outputLines(outputs);
-  void pulumi.log.info(text + read.join("\n"), isOnly ? undefined : parent);
+  const shown = isRunByFleet() ? recapWithFlags(recap) : { ...recap, conditions };
+  const details = wantsDetails();
+  const lines = pulumi.runtime.isDryRun()
+    ? [renderRun(shown, WIDTH, PULUMI, details)]
+    : [
+        withDetailsVariable(recapLines(shown, WIDTH, PULUMI, details).join("\n")),
+        ...outputLines(outputs),
+        ...nextLines(shown, WIDTH, PULUMI, details),
+      ];
+  void pulumi.log.info(lines.join("\n"), isOnly ? undefined : parent);
 }
 
 /** Summarizes the most useful outputs in a few lines. Pulumi's own listing would take one line for each item. */

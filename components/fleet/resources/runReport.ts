@@ -14,6 +14,7 @@ import { storageNotices } from "../conditions/storage";
 import { judgeLeader, type LeaderVerdict } from "../leader/resources/recap";
 import { VOTERS_UNSAFE } from "../membership/messages";
 import { hasOverrides } from "../overrides";
+import { NO_HOST } from "../partialRun";
 import { makePlan } from "../plan/makePlan";
 import { networkEntries, TAILNET_POLICY } from "../plan/networkSteps";
 import { awaitsTrust } from "../plan/outlook";
@@ -46,7 +47,7 @@ import { overrideLimit } from "./partialRun";
 import { predictLeader, repeatNotices, retryNotices } from "./predictedEnd";
 import { runProgress } from "./progress";
 import { writeRecap } from "./recapOutput";
-import { failRun, logError } from "./stackRun";
+import { failRun, logError, stackName } from "./stackRun";
 import { hasWork } from "./stage";
 
 /** Checks the fleet, prints the recap, and returns the stack's outputs. */
@@ -87,10 +88,10 @@ export async function report(
     ...(await missingCommitNotices(start, end)),
     ...checkNotices,
   ];
-  const judgement = judgeRun(outcomes, start, allNotices, alive);
+  const { judgement, ofQuorum } = judgeRun(outcomes, start, allNotices, alive);
   const notesAndNotices = [
     ...[...tasks.values()].flatMap(standingNotes),
-    ...notices.map((one) => ({ ...one, text: one.reason })),
+    ...[...notices, ...checkNotices].map((one) => ({ ...one, text: one.reason })),
   ];
   const recap = makeRecap({
     version: VERSION,
@@ -108,11 +109,19 @@ export async function report(
     overrideLimit: hasOverrides() ? overrideLimit(config.limit) : [],
     selfManaged: [...(end.members?.keys() ?? [])],
     forOperator: notices.flatMap(({ isForOperator, reason }) => (isForOperator ? [reason] : [])),
-    notices: notices.flatMap(({ light, reason, command, isOnlyForDestroy }) =>
-      light === "green" && !command && !isOnlyForDestroy ? [reason] : [],
+    notices: notices.flatMap(({ light, reason, isNext, isOnlyForDestroy }) =>
+      light === "green" && !isNext && !isOnlyForDestroy ? [reason] : [],
     ),
     shortForms: notesAndNotices,
-    next: notices.flatMap(({ reason: text, command }) => (command ? [{ text, command }] : []))[0],
+    next: notices.flatMap(({ reason: text, isNext, step }) =>
+      isNext && step?.command ? [{ text, command: step.command }] : [],
+    )[0],
+    forSteps: {
+      notices: [...allNotices, ...ofQuorum],
+      others: features.steps(),
+      stack: stackName(),
+      limit: config.limit.filter((pattern) => pattern !== NO_HOST),
+    },
   });
   const commits = hostCommits(end, outcomes, previous.hosts, pulumi.getStack());
   const hasChanged = !pulumi.runtime.isDryRun() && [...tasks.values()].some(hasWork);
@@ -191,7 +200,7 @@ function judgeRun(
   { config: { policy, state }, plan }: RunStart,
   notices: readonly Notice[],
   alive: number | undefined,
-): Judgement {
+): { readonly judgement: Judgement; readonly ofQuorum: readonly Notice[] } {
   // A held change of voters has a yellow notice of its own.
   const byPolicy = judge(
     outcomes.filter(({ code }) => code !== VOTERS_UNSAFE.code),
@@ -199,11 +208,12 @@ function judgeRun(
   );
   const overall = notices.reduce(worsen, byPolicy);
   const reason = state === "present" ? whyNoQuorum(plan.voters, alive, overall.light) : undefined;
-  const judgement = reason === undefined ? overall : worsen(overall, notice(NO_QUORUM, reason));
+  const ofQuorum = reason === undefined ? [] : [notice(NO_QUORUM, reason)];
+  const judgement = ofQuorum.reduce(worsen, overall);
   if (byPolicy.light === "red") logError(`beyond p2p:policy: ${byPolicy.reasons.join("; ")}`);
   // A preview never fails here. Failing an update also keeps the engine from deleting removed resources.
   if (judgement.light === "red" && !pulumi.runtime.isDryRun()) failRun();
-  return judgement;
+  return { judgement, ofQuorum };
 }
 
 /** Returns the last run's debts, without those of hosts that have switched by themselves since, and so have caught up. */

@@ -54,6 +54,12 @@ export function fullStackName(stack = pulumi.getStack()): string {
   return `${pulumi.getOrganization()}/${pulumi.getProject()}/${stack}`;
 }
 
+/** Returns the name for `--stack`. Only Pulumi Cloud has real organizations. */
+export function stackName(): string {
+  const organization = pulumi.getOrganization();
+  return `${organization === "organization" ? "" : `${organization}/`}${pulumi.getStack()}`;
+}
+
 /**
  * Returns the run's one reference to a stack. It has no parent, because the engine ignores the aliases of a resource
  * that is only read.

@@ -1,6 +1,21 @@
 /** Defines the conditions for which a rollout holds a host back. */
 
 import { condition } from "../conditions/catalogue";
+import {
+  fixThenUp,
+  type StepRule,
+  TOPICS,
+  afterOtherHost,
+  look,
+  change,
+  byHand,
+} from "../conditions/step";
+
+const afterJobs: StepRule = ({ names }) => ({
+  ...fixThenUp(`Let the job on ${names} finish`),
+  urgency: "code",
+  topic: TOPICS.wait,
+});
 
 export const TRAINS = condition({
   code: "training",
@@ -9,6 +24,7 @@ export const TRAINS = condition({
   cause: "deferred",
   text: "A restart would end a training job.",
   remedy: "run up later, or end the job with --end-jobs",
+  step: afterJobs,
 });
 
 export const EVALUATES = condition({
@@ -18,6 +34,7 @@ export const EVALUATES = condition({
   cause: "deferred",
   text: "A restart would end an evaluation.",
   remedy: "let the job finish, or end it with --end-jobs",
+  step: afterJobs,
 });
 
 export const NO_CANARY = condition({
@@ -26,6 +43,7 @@ export const NO_CANARY = condition({
   scope: "restart",
   text: "No worker could try the new code first.",
   remedy: "make a worker available, and include it in the run",
+  step: afterOtherHost,
 });
 
 export const CODE_REJECTED = condition({
@@ -34,6 +52,7 @@ export const CODE_REJECTED = condition({
   scope: "restart",
   text: "A canary has rejected the code.",
   remedy: "fix or revert it, let an idle worker pass the failed check, or use --skip-checks",
+  step: afterOtherHost,
 });
 
 export const WAITS_FOR_HOST = condition({
@@ -42,6 +61,7 @@ export const WAITS_FOR_HOST = condition({
   scope: "restart",
   text: "Another host has to change first.",
   remedy: "fix the host that the reason names, and run up again",
+  step: afterOtherHost,
 });
 
 export const ROLLOUT_STOPPED = condition({
@@ -50,6 +70,7 @@ export const ROLLOUT_STOPPED = condition({
   scope: "restart",
   text: "Another host's failure stopped the rollout.",
   remedy: "read that host's error, and fix or revert the change",
+  step: afterOtherHost,
 });
 
 export const UNPREPARED = condition({
@@ -58,6 +79,7 @@ export const UNPREPARED = condition({
   scope: "restart",
   text: "The host's files or packages could not be installed.",
   remedy: "read its error, and run up again",
+  step: afterOtherHost,
 });
 
 export const VOTE_NEEDED = condition({
@@ -68,6 +90,17 @@ export const VOTE_NEEDED = condition({
   text: "Restarting this voter would break the quorum.",
   remedy:
     "bring back or replace the voter that is down, or accept the interruption with --allow-quorum-loss",
+  step: ({ hosts, names }) => ({
+    ...fixThenUp(
+      `Bring back or replace the voter that is down, because the quorum needs the vote of ${names} until then`,
+    ),
+    or: [
+      {
+        advice: "accept that the quorum is lost during the restart",
+        up: { limit: hosts, variables: ["P2P_ALLOW_QUORUM_LOSS"] },
+      },
+    ],
+  }),
 });
 
 export const ROLLED_BACK = condition({
@@ -76,6 +109,7 @@ export const ROLLED_BACK = condition({
   scope: "restart",
   text: "Somebody has run fleet rollback during this run.",
   remedy: "run fleet rollback again, for the hosts that this run has changed since",
+  step: ({ command }) => look("See who has rolled back", command("status", "--history")),
 });
 
 export const SPLITS_FLEET = condition({
@@ -83,4 +117,13 @@ export const SPLITS_FLEET = condition({
   light: "red",
   text: "A host that followed the leader has got new code, and leads too.",
   remedy: "go back with fleet rollback",
+  step: ({ command }) => change("The release splits the fleet. To go back", command("rollback")),
+});
+
+export const RELEASE_FAILED_BEFORE = condition({
+  code: "release-failed-before",
+  light: "yellow",
+  text: "The wanted release has failed on a host before.",
+  remedy: "fix or revert it before you run up",
+  step: () => byHand("Fix or revert the change that has failed, before you apply this plan"),
 });

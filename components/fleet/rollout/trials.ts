@@ -121,6 +121,11 @@ export class Trials {
       .find((verdict) => verdict?.state === "rejected");
   }
 
+  /** Returns whether the run's code would replace other code on the host. */
+  getsNewCode(name: string): boolean {
+    return this.hosts.get(name)?.gets === "new code" && !this.unchanged.has(name);
+  }
+
   /** Returns whether the host may get its code only as or after a canary. */
   needsCanary(name: string): boolean {
     const gets = this.hosts.get(name)?.gets;

@@ -6,6 +6,7 @@ import { type Connector } from "../../host/connector";
 import { type Facts } from "../../host/facts";
 import { type Machine } from "../../host/machine";
 import { type HostPart } from "../../host/spec";
+import { type RunStep } from "../conditions/step";
 import { type RunDeploy } from "../deploys/runDeploy";
 import { type Member } from "../member";
 import { type KnownAddresses } from "../nodes/routes";
@@ -100,6 +101,8 @@ export interface FeatureRun {
   /** Removes what only the last run needed. */
   finish?(end: RunEnd): Promise<void>;
   notices?(): readonly Notice[];
+  /** Returns what the operator has to do although no notice says so. */
+  steps?(): readonly RunStep[];
   /** Returns the addresses that hosts have besides those of the inventory. */
   addresses?(end: RunEnd): Partial<KnownAddresses>;
   /** Returns additional or changed stack outputs, including the state for the next run. */
@@ -201,6 +204,10 @@ export class Features {
 
   notices(): Notice[] {
     return this.runs.flatMap((run) => run.notices?.() ?? []);
+  }
+
+  steps(): RunStep[] {
+    return this.runs.flatMap((run) => run.steps?.() ?? []);
   }
 
   addresses(end: RunEnd): KnownAddresses {

@@ -1,11 +1,11 @@
 /** Works out what `fleet deploy` reads in the recap, such as the commit that each host runs. Pure. */
 
-import { shellWord } from "../../../hosts/shellWord";
 import { type Facts } from "../../host/facts";
 import { describeJobs, evaluationsOf, trainingOf } from "../../host/facts/jobs";
 import { isArmed } from "../../host/facts/pending";
 import { commitOf } from "../../host/restart";
 import { LIMITED } from "../conditions/probe";
+import { commandLine } from "../next/commandLine";
 import { type HostCommit, type HostJobs, type HostSwitch, type RunRecap } from "../report/commits";
 import { type Notice } from "../report/notice";
 import { type Outcome } from "../report/outcome";
@@ -70,11 +70,13 @@ function deferringJobs(facts: Facts, host: string, stack: string): HostJobs {
   const jobs = [...trainingOf(facts), ...evaluationsOf(facts)];
   if (jobs.length === 0) return {};
   const idle = idleTraining(jobs, facts.gpuPercent);
-  const onHost = `npx fleet exec --stack ${shellWord(stack)} ${shellWord(host)}`;
   return {
     jobs: describeJobs(jobs),
     jobSeconds: Math.max(...jobs.map(({ ageSeconds }) => ageSeconds)),
-    ...(idle.length > 0 && { idleJobCommand: `${onHost} -- ${killCommand(idle)}` }),
+    ...(idle.length > 0 && {
+      idleJobCommand: `${commandLine({ stack }, "exec", host)} -- ${killCommand(idle)}`,
+      whyCommand: commandLine({ stack }, "why", host),
+    }),
   };
 }
 
@@ -101,7 +103,9 @@ export function forDeploy(
   notices: readonly Notice[],
   commit: string | null,
 ): Partial<RunRecap> {
-  const shown = notices.filter(({ isAboutRelease }) => isAboutRelease);
+  const shown = notices
+    .filter(({ isAboutRelease }) => isAboutRelease)
+    .map((one) => ({ ...one, reason: one.short ?? one.reason }));
   const isWithdrawn = wish?.earlier.fleet.isWithdrawnCode(commit);
   return {
     members: members?.size ? Object.fromEntries(members) : undefined,

@@ -6,6 +6,7 @@
 import { condition } from "../conditions/catalogue";
 import { hold } from "../conditions/hold";
 import { holdTask } from "../conditions/holdTask";
+import { change, ALL_HOSTS } from "../conditions/step";
 import { waitingText } from "../partialRun";
 import { type Task } from "./task";
 
@@ -16,6 +17,7 @@ export const PARTIAL_RUN = condition({
   cause: "limited",
   text: "This run omits hosts that a fleet-wide change needs.",
   remedy: "run up without --limit, --target or --exclude",
+  step: () => change("Some changes wait for a run on all hosts. To make them", ALL_HOSTS),
 });
 
 /** Returns whether the engine leaves out a resource of the fleet, or undefined if that is not known. */

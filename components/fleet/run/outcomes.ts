@@ -10,6 +10,7 @@ import { condition } from "../conditions/catalogue";
 import { reasonsOf } from "../conditions/hold";
 import { PORT_TAKEN } from "../conditions/hostHolds";
 import { UNREACHABLE } from "../conditions/probe";
+import { fixThenUp } from "../conditions/step";
 import { type Member } from "../member";
 import { type HostChange, summarizeChange } from "../report/changes";
 import { type Outcome, type OutcomeKind } from "../report/outcome";
@@ -24,6 +25,10 @@ const STEP_FAILED = condition({
   light: "policy",
   text: "A step has failed, and the host rolled back if it could.",
   remedy: "read the error below its name, and fleet logs HOST",
+  step: ({ hosts: [first = ""], names, command }) => ({
+    ...fixThenUp(`Remove the cause of the error on ${names}, which is quoted above`),
+    or: [{ advice: `first read the daemon's log on ${first}`, command: command("logs", first) }],
+  }),
 });
 
 const START_CHECK = condition({
@@ -31,6 +36,8 @@ const START_CHECK = condition({
   light: "policy",
   text: "The new daemon could not start, so the old one goes on.",
   remedy: "install or correct what the error names",
+  step: ({ names }) =>
+    fixThenUp(`Install or correct what the error on ${names} names, which is quoted above`),
 });
 
 /**

@@ -3,6 +3,7 @@
 import * as z from "zod";
 import { type FailedCheck } from "../checks/text";
 import { type Leadership } from "../leader/leadership";
+import { type NextStep } from "../next/nextStep";
 import { type NoContact } from "../report/noContact";
 import { type OutcomeKind } from "../report/outcome";
 import { number, type Stored, text, textOrNull, texts, word } from "./fields";
@@ -48,7 +49,26 @@ const failedChecks = listOf({
 } satisfies Record<keyof FailedCheck, z.ZodType>);
 
 const nextStep = z.object({ text, command: text });
-export type NextStep = Stored<typeof nextStep>;
+export type RecapNext = Stored<typeof nextStep>;
+
+const action = z.object({
+  advice: text,
+  command: text.optional(),
+  up: z
+    .object({ stack: text.optional(), limit: texts, variables: texts.optional() })
+    .optional()
+    .describe("In place of a command: a further `up` on these hosts, or on all if there are none."),
+});
+export type StoredAction = Stored<typeof action>;
+
+const step = action.extend({
+  effect: word<NextStep["effect"]>(),
+  urgency: word<NextStep["urgency"]>(),
+  or: z.array(action).optional().describe("Other ways, of which at most one is taken instead."),
+  isAlwaysShown: z.literal(true).optional(),
+  topic: text.optional().describe("What the step is about; usually the code of a condition."),
+});
+export type StoredStep = Stored<typeof step>;
 
 const conditions = listOf({ code: text, remedy: text });
 const providers = listOf({ provider: text, hosts: number, well: number });
@@ -69,6 +89,7 @@ export const recap = z.object({
   notices: texts.optional().describe("Remarks about the whole fleet."),
   shortForms: shortForms.optional().describe("The form in which screens show each long remark."),
   next: nextStep.optional().describe("A takeover's next step, or the way back from a bad release."),
+  steps: z.array(step).optional().describe("What screens list under `Next:`. Added in 0.13.0."),
   forOperator: texts.optional().describe("The reasons that no run can mend, such as a bad disk."),
   failedChecks: failedChecks.optional().describe("Paths, relays and monitors that do not work."),
   debts: listOf({ hosts: texts, ...debt.shape }).describe("The pending hosts, oldest first."),

@@ -2,7 +2,8 @@
 
 import { shellWord } from "../../../hosts/shellWord";
 import { hostList } from "../../shared/hostList";
-import { type Notice } from "../report/notice";
+import { change } from "../conditions/step";
+import { type Notice, nextNotice } from "../report/notice";
 import { type RunEnd, type RunStart } from "../run/hooks";
 import { isActivated } from "../run/task";
 import { type HeardDaemon } from "./heardDaemons";
@@ -68,11 +69,11 @@ function pinStep({ plan }: RunStart, { tasks }: RunEnd, option: string): Notice 
   for (const name of [plan.coordinator ?? "", ...plan.voters.declared]) {
     const { holdings, source } = tasks.get(name)?.facts ?? {};
     if (!holdings?.origin || !source) continue;
-    return {
-      light: "green",
-      reason: `Last, pin the code that ${name} runs, so that npx fleet deploy works. The next deploy or up then restarts every daemon on the pinned commit:`,
-      command: `${set("repository", holdings.origin)} && ${set("commit", source.commit)}`,
-    };
+    const effect = "The next deploy or up then restarts every daemon on the pinned commit";
+    const advice = `pin the code that ${name} runs, so that you can deploy commits. ${effect}`;
+    const command = `${set("repository", holdings.origin)} && ${set("commit", source.commit)}`;
+    const step = { ...change(advice, command), urgency: "later", isDecisive: undefined } as const;
+    return nextNotice(step, `Last, ${advice}:`);
   }
   const reason = `npx fleet deploy needs your repository, and the commit that the hosts are to run: \`${set("repository", "URL")}\`, and \`${set("commit", "COMMIT")}\``;
   return { light: "green", reason };

@@ -1,11 +1,11 @@
 /** Guards a fleet that is being taken over, and names the next step after each run. */
 
-import * as pulumi from "@pulumi/pulumi";
 import { selfManagedVoters } from "../../../hosts/plan/selfManaged";
 import { withForcedRestart } from "../leader/queueRestart";
 import { matchesLimit } from "../limit";
 import { isWitnessed } from "../quorum";
 import { type Notice } from "../report/notice";
+import { stackName } from "../resources/stackRun";
 import { type Feature, type RunEnd, type RunStart } from "../run/hooks";
 import { isActivated, restarts, type Task } from "../run/task";
 import { carriesTransfers } from "../settings/transfersMode";
@@ -68,7 +68,7 @@ export const takeoverFeature: Feature = (start) => {
         ...heardNotices(heard.now, start),
         ...changeNotices(start, end),
       );
-      if (step) notices.push({ light: "green", reason: step.text, command: step.command });
+      if (step) notices.push(step);
       if (isEnding && !hasLogins && config.takeover && config.state === "present") {
         isUnfinished = hostsLeft(end).length > 0;
         notices.push(...completionNotices(start, end, stack, ofLoops.length > 0, heard.now));
@@ -141,12 +141,6 @@ function whyNoSpareVote(
   return declared.length - apart.length <= quorum
     ? `until the voters reach ${apart.join(", ")}`
     : undefined;
-}
-
-/** Returns the name for `--stack`. Only Pulumi Cloud has real organizations. */
-export function stackName(): string {
-  const organization = pulumi.getOrganization();
-  return `${organization === "organization" ? "" : `${organization}/`}${pulumi.getStack()}`;
 }
 
 /** Makes the leader restart to forget the hosts' logins, unless the run restarts it anyway, or must leave it alone. */

@@ -43,7 +43,7 @@ describe("what the SDK records for nobody", () => {
     [["-yd"], true],
   ])("with fleet preview %j sends debug messages: %s", async (flags, isSent) => {
     let sent: unknown;
-    await recapLast(["preview", ...flags], { up: "up", outputs: null }, (_, environment) => {
+    await recapLast(["preview", ...flags], { by: "fleet" }, (_, environment) => {
       sent = run(MESSAGES, { ...process.env, ...environment });
       return Promise.resolve(0);
     });

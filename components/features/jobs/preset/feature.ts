@@ -1,9 +1,10 @@
 /** Keeps `p2p:ringrift` from starting a training loop beside the team's own, and says what hand-written entries lack. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { shellWord } from "../../../../hosts/shellWord";
 import { condition } from "../../../fleet/conditions/catalogue";
-import { type Notice, notice } from "../../../fleet/report/notice";
+import { change } from "../../../fleet/conditions/step";
+import { commandLine } from "../../../fleet/next/commandLine";
+import { type Notice, notice, nextNotice } from "../../../fleet/report/notice";
 import { type Feature, type FeatureRun } from "../../../fleet/run/hooks";
 import { type HostPart } from "../../../host/spec";
 import { LOOP_NAME } from "../../../ringrift/loop";
@@ -41,12 +42,9 @@ export const presetFeature: Feature = ({ config }): Promise<FeatureRun> => {
 
 /** Offers the command that ends the team's loop. It is the recap's next step, which is not wrapped and can be pasted. */
 function endingStep({ host, commands }: NonNullable<SecondLoop["ending"]>): Notice {
-  const words = ["--stack", pulumi.getStack(), host, commands].map(shellWord);
-  return {
-    light: "green",
-    reason: "To end your own training loop:",
-    command: `npx fleet ssh ${words.join(" ")}`,
-  };
+  const command = commandLine({ stack: pulumi.getStack() }, "ssh", host, commands);
+  const step = change("To end your own training loop", command);
+  return nextNotice({ ...step, urgency: "host", isDecisive: undefined });
 }
 
 function withoutLoop(part: HostPart): HostPart {

@@ -4,6 +4,7 @@ import { type DeployHostPlan } from "../../../../hosts/plan/types";
 import { condition } from "../../../fleet/conditions/catalogue";
 import { hold } from "../../../fleet/conditions/hold";
 import { holdTask } from "../../../fleet/conditions/holdTask";
+import { fixThenUp } from "../../../fleet/conditions/step";
 import { type RunStart } from "../../../fleet/run/hooks";
 import { type Task } from "../../../fleet/run/task";
 import { phaseResultOf, type PhaseRunner } from "../../../host/connector";
@@ -18,6 +19,8 @@ const MAC_NOT_ASKED = condition({
   scope: "host",
   text: "You have not allowed runs to change this Mac.",
   remedy: "write p2p_managed: installer in its entry",
+  step: ({ names }) =>
+    fixThenUp(`Write p2p_managed: installer in the entry of ${names}, to let runs install a Mac`),
 });
 
 const NOT_ASKED = "it is a Mac; write p2p_managed: installer in its entry to let runs install it";

@@ -4,10 +4,12 @@ import * as pulumi from "@pulumi/pulumi";
 import { shellWord } from "../../../../hosts/shellWord";
 import { trainingOf } from "../../../host/facts/jobs";
 import { hostList } from "../../../shared/hostList";
+import { PORT_TAKEN } from "../../conditions/hostHolds";
+import { change, type RunStep, TOPICS } from "../../conditions/step";
 import { leads } from "../../leader/leadership";
 import { matchesLimit } from "../../limit";
 import { CHOWN, INSTALLED_VARIABLE, withOverrides } from "../../overrides";
-import { type NextStep } from "../../report/report";
+import { type Notice, nextNotice } from "../../report/notice";
 import { overrideLimit } from "../../resources/partialRun";
 import { failureOf } from "../../run/commandResult";
 import { type RunEnd, type RunStart } from "../../run/hooks";
@@ -20,6 +22,15 @@ import { awaitsTakeover } from "../succession";
 const SHOWN_HOSTS = 4;
 
 /**
+ * Returns the notice of a takeover's step. Other hosts' troubles come before it, but not a host that does not answer.
+ * @param opening begins the text of `recap.next`. Screens need none, because they number their steps.
+ */
+function takeoverStep(opening: string, step: RunStep): Notice {
+  const text = `${opening} ${step.advice}:`.trim();
+  return nextNotice({ urgency: "host", topic: TOPICS.takeover, ...step }, text);
+}
+
+/**
  * Returns the next step, or undefined if no takeover is under way.
  * @param stack the stack's name for `--stack`
  */
@@ -28,7 +39,7 @@ export function nextStep(
   end: RunEnd,
   stack: string,
   heard: readonly HeardDaemon[],
-): NextStep | undefined {
+): Notice | undefined {
   const { config } = start;
   const tasks = [...end.tasks.values()].filter(({ facts }) => facts);
   if (config.state !== "present" || tasks.length === 0) return undefined;
@@ -48,15 +59,16 @@ export function nextStep(
   if (old.length > 0) return takeOverTheRest(old, start, end, stack);
   if (left.some(hasForeignFiles)) {
     const command = upCommand(start, left, stack);
-    return { text: "To give the daemons' files to their new users:", command };
+    return takeoverStep("", change("To give the daemons' files to their new users", command));
   }
   return isFirstStage(config) && hasOurs ? turnOnForwarders(start, end, option, heard) : undefined;
 }
 
-function allowTakeover(tasks: readonly Task[], option: string): NextStep {
+function allowTakeover(tasks: readonly Task[], option: string): Notice {
   const isNew = tasks.every(({ facts }) => !facts?.release.good);
   const command = isNew ? "npx fleet init --takeover" : "pulumi config set p2p:takeover true";
-  return { text: "Next, allow the takeover of the old daemons:", command: `${command} ${option}` };
+  const step = change("allow the takeover of the old daemons", `${command} ${option}`);
+  return takeoverStep("Next,", { ...step, covers: { codes: [PORT_TAKEN.code] } });
 }
 
 /** Says why an old leader has to be replaced before other hosts, if it has to. */
@@ -78,16 +90,16 @@ function takeOverFirstHost(
   start: RunStart,
   end: RunEnd,
   stack: string,
-): NextStep {
+): Notice {
   const leaders = isAtRisk(worker) ? oldLeaderFirst(old) : [];
   const [what, hosts] =
     leaders.length > 0
       ? ["the leader, which would kill a worker's new daemon", leaders]
       : ["one worker", [worker]];
-  return {
-    text: `${openingWords(end)} take over ${what}${chownRemark(hosts)}:`,
-    command: upCommand(start, hosts, stack, true),
-  };
+  return takeoverStep(
+    openingWords(end),
+    change(`take over ${what}${chownRemark(hosts)}`, upCommand(start, hosts, stack, true)),
+  );
 }
 
 function takeOverTheRest(
@@ -95,12 +107,15 @@ function takeOverTheRest(
   start: RunStart,
   end: RunEnd,
   stack: string,
-): NextStep {
+): Notice {
   const names = old.map(({ name }) => name);
-  return {
-    text: `${openingWords(end)} take over ${hostList(names, SHOWN_HOSTS)}. A host that trains is left for a later run${chownRemark(old)}:`,
-    command: upCommand(start, old, stack),
-  };
+  return takeoverStep(
+    openingWords(end),
+    change(
+      `take over ${hostList(names, SHOWN_HOSTS)}. A host that trains is left for a later run${chownRemark(old)}`,
+      upCommand(start, old, stack),
+    ),
+  );
 }
 
 /** Returns the last step, and warns of the hosts that it would cut off. */
@@ -109,7 +124,7 @@ function turnOnForwarders(
   end: RunEnd,
   option: string,
   heard: readonly HeardDaemon[],
-): NextStep {
+): Notice {
   const kept = toKeep(heard);
   const waits =
     kept.length > 0 ? ` The next step is held while nodes hear ${oldDaemonsOf(kept)}.` : "";
@@ -120,12 +135,11 @@ function turnOnForwarders(
     silent.length > 0
       ? ` The next step cuts off ${hostList(silent, SHOWN_HOSTS)}, which this run has not reached.`
       : "";
-  return {
-    text: `No old daemon is left on the hosts that answer.${waits}${warning} Next, turn on the forwarders and take the logins from the leader, which restarts every daemon:`,
-    command: [...secondStageSettings(start), "npx fleet secrets", "npx fleet up"]
-      .map((command) => `${command} ${option}`)
-      .join(" && "),
-  };
+  const command = [...secondStageSettings(start), "npx fleet secrets", "npx fleet up"]
+    .map((command) => `${command} ${option}`)
+    .join(" && ");
+  const advice = `No old daemon is left on the hosts that answer.${waits}${warning} Next, turn on the forwarders and take the logins from the leader, which restarts every daemon`;
+  return takeoverStep("", change(advice, command));
 }
 
 /** Returns the step that replaces an old leader to which runs cannot log in. No other host changes in it. */
@@ -134,24 +148,35 @@ function unprobedLeaderStep(
   name: string,
   option: string,
   danger: string,
-): NextStep {
+): Notice {
   const [host, word] = [plan.hosts.get(name), shellWord(name)];
   const up = `npx fleet up ${option} --limit ${word}`;
-  const first = `First, take over the leader ${name}, whose old daemon ${danger}.`;
+  const first = (how: string, effect: RunStep["effect"], command: string): Notice => {
+    const advice = `take over the leader ${name}, whose old daemon ${danger}. ${how}`;
+    return takeoverStep("First,", {
+      advice,
+      effect,
+      command,
+      urgency: "leader",
+      covers: { hosts: [name] },
+    });
+  };
   if (host?.action !== "deploy" || !host.selfManaged)
-    return { text: `${first} Make sure that you can log in to it, and run:`, command: up };
+    return first("Make sure that you can log in to it, and run", "manual", up);
   // Only `up` makes the folder that is installed.
   const makeFolder = pulumi.runtime.isDryRun() ? `${up} && ` : "";
   const confirm = `${INSTALLED_VARIABLE}=${word} ${up}`;
   return host.byInstaller
-    ? {
-        text: `${first} Its installer asks for the password of sudo:`,
-        command: `${makeFolder}npx fleet install ${word} ${option} && ${confirm}`,
-      }
-    : {
-        text: `${first} Run install.sh from its folder there, and confirm that with \`${confirm}\`. To get the folder:`,
-        command: `${makeFolder}npx fleet outputs --host ${word} --format node ${option}`,
-      };
+    ? first(
+        "Its installer asks for the password of sudo",
+        "changes",
+        `${makeFolder}npx fleet install ${word} ${option} && ${confirm}`,
+      )
+    : first(
+        `Run install.sh from its folder there, and confirm that with \`${confirm}\`. To get the folder`,
+        "manual",
+        `${makeFolder}npx fleet outputs --host ${word} --format node ${option}`,
+      );
 }
 
 const isFirstStage = ({ takeover, inventoryCopy }: RunStart["config"]): boolean =>

@@ -95,9 +95,7 @@ it("advises variables under plain Pulumi, and flags under fleet", async () => {
   const entries = [{ section: "outside", hosts: [], name: "file", text: "new", lines }] as const;
   const long = { ...recap, plan: recap.plan && { ...recap.plan, entries } };
   expect(renderRun(long, 96)).toContain("P2P_DETAILS=1 shows all");
-  expect(renderRun(long, 96, { up: "npx fleet up", outputs: null })).toContain(
-    "--details shows all",
-  );
+  expect(renderRun(long, 96, { by: "fleet" })).toContain("--details shows all");
   expect(withVariables("use --end-jobs, without --limit or --target")).toBe(
     "use P2P_END_JOBS=true, without P2P_LIMIT or --target",
   );

@@ -1,4 +1,3 @@
-import { adviceOf } from "../../../../components/fleet/report/advice";
 import { findBadCommit, type CommitAttempt } from "../../../../components/fleet/report/badCommit";
 
 const NEW = "1a2b3c4d5e";
@@ -14,12 +13,9 @@ function trial(name: string, outcome?: string, check = "", goodCommit = "old"): 
 }
 
 describe("a commit that fails on the canary", () => {
-  it("is to be fixed", () => {
+  it("is named with that host", () => {
     const badCommit = findBadCommit([trial("w1", "rolled-back", "health"), trial("w2")]);
-    expect(adviceOf({ retry: "w1,w2", badCommit })).toEqual({
-      text: "Commit 1a2b3c4 failed on w1. Fix or revert it, set p2p:source to that commit, and run:",
-      command: "pulumi up",
-    });
+    expect(badCommit).toEqual({ commit: NEW, hosts: ["w1"] });
   });
 
   it.each<[string, CommitAttempt[]]>([

@@ -1,4 +1,3 @@
-import { retryCommand } from "../../../../components/fleet/report/advice";
 import { renderMarkdown } from "../../../../components/fleet/report/markdown";
 import {
   debtsOf,
@@ -6,6 +5,7 @@ import {
   type OutcomeKind,
 } from "../../../../components/fleet/report/outcome";
 import { makeRecap, type RecapInput } from "../../../../components/fleet/report/report";
+import { type Caller, stepsOf } from "../../../../components/fleet/report/steps";
 import { renderText } from "../../../../components/fleet/report/text";
 
 const outcomes: Outcome[] = [
@@ -67,10 +67,10 @@ describe("the recap", () => {
       previous: {},
       judgement: { light: "green", reasons: [] },
     });
-    expect({ retry: recap.retry, paid: recap.paid, command: retryCommand(recap) }).toEqual({
+    expect({ retry: recap.retry, paid: recap.paid, steps: stepsOf(recap) }).toEqual({
       retry: null,
       paid: [],
-      command: null,
+      steps: [],
     });
   });
 
@@ -119,12 +119,12 @@ P2P_LIMIT=c pulumi up
 });
 
 describe("the recap on a terminal", () => {
-  it.each([
-    ["npx fleet outputs --stack staging", "npx fleet outputs --stack staging --format report"],
-    [null, "run with P2P_DETAILS=1"],
-  ])("says where to read this stack's standing notes: %s", (outputs, where) => {
+  it.each<[Caller, string]>([
+    [{ by: "fleet", stack: "staging" }, "npx fleet outputs --stack staging --format report"],
+    [{ by: "lab", id: "x" }, "run with P2P_DETAILS=1"],
+  ])("says where to read this stack's standing notes: %j", (caller, where) => {
     const recap = { ...makeRecap(input), notices: ["a diagnosis"], standing: ["a diagnosis"] };
-    const text = renderText(recap, 120, { up: "npx fleet up", outputs });
+    const text = renderText(recap, 120, caller);
     expect(text).toContain(`1 note is unchanged since the last up: ${where}\n`);
     expect(text).not.toContain("a diagnosis");
   });

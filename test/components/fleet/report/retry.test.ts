@@ -1,6 +1,7 @@
 import { matchesLimit } from "../../../../components/fleet/limit";
-import { retryCommand } from "../../../../components/fleet/report/advice";
+import { type Recap } from "../../../../components/fleet/report/report";
 import { limitFor } from "../../../../components/fleet/report/retry";
+import { stepsOf } from "../../../../components/fleet/report/steps";
 
 const FLEET = ["h1", "h2", "runpod-1", "vast-a-1", "vast-a-2", "vast-a-3", "vast-b-1"];
 
@@ -23,13 +24,17 @@ describe("limitFor", () => {
   });
 });
 
-describe("retryCommand", () => {
+describe("the step of a recap that has only hosts to retry", () => {
   it.each([
     ["h1,h2", "P2P_LIMIT=h1,h2 pulumi up"],
     ["vast-*", "P2P_LIMIT='vast-*' pulumi up"],
     ["it's", "P2P_LIMIT='it'\\''s' pulumi up"],
-    ["x,".repeat(200), 'limit=$(npx fleet outputs --format retry) && P2P_LIMIT="$limit" pulumi up'],
+    [
+      `${"x,".repeat(200)}x`,
+      'limit=$(npx fleet outputs --format retry) && P2P_LIMIT="$limit" pulumi up',
+    ],
   ])("%j", (retry, expected) => {
-    expect(retryCommand({ retry })).toBe(expected);
+    const steps = stepsOf({ retry, groups: [] } as unknown as Recap);
+    expect(steps.map(({ command }) => command)).toEqual([expected]);
   });
 });

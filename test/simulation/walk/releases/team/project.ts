@@ -17,7 +17,7 @@ import { type Outside, standIn } from "./standIns";
 
 /** Pulumi's mocks give every stack this name. */
 const STACK_FILE = "Pulumi.stack.yaml";
-const RETRY = { up: "npx fleet up", outputs: "npx fleet outputs" };
+const RETRY = { by: "fleet" } as const;
 
 /** Describes one `pulumi up`. */
 export interface Run {

@@ -1,0 +1,34 @@
+/** Says at the end of a run that `fleet repair` will not act, and how to end that. Pure. */
+
+import { ALL_HOSTS, change, type RunStep, TOPICS } from "../../fleet/conditions/step";
+import { commandLine } from "../../fleet/next/commandLine";
+import { type Notes } from "./notes";
+import { isSinceLastUp } from "./refusal";
+import { type Confirmation } from "./state";
+
+/**
+ * Returns a step for each reason why passes refuse after this run. No other screen would say so before a host fails.
+ * @param confirmed what is confirmed after the run
+ * @param rollbacks the times of the rollbacks that the run has seen
+ */
+export function suspensionSteps(
+  confirmed: Confirmation | null,
+  rollbacks: readonly string[],
+  pause: Notes["pause"],
+  stack: string,
+): RunStep[] {
+  const isUnconfirmed = !confirmed || rollbacks.some((at) => isSinceLastUp(at, confirmed));
+  const until = "Automatic repair and failover are suspended until a run on all hosts";
+  const resume = commandLine({ stack }, "repair", "--resume");
+  return [
+    ...(isUnconfirmed ? [change(until, ALL_HOSTS)] : []),
+    ...(pause?.isPaused
+      ? [
+          change(
+            `Automatic repair and failover are suspended, because ${pause.operator} has paused them. To resume them`,
+            resume,
+          ),
+        ]
+      : []),
+  ].map((step) => ({ ...step, urgency: "later", isAlwaysShown: true, topic: TOPICS.repair }));
+}

@@ -1,0 +1,81 @@
+/** Decides what a run asks the team to do about a self-managed node that does not run its folder. Pure. */
+
+import { byHand, change, type RunStep, TOPICS } from "../../fleet/conditions/step";
+import { type Member } from "../../fleet/member";
+import { commandLine } from "../../fleet/next/commandLine";
+import { flagOf, INSTALLED_VARIABLE } from "../../fleet/overrides";
+import { type Notice, notice } from "../../fleet/report/notice";
+import { type RunEnd } from "../../fleet/run/hooks";
+import { MEMBER_OUTDATED } from "./member";
+
+export interface InstallContext {
+  readonly stack: string;
+  readonly leader: string | null;
+  /** Forwarders report a node's folder. Without them, the team has to confirm each installation. */
+  readonly isForwarded: boolean;
+  /** A canary has yet to pass the code in the folders. */
+  readonly isUntried: boolean;
+}
+
+/**
+ * Returns whether the run's code still needs a canary. The first code of a fleet needs none, as in a takeover, and
+ * neither does the way back.
+ * @param commit the commit of `p2p:source`
+ */
+export function awaitsCanary(
+  { tasks, trials, wish, watch }: RunEnd,
+  commit: string | null,
+  isPreview: boolean,
+): boolean {
+  if (!trials || wish?.deploy?.action === "rollback") return false;
+  // A preview expects its canary to pass, but none has run.
+  const known = isPreview ? trials.atStart.code : trials.state.code;
+  if (trials.rejection(known) || watch?.finding) return true;
+  const hosts = [...tasks.values()].filter(({ activate }) => activate.spec.state === "present");
+  if (hosts.some(({ name }) => trials.verdictFor(name, known)?.state === "proven")) return false;
+  const isUnseen = commit !== null && known.length > 0 && hosts.every(({ facts }) => !facts);
+  return hosts.length > 0 && (isUnseen || hosts.some(({ name }) => trials.getsNewCode(name)));
+}
+
+/** Returns the notice of a node that has to be installed, with its step. */
+export function memberNotices(name: string, member: Member, context: InstallContext): Notice[] {
+  const { advice, lag } = member;
+  if (advice === undefined || !lag) return [];
+  if (lag.need === "update" && context.isUntried) {
+    const reason = `${name} keeps its release until a canary has passed the new code`;
+    return [{ ...notice(MEMBER_OUTDATED, reason), step: null }];
+  }
+  const step =
+    lag.need === "run"
+      ? change(`Give the other hosts their forwarders, so that they can hear from ${name}`, {})
+      : installStep(name, member, context);
+  return [{ ...notice(MEMBER_OUTDATED, advice), short: lag.fact, step }];
+}
+
+function installStep(
+  name: string,
+  { needsPassword, lag }: Member,
+  { stack, leader, isForwarded }: InstallContext,
+): RunStep {
+  const host = name === leader ? `the leader ${name}` : name;
+  const start = lag?.isUnmade ? "Once this plan is applied, install" : "Install";
+  const confirm = commandLine({ stack }, "up", flagOf(INSTALLED_VARIABLE), name);
+  const about = {
+    urgency: name === leader ? "leader" : "host",
+    topic: TOPICS.install,
+    hosts: [name],
+  } as const;
+  if (needsPassword) {
+    const advice = `${start} the release on ${host}. Runs cannot do that, because its sudo asks for a password`;
+    const install = commandLine({ stack }, "install", name);
+    return { ...change(advice, isForwarded ? install : `${install} && ${confirm}`), ...about };
+  }
+  const then = isForwarded ? "" : ` Confirm that afterwards with \`${confirm}\`.`;
+  return {
+    ...byHand(
+      `${start} the release on ${host}: run the install.sh of its folder there.${then} To get the folder`,
+    ),
+    command: commandLine({ stack }, "outputs", "--host", name, "--format", "node"),
+    ...about,
+  };
+}

@@ -1,0 +1,157 @@
+/** Collects the steps that a run's outcomes and notices ask for. The recap stores them. Pure. */
+
+import { groupBy } from "../../shared/groupBy";
+import { hostList } from "../../shared/hostList";
+import { catalogue } from "../conditions/catalogue";
+import { byHand, fixThenUp, type RunAction, type RunStep, type Subject } from "../conditions/step";
+import { matchesLimit, splitPatterns } from "../limit";
+import { commandLine } from "../next/commandLine";
+import { type Urgency } from "../next/nextStep";
+import { type StoredAction, type StoredStep } from "../state/recap";
+import { type Notice } from "./notice";
+import { type Outcome, type OutcomeKind } from "./outcome";
+
+export interface StepSources {
+  readonly outcomes: readonly Outcome[];
+  readonly notices: readonly Notice[];
+  /** Steps that belong to no notice. */
+  readonly others: readonly RunStep[];
+  readonly leader: string | null;
+  readonly stack: string | undefined;
+  /** The limit that has the hosts which the run has left unfinished. */
+  readonly retry: string | null;
+  /** The run's own limit. */
+  readonly limit: readonly string[];
+}
+
+interface Found extends RunStep {
+  readonly urgency: Urgency;
+  readonly code: string | undefined;
+  readonly hosts: readonly string[];
+}
+
+const SHOWN_HOSTS = 4;
+const IN_TROUBLE: readonly OutcomeKind[] = [
+  "failed",
+  "blocked",
+  "held",
+  "unreachable",
+  "untrusted",
+];
+
+export function collectSteps(sources: StepSources): StoredStep[] {
+  const ofFleet = [
+    ...sources.notices.flatMap((notice) => stepOfNotice(notice, sources) ?? []),
+    ...sources.others.map((step): Found => ({
+      urgency: "later",
+      hosts: [],
+      ...step,
+      code: undefined,
+    })),
+  ];
+  const coveredHosts = ofFleet.flatMap(({ covers }) => covers?.hosts ?? []);
+  const all = [...stepsOfHosts(sources, coveredHosts), ...ofFleet];
+  const isCovered = (step: Found): boolean =>
+    step.hosts.some((host) => coveredHosts.includes(host)) ||
+    all.some((other) => other !== step && other.covers?.codes?.includes(step.code ?? ""));
+  const hasCause = all.some(
+    ({ isConsequence, urgency }) => !isConsequence && urgency !== "absent" && urgency !== "later",
+  );
+  const isDecided = all.some(({ isDecisive }) => isDecisive);
+  return all
+    .filter((step) => !isCovered(step) && !(step.isConsequence && hasCause))
+    .flatMap((step) => (isDecided && !step.isDecisive ? yielding(step) : step))
+    .map((step) => toStored(step, sources));
+}
+
+function stepOfNotice(notice: Notice, sources: StepSources): Found | undefined {
+  const { light, code, reason, short } = notice;
+  const isAsked = notice.step === undefined && light !== "green";
+  const step = isAsked ? stepOf(code, subjectOf([], short ?? reason, sources)) : notice.step;
+  return step
+    ? { urgency: light === "red" ? "fleet" : "later", hosts: [], ...step, code }
+    : undefined;
+}
+
+/** Returns one step for each condition, with all hosts that have it. A leader that does not answer gets its own. */
+function stepsOfHosts(sources: StepSources, covered: readonly string[]): Found[] {
+  const { outcomes, notices, leader } = sources;
+  const switching = notices.flatMap(({ pendingHosts }) => pendingHosts ?? []);
+  const reasons = outcomes
+    .filter(({ host }) => !covered.includes(host) && !switching.includes(host))
+    .sort((a, b) => (a.host < b.host ? -1 : 1))
+    .flatMap(({ host, kind, also = [], ...own }) =>
+      [own, ...also].map(({ code, detail }) => ({ host, kind, code, detail })),
+    );
+  return groupBy(
+    reasons,
+    ({ host, kind, code }) => `${code} ${kind === "unreachable" && host === leader}`,
+    ([{ kind, code, detail }], alike): Found | [] => {
+      const hosts = [...new Set(alike.map(({ host }) => host))];
+      const reason = detail.replace(/^(held|deferred|unreachable|untrusted): /, "");
+      const step = stepOf(code, subjectOf(hosts, reason, sources));
+      if (!step) return [];
+      const ofHosts = kind === "unreachable" ? "absent" : "host";
+      const usual = step.isConsequence
+        ? "later"
+        : hosts.includes(leader ?? "")
+          ? "leader"
+          : ofHosts;
+      return { urgency: usual, ...step, code, hosts };
+    },
+  ).flat();
+}
+
+function subjectOf(hosts: readonly string[], detail: string, sources: StepSources): Subject {
+  const { leader, outcomes, stack } = sources;
+  const isLeader = hosts.length === 1 && hosts[0] === leader;
+  return {
+    hosts,
+    names: `${isLeader ? "the leader " : ""}${hostList(hosts, SHOWN_HOSTS)}`,
+    detail,
+    leader,
+    inTrouble: outcomes.filter(({ kind }) => IN_TROUBLE.includes(kind)),
+    command: (name, ...words) => commandLine({ stack }, name, ...words),
+  };
+}
+
+/** Applies the rule of a condition. Without one, its remedy is the step. */
+function stepOf(code: string | undefined, subject: Subject): RunStep | undefined {
+  const entry = catalogue().get(code ?? "");
+  if (!entry) return undefined;
+  if (entry.step) return entry.step(subject);
+  if (subject.hosts.length === 0)
+    return byHand(`${entry.text.replace(/\.$/, "")}: ${entry.remedy}`);
+  return entry.light === "green" ? undefined : fixThenUp(`For ${subject.names}, ${entry.remedy}`);
+}
+
+/**
+ * Lets a step yield to a decisive one. It loses its further run, and is dropped if it has nothing else, unless it always
+ * shows. Any other command that changes something comes later.
+ */
+function yielding({ up, or = [], ...step }: Found): Found | [] {
+  const others = or.filter((one) => !one.up);
+  if (!up) return { ...step, or: others, ...(step.effect === "changes" && { urgency: "later" }) };
+  if (step.effect !== "manual" && !step.isAlwaysShown) return [];
+  return { ...step, effect: "manual", or: others };
+}
+
+function toStored(step: Found, { stack, retry, limit }: StepSources): StoredStep {
+  const { effect, urgency, isAlwaysShown, code, topic = code, hosts, or = [] } = step;
+  const unfinished = splitPatterns(retry ?? "");
+  const isRetried = retry !== null && hosts.some((host) => matchesLimit(host, unfinished));
+  const usual = isRetried ? unfinished.filter((pattern) => pattern !== "*") : limit;
+  const stored = ({ advice, command, up, isRunAfterwards }: RunAction): StoredAction => ({
+    advice: up && isRunAfterwards ? `${advice}. Then repeat the run` : advice,
+    ...(command && { command }),
+    ...(up && { up: { ...(stack && { stack }), ...up, limit: up.limit ?? usual } }),
+  });
+  return {
+    ...stored(step),
+    effect,
+    urgency,
+    ...(or.length > 0 && { or: or.map(stored) }),
+    ...(isAlwaysShown && { isAlwaysShown }),
+    ...(topic && { topic }),
+  };
+}

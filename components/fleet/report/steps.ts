@@ -1,0 +1,104 @@
+/** Gives the steps with which a recap ends, with the commands that its reader types. */
+
+import { shellWord } from "../../../hosts/shellWord";
+import { splitPatterns } from "../limit";
+import { commandLine, type GivenOverrides, overridesFor } from "../next/commandLine";
+import { type Action, type NextStep } from "../next/nextStep";
+import { flagOf, isSet, SWITCHES } from "../overrides";
+import { type StoredAction, type StoredStep } from "../state/recap";
+import { hangingJobSteps } from "./awaitedJobs";
+import { type RunRecap } from "./commits";
+
+/** Says how the reader has started the run, so that a further one is started in the same way. */
+export type Caller =
+  | { readonly by: "fleet"; readonly stack?: string | undefined }
+  | { readonly by: "pulumi" }
+  | { readonly by: "lab"; readonly id: string };
+
+export const PULUMI: Caller = { by: "pulumi" };
+
+export interface RecapStep extends NextStep {
+  /** Says what the step is about: the code of a condition, or one of `TOPICS`. */
+  readonly topic?: string | undefined;
+}
+
+export type Repetition = NonNullable<StoredAction["up"]>;
+
+/** A longer limit is not printed, but read from the stack's outputs. */
+const MAX_LIMIT_LENGTH = 300;
+
+/**
+ * Returns all steps of a run. They repeat this process's overrides, but only for the hosts that those were given for.
+ * @param repeat builds the command that repeats the run, if that is no `up`
+ */
+export function stepsOf(
+  recap: RunRecap,
+  caller: Caller = PULUMI,
+  repeat = (up: Repetition): string => upCommand(up, recap, caller),
+): RecapStep[] {
+  const typed = ({ advice, command, up }: StoredAction): Action => ({
+    advice,
+    command: up ? repeat(up) : command,
+  });
+  // A lab has only its own commands, so an alternative with another would not work there.
+  const works = ({ command }: StoredAction): boolean => caller.by !== "lab" || !command;
+  return [...hangingJobSteps(recap), ...(recap.steps ?? olderSteps(recap))].map((step) => {
+    const { effect, urgency, isAlwaysShown, topic, or } = step;
+    return {
+      ...typed(step),
+      effect,
+      urgency,
+      isAlwaysShown,
+      topic,
+      or: or?.filter(works).map(typed),
+    };
+  });
+}
+
+/** Returns the step of a recap that a version before 0.13.0 has stored. */
+function olderSteps({ next, retry }: RunRecap): StoredStep[] {
+  if (next)
+    return [{ advice: next.text, command: next.command, effect: "changes", urgency: "code" }];
+  const advice = "Remove the causes that are listed above. Then repeat the run";
+  return retry
+    ? [{ advice, up: { limit: splitPatterns(retry) }, effect: "manual", urgency: "host" }]
+    : [];
+}
+
+function upCommand(up: Repetition, recap: RunRecap, caller: Caller): string {
+  const { stack, limit, variables = [] } = up;
+  const given: GivenOverrides = {
+    variables: SWITCHES.filter(isSet),
+    limit: recap.overrideLimit ?? splitPatterns(process.env["P2P_LIMIT"] ?? ""),
+  };
+  const overrides = [...new Set([...variables, ...overridesFor(limit, given)])];
+  const hosts = limit.join();
+  if (hosts.length <= MAX_LIMIT_LENGTH || hosts !== recap.retry || caller.by === "lab")
+    return typedBy(caller, stack, overrides, hosts && shellWord(hosts));
+  // `&&`, because `up` with an empty limit, after a failed first command, would mean every host.
+  const read = commandLine({ stack }, "outputs", "--format", "retry");
+  return `limit=$(${read}) && ${typedBy(caller, stack, overrides, '"$limit"')}`;
+}
+
+/** @param limit a quoted word, or nothing for all hosts */
+function typedBy(
+  caller: Caller,
+  stack: string | undefined,
+  overrides: readonly string[],
+  limit: string,
+): string {
+  const words =
+    caller.by === "pulumi"
+      ? [
+          ...overrides.map((variable) => `${variable}=true`),
+          limit && `P2P_LIMIT=${limit}`,
+          "pulumi up",
+          stack && `--stack ${shellWord(stack)}`,
+        ]
+      : [
+          caller.by === "lab" ? `npx fleet lab up --id ${caller.id}` : commandLine({ stack }, "up"),
+          limit && `--limit ${limit}`,
+          ...overrides.map(flagOf),
+        ];
+  return words.filter(Boolean).join(" ");
+}
