@@ -56,6 +56,7 @@ async function start(
   return foreground(last.argv, {
     env: { ...PARALLELISM, ...last.env, ...environment },
     cwd: last.cwd,
+    isPulumi: true,
     stdout,
   });
 }
