@@ -34,7 +34,7 @@ export function compare(spec: ActivatePresent, canary: Canary): Failure | undefi
   const idle = canary.couldAsk ? soakSeconds + checks.extraSeconds - WARM_UP_SECONDS : 0;
   const step = "comparison";
   if (canary.isCodeIdle && (hasBaseline || isRequired) && idle >= 3 * CLAIM_SECONDS) {
-    const error = `the daemon answers, but asked for no work in ${idle} idle seconds (before: every ${CLAIM_SECONDS} s)`;
+    const error = `the daemon answers, but did not ask for work while it was idle for ${idle} s (before: every ${CLAIM_SECONDS} s)`;
     return { step, error, check: "claims" };
   }
   if (!isRequired || (idle > 0 && !canary.isCodeIdle)) return undefined;

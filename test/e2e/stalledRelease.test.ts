@@ -113,7 +113,7 @@ onLab("a commit with a fault that ends no process", () => {
     fleet.configure("p2p:rollout", undefined);
     await claimsAreServed();
     expect(await deploy("Idle", ASKS_FOR_NOTHING)).toMatch(
-      /^1: .*Not deployed.*asked for no work.*--skip-checks/,
+      /^1: .*Not deployed.*did not ask for work.*--skip-checks/,
     );
     expect(await running()).toEqual(["Good", "Good"]);
   });

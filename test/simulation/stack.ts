@@ -99,6 +99,7 @@ export class SimulatedStack<Hosts extends Connector = SimulatedHosts> {
     try {
       const outputs = await convergeFleet(this.config(), FEATURES, undefined, this.hosts);
       checkCodes(outputs.recap);
+      checkWords(outputs.recap);
       const lost = isPreview ? [] : unreadableFields(outputs);
       if (lost.length > 0) throw new Error(`components/fleet/state/ lacks ${lost.join(", ")}`);
       if (!isPreview) this.outputs = { ...outputs };
@@ -141,6 +142,15 @@ function checkCodes({ light, conditions = [], groups }: Recap): void {
   const isExplained = ({ code }: { code?: string }) => conditions.some((one) => one.code === code);
   if ((light !== "green" && conditions.length === 0) || !troubled.every(isExplained))
     throw new Error(`a ${light} run lacks a code: ${JSON.stringify({ conditions, groups })}`);
+}
+
+/** Fails any test whose run is red without a step, or has a command in its verdict. */
+function checkWords(recap: Recap): void {
+  const [verdict = ""] = renderText(recap, 100_000).split("\n");
+  if (/npx fleet|\bpulumi [a-z]|\brun (fleet|up)\b/.test(verdict))
+    throw new Error(`the verdict has a command: ${verdict}`);
+  if (recap.light === "red" && !recap.steps?.length)
+    throw new Error(`a red run has no step: ${verdict}`);
 }
 
 /** Returns a line for each command of a run, which says whether it runs, waits or is in order. */

@@ -45,7 +45,7 @@ it("shows the inventory, what is declared for it, drift, a deploy, an idle commi
       /5 tailscale:TailnetKey[^]*6 cloudflare:DnsRecord[^]*6 cloudflare:ZeroTrustTunnelCloudflared\n/,
       /ExecStart=[^]*\[program:/,
       /hub-2: service: stopped[^]*Deployed main \(\w+\) to all 5 hosts/,
-      /failed +1 runpod-1[^]*asked for no work[^]*rolled back[^]*held +4 /,
+      /failed +1 runpod-1[^]*did not ask for work[^]*rolled back[^]*held +4 /,
       /127\.83\.139\.29:8770/,
       /vast-2:\s+joins as a worker[^]*tunnel vast-2: created/,
     ].map((pattern) => expect.stringMatching(pattern) as unknown),

@@ -1,6 +1,7 @@
 /** Defines the conditions that runs and status report for copies and the standby. */
 
 import { condition } from "../../fleet/conditions/catalogue";
+import { byHand } from "../../fleet/conditions/step";
 import { LOSS_REMEDY } from "./loss";
 import { DELETION_REMEDY } from "./standbyCopy";
 
@@ -9,6 +10,12 @@ export const DATA_LOST = condition({
   light: "red",
   text: "The leader has lost its data.",
   remedy: LOSS_REMEDY,
+  step: ({ command }) => ({
+    ...byHand(
+      "Bring the leader's data back, or make the standby the leader (docs/operate/standby.md#a-leader-that-has-lost-its-data)",
+    ),
+    or: [{ advice: "go on without that data", command: command("leader", "--accept-loss") }],
+  }),
 });
 
 export const LARGE_DELETION = condition({
@@ -17,6 +24,15 @@ export const LARGE_DELETION = condition({
   alert: "LargeDeletion",
   text: "Many or irreplaceable files have vanished from the leader.",
   remedy: DELETION_REMEDY,
+  step: ({ command }) => ({
+    ...byHand(
+      "Bring the vanished files back to the leader (docs/operate/standby.md#files-that-the-leader-no-longer-has)",
+    ),
+    urgency: "leader",
+    or: [
+      { advice: "let the standby's copies expire", command: command("leader", "--accept-loss") },
+    ],
+  }),
 });
 
 export const STANDBY_STALE = condition({

@@ -2,7 +2,7 @@
 
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { type Condition } from "../../fleet/conditions/catalogue";
-import { type Notice, notice } from "../../fleet/report/notice";
+import { type Notice, notice, withAdvice } from "../../fleet/report/notice";
 import { type FleetSettings } from "../../fleet/settings/fleetSettings";
 import { carriesTransfers, stepsToTransfers } from "../../fleet/settings/transfersMode";
 import { type Facts } from "../../host/facts";
@@ -50,7 +50,7 @@ export function dataNotices(
   standby: string | undefined,
 ): Notice[] {
   const loss = describeLoss(facts, leader);
-  if (loss !== undefined) return [notice(DATA_LOST, `${loss}; ${DATA_LOST.remedy}`)];
+  if (loss !== undefined) return [withAdvice(notice(DATA_LOST, loss), `; ${DATA_LOST.remedy}`)];
   const copy = standby === undefined ? undefined : findCopy(standby, facts);
   if (standby === undefined || !copy) return [];
   const isFirstUnderWay =

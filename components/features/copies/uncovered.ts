@@ -4,7 +4,8 @@ import { posix } from "node:path";
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { storagePathsOf } from "../../../hosts/storagePaths";
 import { condition } from "../../fleet/conditions/catalogue";
-import { type Notice, notice } from "../../fleet/report/notice";
+import { byHand } from "../../fleet/conditions/step";
+import { type Notice, notice, withAdvice } from "../../fleet/report/notice";
 import { type FleetSettings } from "../../fleet/settings/fleetSettings";
 import { STANDBY_FILES } from "../../ringrift/copies";
 
@@ -43,8 +44,10 @@ export function uncoveredStorage(
     const isMissed = leads && uncovered.some(([kind]) => kindsOf(standby).includes(kind));
     const folders = uncovered.map(([kind, path]) => `${kind} (${path})`).join(", ");
     const ifArchive = standby ? `${ARCHIVES}. ` : "";
-    const reason = `no copy covers these storage_paths of ${host.name}: ${folders}. ${ifArchive}${REMEDY}`;
-    return [notice(FOLDER_NOT_COPIED, reason, isMissed ? "yellow" : "green")];
+    const reason = `no copy covers these storage_paths of ${host.name}: ${folders}`;
+    const advice = `${ifArchive}${REMEDY}`;
+    if (!isMissed) return [notice(FOLDER_NOT_COPIED, `${reason}. ${advice}`, "green")];
+    return [withAdvice(notice(FOLDER_NOT_COPIED, reason), `. ${advice}`, byHand(advice))];
   });
 }
 

@@ -7,10 +7,12 @@ import * as pulumi from "@pulumi/pulumi";
 import { type Failover } from "../../../hosts/plan/types";
 import { factsOf } from "../../fleet/commandDecision";
 import { condition } from "../../fleet/conditions/catalogue";
+import { byHand, change } from "../../fleet/conditions/step";
 import { witnessesAmong } from "../../fleet/membership/witnesses";
+import { commandLine } from "../../fleet/next/commandLine";
 import { isWitnessed } from "../../fleet/quorum";
 import { type Notice, notice } from "../../fleet/report/notice";
-import { noteOwnWork } from "../../fleet/resources/stackRun";
+import { noteOwnWork, stackName } from "../../fleet/resources/stackRun";
 import { type Feature, type RunEnd, type RunStart } from "../../fleet/run/hooks";
 import { isActivated, type Task } from "../../fleet/run/task";
 import { assignLeader } from "../../fleet/state/leader";
@@ -19,13 +21,14 @@ import { type Facts } from "../../host/facts";
 import { withoutGpuCheck } from "../../host/probe/types";
 import { type FailoverDecision, decideFailover, type Treatment, whyNoFailover } from "./decision";
 import { failoverSeconds } from "./fence";
-import { describeFailover } from "./text";
+import { describeFailover, failoverFact } from "./text";
 
 const FAILED_OVER = condition({
   code: "failed-over",
   light: "yellow",
   text: "A failover has made the standby lead.",
   remedy: "make it the inventory's leader with fleet leader",
+  step: () => byHand("Make the new leader the inventory's leader, once it has taken over"),
 });
 
 const NO_FAILOVER = condition({
@@ -33,6 +36,11 @@ const NO_FAILOVER = condition({
   light: "red",
   text: "The leader is down, and the standby may not take over, or not yet.",
   remedy: "bring the leader back, or move it with fleet leader",
+  step: ({ command }) => ({
+    ...byHand("Bring the leader back"),
+    urgency: "leader",
+    or: [{ advice: "see which host can take the lead", command: command("leader") }],
+  }),
 });
 
 export const failoverFeature: Feature = (start) => {
@@ -125,8 +133,22 @@ function decisionNotices(decision: FailoverDecision): Notice[] {
   return [notice(FAILED_OVER, `failover: ${decision.why}, so ${decision.to} ${verb} over`)];
 }
 
+function overruledNotice(failover: Failover): Notice {
+  const choose = (host: string) => commandLine({ stack: stackName() }, "leader", host, "--write");
+  const step = {
+    ...change(`Write the new leader ${failover.to} into the inventory`, choose(failover.to)),
+    or: [{ advice: `move the lead back to ${failover.from}`, command: choose(failover.from) }],
+    urgency: "leader",
+  } as const;
+  return {
+    ...notice(FAILED_OVER, describeFailover(failover)),
+    short: failoverFact(failover),
+    step,
+  };
+}
+
 function standingNotices({ config, plan }: RunStart, failover: Failover | undefined): Notice[] {
-  if (failover) return [notice(FAILED_OVER, describeFailover(failover))];
+  if (failover) return [overruledNotice(failover)];
   if (!config.failover) return [];
   const why = config.repair
     ? whyNoFailover(plan, config.standby?.host)

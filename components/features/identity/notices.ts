@@ -2,7 +2,8 @@
 
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { condition } from "../../fleet/conditions/catalogue";
-import { type Notice, notice } from "../../fleet/report/notice";
+import { byHand } from "../../fleet/conditions/step";
+import { type Notice, notice, withAdvice } from "../../fleet/report/notice";
 import { type IdentityState } from "../../fleet/state/identity";
 import { hostList } from "../../shared/hostList";
 
@@ -11,6 +12,10 @@ const REVOCATION_WAITS = condition({
   light: "yellow",
   text: "The voters have not yet admitted or revoked a node.",
   remedy: "run up on the voters, in the stack that has them",
+  step: () =>
+    byHand(
+      "Repeat the run on the voters, in the stack that has them, so that they get the new list of nodes",
+    ),
 });
 
 /** Deployed hosts of this stack, by whether they have the run's list. */
@@ -75,8 +80,11 @@ function shardNotices({ last, next }: ListChange, stack: string): Notice[] {
   );
   if (differing.length === 0) return [];
   return [
-    warning(
-      `the voters admit and revoke nodes, and the stack ${stack} has not done that for ${names(differing.sort())}: run up there too`,
+    withAdvice(
+      warning(
+        `the voters admit and revoke nodes, and the stack ${stack} has not done that for ${names(differing.sort())}`,
+      ),
+      ": run up there too",
     ),
   ];
 }

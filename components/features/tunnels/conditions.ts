@@ -4,12 +4,14 @@
  */
 
 import { condition } from "../../fleet/conditions/catalogue";
+import { fixAsReasonSays, change, ALL_HOSTS, fixThenUp } from "../../fleet/conditions/step";
 
 export const TUNNEL_REFUSED = condition({
   code: "tunnel-refused",
   light: "policy",
   text: "The host gets everything except its tunnel.",
   remedy: "remove the obstacle at Cloudflare that the reason names",
+  step: fixAsReasonSays,
 });
 
 export const TUNNEL_OPEN = condition({
@@ -17,6 +19,7 @@ export const TUNNEL_OPEN = condition({
   light: "red",
   text: "A tunnel's name is open to everybody.",
   remedy: "run fleet up, which puts Access in front of it",
+  step: () => change("Put Access in front of the open names, with a run on all hosts", ALL_HOSTS),
 });
 
 export const TUNNEL_REFRESHED = condition({
@@ -24,6 +27,7 @@ export const TUNNEL_REFRESHED = condition({
   light: "red",
   text: "A tunnel's token was refreshed at Cloudflare.",
   remedy: "raise p2p:cloudflare.tokenGeneration, and run up",
+  step: () => fixThenUp("Raise p2p:cloudflare.tokenGeneration", ALL_HOSTS),
 });
 
 export const TUNNEL_UNCHECKED = condition({
@@ -32,4 +36,5 @@ export const TUNNEL_UNCHECKED = condition({
   scope: "host",
   text: "The host would lose a working Cloudflare token.",
   remedy: "run a complete up once Cloudflare answers, or use --allow-cut-off",
+  step: () => fixThenUp("Wait until Cloudflare answers", ALL_HOSTS),
 });

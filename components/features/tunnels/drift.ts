@@ -75,18 +75,29 @@ export interface AccessDrift {
   readonly open: readonly string[];
 }
 
-/** Describes each change to Cloudflare Access, and lists the DNS names that it has left unprotected. */
-export function accessDrift(previous: PreviousAccess, found: FoundAccess): AccessDrift {
+/**
+ * Describes each change to Cloudflare Access, and lists the DNS names that it has left unprotected.
+ * @param ownTokens the IDs of all service tokens that this fleet has made. After an older state is restored, it lacks the newer ones.
+ */
+export function accessDrift(
+  previous: PreviousAccess,
+  found: FoundAccess,
+  ownTokens: readonly string[] = [],
+): AccessDrift {
+  const isClosed = (one: FoundPolicy | undefined): boolean =>
+    one !== undefined && !allowsOthers(one, [...previous.tokens, ...ownTokens]);
   const lines: string[] = [];
   const open = new Set<string>();
   const all = Object.values(previous.groups).flat();
   const policy = found.policies.find(({ id }) => id === previous.policy);
   if (previous.policy !== undefined && policy === undefined)
     lines.push("the Access policy was deleted");
-  if (policy && allowsOthers(policy, previous.tokens)) {
+  if (policy && !isClosed(policy)) {
     lines.push("the Access policy was changed: it lets in more than the fleet's service token");
     for (const name of all) open.add(name);
-  } else if (policy && tokensOf(policy).length < previous.tokens.length)
+  } else if (policy && allowsOthers(policy, previous.tokens))
+    lines.push("the Access policy lets in a service token of this fleet that the state lacks");
+  else if (policy && tokensOf(policy).length < previous.tokens.length)
     lines.push("the Access policy was changed: it does not let in the fleet's service token");
   for (const id of previous.tokens.filter((one) => one !== undefined)) {
     const token = found.service_tokens.find((one) => one.id === id);
@@ -110,7 +121,9 @@ export function accessDrift(previous: PreviousAccess, found: FoundAccess): Acces
     if (isDeepStrictEqual(policies, [previous.policy])) continue;
     lines.push(`the Access application ${number} was changed: it has other policies`);
     // Without any policy Access refuses every request.
-    if (policies.some((one) => one !== previous.policy)) for (const name of names) open.add(name);
+    const admitsOthers = (id: string | undefined): boolean =>
+      id !== previous.policy && !isClosed(found.policies.find((one) => one.id === id));
+    if (policies.some(admitsOthers)) for (const name of names) open.add(name);
   }
   return { lines, open: [...open].sort() };
 }

@@ -5,6 +5,7 @@ import { quorumOf } from "../../../hosts/plan/voters";
 import { describeAge } from "../../shared/age";
 import { hostList } from "../../shared/hostList";
 import { condition } from "../conditions/catalogue";
+import { byHand } from "../conditions/step";
 import { type CheckedHosts } from "./judge";
 
 export const LEADER_CUT_OFF = condition({
@@ -12,6 +13,10 @@ export const LEADER_CUT_OFF = condition({
   light: "red",
   text: "Most voters have no path to the leader, so it hands out no work.",
   remedy: "restore the leader's network, or move the leader with fleet leader",
+  step: ({ command }) => ({
+    ...byHand("Restore the leader's network, because the other hosts cannot reach it"),
+    or: [{ advice: "see which host can take the lead", command: command("leader") }],
+  }),
 });
 
 export const NO_PATH_TO_LEADER = condition({

@@ -11,7 +11,7 @@ import { factsOf } from "../commandDecision";
 import { NOT_WORKING } from "../conditions/run";
 import { chooseMonitors } from "../monitors";
 import { isWatched } from "../nodes/list";
-import { type Notice, notice } from "../report/notice";
+import { type Notice, notice, withAdvice } from "../report/notice";
 import { type Outcome, type OutcomeKind } from "../report/outcome";
 import { runProgress } from "../resources/progress";
 import { type RunEnd, type RunStart } from "../run/hooks";
@@ -95,7 +95,8 @@ export async function networkNotices(
   const advice = mayBeMended ? "up changes these hosts, and then checks again" : entry.remedy;
   // In a pass of `fleet repair`, it is the failover's rules that say when a missing leader needs a person.
   const light = mayBeMended || isUnattended() ? "yellow" : entry.light;
-  return [...others, notice(entry, `${describeLostContact(contact)}: ${advice}`, light)];
+  const found = notice(entry, describeLostContact(contact), light);
+  return [...others, withAdvice(found, `: ${advice}`, mayBeMended ? null : undefined)];
 }
 
 /** The run may have mended or broken a path, so `up` asks again before it names a node. */

@@ -1,7 +1,7 @@
 /** Has the conditions that are found at the end of a run. */
 
 import { condition } from "./catalogue";
-import { look, byHand } from "./step";
+import { look, byHand, fixThenUp } from "./step";
 
 export const NO_SINGLE_LEADER = condition({
   code: "no-single-leader",
@@ -51,4 +51,17 @@ export const PULUMI_FAILED = condition({
   light: "red",
   text: "Pulumi itself has failed.",
   remedy: "read its errors above the recap",
+});
+
+export const API_FAILED = condition({
+  code: "api-failed",
+  light: "red",
+  text: "A request to Cloudflare or Tailscale has failed.",
+  remedy: "run up again when it answers, or correct what its error names",
+  step: () => ({
+    ...fixThenUp(
+      "Wait until the API that has failed answers again, or correct what its error names",
+    ),
+    urgency: "host",
+  }),
 });

@@ -6,6 +6,7 @@ import {
   explainStorage,
   findStorageProblem,
   HOW_TO_EXEMPT,
+  type StorageProblem,
 } from "../../host/facts/storage";
 import { NODE_CONF } from "../../host/names";
 import { restartsDaemon } from "../../host/restart";
@@ -16,6 +17,7 @@ import { isFlagged } from "../leader/handover";
 import { type Notice, notice } from "../report/notice";
 import { hasFlag } from "../state/leader";
 import { condition } from "./catalogue";
+import { fixThenUp } from "./step";
 
 export const STORAGE_FAILS = condition({
   code: "storage-fails",
@@ -24,9 +26,21 @@ export const STORAGE_FAILS = condition({
   alert: "StorageFails",
   text: "The host cannot store files. Unless that concerns only an archive, its daemon is not restarted.",
   remedy: `docs/runbook.md#storagefails has the remedy for each cause; ${HOW_TO_EXEMPT}`,
+  // Every such host has a notice, whose step knows the cause.
+  step: () => undefined,
 });
 
 const SHOWN_HOSTS = 5;
+
+/** Each of these begins a sentence that goes on with the disk. */
+const REPAIRS: Readonly<Record<StorageProblem["cause"], string>> = {
+  "read-only": "Check and remount",
+  full: "Free space on",
+  "over-quota": "Free space on, or raise the quota of,",
+  "no-inodes": "Delete small files from",
+  hung: "Reconnect",
+  unmounted: "Mount",
+};
 
 interface Host {
   readonly name: string;
@@ -41,16 +55,29 @@ export function storageNotices(tasks: Iterable<Host>): Notice[] {
     .flatMap(({ name, facts }) =>
       (facts?.storage ?? []).map((problem) => ({
         name,
-        text: `${problem.isArchive ? "cannot reach an archive" : "cannot store files"}: ${explainStorage(problem)}`,
+        problem,
+        fails: problem.isArchive ? "cannot reach an archive" : "cannot store files",
       })),
     );
   return groupBy(
     found,
-    ({ text }) => text,
-    ([{ text }], members): Notice => {
-      const names = members.map(({ name }) => name).sort();
-      const reason = `${hostList(names, SHOWN_HOSTS)} ${text}`;
-      return { ...notice(STORAGE_FAILS, reason), isForOperator: true };
+    ({ problem }) => JSON.stringify(problem),
+    ([{ problem, fails }], members): Notice => {
+      const hosts = members.map(({ name }) => name).sort();
+      const names = hostList(hosts, SHOWN_HOSTS);
+      const exemption = problem.mount === "/" ? [] : [{ advice: HOW_TO_EXEMPT }];
+      const remedy = `${REPAIRS[problem.cause]} the disk at ${problem.mount} on ${names}`;
+      return {
+        ...notice(STORAGE_FAILS, `${names} ${fails}: ${explainStorage(problem)}`),
+        short: `${names} ${fails}: ${describeStorage(problem)}`,
+        step: {
+          ...fixThenUp(remedy),
+          or: exemption,
+          urgency: "host",
+          covers: { hosts: problem.isArchive ? [] : hosts },
+        },
+        isForOperator: true,
+      };
     },
   );
 }

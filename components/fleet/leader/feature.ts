@@ -9,8 +9,11 @@ import { sha256 } from "../../host/digest";
 import { condition } from "../conditions/catalogue";
 import { hold } from "../conditions/hold";
 import { holdTask } from "../conditions/holdTask";
+import { change, ALL_HOSTS } from "../conditions/step";
 import { witnessesAmong } from "../membership/witnesses";
-import { type Notice, notice } from "../report/notice";
+import { commandLine } from "../next/commandLine";
+import { type Notice, notice, withAdvice } from "../report/notice";
+import { stackName } from "../resources/stackRun";
 import { type Feature, type RunEnd, type RunStart } from "../run/hooks";
 import { isActivated, type Task } from "../run/task";
 import {
@@ -36,6 +39,13 @@ const QUEUE_REFUSES = condition({
   light: "yellow",
   text: "The leader's queue gives a new host no jobs.",
   remedy: "run up again, or restart the leader with fleet restart",
+  step: () => ({
+    ...change(
+      "Restart the leader with a run on all hosts, so that it gives work to the new ones",
+      ALL_HOSTS,
+    ),
+    isConsequence: true,
+  }),
 });
 
 export const leaderFeature: Feature = (start) => {
@@ -64,8 +74,10 @@ export const leaderFeature: Feature = (start) => {
       for (const reason of [...warnings, ...stepsAfterMove(start, formerLeaders)])
         notices.push({ light: "green", reason });
       const queue = queueAfter(end);
-      for (const reason of queue.notices)
-        notices.push(notice(QUEUE_REFUSES, reason, queue.isRefusing ? "yellow" : "green"));
+      for (const reason of queue.notices) {
+        const found = notice(QUEUE_REFUSES, reason, queue.isRefusing ? "yellow" : "green");
+        notices.push(queue.toRestart === undefined ? found : withRestart(found, queue.toRestart));
+      }
       return Promise.resolve();
     },
     notices: () => notices,
@@ -164,4 +176,10 @@ function stateForNextRun(
     movedFrom,
     ...(Object.keys(unknownHosts).length > 0 ? { unknownHosts } : {}),
   };
+}
+
+function withRestart(found: Notice, leader: string): Notice {
+  const command = commandLine({ stack: stackName() }, "restart", leader);
+  const step = change("Restart the leader, so that it gives work to the new hosts", command);
+  return withAdvice(found, `: run npx fleet restart ${leader}`, { ...step, urgency: "leader" });
 }

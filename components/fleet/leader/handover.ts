@@ -4,6 +4,7 @@ import { type Facts } from "../../host/facts";
 import { NODE_CONF } from "../../host/names";
 import { type CommandDecision } from "../commandDecision";
 import { condition } from "../conditions/catalogue";
+import { afterOtherHost } from "../conditions/step";
 import { type Witnesses } from "../membership/witnesses";
 import { mayBeWorking } from "../quorum";
 import { hasFlag } from "../state/leader";
@@ -16,6 +17,7 @@ export const OLD_LEADER_WAITS = condition({
   text: "The old leader stays until the new one is ready.",
   remedy:
     "fix the new leader's error, or run its installer if it is self-managed; then run up again",
+  step: afterOtherHost,
 });
 
 export const NEW_LEADER_WAITS = condition({
@@ -25,6 +27,7 @@ export const NEW_LEADER_WAITS = condition({
   text: "The new leader waits for the old one to stop, or for its data.",
   remedy:
     "fix the old leader's error, or run its installer if it is self-managed; then run up again",
+  step: afterOtherHost,
 });
 
 export interface HandoverHost {

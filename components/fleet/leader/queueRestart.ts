@@ -79,6 +79,8 @@ export interface QueueEnd {
   readonly notices: readonly string[];
   /** True if the leader still refuses a host after this run. @default false */
   readonly isRefusing?: boolean;
+  /** Names the leader if no run would restart it, so that the operator has to. */
+  readonly toRestart?: string;
 }
 
 export function endQueueRestart(
@@ -103,11 +105,12 @@ export function endQueueRestart(
   const refused = (task.facts?.refusedWork ?? []).filter(
     (name) => end.tasks.has(name) || end.members?.has(name),
   );
-  const byHand = `the leader ${task.name} gives no training to ${hostList(refused, SHOWN_HOSTS)} until it restarts: run npx fleet restart ${task.name}`;
+  const byHand = `the leader ${task.name} gives no training to ${hostList(refused, SHOWN_HOSTS)} until it restarts`;
   const notices = asking.length > 0 ? [text] : refused.length > 0 ? [byHand] : [];
   return {
     unknown: hasCopy && task.facts ? inCopySince(unknown, task.facts) : unknown,
     notices,
     ...(notices.length > 0 ? { isRefusing: true } : {}),
+    ...(asking.length === 0 && refused.length > 0 && { toRestart: task.name }),
   };
 }

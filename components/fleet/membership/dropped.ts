@@ -4,6 +4,7 @@ import { type FleetPlan } from "../../../hosts/plan/types";
 import { isGoneWord } from "../../../hosts/status";
 import { type Facts } from "../../host/facts";
 import { condition } from "../conditions/catalogue";
+import { byHand } from "../conditions/step";
 import { matchesLimit } from "../limit";
 import { type Notice, notice } from "../report/notice";
 
@@ -12,6 +13,10 @@ const INVENTORY_CUT = condition({
   light: "yellow",
   text: "A voter or over a third of the hosts have vanished from the inventory.",
   remedy: "restore their entries, unless you meant to delete them",
+  step: () => ({
+    ...byHand("Check the inventory, and restore the entries that you did not mean to delete"),
+    urgency: "host",
+  }),
 });
 
 /** The last run's output `hosts` says this about a host. */

@@ -5,8 +5,9 @@ import { formerAddressRemarks } from "../../../hosts/addressKeys";
 import { condition } from "../conditions/catalogue";
 import { hold } from "../conditions/hold";
 import { holdTask } from "../conditions/holdTask";
+import { fixThenUp } from "../conditions/step";
 import { matchesLimit } from "../limit";
-import { type Notice, notice } from "../report/notice";
+import { type Notice, notice, withAdvice } from "../report/notice";
 import { ConfigError } from "../resources/config";
 import { isPlanned } from "../rollout/forecast";
 import {
@@ -123,7 +124,10 @@ class Membership implements FeatureRun {
         ),
       ),
       ...sharedCheckouts(this.seen).map((hosts) =>
-        notice(CHECKOUT_SHARED, sharedCheckoutText(hosts)),
+        withAdvice(
+          notice(CHECKOUT_SHARED, sharedCheckoutText(hosts)),
+          ": give each its own ringrift_path",
+        ),
       ),
       ...this.addressNotices(),
       ...this.voterNotices(),
@@ -186,9 +190,10 @@ class Membership implements FeatureRun {
     if (elsewhere) {
       const stack = this.start.config.fromVoters?.stack ?? "";
       return [
-        notice(
-          VOTERS_UNFINISHED,
-          `the stack ${stack} still has ${votersLine(elsewhere)}: run up there first`,
+        withAdvice(
+          notice(VOTERS_UNFINISHED, `the stack ${stack} still has ${votersLine(elsewhere)}`),
+          ": run up there first",
+          fixThenUp(`Finish the change of voters in the stack ${stack}`),
         ),
       ];
     }

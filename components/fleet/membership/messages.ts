@@ -2,6 +2,7 @@
 
 import { yamlScalar } from "../../../hosts/yamlText";
 import { condition } from "../conditions/catalogue";
+import { fixThenUp, ALL_HOSTS, change } from "../conditions/step";
 import { neededFor } from "./lease";
 import { type UnsafeChange } from "./voterChange";
 
@@ -11,6 +12,13 @@ export const VOTERS_UNSAFE = condition({
   scope: "host",
   text: "The edit of p2p_voters would cost the leader its majority.",
   remedy: "change the voters in the steps that the recap lists",
+  step: ({ hosts }) =>
+    hosts.length > 0
+      ? undefined
+      : {
+          ...fixThenUp("Change the voters in the safe steps that the notes above list", ALL_HOSTS),
+          urgency: "host",
+        },
 });
 
 export const VOTERS_UNFINISHED = condition({
@@ -19,6 +27,13 @@ export const VOTERS_UNFINISHED = condition({
   scope: "host",
   text: "A change of voters has not reached every host.",
   remedy: "run up again, first in the stack that has the voters",
+  step: () => ({
+    ...change(
+      "Finish the change of voters with a run on all hosts, first in the stack that has the voters",
+      ALL_HOSTS,
+    ),
+    isConsequence: true,
+  }),
 });
 
 export const OVERRIDE = "P2P_ALLOW_QUORUM_LOSS=true overrides this for one run";

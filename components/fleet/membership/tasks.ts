@@ -10,6 +10,7 @@ import { condition } from "../conditions/catalogue";
 import { hold } from "../conditions/hold";
 import { holdTask } from "../conditions/holdTask";
 import { OTHER_FLEET } from "../conditions/probe";
+import { fixThenUp, afterOtherHost } from "../conditions/step";
 import { type RunStart } from "../run/hooks";
 import { type Task } from "../run/task";
 import { planOptionsOf } from "../settings/planOptions";
@@ -26,6 +27,8 @@ const MACHINE_TAKEN = condition({
   prevails: true,
   text: "The entry's SSH address belongs to another host.",
   remedy: "correct its ssh_host and ssh_port",
+  step: ({ names }) =>
+    fixThenUp(`Correct ssh_host and ssh_port of ${names}, which lead to another host's machine`),
 });
 
 const KEEPS_OLD_VOTERS = condition({
@@ -35,6 +38,7 @@ const KEEPS_OLD_VOTERS = condition({
   prevails: true,
   text: "The leader still needs this host's vote under the old list of voters.",
   remedy: "run up again when all voters answer",
+  step: afterOtherHost,
 });
 
 /** A retired entry has nothing to remove from a machine that another fleet has taken. */

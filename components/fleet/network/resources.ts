@@ -11,9 +11,10 @@ import { type Network } from "../../../hosts/plan/reach";
 import { askHosts } from "../../host/probe/askHosts";
 import { hostList } from "../../shared/hostList";
 import { condition } from "../conditions/catalogue";
+import { fixThenUp } from "../conditions/step";
 import { wasDeployed } from "../membership/dropped";
 import { ALLOW_CUT_OFF, CUT_OFF_OVERRIDE, isSet } from "../overrides";
-import { type Notice, notice } from "../report/notice";
+import { type Notice, notice, withAdvice } from "../report/notice";
 import { ConfigError } from "../resources/config";
 import { type FleetConfig } from "../run/fleetConfig";
 import { type RunStart } from "../run/hooks";
@@ -27,6 +28,7 @@ const NETWORK_CUT_OFF = condition({
   light: "red",
   text: "A change of the relays or our firewall may cut nodes off.",
   remedy: "give them another path first, or use --allow-cut-off",
+  step: () => fixThenUp("Give the hosts that would be cut off another path"),
 });
 
 const SHOWN_HOSTS = 5;
@@ -94,8 +96,10 @@ export async function guardNetwork(
     throw new ConfigError(
       `${what} ${loss}, and the present paths need the former p2p:${secret}, so nothing was changed: no host was retired, and no key revoked. Set that secret again, and up applies everything except this change. ${CUT_OFF_OVERRIDE}`,
     );
-  const reason = `${what} is held, because it ${loss}. ${remedy}. ${CUT_OFF_OVERRIDE}`;
-  return { kept, notice: notice(NETWORK_CUT_OFF, reason) };
+  const held = notice(NETWORK_CUT_OFF, `${what} is held, because it ${loss}`);
+  const or = [{ advice: "accept that they lose contact", up: { variables: [ALLOW_CUT_OFF] } }];
+  const step = { ...fixThenUp(remedy), or };
+  return { kept, notice: withAdvice(held, `. ${remedy}. ${CUT_OFF_OVERRIDE}`, step) };
 }
 
 /** Plans today's hosts with an earlier run's choices. It returns undefined if those are the same. */

@@ -68,9 +68,11 @@ function stepOfNotice(notice: Notice, sources: StepSources): Found | undefined {
   const { light, code, reason, short } = notice;
   const isAsked = notice.step === undefined && light !== "green";
   const step = isAsked ? stepOf(code, subjectOf([], short ?? reason, sources)) : notice.step;
-  return step
-    ? { urgency: light === "red" ? "fleet" : "later", hosts: [], ...step, code }
-    : undefined;
+  if (!step) return undefined;
+  const found: Found = { urgency: light === "red" ? "fleet" : "later", hosts: [], ...step, code };
+  const isAboutLeader =
+    found.urgency === "host" && step.covers?.hosts?.includes(sources.leader ?? "");
+  return isAboutLeader ? { ...found, urgency: "leader" } : found;
 }
 
 /** Returns one step for each condition, with all hosts that have it. A leader that does not answer gets its own. */

@@ -25,7 +25,8 @@ export function foldRecap(recap: Recap, most: number): Recap {
       (members, hosts) => ({ ...members[0], since: sinceOf(members), hosts }),
     ),
     paid: fold(
-      recap.paid,
+      // What a host has done by itself is no news of this run.
+      recap.paid.filter(({ byItself }) => !byItself),
       most,
       () => "",
       (members, hosts) => ({ since: sinceOf(members), hosts }),

@@ -88,9 +88,10 @@ export function judge(
       const parts = found.map(([label, number], index) =>
         clause(number, index === 0 ? ` of ${plural(hosts.length, role)}` : "", label),
       );
-      const but = total > limit ? "but" : "and";
-      const end = why ? `because ${why}` : `${but} p2p:policy allows ${limit || "none"}`;
-      const reason = `${parts.join(" and ")}, ${end}`;
+      const tolerated =
+        total > limit ? `, but a run tolerates only ${limit}` : `, and a run tolerates ${limit}`;
+      const end = why ? `, because ${why}` : limit === 0 ? "" : tolerated;
+      const reason = parts.join(" and ") + end;
       (total > limit ? broken : within).push(reason);
     };
     check(bounds.maxUnreachable, {

@@ -13,7 +13,7 @@ import {
   describeNoContact,
   noContactStep,
 } from "./noContact";
-import { type Debt, type Outcome, type OutcomeKind } from "./outcome";
+import { type Debt, type Outcome, type OutcomeKind, DEFERRED } from "./outcome";
 import { type Judgement } from "./policy";
 import { limitFor } from "./retry";
 
@@ -36,6 +36,8 @@ export interface RecapInput extends Pick<
   readonly debts: Readonly<Record<string, Debt>>;
   /** Pending hosts before this run. @default none */
   readonly previous?: Readonly<Record<string, Debt>>;
+  /** Those of them that have switched to another release since, without a run. @default none */
+  readonly switched?: readonly string[];
   readonly judgement: Judgement;
   readonly voters: VoterPlan;
   /** Voters that are alive after the run. @default unknown */
@@ -197,15 +199,22 @@ function openDebts({ debts }: RecapInput): Recap["debts"] {
   ).sort((a, b) => compare(a.since, b.since) || compare(a.why, b.why));
 }
 
-function paidDebts({ outcomes, previous }: RecapInput): Recap["paid"] {
+function paidDebts({ outcomes, previous, switched = [] }: RecapInput): Recap["paid"] {
   const settled = outcomes.flatMap(({ host, kind }) => {
     const debt = previous?.[host];
-    return debt && PAID.includes(kind) ? [{ host, since: debt.since }] : [];
+    if (!debt || !PAID.includes(kind)) return [];
+    const byItself =
+      debt.why.startsWith(DEFERRED) && (kind !== "changed" || switched.includes(host));
+    return [{ host, since: debt.since, byItself }];
   });
   return groupBy(
     settled,
-    ({ since }) => since,
-    ([{ since }], members) => ({ since, hosts: names(members) }),
+    ({ since, byItself }) => `${since} ${byItself}`,
+    ([{ since, byItself }], members) => ({
+      since,
+      hosts: names(members),
+      ...(byItself && { byItself }),
+    }),
   ).sort((a, b) => compare(a.since, b.since));
 }
 

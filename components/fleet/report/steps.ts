@@ -1,6 +1,7 @@
 /** Gives the steps with which a recap ends, with the commands that its reader types. */
 
 import { shellWord } from "../../../hosts/shellWord";
+import { TOPICS } from "../conditions/step";
 import { splitPatterns } from "../limit";
 import { commandLine, type GivenOverrides, overridesFor } from "../next/commandLine";
 import { type Action, type NextStep } from "../next/nextStep";
@@ -42,7 +43,10 @@ export function stepsOf(
   });
   // A lab has only its own commands, so an alternative with another would not work there.
   const works = ({ command }: StoredAction): boolean => caller.by !== "lab" || !command;
-  return [...hangingJobSteps(recap), ...(recap.steps ?? olderSteps(recap))].map((step) => {
+  return [
+    ...hangingJobSteps(recap),
+    ...(recap.steps ?? olderSteps(recap)).map((step) => withCanaryWait(step, recap, caller)),
+  ].map((step) => {
     const { effect, urgency, isAlwaysShown, topic, or } = step;
     return {
       ...typed(step),
@@ -54,6 +58,32 @@ export function stepsOf(
     };
   });
 }
+
+/**
+ * Puts the shorter wait first, if the run's commit lacks only a free canary. The stack does not store this command,
+ * because it names a deploy, and so differs in every run.
+ */
+function withCanaryWait(step: StoredStep, recap: RunRecap, caller: Caller): StoredStep {
+  const { wanted, commits = [], deployId, plan } = recap;
+  const { up, topic, ...rest } = step;
+  const lacksCanary = wanted && commits.some(({ isBusyCanary }) => isBusyCanary);
+  if (topic !== TOPICS.wait || !up?.variables || !lacksCanary || plan || caller.by === "lab")
+    return step;
+  const scope = { stack: up.stack, limit: up.limit, deployId, overrides: givenOverrides(recap) };
+  return {
+    ...rest,
+    topic,
+    advice:
+      "A worker has to try the new code first, and all are busy. To ship it once the first job has ended",
+    command: commandLine(scope, "deploy", wanted, "--wait-for-canary"),
+    or: [{ advice: "to wait for every job, with the stack locked", up }],
+  };
+}
+
+const givenOverrides = ({ overrideLimit }: RunRecap): GivenOverrides => ({
+  variables: SWITCHES.filter(isSet),
+  limit: overrideLimit ?? splitPatterns(process.env["P2P_LIMIT"] ?? ""),
+});
 
 /** Returns the step of a recap that a version before 0.13.0 has stored. */
 function olderSteps({ next, retry }: RunRecap): StoredStep[] {
@@ -67,11 +97,7 @@ function olderSteps({ next, retry }: RunRecap): StoredStep[] {
 
 function upCommand(up: Repetition, recap: RunRecap, caller: Caller): string {
   const { stack, limit, variables = [] } = up;
-  const given: GivenOverrides = {
-    variables: SWITCHES.filter(isSet),
-    limit: recap.overrideLimit ?? splitPatterns(process.env["P2P_LIMIT"] ?? ""),
-  };
-  const overrides = [...new Set([...variables, ...overridesFor(limit, given)])];
+  const overrides = [...new Set([...variables, ...overridesFor(limit, givenOverrides(recap))])];
   const hosts = limit.join();
   if (hosts.length <= MAX_LIMIT_LENGTH || hosts !== recap.retry || caller.by === "lab")
     return typedBy(caller, stack, overrides, hosts && shellWord(hosts));

@@ -77,7 +77,7 @@ export function recapLines(
     ),
     ...section(
       "Pending",
-      recap.debts.map(({ hosts, since, why }) => `${named(hosts)} since ${minute(since)}: ${why}`),
+      recap.debts.map((debt) => pendingLine(debt, whole)),
       width,
     ),
     ...awaitedJobs(whole).flatMap(([text]) => wrap(text, width, "", "  ")),
@@ -89,6 +89,12 @@ export function recapLines(
     ...codeLines(recap, width, details),
     ...notesOf(details ? whole : recap, width, details),
   ];
+}
+
+/** Says since when hosts are pending, and why unless their rows do. */
+function pendingLine({ hosts, since, why }: Recap["debts"][number], { groups }: Recap): string {
+  const isInRow = groups.some(({ detail }) => detail === why);
+  return `${named(hosts)} since ${minute(since)}${isInRow ? "" : `: ${why}`}`;
 }
 
 /** Replaces details by summaries and notes by short ones, and merges the hosts that then have the same text. */

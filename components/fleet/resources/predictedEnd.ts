@@ -3,6 +3,7 @@
 import { hasFailedBefore } from "../../host/restart";
 import { hostList } from "../../shared/hostList";
 import { condition } from "../conditions/catalogue";
+import { byHand } from "../conditions/step";
 import { judgeLeader, type LeaderVerdict } from "../leader/resources/recap";
 import { type Notice, notice } from "../report/notice";
 import { type Outcome } from "../report/outcome";
@@ -17,6 +18,8 @@ const STEP_FAILED_BEFORE = condition({
   light: "yellow",
   text: "A preview plans an installation or a tailnet login that failed last time.",
   remedy: "remove the cause that its note names, or run up if that is gone",
+  step: () =>
+    byHand("Remove the cause of the failure that the notes above quote, if it is still there"),
 });
 
 const SHOWN_HOSTS = 3;

@@ -9,7 +9,7 @@ import { commitOf } from "../../host/restart";
 import { THIS_VERSION, VERSION } from "../../shared/version";
 import { checkFleet, networkNotices } from "../checks/resources";
 import { PROBE_OFF } from "../conditions/probe";
-import { FATAL_NAME, NO_QUORUM, NO_SINGLE_LEADER } from "../conditions/run";
+import { FATAL_NAME, NO_QUORUM, NO_SINGLE_LEADER, API_FAILED } from "../conditions/run";
 import { storageNotices } from "../conditions/storage";
 import { judgeLeader, type LeaderVerdict } from "../leader/resources/recap";
 import { VOTERS_UNSAFE } from "../membership/messages";
@@ -47,7 +47,7 @@ import { overrideLimit } from "./partialRun";
 import { predictLeader, repeatNotices, retryNotices } from "./predictedEnd";
 import { runProgress } from "./progress";
 import { writeRecap } from "./recapOutput";
-import { failRun, logError, stackName } from "./stackRun";
+import { failRun, logError, stackName, stackRun } from "./stackRun";
 import { hasWork } from "./stage";
 
 /** Checks the fleet, prints the recap, and returns the stack's outputs. */
@@ -62,7 +62,8 @@ export async function report(
   const switched = [...tasks.values()].flatMap(({ name, activate: { spec }, facts }) =>
     spec.state === "present" && facts?.release.good === spec.digest ? name : [],
   );
-  const debt = debtsOf(outcomes, stillOwed(start, tasks), now, switched);
+  const owed = stillOwed(start, tasks);
+  const debt = debtsOf(outcomes, owed, now, switched);
   runProgress.begin("checks");
   const failedChecks = await checkFleet(start, end);
   const { leader, reason } = await leaderAfter(start, end, noContact);
@@ -87,11 +88,12 @@ export async function report(
     ...repeatNotices(end, outcomes),
     ...(await missingCommitNotices(start, end)),
     ...checkNotices,
+    ...[...stackRun().failures].map((why) => notice(API_FAILED, why)),
   ];
   const { judgement, ofQuorum } = judgeRun(outcomes, start, allNotices, alive);
   const notesAndNotices = [
     ...[...tasks.values()].flatMap(standingNotes),
-    ...[...notices, ...checkNotices].map((one) => ({ ...one, text: one.reason })),
+    ...allNotices.map((one) => ({ ...one, text: one.reason })),
   ];
   const recap = makeRecap({
     version: VERSION,
@@ -99,6 +101,7 @@ export async function report(
     outcomes,
     debts: debt,
     previous: previous.debt,
+    switched: Object.keys(previous.debt).filter((name) => !(name in owed)),
     judgement,
     voters: plan.voters,
     alive,
@@ -210,7 +213,7 @@ function judgeRun(
   const reason = state === "present" ? whyNoQuorum(plan.voters, alive, overall.light) : undefined;
   const ofQuorum = reason === undefined ? [] : [notice(NO_QUORUM, reason)];
   const judgement = ofQuorum.reduce(worsen, overall);
-  if (byPolicy.light === "red") logError(`beyond p2p:policy: ${byPolicy.reasons.join("; ")}`);
+  if (byPolicy.light === "red") logError(`the fleet is red: ${byPolicy.reasons.join("; ")}`);
   // A preview never fails here. Failing an update also keeps the engine from deleting removed resources.
   if (judgement.light === "red" && !pulumi.runtime.isDryRun()) failRun();
   return { judgement, ofQuorum };

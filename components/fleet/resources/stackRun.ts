@@ -26,6 +26,8 @@ interface StackRun {
   readonly references: Map<string, pulumi.StackReference>;
   callsFunction: boolean;
   hasFailed: boolean;
+  /** Says what has failed outside the hosts, such as a call of an API. */
+  readonly failures: Set<string>;
   hasOwnWork: boolean;
   state?: Promise<StackResources>;
   command?: EngineCommand;
@@ -43,6 +45,7 @@ export function stackRun(): StackRun {
     references: new Map<string, pulumi.StackReference>(),
     callsFunction: false,
     hasFailed: false,
+    failures: new Set<string>(),
     hasOwnWork: false,
   };
   if (stack) runs.set(stack, run);
@@ -152,6 +155,11 @@ export function noteOwnWork(): void {
 /** Marks the run as failed. It goes on and saves its outputs, but the engine deletes nothing, and reports a failure. */
 export function failRun(): void {
   stackRun().hasFailed = true;
+}
+
+/** Records a failure outside the hosts that fails the update, so that its recap is red too. */
+export function noteFailure(why: string): void {
+  stackRun().failures.add(why);
 }
 
 export function hasRunFailed(): boolean {

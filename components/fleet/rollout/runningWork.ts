@@ -22,7 +22,7 @@ export function deferralOf({ finishesJobs }: Task, result: TaskResult): Reason {
   const [{ code }, job] = isEvaluating(result)
     ? [EVALUATES, "an evaluation"]
     : [TRAINS, "training"];
-  const why = finishesJobs ? `${job} runs here; P2P_END_JOBS=true ends the job` : TRAINING;
+  const why = finishesJobs ? `${job} runs here` : TRAINING;
   return { code, detail: DEFERRED + why };
 }
 

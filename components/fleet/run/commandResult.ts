@@ -19,7 +19,9 @@ export function failureOf(result: CommandResult): string | undefined {
     return undefined;
   const failed = verdict.steps.filter((step) => step.status === "failed");
   const steps = failed.map(({ name, error }) => `${name}: ${error ?? "failed"}`);
-  const errors = [...(verdict.error === undefined ? steps : [verdict.error])];
+  // The names of a trial's steps mean nothing to a reader, so what the canary did is quoted without them.
+  const finding = verdict.failedChecks && failed.find(({ name }) => name === "comparison")?.error;
+  const errors = finding ? [finding] : verdict.error === undefined ? steps : [verdict.error];
   const { rollback } = verdict;
   if (rollback) {
     const back = rollback.ok
@@ -27,5 +29,5 @@ export function failureOf(result: CommandResult): string | undefined {
       : `is not healthy either: ${rollback.error ?? ""}`;
     errors.push(`rolled back to ${describeFallback(rollback)}, which ${back}`);
   }
-  return `${verdict.phase}: ${errors.join("; ") || verdict.outcome}`;
+  return `${finding ? "its trial as the canary has failed" : verdict.phase}: ${errors.join("; ") || verdict.outcome}`;
 }

@@ -6,7 +6,7 @@ import { type Leadership } from "../leader/leadership";
 import { type NextStep } from "../next/nextStep";
 import { type NoContact } from "../report/noContact";
 import { type OutcomeKind } from "../report/outcome";
-import { number, type Stored, text, textOrNull, texts, word } from "./fields";
+import { number, type Stored, text, textOrNull, texts, word, trueOrAbsent } from "./fields";
 import { debt } from "./hosts";
 
 const listOf = <Shape extends z.ZodRawShape>(shape: Shape) => z.array(z.object(shape));
@@ -65,7 +65,7 @@ const step = action.extend({
   effect: word<NextStep["effect"]>(),
   urgency: word<NextStep["urgency"]>(),
   or: z.array(action).optional().describe("Other ways, of which at most one is taken instead."),
-  isAlwaysShown: z.literal(true).optional(),
+  isAlwaysShown: trueOrAbsent,
   topic: text.optional().describe("What the step is about; usually the code of a condition."),
 });
 export type StoredStep = Stored<typeof step>;
@@ -73,6 +73,11 @@ export type StoredStep = Stored<typeof step>;
 const conditions = listOf({ code: text, remedy: text });
 const providers = listOf({ provider: text, hosts: number, well: number });
 const shortForms = listOf({ text, short: text.optional(), isBackground: z.boolean().optional() });
+const paid = listOf({
+  since: text,
+  hosts: texts,
+  byItself: trueOrAbsent.describe("They have switched without a run."),
+});
 const badCommit = z.object({ commit: text, hosts: texts });
 
 export const recap = z.object({
@@ -93,7 +98,7 @@ export const recap = z.object({
   forOperator: texts.optional().describe("The reasons that no run can mend, such as a bad disk."),
   failedChecks: failedChecks.optional().describe("Paths, relays and monitors that do not work."),
   debts: listOf({ hosts: texts, ...debt.shape }).describe("The pending hosts, oldest first."),
-  paid: listOf({ since: text, hosts: texts }).describe("Hosts that were pending until this run."),
+  paid: paid.describe("Hosts that were pending until this run."),
   retry: textOrNull.describe("The `P2P_LIMIT` that retries the pending and failed hosts, if any."),
   badCommit: badCommit.optional().describe("A new commit that has failed and was rolled back."),
   overrideLimit: texts.optional().describe("The host patterns of a partial run's overrides."),

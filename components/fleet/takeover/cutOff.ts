@@ -4,7 +4,8 @@ import { hostList } from "../../shared/hostList";
 import { condition } from "../conditions/catalogue";
 import { hold, type Waiting } from "../conditions/hold";
 import { holdTask } from "../conditions/holdTask";
-import { judgeLeadership } from "../leader/leadership";
+import { fixThenUp } from "../conditions/step";
+import { judgeLeadership, leadsUnseen } from "../leader/leadership";
 import { ALLOW_CUT_OFF, CUT_OFF_OVERRIDE, isSet } from "../overrides";
 import { mayBeWorking } from "../quorum";
 import { keepRunningWork } from "../rollout/runningWork";
@@ -19,6 +20,16 @@ const CUT_OFF = condition({
   scope: "host",
   text: "After the change, some daemons could not reach the leader.",
   remedy: "let all hosts change in one run, with the old daemons' token, or use --allow-cut-off",
+  // Hosts that are only deferred wait for a training, which has its own step.
+  step: ({ hosts, detail, inTrouble }) =>
+    inTrouble.some(({ host }) => hosts.includes(host))
+      ? {
+          ...fixThenUp(
+            `Keep the daemons in contact: ${detail.replace(`. ${CUT_OFF_OVERRIDE}`, "")}`,
+          ),
+          or: [{ advice: "accept that they lose contact", up: { variables: [ALLOW_CUT_OFF] } }],
+        }
+      : undefined,
 });
 
 const SHOWN_HOSTS = 4;
@@ -30,6 +41,14 @@ interface CutOff {
 }
 
 const isForwarded = ({ facts }: Task): boolean => Boolean(facts?.paths && facts.release.good);
+
+/** Names the workers on whose word alone a hold rests, with the remedy for a wrong one. A voter's word needs no such remark. */
+function workersWord(witnesses: readonly Task[], claim: string): string[] {
+  if (witnesses.length === 0 || witnesses.some(({ isVoter }) => isVoter)) return [];
+  const names = hostList(witnesses.map(({ name }) => name).sort(), SHOWN_HOSTS);
+  const who = witnesses.length === 1 ? `the worker ${names} says` : `the workers ${names} say`;
+  return [`Only ${who} ${claim}. If that is wrong, restart or stop the daemon on ${names}`];
+}
 
 /** Returns the tasks, with a hold on those that would cut a daemon off. */
 export function withoutCutOff(tasks: readonly Task[], start: RunStart): Task[] {
@@ -58,7 +77,8 @@ function findCutOff(tasks: readonly Task[], start: RunStart): CutOff | undefined
       activate.spec.state === "present" && mayBeWorking(name, found),
   );
   return (
-    byToken(live, leader, config.requireAuth) ?? byForwarders(live, leader, config.paths !== null)
+    byToken(live, leader, config.requireAuth) ??
+    byForwarders(live, leader, config.paths !== null, plan.coordinator)
   );
 }
 
@@ -73,9 +93,16 @@ function byHeardDaemons(tasks: readonly Task[], start: RunStart): CutOff | undef
   const changesDaemon = hosts.some(
     ({ name, facts }) => mayBeWorking(name, facts) && (config.takeover || !facts?.oldDaemon),
   );
-  const names = changesDaemon ? toKeep(findHeardDaemons(tasks, start).now) : [];
+  const heard = changesDaemon ? findHeardDaemons(tasks, start).now : [];
+  const names = toKeep(heard);
   if (names.length === 0) return undefined;
-  const why = `the forwarders would cut off ${oldDaemonsOf(names)}. If you have just stopped it, run up again in a few minutes. ${CUT_OFF_OVERRIDE}`;
+  const heardBy = heard.flatMap(({ name, by }) => (names.includes(name) ? by : []));
+  const witnesses = tasks.filter(({ name }) => heardBy.includes(name));
+  const remedy = [
+    "If you have just stopped it, run up again in a few minutes",
+    ...workersWord(witnesses, "that it runs"),
+  ].join(". ");
+  const why = `the forwarders would cut off ${oldDaemonsOf(names)}. ${remedy}. ${CUT_OFF_OVERRIDE}`;
   return { hosts, decision: hold(CUT_OFF, why) };
 }
 
@@ -96,13 +123,21 @@ function byForwarders(
   live: readonly Task[],
   leader: string,
   isWanted: boolean,
+  planned: string | null,
 ): CutOff | undefined {
   const hosts = live.filter((task) => isForwarded(task) !== isWanted);
   if (!live.some(({ name }) => name === leader)) {
     // The leader cannot be probed. It has not changed as long as one of these hosts hears it.
     const facts = new Map(hosts.map((task) => [task.name, task.facts]));
     if (!judgeLeadership({ planned: leader, facts }).leaders.includes(leader)) return undefined;
-    const why = `${isWanted ? "with a" : "without its"} forwarder it would lose the leader ${leader}, which this run cannot change. If that is self-managed, install its new folder, and run up a minute later`;
+    const witnesses = hosts.filter((task) =>
+      leadsUnseen(leader, new Map([[task.name, task.facts]])),
+    );
+    const remedy = [
+      "If that is self-managed, install its new folder, and run up a minute later",
+      ...workersWord(witnesses, `that ${leader} leads`),
+    ].join(". ");
+    const why = `${isWanted ? "with a" : "without its"} forwarder it would lose the leader ${leader}, which this run cannot change. ${remedy}`;
     return { hosts, decision: hold(CUT_OFF, `${why}. ${CUT_OFF_OVERRIDE}`) };
   }
   // Turning forwarders off is a joint change already, and a host that follows the leader only gains.
@@ -110,7 +145,12 @@ function byForwarders(
   const causes = hosts.map(({ activate: { decision } }) => "cause" in decision && decision.cause);
   const staying = hosts.filter((_, index) => causes[index]).map(({ name }) => name);
   if (staying.length === 0) return undefined;
-  const why = `the forwarders would cut hosts off from the leader ${leader}, because ${hostList(staying, SHOWN_HOSTS)} cannot change in this run. ${CUT_OFF_OVERRIDE}`;
+  const claimant = hosts.filter(({ name }) => name === leader && name !== planned);
+  const why = [
+    `the forwarders would cut hosts off from the leader ${leader}, because ${hostList(staying, SHOWN_HOSTS)} cannot change in this run`,
+    ...workersWord(claimant, "that it leads"),
+    CUT_OFF_OVERRIDE,
+  ].join(". ");
   const onlyTraining = causes.every((cause) => !cause || cause === "deferred");
   return { hosts, decision: hold(CUT_OFF, why, onlyTraining ? "deferred" : "held") };
 }

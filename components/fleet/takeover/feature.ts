@@ -63,7 +63,9 @@ export const takeoverFeature: Feature = (start) => {
       if (!sharesLogins) loops = loopsWithLogins(end, last.loopsWithLogins ?? {}, isEnding);
       const ofLoops = loopKillNotices(end, sharesLogins && config.takeover ? "all" : loops);
       notices.push(
-        ...killNotices(start, end, hasLogins, (hosts) => upCommand(start, hosts, stack, true)),
+        ...killNotices(start, end, hasLogins, stack, (hosts) =>
+          upCommand(start, hosts, stack, true),
+        ),
         ...ofLoops,
         ...heardNotices(heard.now, start),
         ...changeNotices(start, end),

@@ -17,6 +17,8 @@ export interface HeardDaemon {
   readonly name: string;
   /** Says why no run replaces it. */
   readonly kind: "skipped" | "retired" | "unlisted" | "unreachable" | "self-managed";
+  /** These hosts hear it now. */
+  readonly by: readonly string[];
 }
 
 export interface HeardDaemons {
@@ -51,14 +53,19 @@ export function findHeardDaemons(tasks: readonly Task[], start: RunStart): Heard
   const heard = tasks.flatMap((task) =>
     idsHeardBy(task)
       .map((id) => hostOf.get(id) ?? skippedHostOf(id, start) ?? id)
-      .filter((name) => !task.facts?.paths || isKnownOldDaemon(name, earlier, start)),
+      .filter((name) => !task.facts?.paths || isKnownOldDaemon(name, earlier, start))
+      .map((name) => ({ name, by: task.name })),
   );
   const probed = new Map(tasks.map(({ name, facts }) => [name, facts]));
   const describe = (name: string): HeardDaemon[] => {
     const kind = installed.includes(name) ? undefined : kindOf(name, probed.get(name), start);
-    return kind ? [{ name, kind }] : [];
+    const by = heard.flatMap((one) => (one.name === name ? one.by : []));
+    return kind ? [{ name, kind, by }] : [];
   };
-  const now = sorted(heard, haveJustStarted(tasks) ? earlier : []).flatMap(describe);
+  const now = sorted(
+    heard.map(({ name }) => name),
+    haveJustStarted(tasks) ? earlier : [],
+  ).flatMap(describe);
   const names = now.map(({ name }) => name);
   const silent = earlier
     .flatMap(describe)

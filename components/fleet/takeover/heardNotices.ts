@@ -2,7 +2,8 @@
 
 import { hostList } from "../../shared/hostList";
 import { condition } from "../conditions/catalogue";
-import { type Notice, notice } from "../report/notice";
+import { byHand } from "../conditions/step";
+import { type Notice, notice, withAdvice } from "../report/notice";
 import { type RunStart } from "../run/hooks";
 import { type HeardDaemon } from "./heardDaemons";
 
@@ -45,14 +46,19 @@ export function heardNotices(
       config.firewall !== null &&
       config.paths === null &&
       outside.some((name) => !inventory.fleet?.hosts.get(name)?.tailnetAddress);
+    const fact = `other nodes hear ${oldDaemonsOf(names)}, ${where}`;
+    const advice = `${remedy}${voters.length > 0 ? ` after taking ${voters.join(", ")} out of p2p_voters` : ""} (${PAGE})`;
     const sentences = [
-      `other nodes hear ${oldDaemonsOf(names)}, ${where}`,
       "An old coordinator logs in over SSH to the nodes that it misses, and can kill or restart their daemons",
       meetsFirewall &&
         "Hosts that are taken over admit it only over the tailnet, or from an address in p2p:firewall.allow",
-      `${remedy}${voters.length > 0 ? ` after taking ${voters.join(", ")} out of p2p_voters` : ""} (${PAGE})`,
-    ];
-    return notice(OLD_DAEMON_LEFT, sentences.filter(Boolean).join(". "));
+      advice,
+    ].filter(Boolean);
+    const step = {
+      ...byHand(`Deal with ${oldDaemonsOf(names)}. ${sentences.join(". ")}`),
+      urgency: "host",
+    } as const;
+    return withAdvice(notice(OLD_DAEMON_LEFT, fact), `. ${sentences.join(". ")}`, step);
   });
 }
 

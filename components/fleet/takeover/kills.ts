@@ -4,9 +4,11 @@ import { shellWord } from "../../../hosts/shellWord";
 import { formerId } from "../../host/oldDaemon";
 import { hostList } from "../../shared/hostList";
 import { condition } from "../conditions/catalogue";
+import { byHand, change, type RunStep } from "../conditions/step";
 import { judgeLeadership, leads } from "../leader/leadership";
+import { commandLine } from "../next/commandLine";
 import { hasDaemon } from "../quorum";
-import { type Notice, notice } from "../report/notice";
+import { type Notice, notice, withAdvice } from "../report/notice";
 import { isPlanned } from "../rollout/forecast";
 import { type RunEnd, type RunStart } from "../run/hooks";
 import { isActivated, restarts, type Task } from "../run/task";
@@ -18,6 +20,12 @@ export const DAEMONS_KILLED = condition({
   text: "An unguarded leader or training loop kills daemons that call themselves unhealthy.",
   remedy:
     "take the leader over or restart it, and restart your own loop after the takeover, or run it with p2p:ringrift",
+  step: () => ({
+    ...byHand(
+      "Stop what kills the daemons: take the leader over or restart it, and restart or disable your own training loop",
+    ),
+    isConsequence: true,
+  }),
 });
 
 const SHOWN_HOSTS = 50;
@@ -85,6 +93,7 @@ export function killNotices(
   start: RunStart,
   end: RunEnd,
   hasLogins: boolean,
+  stack: string,
   up: (hosts: readonly Task[]) => string,
 ): Notice[] {
   const [{ config, plan }, { tasks, results }] = [start, end];
@@ -95,11 +104,13 @@ export function killNotices(
     return [notice(DAEMONS_KILLED, `while the leader has the whole inventory, ${kills}`)];
 
   /** Warns until the leader has restarted. In a preview that plans this restart, the notice is green. */
-  const untilRestart = (leader: Task, reason: string): Notice[] => {
+  const untilRestart = (leader: Task, reason: string, advice: string, step?: RunStep): Notice[] => {
     const result = restarts(leader) ? results.get(leader.name) : undefined;
-    return isActivated(result)
-      ? []
-      : [notice(DAEMONS_KILLED, reason, isPlanned(result) ? "green" : "yellow")];
+    if (isActivated(result)) return [];
+    if (isPlanned(result)) return [notice(DAEMONS_KILLED, reason + advice, "green")];
+    return [
+      withAdvice(notice(DAEMONS_KILLED, reason), advice, step && { urgency: "leader", ...step }),
+    ];
   };
   const first = oldLeaderFirst(
     [...tasks.values()].filter(({ name }) => !isActivated(results.get(name))),
@@ -113,7 +124,9 @@ export function killNotices(
       : "up takes the leader over first";
     return untilRestart(
       killer,
-      `while the old leader ${killer.name} runs, ${kills}. Ours kills none, so ${remedy}`,
+      `while the old leader ${killer.name} runs, ${kills}`,
+      `. Ours kills none, so ${remedy}`,
+      change("Take the leader over first, because our daemon kills none", up(first)),
     );
   }
   const unprobed = unprobedOldLeader(start, end);
@@ -128,7 +141,12 @@ export function killNotices(
   if (leader && hasDaemon(leader.facts) && !isGuarded)
     return untilRestart(
       leader,
-      `the leader was started without the kill guard, so ${kills}. After up, run \`npx fleet restart ${shellWord(name)}\``,
+      `the leader was started without the kill guard, so ${kills}`,
+      `. After up, run \`npx fleet restart ${shellWord(name)}\``,
+      change(
+        "Restart the leader, so that it gets the kill guard",
+        commandLine({ stack }, "restart", name),
+      ),
     );
   if (leader?.facts) return [];
   const reason = `the leader ${name} cannot be probed. If your own training loop still runs there, ${kills}. Disable that loop (docs/start/takeover.md)`;

@@ -5,7 +5,8 @@
 
 import { findStorageProblem } from "../../host/facts/storage";
 import { hostList } from "../../shared/hostList";
-import { type Notice, notice } from "../report/notice";
+import { byHand } from "../conditions/step";
+import { type Notice, notice, withAdvice } from "../report/notice";
 import { type RunEnd } from "../run/hooks";
 import { type Task } from "../run/task";
 import { DAEMONS_KILLED, isAtRisk } from "./kills";
@@ -68,9 +69,17 @@ export function loopKillNotices({ tasks }: RunEnd, killers: LoopStarts | "all"):
   const victims = named(isAtRisk);
   if (hosts.length === 0 || victims.length === 0) return [];
   const kills = `your own master_loop.py on ${hostList(hosts, SHOWN_HOSTS)} kills the unhealthy daemons of ${hostList(victims, SHOWN_HOSTS)}`;
-  const reason =
+  const [fact, advice] =
     killers === "all"
-      ? `${kills}: disable it, and set p2p:ringrift to true to run it guarded`
-      : `${kills} until you restart it, because it read their logins at its start. Restart it once up has changed its host`;
-  return [notice(DAEMONS_KILLED, reason)];
+      ? [kills, ": disable it, and set p2p:ringrift to true to run it guarded"]
+      : [
+          `${kills} until you restart it, because it read their logins at its start`,
+          ". Restart it once up has changed its host",
+        ];
+  const step = byHand(
+    killers === "all"
+      ? "Disable your own master_loop.py, and set p2p:ringrift to true to run it guarded"
+      : "Restart your own master_loop.py, once a run has changed its host",
+  );
+  return [withAdvice(notice(DAEMONS_KILLED, fact), advice, { ...step, urgency: "host" })];
 }

@@ -6,6 +6,7 @@ import { type Facts } from "../../host/facts";
 import { type ActivatePresent, type ActivateSpec } from "../../host/spec";
 import { condition } from "../conditions/catalogue";
 import { withLine, hold, type Waiting } from "../conditions/hold";
+import { fixAsReasonSays, fixThenUp } from "../conditions/step";
 import { ALLOW_NO_TORCH, CHOWN, isSet, LEAVE_DATA } from "../overrides";
 
 const MANAGER_KEPT = condition({
@@ -14,6 +15,7 @@ const MANAGER_KEPT = condition({
   scope: "host",
   text: "The old daemon's start script also runs other programs.",
   remedy: "take the daemon out of that script",
+  step: fixAsReasonSays,
 });
 
 const DATA_LEFT = condition({
@@ -22,6 +24,10 @@ const DATA_LEFT = condition({
   scope: "host",
   text: "The daemon would move to another folder without its data.",
   remedy: "move the data with the printed command, or use --leave-data",
+  step: ({ hosts, names }) => ({
+    ...fixThenUp(`Move the data of ${names} with the command that is printed above`),
+    or: [{ advice: "leave the data behind", up: { limit: hosts, variables: [LEAVE_DATA] } }],
+  }),
 });
 
 const FOLDER_UNUSABLE = condition({
@@ -30,6 +36,7 @@ const FOLDER_UNUSABLE = condition({
   scope: "host",
   text: "The new daemon's folder is inaccessible or read-only.",
   remedy: "open the folder to its user, or choose another ringrift_path",
+  step: fixAsReasonSays,
 });
 
 const TORCH_LOST = condition({
@@ -38,6 +45,8 @@ const TORCH_LOST = condition({
   scope: "host",
   text: "The new daemon would lack the old one's torch.",
   remedy: "add venv_activate to the host's entry, or use --allow-no-torch",
+  step: ({ names }) =>
+    fixThenUp(`Give the new daemon of ${names} its torch, in the way that is described above`),
 });
 
 const FILES_FOREIGN = condition({
@@ -46,6 +55,8 @@ const FILES_FOREIGN = condition({
   scope: "host",
   text: "Another user owns the daemon's files.",
   remedy: "run up with --chown",
+  // The takeover's next step has the flag.
+  step: () => undefined,
 });
 
 /** The agent's step that checks the new daemon's sources and packages. */

@@ -1,6 +1,7 @@
 /** Has the conditions of jobs, services and results, which status calls problems. */
 
 import { condition } from "../conditions/catalogue";
+import { look, fixThenUp } from "../conditions/step";
 
 export const NOTHING_COMPLETES = condition({
   code: "nothing-completes",
@@ -38,6 +39,10 @@ export const CLAIMS_REFUSED = condition({
   light: "red",
   text: "The leader refuses every claim for work. A run is only yellow if that was so before.",
   remedy: "go back with fleet rollback, or deploy a fix",
+  step: ({ leader, command }) => ({
+    ...look("Find out why the leader hands out no work", command("why", leader ?? "")),
+    urgency: "leader",
+  }),
 });
 
 export const JOB_STARTS_FAIL = condition({
@@ -85,6 +90,10 @@ export const CANNOT_TRAIN = condition({
   light: "yellow",
   text: "A host that should train lacks torch, or its torch cannot use the GPU or NumPy.",
   remedy: "correct p2p:requirements and run up, or set training_enabled to false for the host",
+  step: ({ detail }) => ({
+    ...fixThenUp(`Correct p2p:requirements, or set training_enabled to false, because ${detail}`),
+    urgency: "host",
+  }),
 });
 
 export const SERVICE_DOWN = condition({
@@ -93,6 +102,7 @@ export const SERVICE_DOWN = condition({
   alert: "TeamServiceDown",
   text: "One of your services has crashed or waits. This affects the colour of fleet repair, but not of fleet up.",
   remedy: "fleet logs HOST --service NAME has its output, and fleet up starts one that is stopped",
+  step: ({ command }) => look("See which service is down, and why", command("status")),
 });
 
 export const RESULT_WAITING = condition({

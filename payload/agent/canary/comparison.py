@@ -27,6 +27,7 @@ BURST_SECONDS = 12
 BACKOFF_SECONDS = 60
 # A longer pause between two claims was a job, or a busy machine.
 MAX_INTERVAL_SECONDS = 600
+NO_CLAIM = "did not ask for work while it was idle for {:.0f} s"
 TOO_SHORT = "the soak was too short"
 NO_BASELINE = "none were counted before the switch"
 
@@ -177,7 +178,7 @@ class Comparison:
             f"{text.format(silence.longest)} (before: every {interval:.0f} s)"
             for text, silence, interval in (
                 ("sent no heartbeat for {:.0f} s", self._heartbeats, self._heartbeat_interval),
-                ("asked for no work in {:.0f} idle seconds", self._claims, self._claims.interval),
+                (NO_CLAIM, self._claims, self._claims.interval),
             )
             if silence.has_stopped()
         ]

@@ -68,10 +68,10 @@ class GoodRelease(unittest.TestCase):
 
 class StalledRelease(unittest.TestCase):
     def test_fails_without_claims(self):
-        self.assertRegex(soak([])[0], "^the daemon answers, but asked for no work in 74 idle")
+        self.assertRegex(soak([])[0], "^the daemon answers, but did not ask .* idle for 74 s")
 
     def test_fails_if_its_claims_end(self):
-        self.assertIn("asked for no work in 71 idle", soak([34])[0])
+        self.assertIn("while it was idle for 71 s", soak([34])[0])
 
     def test_fails_without_heartbeats_although_it_knows_no_leader(self):
         found, _ = soak([], [], why_no_claims="no leader", is_dialling=True)
@@ -82,12 +82,12 @@ class StalledRelease(unittest.TestCase):
 
     def test_is_not_saved_by_a_slow_answer_at_the_end(self):
         found, _ = soak([], why_unobserved=lambda now: "slow" if now > 100 else None)
-        self.assertIn("asked for no work", found)
+        self.assertIn("did not ask for work", found)
         found, _ = soak([], why_unobserved=lambda now: "slow" if now == 60 else None)
-        self.assertIn("asked for no work", found)
+        self.assertIn("did not ask for work", found)
 
     def test_is_not_saved_by_a_slow_start(self):
-        self.assertIn("asked for no work", soak([], range(31, 200, 15))[0])
+        self.assertIn("did not ask for work", soak([], range(31, 200, 15))[0])
 
     def test_an_excuse_for_claims_is_none_for_heartbeats(self):
         self.assertIn("sent no heartbeat", soak([], [], excuse="an edit")[0])

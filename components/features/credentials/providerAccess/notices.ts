@@ -3,7 +3,7 @@
 import { hostList } from "../../../shared/hostList";
 
 const PAGE = "docs/reference/daemon.md";
-const WAY_BACK = `p2p:providerAccess: true gives them back, and also brings back the renting (${PAGE})`;
+const WAY_BACK = `Setting p2p:providerAccess to true undoes this, and lets them rent machines again (${PAGE})`;
 
 export interface Withheld {
   readonly leader: string | null;
@@ -30,7 +30,7 @@ function aboutChange({ leader, hosts, before, isDeployed, hasLoop }: Withheld): 
   const who = leads ? `the daemon and the services of the leader, ${leader},` : "training loops";
   const restart = leads && isDeployed ? "; they restart once for this" : "";
   return [
-    `${who} get no provider's command or key, so they cannot rent, stop or destroy machines${restart}. ` +
+    `${who} cannot rent, stop or destroy machines, because they run without the cloud providers' command-line tools and API keys${restart}. ` +
       `Backups to S3 keep working. ${WAY_BACK}`,
   ];
 }
@@ -40,14 +40,14 @@ function aboutFollowers({ leader, hosts, before = [] }: Withheld): string[] {
   if (added.length === 0) return [];
   return [
     `${hostList(added, 5)}: .env.local has LAMBDA_API_KEY, with which any daemon rents machines, ` +
-      `so the daemon starts without the providers' commands and keys. ${WAY_BACK}`,
+      `so the daemon starts without the cloud providers' command-line tools and API keys. ${WAY_BACK}`,
   ];
 }
 
 function aboutIdle({ idleOn }: Withheld): string[] {
   if (idleOn.length === 0) return [];
   return [
-    `${hostList(idleOn, 5)}: VAST_IDLE_ENABLED=true has no effect without the providers' commands and keys, ` +
+    `${hostList(idleOn, 5)}: VAST_IDLE_ENABLED=true has no effect without Vast.ai's command-line tool and API key, ` +
       `so you go on paying for idle Vast.ai machines. ${WAY_BACK}`,
   ];
 }

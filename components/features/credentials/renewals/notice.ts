@@ -1,7 +1,8 @@
 /** Tells of credentials that a person has to renew. Pure. */
 
 import { condition } from "../../../fleet/conditions/catalogue";
-import { type Notice, notice } from "../../../fleet/report/notice";
+import { byHand } from "../../../fleet/conditions/step";
+import { type Notice, notice, withAdvice } from "../../../fleet/report/notice";
 
 const SECRET_EXPIRES = condition({
   code: "secret-expires",
@@ -31,9 +32,14 @@ export function renewalNotices(credentials: readonly ExpiringCredential[], now: 
     // APIs in Go write the year 1 for "never".
     if (!(time > 0) || left > NOTICE_MS) return [];
     const day = new Date(time).toISOString().slice(0, 10);
-    const reason = `${name} ${left > 0 ? "expires" : "expired"} on ${day}: ${remedy}`;
-    return [
-      { ...notice(SECRET_EXPIRES, reason, isReplaced ? "green" : "yellow"), isRenewal: true },
-    ];
+    const reason = `${name} ${left > 0 ? "expires" : "expired"} on ${day}`;
+    const renewal = isReplaced
+      ? notice(SECRET_EXPIRES, `${reason}: ${remedy}`, "green")
+      : withAdvice(
+          notice(SECRET_EXPIRES, reason),
+          `: ${remedy}`,
+          byHand(`Renew ${name}: ${remedy}`),
+        );
+    return [{ ...renewal, isRenewal: true }];
   });
 }

@@ -2,7 +2,8 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { shellWord } from "../../../../hosts/shellWord";
-import { type Notice } from "../../../fleet/report/notice";
+import { change } from "../../../fleet/conditions/step";
+import { type Notice, withAdvice } from "../../../fleet/report/notice";
 import { limitFor } from "../../../fleet/report/retry";
 import { isPlanned } from "../../../fleet/rollout/forecast";
 import { type Feature, type RunEnd } from "../../../fleet/run/hooks";
@@ -41,8 +42,13 @@ function noticesOf({ tasks, results }: RunEnd, all: readonly string[]): Notice[]
     if (hosts.length === 0) return [];
     const command = `npx fleet restart ${shellWord(limitFor(hosts, all) ?? "")} --stack ${shellWord(pulumi.getStack())}`;
     const when = pulumi.runtime.isDryRun() ? " after up" : "";
-    const reason = `${hostList(hosts, SHOWN_HOSTS)}: ${text}; to apply the edit${when}: ${command}`;
-    return [{ light: "green", reason, isAboutRelease: true }];
+    const names = hostList(hosts, SHOWN_HOSTS);
+    const found: Notice = { light: "green", reason: `${names}: ${text}`, isAboutRelease: true };
+    const step = change(
+      `To apply the inventory's edit on ${names}${when}, restart the daemon`,
+      command,
+    );
+    return [withAdvice(found, `; to apply the edit${when}: ${command}`, step)];
   };
   const keys = [...new Set(found.flatMap((one) => one.keys ?? []))].sort();
   return [

@@ -4,6 +4,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { isGone } from "../../../../hosts/plan/action";
 import { type DeployHostPlan } from "../../../../hosts/plan/types";
 import { condition } from "../../../fleet/conditions/catalogue";
+import { fixThenUp, ALL_HOSTS } from "../../../fleet/conditions/step";
 import { wasDeployed } from "../../../fleet/membership/dropped";
 import { type NodeList } from "../../../fleet/nodes/list";
 import { type Notice, notice } from "../../../fleet/report/notice";
@@ -27,6 +28,8 @@ const CERTIFICATE_MISSING = condition({
   light: "yellow",
   text: "Some running nodes lack a required certificate.",
   remedy: "run up on those hosts, or set p2p:identity to both until then",
+  step: () =>
+    fixThenUp("Set p2p:identity to both, until every node has its certificate", ALL_HOSTS),
 });
 
 export class FleetIdentity implements FeatureRun {

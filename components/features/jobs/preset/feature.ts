@@ -2,7 +2,7 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { condition } from "../../../fleet/conditions/catalogue";
-import { change } from "../../../fleet/conditions/step";
+import { change, fixThenUp } from "../../../fleet/conditions/step";
 import { commandLine } from "../../../fleet/next/commandLine";
 import { type Notice, notice, nextNotice } from "../../../fleet/report/notice";
 import { type Feature, type FeatureRun } from "../../../fleet/run/hooks";
@@ -15,6 +15,8 @@ const SECOND_LOOP = condition({
   light: "yellow",
   text: "Your own training loop runs on the leader.",
   remedy: "stop and disable it, or set p2p:ringrift.loop to false",
+  step: () =>
+    fixThenUp("Stop and disable your own training loop, or set p2p:ringrift to {loop: false}"),
 });
 
 export const presetFeature: Feature = ({ config }): Promise<FeatureRun> => {
@@ -33,7 +35,7 @@ export const presetFeature: Feature = ({ config }): Promise<FeatureRun> => {
       return { ...options, parts: (host, machine) => parts(host, machine).map(withoutLoop) };
     },
     notices: (): Notice[] => [
-      ...(second ? [notice(SECOND_LOOP, second.reason)] : []),
+      ...(second ? [{ ...notice(SECOND_LOOP, second.reason), short: second.fact }] : []),
       ...(second?.ending ? [endingStep(second.ending)] : []),
       ...(lacks === undefined ? [] : [{ light: "green", reason: lacks } as const]),
     ],
@@ -44,7 +46,13 @@ export const presetFeature: Feature = ({ config }): Promise<FeatureRun> => {
 function endingStep({ host, commands }: NonNullable<SecondLoop["ending"]>): Notice {
   const command = commandLine({ stack: pulumi.getStack() }, "ssh", host, commands);
   const step = change("To end your own training loop", command);
-  return nextNotice({ ...step, urgency: "host", isDecisive: undefined });
+  return nextNotice({
+    ...step,
+    urgency: "host",
+    isDecisive: undefined,
+    covers: { codes: [SECOND_LOOP.code] },
+    or: [{ advice: "keep it, and set p2p:ringrift to {loop: false}" }],
+  });
 }
 
 function withoutLoop(part: HostPart): HostPart {

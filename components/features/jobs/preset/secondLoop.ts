@@ -13,6 +13,8 @@ type Seen = ReadonlyMap<string, Pick<Facts, "ownLoops" | "teamServices"> | undef
 export interface SecondLoop {
   /** False if our loop runs already: a run does not stop it for a loop that somebody has added. */
   readonly isHeld: boolean;
+  /** Says what is wrong. `reason` adds the remedy. */
+  readonly fact: string;
   readonly reason: string;
   /** The commands that end the loop on the first host that has told them. */
   readonly ending?: { readonly host: string; readonly commands: string };
@@ -39,9 +41,11 @@ export function secondLoop(seen: Seen): SecondLoop | undefined {
     return commands ? { host, commands, names: loopNames(loops).join(" and ") } : [];
   });
   const how = ending ? `. To end ${ending.names}, run on ${ending.host}: ${ending.commands}` : "";
+  const fact = `the training loop of p2p:ringrift ${state} a loop of your own on ${hostList(hosts, SHOWN_HOSTS)}`;
   return {
     isHeld,
-    reason: `the training loop of p2p:ringrift ${state} a loop of your own on ${hostList(hosts, SHOWN_HOSTS)}: stop and disable yours, or set p2p:ringrift to {loop: false}${how}`,
+    fact,
+    reason: `${fact}: stop and disable yours, or set p2p:ringrift to {loop: false}${how}`,
     ending,
   };
 }

@@ -1,6 +1,7 @@
 /** A run is yellow while a GPU or its torch is not usable. The host is still deployed. */
 
 import { condition } from "../../../fleet/conditions/catalogue";
+import { byHand } from "../../../fleet/conditions/step";
 import { notice } from "../../../fleet/report/notice";
 import { type Feature } from "../../../fleet/run/hooks";
 import { type Task, type TaskResult } from "../../../fleet/run/task";
@@ -15,6 +16,7 @@ const GPU_FAILS = condition({
   alert: "GpuUnavailable",
   text: "A GPU is missing or broken.",
   remedy: GPU_REMEDY,
+  step: ({ detail }) => ({ ...byHand(`${detail}: ${GPU_REMEDY}`), urgency: "host" }),
 });
 
 const SHOWN_HOSTS = 6;

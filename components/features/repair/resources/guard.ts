@@ -3,6 +3,7 @@
 import { condition } from "../../../fleet/conditions/catalogue";
 import { hold, type Waiting } from "../../../fleet/conditions/hold";
 import { holdTask } from "../../../fleet/conditions/holdTask";
+import { look, byHand } from "../../../fleet/conditions/step";
 import { isFlagged } from "../../../fleet/leader/handover";
 import { type VoterFacts } from "../../../fleet/membership/voterFacts";
 import { isAlive } from "../../../fleet/quorum";
@@ -22,6 +23,8 @@ const REPAIRS_SPENT = condition({
   scope: "host",
   text: "The host has reached its daily repair limit.",
   remedy: "find the cause with fleet why HOST, and run fleet up",
+  step: ({ hosts: [first = ""], command }) =>
+    look(`Find out why ${first} keeps failing`, command("why", first)),
 });
 
 const NEEDS_PERSON = condition({
@@ -30,6 +33,8 @@ const NEEDS_PERSON = condition({
   scope: "host",
   text: "Repair does not make this change unattended.",
   remedy: "read fleet preview, and run fleet up",
+  step: ({ names, command }) =>
+    look(`See what a run would change on ${names}, and apply that yourself`, command("preview")),
 });
 
 const OUT_OF_SERVICE = condition({
@@ -39,6 +44,10 @@ const OUT_OF_SERVICE = condition({
   cause: "deferred",
   text: "Repair leaves a drained or retired host alone.",
   remedy: "run fleet drain HOST --end, or remove the host with fleet up",
+  step: ({ names }) => ({
+    ...byHand(`End the drain of ${names}, or remove it from the fleet with a run of your own`),
+    urgency: "later",
+  }),
 });
 
 const DAY_MS = 86_400_000;

@@ -2,6 +2,7 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { condition } from "../../../fleet/conditions/catalogue";
+import { fixThenUp } from "../../../fleet/conditions/step";
 import { announce } from "../../../fleet/plan/resources/previewLog";
 import { type Notice, notice } from "../../../fleet/report/notice";
 import { type RunStart } from "../../../fleet/run/hooks";
@@ -17,6 +18,7 @@ const NOT_REVOKED = condition({
   light: "red",
   text: "The tailnet's start keys of an earlier generation or a removed class may still work.",
   remedy: "run up again when Tailscale's API answers",
+  step: () => fixThenUp("Wait until Tailscale's API answers, or correct its credential"),
 });
 
 const describeKeys = (keys: readonly KnownKey[]): string =>

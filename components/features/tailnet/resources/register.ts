@@ -3,7 +3,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { warn } from "../../../fleet/plan/resources/previewLog";
 import { valueOf } from "../../../fleet/resources/engineRecord";
-import { logError } from "../../../fleet/resources/stackRun";
+import { logError, engineCommand, noteFailure } from "../../../fleet/resources/stackRun";
 import { type Task } from "../../../fleet/run/task";
 import { type WantedKey } from "../classKeys";
 import { type DnsPlan, keptDnsNote, planDns } from "../dns";
@@ -47,7 +47,7 @@ export async function registerTailnet(
   const isPolicyReady = decision?.kind !== "write" || (await isPolicyWritten(tailnet));
   const wereKeysCreated = await keys.register(joinKeys, classKeys, isPolicyReady);
   if (isPolicyReady && !wereKeysCreated)
-    logError(
+    reportFailure(
       "an auth key could not be created: hosts that have to join wait for the next run; joined hosts are not affected",
       tailnet,
     );
@@ -111,6 +111,12 @@ async function isPolicyWritten(tailnet: Tailnet): Promise<boolean> {
   if ((await valueOf(policy)) !== undefined) return true;
   const text =
     "the tailnet's policy could not be written; the next run retries it. Joined hosts are not affected";
-  logError(text, tailnet);
+  reportFailure(text, tailnet);
   return false;
+}
+
+/** Reports a resource that has no value. It has failed, and so fails the run, unless `--target` has left it out. */
+function reportFailure(text: string, tailnet: Tailnet): void {
+  logError(text, tailnet);
+  if (!engineCommand().selection && !pulumi.runtime.isDryRun()) noteFailure(text);
 }

@@ -2,6 +2,7 @@
 
 import { type FleetId, voterTag } from "../../../../hosts/plan/fleetId";
 import { condition } from "../../../fleet/conditions/catalogue";
+import { fixThenUp } from "../../../fleet/conditions/step";
 import { announce, announceList, planOutside } from "../../../fleet/plan/resources/previewLog";
 import { type Notice, notice } from "../../../fleet/report/notice";
 import { type RunStart } from "../../../fleet/run/hooks";
@@ -31,6 +32,7 @@ const POLICY_HELD = condition({
   light: "yellow",
   text: "The run cannot write the tailnet's policy.",
   remedy: "change the policy or the setting that the reason names",
+  step: () => fixThenUp("Change the tailnet's policy, or the setting that the first line names"),
 });
 
 export interface Review {

@@ -6,6 +6,7 @@
 import { condition } from "../../../fleet/conditions/catalogue";
 import { hold } from "../../../fleet/conditions/hold";
 import { holdTask } from "../../../fleet/conditions/holdTask";
+import { fixThenUp } from "../../../fleet/conditions/step";
 import { ALLOW_CUT_OFF, CUT_OFF_OVERRIDE, isSet } from "../../../fleet/overrides";
 import { keepRunningWork } from "../../../fleet/rollout/runningWork";
 import { type RunStart } from "../../../fleet/run/hooks";
@@ -26,6 +27,17 @@ export const TAILNET_CUT_OFF = condition({
   scope: "join",
   text: "A change to the tailnet may cut the run's SSH, or the last path between two nodes.",
   remedy: "keep that connection as the reason says, or use --allow-cut-off",
+  step: ({ hosts }) => ({
+    ...fixThenUp(
+      "Keep the tailnet connection that the change would cut, in the way that is described above",
+    ),
+    or: [
+      {
+        advice: "accept that it is lost",
+        up: { ...(hosts.length > 0 && { limit: hosts }), variables: [ALLOW_CUT_OFF] },
+      },
+    ],
+  }),
 });
 
 export const WHOLE_HOST = { ...TAILNET_CUT_OFF, scope: "host" } as const;

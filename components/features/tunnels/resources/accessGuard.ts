@@ -65,7 +65,11 @@ export class AccessGuard {
     );
     this.drift =
       found && previous
-        ? accessDrift(this.previousAccess(previous), found)
+        ? accessDrift(
+            this.previousAccess(previous),
+            found,
+            found.service_tokens.filter(args.isOurs).map(({ id }) => id),
+          )
         : { lines: [], open: [] };
   }
 

@@ -285,11 +285,10 @@ export class FleetAccess implements TunnelAccessControl {
     if (exposed.length === 0) return null;
     const isClosed = exposed.every((name) => this.takenDown.has(name) || this.guarded?.has(name));
     if (isClosed)
-      return notice(
-        TUNNEL_OPEN,
-        `open to everybody until this run: ${exposed.join(", ")}`,
-        "yellow",
-      );
+      return {
+        ...notice(TUNNEL_OPEN, `open to everybody until this run: ${exposed.join(", ")}`, "yellow"),
+        step: null,
+      };
     // The team has had these names open on purpose, and is turning Access on.
     const isExpected = !this.args.previous?.access && (pulumi.runtime.isDryRun() || !this.isOn);
     return notice(TUNNEL_OPEN, unprotectedMessage(exposed), isExpected ? "yellow" : "red");

@@ -4,7 +4,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { DEFAULT_PORT } from "../../../../hosts/checkedInventory";
 import { ALLOW_CUT_OFF, isSet } from "../../../fleet/overrides";
 import { warn } from "../../../fleet/plan/resources/previewLog";
-import { failRun } from "../../../fleet/resources/stackRun";
+import { failRun, noteFailure } from "../../../fleet/resources/stackRun";
 import { adoptionOf } from "../../../fleet/settings/features/tunnels";
 import { nodeOfKey, type RememberedTunnel, type TunnelState } from "../../../fleet/state/tunnels";
 import { type FoundRecord, type FoundTunnel } from "../api";
@@ -308,6 +308,7 @@ export function reportProblem(problem: string): void {
     return;
   }
   void pulumi.log.error(text);
+  noteFailure(text);
   failRun();
 }
 

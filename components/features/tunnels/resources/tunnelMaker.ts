@@ -4,7 +4,8 @@
  */
 
 import * as pulumi from "@pulumi/pulumi";
-import { type Notice, notice } from "../../../fleet/report/notice";
+import { ALL_HOSTS, fixThenUp } from "../../../fleet/conditions/step";
+import { type Notice, notice, withAdvice } from "../../../fleet/report/notice";
 import { hostList } from "../../../shared/hostList";
 import { type CloudflareApi, type FoundTunnel } from "../api";
 import { TUNNEL_REFRESHED } from "../conditions";
@@ -109,9 +110,13 @@ export class TunnelMaker {
     if (tunnels.length === 0) return [];
     const names = hostList(tunnels.map(({ name }) => name).sort(), 8);
     const next = this.args.settings.tokenGeneration + 1;
-    const reason = `the tunnel token of ${names} was refreshed at Cloudflare, so its connector cannot connect again: set p2p:cloudflare.tokenGeneration to ${next}, and run up on all hosts`;
+    const reason = `the tunnel token of ${names} was refreshed at Cloudflare, so its connector cannot connect again`;
+    const remedy = `set p2p:cloudflare.tokenGeneration to ${next}`;
     const light = tunnels.every(hasConnector) ? "yellow" : "red";
-    return [{ ...notice(TUNNEL_REFRESHED, reason, light), isForOperator: true }];
+    const found = { ...notice(TUNNEL_REFRESHED, reason, light), isForOperator: true } as const;
+    return [
+      withAdvice(found, `: ${remedy}, and run up on all hosts`, fixThenUp(remedy, ALL_HOSTS)),
+    ];
   }
 
   /** Keeps the tunnels' current secrets in a partial run, because the hosts outside it could not get new ones. */

@@ -1,7 +1,8 @@
 import * as pulumi from "@pulumi/pulumi";
 import { lacksCommit } from "../../../shared/gitClone";
 import { condition } from "../../conditions/catalogue";
-import { type Notice, notice } from "../../report/notice";
+import { byHand } from "../../conditions/step";
+import { type Notice, notice, withAdvice } from "../../report/notice";
 import { type RunEnd, type RunStart } from "../../run/hooks";
 import { isUnattended } from "../../unattended";
 
@@ -10,6 +11,7 @@ const COMMIT_MISSING = condition({
   light: "yellow",
   text: "The repository lacks the pinned commit.",
   remedy: "push it, or correct p2p:source",
+  step: () => ({ ...byHand("Push the commit of p2p:source, or correct its ID"), urgency: "code" }),
 });
 
 /** Warns in a preview of a commit that hosts would have to fetch, and that the repository does not have. */
@@ -25,6 +27,6 @@ export async function missingCommitNotices(
   );
   const login = logins?.find(({ setting }) => setting === "source.repository");
   if (!isFetched || !(await lacksCommit(repository, commit, login))) return [];
-  const reason = `the repository of p2p:source does not have the commit ${commit.slice(0, 12)}, so hosts cannot fetch it: push it, or correct the ID`;
-  return [notice(COMMIT_MISSING, reason)];
+  const reason = `the repository of p2p:source does not have the commit ${commit.slice(0, 12)}, so hosts cannot fetch it`;
+  return [withAdvice(notice(COMMIT_MISSING, reason), ": push it, or correct the ID")];
 }
