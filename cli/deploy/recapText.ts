@@ -1,11 +1,11 @@
 /** Renders how `fleet deploy` has ended: the verdict, the problems and the notes. The steps follow this. Pure. */
 
 import { withFlags } from "../../components/fleet/overrides";
-import { lightOf } from "../../components/fleet/plan/outlook";
 import { counted } from "../../components/fleet/report/amounts";
 import { awaitedJobLines } from "../../components/fleet/report/awaitedJobs";
 import { type RunRecap } from "../../components/fleet/report/commits";
 import { describeTimes } from "../../components/fleet/report/progress";
+import { lightOf } from "../../components/fleet/report/report";
 import { wrap } from "../../components/shared/columns";
 import { hostList } from "../../components/shared/hostList";
 import { type MacResult } from "../mac/turn";
