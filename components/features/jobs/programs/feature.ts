@@ -3,9 +3,9 @@
 import * as pulumi from "@pulumi/pulumi";
 import { matchesLimit } from "../../../fleet/limit";
 import { type Notice } from "../../../fleet/report/notice";
+import { stackName } from "../../../fleet/resources/stackRun";
 import { type GoalOptions, presentGoal } from "../../../fleet/run/goals";
 import { type Feature, type RunStart } from "../../../fleet/run/hooks";
-import { stackName } from "../../../fleet/takeover/feature";
 import { type Facts } from "../../../host/facts";
 import { withoutGpuCheck } from "../../../host/probe/types";
 import { lockedFacts } from "../../../host/sudoPassword";
