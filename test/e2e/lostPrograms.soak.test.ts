@@ -43,7 +43,7 @@ onLab("what the team's programs lose", () => {
     const said = flat(await fleet.mustUp());
     // The leader's stand-in finds it by itself.
     expect(said).not.toMatch(/h1[^:]*: the daemon does not find/);
-    const [, words = "", command = ""] = /`npx fleet (ssh .*? --) '(.*?)'`/.exec(said) ?? [];
+    const [, words = "", command = ""] = /npx fleet (ssh .*? --) '(.*?)'/.exec(said) ?? [];
     expect(flat((await fleet.command("why", WORKER, "--stack", "lab")).stdout)).toContain(command);
     expect(await fleet.on(WORKER, `ls ~; ${AWS_OF_DAEMON}`)).not.toMatch(/aws-has-run|^found/m);
 

@@ -1,5 +1,6 @@
 /** What runs say about the parts of the team's programs that our set-up turns off. */
 
+import { renderText } from "../../components/fleet/report/text";
 import { type Facts } from "../../components/host/facts";
 import { withOldDaemons } from "./oldDaemons";
 import { SimulatedStack, withoutWaiting } from "./stack";
@@ -44,6 +45,10 @@ describe("an aws that the daemon does not find", () => {
     );
     expect(ofSnap).toMatch(/ `npx fleet ssh --stack \S+ w3 -- 'ln -sf \/snap\/bin\/aws \/usr/);
     expect([ofPip, ofSnap]).toEqual(Array(2).fill(expect.stringContaining(OVERWRITES)));
+    // A command that is wrapped cannot be pasted.
+    expect(renderText((await run).recap, 60)).toMatch(
+      /older\s+one\.[^:]+w1,\s+w2:\n +npx fleet exec .* \/usr\/local\/bin\/aws'$/m,
+    );
     expect([others, (await run).recap.light, stack.hosts.started]).toEqual([[], "green", []]);
   });
 

@@ -9,7 +9,7 @@ import { type Feature, type RunStart } from "../../../fleet/run/hooks";
 import { type Facts } from "../../../host/facts";
 import { withoutGpuCheck } from "../../../host/probe/types";
 import { lockedFacts } from "../../../host/sudoPassword";
-import { lostProgramNotes, missingAwsNotes } from "./notes";
+import { lostProgramNotes, missingAwsNotices } from "./notes";
 
 const BEFORE_TAKEOVER =
   "a takeover turns off parts of your programs, such as the merge of ratings and tournaments. Read first what stops, and what to use instead: docs/reference/daemon.md#what-changes-for-your-programs";
@@ -18,7 +18,7 @@ export const programsFeature: Feature = (start) => {
   const { config } = start;
   if (config.state !== "present") return Promise.resolve({});
   let options: GoalOptions;
-  let notes: readonly string[] = [];
+  let notices: readonly Notice[] = [];
   return Promise.resolve({
     extend: (latest) => (options = latest),
     async register(tasks) {
@@ -28,14 +28,14 @@ export const programsFeature: Feature = (start) => {
       const all = [...probed, ...(await probeLockedMacs(start, options))];
       const seen = new Map(all.filter(([name]) => matchesLimit(name, config.limit)));
       const isFirstPreview = pulumi.runtime.isDryRun() && awaitsTakeover(all);
-      notes = [
-        ...(isFirstPreview ? [BEFORE_TAKEOVER] : []),
-        ...missingAwsNotes(seen, { stack: stackName() }),
-        ...lostProgramNotes(seen),
+      const notes = [...(isFirstPreview ? [BEFORE_TAKEOVER] : []), ...lostProgramNotes(seen)];
+      notices = [
+        ...notes.map((reason): Notice => ({ light: "green", reason })),
+        ...missingAwsNotices(seen, { stack: stackName() }),
       ];
       return tasks;
     },
-    notices: () => notes.map((reason): Notice => ({ light: "green", reason })),
+    notices: () => notices,
   });
 };
 

@@ -1,6 +1,8 @@
 /** Names the programs that a daemon does not find on the PATH that we give it, and says how to provide them. Pure. */
 
+import { change } from "../../../fleet/conditions/step";
 import { type CommandScope, commandLine } from "../../../fleet/next/commandLine";
+import { type Notice, withAdvice } from "../../../fleet/report/notice";
 import { type Facts } from "../../../host/facts";
 import { groupBy } from "../../../shared/groupBy";
 import { hostList } from "../../../shared/hostList";
@@ -29,25 +31,19 @@ export function missingAws(facts: HostFacts | undefined): MissingAws | undefined
   return { path, link: `${makeFolder}${sudo}ln -sf ${path} ${LINKS}/aws` };
 }
 
+const describeLoss = ({ path }: MissingAws): string =>
+  `the daemon does not find ${path}, so it uploads no trained candidate to S3`;
+
 /** Says what is lost, and what the link does. The command is to follow. */
-export function describeMissingAws({ path }: MissingAws): string {
-  return `the daemon does not find ${path}, so it uploads no trained candidate to S3. ${AT_EACH_START}. To give it aws`;
+export function describeMissingAws(aws: MissingAws): string {
+  return `${describeLoss(aws)}. ${AT_EACH_START}. To give it aws`;
 }
 
-/** Returns the command that makes the link. Only `fleet ssh` has a terminal, in which sudo can ask for a password. */
-export function linkCommand(
-  scope: CommandScope,
-  hosts: readonly string[],
-  { link }: MissingAws,
-): string {
-  return commandLine(scope, hosts.length === 1 ? "ssh" : "exec", hosts.join(), "--", link);
-}
-
-/** Returns one note for all hosts that need the same link. Each Mac has its own, because its sudo may ask for a password. */
-export function missingAwsNotes(
+/** Returns one notice for all hosts that need the same link. Each Mac has its own, because its sudo may ask for a password. */
+export function missingAwsNotices(
   seen: ReadonlyMap<string, HostFacts>,
   scope: CommandScope,
-): string[] {
+): Notice[] {
   const found = [...seen].flatMap(([name, facts]) => {
     const aws = missingAws(facts);
     return aws ? [{ name, aws, key: facts.init === "launchd" ? name : aws.link }] : [];
@@ -56,8 +52,17 @@ export function missingAwsNotes(
     found,
     ({ key }) => key,
     ([{ aws }], alike) => {
-      const names = alike.map(({ name }) => name);
-      return `${hostList(names, SHOWN_HOSTS)}: ${describeMissingAws(aws)}: \`${linkCommand(scope, names, aws)}\``;
+      const hosts = alike.map(({ name }) => name);
+      const names = hostList(hosts, SHOWN_HOSTS);
+      // Only `fleet ssh` has a terminal, in which sudo can ask for a password.
+      const verb = hosts.length === 1 ? "ssh" : "exec";
+      const command = commandLine(scope, verb, hosts.join(), "--", aws.link);
+      const advice = `${AT_EACH_START}. If you accept that, link aws on ${names}`;
+      return withAdvice(
+        { light: "green", reason: `${names}: ${describeLoss(aws)}` },
+        `. ${advice}: \`${command}\``,
+        { ...change(advice, command), urgency: "later", isAlwaysShown: true },
+      );
     },
   );
 }
