@@ -130,7 +130,7 @@ describe("the component, with hosts that cannot be logged in to", () => {
     stack.config["p2p:policy"] = { maxUnreachable: 0 };
     const failed = await stack.up();
     expect(failed.code).not.toBe(0);
-    expect(failed.stdout).toContain("beyond p2p:policy");
+    expect(failed.stdout).toContain("the fleet is red");
     expect(await stack.urns()).toContainEqual(expect.stringMatching(/::a\/g1-prepare$/));
     expect((await records()).get("a")?.["debt"]).toHaveProperty("g2");
   });

@@ -129,7 +129,7 @@ onLab("a stalling sshd", () => {
     changeEveryHost(fleet);
     fleet.environment = { P2P_ALLOW_QUORUM_LOSS: "true" };
     expect(await fleet.mustUp()).toContain(
-      "Fleet: yellow (1 of 4 workers failed, and p2p:policy allows 1)",
+      "Fleet: yellow (1 of 4 workers failed, and a run tolerates 1)",
     );
     const after = await fleet.startTimes(HOSTS);
     // The change restarts every host but h6.

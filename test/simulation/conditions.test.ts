@@ -67,12 +67,12 @@ it("shortens a standing note, and keeps its whole text for --details and the JSO
   expect(recap.notices?.join()).toContain("nor training data the workers");
 });
 
-it("repeats an override only for hosts that the run was meant for", async () => {
-  const stack = new SimulatedStack(["h1", "w1", "w2", "w3"], ["h1"]);
-  await stack.up();
-  stack.hosts.faults.set("w2", "off");
-  const said = async (limit: string) =>
-    (await stack.up({ P2P_END_JOBS: "true", P2P_LIMIT: limit })).said;
-  expect(await said("w1")).toContain("To try again: P2P_LIMIT=w2 pulumi up");
-  expect(await said("w*")).toContain("To try again: P2P_END_JOBS=true P2P_LIMIT=w2 pulumi up");
+it("has no remedy with a command that would stand in for a step", () => {
+  const withoutRule = [...catalogue().values()].filter(
+    ({ light, step }) => light !== "green" && !step,
+  );
+  const withCommand = withoutRule.filter(({ remedy }) =>
+    /\b(fleet|pulumi) [a-z]|\brun (a \w+ )?up\b/.test(remedy),
+  );
+  expect(withCommand.map(({ code }) => code)).toEqual([]);
 });

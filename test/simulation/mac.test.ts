@@ -46,10 +46,10 @@ it("sends the folder with each command, and nothing in a preview", async () => {
 });
 
 it.each([
-  [true, true, "write p2p_managed: installer in its entry"],
-  [false, true, "npx fleet outputs --host h1"],
-  [undefined, true, "npx fleet outputs --host h1"],
-  ["installer", false, "its sudo needs a password, so run npx fleet install h1"],
+  [true, true, "Write p2p_managed: installer in the entry of the leader h1"],
+  [false, true, "npx fleet outputs --stack stack --host h1"],
+  [undefined, true, "npx fleet outputs --stack stack --host h1"],
+  ["installer", false, "its sudo asks for a password: npx fleet install h1"],
 ])(
   "sends nothing with p2p_managed: %s and passwordless sudo: %s",
   async (value, hasSudo, advice) => {

@@ -46,7 +46,7 @@ it("begins no further host, arms nobody, and makes the code untried", async () =
   expect([recap.light, updated(), stateOfCode()]).toEqual(["red", ["h2", "w1"], "untried"]);
   expect(recap.next?.command).toMatch(/^npx fleet rollback --for \S+Z --stack test$/);
   expect(said).toContain("with the new code, h2 has made itself a second leader");
-  expect(said).not.toMatch(/To try again|--wait-for-jobs/);
+  expect(said).not.toMatch(/pulumi up|--wait-for-jobs|WAIT_FOR_JOBS/);
 });
 
 it("stops later runs and their previews too, while the split lasts", async () => {

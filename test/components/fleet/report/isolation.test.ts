@@ -55,7 +55,7 @@ describe("withIsolated", () => {
     expect(ended.map(({ kind }) => kind)).toEqual(["healthy", "isolated"]);
     expect(judge(ended, { workers: none, voters: none })).toEqual({
       light: "red",
-      reasons: ["1 of 2 workers failed, but p2p:policy allows none"],
+      reasons: ["1 of 2 workers failed"],
     });
   });
 

@@ -56,23 +56,32 @@ describe("judge", () => {
     ];
     expect(judge(outcomes, policy)).toEqual({
       light: "yellow",
-      reasons: ["1 of 3 workers is unreachable, and p2p:policy allows 1"],
+      reasons: ["1 of 3 workers is unreachable, and a run tolerates 1"],
     });
   });
 
   it.each([
-    [["code-rejected", "code-rejected"], "because a canary has rejected the new code"],
+    [["code-rejected", "code-rejected"], ", because a canary has rejected the new code"],
     [
       ["rollout-stopped", "rollout-stopped"],
-      "because another host's failure has stopped the rollout",
+      ", because another host's failure has stopped the rollout",
     ],
-    [["rollout-stopped", "vote-needed"], "but p2p:policy allows none"],
+    [["rollout-stopped", "vote-needed"], ""],
   ])("says of voters that are held with %j: %s", (codes, end) => {
     const outcomes = codes.map((code) => ({ role: "voter", kind: "held", code }) as const);
     expect(judge(outcomes, policy)).toEqual({
       light: "red",
-      reasons: [`2 of 2 voters are held, ${end}`],
+      reasons: [`2 of 2 voters are held${end}`],
     });
+  });
+
+  it("says how many hosts a run tolerates, if that is any", () => {
+    const outcomes = [0, 1, 2].map((one) =>
+      outcome("worker", one < 2 ? "unreachable" : "healthy", one),
+    );
+    expect(judge(outcomes, policy).reasons).toEqual([
+      "2 of 3 workers are unreachable, but a run tolerates only 1",
+    ]);
   });
 
   it("is red beyond it, and counts held, blocked and failed hosts together", () => {
@@ -84,10 +93,7 @@ describe("judge", () => {
     ];
     expect(judge(outcomes, policy)).toEqual({
       light: "red",
-      reasons: [
-        "1 of 1 voter is untrusted, but p2p:policy allows none",
-        "2 of 3 workers failed and 1 is held, but p2p:policy allows none",
-      ],
+      reasons: ["1 of 1 voter is untrusted", "2 of 3 workers failed and 1 is held"],
     });
   });
 });

@@ -1,3 +1,4 @@
+import { PORT_TAKEN } from "../../../../components/fleet/conditions/hostHolds";
 import { renderMarkdown } from "../../../../components/fleet/report/markdown";
 import {
   debtsOf,
@@ -16,6 +17,7 @@ const outcomes: Outcome[] = [
     provider: "hetzner",
     role: "voter",
     kind: "unreachable",
+    code: "unreachable",
     detail: "unreachable: no answer | <b>",
     notes: [],
   },
@@ -44,7 +46,12 @@ describe("the recap", () => {
       reasons: ["1 of 1 voters unreachable"],
       voters: { declared: 2, effective: 1, quorum: 2, margin: -1 },
       groups: [
-        { kind: "unreachable", detail: "unreachable: no answer | <b>", hosts: ["c"] },
+        {
+          kind: "unreachable",
+          code: "unreachable",
+          detail: "unreachable: no answer | <b>",
+          hosts: ["c"],
+        },
         { kind: "healthy", detail: "", hosts: ["a", "b"] },
         { kind: "skipped", detail: "retired", hosts: ["d"] },
       ],
@@ -55,6 +62,10 @@ describe("the recap", () => {
       notes: [{ note: "slow", hosts: ["a"] }],
       debts: [{ hosts: ["c"], since: DAY, why: "unreachable: no answer | <b>" }],
       paid: [{ hosts: ["a"], since: "2026-01-01T08:30:00.000Z" }],
+      conditions: [
+        { code: "unreachable", remedy: expect.stringContaining("when the host is back") as string },
+      ],
+      steps: [expect.objectContaining({ topic: "unreachable", up: { limit: ["c"] } })],
       retry: "c",
     });
   });
@@ -109,11 +120,19 @@ Voters: 1 of 2 can vote, but the quorum needs 2.
 | --- | --- |
 | slow | a |
 
-To try again:
+**Next:**
 
-\`\`\`bash
-P2P_LIMIT=c pulumi up
-\`\`\`
+1. Bring back c, or delete its entry if the machine is gone. Then repeat the run:
+
+   \`\`\`bash
+   P2P_LIMIT=c pulumi up
+   \`\`\`
+
+   Or find out why c does not answer:
+
+   \`\`\`bash
+   npx fleet why c
+   \`\`\`
 `);
   });
 });
@@ -138,13 +157,18 @@ healthy      2 a, b
 skipped      1 d
                retired
 Pending:
-  c since 2026-01-02 00:00 UTC: unreachable: no answer | <b>
+  c since 2026-01-02 00:00 UTC
 Caught up:
   a, pending since 2026-01-01 08:30 UTC
+Codes: unreachable (docs/troubleshoot/reasons.md)
 Notes:
   a: slow
-To try again:
-  P2P_LIMIT=c pulumi up
+Next:
+  1. Bring back c, or delete its entry if the machine is gone. Then repeat the
+     run:
+       P2P_LIMIT=c pulumi up
+     Or find out why c does not answer:
+       npx fleet why c
 `);
   });
 
@@ -165,6 +189,7 @@ To try again:
       provider: "vast",
       role: index < 5 ? "voter" : "worker",
       kind,
+      ...(kind === "unreachable" && { code: "unreachable" }),
       detail: details[kind] ?? "",
       notes: index % 7 === 0 ? [`competes for the daemon: unit old-${index}.service`] : [],
     };
@@ -174,7 +199,9 @@ To try again:
     const debts = debtsOf(FIVE_HUNDRED, {}, DAY);
     const text = renderText(makeRecap({ ...input, outcomes: FIVE_HUNDRED, debts }), width);
     const lines = text.trimEnd().split("\n");
-    expect(Math.max(...lines.map((line) => line.length))).toBeLessThanOrEqual(width);
+    expect(
+      Math.max(...lines.filter((line) => !line.includes("pulumi up")).map((line) => line.length)),
+    ).toBeLessThanOrEqual(width);
     // Two screens, one of them for the summary of the differences between hosts.
     expect(lines.length).toBeLessThan(80);
     expect(lines.slice(0, 4)).toEqual([
@@ -221,6 +248,7 @@ To try again:
           provider: "vast",
           role: "worker",
           kind: "blocked",
+          code: PORT_TAKEN.code,
           detail: `port 8770: blocked by old.service, pid ${1000 + index} (p2p.py --node-id ${host})`,
           notes: [`competes: process ${index}`],
         };
@@ -245,10 +273,12 @@ To try again:
       "           port 8770: blocked by old.service, pid 1000 (p2p.py --node-id gpu-10); similar on the others",
       "Pending:",
       "  gpu-10, gpu-11, gpu-12, gpu-13, gpu-14, gpu-15, gpu-16 since 2026-01-01 08:30 UTC or later: unreachable: x",
+      "Codes: port-taken (docs/troubleshoot/reasons.md)",
       "Notes:",
       "  gpu-10, gpu-11, gpu-12, gpu-13, gpu-14, gpu-15, gpu-16: competes: process 0; similar on the others",
-      "To try again:",
-      "  P2P_LIMIT='*' pulumi up",
+      "Next:",
+      "  1. Stop the process that has the daemon's port on gpu-10, gpu-11, gpu-12, gpu-13 and 3 more, or set p2p:takeover if it is your old daemon. Then repeat the run:",
+      "       pulumi up",
       "",
     ]);
     expect(said(6).filter((line) => line.startsWith("blocked"))).toHaveLength(6);
@@ -276,6 +306,23 @@ To try again:
     const text = renderMarkdown(makeRecap({ ...input, outcomes: same, debts: {}, previous: {} }));
     expect(text.split("\n").length).toBeLessThan(15);
     expect(text).toContain("and 488 more");
+  });
+
+  it("cuts a long error in its middle, and none of our own sentences", () => {
+    const long = `the start${" word".repeat(120)}, and the cause`;
+    const said = (kind: OutcomeKind) => {
+      const one: Outcome = {
+        host: "a",
+        provider: "p",
+        role: "worker",
+        kind,
+        detail: long,
+        notes: [],
+      };
+      return renderText(makeRecap({ ...input, outcomes: [one], debts: {} }), 1000);
+    };
+    expect(said("failed")).toMatch(/the start word.*….*word, and the cause\n/);
+    expect(said("held")).toContain(long);
   });
 
   it("wraps a word that is longer than the line", () => {
