@@ -8,6 +8,7 @@ import { PORT_TAKEN } from "../../conditions/hostHolds";
 import { change, type RunStep, TOPICS } from "../../conditions/step";
 import { leads } from "../../leader/leadership";
 import { matchesLimit } from "../../limit";
+import { outsideCallersWarning } from "../../network/outsideCallers";
 import { CHOWN, INSTALLED_VARIABLE, withOverrides } from "../../overrides";
 import { type Notice, nextNotice } from "../../report/notice";
 import { overrideLimit } from "../../resources/partialRun";
@@ -135,10 +136,12 @@ function turnOnForwarders(
     silent.length > 0
       ? ` The next step cuts off ${hostList(silent, SHOWN_HOSTS)}, which this run has not reached.`
       : "";
+  const callers = outsideCallersWarning(start.config.firewall, [...end.tasks.keys()]);
+  const cutsOff = callers === undefined ? "" : ` In the next step, ${callers}.`;
   const command = [...secondStageSettings(start), "npx fleet secrets", "npx fleet up"]
     .map((command) => `${command} ${option}`)
     .join(" && ");
-  const advice = `No old daemon is left on the hosts that answer.${waits}${warning} Next, turn on the forwarders and take the logins from the leader, which restarts every daemon`;
+  const advice = `No old daemon is left on the hosts that answer.${waits}${warning}${cutsOff} Next, turn on the forwarders and take the logins from the leader, which restarts every daemon`;
   return takeoverStep("", change(advice, command));
 }
 
