@@ -19,8 +19,9 @@ const SHOWN = `Fleet: red
 Voters: 1 of 1 can vote, and none may fail
 failed  1 a
           prepare: no room
-To try again:
-  npx fleet up`;
+Next:
+  1. Remove the causes that are listed above. Then repeat the run:
+       npx fleet up`;
 
 describe("fleet preview and fleet up", () => {
   const folder = mkdtempSync(join(tmpdir(), "fleet-up-"));

@@ -86,8 +86,9 @@ hosts:
 Voters: 1 of 2 can vote, but the quorum needs 2
 failed  1 a
           prepare: no room
-To try again:
-  P2P_LIMIT=a pulumi up
+Next:
+  1. Remove the causes that are listed above. Then repeat the run:
+       P2P_LIMIT=a pulumi up
 `,
     ],
   ])("%j", async (args, stdout) => {

@@ -47,8 +47,8 @@ it("sends the folder with each command, and nothing in a preview", async () => {
 
 it.each([
   [true, true, "Write p2p_managed: installer in the entry of the leader h1"],
-  [false, true, "npx fleet outputs --stack stack --host h1"],
-  [undefined, true, "npx fleet outputs --stack stack --host h1"],
+  [false, true, "npx fleet outputs --stack test --host h1"],
+  [undefined, true, "npx fleet outputs --stack test --host h1"],
   ["installer", false, "its sudo asks for a password: npx fleet install h1"],
 ])(
   "sends nothing with p2p_managed: %s and passwordless sudo: %s",

@@ -112,7 +112,7 @@ async function lateNotices({ watch, tasks, wish }: RunEnd): Promise<Notice[]> {
 
 /** Judges a leader that gets no new code, so that repeating a red run does not end green. */
 function unwatchedLeader(name: string, end: RunEnd, hasShipped: boolean): Notice[] {
-  if (end.members?.has(name) && hasShipped && !end.watch?.finding)
+  if (end.members?.has(name) && hasShipped && !end.watch?.finding && !end.watch?.rolledBackOn)
     return [
       remark(`the leader ${name} gets the release from its installer, which checks it there`),
     ];

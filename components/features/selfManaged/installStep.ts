@@ -30,7 +30,7 @@ export function awaitsCanary(
   if (!trials || wish?.deploy?.action === "rollback") return false;
   // A preview expects its canary to pass, but none has run.
   const known = isPreview ? trials.atStart.code : trials.state.code;
-  if (trials.rejection(known) || watch?.finding) return true;
+  if (trials.rejection(known) || watch?.finding || watch?.rolledBackOn) return true;
   const hosts = [...tasks.values()].filter(({ activate }) => activate.spec.state === "present");
   if (hosts.some(({ name }) => trials.verdictFor(name, known)?.state === "proven")) return false;
   const isUnseen = commit !== null && known.length > 0 && hosts.every(({ facts }) => !facts);

@@ -17,6 +17,8 @@ export const MEMBER_OUTDATED = condition({
   }),
 });
 
+const HEARD = "self-managed, so runs do not change it; the other hosts hear from it";
+
 export interface MemberInput {
   readonly name: string;
   readonly digest: string;
@@ -81,6 +83,7 @@ export function judgeMember(input: MemberInput): Member {
     outcome: {
       kind: sighting.state === "up" ? "member" : "unreachable",
       detail: SIGHTING_TEXT[sighting.state],
+      ...(sighting.state === "up" && { summary: HEARD }),
       notes: memberWarnings(sighting),
     },
     ...(isOutdated ? asking(`the folder of ${name} is out of date`, "update") : doubt),

@@ -14,14 +14,17 @@ export const UNREACHABLE = condition({
   text: "The SSH login or the probe failed, or no peer hears a self-managed node.",
   remedy:
     "run up when the host is back; if the machine is gone, delete its entry, even a retired one",
-  step: ({ hosts: [first = "", ...others], names, leader, command }) => {
-    const ifGone =
-      others.length > 0
-        ? "the entries of machines that are gone"
-        : "its entry if the machine is gone";
-    const advice = `Bring back ${names}${first === leader ? "" : `, or delete ${ifGone}`}`;
+  step: ({ hosts: [first = ""], names, leader, command }) => {
+    const advice = `Check the power and the network of ${names}, and reboot if need be`;
     const why = { advice: `find out why ${first} does not answer`, command: command("why", first) };
-    return { ...fixThenUp(advice), or: [why] };
+    const ifGone =
+      first === leader
+        ? {
+            advice: "if that machine is lost, see which host can take the lead",
+            command: command("leader"),
+          }
+        : { advice: "if a machine is gone for good, delete its entry from the inventory" };
+    return { ...fixThenUp(advice), or: [why, ifGone] };
   },
 });
 

@@ -47,7 +47,7 @@ export interface Outcome extends Partial<Reason> {
   readonly kind: OutcomeKind;
   /** What changed, why it failed, why it was not checked; without times, so that it is the same in the next run. */
   readonly detail: string;
-  /** The changes of `detail` in the user's terms; only where the run changes something. */
+  /** Says `detail` in the user's terms, where screens show that instead. */
   readonly summary?: string;
   /** Remarks that are not failures. */
   readonly notes: readonly string[];

@@ -93,7 +93,7 @@ export function byPreference(hosts: readonly CanaryHost[]): CanaryHost[] {
 function waitFor(peers: readonly CanaryHost[]): CanaryChoice {
   const training = peers.find(({ obstacle }) => obstacle?.cause === "deferred");
   if (training) {
-    const why = `the new release has to be tried on a ${training.role} first, and ${training.name} is deferred`;
+    const why = `the new release has to be tried on a ${training.role} first, but ${training.name} is busy`;
     return { kind: "wait", cause: "deferred", why };
   }
   const [first] = peers;

@@ -32,7 +32,7 @@ const line = text.optional().describe("The end of `detail`, if that is a line to
 const groups = listOf({
   kind: word<OutcomeKind>(),
   detail: text.describe("What has changed, why it has failed, or why it is pending."),
-  summary: text.optional().describe("The changes in the user's terms, such as `installed`."),
+  summary: text.optional().describe("`detail` in the user's terms, such as `installed`."),
   code: text.optional().describe("The condition for which the hosts wait or have failed."),
   line,
   also: listOf({ code: text, detail: text, line }).optional().describe("Their further holds."),

@@ -122,7 +122,7 @@ Voters: 1 of 2 can vote, but the quorum needs 2.
 
 **Next:**
 
-1. Bring back c, or delete its entry if the machine is gone. Then repeat the run:
+1. Check the power and the network of c, and reboot if need be. Then repeat the run:
 
    \`\`\`bash
    P2P_LIMIT=c pulumi up
@@ -133,6 +133,8 @@ Voters: 1 of 2 can vote, but the quorum needs 2.
    \`\`\`bash
    npx fleet why c
    \`\`\`
+
+   Or if a machine is gone for good, delete its entry from the inventory.
 `);
   });
 });
@@ -164,11 +166,12 @@ Codes: unreachable (docs/troubleshoot/reasons.md)
 Notes:
   a: slow
 Next:
-  1. Bring back c, or delete its entry if the machine is gone. Then repeat the
-     run:
+  1. Check the power and the network of c, and reboot if need be. Then repeat
+     the run:
        P2P_LIMIT=c pulumi up
      Or find out why c does not answer:
        npx fleet why c
+     Or if a machine is gone for good, delete its entry from the inventory.
 `);
   });
 

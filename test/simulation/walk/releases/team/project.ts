@@ -16,7 +16,8 @@ import { RUN_BEGINS } from "./screen";
 import { type Outside, standIn } from "./standIns";
 
 /** Pulumi's mocks give every stack this name. */
-const STACK_FILE = "Pulumi.stack.yaml";
+/** The program runs under mocks, whose stack has this name, and prints commands for it. */
+const STACK_FILE = "Pulumi.test.yaml";
 const RETRY = { by: "fleet" } as const;
 
 /** Describes one `pulumi up`. */
