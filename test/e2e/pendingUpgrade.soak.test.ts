@@ -10,7 +10,7 @@ import { SETTINGS } from "./releasedFleet";
 import { HOSTS, ReleasedTailnet } from "./releasedTailnet";
 import { COMMIT_ALL, wayBack } from "./wayBack";
 
-const RELEASE = { version: "0.11.0", commit: "91f786fc" };
+const RELEASE = { version: "0.12.0", commit: "d82979b8" };
 const [LEADER, TRAINER] = ["h1", "c2"];
 
 const why = whyNoLab(machineFacts()) ?? (!hasCommit(RELEASE.commit) && "needs the released commit");

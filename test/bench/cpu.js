@@ -1,0 +1,2 @@
+const { bundle } = require("../../bin/runtime/bundle.js");
+require(bundle("test/bench/fleet/cpu.ts", ["ssh2"]));
