@@ -5,7 +5,7 @@ import { type Facts } from "../host/facts";
 import { findStorageProblem } from "../host/facts/storage";
 import { type ProbeResult } from "../host/probe/types";
 import { groupBy } from "../shared/groupBy";
-import { hold, type Waiting } from "./conditions/hold";
+import { hold, type Waiting, withRemedy } from "./conditions/hold";
 import {
   HOST_KEY_CHANGED,
   LIMITED,
@@ -61,15 +61,25 @@ function whyUnusable(probe: ProbeResult): Waiting | undefined {
     case "degraded":
       if (probe.hasOtherOwner) return hold(OTHER_FLEET, probe.reason);
       // If there are facts, work can begin: `prepare` installs what is missing, such as Python.
-      return factsOf(probe) ? undefined : hold(UNREACHABLE, `degraded: ${probe.reason}`);
+      if (factsOf(probe)) return undefined;
+      return withRemedy(
+        hold(UNREACHABLE, `degraded: ${probe.reason}`),
+        "Remove the obstacle that is named above on",
+      );
     case "slow":
-      return hold(UNREACHABLE, `slow: ${probe.reason}`);
+      return withRemedy(
+        hold(UNREACHABLE, `slow: ${probe.reason}`),
+        "Check the load and the disks of",
+      );
     case "untrusted":
       return hold(UNTRUSTED, `untrusted: ${probe.reason}`);
     case "unreachable": {
       if (probe.isAssumed) return hold(PROBE_OFF, probe.reason);
       const entry = probe.kind === "host-key-changed" ? HOST_KEY_CHANGED : UNREACHABLE;
-      return hold(entry, `unreachable: ${probe.reason}`);
+      const held = hold(entry, `unreachable: ${probe.reason}`);
+      return probe.kind === "login-refused"
+        ? withRemedy(held, "Check that your SSH key and user may log in to")
+        : held;
     }
   }
 }

@@ -43,7 +43,7 @@ describe("fleet preview and fleet up", () => {
   it("pass on their arguments, suppress the outputs, and end with the recap", async () => {
     expect(await fleet("P2P_UP_RECAP", "up", "-s", "prod", "--yes", "--target", "x")).toEqual({
       code: 3,
-      stdout: `up --suppress-outputs -s prod --yes --target x\n${SHOWN} -s prod --limit a\n`,
+      stdout: `up --suppress-outputs -s prod --yes --target x\n${SHOWN} --stack prod --limit a\n`,
       stderr: "",
     });
     expect((await fleet("P2P_PREVIEW_RECAP", "preview", "--diff")).stdout).toBe(

@@ -36,7 +36,7 @@ it("neither dials nor counts a host after its uninstall, and changes no resource
   for (const run of [second, await up()])
     expect(run).toMatchObject({ isDialled: false, light: "green" });
   stack.hosts.faults.set("w4", "off");
-  expect((await up()).said).toContain("1 of 1 worker is unreachable, but");
+  expect((await up()).said).toContain("Fleet: red (1 of 1 worker is unreachable)");
 });
 
 it.each([{ ssh_port: 2222 }, { ssh_host: "192.0.2.77" }, { ssh_jump: "h1" }, { status: "ready" }])(

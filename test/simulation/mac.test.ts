@@ -70,7 +70,9 @@ it("is yellow while the leader refuses a host", async () => {
   const stack = new SimulatedStack(["h1", "h2", "h3"]);
   await stack.up();
   stack.hosts.moreFacts = (name) => (name === "h1" ? { refusedWork: ["h3"] } : {});
-  expect((await stack.up()).said).toMatch(/Fleet: yellow.* run npx fleet restart h1/);
+  expect((await stack.up()).said).toMatch(
+    /Fleet: yellow.* Next: 1\. Restart the leader.*: npx fleet restart --stack test h1/,
+  );
 });
 
 it("warns of storage_paths until they name the folders that the standby copies", async () => {
@@ -84,7 +86,7 @@ it("warns of storage_paths until they name the folders that the standby copies",
     storage_paths: { models: "/Volumes/Data/models", logs: "/Volumes/Data/logs" },
   });
   expect((await stack.preview()).said).toContain(
-    "storage_paths of h1: models (/Volumes/Data/models). ",
+    "storage_paths of h1: models (/Volumes/Data/models))",
   );
   for (const [archive, warns] of [
     ["/Volumes/Data/", false],

@@ -11,7 +11,12 @@ const HOSTS = ["h1", "h2", "h3", "w1", "w2", "w3"];
 
 async function running(settings: Record<string, unknown> = {}): Promise<SimulatedStack> {
   const stack = new SimulatedStack(HOSTS);
-  stack.settings = { source: sourceAt(1), ...settings };
+  stack.settings = {
+    source: sourceAt(1),
+    paths: { enabled: true },
+    fleetSecret: "f".repeat(40),
+    ...settings,
+  };
   await stack.up();
   return stack;
 }

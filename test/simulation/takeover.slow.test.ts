@@ -144,6 +144,23 @@ describe("a run that would cut hosts off from the leader", () => {
     expect(changes()).toEqual(inTurn("w1", "h2", "h3"));
   });
 
+  it("names the worker on whose word alone it is held, with a remedy besides the override", async () => {
+    stack.edit("h1", { p2p_managed: false });
+    expect((await stack.up()).said).not.toContain("Only the worker");
+    const { moreFacts } = stack.hosts;
+    stack.hosts.moreFacts = (name, facts) => {
+      const found = moreFacts(name, facts);
+      const isDeaf = name !== "w1" && found.status;
+      return isDeaf ? { ...found, status: { ...isDeaf, heard: {} } } : found;
+    };
+    expect((await stack.up()).said).toMatch(
+      /Next: .*Only the worker w1 says that h1 leads\. If that is wrong, restart or stop the daemon on w1/,
+    );
+    stack.hosts.faults.set("w1", "off");
+    await stack.up();
+    expect(changes()).toEqual(inTurn("h2", "h3"));
+  });
+
   it("is held if the old daemons have a token that ours would lack", async () => {
     stack.settings = STAGE;
     for (const name of Object.keys(stack.entries)) old[name] = { hasToken: true };

@@ -14,7 +14,11 @@ export const UNREACHABLE = condition({
   text: "The SSH login or the probe failed, or no peer hears a self-managed node.",
   remedy:
     "run up when the host is back; if the machine is gone, delete its entry, even a retired one",
-  step: ({ hosts: [first = ""], names, leader, command }) => {
+  step: ({ hosts: [first = ""], names, leader, remedy, command }) => {
+    if (remedy) {
+      const why = { advice: `see what is wrong with ${first}`, command: command("why", first) };
+      return { ...fixThenUp(`${remedy} ${names}`), or: [why] };
+    }
     const advice = `Check the power and the network of ${names}, and reboot if need be`;
     const why = { advice: `find out why ${first} does not answer`, command: command("why", first) };
     const ifGone =

@@ -56,6 +56,8 @@ export interface Subject {
   readonly names: string;
   /** The reason of the first of them, or of the notice. */
   readonly detail: string;
+  /** The remedy that their hold has given, if any. */
+  readonly remedy?: string | undefined;
   /** The host that the inventory makes the leader. */
   readonly leader: string | null;
   /** All hosts of the run that have failed, are held, or could not be checked. */

@@ -83,17 +83,18 @@ function stepsOfHosts(sources: StepSources, covered: readonly string[]): Found[]
     .filter(({ host }) => !covered.includes(host) && !switching.includes(host))
     .sort((a, b) => (a.host < b.host ? -1 : 1))
     .flatMap(({ host, kind, also = [], ...own }) =>
-      [own, ...also].map(({ code, detail }) => ({ host, kind, code, detail })),
+      [own, ...also].map((reason) => ({ ...reason, host, kind })),
     );
   return groupBy(
     reasons,
-    ({ host, kind, code }) => `${code} ${kind === "unreachable" && host === leader}`,
-    ([{ kind, code, detail }], alike): Found | [] => {
+    ({ host, kind, code, remedy }) =>
+      `${code} ${remedy} ${kind === "unreachable" && host === leader}`,
+    ([{ kind, code, detail, remedy }], alike): Found | [] => {
       const hosts = [...new Set(alike.map(({ host }) => host))];
       const reason = detail.replace(/^(held|deferred|unreachable|untrusted): /, "");
-      const step = stepOf(code, subjectOf(hosts, reason, sources));
+      const step = stepOf(code, { ...subjectOf(hosts, reason, sources), remedy });
       if (!step) return [];
-      const ofHosts = kind === "unreachable" ? "absent" : "host";
+      const ofHosts = kind === "unreachable" && !remedy ? "absent" : "host";
       const usual = step.isConsequence
         ? "later"
         : hosts.includes(leader ?? "")

@@ -36,6 +36,8 @@ export interface Reason {
   readonly detail: string;
   /** The end of `detail`, if that is a line to be pasted. */
   readonly line?: string;
+  /** Begins the advice for this case, which the hosts' names end. @default that of its condition */
+  readonly remedy?: string;
 }
 
 export interface Outcome extends Partial<Reason> {

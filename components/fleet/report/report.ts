@@ -164,7 +164,7 @@ function groupOutcomes(outcomes: RecapInput["outcomes"]): Recap["groups"] {
       detail: first.detail,
       ...(first.code && { code: first.code }),
       ...(first.line && { line: first.line }),
-      ...(first.also && { also: first.also }),
+      ...(first.also && { also: first.also.map(({ remedy: _, ...stored }) => stored) }),
       ...(first.summary === undefined ? {} : { summary: first.summary }),
       hosts: names(members),
     }),

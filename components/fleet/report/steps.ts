@@ -45,7 +45,9 @@ export function stepsOf(
   const works = ({ command }: StoredAction): boolean => caller.by !== "lab" || !command;
   return [
     ...hangingJobSteps(recap),
-    ...(recap.steps ?? olderSteps(recap)).map((step) => withCanaryWait(step, recap, caller)),
+    ...(recap.steps ?? olderSteps(recap, caller)).map((step) =>
+      withCanaryWait(step, recap, caller),
+    ),
   ].map((step) => {
     const { effect, urgency, isAlwaysShown, topic, or } = step;
     return {
@@ -86,12 +88,13 @@ const givenOverrides = ({ overrideLimit }: RunRecap): GivenOverrides => ({
 });
 
 /** Returns the step of a recap that a version before 0.13.0 has stored. */
-function olderSteps({ next, retry }: RunRecap): StoredStep[] {
+function olderSteps({ next, retry }: RunRecap, caller: Caller): StoredStep[] {
   if (next)
     return [{ advice: next.text, command: next.command, effect: "changes", urgency: "code" }];
+  const stack = caller.by === "fleet" ? caller.stack : undefined;
   const advice = "Remove the causes that are listed above. Then repeat the run";
   return retry
-    ? [{ advice, up: { limit: splitPatterns(retry) }, effect: "manual", urgency: "host" }]
+    ? [{ advice, up: { stack, limit: splitPatterns(retry) }, effect: "manual", urgency: "host" }]
     : [];
 }
 

@@ -11,7 +11,7 @@ import { withoutGpuCheck } from "../../host/probe/types";
 import { briefStageScript, packContent, type Phase, stageScript } from "../../host/remoteText";
 import { allowsDowngrade, whyDowngrade } from "../../shared/version";
 import { nonceOf, factsOf } from "../commandDecision";
-import { hold } from "../conditions/hold";
+import { hold, withRemedy } from "../conditions/hold";
 import { holdTask } from "../conditions/holdTask";
 import { UNREACHABLE } from "../conditions/probe";
 import { matchesLimit } from "../limit";
@@ -154,6 +154,9 @@ async function stage(
 }
 
 function postpone(task: Task, failure: string): Task {
-  const decision = hold(UNREACHABLE, `unreachable: the agent could not be copied: ${failure}`);
+  const decision = withRemedy(
+    hold(UNREACHABLE, `unreachable: the agent could not be copied: ${failure}`),
+    "Check the connection, and free space if the disk is full, on",
+  );
   return { ...holdTask(task, decision), warnings: [...task.warnings, decision.why] };
 }

@@ -100,6 +100,7 @@ export const VOTE_NEEDED = condition({
         up: { limit: hosts, variables: ["P2P_ALLOW_QUORUM_LOSS"] },
       },
     ],
+    isConsequence: true,
   }),
 });
 

@@ -132,6 +132,8 @@ async function up(world: World, command: Command, print: Print): Promise<Omit<Re
   await pulumi.runtime.disconnect();
   if (outputs && command.verb === "up") {
     print(renderText(outputs.recap, 1000));
+    if (isFailed && outputs.recap.light !== "red")
+      throw new Error(`the run has failed, but its recap is ${outputs.recap.light}`);
     engine.saveOutputs(JSON.parse(JSON.stringify(value)) as ValueMap);
     if (!isFailed) await engine.deleteLeftovers();
   }

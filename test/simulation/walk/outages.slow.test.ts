@@ -24,6 +24,14 @@ async function deploy(service: Service): Promise<void> {
   await run();
 }
 
+it("is red, and says what to do, while Cloudflare is down", async () => {
+  await deploy("tunnels");
+  expect(await run({ failing: /client\/v4/ })).toMatch(
+    /^Fleet: red \(p2p:cloudflare: [^]*^Next:\n +1\. Wait until the API [^]*pulumi up/m,
+  );
+  expect(await run()).toMatch(/^Fleet: green/m);
+});
+
 it("applies everything but a new service token while Cloudflare is down", async () => {
   await deploy("tunnels");
   const { host } = machine("h2");

@@ -4,6 +4,8 @@ import * as pulumi from "@pulumi/pulumi";
 import { type Finding } from "../../../../hosts/finding";
 import { locateReport } from "../../../../hosts/inventory";
 import { condition } from "../../conditions/catalogue";
+import { NO_SINGLE_LEADER } from "../../conditions/run";
+import { look } from "../../conditions/step";
 import { wasDeployed } from "../../membership/dropped";
 import { isFirstRun } from "../../membership/owner";
 import { commandLine } from "../../next/commandLine";
@@ -20,6 +22,11 @@ const NO_LEADER_NAMED = condition({
   light: "yellow",
   text: "The inventory names no host that can lead.",
   remedy: "choose a voter with fleet leader",
+  step: ({ command }) => ({
+    ...look("Choose a voter as the leader. To see which ones can lead", command("leader")),
+    urgency: "fleet",
+    covers: { codes: [NO_SINGLE_LEADER.code] },
+  }),
 });
 
 const WIDTH = 96;

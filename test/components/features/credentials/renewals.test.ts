@@ -70,7 +70,11 @@ it("the service token and an account's API token at Cloudflare make a run yellow
     .mockResolvedValueOnce(new CloudflareApi({ baseUrl, headers: {} }));
   const config = { cloudflare: { accountId: "a1", access: { generation: 2 } } };
   const run = await tunnelsFeature({ config, previous: {}, now: NOW } as RunStart);
-  expect(run.notices?.()).toEqual(
+  expect(run.notices?.()[0]).toMatchObject({
+    short: "the fleet's service token expires on 2027-01-01",
+    step: { advice: "Renew the fleet's service token: set p2p:cloudflare.accessGeneration to 3" },
+  });
+  expect(run.notices?.()).toMatchObject(
     [
       "the fleet's service token expires on 2027-01-01: set p2p:cloudflare.accessGeneration to 3",
       "Cloudflare's API token expires on 2027-01-20: extend it, or set a new one as cloudflare:apiToken",

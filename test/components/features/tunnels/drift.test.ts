@@ -134,4 +134,20 @@ describe("accessDrift", () => {
   ])("reports an Access that %s", (_, more, lines, open) => {
     expect(accessDrift(left, { ...found, ...more })).toEqual({ lines, open });
   });
+
+  it("calls no name open that admits only a newer token of the fleet, as after an older state is restored", () => {
+    const newer = { ...policy, include: [{ service_token: { token_id: "s2" } }] };
+    expect(accessDrift(left, { ...found, policies: [newer] }, ["s2"])).toEqual({
+      lines: ["the Access policy lets in a service token of this fleet that the state lacks"],
+      open: [],
+    });
+    expect(accessDrift(left, { ...found, policies: [newer] }, []).open).toEqual(all);
+
+    const replaced = {
+      apps: [{ ...app, policies: [{ id: "p2" }] }],
+      policies: [{ ...newer, id: "p2" }],
+    };
+    expect(accessDrift(left, { ...found, ...replaced }, ["s2"]).open).toEqual([]);
+    expect(accessDrift(left, { ...found, ...replaced }, []).open).toEqual(all);
+  });
 });

@@ -303,6 +303,7 @@ Next:
     const same = FIVE_HUNDRED.map((outcome) => ({
       ...outcome,
       kind: "healthy" as const,
+      code: undefined,
       detail: "",
       notes: [],
     }));

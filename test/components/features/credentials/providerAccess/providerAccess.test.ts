@@ -208,7 +208,9 @@ describe("a run", () => {
   it("says once what changes, and what the setting brings back", async () => {
     const { notices, outputs } = await runOf({ lastOutputs: DEPLOYED });
     expect(notices).toEqual([
-      expect.stringMatching(/leader, h4,.* restart once .*p2p:providerAccess.* back the renting/),
+      expect.stringMatching(
+        /leader, h4,.* restart once .*p2p:providerAccess.* rent machines again/,
+      ),
     ]);
     expect((await runOf({ lastOutputs: { ...DEPLOYED, ...outputs } })).notices).toEqual([]);
   });
