@@ -71,8 +71,6 @@ export const FEATURES: readonly Feature[] = [
   servicesFeature,
   firewallFeature,
   providerAccessFeature,
-  // This has to see the folder of stand-ins that providerAccess puts on the PATH.
-  programsFeature,
   presetFeature,
   faultsFeature,
   rentalsFeature,
@@ -87,4 +85,6 @@ export const FEATURES: readonly Feature[] = [
   selfManagedFeature,
   // This adds nothing to hosts, and has to see every hold.
   busyFeature,
+  // This has to see the final PATH, and its steps are the least urgent.
+  programsFeature,
 ];

@@ -17,6 +17,12 @@ printf '#!/bin/sh\\ntouch ~/aws-has-run; echo found\\n' > aws && chmod +x aws`;
 const AWS_OF_DAEMON = `pid=$(systemctl show -p MainPID --value ringrift-p2p-node)
 PATH=$(tr '\\0' '\\n' < /proc/$pid/environ | sed -n 's/^PATH=//p') aws s3 ls 2>&1 || true`;
 
+/** Starts a process that passes for an old daemon, with three more programs on its PATH, and prints its ID. */
+const OLD_DAEMON = `mkdir -p ~/conda ~/old && cd ~/old
+for name in aria2c tailscale vim; do cp /bin/true ~/conda/$name; done
+echo 'import socket, time; port = socket.create_server(("", 8770)); time.sleep(600)' > p2p_orchestrator.py
+PATH=~/conda:$PATH setsid python3 p2p_orchestrator.py < /dev/null > /dev/null 2>&1 & echo $!`;
+
 const flat = (text: string): string => text.replace(/[\s│]+/g, " ");
 
 onLab("what the team's programs lose", () => {
@@ -36,6 +42,17 @@ onLab("what the team's programs lose", () => {
   afterAll(async () => {
     await (fleet as LabFleet | undefined)?.lab.down();
     rmSync(folder, { recursive: true });
+  });
+
+  it("names a program that only the old daemon finds in a takeover's preview", async () => {
+    const pid = await fleet.on(WORKER, OLD_DAEMON);
+    fleet.configure("p2p:takeover", true);
+    const { stdout, stderr } = await fleet.pulumi("preview");
+    fleet.configure("p2p:takeover", undefined);
+    await fleet.on(WORKER, `kill ${pid}`);
+    expect(flat(stdout + stderr)).toContain(
+      "h4: the new daemon does not find the old one's /home/ubuntu/conda/aria2c; link",
+    );
   });
 
   it("gives the daemon the user's aws with the command that a run prints", async () => {
