@@ -101,7 +101,7 @@ function waitFor(peers: readonly CanaryHost[]): CanaryChoice {
   const { name, role, isProbed, obstacle } = first;
   const advice = isProbed
     ? ""
-    : "; --limit or P2P_LIMIT without the workers makes a voter the canary";
+    : "; --limit or P2P_LIMIT can name only voters, and then one of those tries it";
   const why = obstacle.why.replace(/^held: /, "");
   return held(`the new release has to be tried on a ${role} first (${name}: ${why})${advice}`);
 }

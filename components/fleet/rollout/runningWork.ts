@@ -86,7 +86,7 @@ export function jobNotes(task: Task, { drainSeconds, endJobs }: RolloutSettings)
   if (task.finishesJobs && long.length > 0) return [`running: ${describeJobs(long)}`];
   const others = interruptedJobs(task.facts).filter(({ kind }) => kind !== "training");
   const fate = endJobs
-    ? "up ends these jobs, as endJobs asks"
+    ? "up ends these jobs, because it was told to end jobs"
     : `up waits up to ${drainSeconds} s for these jobs, and then defers the host`;
   return [
     ...(training.length > 0 ? [`${fate}: ${describeJobs(training)}`] : []),

@@ -40,9 +40,10 @@ export async function withWantedCode(
   const wanted = symlink ? null : (known ?? (await readCommit(start, draftTasks, voters)));
   if (wanted === undefined) return { probes };
   const obstacle = symlink
-    ? `the link ${symlink} leads out of them`
-    : "the commit lacks one of them";
-  if (wanted === null) warn(`p2p:daemonPaths spare no restart, because ${obstacle}`);
+    ? `the link ${symlink} leads out of those paths`
+    : "the commit lacks one of those paths";
+  if (wanted === null)
+    warn(`daemons restart for this commit despite p2p:daemonPaths, because ${obstacle}`);
   const completed = [...probes].map(([name, probe]): [string, ProbeResult] => {
     if (!("facts" in probe) || !probe.facts?.daemonCode) return [name, probe];
     const daemonCode = { ...probe.facts.daemonCode, wanted };

@@ -162,7 +162,7 @@ export class Turns {
     if (this.withoutCanary || canTry(task, this.options, this.trials)) return this.withoutCanary;
     return hold(
       CODE_REJECTED,
-      "its code was rejected, and this run cannot repeat the failed check",
+      "a canary has rejected this code, and this run cannot repeat the check that failed",
     );
   }
 
@@ -274,7 +274,10 @@ export class Turns {
     const wait = { host: host.name, wave: WAVES[wave], what: "its vote to count again" };
     if (await runProgress.during(wait, this.voters.isCounted(host.name))) return "done";
     const seconds = this.options.voterReturnMilliseconds / 1000;
-    host.log("error", `the other voters do not count it again after ${seconds} s`);
+    host.log(
+      "error",
+      `${seconds} s after its restart, the other voters still do not count it as alive`,
+    );
     return "failed";
   }
 

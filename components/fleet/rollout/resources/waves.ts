@@ -113,7 +113,7 @@ export class Waves {
     if (!first || this.turns.failures.stopped !== undefined || workers.some(isOurs)) return;
     while (this.turns.isDraining(first)) await this.turns.take(first, "canary");
     if (isOurs(first)) return;
-    const why = `a worker is taken over first, such as ${first.name}; a limit without the workers overrides this`;
+    const why = `a worker is taken over first, such as ${first.name}; to begin with the voters, name only them in a limit`;
     const voters = pendingOf(this.hosts).filter(({ task }) => awaitsTakeover(task.facts));
     await Promise.all(voters.map((host) => host.postpone(behind(first, WAITS_FOR_HOST, why))));
   }
@@ -300,7 +300,13 @@ export class Waves {
       (host) => this.turns.turnOf(host) === "starting" && !isActivated(host.result),
     );
     if (failed.length === names.length)
-      return leader.postpone(hold(WAITS_FOR_HOST, "it restarts once a new host runs", "deferred"));
+      return leader.postpone(
+        hold(
+          WAITS_FOR_HOST,
+          "it has to restart for the new hosts, but none of them has started",
+          "deferred",
+        ),
+      );
     await inTurn([leader], this.turns);
   }
 }
