@@ -90,7 +90,9 @@ async function planAndShip(asked: Attempt, options: DeployOptions): Promise<Depl
   if (!deployment) return { code };
   if (options.dryRun) return { code: 0 };
   if (options.keepsSettings && deployment.hasOtherSettings) {
-    tell("fleet: no run was made, because the stack still has settings that were rolled back");
+    tell(
+      "fleet: no run was made, because the stack has other settings than the fleet has gone back to",
+    );
     return { code: 1, hasOtherSettings: true };
   }
   const lacksWait = Boolean(deployment.awaited?.length) && !options.waitForCanary;

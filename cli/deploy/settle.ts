@@ -15,7 +15,7 @@ export interface Settling {
   readonly edits: Edits;
 }
 
-/** Puts the old pin back if the new commit was rejected or rolled back, or no host runs it. */
+/** Puts the old pin back if the new commit was rejected or rolled back, or no host runs it. A rollback's pin stays. */
 export async function settle(
   settling: Settling,
   { result: recap, code, interrupted = [] }: ProgramRun,
@@ -38,10 +38,13 @@ export async function settle(
   const pin = readPin(stack);
   const now = await preview(stack, pin.file, withCommit(pin, pinned));
   if (isAborted() || !(now ?? recap)) return { pin: "undecided" };
+  const latest = readPin(stack);
+  if (![target.commit, pinned].includes(latest.commit))
+    return { pin: "old", result: recap, unconfirmed: "the pin has changed during the run" };
   const arrived =
     recap?.isRejected || recap?.isRolledBack ? undefined : lateArrival(target.commit, recap, now);
   if (arrived) return arrived;
-  writeCommit(pin, pinned);
+  writeCommit(latest, pinned);
   // A run that has not finished has confirmed nothing.
   return recap
     ? confirmOldPin(settling, recap, now)

@@ -70,7 +70,9 @@ async function pinAndRun(
     result && macs.some(({ outcome }) => outcome !== "held")
       ? { pin: "new", result }
       : await settle({ stack, deployment, signal, edits }, { ...run, result });
-  const shown = { ...deployment, waitsNext: deployment.waitsNext && !signal.aborted };
+  // A rollback during the run may have pinned an earlier commit still.
+  const pinned = ending.pin === "old" ? readPin(stack).commit : deployment.pinned;
+  const shown = { ...deployment, pinned, waitsNext: deployment.waitsNext && !signal.aborted };
   process.stdout.write(`\n${renderEnding(shown, ending, tableWidth(), macs)}`);
 
   const [updated, steps] = [hostsOn(commit, result), stepsAfter(shown, ending, macs)];

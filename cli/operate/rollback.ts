@@ -1,6 +1,10 @@
 /** `fleet rollback` takes the fleet's last deploy back, or returns named hosts to their previous release. */
 
+import { factsOf } from "../../components/fleet/commandDecision";
+import { type Deploys } from "../../components/fleet/deploys/deploys";
+import { type Deploy } from "../../components/host/facts/deploys";
 import { trainingOf } from "../../components/host/facts/jobs";
+import { withSsh } from "../../components/host/sshConnector";
 import { shellWord } from "../../hosts/shellWord";
 import { lockedMacs, planForMac, withMacsRolledBack } from "../mac/rollback";
 import { stackFlagOf } from "../stack/flag";
@@ -9,9 +13,16 @@ import { HostSelection, partition, type Probes, type Reached } from "./hostSelec
 import { type RollbackOptions } from "./options";
 import { applyChange, type RestartPlan, surveyWithVoters, WAVE_SETTINGS } from "./restart";
 import { type HostResult } from "./results";
+import {
+  afterSwitches,
+  describeStop,
+  stopRun,
+  switchingHosts,
+  WAY_BACK,
+} from "./rollbackDuringRun";
 import { endRollback } from "./rollbackEnding";
 import { describeMove, moveOf } from "./rollbackPlan";
-import { refuseIfUnseen } from "./rollbackRefusals";
+import { refuseIfUnclear } from "./rollbackRefusals";
 import { describeRollback, planRollback, type RollbackStep } from "./rollbackSteps";
 import { RollbackSwitches, unseenSwitches } from "./rollbackSwitches";
 
@@ -26,18 +37,48 @@ export async function rollback(
   const isNamed = patterns.length > 0;
   // The hosts that are not chosen may be the only ones that know of the last deploy.
   const everyHost = [...selection.shardPlan.hosts.keys()];
-  const probes = await surveyWithVoters(selection, { wayBack: true }, everyHost);
+  const surveyed = await surveyWithVoters(selection, WAY_BACK, everyHost);
+  const probes = afterSwitches(surveyed);
   const deploys = deploysIn(selection, probes);
   refuseIfOvertaken(deploys, options, true);
-  if (!isNamed) refuseIfUnseen(selection, probes, deploys, options);
+  if (!isNamed) refuseIfUnclear(selection, surveyed, options);
 
-  const { macs, reached, unusable } = sortHosts(selection, probes, isNamed);
+  const shown = workOf({ selection, probes, deploys, isNamed }, options);
+  const { rollback } = shown.plan;
+  const switching = rollback ? switchingHosts(selection, surveyed) : [];
+  const heading = [describeRollback(shown.plan, isNamed) ?? [], describeStop(switching)].flat();
+  for (const line of heading) process[options.json ? "stderr" : "stdout"].write(`${line}\n`);
+
+  let work = shown;
+  const revise =
+    rollback && switching.length > 0
+      ? async (signal: AbortSignal) => (work = await afterRun(shown, rollback, options, signal))
+      : undefined;
+  const ofOthers = await applyChange(selection, probes, { ...shown.change, revise }, options);
+  const { plan, macs, hosts, unusable } = work;
+  const report = await withMacsRolledBack(selection, macs, ofOthers, plan, options);
+  const notes = unseenSwitches(selection, plan, unusable);
+  await endRollback({ selection, probes: work.probes, plan, hosts, notes }, report, options);
+}
+
+interface Found {
+  readonly selection: HostSelection;
+  readonly probes: Probes;
+  readonly deploys: Deploys;
+  readonly isNamed: boolean;
+  /** The rollback leaves these hosts alone, because their switches have not ended in time. */
+  readonly stillSwitching?: readonly string[];
+}
+
+type Work = ReturnType<typeof workOf>;
+
+/** Plans the rollback, and the change that carries it out. */
+function workOf(found: Found, options: RollbackOptions) {
+  const { selection, probes, deploys, isNamed } = found;
+  const { macs, reached, unusable } = sortHosts(found);
   const hosts = [...reached, ...macs];
   const pin = selection.settings.source?.commit;
   const plan = planRollback(hosts, deploys, { isNamed, pin, deployId: options.for });
-  const heading = describeRollback(plan, isNamed);
-  if (heading) process[options.json ? "stderr" : "stdout"].write(`${heading}\n`);
-
   const switches = new RollbackSwitches(selection, plan, probes);
   const stepOf = ({ host }: Reached): RollbackStep => plan.steps.get(host.name) as RollbackStep;
   const rowOf = (one: Reached): HostResult[] => {
@@ -53,22 +94,50 @@ export async function rollback(
     around: switches.around,
     describe: (one) => describe(one, switches.isWorker(one) && !options.endJobs),
   };
-  const ofOthers = await applyChange(selection, probes, change, options);
-  const report = await withMacsRolledBack(selection, macs, ofOthers, plan, options);
-  const notes = unseenSwitches(selection, plan, unusable);
-  await endRollback({ selection, probes, plan, hosts, notes }, report, options);
+  return { ...found, plan, macs, hosts, unusable, switches, change };
+}
+
+/** Stops the run that is under way, and plans the approved rollback again for what that run has left. */
+async function afterRun(
+  shown: Work,
+  rollback: Deploy,
+  options: RollbackOptions,
+  signal: AbortSignal,
+): Promise<Work> {
+  const { selection, switches, plan } = shown;
+  const switching = switchingHosts(selection, shown.probes);
+  const othersWait = [...plan.steps].some(
+    ([name, { kind }]) => ["return", "run"].includes(kind) && !switching.includes(name),
+  );
+  const record = () => withSsh((connector) => switches.record(connector));
+  const surveyed = await stopRun(selection, shown.probes, { record, othersWait, signal });
+  const probes = afterSwitches(surveyed);
+  // A canary that has failed meanwhile has no deploy, and the one before it must not take its place.
+  const deploys = deploysIn(selection, probes).after(rollback);
+  // A deploy without a record gets its ID only at the end of its switch, and so seems later than the rollback.
+  const isRecorded = switching.every(
+    (name) => factsOf(shown.probes.get(name))?.release.switching?.deploy,
+  );
+  const asked = { ...options, for: options.for ?? (isRecorded ? rollback.id : undefined) };
+  refuseIfOvertaken(deploys, asked, true);
+  const stillSwitching = switchingHosts(selection, surveyed);
+  return workOf({ selection, probes, deploys, isNamed: false, stillSwitching }, asked);
 }
 
 /** Sorts the chosen hosts into Macs that need a password, other hosts that answer, and the results of the rest. */
-function sortHosts(selection: HostSelection, probes: Probes, isNamed: boolean) {
+function sortHosts({ selection, probes, isNamed, stillSwitching = [] }: Found) {
   const macs = lockedMacs(selection, probes);
-  const open = selection.chosen.filter((host) => !macs.some((mac) => mac.host === host));
+  const open = selection.chosen.filter(
+    (host) => !macs.some((mac) => mac.host === host) && !stillSwitching.includes(host.name),
+  );
   const { reached, unusable } = partition(open, probes);
   // A host without any release has not got the bad one either.
   const others = unusable.map((one): HostResult =>
     !isNamed && one.cause === "not-installed" ? { ...one, outcome: "unchanged" } : one,
   );
-  return { macs, reached, unusable: others };
+  const detail = "it is still switching to the release of another run";
+  const held = stillSwitching.map((host): HostResult => ({ host, outcome: "held", detail }));
+  return { macs, reached, unusable: [...others, ...held] };
 }
 
 function describe({ facts }: Reached, canWait: boolean): string {

@@ -1,27 +1,39 @@
-/** Refuses a rollback that may be meant for a deploy which no answering host has. It would take back the one before. */
+/** Refuses a rollback if it is unclear which deploy the operator means. A guess could withdraw a good one. */
 
 import { type Deploys } from "../../components/fleet/deploys/deploys";
+import { switchOfRun } from "../../components/fleet/deploys/switchUnderWay";
 import {
   deploysOfWorkers,
   isRollbackWithoutVoters,
-  isPinUnaccountedFor,
+  wasDeployed,
 } from "../../components/fleet/deploys/wayBack";
+import { commandLine } from "../../components/fleet/next/commandLine";
+import { type NextStep } from "../../components/fleet/next/nextStep";
+import { asText, renderNext } from "../../components/fleet/next/render";
 import { minute } from "../../components/fleet/report/text";
-import { forFlag, isCommitId } from "../../components/host/facts/deploys";
+import { type Deploy, isCommitId } from "../../components/host/facts/deploys";
+import { wrap } from "../../components/shared/columns";
 import { hostList } from "../../components/shared/hostList";
 import { stackFlagOf } from "../stack/flag";
+import { tableWidth } from "../terminal";
 import { UsageError } from "../usageError";
+import { deploysIn } from "./fleetDeploys";
 import { type HostSelection, type Probes } from "./hostSelection";
 import { type RollbackOptions } from "./options";
-import { rollbackCommandLine } from "./rollbackPlan";
+import { afterSwitches } from "./rollbackDuringRun";
+
+const REMARKS = [
+  "A run that is under way goes on. To stop it, press Ctrl-C in its terminal, or cancel its CI job.",
+  "If your checkout is out of date, pull first.",
+];
 
 /** @throws UsageError */
-export function refuseIfUnseen(
+export function refuseIfUnclear(
   selection: HostSelection,
   probes: Probes,
-  deploys: Deploys,
   options: RollbackOptions,
 ): void {
+  const deploys = deploysIn(selection, afterSwitches(probes));
   const lastKnown = deploysOfWorkers(deploys, options.for).at(-1) ?? deploys.fleet.last;
   if (options.for !== undefined) {
     if (options.for <= (lastKnown?.id ?? "") || isRollbackWithoutVoters(deploys, options.for))
@@ -33,20 +45,62 @@ export function refuseIfUnseen(
   }
   const [pin, { commit }] = [selection.settings.source?.commit, deploys.ofMostVoters];
   if (!pin || lastKnown?.action === "rollback" || !isCommitId(commit)) return;
+  if (wasDeployed(deploys, pin) || hasCanary(deploysIn(selection, probes))) return;
   const missing = missingHosts(selection, probes, deploys);
-  if (missing.length === 0 || !isPinUnaccountedFor(deploys, pin)) return;
-  const limit = selection.settings.limit;
-  const takeBack = (id: string): string =>
-    `to take back the last known deploy, of ${minute(id)}: ${rollbackCommandLine([], id, { ...options, limit })}`;
-  const forKnown = forFlag(lastKnown?.id ?? new Date().toISOString());
-  throw new UsageError(
-    `the stack pins ${pin.slice(0, 7)}, which only ${hostList(missing, 6)} may have got, and no answer comes from there; nothing was changed`,
-    [
-      ...(lastKnown ? [takeBack(lastKnown.id)] : []),
-      `to restore only the pin: npx fleet deploy ${commit}${forKnown}${stackFlagOf(options)}`,
-      "if your checkout is out of date, pull first",
-    ].join("\n  "),
-  );
+  // Without any deploy, there is no good one to withdraw.
+  if (!lastKnown && missing.length === 0) return;
+
+  const where = [...probes.keys()].some((name) => deploys.on(name).isRejected(pin))
+    ? "which a canary has rejected"
+    : missing.length > 0
+      ? `which only ${hostList(missing, 6)} may have got, and no answer comes from there`
+      : "which is not deployed on any host";
+  const width = tableWidth();
+  const step = choiceOf(commit, lastKnown, selection.settings.limit, options);
+  const lines = [
+    `the stack pins ${pin.slice(0, 7)}, ${where}; nothing was changed`,
+    ...REMARKS.flatMap((text) => wrap(text, width, "", "")),
+    "",
+    ...renderNext([step], asText(width)),
+  ];
+  throw new UsageError(lines.join("\n"));
+}
+
+/** Returns whether a run is trying code on a host that no deploy has brought anywhere yet. */
+function hasCanary(deploys: Deploys): boolean {
+  return [...deploys.evidence.hosts.values()].some((facts) => {
+    const commit = switchOfRun(facts)?.commit;
+    return commit && !wasDeployed(deploys, commit);
+  });
+}
+
+/** Offers both meanings of the command, each with those of its flags that apply. The one that restarts nothing is first. */
+function choiceOf(
+  running: string,
+  lastKnown: Deploy | undefined,
+  limit: readonly string[],
+  options: RollbackOptions,
+): NextStep {
+  const { stack, file, yes, dryRun, write, deploy, endJobs, json, controller } = options;
+  const scope = { stack, file, limit, deployId: lastKnown?.id ?? new Date().toISOString() };
+  const given = (flags: Readonly<Record<string, boolean | undefined>>): string[] =>
+    Object.keys(flags).filter((flag) => flags[flag]);
+  const shared = given({ "--yes": yes, "--dry-run": dryRun });
+  const own = [
+    ...given({ "--write": write, "--deploy": deploy, "--end-jobs": endJobs, "--json": json }),
+    ...(controller === undefined ? [] : ["--controller", controller]),
+  ];
+  const takeBack = lastKnown && {
+    advice: `to take back the last known deploy, of ${minute(lastKnown.id)}, as well`,
+    command: commandLine(scope, "rollback", ...shared, ...own),
+  };
+  return {
+    advice: `if you meant the pinned commit, you need to restore only the pin; the fleet stays on ${running.slice(0, 7)}`,
+    command: commandLine(scope, "deploy", running, ...shared),
+    or: takeBack ? [takeBack] : [],
+    effect: "changes",
+    urgency: "code",
+  };
 }
 
 /** Returns the hosts that do not answer, and those that have left the inventory since the voters' last run. */

@@ -105,7 +105,10 @@ export function stepInRollback(
   const isBehind = !hasCode || history.mayLackSettings(running, to);
   const { rolledBackFrom, previous } = facts.release;
   if (rolledBackFrom && !previous) return { ...ROLLED_BACK, isBehind };
-  return { kind: "stay", why: "it does not run the newest release", isBehind };
+  const why = hasCode
+    ? "it already runs the commit to which the fleet goes back"
+    : "it never got the withdrawn release";
+  return { kind: "stay", why, isBehind };
 }
 
 /** Returns the step of a host that runs what is taken back. */

@@ -96,10 +96,13 @@ export class RollbackSwitches {
     return reached.filter(({ host }) => this.plan.steps.has(host.name));
   }
 
-  /** Tells the voters of the rollback before any host moves, so that a repeat and a colleague's run find it. */
-  private async record(connector: Connector): Promise<void> {
+  /**
+   * Tells the voters of the rollback before any host moves, so that a repeat and a colleague's run find it.
+   * @returns true if all that answer have it
+   */
+  async record(connector: Connector): Promise<boolean> {
     const { rollback: deploy, deploys } = this.plan;
-    if (!deploy) return;
+    if (!deploy) return true;
     const { voters, hosts, hasVoters } = deploys.evidence;
     const keepers = [...this.selection.shardPlan.hosts.values()].flatMap((host) => {
       const known = (hasVoters ? voters : hosts).get(host.name)?.release;
@@ -109,8 +112,9 @@ export class RollbackSwitches {
     const sent = partition(keepers, this.surveyed).reached.map(async (one) => {
       const { outcome, detail } = await send(one, { action: "record", deploy }, connector);
       if (outcome !== "done") tell(one.host.name, `the rollback could not be recorded: ${detail}`);
+      return outcome === "done";
     });
-    await Promise.all(sent);
+    return (await Promise.all(sent)).every(Boolean);
   }
 
   private leaves(one: Reached): boolean {
@@ -208,9 +212,9 @@ export class RollbackSwitches {
       return { ...ended, outcome: "failed", detail };
     }
     if (step?.kind === "run") return ended;
-    const goesBack = `; it claims nothing new, and goes back by itself after its job, ${DRAINED}`;
+    const goesBack = `it claims nothing new, and goes back by itself after its job, ${DRAINED}`;
     return isReady
-      ? { ...ended, detail: result.detail + goesBack, isArmed: true }
+      ? { ...ended, detail: [result.detail, goesBack].filter(Boolean).join("; "), isArmed: true }
       : { ...ended, detail: `${result.detail}; until a run, it claims nothing new, ${DRAINED}` };
   }
 
@@ -224,10 +228,13 @@ export class RollbackSwitches {
   }
 
   private describeRun(one: Reached): string {
-    const { rollback } = this.plan;
-    const lacks = `it does not have ${rollback ? nameOf(rollback.to) : "the release"}, and needs a run`;
+    const [{ rollback, deploys }, { name }] = [this.plan, one.host];
+    const to = rollback?.to ?? { id: "", commit: null };
+    const lacks = deploys.on(name).isSameCode(deploys.releaseOn(name).commit, to.commit)
+      ? "it lacks the earlier settings"
+      : `it has no release of ${nameOf(to)} to return to`;
     const meanwhile = this.staysDrained(one) ? `claims nothing new, ${DRAINED}` : "works on";
-    return `${lacks}; until then it ${meanwhile}`;
+    return `${lacks}, and needs a run; until then it ${meanwhile}`;
   }
 }
 

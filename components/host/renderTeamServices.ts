@@ -24,7 +24,7 @@ export function withServices(release: Release, services: readonly TeamService[])
 
 function renderTeamService(service: TeamService, release: Release): ReleasedService {
   const { name, program, memory, startSeconds } = service;
-  const { manager, user, launch, secrets } = release;
+  const { manager, user } = release;
   const runner = {
     name: installedName(name),
     argv: [VENV_PYTHON, "-IB", RUNNER],
@@ -39,14 +39,20 @@ function renderTeamService(service: TeamService, release: Release): ReleasedServ
   };
   const rendered = renderSupport(manager, runner, { tools: [], files: [] });
   const limits = unitLines({ memory, processes: null });
-  const { workingDirectory, environment } = launch;
   return {
     ...rendered,
     service: withUnitLines(afterDaemon(rendered.service), limits),
-    // A new commit is among the daemon's variables.
-    digest: shortDigest({ program, user, workingDirectory, environment, secrets }),
+    digest: serviceDigest(program, release),
     program,
   };
+}
+
+/** Returns a digest of what restarts a service. A new commit is among the daemon's variables. */
+export function serviceDigest(
+  program: ReleasedService["program"],
+  { user, secrets, launch: { workingDirectory, environment } }: Release,
+): string {
+  return shortDigest({ program, user, workingDirectory, environment, secrets });
 }
 
 /** Rewrites a support service's unit or program, which starts before the daemon, so that it starts after it. */

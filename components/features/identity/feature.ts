@@ -1,6 +1,5 @@
 /** Gives every node a certificate and a role. The paths feature installs them on the hosts. */
 
-import { isGone } from "../../../hosts/plan/action";
 import { isChangeHeld, membershipFeature } from "../../fleet/membership/feature";
 import { warn } from "../../fleet/plan/resources/previewLog";
 import { type Feature, type FeatureRun, type RunStart } from "../../fleet/run/hooks";
@@ -27,20 +26,11 @@ export const identityFeature: Feature = async (start, before = []) => {
 };
 identityFeature.needs = [membershipFeature];
 
-/**
- * Runs the feature with identities off. It holds a partial run that would cut off a host which it leaves out: one that
- * turns identities off, or drops that host from the forwarders' list, which then has only deployed hosts.
- */
-function withoutIdentity({ config, plan, previous, partial }: RunStart): FeatureRun {
-  if (!partial.isPartial || config.state === "absent") return {};
-  const { identity } = previous;
-  if (identity && !config.fromVoters)
-    return {
-      register: (tasks) => Promise.resolve(partial.holdAll("p2p:identity is turned off", tasks)),
-      outputs: () => Promise.resolve({ identity }),
-    };
-  const leaving = partial.leftOut.filter((name) => isGone(plan.hosts.get(name)));
-  if (!config.paths || leaving.length === 0) return {};
-  const change = `the forwarders drop ${leaving.join(", ")}`;
-  return { register: (tasks) => Promise.resolve(partial.holdAll(change, tasks)) };
+/** Runs the feature with identities off. It holds a partial run that turns them off, which would cut off the other hosts. */
+function withoutIdentity({ config, previous: { identity }, partial }: RunStart): FeatureRun {
+  if (!identity || !partial.isPartial || config.state === "absent" || config.fromVoters) return {};
+  return {
+    register: (tasks) => Promise.resolve(partial.holdAll("p2p:identity is turned off", tasks)),
+    outputs: () => Promise.resolve({ identity }),
+  };
 }

@@ -5,7 +5,7 @@
 
 import { type Facts } from "../../host/facts";
 import { hasSameCode } from "../../host/facts/daemonCode";
-import { type Deploy, type WantedRelease } from "../../host/facts/deploys";
+import { type Deploy, goesBack, type WantedRelease } from "../../host/facts/deploys";
 import { type CodeVerdict } from "../../host/facts/verdicts";
 import { groupBy } from "../../shared/groupBy";
 import { type FleetEvidence } from "../membership/fleetEvidence";
@@ -81,7 +81,7 @@ export class Deploys {
     const commit = this.commitOfMost();
     if (!last) return { id: "", commit: commit ?? null };
     if (commit === undefined || fleet.isWithdrawnCode(commit))
-      return last.action === "up" ? last.from : last.to;
+      return goesBack(last) ? last.to : last.from;
     const brought = fleet.all.filter(({ to }) => fleet.isSameCode(to.commit, commit)).at(-1);
     return brought?.to ?? { id: "", commit };
   }

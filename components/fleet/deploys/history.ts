@@ -1,6 +1,6 @@
 /** Answers questions about a sequence of deploys and rollbacks: what is wanted, what is withdrawn, and the way back. Pure. */
 
-import { askedAt, type Deploy, type WantedRelease } from "../../host/facts/deploys";
+import { askedAt, type Deploy, goesBack, type WantedRelease } from "../../host/facts/deploys";
 import { type CodeVerdict } from "../../host/facts/verdicts";
 import { isDoubted } from "../rollout/verdicts";
 import { equalCommits, idAfter } from "./hostRecord";
@@ -112,6 +112,8 @@ export class History {
   rollback(now: string, operator: string | null): Deploy | undefined {
     const left = this.lastOfVoters;
     if (left?.action !== "up") return left;
+    // The trial that this run has undone is no target, and hosts may still run it.
+    if (goesBack(left)) return this.newRollback({ from: left.from, to: left.to }, now, operator);
     let to: WantedRelease | undefined = left.from;
     while (to && !this.mayReturnTo(to, left)) to = this.before(to);
     return to && this.newRollback({ from: left.to, to }, now, operator);

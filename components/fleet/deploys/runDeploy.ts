@@ -4,7 +4,9 @@ import { changesServices } from "../../host/compareServices";
 import { shortDigest } from "../../host/digest";
 import { type Deploy, type WantedRelease } from "../../host/facts/deploys";
 import { codeDigest } from "../../host/facts/prepared";
+import { serviceDigest } from "../../host/renderTeamServices";
 import { bringsNewCode, startsOtherwise } from "../../host/restart";
+import { type Release } from "../../host/spec";
 import { LIMITED } from "../conditions/probe";
 import { isPlanned } from "../rollout/forecast";
 import { isActivated, restarts, type Task, type TaskResult } from "../run/task";
@@ -19,6 +21,8 @@ export interface RunOfDeploy {
   readonly isRepair: boolean;
   /** Says whether the last run has left a host without its release. */
   readonly wasLeftBehind: (name: string) => boolean;
+  /** A host's release may still name one of these hosts as the leader. */
+  readonly formerLeaders: readonly string[];
 }
 
 export interface RunDeploy {
@@ -57,8 +61,16 @@ export function deployOf(tasks: readonly Task[], earlier: Deploys, run: RunOfDep
   }
 
   const { id, resumedAt } = idOf(earlier, digest, run.now);
-  const isTrial = tasks.some((task) => task.isVoter && isOutsideLimit(task)) || undefined;
-  const way = { from: ofMostVoters, to: { id, commit: run.commit } };
+  const undoesTrial =
+    last?.action === "up" &&
+    hasNewCode &&
+    fleet.isSameCode(run.commit, ofMostVoters.commit) &&
+    !tasks.some((task) => getsNewSettings(task, earlier, ofMostVoters, run));
+  const leavesVoterOut = tasks.some((task) => task.isVoter && isOutsideLimit(task));
+  const isTrial = (leavesVoterOut && !undoesTrial) || undefined;
+  const way = undoesTrial
+    ? { from: last.to, to: { id: ofMostVoters.id, commit: run.commit } }
+    : { from: ofMostVoters, to: { id, commit: run.commit } };
   const about = { operator: run.operator, revision: 0, digest, isTrial, resumedAt };
   const deploy: Deploy = { id, action: "up", ...way, ...about };
   const names = changing.map(({ name }) => name);
@@ -96,17 +108,36 @@ function getsNewSettings(task: Task, deploys: Deploys, wanted: WantedRelease, ru
   if (!facts || !deploys.evidence.hosts.has(name) || activate.spec.state === "absent" || handover)
     return false;
   const [history, running] = [deploys.on(name), deploys.releaseOn(name)];
+  // A rollback returns a host to what it had before, with or without the settings that it had missed then.
+  const hasGoneBack = deploys.fleet.last?.action === "rollback" && !!facts.release.rolledBackFrom;
   const catchesUp =
     !history.isSameCode(running.commit, wanted.commit) ||
     deploys.hasMissed(name, wanted) ||
     history.isWithdrawn(running) ||
-    (run.wasLeftBehind(name) && history.mayLackSettings(running, wanted));
+    ((hasGoneBack || run.wasLeftBehind(name)) && history.mayLackSettings(running, wanted));
   const isRepaired = facts.jobs.changes.some(({ fault }) => fault === "damaged");
   if (catchesUp) return false;
+  const { spec } = activate;
+  const differs = (release: Release): boolean =>
+    startsOtherwise(release, facts) || changesServices({ ...spec, release }, facts);
   const hasOtherSettings =
-    facts.release.good !== activate.spec.digest &&
-    (startsOtherwise(activate.spec.release, facts) || changesServices(activate.spec, facts));
-  return hasOtherSettings || (bringsNewCode(activate.spec, facts) && !isRepaired);
+    facts.release.good !== spec.digest &&
+    differs(spec.release) &&
+    [...run.formerLeaders, undefined].every((one) => differs(withLeaderName(spec.release, one)));
+  return hasOtherSettings || (bringsNewCode(spec, facts) && !isRepaired);
+}
+
+/** Returns a follower's release as it would be under another leader, or without the leader's name (../leader/part.ts). */
+function withLeaderName(release: Release, leader: string | undefined): Release {
+  const environment = { ...release.launch.environment };
+  if (leader === undefined) delete environment["P2P_FLEET_LEADER"];
+  else environment["P2P_FLEET_LEADER"] = leader;
+  const renamed = { ...release, launch: { ...release.launch, environment } };
+  const services = release.services?.map((one) => ({
+    ...one,
+    digest: serviceDigest(one.program, renamed),
+  }));
+  return { ...renamed, services };
 }
 
 /** A commit that leaves the daemon's code as it is belongs to the deploy before it. */

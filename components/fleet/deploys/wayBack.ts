@@ -1,8 +1,13 @@
 /** Decides what `fleet rollback` takes back. Pure. */
 
+import { type Facts } from "../../host/facts";
 import { askedAt, type Deploy } from "../../host/facts/deploys";
+import { isArmed } from "../../host/facts/pending";
+import { isDoubted } from "../rollout/verdicts";
 import { type Deploys } from "./deploys";
-import { idAfter } from "./hostRecord";
+import { type History } from "./history";
+import { idAfter, runningCommit } from "./hostRecord";
+import { switchOfRun } from "./switchUnderWay";
 
 export interface RollbackRequest {
   readonly now: string;
@@ -23,8 +28,12 @@ export function chooseRollback(deploys: Deploys, request: RollbackRequest): Depl
   if (!evidence.hasVoters && !fleet.last) return undefined;
   const newest = deploysOfWorkers(deploys, deployId).at(-1);
   if (newest) return narrowedTo(newest, deploys, request);
-  const isForVoters = deployId !== undefined && deployId <= (fleet.lastOfVoters?.id ?? "");
-  return fleet.last?.ofWorkers && !isForVoters ? fleet.last : fleet.rollback(now, operator);
+  const { last, lastOfVoters } = fleet;
+  // A run may have brought the deploy to a voter just before it noticed the rollback of the workers.
+  const isForVoters =
+    (deployId !== undefined && deployId <= (lastOfVoters?.id ?? "")) ||
+    last?.from.id === lastOfVoters?.id;
+  return last?.ofWorkers && !isForVoters ? last : fleet.rollback(now, operator);
 }
 
 /** Returns the deploys that only workers have, from the voters' last record up to the given ID. The oldest comes first. */
@@ -37,12 +46,16 @@ export function deploysOfWorkers(deploys: Deploys, upTo: string | undefined): De
 
 /**
  * Returns the rollback of a deploy that only workers have. A commit in the voters' record is withdrawn from every host, so
- * it names theirs only if the stack does too, and the voters have never had it.
+ * it names theirs only if the stack does too or a run is trying it now, and the voters have never had it.
  */
 function narrowedTo({ to: left }: Deploy, deploys: Deploys, request: RollbackRequest): Deploy {
   const { pin, now, operator } = request;
-  const isNamed = left.commit === pin && !deploys.fleet.knows(pin);
-  const from = { id: left.id, commit: isNamed ? pin : null };
+  const { id, commit } = left;
+  const isTried = [...deploys.evidence.hosts.values()].some(
+    (facts) => switchOfRun(facts)?.commit === commit,
+  );
+  const isNamed = commit !== null && (commit === pin || isTried) && !deploys.fleet.knows(commit);
+  const from = { id, commit: isNamed ? commit : null };
   const way = { from, to: deploys.ofMostVoters };
   return { ...deploys.fleet.newRollback(way, idAfter(left.id, now), operator), ofWorkers: true };
 }
@@ -63,8 +76,29 @@ export function isRollbackWithoutVoters({ fleet, evidence }: Deploys, deployId: 
     );
 }
 
-/** Returns whether no host that answers has been given the pinned commit, or has rejected it. */
-export function isPinUnaccountedFor(deploys: Deploys, pin: string): boolean {
-  const views = [...deploys.evidence.hosts.keys()].map((name) => deploys.on(name));
-  return ![deploys.fleet, ...views].some((history) => history.knows(pin));
+/**
+ * Returns whether a deploy has brought the commit anywhere: the voters have had it, it has failed after its canary, or a
+ * host runs or awaits it. A first installation is no deploy.
+ */
+export function wasDeployed(deploys: Deploys, commit: string): boolean {
+  const { fleet, evidence } = deploys;
+  const ofVoters = [
+    ...commitsIn(fleet),
+    ...evidence.agreed((facts) => [
+      runningCommit(facts),
+      ...(facts.history ?? []).flatMap((one) => (one.outcome === "ok" ? one.commit : [])),
+    ]),
+    ...fleet.code.verdicts.filter(isDoubted).map((one) => one.commit),
+  ];
+  const isAmong = (commits: readonly (string | null | undefined)[], history: History): boolean =>
+    commits.some((one) => one && history.isSameCode(commit, one));
+  const isOn = ([name, facts]: readonly [string, Facts]): boolean => {
+    const [view, { pendingSwitch }] = [deploys.on(name), facts];
+    const own = [runningCommit(facts), isArmed(pendingSwitch) ? pendingSwitch?.commit : null];
+    return isAmong(own, view) && isAmong(commitsIn(view), view);
+  };
+  return isAmong(ofVoters, fleet) || [...evidence.hosts].some(isOn);
 }
+
+const commitsIn = ({ all }: History): (string | null)[] =>
+  all.flatMap(({ from, to }) => [from.commit, to.commit]);

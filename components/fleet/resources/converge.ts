@@ -107,7 +107,7 @@ function evidenceOf({ plan, shardPlan }: RunStart, tasks: readonly Task[]): Flee
 
 /** Returns the deploy that the run belongs to. */
 function deployOfRun(
-  { config, previous, now }: RunStart,
+  { config, plan, previous, now }: RunStart,
   tasks: readonly Task[],
   evidence: FleetEvidence,
   trials: Trials,
@@ -115,12 +115,15 @@ function deployOfRun(
   const commit = config.source?.commit ?? null;
   const knowledge = { verdicts: trials.atStart.code, commit, stored: previous.hosts };
   const isWriting = !pulumi.runtime.isDryRun() && tasks.some(hasWork);
+  const { node = null, movedFrom = [] } = previous.leader ?? {};
+  const leaders = [node ?? [], movedFrom.map(({ host }) => host), plan.voters.declared].flat();
   return deployOf(tasks, new Deploys(evidence, knowledge), {
     commit,
     now,
     operator: isWriting ? operatorName() : null,
     isRepair: isUnattended(),
     wasLeftBehind: (name) => !["healthy", "changed"].includes(previous.hosts[name]?.state ?? ""),
+    formerLeaders: [...new Set(leaders)],
   });
 }
 

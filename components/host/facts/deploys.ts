@@ -33,6 +33,9 @@ export interface Deploy {
 /** Returns when the operator has last asked for the deploy. What was deployed or printed before that is older. */
 export const askedAt = ({ id, resumedAt }: Deploy): string => resumedAt ?? id;
 
+/** Returns whether the record leads to an earlier release. A rollback does, and so does a run that only undoes a trial. */
+export const goesBack = ({ id, to }: Deploy): boolean => to.id !== id;
+
 /** A commit from a host's record may end up in the stack's file, or in a command that the operator pastes. */
 export const isCommitId = (commit: string | null | undefined): commit is string =>
   /^[0-9a-f]{40}$/.test(commit ?? "");

@@ -12,7 +12,7 @@ import {
   oldEnvironment,
   succession,
 } from "./daemon";
-import { deployIdFact, deploysFact } from "./deploys";
+import { deployIdFact, deploysFact, switchingFact } from "./deploys";
 import { drainFact } from "./drain";
 import { gpuFact, torchFact } from "./gpu";
 import { hangFact } from "./hang";
@@ -183,6 +183,7 @@ export const factsSchema = z.object({
     failed: list(version, 8).optional(),
     /** A switch is under way, or was interrupted. */
     unfinished: z.boolean().optional(),
+    switching: switchingFact,
   }),
   installed: installedFact,
   /** Names the nodes in the host's list, if that is not the wanted list. An edited list may hold anything. */

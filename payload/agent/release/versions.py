@@ -248,6 +248,8 @@ def switching_fact() -> dict[str, object] | None:
 
 
 def fact() -> dict[str, Any]:
+    # This comes first, so that a switch which ends during the probe shows in one of the two.
+    switching = switching_fact()
     saved, record = state.load(), rollback_target()
     content = previous_content(record) if record else None
     return {
@@ -265,5 +267,5 @@ def fact() -> dict[str, Any]:
         "failed": saved.get("failed", []),
         "verdicts": saved.get("verdicts", []),
         "unfinished": os.path.exists(SWITCH_JOURNAL),
-        "switching": switching_fact(),
+        "switching": switching,
     }

@@ -1,0 +1,44 @@
+/** Lets a rollback count the release that a run is trying on a host, which the host records only after its soak. Pure. */
+
+import { type Facts } from "../../host/facts";
+import { type HistoryEntry } from "../../host/facts/history";
+
+/** Returns the release to which a run is switching the host now. A first installation replaces none. */
+export function switchOfRun({ release, pendingSwitch }: Facts): Facts["release"]["switching"] {
+  return release.good && pendingSwitch?.state !== "switching" ? release.switching : undefined;
+}
+
+/** Returns the facts as they will be if the host passes the switch that a run has begun there. */
+export function afterSwitch(facts: Facts, now: string): Facts {
+  const [switching, { release, source, history = [] }] = [switchOfRun(facts), facts];
+  if (!switching || !release.good) return facts;
+  const { digest, commit, otherPackages, deploy } = switching;
+  const left = { digest: release.good, commit: release.goodCommit ?? null, deploy: release.deploy };
+  const entry: HistoryEntry = {
+    at: now,
+    digest,
+    commit,
+    operator: null,
+    action: "up",
+    outcome: "ok",
+    error: null,
+  };
+  return {
+    ...facts,
+    release: {
+      ...release,
+      current: digest,
+      good: digest,
+      goodCommit: commit,
+      previous: { ...left, at: now, otherPackages },
+      rolledBackFrom: null,
+      deploy: deploy?.to.id,
+      deploys: [...(release.deploys ?? []), ...(deploy ? [deploy] : [])],
+    },
+    source: source && { ...source, commit: commit ?? source.commit },
+    history: [entry, ...history],
+    // The probe has looked for obstacles to another way back, and the switch replaces a pending one.
+    obstacles: [],
+    pendingSwitch: null,
+  };
+}
