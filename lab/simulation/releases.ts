@@ -1,5 +1,6 @@
 /** What a simulated host remembers of its releases, like payload/agent/release/versions.py and its neighbours. */
 
+import { STAND_INS } from "../../components/features/credentials/providerAccess/part";
 import { sha256 } from "../../components/host/digest";
 import { type Facts } from "../../components/host/facts";
 import { type Deploy } from "../../components/host/facts/deploys";
@@ -7,8 +8,10 @@ import { type HistoryEntry } from "../../components/host/facts/history";
 import { type CodeVerdict } from "../../components/host/facts/verdicts";
 import { NODE_CONF, VENV_PYTHON } from "../../components/host/names";
 import { releaseDigest, requiredToken } from "../../components/host/render";
+import { serviceDigest } from "../../components/host/renderTeamServices";
 import { commitOf } from "../../components/host/restart";
 import { type ActivatePresent, type Release } from "../../components/host/spec";
+import { PROVIDER_KEYS } from "../../components/ringrift/providers";
 
 const LEADER_VARIABLES = ["RINGRIFT_IS_COORDINATOR", "P2P_FLEET_LEADER"];
 const LEADER_LINE = /^(IS_COORDINATOR|COORDINATOR_URL)=.*$/gm;
@@ -18,6 +21,23 @@ function nodeConfOf({ files }: Release): string {
   return file && "text" in file ? file.text : "";
 }
 
+type Variables = Release["launch"]["environment"];
+
+/** Gives the variables the source's access to providers, which a leader lacks, like payload/agent/release/provider_access.py. */
+function withProviderAccess(own: Variables, source: Variables): Variables {
+  const [folders, wanted] = [own, source].map((one) => (one["PATH"] ?? "").split(":"));
+  const place = wanted?.indexOf(STAND_INS) ?? -1;
+  if (!folders || folders.includes(STAND_INS) === place >= 0) return own;
+  const path = folders.filter((one) => one !== STAND_INS);
+  if (place >= 0) path.splice(place, 0, STAND_INS);
+  const isBlank = ([key, value]: [string, string]): boolean =>
+    value === "" && PROVIDER_KEYS.some((one) => one === key);
+  return Object.fromEntries([
+    ...Object.entries(source).filter(isBlank),
+    ...Object.entries({ ...own, PATH: path.join(":") }).filter((one) => !isBlank(one)),
+  ]);
+}
+
 /** Returns a release with the leader settings of another, because no rollback changes who leads. */
 export function withLeadership(
   spec: ActivatePresent,
@@ -25,7 +45,9 @@ export function withLeadership(
 ): ActivatePresent {
   const [own, other] = [spec.release.launch, source.launch];
   const environment = Object.fromEntries([
-    ...Object.entries(own.environment).filter(([name]) => !LEADER_VARIABLES.includes(name)),
+    ...Object.entries(withProviderAccess(own.environment, other.environment)).filter(
+      ([name]) => !LEADER_VARIABLES.includes(name),
+    ),
     ...Object.entries(other.environment).filter(([name]) => LEADER_VARIABLES.includes(name)),
   ]);
   const argv = [
@@ -40,7 +62,12 @@ export function withLeadership(
   const files = spec.release.files.map((file) =>
     file.path === NODE_CONF ? { ...file, text, digest: sha256(text) } : file,
   );
-  const release = { ...spec.release, files, launch: { ...own, argv, environment } };
+  const moved = { ...spec.release, files, launch: { ...own, argv, environment } };
+  const services = moved.services?.map((one) => ({
+    ...one,
+    digest: serviceDigest(one.program, moved),
+  }));
+  const release = { ...moved, ...(services && { services }) };
   return { ...spec, release, digest: releaseDigest(release) };
 }
 

@@ -22,6 +22,9 @@ const realVariables = runInThisContext("process.env") as NodeJS.ProcessEnv;
 
 export const fleet: typeof runHere = (...given) => oneAtATime(() => runHere(...given));
 
+/** Runs a command while the one that has called this waits, as from a second terminal. */
+export const fleetMeanwhile: typeof runHere = runHere;
+
 async function runHere(
   args: readonly string[],
   input = "",

@@ -1,10 +1,13 @@
+import json
+import os
 import unittest
 
 import private
 
 # isort: split
 from agent import paths, state
-from agent.journal import Failed
+from agent.journal import Failed, Run
+from agent.phases import rollback
 from agent.release import history, leadership, release, versions
 from agent.system import files
 
@@ -83,3 +86,36 @@ class Moves(unittest.TestCase):
                     history.add({**switch, **more}, outcome)
             digests = [entry["digest"] for entry in history.fact()]
             self.assertEqual(digests, [f"d{number}" for number in (*range(19, 10, -1), 1)])
+
+
+class SwitchUnderWay(unittest.TestCase):
+    def setUp(self):
+        self.target = {"digest": "new", "commit": "2" * 40, "venv": None}
+        fallback = {"digest": "old", "commit": "1" * 40, "venv": None}
+        self.switch = {"action": "up", "target": self.target, "fallback": fallback}
+
+    def fact_with(self, **more):
+        files.make_dirs(paths.SWITCH)
+        self.addCleanup(files.remove_tree, paths.SWITCH)
+        files.write(paths.SWITCH_JOURNAL, json.dumps({**self.switch, **more}).encode())
+        return versions.fact()["switching"]
+
+    @private.needs_root
+    def test_it_is_reported_only_while_an_agent_is_at_work(self):
+        deploy = {"id": "2027-01-01T00:00:00.000Z"}
+        lock = state.lock()
+        self.assertEqual(
+            self.fact_with(deploy=deploy),
+            {"digest": "new", "commit": "2" * 40, "otherPackages": False, "deploy": deploy},
+        )
+        for no_release in ({"action": "rollback"}, {"leadershipOnly": True}, {"sameAs": "1"}):
+            self.assertIsNone(self.fact_with(**no_release))
+        os.close(lock)
+        self.assertIsNone(self.fact_with(deploy=deploy))
+
+    @private.needs_root
+    def test_a_rollback_that_was_planned_before_it_changes_nothing(self):
+        state.update(good="new")
+        run = Run("rollback", "a")
+        rollback.rollback(run, {"leaves": "old"})
+        self.assertEqual((run.outcome, run.steps), ("blocked", []))

@@ -1,6 +1,7 @@
 /** Lists what can happen next on the team's day. */
 
 import { type Weighted } from "../../search";
+import { MOMENTS } from "./duringRun";
 import { type Operator } from "./operator";
 
 export interface Event {
@@ -61,6 +62,7 @@ export function changes(operator: Operator): Weighted<Event>[] {
     [3, each(withoutSsh.size === 0 ? sound : [], "HOST loses SSH", (name) => withoutSsh.add(name))],
     [2, each([...withoutSsh], "HOST answers again", (name) => withoutSsh.delete(name))],
     [1, each(retirable, "retire HOST", (name) => fleet.retire(name))],
+    [1, each(retirable, "HOST is terminated", (name) => fleet.retire(name, "terminated"))],
   ];
 }
 
@@ -84,7 +86,26 @@ export function commands(operator: Operator): Weighted<Event>[] {
   const step = String(operator.labels.length + 1);
   const rollback = ["rollback", "--write"];
   const deployReadme = event("deploy README", () => deploy(fleet.push("README")));
+  const pinNew = (kind: Parameters<typeof fleet.push>[0]): void => {
+    project.pin = { ...project.pin, commit: fleet.push(kind) };
+  };
+  const moveTo = (name: string) => {
+    fleet.leader = name;
+    return operator.type(["up"]);
+  };
+  const successors = operator.isPinDeployed ? ["h2", "h3"] : [];
   return [
+    [5, kinds.map((kind) => event(`merge ${kind}`, () => operator.merge(fleet.push(kind))))],
+    [1, [event("merge good before CI begins", () => pinNew("good"))]],
+    [
+      3,
+      each(
+        successors.filter((name) => name !== fleet.leader),
+        "move the leader to HOST",
+        moveTo,
+      ),
+    ],
+    [6, when(operator.isPinDeployed, ...rollbacksDuringRuns(operator))],
     [10, kinds.map((kind) => event(`deploy ${kind}`, () => deploy(fleet.push(kind))))],
     [
       1,
@@ -127,4 +148,29 @@ export function commands(operator: Operator): Weighted<Event>[] {
       ),
     ],
   ];
+}
+
+/** Lists the runs during which somebody rolls back, at each moment, and from the same checkout or from another. */
+function rollbacksDuringRuns(operator: Operator): Event[] {
+  const { fleet, project } = operator;
+  const runs = {
+    "deploy good": () => ["deploy", fleet.push("good"), "--wait-for-canary"],
+    "deploy idle": () => ["deploy", fleet.push("idle"), "--wait-for-canary"],
+    "merge good": () => {
+      project.pin = { ...project.pin, commit: fleet.push("good") };
+      return ["up"];
+    },
+  };
+  return Object.entries(runs).flatMap(([run, wordsOf]) =>
+    MOMENTS.flatMap((moment) => {
+      const by = (who: string, isElsewhere: boolean) =>
+        event(`${run} and ${who} ${moment.label}`, () =>
+          operator.rollBackDuring(wordsOf(), moment, isElsewhere),
+        );
+      // Until a host tries the commit, a colleague who lacks it can only mean the deploy before.
+      const isVisible = moment.switches > 0 && (moment.switches > 1 || moment.when !== "before");
+      const isKnown = isVisible && (run !== "deploy idle" || moment.when === "during");
+      return [by("roll back", false), ...when(isKnown, by("a colleague rolls back", true))];
+    }),
+  );
 }

@@ -34,8 +34,10 @@ export class TeamFleet extends ReleasingFleet {
   readonly broken = new Set<string>();
   /** Has every job that has begun, the oldest first. */
   readonly jobs: Job[] = [];
-  /** These workers were given back, and have no entry any more. */
+  /** These workers were given back. They have no entry any more, or one that says so. */
   readonly retired = new Set<string>();
+  /** Ends the switch that a run has left a host in the middle of, if there is one. */
+  endSwitch: (() => void) | undefined;
   private readonly adapted = new Set<SimulatedHost>();
   private pauses = 0;
 
@@ -72,10 +74,23 @@ export class TeamFleet extends ReleasingFleet {
     this.hosts.faults.set(name, "stopped");
   }
 
-  retire(name: string): void {
+  override get names(): string[] {
+    return super.names.filter((name) => !this.retired.has(name));
+  }
+
+  /** @param status is undefined if the host's entry is deleted */
+  retire(name: string, status?: "terminated"): void {
     this.retired.add(name);
     this.hosts.faults.set(name, "off");
-    delete this.entries[name];
+    if (status) this.edit(name, { status });
+    else delete this.entries[name];
+  }
+
+  /** Returns the commit to which a host is going to switch by itself. */
+  awaitedOn(name: string): string | undefined {
+    const host = this.hosts.all().find((one) => one.name === name);
+    const { state = "expired", commit } = host?.pending.facts().pendingSwitch ?? {};
+    return ["expired", "outdated", "failed"].includes(state) ? undefined : (commit ?? undefined);
   }
 
   /** The daemon asks for its next job before the agent looks at the switch again. */
@@ -114,6 +129,7 @@ export class TeamFleet extends ReleasingFleet {
     // A shorter pause only gathers requests.
     if (milliseconds < 1000) return;
     if (++this.pauses > MOST_PAUSES) throw new Error("the command waits for ever");
+    this.endSwitch?.();
     this.wait(milliseconds / MINUTE);
     if (this.pauses % PAUSES_PER_JOB > 0) return;
     const begunAt = (name: string) => this.jobs.map(({ host }) => host).lastIndexOf(name);

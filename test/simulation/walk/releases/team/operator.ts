@@ -1,7 +1,8 @@
 /** Types commands, follows what they print, and has the oracle judge each. */
 
 import { type Failure } from "../../search";
-import { LOOK_MINUTES, TeamFleet } from "./fleet";
+import { duringRun, type Moment, runMeanwhile } from "./duringRun";
+import { LOOK_MINUTES, TeamFleet, type Version } from "./fleet";
 import { MAC } from "./mac";
 import { Oracle } from "./oracle";
 import { type Ended, Project } from "./project";
@@ -17,6 +18,10 @@ const CONSENT: Readonly<Record<string, readonly string[]>> = {
 };
 /** The operator follows at most this many printed commands in a row. */
 const PATIENCE = 3;
+
+const ROLLBACK = ["rollback", "--write"];
+
+type Runner = (words: readonly string[]) => Promise<Ended>;
 
 /** A screen has printed this command, and nobody has run it yet. */
 interface Note {
@@ -103,11 +108,51 @@ export class Operator {
     }
   }
 
+  /** CI applies what was merged. Nobody reads its screen, and it has no password for the Mac. */
+  async merge(commit: string): Promise<void> {
+    this.project.pin = { ...this.project.pin, commit };
+    const judge = this.oracle.watch(["up"]);
+    this.check(judge(await this.run(["up"])));
+    this.forMac = undefined;
+  }
+
+  /**
+   * Runs a command, and a rollback in a second terminal if its run gets to that moment.
+   * @param isElsewhere true if a colleague rolls back, whose checkout lacks the run's commit
+   */
+  async rollBackDuring(words: readonly string[], moment: Moment, isElsewhere: boolean) {
+    const { fleet, oracle, project } = this;
+    const [judgeRun, deployed] = [oracle.watch(words), oracle.wishes.wanted];
+    let stopped: { readonly pin: Version | undefined } | undefined;
+    const rollBack = async (switching: string | undefined): Promise<void> => {
+      const { pin } = project;
+      oracle.noteRunSoFar(pin, switching);
+      if (isElsewhere) project.pin = deployed;
+      const { code } = await this.judge(ROLLBACK, runMeanwhile);
+      if (code !== 2) stopped = { pin: isElsewhere ? undefined : project.pin };
+      if (isElsewhere) project.pin = pin;
+    };
+    const { result, begun } = await duringRun(fleet, moment, rollBack, () => this.run(words));
+    this.check(stopped ? oracle.judgeStoppedRun(result, stopped.pin, begun) : judgeRun(result));
+    this.forMac = undefined;
+    // A host whose switch the run had set off already needs the rollback again.
+    const isLate = (host: string) =>
+      oracle.wishes.hasSameCode(fleet.versionOn(host), result.runs[0]?.asked ?? deployed);
+    if (stopped && !this.failure && begun.some(isLate)) await this.follow(ROLLBACK);
+  }
+
   async type(words: readonly string[]): Promise<Ended> {
+    const ended = await this.judge(words);
+    this.wait(1);
+    return ended;
+  }
+
+  /** Runs a command, has it judged, and takes note of the commands that it prints. */
+  private async judge(words: readonly string[], runner?: Runner): Promise<Ended> {
     const { oracle, project } = this;
     const { wanted } = oracle.wishes;
     const judge = oracle.watch(words);
-    const ended = await this.run(words);
+    const ended = await this.run(words, runner);
     this.check(judge(ended));
     const { step } = oracle.wishes.wanted;
     // No command edits the settings, so the operator reverts them, and leaves their folder alone.
@@ -122,12 +167,11 @@ export class Operator {
     if (includes(words, MAC))
       this.forMac = printed.filter(([verb]) => verb === "install").at(-1) ?? this.forMac;
     this.keepForLater(ended.code === 2 ? [] : printed.filter(isForOneDeploy));
-    this.wait(1);
     return ended;
   }
 
-  private async run(words: readonly string[]): Promise<Ended> {
-    const ended = await this.project.run(withConsent(words));
+  private async run(words: readonly string[], runner?: Runner): Promise<Ended> {
+    const ended = await (runner?.(withConsent(words)) ?? this.project.run(withConsent(words)));
     this.last = { command: `fleet ${words.join(" ")}`, lines: ended.text.split("\n") };
     if (process.env["WALK_LOG"])
       process.stderr.write(`\n== ${this.last.command}: exit code ${ended.code}\n${ended.text}`);

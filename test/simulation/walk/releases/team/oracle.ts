@@ -8,9 +8,11 @@
  * 4. A printed command for one deploy refuses after a later deploy.
  * 5. What a screen says of a host's drain and switch is what that host does.
  * Besides, the pin is what was deployed last, and exit code 0 means that the wish is met, or the missing command printed.
+ * A rollback changes nothing if the pinned commit has got nowhere. One during a run stops it, and keeps its own pin.
  */
 
 import { type TeamFleet, type Version } from "./fleet";
+import { Pins } from "./pins";
 import { type Ended, type Project, type Run } from "./project";
 import { Promises } from "./promises";
 import { commandsIn, includes, promisesSwitch, statementsIn } from "./screen";
@@ -22,13 +24,13 @@ type Versions = ReadonlyMap<string, Version | undefined>;
 export class Oracle {
   readonly wishes: Wishes;
   private readonly promises: Promises;
+  private readonly pins: Pins;
   /** The voters have gone back from this code. It was asked for again, and no canary has passed it since. */
   private readonly untried = new Set<string>();
   private readonly leftByVoters = new Set<string>();
   /** No command has reached these hosts since the last rollback, so they may still take what it has withdrawn. */
   private readonly unaware = new Set<string>();
   private seen: Versions;
-  private readonly first: Version;
   private judgedJobs = 0;
 
   constructor(
@@ -37,7 +39,8 @@ export class Oracle {
   ) {
     this.wishes = new Wishes(fleet.commits, project.pin);
     this.promises = new Promises(fleet, this.wishes);
-    [this.seen, this.first] = [this.versions(), project.pin];
+    this.pins = new Pins(fleet, this.wishes);
+    this.seen = this.versions();
   }
 
   /** Call this before a command, and the returned function after it. */
@@ -48,10 +51,14 @@ export class Oracle {
     const named = verb !== "deploy" && !name.startsWith("--") ? name : undefined;
     const isRollback = verb === "rollback" && !named;
     const included = fleet.names.filter((host) => (named ? host === named : includes(words, host)));
+    const judgeChoice = isRollback ? this.pins.watch(words, pin) : undefined;
     return (ended) => {
-      if (ended.code === 2) return this.judgeRefusal(words, pin, before, ended);
+      const wrongChoice = judgeChoice?.(ended, this.hasChanged(pin, before));
+      if (ended.code === 2)
+        return wrongChoice ?? ["a command is refused as wrong usage: see its error"];
       // These jobs began while the command waited, and so before it had changed the wish.
       const faults = [...this.judgeJobs(), ...(isRollback ? this.afterRollback(pin, before) : [])];
+      faults.unshift(...(wrongChoice ?? []));
       faults.push(...ended.runs.flatMap((run) => this.follow(run)));
       if (!isRollback) faults.push(...this.afterOthers(words, pin, before, ended));
       if (wishes.changes > changes) promises.forget();
@@ -70,8 +77,44 @@ export class Oracle {
       const unsaid = unmet.filter((host) => !this.isProvidedFor(host, ended));
       if (unsaid.length > 0)
         faults.push(`exit code 0 although the wish is unmet: ${unsaid.join()}`);
+      if (words.includes("--deploy")) faults.push(...this.judgeFinish(reached, pin));
       return [...faults, ...this.judgeReturns()];
     };
+  }
+
+  /**
+   * Call this before a rollback in the middle of a run.
+   * @param switching names the host that is trying the run's release now
+   */
+  noteRunSoFar(asked: Version, switching: string | undefined): void {
+    const { fleet, wishes } = this;
+    const versionOn = (host: string) => (host === switching ? asked : fleet.versionOn(host));
+    const hasArrived = fleet.names.some(
+      (host) => this.seen.get(host) && wishes.isSame(versionOn(host), asked),
+    );
+    this.pins.noteSwitch(switching, asked);
+    this.seen = new Map(fleet.names.map((host) => [host, versionOn(host)]));
+    if (!hasArrived) return;
+    wishes.deployed(asked, ["h2", "h3"].map(versionOn));
+    this.promises.forget();
+  }
+
+  /**
+   * Judges the end of a run during which a rollback has acted.
+   * @param pin what the run's checkout had to pin in the end, if the rollback was made there
+   * @param begun the hosts whose switches the run had set off before the rollback
+   */
+  judgeStoppedRun({ code, runs }: Ended, pin: Version | undefined, begun: readonly string[]) {
+    const late = runs
+      .flatMap(({ activations }) => activations)
+      .filter(({ host, outcome }) => outcome === "ok" && !begun.includes(host));
+    const pinned = this.project.pin.commit;
+    this.seen = this.versions();
+    return [
+      ...late.map(({ host }) => `a run goes on after a rollback: ${host}`),
+      ...(code === 0 ? ["a run that a rollback has stopped ends with exit code 0"] : []),
+      ...(pin && pinned !== pin.commit ? [wrongPin("a stopped run", pinned, pin.commit)] : []),
+    ];
   }
 
   /** Call this before a printed command that a later deploy has overtaken, and the returned function after it. */
@@ -85,7 +128,7 @@ export class Oracle {
   look(): string[] {
     const { promises, wishes, fleet } = this;
     const switches = [...this.seen].flatMap(([host, ran]) =>
-      ran && host in fleet.entries && !wishes.isSame(fleet.versionOn(host), ran)
+      ran && fleet.names.includes(host) && !wishes.isSame(fleet.versionOn(host), ran)
         ? promises.judgeSwitch(host, ran)
         : [],
     );
@@ -112,6 +155,7 @@ export class Oracle {
 
   private judgeReturns(): string[] {
     const [before, now] = [this.seen, (this.seen = this.versions())];
+    this.pins.look();
     return [...now].flatMap(([host, runs]) => {
       const isNew = runs && !this.wishes.hasSameCode(before.get(host), runs);
       const returns = isNew && this.wishes.isWithdrawn(runs) && !this.unaware.has(host);
@@ -125,17 +169,17 @@ export class Oracle {
     return jobs.flatMap((job) => this.promises.judgeJob(job));
   }
 
-  /** Only a rollback may refuse, while a host is missing. It then changes nothing, and prints both ways on. */
-  private judgeRefusal([verb]: Words, pin: Version, before: Versions, { text }: Ended): string[] {
-    const { fleet } = this;
-    const isMissing = fleet.retired.size > 0 || fleet.names.some((one) => !fleet.isReachable(one));
-    if (verb !== "rollback" || !isMissing || this.hasChanged(pin, before))
-      return ["a command is refused as wrong usage: see its error"];
-    const verbs = commandsIn(text).map(([first]) => first);
-    const hasNoDeploy = this.wishes.isSame(fleet.versionOn("h3"), this.first);
-    return (verbs.includes("rollback") || hasNoDeploy) && verbs.includes("deploy")
-      ? []
-      : ["a refusal has no way on"];
+  /** A rollback's own run leaves no worker without a way off withdrawn code, unless the settings are not yet restored. */
+  private judgeFinish(reached: readonly string[], pin: Version): string[] {
+    const { fleet, wishes, promises } = this;
+    if (pin.step !== wishes.wanted.step || fleet.broken.size > 0) return [];
+    return fleet.workers.flatMap((host) => {
+      const runs = fleet.versionOn(host);
+      const isStuck = runs && wishes.isWithdrawn(runs) && !promises.willSwitch(host);
+      return isStuck && reached.includes(host)
+        ? `a rollback's run leaves a worker out: ${host}`
+        : [];
+    });
   }
 
   /** Learns from one run what has become of its code. */
@@ -189,10 +233,7 @@ export class Oracle {
       return [wrongPin(isRejected ? "a rejection" : "a deploy", pinned, right[0] ?? "")];
     const hasFailed = isRejected || attempts.some(({ outcome }) => outcome === "failed");
     const ships = ([first, second = ""]: Words) => first === "deploy" && commit.startsWith(second);
-    // A run with a limit changes nothing while a retirement waits for a complete run.
-    const isBlocked =
-      fleet.names.some((one) => includes(words, one) && !fleet.isReachable(one)) ||
-      (words.includes("--limit") && fleet.retired.size > 0 && attempts.length === 0);
+    const isBlocked = fleet.names.some((one) => includes(words, one) && !fleet.isReachable(one));
     return pinned === commit || hasFailed || isBlocked || commandsIn(ended.text).some(ships)
       ? []
       : [

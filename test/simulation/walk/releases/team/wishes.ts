@@ -20,6 +20,7 @@ export class Wishes {
   deploysOnVoters = 0;
   /** Counts every change of the wish. */
   changes = 0;
+  hasRolledBack = false;
   /** The deploys since the last rollback, the oldest first. Without any, another rollback repeats the last one. */
   private deploys: Deploy[] = [];
   /** Most voters have run this last. */
@@ -36,6 +37,11 @@ export class Wishes {
   get isTrial(): boolean {
     const last = this.deploys.at(-1);
     return !!last && !last.isOnVoters && !last.isReverted;
+  }
+
+  /** This is true if a rollback would take something back, and not only repeat the last one. */
+  get hasDeploy(): boolean {
+    return this.deploys.length > 0;
   }
 
   hasSameCode(one: Version | undefined, other: Version): boolean {
@@ -86,6 +92,7 @@ export class Wishes {
     if (last && !this.hasSameCode(last.version, target))
       this.withdrawn.add(this.commits.codeOf(last.version.commit));
     if (!this.isSame(target, this.wanted)) this.changes++;
+    this.hasRolledBack = true;
     [this.wanted, this.usual, this.deploys] = [target, target, []];
   }
 
