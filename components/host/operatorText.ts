@@ -54,8 +54,15 @@ export function logsText(lines: number, follows: boolean, service?: string): str
     `set --`,
     `if [ "$(id -u)" != 0 ] && ${SUDO} true 2>/dev/null; then set -- ${SUDO}; fi`,
     `if [ -e ${UNIT_PATH} ]; then exec "$@" journalctl --no-pager --quiet --all --lines=${lines}${follows ? " --follow" : ""} ${units}; fi`,
-    `if [ -d ${LOG_DIR} ]; then exec "$@" tail -n ${lines}${follows ? " -F" : ""} ${LOG_DIR}/${name}.log; fi`,
-    `echo "there are no logs of the P2P daemon: fleet up has not set up this host" >&2`,
+    `set -- "$@" tail -n ${lines}${follows ? " -F" : ""}`,
+    `words=$#`,
+    `for log in ${LOG_DIR}/${name}.log; do [ ! -e "$log" ] || set -- "$@" "$log"; done`,
+    // supervisord writes beside our folder, whose links may have been deleted.
+    `for log in ${LOG_DIR}-${name}.log; do [ ! -e "$log" ] || [ "$log" -ef "${LOG_DIR}/\${log#${LOG_DIR}-}" ] || set -- "$@" "$log"; done`,
+    `[ $# = $words ] || exec "$@"`,
+    `why="fleet up has not set up this host"`,
+    `[ ! -e ${BASE}/current ] || why="they were deleted; fleet up starts new ones, without a restart"`,
+    `echo "there are no logs of the P2P daemon: $why" >&2`,
     `exit 1`,
   ];
   return `exec sh -c ${singleQuoted(script.join("; "))}`;

@@ -7,7 +7,7 @@ import { type Facts, factsSchema, NOTHING_FOUND } from "../../components/host/fa
 import { type Answers } from "../../components/host/facts/activity";
 import { installedFrom } from "../../components/host/facts/installed";
 import { FORWARDER_SERVICE, NODES, SETTINGS } from "../../components/host/forwarderNames";
-import { BASE, VENV_PYTHON } from "../../components/host/names";
+import { BASE, LOG_DIR, VENV_PYTHON } from "../../components/host/names";
 import { requiredToken } from "../../components/host/render";
 import { commitOf } from "../../components/host/restart";
 import { type FactsRequest, type RenderedService } from "../../components/host/spec";
@@ -150,6 +150,12 @@ const running = (service: Pick<RenderedService, "digest" | "service">, wanted?: 
   lastError: null,
 });
 
+const OF_LOGS = { name: "logs", part: "logs", want: "present" };
+const DELETED_LOGS = [
+  { ...OF_LOGS, what: "log folders", is: `supervisord lacks ${LOG_DIR}`, startFile: "gone" },
+  { ...OF_LOGS, what: "logs", is: `deleted while open: ${LOG_DIR}-daemon.log` },
+];
+
 function preparedFacts(host: SimulatedHost, request: FactsRequest, around: Surroundings): object {
   const { tools = [], services = [], firewall, transfers } = host.prepared ?? {};
   const has = (name: string) => services.some((service) => service.name === name);
@@ -157,6 +163,7 @@ function preparedFacts(host: SimulatedHost, request: FactsRequest, around: Surro
     runner: VENV_PYTHON,
     writtenBy: THIS_VERSION,
     lacksDataGuard: host.lacksDataGuard,
+    ...(host.hasDeletedLogs && { upkeep: { changes: DELETED_LOGS, enforces: [] } }),
     fleetId: host.prepared?.fleetId ?? null,
     killGuard: host.text(`${BASE}/kill-guard`)?.endsWith("off\n") ? "inactive" : "active",
     tools: Object.fromEntries(

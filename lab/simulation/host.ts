@@ -96,6 +96,8 @@ export class SimulatedHost {
   agent: string | null = null;
   /** True for a venv of 0.5.0, until the agent is staged or `prepare` begins. */
   lacksDataGuard = false;
+  /** True for a container whose /var/log was emptied, until `prepare` runs. */
+  hasDeletedLogs = false;
   /** Says whether the daemon that ran at the takeover would start again. It is undefined if none ran. */
   oldDaemonStarts: boolean | undefined;
   /** Staged texts by digest. */
@@ -320,6 +322,7 @@ export class SimulatedHost {
     const { source = null, python = given.python } = this.prepared ?? {};
     const spec = given.keepsStaged ? { ...given, source, python } : given;
     const wanted = spec.source?.commit ?? null;
+    this.hasDeletedLogs = false;
     const fetched = this.fetch(wanted);
     if (!fetched["ok"]) return fetched;
     this.fetched.add(wanted);

@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { parse } from "yaml";
 import { type Connector } from "../../components/host/connector";
 import { type Facts } from "../../components/host/facts";
+import { LOG_DIR } from "../../components/host/names";
 import { type ProbeTarget } from "../../components/host/probe/types";
 import { stageScript } from "../../components/host/remoteText";
 import { commitOf } from "../../components/host/restart";
@@ -86,10 +87,8 @@ async function makeCommits(fleet: LabFleet, folder: string): Promise<Commits> {
   return commits;
 }
 
-async function lab(): Promise<World> {
-  const folder = mkdtempSync(join(tmpdir(), "contract-"));
-  const fleet = await LabFleet.up(smallLab(folder, { hosts: HOSTS, voters: ["h1"] }));
-  const commits = await makeCommits(fleet, folder);
+/** Returns a stack that reaches the lab's hosts, and a function that ends the lab. */
+async function stackOn(fleet: LabFleet, folder: string, hosts: readonly string[]) {
   await fleet.pulumi("config");
   const socket = join(folder, "hosts.sock");
   const script = ["--require", "./bin/runtime/transpile.js", "test/simulation/serveSsh.ts", socket];
@@ -99,12 +98,25 @@ async function lab(): Promise<World> {
     stdio: ["pipe", "inherit", "inherit"],
   });
   await eventually(() => existsSync(socket) || undefined);
-  const stack = new SimulatedStack(HOSTS, ["h1"], remoteConnector(socket));
+  const stack = new SimulatedStack(hosts, ["h1"], remoteConnector(socket));
   stack.entries = (parse(fleet.read()) as { hosts: Record<string, Entry> }).hosts;
   const file = join(fleet.lab.directory.file("project"), "Pulumi.lab.yaml");
   const { config } = parse(readFileSync(file, "utf8")) as { config: Record<string, unknown> };
   for (const [key, value] of Object.entries(config))
     stack.settings[key.replace("p2p:", "")] = value;
+  const close = async (): Promise<void> => {
+    server.stdin.end();
+    await fleet.lab.down();
+    rmSync(folder, { recursive: true });
+  };
+  return { stack, close };
+}
+
+async function lab(): Promise<World> {
+  const folder = mkdtempSync(join(tmpdir(), "contract-"));
+  const fleet = await LabFleet.up(smallLab(folder, { hosts: HOSTS, voters: ["h1"] }));
+  const commits = await makeCommits(fleet, folder);
+  const { stack, close } = await stackOn(fleet, folder, HOSTS);
   // The drop-in applies to all services, because the agent would remove one for the daemon's own unit.
   const dropIns = "/etc/systemd/system/service.d";
   const check =
@@ -124,11 +136,7 @@ async function lab(): Promise<World> {
       fleet.on(host, "rm /opt/ringrift-p2p/venv/lib/*/site-packages/p2p_fleet_*"),
     fillDisk: (host) => fleet.lab.break(host, "disk-full"),
     freeDisk: (host) => fleet.lab.heal(host),
-    async close() {
-      server.stdin.end();
-      await fleet.lab.down();
-      rmSync(folder, { recursive: true });
-    },
+    close,
   };
 }
 
@@ -402,4 +410,88 @@ for (const [title, start, obstacle] of [
       expect((await up()).at(-1)).toBe("activate absent");
       expect(await factsOfWorker()).toMatchObject({ installedAgent: null, traces: [] });
     });
+  });
+
+/** On a lab, c1 has its image's supervisord, and c2 gets ours. */
+const CONTAINERS = ["c1", "c2"];
+const WITH_LEADER = ["h1", ...CONTAINERS];
+
+interface Containers {
+  readonly stack: SimulatedStack<Connector>;
+  train(host: string): Promise<unknown>;
+  deleteLogs(host: string): Promise<unknown>;
+  /** Returns something that changes when the host's daemon or its training does. */
+  processes(host: string): Promise<unknown>;
+  close(): Promise<void>;
+}
+
+function simulatedContainers(): Promise<Containers> {
+  const stack = new SimulatedStack(WITH_LEADER, ["h1"]);
+  const { hosts } = stack;
+  const starts = jest.spyOn(hosts.started, "push");
+  return Promise.resolve({
+    stack,
+    train: (host) => Promise.resolve(hosts.faults.set(host, "training")),
+    deleteLogs: (host) => Promise.resolve((hosts.host(host).hasDeletedLogs = true)),
+    processes: (host) => Promise.resolve([starts.mock.calls.length, hosts.host(host).jobs]),
+    close: () => Promise.resolve(),
+  });
+}
+
+/** The daemon starts a training, which shares its output, once a file asks for it. */
+const TRAINS_ON_REQUEST = `mkdir -p /srv/app/training
+printf 'import time\\nwhile True: print("epoch", flush=True); time.sleep(0.2)\\n' > /srv/app/training/train.py
+cat >> $(find /root /workspace -path '*/${EDITED}') <<'END'
+import os, subprocess, sys, threading, time
+def train_on_request():
+    while not os.path.exists("/srv/train"): time.sleep(0.2)
+    subprocess.run([sys.executable, "-m", "app.training.train"], cwd="/srv", env={})
+threading.Thread(target=train_on_request, daemon=True).start()
+END`;
+
+async function labContainers(): Promise<Containers> {
+  const folder = mkdtempSync(join(tmpdir(), "contract-"));
+  const fleet = await LabFleet.up(smallLab(folder, { hosts: WITH_LEADER, voters: ["h1"] }));
+  for (const host of CONTAINERS) await fleet.on(host, TRAINS_ON_REQUEST);
+  const training = "pgrep -f 'app.training.trai[n]'";
+  const prints = `timeout 30 sh -c 'until grep -q epoch ${LOG_DIR}/daemon.log; do sleep 0.2; done'`;
+  const { stack, close } = await stackOn(fleet, folder, WITH_LEADER);
+  return {
+    stack,
+    close,
+    train: (host) => fleet.on(host, `touch /srv/train; ${prints}`),
+    deleteLogs: (host) => fleet.on(host, "rm -rf /var/log/*"),
+    processes: async (host) => [
+      await fleet.startedAt(host),
+      await fleet.on(host, `${prints} && ${training}`),
+    ],
+  };
+}
+
+for (const [title, start, obstacle] of [
+  ["simulated containers", simulatedContainers, null],
+  ["containers of a lab", labContainers, why],
+] as const)
+  describeUnless(obstacle)(title, () => {
+    let world: Containers;
+    beforeAll(async () => {
+      world = await start();
+      await world.stack.up();
+    });
+    afterAll(() => (world as Containers | undefined)?.close());
+
+    it.each(CONTAINERS)(
+      "get their deleted logs back while a training goes on: %s",
+      async (host) => {
+        const { stack } = world;
+        await world.train(host);
+        const before = await world.processes(host);
+        await world.deleteLogs(host);
+        expect((await stack.preview()).said).toMatch(new RegExp(`${host}\\b[^;]* repair logs`));
+        const { said } = await stack.up();
+        expect(said).toMatch(/Fleet: green.*logs repaired/);
+        expect(await world.processes(host)).toEqual(before);
+        expect(await stack.pending()).toEqual([]);
+      },
+    );
   });

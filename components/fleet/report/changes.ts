@@ -53,6 +53,7 @@ const PART_OF_KIND: Partial<Record<DriftKind, string | null>> = {
 
 /** Names the part for a file's path, or a program's or service's name. The first match counts. */
 const PART_OF_NAME: readonly (readonly [RegExp, string])[] = [
+  [/^logs$/, "logs"],
   [/service-runner/, "services"],
   [/\/no-providers\//, "providers' commands"],
   [/distributed_hosts\.yaml|\/paths\/nodes\.json|\/monitoring\/nodes\.json/, "node list"],

@@ -13,8 +13,8 @@ export const upkeepFact = z
         is: text(300),
         /** The file or service that it is about. */
         name: text(300).optional(),
-        /** Set if it is about files that the daemon starts from. */
-        part: z.enum(["packages", "sources"]).optional(),
+        /** Set if it is about files that the daemon starts from, or that its supervisor needs. */
+        part: z.enum(["packages", "sources", "logs"]).optional(),
         /** What has happened to a file that the next start needs. */
         startFile: z.enum(["changed", "gone"]).optional(),
       }),

@@ -5,15 +5,12 @@ from __future__ import annotations
 import os
 
 from agent.dry_start.trial import Refused, Trial
-from agent.python import root_python
-from agent.services import program_text
-from agent.system import inspection, shell
+from agent.services import image_supervisord, program_text
+from agent.system import shell
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any
-
-READ_AS_SUPERVISORD = "from supervisor.options import ServerOptions; ServerOptions().realize()"
 
 
 def required_settings(manager: str, name: str, program: str, user: str) -> dict[str, object]:
@@ -53,13 +50,11 @@ def parser_error(service: Any, text: str) -> str | None:
             argv = ["systemd-analyze", "verify", "--man=no", trial.write(service.unit, text)]
             error_code = 1
         else:
-            is_own = service.manager == "own"
-            python = root_python.path() if is_own else (inspection.supervisord()[1] or [""])[0]
-            if not os.path.basename(python).startswith("python"):
-                return None
-            conf = "[supervisord]\n" + (text if is_own else program_text.safe(text))
-            argv = [python, "-IBc", READ_AS_SUPERVISORD, "-c", trial.write("program.conf", conf)]
+            conf = trial.write("program.conf", "[supervisord]\n" + program_text.safe(text))
+            argv = image_supervisord.settings_check(service.argv, conf) or []
             error_code = 2
+        if not argv:
+            return None
         code, output = shell.run(argv)
     return shell.last_words(output.replace(trial.folder + "/", "")) if code == error_code else None
 

@@ -11,6 +11,7 @@ import subprocess
 import time
 
 from agent.paths import DAEMON_LOG, SERVICE
+from agent.services.program_text import written_log
 from agent.system import shell
 from agent.system.causes import START_LINE
 
@@ -68,7 +69,7 @@ def from_files(path: str) -> list[bytes]:
 
 def read(manager: str, started: float) -> list[str]:
     """Returns the whole output, or else its beginning and its end, which may overlap."""
-    parts = from_journal(started) if manager == "systemd" else from_files(DAEMON_LOG)
+    parts = from_journal(started) if manager == "systemd" else from_files(written_log(DAEMON_LOG))
     # The first and the last line of a part may be incomplete.
     lines = (part.rpartition(START)[2].partition(b"\n")[2].rpartition(b"\n")[0] for part in parts)
     return [text.decode("utf-8", "replace") for text in lines if text]

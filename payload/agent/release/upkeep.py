@@ -1,6 +1,7 @@
 """
 Finds and repairs drift that needs no restart: outdated supervisord programs and start scripts,
-duplicate service processes, and OOM scores. Also reports which resource limits the host enforces.
+deleted logs, duplicate service processes, and OOM scores. Also reports which resource limits the
+host enforces.
 """
 
 from __future__ import annotations
@@ -12,7 +13,16 @@ from agent.dry_start import starters
 from agent.journal import Run
 from agent.paths import CURRENT, SERVICE
 from agent.release import launcher, release, running_jobs, versions
-from agent.services import descent, job_score, oom, program_text, service_own, services, support
+from agent.services import (
+    descent,
+    job_score,
+    log_repair,
+    oom,
+    program_text,
+    service_own,
+    services,
+    support,
+)
 from agent.system import files, inspection, machine
 
 TYPE_CHECKING = False
@@ -38,10 +48,11 @@ def enforceable(init: str) -> list[str]:
 
 
 def unsafe_programs(init: str) -> list[Any]:
-    """Returns our programs in the container's supervisord whose config or log link is outdated."""
+    """Returns our programs in either supervisord whose config or log link is outdated."""
+    if init in ("systemd", "launchd"):
+        return []
     names = [SERVICE, *(support.PREFIX + name for name in support.known())]
-    programs = [services.Supervisord(name) for name in names] if init == "supervisord" else []
-    return [program for program in programs if program.is_unsafe()]
+    return [program for name in names for program in services.here(name) if program.is_unsafe()]
 
 
 def leftovers(init: str) -> dict[int, str]:
@@ -150,21 +161,23 @@ def mark_running_daemon() -> None:
 def changes(facts: dict[str, Any]) -> list[dict[str, str]]:
     programs = [
         drift(program.path, "independent of our user and log folder", "depends on them")
-        if program_text.is_linked(program.log)
-        else drift(program.log, "a link to " + program_text.real_log(program.log), "none")
+        if files.text_of(program.path) != program_text.safe(program.text())
+        else log_repair.drift(
+            program.log, "a link to " + program_text.real_log(program.log), "none"
+        )
         for program in unsafe_programs(facts["init"])
     ]
     names = sorted(set(leftovers(facts["init"]).values()))
     extras = [drift(name, "one copy", "another has outlived its supervisord") for name in names]
     starters = [drift(path, "up to date", "of another version") for path in outdated_starters()]
-    return programs + extras + starters + score_changes(facts)
+    return log_repair.changes(facts["init"]) + programs + extras + starters + score_changes(facts)
 
 
 def repair_programs() -> tuple[str, str] | None:
     """Rewrites outdated supervisord programs. The change applies at their next start."""
     programs = unsafe_programs(inspection.init())
     for program in programs:
-        program.install(program.text())
+        program.put_program(program.text())
     return ("unsafe", ", ".join(program.name for program in programs)) if programs else None
 
 
@@ -183,6 +196,7 @@ def repair_scores(run: Run) -> tuple[str, str] | None:
 
 def converge(run: Run) -> None:
     run.step("supervisord programs", repair_programs)
+    run.step("logs", log_repair.repair)
     run.step("unsupervised processes", end_leftovers)
     run.step("launcher", update_starters)
     mark_running_daemon()

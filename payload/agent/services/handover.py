@@ -8,7 +8,6 @@ from __future__ import annotations
 import os
 
 from agent import state
-from agent.services import program_text
 from agent.services.service_own import Own
 from agent.services.service_supervisord import STOP_TIMEOUT, Supervisord
 from agent.system import files, inspection
@@ -36,8 +35,6 @@ def remove_from_image(service: Own) -> None:
         if image.conf:
             image.call("stop", service.name, timeout=STOP_TIMEOUT)
             image.call("remove", service.name, timeout=STOP_TIMEOUT)
-    if program_text.is_linked(service.log):
-        os.unlink(service.log)
 
 
 def reclaim(service: Any) -> None:

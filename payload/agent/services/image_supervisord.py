@@ -16,6 +16,7 @@ DEFAULT_CONF_PATHS = (
     "/etc/supervisord.conf",
     "/etc/supervisor/supervisord.conf",
 )
+READ_SETTINGS = "from supervisor.options import ServerOptions; ServerOptions().realize()"
 
 
 def is_supervisord(argv: list[str]) -> bool:
@@ -130,6 +131,15 @@ def control_program(argv: list[str]) -> str | None:
     siblings = [word[:-1] + "ctl" for word in argv[:3] if word.endswith("/supervisord")]
     found: str | None = which("supervisorctl")
     return found or next((path for path in siblings if os.access(path, os.X_OK)), None)
+
+
+def settings_check(argv: list[str], conf: str | None) -> list[str] | None:
+    """
+    Returns a command that reads `conf` as the supervisord with this command line would at a start,
+    and exits with 2 if it refuses it. Returns None if its interpreter is unknown.
+    """
+    is_python = bool(argv) and os.path.basename(argv[0]).startswith("python")
+    return [argv[0], "-IBc", READ_SETTINGS, "-c", conf] if is_python and conf else None
 
 
 def can_log_in(conf: str) -> bool:

@@ -1,6 +1,6 @@
 """
-Rewrites our [program:x] sections for a container image's supervisord. A section that names a
-missing user or log folder would keep that whole supervisord from starting, so ours name neither.
+Rewrites our [program:x] sections so that they name no user and no log folder. If either is missing,
+supervisord cannot start the program again after a crash, and cannot start at all itself.
 """
 
 from __future__ import annotations
@@ -60,12 +60,26 @@ def is_linked(link: str) -> bool:
     return os.path.islink(link) and os.readlink(link) == real_log(link)
 
 
+def written_log(link: str) -> str:
+    """
+    Returns the file that a program's output goes to. Until supervisord has loaded the rewritten
+    section, it writes to the place of the link, and replaces that with a file when it rotates.
+    """
+    found = [path for path in (real_log(link), link) if os.path.isfile(path)]
+    return max(found, key=os.path.getmtime, default=real_log(link))
+
+
+def lacks_link(link: str) -> bool:
+    return not is_linked(link) and written_log(link) != link
+
+
 def link_log(link: str) -> None:
-    """Symlinks a log to /var/log. An existing log is moved there, so its writer can continue."""
+    """Symlinks a log to /var/log. A log in use is moved there, so its writer can continue."""
     if is_linked(link):
         return
     os.makedirs(LOG_DIR, exist_ok=True)
-    if os.path.isfile(link) and os.stat(link).st_dev == os.stat(os.path.dirname(LOG_DIR)).st_dev:
+    device = os.stat(os.path.dirname(LOG_DIR)).st_dev
+    if written_log(link) == link and os.stat(link).st_dev == device:
         os.replace(link, real_log(link))
     files.remove_tree(link)
     # Create the file now, because `fleet logs` would fail on a dangling symlink.

@@ -126,10 +126,10 @@ class Own(Supervisord):
 
     def __init__(self, usual=None, name=SERVICE):
         self.name, self.log = name, log_of(name)
-        self.conf = CONF
+        self.conf, self.argv = CONF, [root_python.path()]
         self.path = "%s/conf.d/%s.conf" % (SUPERVISOR, name)
         self.boot = start_script(usual)
-        self.ctl = [root_python.path(), "-m", "supervisor.supervisorctl", "-c", CONF]
+        self.ctl = [*self.argv, "-m", "supervisor.supervisorctl", "-c", CONF]
 
     def socket(self):
         return SOCKET
@@ -158,7 +158,7 @@ class Own(Supervisord):
         os.makedirs(LOG_DIR, exist_ok=True)
         # The firewall and a rollback need their programs all the same. `check_starter` fails the run.
         results = [] if refusal() else [files.put(CONF, SETTINGS), self.update_starter()]
-        results += [files.put(self.path, text), self.install_boot()]
+        results += [self.put_program(text), self.install_boot()]
         return next((result for result in results if result), None)
 
     def update_starter(self) -> "tuple | None":

@@ -2,7 +2,7 @@
 import os, re, time
 from agent.journal import Failed, say
 from agent.paths import DAEMON_LOG, LOG_DIR, SERVICE
-from agent.services import descent, image_supervisord, program_text, supervisord_socket
+from agent.services import descent, image_supervisord, program_text, supervisord_logs, supervisord_socket
 from agent.system import causes, files, inspection
 from agent.system.shell import run
 
@@ -44,20 +44,29 @@ class Supervisord:
 
     def __init__(self, name=SERVICE):
         self.name, self.log = name, log_of(name)
-        _, argv, self.conf = inspection.supervisord()
+        _, self.argv, self.conf = inspection.supervisord()
         self.boot = self.path = image_supervisord.program_path(self.conf, name)
-        self.ctl = [image_supervisord.control_program(argv) or "supervisorctl", "-c", self.conf or "/nonexistent"]
+        self.ctl = [image_supervisord.control_program(self.argv) or "supervisorctl", "-c", self.conf or "/nonexistent"]
 
     def call(self, *words, **options):
         return run(self.ctl + list(words), **options)
 
     def command(self, *words: str, timeout: int = STOP_TIMEOUT) -> str:
         """Like `call`, but raises Failed with what supervisord said if it refuses."""
+        if self.conf and words[0] in ("reread", "update"):
+            supervisord_logs.Logs(self.conf).make_folders()
         code, output = self.call(*words, timeout=timeout)
         said = refusal(code, output)
         if said:
-            raise Failed("supervisord (%s) refused `%s`: %s; correct that, or restart the container, and run `up` again" % (self.conf, " ".join(words), said))
+            raise Failed("supervisord (%s) refused `%s`: %s; %s" % (self.conf, " ".join(words), said, self.advice()))
         return output
+
+    def advice(self) -> str:
+        """A supervisord that cannot read its settings would not start again, so a restart is advised only after a trial."""
+        check = image_supervisord.settings_check(self.argv, self.conf)
+        if check and run(check, timeout=20)[0] == 0:
+            return "correct that, or restart the container, and run `up` again"
+        return "correct its settings while the container keeps running, and run `up` again"
 
     def check(self) -> None:
         """Raises Failed if it does not answer or cannot read its configuration, so that a stopped program would stay down."""
@@ -85,7 +94,7 @@ class Supervisord:
     def is_unsafe(self) -> bool:
         """True if `install` would write the same program in another form, or link its log."""
         text = self.text()
-        return program_text.LOG in text and (files.text_of(self.path) != program_text.safe(text) or not program_text.is_linked(self.log))
+        return program_text.LOG in text and (files.text_of(self.path) != program_text.safe(text) or program_text.lacks_link(self.log))
 
     def status(self):
         """(state, description, pid or None) as `supervisorctl status` prints them; None where there is no such program."""
@@ -195,7 +204,11 @@ class Supervisord:
 
     def install(self, text):
         if not self.path:
-            raise Failed("%s no longer includes our programs, and its supervisord takes no commands: restart the container, and run `up` again" % self.conf)
+            raise Failed("%s no longer includes our programs, and its supervisord takes no commands: %s" % (self.conf, self.advice()))
+        return self.put_program(text)
+
+    def put_program(self, text: str) -> "tuple | None":
+        """supervisord loads the file at the program's next `restart`, or at its own next start."""
         if program_text.LOG in text:
             program_text.link_log(self.log)
         # Another form of the same program is no reason for a restart.
@@ -228,6 +241,8 @@ class Supervisord:
 
     def restart(self):
         self.finish_stopping()
+        if program_text.SAFE_LOG in files.text_of(self.path or ""):
+            program_text.link_log(self.log)
         # `update` also starts programs that are new or changed, and leaves unchanged ones running.
         output = self.command("update", self.name)
         if "added process group" not in output and "updated process group" not in output:
@@ -265,14 +280,13 @@ class Supervisord:
         # Not `update`, which fails while a file of another program has a mistake.
         self.call("remove", self.name)
         self.end_strays()
-        if self.manager == "supervisord":
-            program_text.remove_log(self.log)
+        program_text.remove_log(self.log)
         return "present", "absent"
 
     def tail(self, lines=200):
         try:
-            with open(self.log, "rb") as stream:
-                stream.seek(max(0, os.path.getsize(self.log) - 256 * lines))
+            with open(program_text.written_log(self.log), "rb") as stream:
+                stream.seek(max(0, os.path.getsize(stream.name) - 256 * lines))
                 return "\n".join(stream.read().decode("utf-8", "replace").splitlines()[-lines:])
         except OSError:
             return ""

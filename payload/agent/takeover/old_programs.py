@@ -104,10 +104,7 @@ def disable(path: str) -> None:
     try:
         apply(names, "stop")
     except Failed as error:
-        raise Failed(
-            f"{', '.join(names)} is disabled in {path}, and runs until the container is restarted: "
-            f"{error}"
-        ) from None
+        raise Failed(f"{', '.join(names)} is disabled in {path}, but still runs: {error}") from None
 
 
 def restore(path: str) -> None:

@@ -1,5 +1,7 @@
 import { compareActivate, comparePrepare, factsRequest } from "../../../components/host/compare";
 import { type Facts } from "../../../components/host/facts";
+import { LOG_DIR } from "../../../components/host/names";
+import { logsText } from "../../../components/host/operatorText";
 import { type Phase, phaseText } from "../../../components/host/remoteText";
 import { probeScript, stageScript } from "../../../components/host/remoteText";
 import { renderAbsent, renderActivate, renderPrepare } from "../../../components/host/render";
@@ -18,6 +20,7 @@ const FOLDER = "/srv/ringrift/ai-service";
 const BASE = "/opt/ringrift-p2p";
 const CONF = "/etc/image/supervisord.conf";
 const PROGRAM = "/etc/image/conf.d/app-ringrift-p2p-node.ini";
+const OWN_CONTROL = `${BASE}/root-venv/bin/python -m supervisor.supervisorctl -c ${BASE}/supervisor/supervisord.conf`;
 const MINIMAL = `[supervisord]
 logfile=/tmp/image.log
 pidfile=/run/image.pid
@@ -78,6 +81,15 @@ describeUnless(obstacle)("a container with a supervisord of its own", () => {
   }
   const converges = () => expect([up(), drift()]).toEqual([undefined, []]);
   const daemon = () => look().facts.port[0]?.pid;
+  /** Waits until a daemon other than this one listens. */
+  function nextDaemon(other?: number | null): number {
+    for (let turn = 0; turn < 100; turn++) {
+      const { port, service } = look().facts;
+      const pid = port[0]?.pid;
+      if (pid && pid !== other && service?.state === "running") return pid;
+    }
+    throw new Error("no daemon has started");
+  }
   const parentOf = (pid: unknown) => box.sh(`ps -o args= -p $(ps -o ppid= -p ${Number(pid)})`);
   const pidOf = (command: string) =>
     box.sh(`for i in $(seq 600); do pgrep -fx '${command}' && exit 0; sleep 0.1; done; exit 1`);
@@ -128,6 +140,32 @@ done`);
     expect(box.sh(`cat ${CONF}; pgrep -fx 'sleep 9999'`)).toBe(MINIMAL + owners);
   });
 
+  it("rewrites an earlier version's program in ours, which loads it at the next restart", () => {
+    const ours = `${BASE}/supervisor/conf.d/ringrift-p2p-node.conf`;
+    const { activate } = look();
+    box.sh(`cat > ${ours}; rm ${LOG_DIR}/daemon.log ${LOG_DIR}-*`, activate.release.service);
+    box.sh(`${OWN_CONTROL} update ringrift-p2p-node`);
+    const pid = nextDaemon();
+    expect(drift()).toEqual([`${ours}: depends on them`]);
+    converges();
+    // This is how supervisord rotates the log that it has loaded.
+    box.sh(`cd ${LOG_DIR}; mv daemon.log daemon.log.1; echo rotated > daemon.log`);
+    expect([drift(), daemon()]).toEqual([[], pid]);
+    box.sh("rm -r /var/log/*");
+    converges();
+    expect(daemon()).toBe(pid);
+    expect(run("activate", { ...activate, restart: true }).error).toBeUndefined();
+    expect(drift()).toEqual([]);
+  });
+
+  it("brings a crashed daemon back under ours although /var/log was emptied", () => {
+    const pid = daemon();
+    box.sh(`rm -r /var/log/*; kill -9 ${pid}`);
+    expect(box.sh(`ps -o user= -p ${nextDaemon(pid)}`).trim()).toBe("worker");
+    expect(box.sh(logsText(5, false))).not.toBe("");
+    converges();
+  });
+
   it("says what it has refused, and keeps the daemon running", () => {
     stopImage();
     startImage(COMPLETE);
@@ -154,6 +192,34 @@ done`);
     expect(drift()).toEqual([`${PROGRAM}: depends on them`, "daemon oom_score_adj: 0"]);
     converges();
     expect([daemon(), box.sh(`cat /proc/${pid}/oom_score_adj`)]).toEqual([pid, "500\n"]);
+  });
+
+  it("gets its log folders back, and reopens its logs once it can read its settings", () => {
+    const logged = `${COMPLETE.replace("/tmp/image.log", "/var/log/image/main.log")}[program:talks]
+command=sh -c 'while sleep 0.1; do echo word; done'
+stdout_logfile=/var/log/apps/%(program_name)s/out.log
+`;
+    stopImage();
+    box.sh("mkdir -p /var/log/image /var/log/apps/talks");
+    startImage(logged);
+    const pids = () => [nextDaemon(), box.sh("ps -o pid= -p $(cat /run/image.pid)")];
+    const before = pids();
+    box.sh("rm -r /var/log/*");
+    expect(() => box.sh(logsText(5, false))).toThrow("they were deleted");
+    expect(drift()).toContain("log folders: supervisord lacks /var/log/apps/talks and 1 more");
+    box.sh("echo '[program:broken]' > /etc/image/extra.ini");
+    const error = up();
+    expect(error).toMatch(/^logs: .*program:broken does not specify a command/);
+    expect(error).not.toContain("restart the container");
+    expect(drift()).toEqual([expect.stringMatching(/^logs: deleted while open/)]);
+    box.sh("rm /etc/image/extra.ini");
+    converges();
+    box.sh("timeout 30 sh -c 'until grep -q word /var/log/apps/talks/out.log; do sleep 0.1; done'");
+    box.sh("rm /var/log/image/main.log");
+    expect(drift()).toEqual(["logs: deleted while open: /var/log/image/main.log"]);
+    converges();
+    expect([pids(), box.sh(`cat ${CONF}`)]).toEqual([before, logged]);
+    box.sh(`cat > ${CONF}`, COMPLETE);
   });
 
   it("lets it start without our folders and our user", () => {
