@@ -23,6 +23,7 @@ REMOTE_REFS = "refs/remotes/p2p-fleet/"
 # Files and branches that preserve a user's local work get this marker in their names.
 SAVED = "p2p-saved-"
 TIMEOUT_SECONDS = 300
+NO_WAY = "check that this host can reach the address in p2p:source, or give it a proxy"
 INDEX_LOCK, HEAD_LOCK = "index.lock", "HEAD.lock"
 REF_LOCKS = ("packed-refs.lock", REFS + "*.lock", REMOTE_REFS + "**/*.lock")
 
@@ -37,6 +38,8 @@ class Repository:
         # The import is deferred, because it is slow and most status queries do not need it.
         import subprocess
 
+        from agent.source import git_stall
+
         account = git_command.account(self.owner)
         env = dict(git_command.environment(account), GIT_LITERAL_PATHSPECS="1")
         env.update(logins.for_git())
@@ -44,16 +47,22 @@ class Repository:
             env["GIT_INDEX_FILE"] = index
         command = git_command.command(self.path, *args)
         command[1:1] = [word for setting in self.settings for word in ("-c", setting)]
+        become = account and (lambda: shell.become(account))
         try:
-            done = subprocess.run(
-                command,
-                input=stdin,
-                capture_output=True,
-                timeout=TIMEOUT_SECONDS,
-                env=env,
-                preexec_fn=account and (lambda: shell.become(account)),
-                check=False,
-            )
+            if args[0] in ("fetch", "ls-remote"):
+                done = git_stall.run(command, TIMEOUT_SECONDS, env=env, preexec_fn=become)
+            else:
+                done = subprocess.run(
+                    command,
+                    input=stdin,
+                    capture_output=True,
+                    timeout=TIMEOUT_SECONDS,
+                    env=env,
+                    preexec_fn=become,
+                    check=False,
+                )
+        except git_stall.Stalled:
+            return -9, f"the server has sent nothing for {git_stall.QUIET_SECONDS:g} s; {NO_WAY}"
         except subprocess.TimeoutExpired:
             return -9, "out of time"
         except OSError as error:

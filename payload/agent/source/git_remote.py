@@ -94,7 +94,7 @@ def attempt(
 ) -> tuple[int, str]:
     packs = files.matching(repository.git_folders()[-1] + "/objects/pack/*.pack")
     gc_options = () if len(packs) >= MAX_PACKS else ("--no-auto-gc",)
-    args = ("fetch", "-q", "--no-tags", *gc_options, *local_options(url))
+    args = ("fetch", "--progress", "--no-tags", *gc_options, *local_options(url))
     if commit:
         code, output = repository.write(LOCKS, *args, *depth, alias or url, commit)
         # Do not retry a refused token: git has erased it, and would only report a missing login.
