@@ -16,6 +16,19 @@ export function isDataOutput(): boolean {
   return !process.stdout.isTTY && (!isLog || fstatSync(process.stdout.fd).isFile());
 }
 
+/** Matches the ways in which a progress bar returns to the start of its line: CR, backspaces, or a cursor movement. */
+const REDRAW = /(?:[\r\u0008]|\u001b\[[01]?G)+/;
+
+/**
+ * Drops the frames of a progress bar that a terminal would overwrite. The start of the line stays, because it may be the
+ * journal's prefix or a message.
+ */
+function withLastFrame(line: string): string {
+  const [start = "", ...frames] = line.split(REDRAW);
+  const last = frames.reverse().find((frame) => clean(frame).trim() !== "");
+  return last === undefined ? start : `${start}\r${last}`;
+}
+
 export class RemoteOutput {
   readonly #decoders = { stdout: new StringDecoder("utf8"), stderr: new StringDecoder("utf8") };
   /** Holds the incomplete last line of each stream. */
@@ -33,6 +46,7 @@ export class RemoteOutput {
   add(stream: Stream, chunk: Buffer): void {
     const lines = (this.#open[stream] + this.#decoders[stream].write(chunk)).split("\n");
     this.#open[stream] = lines.pop() ?? "";
+    if (this.#open[stream].length > HELD) this.#open[stream] = withLastFrame(this.#open[stream]);
     if (this.#open[stream].length > HELD) {
       lines.push(this.#open[stream]);
       this.#open[stream] = "";
@@ -53,7 +67,7 @@ export class RemoteOutput {
 
   private hold(stream: Stream, lines: readonly string[]): void {
     if (lines.length === 0) return;
-    const text = lines.map((line) => `${this.label}${clean(line)}\n`).join("");
+    const text = lines.map((line) => `${this.label}${clean(withLastFrame(line))}\n`).join("");
     this.#held.push({ stream, text });
     this.#length += text.length;
   }

@@ -45,6 +45,18 @@ describe("a host's text on a terminal", () => {
     expect(printed).toHaveLength(2);
   });
 
+  it.each(["\r", "\b\b\b", "\u001b[2K\u001b[1G"])(
+    "keeps only the last frame of a progress bar that is redrawn with %j",
+    (redraw) => {
+      const printed: string[] = [];
+      const output = new RemoteOutput("", (_, line) => printed.push(line), true);
+      const frames = Array.from({ length: 200_000 }, (_, step) => `${redraw}step ${step}`);
+      output.add("stdout", Buffer.from(`node[1]: ${frames.join("")}`));
+      output.add("stdout", Buffer.from(` out of memory${redraw}\nnext\r\n`));
+      expect(printed).toEqual(["node[1]: step 199999 out of memory\nnext\n"]);
+    },
+  );
+
   it("is escaped in JSON, without a change of its value", () => {
     const value = { stdout: "\u009b2J \u202e ###[error] \u001b" };
     expect(safeJson(value)).not.toMatch(/[^\n -~]|##\[/);
