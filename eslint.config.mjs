@@ -113,6 +113,10 @@ export default tseslint.config(
             'import * as z from "zod": otherwise every bundle contains its messages in all languages.',
         },
         {
+          selector: "CallExpression[callee.property.name='localeCompare'][arguments.length=1]",
+          message: "Use compareText of components/shared/order.ts, which no locale changes.",
+        },
+        {
           selector: "SpreadElement > :matches(ArrayExpression, ObjectExpression)",
           message: "Write the items directly, without spreading a literal.",
         },

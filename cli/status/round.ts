@@ -24,6 +24,7 @@ import { describeStorage, type StorageProblem } from "../../components/host/fact
 import { type CopiesFact, type StandbyCopy } from "../../components/host/facts/transfers";
 import { displacedNotes } from "../../components/host/notes/displaced";
 import { describeAge } from "../../components/shared/age";
+import { compareText } from "../../components/shared/order";
 
 type Results = NonNullable<NonNullable<Facts["paths"]>["results"]>;
 
@@ -158,7 +159,7 @@ export function serviceRows(hosts: readonly RoundHost[]): ServiceRow[] {
       });
     }
   return [...rows.values()].sort(
-    (a, b) => Number(b.isFault) - Number(a.isFault) || a.name.localeCompare(b.name),
+    (a, b) => Number(b.isFault) - Number(a.isFault) || compareText(a.name, b.name),
   );
 }
 

@@ -1,7 +1,8 @@
 /** Packs and reads what a fleet keeps in its component's outputs, for its next run and for the CLI. Pure. */
 
-import { gunzipSync, gzipSync } from "node:zlib";
+import { gunzipSync } from "node:zlib";
 import * as z from "zod";
+import { stableGzip } from "../shared/deflate";
 import { whyTooNew } from "../shared/version";
 import outputLists from "./state/outputLists.json";
 
@@ -38,7 +39,7 @@ export function packRecord(record: FleetRecord): Outputs {
       Object.entries(record.outputs).filter(([key]) => outputLists.packed.includes(key) === isLong),
     );
   const text = JSON.stringify({ ...record, outputs: those(true) });
-  return { ...those(false), record: gzipSync(text).toString("base64") };
+  return { ...those(false), record: stableGzip(text).toString("base64") };
 }
 
 /**

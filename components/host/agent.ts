@@ -1,4 +1,4 @@
-import { deflateSync } from "node:zlib";
+import { stableDeflate } from "../shared/deflate";
 import { THIS_VERSION } from "../shared/version";
 import { shortDigest } from "./digest";
 import { BASE } from "./names";
@@ -27,7 +27,7 @@ export function packAgent(): PackedAgent {
   );
   files.set(START_FILE, startFile());
   const others = [...files].filter(([path]) => path !== BOOT);
-  const bytes = deflateSync(`${files.get(BOOT)}\0${JSON.stringify(others)}`, { level: 9 });
+  const bytes = stableDeflate(`${files.get(BOOT)}\0${JSON.stringify(others)}`);
   cached = { digest: shortDigest([...files]), packed: bytes.toString("base64") };
   return cached;
 }

@@ -9,6 +9,7 @@ import { NODE_CONF, VENV_PYTHON } from "../../components/host/names";
 import { releaseDigest, requiredToken } from "../../components/host/render";
 import { commitOf } from "../../components/host/restart";
 import { type ActivatePresent, type Release } from "../../components/host/spec";
+import { compareText } from "../../components/shared/order";
 
 const LEADER_VARIABLES = ["RINGRIFT_IS_COORDINATOR", "P2P_FLEET_LEADER"];
 const LEADER_LINE = /^(IS_COORDINATOR|COORDINATOR_URL)=.*$/gm;
@@ -97,7 +98,7 @@ export class Releases {
 
   record(deploy: Deploy | undefined): void {
     const all = [...this.deploys, ...(deploy ? [deploy] : [])].sort(
-      (a, b) => a.id.localeCompare(b.id) || a.revision - b.revision,
+      (a, b) => compareText(a.id, b.id) || a.revision - b.revision,
     );
     const latest = [...new Map(all.map((one) => [one.id, one])).values()];
     if (latest.length > 10 && latest.slice(1).every((one) => one.ofWorkers)) latest.splice(1, 1);

@@ -1,7 +1,8 @@
 /** A node's folder as one text, for the secret output `nodeFolders`. */
 
-import { deflateSync, inflateSync } from "node:zlib";
+import { inflateSync } from "node:zlib";
 import * as z from "zod";
+import { stableDeflate } from "../../shared/deflate";
 
 /** The file with the node's specification, and the checksums of all other files. */
 export const MANIFEST = "node.json";
@@ -22,7 +23,7 @@ export type FolderFile = z.infer<typeof folderFile>;
 export type NodeFolder = z.infer<typeof nodeFolder>;
 
 export function packFolder(folder: NodeFolder): string {
-  return deflateSync(JSON.stringify(folder)).toString("base64");
+  return stableDeflate(JSON.stringify(folder)).toString("base64");
 }
 
 /** @returns undefined for any other text */

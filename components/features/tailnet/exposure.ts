@@ -5,6 +5,7 @@
 
 import { type DeployHostPlan } from "../../../hosts/plan/types";
 import { groupBy } from "../../shared/groupBy";
+import { compareText } from "../../shared/order";
 import { TailnetPolicy } from "./access/policy";
 import { type Peer } from "./access/selectors";
 import { LIVE } from "./decidePolicy";
@@ -34,7 +35,7 @@ function openings(hosts: readonly UserspaceHost[], policy: string, onlyPort?: nu
     return rule ? { name, what, port, rule } : [];
   });
   return groupBy(
-    open.sort((a, b) => a.what.localeCompare(b.what) || a.port - b.port),
+    open.sort((a, b) => compareText(a.what, b.what) || a.port - b.port),
     ({ what, port, rule }) => `${what} ${port} ${rule.place}`,
     ([first], members) => ({ ...first, names: members.map(({ name }) => name) }),
   );

@@ -90,7 +90,7 @@ hosts:
 
   it("reads anchors, merges, defaults and YAML 1.1 as the program does", () => {
     const checkout = "/root/ringrift/ai-service";
-    const machines = readMachines(SHARED, "").sort((x, y) => x.name.localeCompare(y.name));
+    const machines = readMachines(SHARED, "").sort((x, y) => x.name.localeCompare(y.name, "en"));
     expect(machines).toMatchObject([
       { name: "a", kind: "systemd", checkout, port: 9000, gpus: 2 },
       { name: "b", kind: "bare", checkout, port: 9000, address: "10.77.0.6" },

@@ -1,6 +1,7 @@
 /** Learns from the engine what a preview plans for a fleet's resources at Cloudflare and Tailscale. */
 
 import * as pulumi from "@pulumi/pulumi";
+import { compareText } from "../../../shared/order";
 import { isLeftOutBy } from "../../engineCommand";
 import { pathInFleet, type StackResources } from "../../placement";
 import { unknownValue } from "../../resources/sdk";
@@ -64,7 +65,7 @@ export class ResourceSteps {
     const { selection } = engineCommand();
     return [...deleted.map((urn) => ({ op: "delete", urn, before: state[urn]?.outputs })), ...steps]
       .filter(({ urn }) => isLeftOutBy(selection, urn) !== true)
-      .sort((one, other) => one.urn.localeCompare(other.urn));
+      .sort((one, other) => compareText(one.urn, other.urn));
   }
 
   private hook(op: "create" | "update"): pulumi.ResourceHook {

@@ -36,7 +36,7 @@ async function run(commit: string | null, settings: object = {}, leader = "h1", 
   const specs = registered
     .filter(({ name }) => name.endsWith("-activate"))
     .map(({ inputs }) => JSON.parse(String(inputs["stdin"])) as ActivatePresent)
-    .sort((a, b) => a.node.localeCompare(b.node));
+    .sort((a, b) => a.node.localeCompare(b.node, "en"));
   const offers = specs.flatMap(({ node, release }) =>
     (release.services ?? []).flatMap(({ name, program: { unlessFault } }) =>
       unlessFault ? [{ at: `${node} ${name}`, ...unlessFault.environment }] : [],

@@ -156,7 +156,7 @@ describe("a fleet with a training on w1 and an evaluation on w2", () => {
     fleet.hosts.faults.set("w1", "training");
     fleet.commit("good");
     await fleet.deploy();
-    expect(fleet.outputs.debt?.["w1"]?.since.localeCompare(first)).toBe(1);
+    expect(fleet.outputs.debt?.["w1"]?.since.localeCompare(first, "en")).toBe(1);
   });
 
   it.each(["the canary", "the last restart"])(
