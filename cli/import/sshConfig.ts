@@ -3,7 +3,7 @@
 import { type Imported, type ImportedHost, importedHost } from "./importedHost";
 import { formatJump, type JumpHost, jumpOf } from "./jump";
 import { parseSshConfig, type ConfigSection } from "./sshConfigFile";
-import { applyOption, keysLeftOut, type ImportedLogin } from "./sshOptions";
+import { applyOption, keysLeftOut, type ImportedLogin, type SshOption } from "./sshOptions";
 import { criteriaOf, matchesList, resolveHost, type Resolver } from "./sshResolve";
 
 type Tokens = Readonly<Record<string, string | undefined>>;
@@ -25,14 +25,21 @@ export function importSshConfig(text: string, localUser?: string): Imported {
   const names = new Set(all.flatMap(patternsOf).filter((pattern) => !/[*?!]/.test(pattern)));
   const hosts = [...names].map((name) => hostOf(name, names, resolver));
 
-  for (const entry of all.flatMap(({ entries }) => entries))
-    if (!Array.isArray(entry) && !applyOption({ keys: [] }, entry)) ignored.add(entry.keyword);
+  for (const option of allOptions(sections))
+    if (!applyOption({ keys: [] }, option)) ignored.add(option.keyword);
   for (const pattern of new Set(all.flatMap(patternsOf))) {
     if (pattern === "*" || pattern.startsWith("!") || names.has(pattern)) continue;
     if (![...names].some((name) => matchesList(name, [pattern])))
       ignored.add(`host ${pattern} (a pattern that matches no named host)`);
   }
   return { hosts, ignored: [...ignored].sort() };
+}
+
+/** Returns the options of all sections, whichever hosts they are for. */
+export function allOptions(sections: readonly ConfigSection[]): SshOption[] {
+  return flatten(sections).flatMap(({ entries }) =>
+    entries.flatMap((entry) => (Array.isArray(entry) ? [] : entry)),
+  );
 }
 
 function flatten(sections: readonly ConfigSection[]): ConfigSection[] {

@@ -1,5 +1,6 @@
 /** Parses the options of ssh, from a line of an ssh_config or from a command line. Pure. */
 
+import { shellWord } from "../../hosts/shellWord";
 import { configWords } from "./words";
 
 export interface SshOption {
@@ -19,6 +20,7 @@ export interface ImportedLogin {
   proxy?: SshOption;
   readonly keys: string[];
   identitiesonly?: string;
+  identityagent?: string;
 }
 
 const FLAGS_WITH_VALUE = "BbcDEeFIiJLlmOoPpQRSWw";
@@ -69,6 +71,8 @@ export function parseArguments(args: readonly string[]): {
 export function applyOption(login: ImportedLogin, option: SshOption): boolean {
   const { keyword, words } = option;
   const [value = ""] = words;
+  // The inventory has no key for it, so it is only remembered for `keysLeftOut`.
+  if (keyword === "identityagent") login.identityagent ??= value;
   if (keyword === "hostname" || keyword === "port" || keyword === "user") login[keyword] ??= value;
   else if (keyword === "identitiesonly") login.identitiesonly ??= value;
   else if (keyword === "proxyjump" || keyword === "proxycommand") login.proxy ??= option;
@@ -77,9 +81,19 @@ export function applyOption(login: ImportedLogin, option: SshOption): boolean {
   return true;
 }
 
+/** Says how a run gets the keys of the login's IdentityAgent. It is empty if that is the usual agent, or none. */
+export function agentAdvice({ identityagent = "none" }: ImportedLogin): string[] {
+  if (/^(none|SSH_AUTH_SOCK|\$SSH_AUTH_SOCK|\$\{SSH_AUTH_SOCK\})$/.test(identityagent)) return [];
+  // The shell has to expand the home folder and variables, so these stay outside the quotes.
+  const parts = identityagent.replace(/^(~|%d)(?=\/)/, "$HOME").split(/(\$\{\w+\}|^\$\w+)/);
+  const socket = parts.map((part, at) => (at % 2 === 1 || part === "" ? part : shellWord(part)));
+  return [`runs ask only the usual ssh agent, so set it: export SSH_AUTH_SOCK=${socket.join("")}`];
+}
+
 /** Describes the keys that ssh would offer beside a login's first one, which alone becomes `ssh_key`. */
-export function keysLeftOut({ keys, identitiesonly = "no" }: ImportedLogin): string[] {
-  const remarks: string[] = [];
+export function keysLeftOut(login: ImportedLogin): string[] {
+  const { keys, identitiesonly = "no" } = login;
+  const remarks = agentAdvice(login).map((advice) => `the keys of IdentityAgent (${advice})`);
   if (new Set(keys).size > 1)
     remarks.push("identityfile (all but the first of a host; if it needs another: change ssh_key)");
   if (keys.length > 0 && !/^(yes|true)$/i.test(identitiesonly))

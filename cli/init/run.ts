@@ -12,6 +12,7 @@ import { printJson } from "../terminal";
 import { UsageError } from "../usageError";
 import { addNewSettings, awaitsItsStack, forClone, hasSetting } from "./clone";
 import { dependencyFor, type PackageLocation, projectAround, whyNotInCi } from "./dependency";
+import { identityAgentWarnings } from "./identityAgent";
 import { firstInventory, type HostChoice } from "./inventory";
 import { type NetworkOptions, networkSettings, pinPrograms } from "./network";
 import { newFleet } from "./newFleet";
@@ -130,6 +131,8 @@ export async function runInit(given: string, options: InitOptions): Promise<void
     ringrift: setsPreset ? { loop: ringrift === true } : null,
     warnings: [
       ...inventory.warnings,
+      // An import has named the agent already.
+      ...(hosts.length === 0 ? identityAgentWarnings() : []),
       ...workflow.warnings,
       ...(isClone ? [] : foreignProgram(folder, main, written)),
       ...(notInCi === undefined ? [] : [notInCi]),

@@ -3,10 +3,17 @@
  * its certificates.
  */
 
+import { existsSync } from "node:fs";
 import { type ParsedKey } from "ssh2";
 import { certified, type CertifiedKey } from "./certificate";
 import { DialFailure } from "./failure";
-import { FIDO_KEY, readCertificate, readKeyFile, type UnusableKeyFile } from "./keyFile";
+import {
+  expandHome,
+  FIDO_KEY,
+  readCertificate,
+  readKeyFile,
+  type UnusableKeyFile,
+} from "./keyFile";
 import { Agent, AgentKeys, type Identities } from "./sshAgent";
 
 interface Extras {
@@ -54,6 +61,9 @@ const FIDO_IN_AGENT = `the ssh agent holds ${FIDO_KEY}`;
 /** Separates a reason from the command that loads the key. */
 export const BEFORE_SSH_ADD = "; load it: ";
 const NO_AGENT = "SSH_AUTH_SOCK names no ssh agent";
+/** Password managers such as 1Password are set up with IdentityAgent, and keep no private key in a file. */
+export const OTHER_AGENT =
+  "if ssh gets its keys from an IdentityAgent, set SSH_AUTH_SOCK to that socket";
 export const MORE_IN_AGENT =
   "unlike ssh, a run offers no other key of the ssh agent: remove ssh_key, or set it to the right key's .pub file";
 
@@ -150,9 +160,10 @@ export class Credentials {
     }
     const why = loaded === NO_AGENT ? `ssh_key is not set, and ${loaded}` : loaded;
     const { leftOut } = merged([remark(why, loaded === FIDO_IN_AGENT), ...extras]);
+    const hasFido = leftOut.some(({ isFido }) => isFido);
     throw DialFailure.loginRefused(
-      `no key to log in with: ${leftOut.map((one) => one.why).join("; ")}`,
-      leftOut.some(({ isFido }) => isFido) ? "needs-ssh" : undefined,
+      `no key to log in with: ${leftOut.map((one) => one.why).join("; ")}${hasFido ? "" : `; ${OTHER_AGENT}`}`,
+      hasFido ? "needs-ssh" : undefined,
     );
   }
 }
@@ -206,8 +217,11 @@ function unusable(keyPath: string, file: UnusableKeyFile, agentFault: string): D
   if (file.kind === "fido")
     return DialFailure.loginRefused(`no login with ${keyPath}: ${file.why}`, "needs-ssh");
   const privatePath = file.kind === "public" ? keyPath.replace(/(-cert)?\.pub$/, "") : keyPath;
-  const canBeLoaded = file.kind === "encrypted" || privatePath !== keyPath;
-  const advice = canBeLoaded ? `${BEFORE_SSH_ADD}ssh-add ${privatePath}` : "";
+  const isInFile = existsSync(expandHome(privatePath));
+  const canBeLoaded = file.kind === "encrypted" || (privatePath !== keyPath && isInFile);
+  const mayBeElsewhere = file.kind === "public" || file.kind === "missing";
+  const elsewhere = mayBeElsewhere ? `; ${OTHER_AGENT}` : "";
+  const advice = canBeLoaded ? `${BEFORE_SSH_ADD}ssh-add ${privatePath}` : elsewhere;
   return DialFailure.loginRefused(
     `no login with ${keyPath}: ${file.why}, and ${agentFault}${advice}`,
     agentFault === FIDO_IN_AGENT ? "needs-ssh" : undefined,

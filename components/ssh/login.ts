@@ -11,7 +11,7 @@ import {
 import { clean } from "../shared/untrusted";
 import { type Budget } from "./budget";
 import { type CertifiedKey, whyInvalid, whyRefused } from "./certificate";
-import { type Credential, MORE_IN_AGENT } from "./credentials";
+import { type Credential, MORE_IN_AGENT, OTHER_AGENT } from "./credentials";
 import { DialFailure, seconds, KEY_CHANGED, type KeyFault } from "./failure";
 import { algorithmsOf, fingerprint, type HostKey, hostKeyFromWire } from "./hostKey";
 import { DEADLINE } from "./limits";
@@ -104,6 +104,9 @@ export async function login(
     const isRefused = error instanceof DialFailure && error.kind === "login-refused";
     if (isRefused && !otherDemand(refusals) && (await credential.hasAgentMore?.()))
       throw DialFailure.loginRefused(`${error.message}; ${MORE_IN_AGENT}`, error.keyFault);
+    // Without `ssh_key`, ssh may log in with the keys of an agent that we have not asked.
+    if (isRefused && !error.keyFault && !credential.hasAgentMore)
+      throw DialFailure.loginRefused(`${error.message}; ${OTHER_AGENT}`, undefined);
     throw error;
   }
   return client;

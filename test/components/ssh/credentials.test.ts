@@ -18,6 +18,8 @@ const stranger = makeKeys();
 const ONE_KEY = ["publickey root", "publickey signed root"];
 let agent: RealAgent;
 
+const IDENTITY_AGENT =
+  "if ssh gets its keys from an IdentityAgent, set SSH_AUTH_SOCK to that socket";
 const REMEDY =
   "unlike ssh, a run offers no other key of the ssh agent: remove ssh_key, or set it to the right key's .pub file";
 
@@ -82,12 +84,24 @@ describe("ssh_key picks one of the agent's keys", () => {
 
   it.each([
     [() => locked("other", stranger), "~/other: it has a passphrase"],
-    [() => file("other.pub", stranger.public), "~/other.pub: it is a public key"],
+    [
+      () => (locked("other", stranger), file("other.pub", stranger.public)),
+      "~/other.pub: it is a public key",
+    ],
   ])("and says how to load one that the agent lacks", async (make, why) => {
     expect(await login(make())).toEqual({
       reason: `no login with ${why}, and the ssh agent does not hold it; load it: ssh-add ~/other; ${REMEDY}`,
       attempts: [],
     });
+  });
+
+  it("and names IdentityAgent instead of ssh-add if no file has the private key", async () => {
+    const path = file("vault.pub", stranger.public);
+    expect((await login(path)).reason).toContain(`does not hold it; ${IDENTITY_AGENT}; `);
+    delete process.env["SSH_AUTH_SOCK"];
+    expect((await login(path)).reason).toBe(
+      `no login with ~/vault.pub: it is a public key, and SSH_AUTH_SOCK names no ssh agent; ${IDENTITY_AGENT}`,
+    );
   });
 });
 
@@ -109,7 +123,7 @@ describe("a key file that is missing, as in CI", () => {
 
   it("is named if the host refuses them", async () => {
     expect((await login("~/.ssh/id_cluster", stranger)).reason).toBe(
-      "login refused for root with the keys of the ssh agent (~/.ssh/id_cluster: there is no such file)",
+      `login refused for root with the keys of the ssh agent (~/.ssh/id_cluster: there is no such file); ${IDENTITY_AGENT}`,
     );
   });
 });

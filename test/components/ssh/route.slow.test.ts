@@ -251,6 +251,8 @@ describe("a jump host", () => {
 
 describe("the ssh agent", () => {
   const socket = join(directory, "agent.sock");
+  const IDENTITY_AGENT =
+    "if ssh gets its keys from an IdentityAgent, set SSH_AUTH_SOCK to that socket";
   const before = process.env["SSH_AUTH_SOCK"];
   let agent: Server | undefined;
 
@@ -306,7 +308,7 @@ describe("the ssh agent", () => {
     await startAgent([makeKeys().private]);
     expect(await login()).toEqual({
       ok: false,
-      reason: "login refused for root with the keys of the ssh agent",
+      reason: `login refused for root with the keys of the ssh agent; ${IDENTITY_AGENT}`,
       attempts: ["publickey root"],
     });
   });
@@ -332,7 +334,7 @@ describe("the ssh agent", () => {
     await start();
     expect(await login()).toEqual({
       ok: false,
-      reason: `no key to log in with: ${why}`,
+      reason: `no key to log in with: ${why}; ${IDENTITY_AGENT}`,
       attempts: [],
     });
   });

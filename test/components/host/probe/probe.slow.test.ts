@@ -469,7 +469,11 @@ describe("probeFleet, keys", () => {
     const server = await keep(startRaw("127.1.3.6", () => undefined));
     delete process.env["SSH_AUTH_SOCK"];
     const path = join(directory, name);
-    const advice = name === "encrypted" ? `; load it: ssh-add ${path}` : "";
+    const mayBeElsewhere = content === null || name === "public";
+    const elsewhere = mayBeElsewhere
+      ? "; if ssh gets its keys from an IdentityAgent, set SSH_AUTH_SOCK to that socket"
+      : "";
+    const advice = name === "encrypted" ? `; load it: ssh-add ${path}` : elsewhere;
     if (content !== null) writeFileSync(path, content);
     const connection = { ...sshTo("127.1.3.6", server.port), keyPath: path };
     expect(await probe(connection)).toEqual({
