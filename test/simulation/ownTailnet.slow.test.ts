@@ -631,6 +631,20 @@ it("names a device that tailnet lock shuts out, with the remedy", async () => {
   expect(run.said).toContain("h2: tailnet lock shuts its device out; run tailscale lock status");
 });
 
+it("names a host that times out because its Tailscale blocks incoming connections", async () => {
+  await deployed();
+  const block = (name: string, blocksIncomingConnections: boolean): void =>
+    void Object.assign(tailnet.devices.get(name) ?? {}, { blocksIncomingConnections });
+  block("laptop", true);
+  block("h1", true);
+  tailnet.stack.hosts.faults.set("h1", "no SSH");
+  const run = await tailnet.up();
+  expect(codes(run)).toContain("device-blocks-incoming");
+  expect(run.said).toMatch(/ h1: its Tailscale blocks incoming connections.*--shields-up=false/);
+  block("h1", false);
+  expect(codes(await tailnet.up())).not.toContain("device-blocks-incoming");
+});
+
 it("judges a container's open ports by its real device", async () => {
   tailnet.manage({ policy: { manage: false } });
   const saidWith = async (destination: string): Promise<string> => {

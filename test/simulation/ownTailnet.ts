@@ -21,6 +21,7 @@ const deviceAt = (name: string, address: string) => ({
   addresses: [address],
   tags: [] as readonly string[],
   sshEnabled: false,
+  blocksIncomingConnections: false,
   enabledRoutes: [] as string[],
 });
 

@@ -29,6 +29,8 @@ const deviceSchema = z.object({
   enabledRoutes: z.array(z.string()).nullish(),
   /** True if it runs Tailscale SSH. */
   sshEnabled: z.boolean().nullish(),
+  /** True if it drops all incoming connections, whatever the policy allows. Tailscale calls this "shields up". */
+  blocksIncomingConnections: z.boolean().nullish(),
   lastSeen: z.string().nullish(),
   connectedToControl: z.boolean().nullish(),
   isExternal: z.boolean().nullish(),

@@ -51,6 +51,8 @@ export interface HostDevice {
   readonly confirmed: readonly string[];
   /** This is true if the team added the device to the tailnet, even if it has got the fleet's tags since. */
   readonly isTeamDevice: boolean;
+  /** This is true if the API says that the device blocks incoming connections. */
+  readonly blocksIncoming?: boolean;
 }
 
 export type HostDevices = ReadonlyMap<string, HostDevice>;
@@ -113,7 +115,7 @@ function followsFleet(
   );
 }
 
-type Found = Pick<HostDevice, "peer" | "confirmed"> | undefined;
+type Found = Pick<HostDevice, "peer" | "confirmed" | "blocksIncoming"> | undefined;
 
 function fromApi(
   host: HostPlan,
@@ -143,7 +145,11 @@ function fromApi(
     reportedDevice ??
     (sources.seen.get(name) ? undefined : deviceByName);
   if (!device) return undefined;
-  return { peer: { ...peerOf(device), name }, confirmed: deviceForPolicy?.addresses ?? [] };
+  return {
+    peer: { ...peerOf(device), name },
+    confirmed: deviceForPolicy?.addresses ?? [],
+    blocksIncoming: device.blocksIncomingConnections === true,
+  };
 }
 
 function withoutApi(

@@ -36,7 +36,8 @@ const CAUSES: readonly (readonly [Cause, RegExp])[] = [
 
 export const REMEDY_BY_CAUSE: Readonly<Record<Cause, string>> = {
   filtered: "open the forwarder's port at the provider, or give the host nat_blocked: true",
-  "timed out": "look for an outage or a firewall on the way; behind NAT, a relay has to be open",
+  "timed out":
+    "look for an outage, a firewall, or a Tailscale that blocks incoming connections; behind NAT, a relay has to be open",
   refused: "check that the service runs there, and its port mapping",
   "login refused": "run up for a host that has missed a new secret, or correct p2p:relayUrl",
   "certificate refused": "check the host's clock, and p2p:paths.caFile",

@@ -43,6 +43,14 @@ const LOCKED_OUT = condition({
     "run tailscale lock status on the host, and the command that it prints on a signing device",
 });
 
+const BLOCKS_INCOMING = condition({
+  code: "device-blocks-incoming",
+  light: "yellow",
+  text: "A host's Tailscale blocks incoming connections, so every connection to it over the tailnet times out.",
+  remedy:
+    'tick "Allow incoming connections" in Tailscale\'s menu on a Mac, or run tailscale set --shields-up=false on the host',
+});
+
 const CREDENTIALS_REFUSED = condition({
   code: "tailnet-credentials",
   light: "yellow",
@@ -110,7 +118,8 @@ export function tailscaledNotices(
 }
 
 /**
- * Returns notices about the team's own devices that are untagged, or missing from the inventory.
+ * Returns notices about the team's own devices that are untagged or missing from the inventory, and about any device
+ * that blocks incoming connections.
  * @param stack the stack's name for `--stack`
  */
 export function teamDeviceNotices(
@@ -143,7 +152,13 @@ export function teamDeviceNotices(
       !mayBePersonal(host, task, start) &&
       !peer.addresses.some((address) => team.controllerAddresses.includes(address)),
   );
+  const blocking = deployedHosts(plan).filter(({ name }) => team.hosts.get(name)?.blocksIncoming);
   return [
+    ...noticeForHosts(
+      BLOCKS_INCOMING,
+      blocking.map(({ name }) => name),
+      "its Tailscale blocks incoming connections, so they time out",
+    ).map((one): Notice => ({ ...one, isForOperator: true })),
     ...noticeForHosts(
       DEVICE_UNLISTED,
       unlisted.map(({ host, peer }) => `${host.name} (${peer.addresses[0]})`),
