@@ -41,6 +41,8 @@ export async function checkTailscale(
       return config.has("p2p:tailnetAuthKey")
         ? ok("tailscale", "no API credentials; hosts join with p2p:tailnetAuthKey")
         : failed("tailscale", "no credentials for the API", TAILSCALE_LOGIN);
+    const padded = paddedSecret("tailscale", access.credentials, TAILSCALE_LOGIN);
+    if (padded) return padded;
     const http = new TailnetHttp(access, DEADLINE_MS);
     const needs = [
       { scope: "auth_keys", path: "keys" },
@@ -78,6 +80,9 @@ export async function checkCloudflare(
   ]);
   const credentials = cloudflareCredentials(Object.fromEntries(own) as object);
   if (!credentials) return failed("cloudflare", "no credentials for the API", CLOUDFLARE_LOGIN);
+  const { baseUrl: _, ...secrets } = Object.fromEntries(own) as Record<string, string | undefined>;
+  const padded = paddedSecret("cloudflare", secrets, CLOUDFLARE_LOGIN);
+  if (padded) return padded;
   const http = new CloudflareHttp(credentials, undefined, DEADLINE_MS);
   const lacks = (what: string): Check =>
     failed(
@@ -112,6 +117,21 @@ export async function checkCloudflare(
       return failed("cloudflare", NO_ZERO_TRUST.problem, NO_ZERO_TRUST.remedy);
     return failed("cloudflare", reasonOf(error), isOutage(error) ? RETRY : CLOUDFLARE_LOGIN);
   }
+}
+
+/** Fails for white space around a credential. An HTTP header drops it, so the API would accept what the provider refuses. */
+function paddedSecret(
+  provider: string,
+  parts: Readonly<Record<string, string | undefined>>,
+  login: string,
+): Check | undefined {
+  const [part] = Object.entries(parts).find(([, value]) => value !== value?.trim()) ?? [];
+  if (part === undefined) return undefined;
+  return failed(
+    provider,
+    `the credentials' ${part} has white space before or after it, which Pulumi's provider refuses`,
+    `remove the white space, in the environment or the stack: ${login}`,
+  );
 }
 
 /**
