@@ -1,5 +1,6 @@
 /** A command's output so far, limited in size. Errors quote it if it is not usable. */
 
+import { clipMiddle } from "../shared/columns";
 import { clean } from "../shared/untrusted";
 import { ERROR_BYTES, OUTPUT_BYTES } from "./limits";
 
@@ -60,7 +61,8 @@ const HARMLESS = /warning:|setlocale|\.(bashrc|profile|zshenv|zshrc|bash_logout)
 export function errorLine(text: string): string | undefined {
   const lines = clean(text).split("\n");
   const errors = lines.filter((line) => CAUSE.test(line) && !HARMLESS.test(line));
-  return errors.at(-1)?.trim().slice(0, MAX_QUOTE_LENGTH);
+  const last = errors.at(-1);
+  return last && clipMiddle(last.trim(), MAX_QUOTE_LENGTH);
 }
 
 /**
@@ -69,7 +71,6 @@ export function errorLine(text: string): string | undefined {
 export function saying(text: string): string {
   const all = clean(text).replace(/\s+/g, " ").trim();
   const words = all.length > MAX_QUOTE_LENGTH ? (errorLine(text) ?? all) : all;
-  const shown =
-    words.length > MAX_QUOTE_LENGTH ? `${words.slice(0, MAX_QUOTE_LENGTH - 1)}…` : words;
+  const shown = clipMiddle(words, MAX_QUOTE_LENGTH);
   return shown === "" ? "" : `; it said: ${shown}`;
 }

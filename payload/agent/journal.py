@@ -76,6 +76,11 @@ def clipped(text: str, limit: int) -> str:
     return text if len(text) <= limit else text[:limit - 1] + "\u2026"
 
 
+def clipped_middle(text: str, limit: int) -> str:
+    """An error begins with its step, and ends with its cause."""
+    return text if len(text) <= limit else clipped(text, limit - limit // 2) + text[-(limit // 2):]
+
+
 # The controller reads no more of a verdict: components/host/verdict.ts.
 MOST_STEPS, MOST_NOTES = 80, 40
 

@@ -8,6 +8,7 @@ import os
 import time
 
 from agent.facts import forwarder_status
+from agent.journal import clipped_middle
 from agent.paths import STATE
 from agent.phases import drain
 from agent.release import release
@@ -108,7 +109,8 @@ def enter(pending: Pending, state: str, error: str | None = None) -> None:
     elif os.path.exists(MARKER) and files.text_of(MARKER) != state:
         files.write(MARKER, state.encode())
     if state != pending["state"]:
-        pending.update({"state": state, "since": time.time(), "error": error and error[:300]})
+        error = error and clipped_middle(error, 300)
+        pending.update({"state": state, "since": time.time(), "error": error})
         save(pending)
 
 

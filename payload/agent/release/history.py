@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 
 from agent import written_by
-from agent.journal import now, say
+from agent.journal import clipped_middle, now, say
 from agent.paths import STATE
 from agent.system import files
 
@@ -44,7 +44,7 @@ def add(switch: dict[str, Any], outcome: str, error: str | None = None) -> None:
     if outcome == "deferred" and entries and entry.items() <= entries[0].items():
         return
     entry.update(at=now(), operator=switch["operator"], run=switch["run"])
-    entry.update(version=written_by.OWN["version"], error=error and error[:160])
+    entry.update(version=written_by.OWN["version"], error=error and clipped_middle(error, 160))
     entry.update({key: switch[key] for key in ("began", "sameAs") if key in switch})
     if switch.get("leadershipOnly"):
         entry.update(leadershipOnly=True)
