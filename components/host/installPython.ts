@@ -32,12 +32,20 @@ const CAUSE = [
 
 /** Makes apt use the mirror, as `apt_options` in payload/agent/system/packages.py does. */
 const USE_MIRROR = [
-  `case $mirror in ("deb "*) ;; (*) mirror="deb $mirror $(. /etc/os-release; echo "\${VERSION_CODENAME:-stable}") main";; esac`,
+  `suites() { . /etc/os-release; name=\${UBUNTU_CODENAME:-\${VERSION_CODENAME:-stable}}`,
+  `[ "$ID" = ubuntu ] || [ -n "$UBUNTU_CODENAME" ] || { printf "deb %s %s main\\n" "$mirror" $name; return; }`,
+  `for suite in $name $name-updates $name-security; do printf "deb %s %s main universe\\n" "$mirror" $suite; done; }`,
+  `case $mirror in ("deb "*) ;; (*) mirror=$(suites);; esac`,
   `folder=$("$@" mktemp -d)`,
   `"$@" mkdir -p "$folder/lists/partial"`,
   `printf "%s\\n" "$mirror" | "$@" tee "$folder/mirror.list" >/dev/null`,
   `sources="-o Dir::Etc::sourcelist=$folder/mirror.list -o Dir::Etc::sourceparts=- -o Dir::State::lists=$folder/lists"`,
 ];
+
+const NOT_FOUND = `*"Unable to locate"*|*"no installation candidate"*`;
+
+/** apt drops a whole suite if one component is missing, and a mirror may have only `main`. */
+const WITH_MAIN_ONLY = `case $said in (${NOT_FOUND}) "$@" sed -i "s/ main universe\\$/ main/" "$folder/mirror.list"; ${APT} update >/dev/null; said=$(${INSTALL} python3 2>&1);; esac`;
 
 /**
  * Returns the lines that install Python if it is missing.
@@ -49,10 +57,11 @@ export function installPython(hasMirror: boolean): readonly string[] {
     // A source that fails need not be the one that has Python. apt does not wait for the lock of its lists.
     `for turn in 1 2 3 4 5 6; do lists=$(${APT} update 2>&1); case $lists in (*"get lock"*) sleep 10;; (*) break;; esac; done`,
     `said=$(${INSTALL} python3 2>&1)`,
+    ...(hasMirror ? [WITH_MAIN_ONLY] : []),
     `case $said in (*"dpkg was interrupted"*) said=$("$@" dpkg ${KEEP.join(" ")} --configure -a 2>&1; ${INSTALL} python3 2>&1) && said=;; esac`,
     // dpkg may list a Python whose files were deleted.
     `${HAS_PYTHON} || ! dpkg -L python3-minimal >/dev/null 2>&1 || said="$said$(echo; ${INSTALL} --reinstall python3-minimal 2>&1)"`,
-    `case $said in (*"Unable to locate"*|*"no installation candidate"*) unread=$(printf "%s\\n" "$lists" | grep -c "^Err:")`,
+    `case $said in (${NOT_FOUND}) unread=$(printf "%s\\n" "$lists" | grep -c "^Err:")`,
     `[ $unread = 0 ] || said="E: no source has python3, and apt-get update failed for $unread of them\${http_proxy:+ through the proxy \${http_proxy##*@}}:$(printf "%s\\n" "$lists" | sed -n "/^Err:/{n;p;q;}")";; esac`,
     `[ -z "$sources" ] || "$@" rm -rf "$folder"`,
     `printf "%s\\n" "$said"`,

@@ -142,7 +142,7 @@ export const SETTINGS = z.object({
     unset: "the hosts' own",
   }),
   aptMirror: optional(url("the base URL of a Debian mirror")).meta({
-    description: "Base URL of a Debian mirror for missing system packages.",
+    description: "Base URL of a Debian or Ubuntu mirror for missing system packages.",
     unset: "the hosts' own",
   }),
   inventoryCopy: choice("without-ssh", "whole", "none").meta({

@@ -7,7 +7,7 @@ import time
 
 from agent.journal import Failed
 from agent.paths import STATE
-from agent.system import apt_errors, files
+from agent.system import apt_errors, files, logins
 from agent.system.shell import run
 
 SOURCES = "/etc/apt/sources.list.d"
@@ -29,6 +29,16 @@ def download_lists(apt: list[str]) -> tuple[int, str]:
         time.sleep(2)
 
 
+def download_main_lists(apt: list[str]) -> None:
+    """apt drops a whole suite if one component is missing, and a mirror may have only `main`."""
+    whole = files.read(logins.APT_SOURCE) or b""
+    main = whole.replace(b" main universe\n", b" main\n")
+    if main != whole:
+        files.write(logins.APT_SOURCE, main, 0o600)
+        download_lists([*apt, "-o", "APT::Get::List-Cleanup=0"])
+        files.write(logins.APT_SOURCE, whole, 0o600)
+
+
 def update(apt: list[str], uses_mirror: bool) -> tuple[list[str], str, list[str]]:
     """Updates the package lists. Returns (apt command to use, output, skipped source files)."""
     code, output = download_lists(apt)
@@ -36,6 +46,8 @@ def update(apt: list[str], uses_mirror: bool) -> tuple[list[str], str, list[str]
     if code and not uses_mirror:
         apt, skipped = without_malformed(apt)
         output = download_lists(apt)[1] if skipped else output
+    if code and uses_mirror:
+        download_main_lists(apt)
     if apt_errors.DAMAGED_LISTS in output:
         os.makedirs(PRIVATE_LISTS + "/partial", exist_ok=True)
         apt = [*apt, "-o", f"Dir::State::lists={PRIVATE_LISTS}"]

@@ -83,19 +83,21 @@ def apt_options(mirror):
     """Uses the mirror instead of the host's package sources, for this call only."""
     if not mirror:
         return []
-    line = mirror
-    if not mirror.startswith("deb "):
-        line = "deb %s %s main" % (mirror, codename())
+    lines = [mirror] if mirror.startswith("deb ") else ["deb %s %s" % (mirror, suite) for suite in suites()]
     source = logins.APT_SOURCE
-    files.write(source, (logins.in_apt_source(line) + "\n").encode(), 0o600)
+    files.write(source, "".join(logins.in_apt_source(line) + "\n" for line in lines).encode(), 0o600)
     lists = STATE + "/apt-lists"
     os.makedirs(lists + "/partial", exist_ok=True)
     return ["-o", "Dir::Etc::sourcelist=" + source, "-o", "Dir::Etc::sourceparts=-", "-o", "Dir::State::lists=" + lists]
 
 
-def codename():
-    fields = dict(line.split("=", 1) for line in files.text_of("/etc/os-release").splitlines() if "=" in line)
-    return fields.get("VERSION_CODENAME", "stable").strip('"')
+def suites() -> list:
+    """Ubuntu has pip and venv in `universe`, and only the updated ones fit the updated Python of its images."""
+    fields = dict(line.replace('"', "").split("=", 1) for line in files.text_of("/etc/os-release").splitlines() if "=" in line)
+    name = fields.get("UBUNTU_CODENAME") or fields.get("VERSION_CODENAME") or "stable"
+    if fields.get("ID") != "ubuntu" and not fields.get("UBUNTU_CODENAME"):
+        return [name + " main"]
+    return [name + pocket + " main universe" for pocket in ("", "-updates", "-security")]
 
 
 def install(names, mirror=None):

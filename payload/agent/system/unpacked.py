@@ -1,7 +1,7 @@
 """Debian packages beside the host's own: unpacked below a tool's folder and never installed, so that no service of theirs starts."""
 import os
 from agent.journal import Failed
-from agent.system import apt_history, files, packages
+from agent.system import apt_history, apt_repair, files, packages
 from agent.system.shell import last_words, must, run
 
 
@@ -15,6 +15,8 @@ def fill(source, folder):
         files.make_dirs(path)
     apt = ["apt-get", "-q"] + apt_history.OPTIONS + packages.apt_options(source["mirror"])
     updated, news = run(apt + ["update"], timeout=180)
+    if updated and source["mirror"]:
+        apt_repair.download_main_lists(apt)
     # The host may have another version of the same package.
     fetch = ["install", "-y", "--download-only", "--reinstall", "--allow-downgrades", "--no-install-recommends"]
     failed, text = run(apt + ["-o", "Dir::Cache::archives=" + archives] + fetch + source["packages"], timeout=600)

@@ -23,6 +23,19 @@ package tool; package driver "exit 3"; package needy "" "Depends: nothing\\n"; p
 package python3 "cp -P /tmp/link /usr/bin/python3"; cp -P /usr/bin/python3 /tmp/link
 echo "deb [trusted=yes] file:/srv/debs ./" > ${SOURCES}/debian.list`;
 
+/** Makes the host an Ubuntu, and the packages a mirror of it that has only this suite. It lacks `universe` if they are in `main`. */
+const ubuntuMirror = (suite: string, component: string): string => `
+rm ${SOURCES}/debian.list /etc/os-release; printf 'ID=ubuntu\\nVERSION_CODENAME=noble\\n' > /etc/os-release
+echo 'Acquire::AllowInsecureRepositories true; APT::Get::AllowUnauthenticated true;' > /etc/apt/apt.conf.d/unsigned
+lists() { folder=/srv/debs/dists/${suite}/$1/binary-$(dpkg --print-architecture); mkdir -p $folder; cat > $folder/Packages; }
+lists main < /dev/null; lists ${component} < /srv/debs/Packages`;
+const PLACES = [
+  ["noble", "universe"],
+  ["noble-updates", "universe"],
+  ["noble-security", "universe"],
+  ["noble", "main"],
+];
+
 const PRIVATE_MIRROR = `import base64, os, http.server as http
 class Private(http.SimpleHTTPRequestHandler):
     def do_GET(self):
@@ -66,6 +79,12 @@ fcntl.lockf(lock, fcntl.LOCK_EX); time.sleep(4)" >/dev/null 2>&1`,
       expect(sources()).toBe(before);
     });
 
+    it.each(PLACES)("installs from %s/%s of Ubuntu's mirror", (suite, component) => {
+      host().sh(ubuntuMirror(suite, component));
+      expect(host().call("system.packages", `install(["tool"], "file:/srv/debs")`)).toBe("");
+      expect(host().sh("dpkg -s tool")).toContain("install ok installed");
+    });
+
     it.each([
       ["driver", DEAD_SOURCE, /package driver .*exit status 3; repair that, then run dpkg/],
       ["nothing", DEAD_SOURCE, /no installation candidate; sources that could not .*:9\/cuda/],
@@ -97,6 +116,11 @@ fcntl.lockf(lock, fcntl.LOCK_EX); time.sleep(4)" >/dev/null 2>&1`,
         host().sh(`echo '"nonsense' > ${SOURCES}/cuda.list`);
         expect(host().stage().error).toMatch(/could not be installed \(E: .*cuda\.list.*aptMirror/);
         expect(host().stage("deb [trusted=yes] file:/srv/debs ./")).toMatchObject({ ok: true });
+      });
+
+      it.each(PLACES)("gets it from %s/%s of Ubuntu's mirror", (suite, component) => {
+        host().sh(ubuntuMirror(suite, component));
+        expect(host().stage("file:/srv/debs")).toMatchObject({ ok: true });
       });
 
       it("logs in to p2p:aptMirror without the password on a command line", () => {
