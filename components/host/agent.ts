@@ -1,4 +1,4 @@
-import { stableDeflate } from "../shared/deflate";
+import { cachedDeflate } from "../shared/deflate";
 import { THIS_VERSION } from "../shared/version";
 import { shortDigest } from "./digest";
 import { BASE } from "./names";
@@ -27,8 +27,8 @@ export function packAgent(): PackedAgent {
   );
   files.set(START_FILE, startFile());
   const others = [...files].filter(([path]) => path !== BOOT);
-  const bytes = stableDeflate(`${files.get(BOOT)}\0${JSON.stringify(others)}`);
-  cached = { digest: shortDigest([...files]), packed: bytes.toString("base64") };
+  const packed = cachedDeflate("agent", `${files.get(BOOT)}\0${JSON.stringify(others)}`);
+  cached = { digest: shortDigest([...files]), packed };
   return cached;
 }
 

@@ -1,8 +1,10 @@
 import { createHash } from "node:crypto";
+import { rmSync, statSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { deflateSync, gunzipSync, inflateSync } from "node:zlib";
 import { readSource } from "../../../components/host/sources";
-import { stableDeflate, stableGzip } from "../../../components/shared/deflate";
-import { huffmanCode } from "../../../components/shared/huffman";
+import { cachedDeflate, stableDeflate, stableGzip } from "../../../components/shared/deflate";
+import { projectRoot } from "../../../components/shared/projectRoot";
 
 const noise = (length: number): string =>
   createHash("shake256", { outputLength: length }).update("seed").digest("base64");
@@ -31,13 +33,23 @@ it("packs nearly as well as zlib", () => {
   expect(stableDeflate(SOURCE).length).toBeLessThan(deflateSync(SOURCE).length * 1.05);
 });
 
-it("names no time and no operating system in gzip's header", () => {
-  expect(stableGzip("text").subarray(4, 10).toString("hex")).toBe("0000000000ff");
+it("names no time in gzip's header, and always the same operating system", () => {
+  expect(stableGzip("text").subarray(4, 10).toString("hex")).toBe("000000000003");
 });
 
-it("keeps codes within the format's limit, and complete, however uneven the counts are", () => {
-  const symbols = Array.from({ length: 4096 }, (_, at) => Math.clz32(at + 1) - 19);
-  const used = huffmanCode(symbols, 19, 7).lengths.filter((length) => length > 0);
-  expect([used.length, Math.max(...used) <= 7]).toEqual([13, true]);
-  expect(used.reduce((sum, length) => sum + 2 ** -length, 0)).toBe(1);
+it("takes from the cache only what unpacks to the same text", () => {
+  const name = `test-${process.pid}`;
+  const file = join(projectRoot(), ".cache", "packed", name);
+  const unpacked = (text: string) =>
+    inflateSync(Buffer.from(cachedDeflate(name, text), "base64")).toString();
+  try {
+    expect(unpacked("first")).toBe("first");
+    const { ino } = statSync(file);
+    expect([unpacked("first"), statSync(file).ino]).toEqual(["first", ino]);
+    expect(unpacked("other")).toBe("other");
+    writeFileSync(file, "damaged");
+    expect(unpacked("other")).toBe("other");
+  } finally {
+    rmSync(file, { force: true });
+  }
 });
