@@ -4,16 +4,17 @@ import { factsOf } from "../../components/fleet/commandDecision";
 import { Deploys } from "../../components/fleet/deploys/deploys";
 import { overtakenBy } from "../../components/fleet/deploys/wayBack";
 import { FleetEvidence } from "../../components/fleet/membership/fleetEvidence";
+import { type StackPlan } from "../../components/fleet/membership/voterFacts";
 import { minute } from "../../components/fleet/report/text";
 import { askedAt } from "../../components/host/facts/deploys";
 import { lockedFacts } from "../../components/host/sudoPassword";
 import { singleLine } from "../../components/shared/untrusted";
 import { stackFlagOf } from "../stack/flag";
 import { UsageError } from "../usageError";
-import { type HostSelection, type Probes } from "./hostSelection";
+import { type Probes } from "./hostSelection";
 
 /** Each stack has deploys of its own. A Mac shows its record without the password. */
-export function deploysIn({ shardPlan }: HostSelection, probes: Probes): Deploys {
+export function deploysIn({ shardPlan }: { readonly shardPlan: StackPlan }, probes: Probes): Deploys {
   const installed = [...probes].flatMap(([name, probe]) => {
     const facts = factsOf(probe) ?? lockedFacts(probe);
     return facts?.release.current && shardPlan.hosts.has(name) ? [[name, facts] as const] : [];

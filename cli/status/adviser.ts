@@ -1,10 +1,26 @@
-/** Gives the short form of `fleet status` the same next commands that `fleet why` names. Pure. */
+/** Gives `fleet status` the same next steps that `fleet why` names. Pure. */
 
+import { commandLine, type CommandName } from "../../components/fleet/next/commandLine";
+import { type NextStep } from "../../components/fleet/next/nextStep";
 import { limitFor } from "../../components/fleet/report/retry";
 import { type HostPlan } from "../../hosts/plan/types";
 import { explain, type FleetObservation } from "../why/explain";
-import { fleetLine, type Invocation, nextStep } from "../why/next";
-import { type Adviser } from "./concern";
+import { fleetStep } from "../why/fleetSteps";
+import { nextStep } from "../why/next";
+import { type Invocation, type StepContext } from "../why/stepContext";
+import { type FleetCode } from "./code";
+import { type Topic } from "./concern";
+import { type HostsStatus } from "./fleetStatus";
+
+/** Knows what the hosts have answered, and the commands for the user's inventory and stack. */
+export interface Adviser {
+  readonly facts: FleetObservation["facts"];
+  /** The context of a step that is about no host in particular. */
+  readonly context: StepContext;
+  /** Returns the step for hosts that are alike, or for the fleet if none is named. It is undefined if none is needed. */
+  readonly stepFor: (hosts: readonly string[], topic: Topic) => NextStep | undefined;
+  readonly command: (name: CommandName, ...words: string[]) => string;
+}
 
 /**
  * Returns an adviser for the observed fleet.
@@ -14,19 +30,31 @@ export function adviserFor(
   hosts: ReadonlyMap<string, HostPlan>,
   observation: FleetObservation,
   invocationOf: (host?: string) => Invocation,
+  code?: FleetCode,
 ): Adviser {
+  const ofFleet: StepContext = { ...invocationOf(), observation, code, hosts: [], limit: "*" };
+  const stepFor = (names: readonly string[], topic: Topic) => {
+    const [first = ""] = names;
+    const host = hosts.get(first);
+    // The leader's queue also names nodes that are not in the inventory.
+    if (!host) return typeof topic === "string" ? undefined : fleetStep(topic, ofFleet);
+    const invocation = invocationOf(first);
+    const together = names.filter((name) => invocationOf(name).stack === invocation.stack);
+    const limit = limitFor([...together].sort(), [...hosts.keys()]) ?? first;
+    const context = { ...ofFleet, ...invocation, hosts: together, limit };
+    return nextStep(explain(host, observation, [], {}), context, topic);
+  };
   return {
-    command: (name, ...words) => fleetLine(invocationOf(), name, ...words),
-    forHosts: (names, problem) => {
-      const [first = ""] = names;
-      const invocation = invocationOf(first);
-      const together = names.filter((name) => invocationOf(name).owner === invocation.owner);
-      const limit = limitFor(together.sort(), [...hosts.keys()]) ?? first;
-      const host = hosts.get(first);
-      // The leader's queue also names nodes that are not in the inventory.
-      if (!host)
-        return { advice: "see its jobs", command: fleetLine(invocation, "status", "--full") };
-      return nextStep(explain(host, observation, [], {}), { ...invocation, limit }, problem);
+    facts: observation.facts,
+    context: ofFleet,
+    command: (name, ...words) => commandLine(invocationOf(), name, ...words),
+    stepFor: (names, topic) => {
+      const step = stepFor(names, topic);
+      return step?.isOptional ? undefined : step;
     },
   };
 }
+
+/** Returns an adviser that knows only the status. It has no steps for single hosts. */
+export const plainAdviser = (status: HostsStatus): Adviser =>
+  adviserFor(new Map(), { status, probes: new Map(), facts: new Map() }, () => ({}));

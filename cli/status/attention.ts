@@ -1,215 +1,186 @@
-/**
- * Chooses what the short form of `fleet status` lists below its verdict. Pure; every judgement is one of the full form.
- */
+/** Decides what needs attention in a fleet: one concern for each cause, with its step. Every form of the status has these. Pure. */
 
-import { describeIdentity } from "../../components/features/identity/status";
-import { describePaths } from "../../components/features/paths/health";
-import { NO_JOBS } from "../../components/fleet/leader/followers";
+import { stragglers } from "../../components/fleet/leader/followers";
 import { isBroken } from "../../components/fleet/leader/leadership";
 import { describeLeadership } from "../../components/fleet/leader/leadershipText";
-import { ALIKE, patternOf } from "../../components/fleet/report/foldRecap";
-import { describeNoContact } from "../../components/fleet/report/noContact";
-import { minute } from "../../components/fleet/report/text";
-import { linkNotes } from "../../components/fleet/work/links";
-import { type Problem } from "../../components/fleet/work/types";
-import { groupBy } from "../../components/shared/groupBy";
+import { type NextStep, URGENCIES } from "../../components/fleet/next/nextStep";
+import { describeNoContact, NO_CONTACT } from "../../components/fleet/report/noContact";
 import { hostList } from "../../components/shared/hostList";
-import { type Adviser, type Concern } from "./concern";
+import { byHand, change, look, restartStep, runCommand } from "../why/stepContext";
+import { leaderlessStep } from "../why/workSteps";
+import { type Adviser } from "./adviser";
+import { alike } from "./alike";
+import { codeConcerns } from "./codeConcerns";
+import { type Concern } from "./concern";
 import { type FleetStatus, type HostStatus } from "./fleetStatus";
+import { needsUpkeep } from "./hostNeeds";
 import { describeRepair, isRepairing, remedyFor, type RepairStatus } from "./lastPass";
-import { followsFromLostContact, NetworkConcerns } from "./networkConcerns";
-import { observedLine } from "./observed";
-import { REMEDIES } from "./problems";
-import { byNumber } from "./providers";
-import { describeRollout } from "./rollout";
-import { describeStale, errorLines } from "./sinceStart";
-import { tunnelRemarks } from "./tunnelRemarks";
+import { NetworkConcerns } from "./networkConcerns";
+import { type Trouble, troublesOf } from "./troubles";
 
 const SHOWN_HOSTS = 3;
 
-/** Lists what needs a person: concerns of the whole fleet first, then hosts that are down, then the rest. */
-export function concernsOf(status: FleetStatus, adviser: Adviser): Concern[] {
-  const { hosts, problems = [], rollout, repair } = status;
-  const { forHosts, command } = adviser;
+/** These problems have a remedy that needs nobody. */
+const SELF_MENDING: Readonly<Record<string, string>> = {
+  STARTING: "it needs up to a minute, and no action",
+  "result-waiting": "the host keeps the result, and delivers it by itself when the leader takes it",
+  "job-abandoned": "the leader hands the job out again by itself when the claim expires",
+};
+
+export interface Attention {
+  /** The most urgent comes first. */
+  readonly concerns: readonly Concern[];
+  /** Has the concerns' steps, and those of notes. */
+  readonly steps: readonly NextStep[];
+}
+
+export function attentionOf(status: FleetStatus, adviser: Adviser): Attention {
+  const { hosts, repair, tunnels } = status;
+  const { stepFor, command, context } = adviser;
   const network = new NetworkConcerns(status, adviser);
-  const isOffNetwork = ({ state, paths }: HostStatus): boolean =>
-    state === "UNREACHABLE" || state === "ISOLATED" || paths?.verdict === "cut off";
-  const offNetwork = new Set(hosts.filter(isOffNetwork).map(({ host }) => host));
-  const ofHosts = (some: readonly HostStatus[]): Concern[] =>
-    alike(some.filter((host) => !followsFromLostContact(host, status)).map(troubleOf)).map(
-      ({ text, names }) => ({
-        text,
-        details: network.explainedBy(names.filter((name) => offNetwork.has(name))),
-        next: forHosts(names),
-        ...(names.length === 1 && { about: names[0] }),
-      }),
-    );
+  const code = codeConcerns(status, adviser);
   const mute = hosts.flatMap(({ host, state, paths }) =>
     state === "HEALTHY" && paths?.problem ? [{ host, text: paths.problem }] : [],
   );
-  return [
-    ...fleetConcerns(status, adviser),
+  const concerns = [
     ...network.lostContact(),
-    ...ofHosts(hosts.filter(({ state }) => state !== "HEALTHY")),
-    ...ofHosts(hosts.filter(isHindered)),
-    ...workConcerns(problems, adviser),
-    ...staleConcerns(hosts, adviser),
-    ...alike(mute).map(({ text, names: [first = ""] }) =>
-      concern(text, "read the forwarder's log", command("logs", first)),
-    ),
-    ...network.rest(),
-    // After a rollback, `up` would ship the bad commit again, so the advice is to look first.
-    ...(rollout?.switching.length === 0
-      ? [concern(describeRollout(rollout), "see what up would change", command("preview"))]
+    ...causeConcerns(status, adviser, network),
+    ...leaderWarnings(status, adviser),
+    ...(tunnels && tunnels.open.length > 0
+      ? [
+          {
+            text: `open to everybody who knows the name: ${hostList(tunnels.open, SHOWN_HOSTS)}`,
+            next: { ...change("close the tunnels", runCommand(context)), urgency: "fleet" } as const,
+          },
+        ]
       : []),
+    ...alike(mute).map(({ text, names: [first = ""] }): Concern => {
+      const next = look(`read the log of the forwarder on ${first}`, command("logs", first));
+      return { text, next: { ...next, urgency: "host" } };
+    }),
+    ...network.rest(),
+    ...code.concerns,
     ...(repair && !isRepairing(repair) ? [repairConcern(repair, adviser)] : []),
-  ];
+  ].sort((a, b) => rankOf(a) - rankOf(b));
+  const neglected = hosts.flatMap(({ host, state }) =>
+    state === "HEALTHY" && needsUpkeep(adviser.facts.get(host)) ? host : [],
+  );
+  const ofNotes = [...code.steps, neglected.length > 0 ? stepFor(neglected, "upkeep") : undefined];
+  const steps = [...concerns.map(({ next }) => next), ...ofNotes];
+  return { concerns, steps: steps.filter((step) => step !== undefined) };
 }
 
-/** Returns what is worth knowing, but may be intended or pass by itself. */
-export function remarksOf(status: FleetStatus): string[] {
-  const { hosts, leader, identity, tunnels, round = [], unmanaged = [] } = status;
-  const about = (names: readonly string[], text: string) =>
-    names.length === 0 ? [] : [`${hostList(names, SHOWN_HOSTS)}: ${text}`];
-  const details = hosts
-    .filter((host) => host.state === "HEALTHY" && host.detail !== "" && !isHindered(host))
-    .map(({ host, detail }) => ({ host, text: detail }));
-  const exposed = hosts.flatMap(({ host, listens }) => (listens === "all, exposed" ? [host] : []));
-  const isUsual = !leader || isBroken(leader) || describeLeadership(leader) === leader.planned;
-  return [
-    ...(isUsual ? [] : [`leader: ${describeLeadership(leader)}`]),
-    ...about(exposed, "the daemon listens on all addresses, and no firewall of ours guards it"),
-    ...newErrorRemarks(hosts),
-    ...observedRemarks(hosts),
-    ...alike(details).map(({ text }) => text),
-    ...about(leader?.withoutJobs ?? [], NO_JOBS),
-    ...linkNotes(round),
-    ...(identity ? describeIdentity(identity).slice(1) : []),
-    ...about(tunnels?.unknown ?? [], "nobody answers at this tunnel's name"),
-    ...tunnelRemarks(status, SHOWN_HOSTS),
-    ...about(
-      unmanaged.map(({ node }) => node),
-      "joined by itself, and is not in the inventory; --full shows the entry to add",
-    ),
-  ];
-}
+const rankOf = ({ next }: Concern): number => (next ? URGENCIES.indexOf(next.urgency) : URGENCIES.length);
 
-/** Names the daemons that have not read an edit of the inventory, with the command that restarts them. */
-export function staleConcerns(hosts: readonly HostStatus[], { forHosts }: Adviser): Concern[] {
-  const names = hosts.flatMap(({ host, staleKeys }) => (staleKeys ? host : []));
-  if (names.length === 0) return [];
-  const keys = [...new Set(hosts.flatMap(({ staleKeys = [] }) => staleKeys))].sort();
-  const text = `${hostList(names, SHOWN_HOSTS)}: ${describeStale(keys)}`;
-  return [{ text, next: forHosts(names, "stale-keys") }];
-}
-
-/** Quotes the errors that recent releases have brought, each once for all of its hosts. */
-export function newErrorRemarks(hosts: readonly HostStatus[]): string[] {
-  const found = hosts.flatMap((one) => errorLines(one).map((text) => ({ host: one.host, text })));
-  return alike(found).map(({ text }) => text);
-}
-
-/** Says where programs have stalled and what has taken the memory. Stalls of running releases come first. */
-export function observedRemarks(hosts: readonly HostStatus[]): string[] {
-  const remarks = (isEarlier: boolean) =>
-    alike(
-      hosts
-        .filter(({ observed }) => (observed?.stalls[0]?.isEarlier ?? false) === isEarlier)
-        .flatMap((one) => observedLine(one).map((text) => ({ host: one.host, text }))),
-    );
-  return [...remarks(false), ...remarks(true)].map(({ text }) => text);
-}
-
-const concern = (text: string, advice: string, command: string): Concern => ({
-  text,
-  next: { advice, command },
-});
-
-function fleetConcerns(status: FleetStatus, { command, forHosts }: Adviser): Concern[] {
-  const { hosts, voters, leader, tunnels } = status;
-  const concerns: Concern[] = [];
+/** Returns a concern for each cause among the hosts and the work. A lost quorum or leader stands below the hosts that are down. */
+function causeConcerns(status: FleetStatus, adviser: Adviser, network: NetworkConcerns): Concern[] {
+  const { voters, leader } = status;
+  const byName = new Map(status.hosts.map((one) => [one.host, one]));
+  const troubles = troublesOf(status, adviser.facts);
   if (voters.noContact) {
-    const advice = "the fleet itself may be healthy; to ask again";
-    concerns.push(concern(describeNoContact(voters.noContact), advice, command("status")));
-  } else if (voters.alive < voters.quorum) {
-    const text = `no quorum: it takes ${voters.quorum} of the ${voters.declared} voters, and ${voters.alive} ${voters.alive === 1 ? "is" : "are"} alive`;
-    const down = hosts.find(({ voter, state }) => voter && state !== "HEALTHY");
-    concerns.push(
-      down
-        ? concern(text, "bring the voters back, beginning with", command("why", down.host))
-        : concern(text, "see which voters cannot vote", command("plan")),
-    );
+    const advice = `${NO_CONTACT[voters.noContact].remedy}, because the fleet itself may be healthy; then ask again`;
+    const next = { ...byHand(advice, adviser.command("status")), urgency: "fleet" } as const;
+    const [example] = alike(troubles.flatMap(({ host, text }) => (host ? { host, text } : [])));
+    return [{ text: describeNoContact(voters.noContact), details: example ? [example.text] : [], next }];
   }
-  const ofLeader = (text: string) => concern(text, "see who follows whom", command("leader"));
-  if (leader && isBroken(leader)) {
-    const text = `leader: ${describeLeadership(leader)}`;
-    const down = hosts.find(({ host, state }) => host === leader.planned && state !== "HEALTHY");
-    concerns.push(down ? { text, next: forHosts([down.host]) } : ofLeader(text));
-  }
-  concerns.push(...(leader?.warnings ?? []).map(ofLeader));
-  if (tunnels && tunnels.open.length > 0) {
-    const text = `open to everybody who knows the name: ${hostList(tunnels.open, SHOWN_HOSTS)}`;
-    concerns.push(concern(text, "close the tunnels", command("up")));
-  }
-  return concerns;
-}
-
-/** Returns true for a healthy host that something keeps from its work. */
-function isHindered({ state, gpu, work, paths }: HostStatus): boolean {
-  const isOverLimit = work?.excused === null && work.causes.length > 0;
-  const isBlocked = isOverLimit || Boolean(gpu?.problem) || paths?.verdict === "cut off";
-  return state === "HEALTHY" && isBlocked;
-}
-
-interface Finding {
-  readonly host: string;
-  readonly text: string;
-  /** Hosts with different kinds are not alike, whatever their texts. */
-  readonly kind?: string;
-}
-
-function troubleOf({ host, provider, state, detail, since, paths, inMesh }: HostStatus): Finding {
-  if (state === "HEALTHY") {
-    const cutOff = paths?.verdict === "cut off" ? describePaths(paths) : "";
-    return { host, text: [cutOff, detail].filter(Boolean).join("; ") };
-  }
-  const when = since === null ? "" : ` since ${minute(since)}`;
-  const heard = inMesh ? "; its peers still count it as alive" : "";
-  const text = `${state}${when}${detail === "" ? "" : `: ${detail}`}${heard}`;
-  // The next step for a host without a login depends on its provider.
-  return { host, text, kind: state === "UNREACHABLE" ? provider : "" };
-}
-
-/** Joins findings that differ only in names and numbers. The largest group comes first. */
-function alike<T extends Finding>(findings: readonly T[]) {
-  const sorted = [...findings].sort((a, b) => byNumber(a.host, b.host));
-  const keyOf = ({ host, text, kind = "" }: T) => `${kind} ${patternOf(text, [host])}`;
-  return groupBy(sorted, keyOf, ([first], members) => {
-    const names = [...new Set(members.map(({ host }) => host))];
-    const isSame = members.every(({ text }) => text === first.text);
-    const text = `${hostList(names, SHOWN_HOSTS)}: ${first.text}${isSame ? "" : ALIKE}`;
-    return { first, names, text };
-  }).sort((a, b) => b.names.length - a.names.length);
-}
-
-/** Turns every problem of the section `problems` into a concern with its remedy. */
-function workConcerns(problems: readonly Problem[], { forHosts, command }: Adviser): Concern[] {
-  const ofFleet = problems.filter(({ host }) => host === null);
-  const ofHosts = problems.flatMap((one) => (one.host === null ? [] : { ...one, host: one.host }));
+  const ofHosts = troubles.flatMap(({ host, ...one }) =>
+    host === null ? [] : { ...one, host, kind: kindOf(one, byName.get(host)) },
+  );
+  const effects = fleetEffects(status, adviser);
+  const concerns = alike(ofHosts, leader?.planned).map(({ text, names, first, members }): Concern => {
+    const { topic } = first;
+    const own = names.flatMap((name) => byName.get(name) ?? []);
+    // A host that is down has its state either as the cause, or below its full disk.
+    const hasState = topic === "state" || (topic === "disk" && !ofHosts.some((one) => one.topic === "state" && names.includes(one.host)));
+    const down = hasState ? own.filter(({ state }) => state !== "HEALTHY") : [];
+    const follows = effects.filter(({ isCausedBy }) => down.some(isCausedBy));
+    for (const effect of follows) effects.splice(effects.indexOf(effect), 1);
+    const symptoms = members.flatMap(({ host, details }) => details.map((line) => ({ host, text: line })));
+    const step = adviser.stepFor(names, topic);
+    const mending = SELF_MENDING[typeof topic === "string" ? (down[0]?.state ?? "") : topic.kind];
+    return {
+      text,
+      details: [
+        ...follows.map((one) => one.text),
+        ...(names.length === 1 ? symptoms : alike(symptoms)).map((one) => one.text),
+        ...network.explainedBy(own.filter((one) => isOffNetwork(one, topic)).map(({ host }) => host)),
+        ...(mending && !step ? [mending] : []),
+      ],
+      next: step && follows.length > 0 ? { ...step, urgency: "fleet" } : step,
+      ...(topic === "state" && names.length === 1 && { about: first.host }),
+    };
+  });
   return [
-    ...ofFleet.map(({ kind, text }) =>
-      concern(text, `${REMEDIES[kind]}; to see more`, command("status", "--full")),
+    ...effects.map(({ text, next }) => ({ text, next })),
+    ...troubles.flatMap(({ host, topic, text, details }) =>
+      host === null ? { text, details, next: adviser.stepFor([], topic) } : [],
     ),
-    ...alike(ofHosts).map(({ text, names, first }) => ({ text, next: forHosts(names, first) })),
+    ...concerns,
   ];
+}
+
+/** Hosts with the same text may need different steps. That for a host without a login depends on its provider. */
+function kindOf({ topic }: Pick<Trouble, "topic">, host: HostStatus | undefined): string {
+  if (typeof topic !== "string") return `${topic.kind} ${host?.selfManaged ?? ""}`;
+  // Each of these hosts has its own processes to end.
+  if (topic === "training") return host?.host ?? "";
+  return `${topic} ${host?.state === "UNREACHABLE" ? host.provider : ""}`;
+}
+
+function isOffNetwork({ state, paths }: HostStatus, topic: Trouble["topic"]): boolean {
+  if (topic === "obstacle") return paths?.verdict === "cut off";
+  return topic === "state" && (state === "UNREACHABLE" || state === "ISOLATED");
+}
+
+interface FleetEffect extends Concern {
+  /** Tells whether this host, which is down, is a cause. Without such a host, the effect is a concern of its own. */
+  readonly isCausedBy: (host: HostStatus) => boolean;
+}
+
+function fleetEffects({ voters, leader }: FleetStatus, { command, context }: Adviser): FleetEffect[] {
+  const effects: FleetEffect[] = [];
+  const { alive, quorum, declared } = voters;
+  if (alive < quorum)
+    effects.push({
+      text: `no quorum: it takes ${quorum} of the ${declared} voters, and ${alive} ${alive === 1 ? "is" : "are"} alive`,
+      next: { ...look("see which voters are not deployed", command("plan")), urgency: "fleet" },
+      isCausedBy: ({ voter }) => voter,
+    });
+  if (leader && isBroken(leader)) {
+    const outcome = leader.state === "none" ? "no jobs are handed out" : "jobs may be handed out twice";
+    effects.push({
+      text: `${outcome}; leader: ${describeLeadership(leader)}`,
+      next: { ...leaderlessStep(context), urgency: "fleet" },
+      isCausedBy: ({ host }) => leader.state === "none" && host === leader.planned,
+    });
+  }
+  return effects;
+}
+
+/** Returns a concern for each warning about a former leader. Those about its followers are the last ones. */
+function leaderWarnings({ leader }: FleetStatus, { command, context }: Adviser): Concern[] {
+  if (!leader) return [];
+  const groups = stragglers(leader);
+  const firstOfGroups = leader.warnings.length - groups.length;
+  return leader.warnings.map((text, index): Concern => {
+    const hosts = groups[index - firstOfGroups]?.hosts;
+    const next = hosts
+      ? restartStep({ ...context, hosts, limit: hosts.join() }, "if it does not follow the new leader within a few minutes")
+      : look("see who leads, and who follows whom", command("leader"));
+    return { text, next: { ...next, urgency: hosts ? "host" : "leader" } };
+  });
 }
 
 function repairConcern(repair: RepairStatus, { command }: Adviser): Concern {
-  const text = `fleet repair: ${describeRepair(repair)}`;
+  const text = `automatic repair: ${describeRepair(repair)}`;
   if (repair.suspension) {
-    const [remedy, ...words] = remedyFor(repair.suspension, repair.pause !== null);
-    return concern(text, remedy, command(...words));
+    const [advice, name, ...words] = remedyFor(repair.suspension, repair.pause !== null);
+    const effect = repair.pause ? "changes" : name === "preview" ? "looks" : "manual";
+    return { text, next: { advice, command: command(name, ...words), effect, urgency: "later", isAlwaysShown: true } };
   }
-  const advice = repair.isOverdue ? "check the timer that runs it; to try a pass" : "see them";
-  return concern(text, advice, command("repair", "--dry-run"));
+  const pass = command("repair", "--dry-run");
+  const next = repair.isOverdue
+    ? byHand("check the timer that runs the repair; this tries a pass", pass)
+    : look("see what the repair could not mend", pass);
+  return { text, next: { ...next, urgency: "later" } };
 }

@@ -1,19 +1,30 @@
+import { type NextStep } from "../../components/fleet/next/nextStep";
 import { type Problem } from "../../components/fleet/work/types";
-import { type NextCommand } from "../why/next";
 
-/** Something that needs a person. */
+/** One cause of trouble, which the screens count as one problem. */
 export interface Concern {
-  /** The host whose whole detail is in the text, if it is about only one. */
+  /** The host whose state and detail are in the text, if it is about only one. */
   readonly about?: string | undefined;
   readonly text: string;
   /** What fails because of it. @default nothing */
   readonly details?: readonly string[];
-  readonly next: NextCommand;
+  /** It is undefined if the trouble will mend itself. */
+  readonly next: NextStep | undefined;
 }
 
-/** Knows the commands for the user's inventory and stack. */
-export interface Adviser {
-  /** Returns the next step for hosts that are alike: for this problem, or else for their state. */
-  readonly forHosts: (hosts: readonly string[], problem?: Problem | "stale-keys") => NextCommand;
-  readonly command: (name: string, ...words: string[]) => string;
-}
+/** Says what is wrong with a host, and so which step it needs. */
+export type Topic =
+  /** Its daemon is not healthy, or the host does not answer. */
+  | "state"
+  /** Its disk is full, or over the daemon's limit. */
+  | "disk"
+  /** Its memory, its GPU or its paths keep work away. */
+  | "obstacle"
+  /** It has a training, and its GPU is idle. */
+  | "training"
+  /** It lacks the wanted commit, and will not get it by itself. */
+  | "code"
+  /** Something of ours is missing or was changed there, which a run restores. */
+  | "upkeep"
+  | "stale-keys"
+  | Problem;

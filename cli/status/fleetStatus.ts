@@ -18,6 +18,7 @@ import { failedChecks } from "../../components/fleet/checks/judge";
 import { findLostContact, type LostContact } from "../../components/fleet/checks/leaderContact";
 import { type FailedCheck, groupChecks } from "../../components/fleet/checks/text";
 import { STATES } from "../../components/fleet/conditions/states";
+import { runningCommit } from "../../components/fleet/deploys/hostRecord";
 import {
   describeStragglers,
   idleCoordinators,
@@ -52,6 +53,7 @@ import { whyTooNew, type WrittenBy } from "../../components/shared/version";
 import { type Inventory } from "../../hosts/inventory";
 import { selfManagedVoters } from "../../hosts/plan/selfManaged";
 import { type DeployHostPlan, type Failover, type FleetPlan } from "../../hosts/plan/types";
+import { withdrawnProblems } from "./code";
 import { type RepairStatus } from "./lastPass";
 import { type HostObserved, hostObserved } from "./observed";
 import { type HostRelease, hostRelease, type Rollout } from "./rollout";
@@ -200,6 +202,8 @@ export function judgeFleet(
   const failed = groupChecks(failedChecks(seen));
   const leader = found.length === 0 ? undefined : leaderStatus(seen, plan);
   const lostContact = leader?.state === "none" ? undefined : findLostContact(plan, seen);
+  const round = judgeRound(hosts, seen, leader, options);
+  const problems = [...(round.problems ?? []), ...withdrawnProblems(plan, probes)];
   return {
     hosts: hosts.map((host) =>
       host.state === "HEALTHY" ? host : { ...host, code: STATES[host.state].code },
@@ -215,7 +219,8 @@ export function judgeFleet(
     ...(identity ? { identity } : {}),
     ...(failed.length > 0 ? { failedChecks: failed } : {}),
     ...(lostContact && { lostContact }),
-    ...judgeRound(hosts, seen, leader, options),
+    ...round,
+    ...(problems.length > 0 && { problems }),
   };
 }
 
@@ -297,9 +302,10 @@ function selfManagedStatus(
   seen: ReadonlyMap<string, Facts | undefined>,
   probe: ProbeResult | undefined,
 ): HostStatus {
-  // A Mac whose sudo needs a password still shows its disks and the observer's records.
+  // A Mac whose sudo needs a password still shows its commit, its disks and the observer's records.
   const facts = probe?.class === "degraded" ? probe.facts : null;
   const storage = facts?.storage ?? [];
+  const commit = facts?.release.current ? runningCommit(facts) : null;
   const { state, detail } = statusOf(sightingOf(name, seen));
   const status = { host: name, provider, voter, since: null, listens: null, paths: null };
   return {
@@ -307,6 +313,7 @@ function selfManagedStatus(
     state,
     detail: [detail, ...storage.map(describeStorage)].join("; "),
     ...(storage.length > 0 && { storage }),
+    ...(commit !== null && { commit }),
     ...(facts && hostObserved(facts)),
     ...standbyRound(findCopy(name, seen)),
     selfManaged: true,

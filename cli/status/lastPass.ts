@@ -64,8 +64,8 @@ export function describePasses({ outcome, machine }: Suspension): string {
 export function remedyFor(
   { outcome, machine }: Suspension,
   isPausedByHand: boolean,
-): readonly [advice: string, command: string, ...options: string[]] {
-  if (isPausedByHand) return ["end the pause", "repair", "--resume"];
+): readonly [advice: string, command: "repair" | "preview", ...options: string[]] {
+  if (isPausedByHand) return ["end the pause of the automatic repair", "repair", "--resume"];
   // After a rollback, `up` would ship the bad commit again.
   if (outcome === "paused")
     return ["the next up ends the pause; see what it would change", "preview"];

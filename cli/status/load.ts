@@ -11,8 +11,8 @@ import { loadStackContext, type StackContext } from "../stack/settings";
 import { UsageError } from "../usageError";
 import { type FleetObservation } from "../why/explain";
 import { invocationsIn, observeFleet } from "../why/observe";
-import { adviserFor } from "./adviser";
-import { type Adviser } from "./concern";
+import { type Adviser, adviserFor } from "./adviser";
+import { judgeCode } from "./code";
 import { type FleetStatus } from "./fleetStatus";
 import { repairStatus, type RepairStatus } from "./lastPass";
 import { rolloutOf } from "./rollout";
@@ -62,6 +62,7 @@ export async function loadStatus(
   const hosts = withSince(observed.status.hosts, recall(memory), new Date());
   remember(memory, hosts);
   const rollout = rolloutOf(hosts, settings.source?.commit ?? null);
+  const code = judgeCode(shardPlan ?? whole, observed.probes, settings.source?.commit);
   const repair = await askOfRepair(subject, shardPlan ?? whole, observed);
   const invocations = invocationsIn(subject, whole, { file: given, stack: options.stack });
   return {
@@ -72,7 +73,7 @@ export async function loadStatus(
       ...(repair && { repair }),
       tunnels,
     },
-    adviser: adviserFor(whole.hosts, observed, invocations),
+    adviser: adviserFor(whole.hosts, observed, invocations, code),
     tellMistakes: () => {
       printErrors(inventory.findings, file);
       reportFaults(whole);

@@ -1,7 +1,6 @@
 /** Turns the failures of the network into one concern for each cause, with the failed paths below it. Pure. */
 
 import {
-  conditionOf,
   cutOffHosts,
   describeLostContact,
   isAffected,
@@ -9,12 +8,14 @@ import {
 import {
   describeCheck,
   type FailedCheck,
-  REMEDY_BY_CAUSE,
   splitChecks,
   summarizeChecks,
 } from "../../components/fleet/checks/text";
 import { groupBy } from "../../components/shared/groupBy";
-import { type Adviser, type Concern } from "./concern";
+import { checkStep } from "../why/fleetSteps";
+import { cutOffStep } from "../why/workSteps";
+import { type Adviser } from "./adviser";
+import { type Concern } from "./concern";
 import { type FleetStatus, type HostStatus } from "./fleetStatus";
 
 const SHOWN_HOSTS = 3;
@@ -53,7 +54,8 @@ export class NetworkConcerns {
     if (!lostContact) return [];
     const hosts = cutOffHosts(lostContact);
     const text = describeLostContact(lostContact, SHOWN_HOSTS);
-    const next = this.nextStep(conditionOf(lostContact).remedy, hosts);
+    const step = cutOffStep({ ...this.adviser.context, hosts: lostContact.hosts });
+    const next = { urgency: "host", ...step } as const;
     return [{ text, details: this.explainedBy(hosts), next }];
   }
 
@@ -66,13 +68,8 @@ export class NetworkConcerns {
         ...(checks.length === 1
           ? { text: describeCheck(first, SHOWN_HOSTS) }
           : { text: summarizeChecks(checks) ?? "", details: described(checks) }),
-        next: this.nextStep(REMEDY_BY_CAUSE[first.cause], first.hosts),
+        next: checkStep(first, this.adviser.context),
       }),
     );
-  }
-
-  private nextStep(remedy: string, hosts: readonly string[]): Concern["next"] {
-    const command = this.adviser.command("why", ...hosts.slice(0, 1));
-    return { advice: `${remedy}; to see the host`, command };
   }
 }

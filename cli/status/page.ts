@@ -10,6 +10,7 @@ import {
 import { describeCheck } from "../../components/fleet/checks/text";
 import { isBroken } from "../../components/fleet/leader/leadership";
 import { describeLeadership } from "../../components/fleet/leader/leadershipText";
+import { type NextStep } from "../../components/fleet/next/nextStep";
 import { counted } from "../../components/fleet/report/amounts";
 import { describeVoters } from "../../components/fleet/report/report";
 import { describeLink, linkNotes } from "../../components/fleet/work/links";
@@ -20,13 +21,16 @@ import {
 } from "../../components/fleet/work/queueText";
 import { summarizeWork } from "../../components/fleet/work/text";
 import { hostList } from "../../components/shared/hostList";
-import { concernsOf } from "./attention";
-import { type Adviser, type Concern } from "./concern";
+import { asHtml, renderNext } from "../../components/fleet/next/render";
+import { type Adviser, plainAdviser } from "./adviser";
+import { attentionOf } from "./attention";
+import { macRemarks, pendingLines } from "./codeConcerns";
+import { type Concern } from "./concern";
 import { type FleetStatus, type HostStatus } from "./fleetStatus";
-import { type Column, escape, table, time } from "./html";
+import { type Column, escape, small, table, time } from "./html";
 import { describeRepair, isRepairing } from "./lastPass";
 import { hostTable } from "./pageHosts";
-import { copyTable, problemList, queueTables, serviceTable } from "./pageRound";
+import { copyTable, queueTables, serviceTable } from "./pageRound";
 import { STYLE } from "./pageStyle";
 import { byProvider, type ProviderStatus, type Trouble } from "./providers";
 import { describeCommits, describeRollout } from "./rollout";
@@ -40,21 +44,21 @@ const SHOWN_TROUBLES = 5;
  * Renders the whole page.
  * @param at the time of the probe
  * @param refresh seconds after which a browser reloads the page; undefined for never
- * @param adviser knows the next commands; without it, only the problems of work are listed first
+ * @param adviser knows the next steps
  */
 export function renderPage(
   status: FleetStatus,
   at: Date,
   refresh?: number,
-  adviser?: Adviser,
+  adviser: Adviser = plainAdviser(status),
 ): string {
-  const { hosts, cost, problems = [] } = status;
+  const { hosts, cost, leader } = status;
+  const { concerns, steps } = attentionOf(status, adviser);
   const healthy = hosts.filter(({ state }) => state === "HEALTHY").length;
-  const count = `, ${counted(problems.length, "problem")}`;
-  const title = `${healthy} of ${hosts.length} nodes healthy${problems.length === 0 ? "" : count}`;
-  const concerns = adviser ? concernsOf({ ...status, problems: [] }, adviser) : [];
+  const count = `, ${counted(concerns.length, "problem")}`;
+  const title = `${healthy} of ${hosts.length} nodes healthy${concerns.length === 0 ? "" : count}`;
   const isIll = healthy < hosts.length || status.lostContact?.isLeaderCutOff;
-  const tone = isIll ? "ill" : concerns.length + problems.length > 0 ? "warn" : "well";
+  const tone = isIll ? "ill" : concerns.length > 0 ? "warn" : "well";
   return `<!doctype html>
 <html lang="en">
 <head>
@@ -67,9 +71,9 @@ ${refresh === undefined ? "" : `<meta http-equiv="refresh" content="${refresh}">
 <body>
 <h1 class="${tone}">${title}</h1>
 <p>As of ${time(at.toISOString())}</p>
-${problemList(concerns, problems)}<div class="cards">
+${attention(concerns, steps)}<div class="cards">
 ${leaderCard(status)}
-${commitCard(status)}
+${commitCard(status, adviser)}
 ${workCard(status)}
 ${queueCard(status)}
 ${costCard(cost)}${checksCard(status)}
@@ -77,10 +81,26 @@ ${costCard(cost)}${checksCard(status)}
 ${roundSection(status)}<h2>By provider</h2>
 ${providerTable(status)}
 <h2>Hosts</h2>
-${hostTable(withoutRepeats(hosts, concerns))}
+${hostTable(withoutRepeats(hosts, concerns), leader?.leaders)}
 ${queueTables(status.queue)}${serviceTable(hosts)}${copyTable(hosts)}</body>
 </html>
 `;
+}
+
+/** Renders the problems, and beside them the next steps. */
+function attention(concerns: readonly Concern[], steps: readonly NextStep[]): string {
+  const itemOf = ({ text, details = [] }: Concern): string => {
+    const more = details.length - SHOWN_TROUBLES;
+    const lines = [...details.slice(0, SHOWN_TROUBLES), ...(more > 0 ? [`and ${more} more`] : [])];
+    return escape(text) + lines.map((line) => small(escape(line))).join("");
+  };
+  const list = (some: readonly Concern[]): string =>
+    `<ul class="problems">${some.map((one) => `<li>${itemOf(one)}</li>`).join("")}</ul>`;
+  const rest = concerns.slice(SHOWN_CONCERNS);
+  const folded = rest.length === 0 ? "" : `<details><summary>and ${rest.length} more</summary>${list(rest)}</details>`;
+  const problems = concerns.length === 0 ? "" : `<div>\n<h2>Problems</h2>\n${list(concerns.slice(0, SHOWN_CONCERNS))}${folded}</div>`;
+  const both = problems + renderNext(steps, asHtml).join("");
+  return both === "" ? "" : `<div class="attention">${both}</div>\n`;
 }
 
 /** Leaves out each detail that the list of problems has already. */
@@ -111,9 +131,12 @@ function leaderCard({ leader, voters }: FleetStatus): string {
   ]);
 }
 
-function commitCard({ hosts, rollout, repair }: FleetStatus): string {
+function commitCard(status: FleetStatus, adviser: Adviser): string {
+  const { hosts, rollout, repair } = status;
   const text = describeCommits(hosts);
   const lines: Line[] = rollout ? [{ text: describeRollout(rollout), tone: "warn" }] : [];
+  const notes = [...macRemarks(status, adviser), ...pendingLines(status)];
+  lines.push(...notes.slice(0, SHOWN_TROUBLES).map((note) => ({ text: note })));
   if (repair) {
     const tone = isRepairing(repair) ? undefined : "warn";
     lines.push({ text: `fleet repair: ${describeRepair(repair)}`, tone });

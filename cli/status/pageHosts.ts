@@ -24,7 +24,6 @@ const isHeldBy = ({ causes }: WorkStatus, kind: NoWorkCause["kind"]): boolean =>
   causes.some((cause) => cause.kind === kind);
 
 const COLUMNS: readonly Column<HostStatus>[] = [
-  { title: "Host", isObvious: true, cell: ({ host }) => escape(host) },
   { title: "State", kind: "short", isObvious: true, cell: stateCell },
   { title: "Commit", kind: "short", cell: commitCell },
   { title: "Provider", kind: "short", isObvious: true, cell: providerCell },
@@ -52,15 +51,19 @@ const COLUMNS: readonly Column<HostStatus>[] = [
   { title: "Detail", kind: "below", cell: ({ detail }) => escape(detail) },
 ];
 
-/** Renders the table with the unhealthy hosts first, and then those that should work and do not. */
-export function hostTable(hosts: readonly HostStatus[]): string {
-  const sorted = [...hosts].sort((a, b) => rankOf(a) - rankOf(b) || byNumber(a.host, b.host));
-  return table(COLUMNS, sorted);
+/** Renders the table with the unhealthy hosts first, then the leader, and then those that should work and do not. */
+export function hostTable(hosts: readonly HostStatus[], leaders: readonly string[] = []): string {
+  const rank = (one: HostStatus): number => rankOf(one, leaders.includes(one.host));
+  const sorted = [...hosts].sort((a, b) => rank(a) - rank(b) || byNumber(a.host, b.host));
+  const nameCell = ({ host }: HostStatus): string =>
+    escape(host) + (leaders.includes(host) ? ' <span class="badge">leader</span>' : "");
+  return table([{ title: "Host", isObvious: true, cell: nameCell }, ...COLUMNS], sorted);
 }
 
-function rankOf(host: HostStatus): number {
+function rankOf(host: HostStatus, leads: boolean): number {
   if (host.state !== "HEALTHY") return 0;
-  return unusedKindOf(host) !== null || (host.work && isAmiss(host.work)) ? 1 : 2;
+  if (leads) return 1;
+  return unusedKindOf(host) !== null || (host.work && isAmiss(host.work)) ? 2 : 3;
 }
 
 function isAmiss(work: WorkStatus): boolean {

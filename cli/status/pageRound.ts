@@ -1,12 +1,9 @@
-/** Renders the status page's problems, and its tables of the queue, services and copies. Pure. */
+/** Renders the status page's tables of the queue, services and copies. Pure. */
 
-import { type Problem } from "../../components/fleet/work/types";
 import { type Queue, type QueueFact } from "../../components/host/facts/queue";
 import { describeAge } from "../../components/shared/age";
 import { hostList } from "../../components/shared/hostList";
-import { type Concern } from "./concern";
 import { type Column, escape, small, table } from "./html";
-import { groupProblems, REMEDIES } from "./problems";
 import {
   type CopyRow,
   copyRows,
@@ -16,27 +13,11 @@ import {
   serviceRows,
   standbyLine,
 } from "./round";
-import { moreRows, SHOWN_CONCERNS, SHOWN_ROWS } from "./section";
+import { moreRows, SHOWN_ROWS } from "./section";
 
 const SHOWN_HOSTS = 3;
 /** A longer table is folded, so that the sections after it stay near. */
 const OPEN_ROWS = 5;
-
-export function problemList(concerns: readonly Concern[], problems: readonly Problem[]): string {
-  const nextOf = ({ next }: Concern): string =>
-    small(`Next: ${escape(next.advice)}: <code>${escape(next.command)}</code>`);
-  const more = concerns.length - SHOWN_CONCERNS;
-  const items = [
-    ...concerns.slice(0, SHOWN_CONCERNS).map((one) => escape(one.text) + nextOf(one)),
-    ...(more > 0 ? [`and ${more} more below`] : []),
-    ...groupProblems(problems).map(
-      ({ kind, lines }) => lines.map(escape).join("<br>") + small(REMEDIES[kind]),
-    ),
-  ].map((item) => `<li>${item}</li>`);
-  return items.length === 0
-    ? ""
-    : `<h2>Problems</h2>\n<ul class="problems">${items.join("")}</ul>\n`;
-}
 
 type Counts = Pick<Queue, "running" | "completed" | "failed" | "lastError">;
 

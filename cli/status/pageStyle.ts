@@ -28,7 +28,15 @@ time { white-space: nowrap; }
 .cards h2 { margin: 0; color: var(--soft); font-size: .85rem; }
 .cards p { font-size: .9rem; }
 .headline { display: block; font-size: 1.15rem; }
-.problems li { margin: .4rem 0; padding: .1rem .75rem; border-left: 3px solid var(--ill); font-size: .9rem; }
+.attention { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(26rem, 100%), 1fr)); gap: 1rem; margin-top: 1rem; align-items: start; }
+.attention h2 { margin-top: 0; }
+.problems li { margin: .5rem 0; padding: .1rem .75rem; border-left: 3px solid var(--ill); }
+.next { padding: .75rem 1rem; border: 2px solid var(--fill); border-radius: .5rem; }
+.next ol { margin: 0; padding-left: 1.5rem; }
+.next li + li { margin-top: .6rem; }
+.next li p { color: var(--ink); }
+.next pre { margin: .25rem 0; padding: .35rem .6rem; border-radius: .3rem; background: var(--card); font-size: 1rem; font-weight: 600; white-space: pre-wrap; }
+.badge { padding: 0 .4rem; border-radius: .6rem; background: var(--ink); color: var(--page); font-size: .75rem; white-space: nowrap; }
 
 table { width: 100%; border-collapse: collapse; font-size: .9rem; }
 th, td { padding: .4rem .75rem .4rem 0; text-align: left; vertical-align: top; border-bottom: 1px solid var(--line); }

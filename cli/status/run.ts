@@ -63,7 +63,7 @@ async function showFleet(
   print({ ...status, providers: byProvider(status.hosts) }, options, () =>
     isShort
       ? renderScreen(status, adviser, tableWidth())
-      : renderStatus(status, tableWidth(), adviser),
+      : renderStatus(status, tableWidth(), adviser, process.stdout.isTTY),
   );
   tellMistakes();
   process.exitCode = exitCodeOf(status, options.strict);

@@ -12,16 +12,17 @@ import { isBroken } from "../../components/fleet/leader/leadership";
 import { describeLeadership } from "../../components/fleet/leader/leadershipText";
 import { NOBODY_ASKED, describeNoContact } from "../../components/fleet/report/noContact";
 import { minute } from "../../components/fleet/report/text";
-import { GPU_REMEDY } from "../../components/host/facts/gpu";
 import { hostList } from "../../components/shared/hostList";
 import { singleLine } from "../../components/shared/untrusted";
 import { foldColumns, renderTable } from "../table";
 import { colour } from "../terminal";
-import { newErrorRemarks, observedRemarks, staleConcerns } from "./attention";
-import { type Adviser } from "./concern";
+import { type Adviser, plainAdviser } from "./adviser";
+import { attentionOf } from "./attention";
+import { macRemarks } from "./codeConcerns";
+import { newErrorRemarks, observedRemarks } from "./remarks";
+import { concernLines, joinBlocks, nextLines, verdictLines } from "./verdict";
 import { type FleetStatus, type HostStatus, type LeaderStatus } from "./fleetStatus";
 import { describeRepair } from "./lastPass";
-import { problemLines } from "./problems";
 import { byProvider, type Trouble } from "./providers";
 import { describeCommits, describeRollout } from "./rollout";
 import { copyLines, queueLines, roundLines, serviceLines } from "./roundText";
@@ -35,7 +36,29 @@ const SHOWN_HOSTS = 6;
 /** On a narrow terminal, the columns for provider and listen address are folded into the last. */
 const FOLDED = [1, 3];
 
-export function renderStatus(status: FleetStatus, width: number, adviser?: Adviser): string {
+/**
+ * Renders every section, every problem and every step.
+ * @param isOnTerminal the verdict comes first. Scripts expect the table of hosts there, so in a pipe it follows the sections.
+ */
+export function renderStatus(
+  status: FleetStatus,
+  width: number,
+  adviser: Adviser = plainAdviser(status),
+  isOnTerminal = false,
+): string {
+  const { concerns, steps } = attentionOf(status, adviser);
+  const verdict = [
+    verdictLines(status, concerns, width),
+    concerns.flatMap((one) => concernLines(one, width, Infinity)),
+  ];
+  const sections = sectionLines(status, width, adviser);
+  return joinBlocks([
+    ...(isOnTerminal ? [...verdict, sections] : [sections, ...verdict]),
+    nextLines(steps, width, Infinity),
+  ]);
+}
+
+function sectionLines(status: FleetStatus, width: number, adviser: Adviser): string[] {
   const { hosts, voters, leader, tunnels, unmanaged = [] } = status;
   const paint = (state: string): string =>
     state === "HEALTHY" ? colour.green(state) : colour.red(state);
@@ -60,6 +83,7 @@ export function renderStatus(status: FleetStatus, width: number, adviser?: Advis
     host.detail,
   ]);
   const { declared, alive, quorum, margin, noContact } = voters;
+  const kinds = [...new Set(status.problems?.map(({ kind }) => kind))];
   const votes = `${alive} of ${declared} alive, quorum ${quorum}, margin ${margin}`;
   return [
     ...(noContact ? [...labelled("contact", [describeNoContact(noContact)], width), ""] : []),
@@ -72,7 +96,7 @@ export function renderStatus(status: FleetStatus, width: number, adviser?: Advis
     ...queueLines(status.queue, width),
     ...serviceLines(hosts, width),
     ...copyLines(hosts, width),
-    ...problemLines(status.problems ?? [], width),
+    ...labelled("problems", kinds.length > 0 ? [`--strict fails for ${kinds.join(", ")}`] : [], width),
     `voters   ${noContact ? NOBODY_ASKED : votes}`,
     ...(leader ? leaderLines(leader) : []),
     ...labelled(
@@ -82,12 +106,9 @@ export function renderStatus(status: FleetStatus, width: number, adviser?: Advis
     ),
     ...labelled("commit", [describeCommits(hosts)].filter(Boolean).map(singleLine), width),
     ...labelled("rollout", status.rollout ? [describeRollout(status.rollout)] : [], width),
+    ...labelled("behind", macRemarks(status, adviser).map(singleLine), width),
     ...labelled("errors", newErrorRemarks(hosts), width),
     ...labelled("observer", observedRemarks(hosts), width),
-    ...(adviser ? staleConcerns(hosts, adviser) : []).flatMap(({ text, next }) => [
-      ...labelled("edits", [`${text}; ${next.advice}:`], width),
-      `         ${next.command}`,
-    ]),
     ...labelled("repair", status.repair ? [describeRepair(status.repair)] : [], width),
     ...(withPaths ? [`paths    ${thinPaths(hosts)}`] : []),
     ...(status.failedChecks ?? []).map(
@@ -106,8 +127,7 @@ export function renderStatus(status: FleetStatus, width: number, adviser?: Advis
       (line, index) => `${index === 0 ? "cost    " : "        "} ${line}`,
     ),
     ...unmanaged.map((node) => `\n${describeUnmanaged(node)}`),
-    "",
-  ].join("\n");
+  ];
 }
 
 export function leaderLines(leader: LeaderStatus): string[] {
@@ -142,10 +162,7 @@ function describeTrouble({ hosts, state, detail, since }: Trouble): string {
 function describeTunnels({ open, unknown, challenged }: OpenNames): string {
   const parts = [
     ...(open.length > 0
-      ? [
-          colour.red(`OPEN to everybody who knows the name: ${open.join(", ")}`),
-          "close them with pulumi up",
-        ]
+      ? [colour.red(`OPEN to everybody who knows the name: ${open.join(", ")}`)]
       : []),
     ...(unknown.length > 0 ? [`unknown, no answer: ${unknown.join(", ")}`] : []),
     ...(challenged ? ["a challenge hides whether Access guards every name"] : []),
@@ -165,7 +182,7 @@ function gpuLine(hosts: readonly HostStatus[]): string[] {
   const failing = hosts.flatMap(({ host, gpu }) => (gpu?.problem ? [host] : []));
   if (failing.length === 0) return [];
   const text = `check failed on ${hostList(failing, SHOWN_HOSTS)}`;
-  return [`gpus     ${colour.red(text)}`, `         ${GPU_REMEDY}`];
+  return [`gpus     ${colour.red(text)}`];
 }
 
 /** Names the hosts that depend on relays, and the relays that they are connected to. */

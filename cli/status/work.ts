@@ -4,14 +4,13 @@ import { jobCount } from "../../components/fleet/work/judge";
 import {
   describeActivity,
   describePercent,
-  remedyOf,
   summarizeWork,
 } from "../../components/fleet/work/text";
 import { type WorkStatus } from "../../components/fleet/work/types";
 import { describeAge } from "../../components/shared/age";
 import { colour } from "../terminal";
 import { type HostStatus } from "./fleetStatus";
-import { INDENT, indentedTable } from "./section";
+import { indentedTable } from "./section";
 
 const COLUMNS = ["HOST", "JOBS", "GPU", "MEMORY", "DISK", "GAME", "MODEL", "NOTE"];
 
@@ -19,12 +18,9 @@ const COLUMNS = ["HOST", "JOBS", "GPU", "MEMORY", "DISK", "GAME", "MODEL", "NOTE
 export function workLines(hosts: readonly HostStatus[], width: number): string[] {
   const rows = hosts.flatMap(({ host, work }) => (work ? [[host, ...cellsOf(work)]] : []));
   if (rows.length === 0) return [];
-  const causes = hosts.flatMap(({ work }) => (work?.excused === null ? work.causes : []));
-  const remedies = new Set(causes.map((cause) => `${cause.kind}: ${remedyOf(cause)}`));
   return [
     `work     ${summarizeWork(hosts)}`,
     ...indentedTable(COLUMNS, rows, width),
-    ...[...remedies].map((line) => INDENT + line),
     "",
   ];
 }

@@ -13,6 +13,7 @@ import { type HistoryEntry } from "../../components/host/facts/history";
 import { type RunningJob } from "../../components/host/facts/jobs";
 import { type QueueNodeRow } from "../../components/host/facts/queue";
 import { type ProbeResult } from "../../components/host/probe/types";
+import { lockedFacts } from "../../components/host/sudoPassword";
 import { type UnreachableKind, type KeyFault } from "../../components/ssh/failure";
 import { type Finding, formatPath } from "../../hosts/finding";
 import { hostPort } from "../../hosts/plan/addresses";
@@ -168,7 +169,7 @@ export function explain(
     failedChecks: (observation.status.failedChecks ?? [])
       .filter(({ hosts }) => hosts.includes(name))
       .map((check) => ({ ...check, hosts: [name] })),
-    release: releaseOf(facts, pin),
+    release: releaseOf(facts ?? (status?.selfManaged && lockedFacts(probe)), pin),
     leader: observation.status.leader ?? null,
     follows: facts?.health?.leaderId ?? null,
     mesh: { state, witnesses },
@@ -227,7 +228,7 @@ function failingServices(facts: Facts | undefined): Record<string, string> {
 function releaseOf(facts: Facts | undefined, pin: string | undefined): Explanation["release"] {
   if (!facts) return null;
   const { release, source, history } = facts;
-  const [commit, last] = [source?.commit ?? null, history?.[0] ?? null];
+  const [commit, last] = [source?.commit ?? release.goodCommit ?? null, history?.[0] ?? null];
   const isOther = pin !== undefined && commit !== null && commit !== pin;
   return { current: release.current, commit, last, ...(isOther && { pinned: pin }) };
 }

@@ -9,7 +9,7 @@ import { type InventoryOptions } from "../remote/target";
 import { type StackContext } from "../stack/settings";
 import { probeFleetStatus } from "../status/probeFleet";
 import { type FleetObservation } from "./explain";
-import { type Invocation } from "./next";
+import { type Invocation } from "./stepContext";
 
 /** Probes the plan's hosts, and keeps their answers beside the status. */
 export async function observeFleet(
@@ -32,5 +32,9 @@ export function invocationsIn(
 ): (host?: string) => Invocation {
   const division = divide?.(plan);
   const owners = division && stacksOfHosts(plan, settings, division.stack);
-  return (host = "") => ({ file, stack, owner: owners?.get(host), votersStack: division?.voters });
+  return (host = "") => {
+    const owner = owners?.get(host);
+    const isOfOtherStack = owner !== undefined && owner !== division?.stack;
+    return { file, stack: owner ?? stack, votersStack: division?.voters, isOfOtherStack };
+  };
 }

@@ -11,6 +11,7 @@ import { readInventory } from "../inventoryFile";
 import { positive } from "../positive";
 import { type InventoryOptions } from "../remote/target";
 import { loadStackContext, type StackContext } from "../stack/settings";
+import { judgeCode } from "../status/code";
 import { type JudgeOptions } from "../status/round";
 import { stateFile, recall } from "../status/since";
 import { printJson, tableWidth } from "../terminal";
@@ -75,8 +76,15 @@ export async function runWhy(
     recall(stateFile(file)),
     settings.source?.commit,
   );
-  const next = nextStep(explanation, invocationsIn(context, plan, options)(name));
-  const text = () => renderWhy(explanation, next, tableWidth());
+  const shardPlan = context.divide?.(plan).shardPlan ?? plan;
+  const { isOptional, ...next } = nextStep(explanation, {
+    ...invocationsIn(context, plan, options)(name),
+    observation: observed,
+    code: judgeCode(shardPlan, observed.probes, settings.source?.commit),
+    hosts: [name],
+    limit: name,
+  });
+  const text = () => renderWhy(explanation, isOptional ? undefined : next, tableWidth());
   if (show) show({ ...explanation, next }, text);
   else if (options.json) printJson({ ...explanation, next });
   else process.stdout.write(text());

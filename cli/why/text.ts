@@ -4,6 +4,7 @@ import { describePaths } from "../../components/features/paths/health";
 import { describeCheck } from "../../components/fleet/checks/text";
 import { describeStragglers, stragglers } from "../../components/fleet/leader/followers";
 import { describeLeadership } from "../../components/fleet/leader/leadershipText";
+import { type NextStep } from "../../components/fleet/next/nextStep";
 import { counted } from "../../components/fleet/report/amounts";
 import {
   describeShortage,
@@ -16,22 +17,26 @@ import { describeNodeJobs } from "../../components/fleet/work/queueText";
 import { describeActivity, describePercent, describeWork } from "../../components/fleet/work/text";
 import { actionOf } from "../../components/host/facts/history";
 import { describeJobs } from "../../components/host/facts/jobs";
+import { clipMiddle, wrap } from "../../components/shared/columns";
 import { hostList } from "../../components/shared/hostList";
 import { singleLine } from "../../components/shared/untrusted";
 import { describeLag, describeService as describeTeamService } from "../status/round";
 import { describeStale, errorLines } from "../status/sinceStart";
+import { joinBlocks, nextLines } from "../status/verdict";
 import { renderTable } from "../table";
-import { colour, safeLine } from "../terminal";
+import { colour } from "../terminal";
 import { type Explanation, mayHaveStopped } from "./explain";
-import { type NextCommand } from "./next";
 
 /** Each list shows at most this many entries, so that all fits on a screen. The JSON has everything. */
 const SHOWN = 3;
 
-/** A row is cut short, unless it `isWhole`. */
-type Row = readonly [label: string, text: string | null | undefined, isWhole?: true];
+/** A longer error of a daemon loses its middle. */
+const QUOTED_COLUMNS = 240;
 
-export function renderWhy(explanation: Explanation, next: NextCommand, width: number): string {
+type Row = readonly [label: string, text: string | null | undefined];
+
+/** @param next is undefined if nothing has to be done */
+export function renderWhy(explanation: Explanation, next: NextStep | undefined, width: number): string {
   const { status, leader, lastError, jobs } = explanation;
   // The others are among the problems.
   const services = (status?.services ?? []).filter(({ isFault }) => !isFault);
@@ -68,35 +73,31 @@ export function renderWhy(explanation: Explanation, next: NextCommand, width: nu
       text,
     ]),
   ];
-  const cells = rows.flatMap(([label, text, isWhole]) =>
-    text ? [[label, isWhole ? singleLine(text) : safeLine(text)]] : [],
+  const error = lastError ?? "";
+  const cells = rows.flatMap(([label, text]) =>
+    text ? [[label, singleLine(text.replace(error, () => clipMiddle(error, QUOTED_COLUMNS)))]] : [],
   );
-  return [
-    headline(explanation),
-    "",
-    renderTable(cells, width),
-    "",
-    renderTable([[colour.bold("Next:"), `${safeLine(next.advice)}:`]], width),
-    `  ${next.command}`,
-    "",
-  ].join("\n");
+  return joinBlocks([
+    wrap(headline(explanation, next !== undefined), width, "", "  "),
+    [renderTable(cells, width)],
+    nextLines(next ? [next] : [], width),
+  ]);
 }
 
-function headline({ host, provider, plan, status, ok, problems }: Explanation): string {
-  const name = `${colour.bold(safeLine(host))} (${safeLine(provider)})`;
+function headline(explanation: Explanation, hasStep: boolean): string {
+  const { host, provider, plan, status, ok, problems } = explanation;
+  const facts = [...(provider === "unknown" ? [] : [provider]), ...(plan.coordinator ? ["the leader"] : [])];
+  const name = colour.bold(singleLine(host)) + (facts.length > 0 ? ` (${singleLine(facts.join(", "))})` : "");
   if (status === null)
     return `${name}: ${plan.action === "refused" ? colour.red("REFUSED") : "SKIPPED"}`;
-  const paint =
-    ok && problems.length === 0
-      ? colour.green
-      : status.state === "HEALTHY"
-        ? colour.yellow
-        : colour.red;
-  const since = status.since === null ? "" : ` since ${safeLine(minute(status.since))}`;
+  const isHealthy = status.state === "HEALTHY";
+  const paint = ok && problems.length === 0 ? colour.green : isHealthy ? colour.yellow : colour.red;
+  const since = status.since === null ? "" : ` since ${singleLine(minute(status.since))}`;
   const whose = problems[0]?.host === null ? "the fleet" : "it";
   const problem = problems.length === 0 ? "" : `, but ${whose} has a problem`;
-  const but = ok ? problem : ", but something keeps work away";
-  return `${name}: ${paint(status.state)}${since}${status.state === "HEALTHY" ? but : ""}`;
+  const but = ok ? problem : ", but it gets no work";
+  const outlook = isHealthy && problems.length === 0 ? "Nothing needs to be done" : "This will mend itself";
+  return `${name}: ${paint(status.state)}${since}${isHealthy ? but : ""}${hasStep ? "" : `. ${outlook}.`}`;
 }
 
 function listed(label: string, lines: readonly string[], shown = SHOWN): Row[] {
@@ -112,9 +113,9 @@ function observedRows({ status }: Explanation): Row[] {
   const stack = stalls.slice(0, 1).flatMap(stackLines);
   const none = isActive ? "none in 24 h" : "recorded from the daemon's next start";
   return [
-    ["stalls", first ?? none, true],
+    ["stalls", first ?? none],
     ...stack.map((frame, index): Row => [index === 0 ? "its stack" : "", frame]),
-    ...listed("more stalls", others, 2 * SHOWN).map(([label, text]): Row => [label, text, true]),
+    ...listed("more stalls", others, 2 * SHOWN),
     ...listed("memory", shortages.map(describeShortage)),
   ];
 }
@@ -134,8 +135,9 @@ function findingLines({ findings }: Explanation): string[] {
 }
 
 function describePlan({ plan }: Explanation): string {
-  const roles = [plan.coordinator ? ", coordinator" : "", plan.voter ? ", voter" : ""].join("");
-  return `${plan.action}${roles} (${plan.reason})`;
+  if (plan.action === "skip" || plan.action === "refused") return `not deployed (${plan.reason})`;
+  const role = plan.coordinator ? `the leader${plan.voter ? " and a voter" : ""}` : plan.voter ? "a voter" : "a worker";
+  return `the inventory makes it ${role}${plan.action === "member" ? ", which its owner installs" : ""}`;
 }
 
 function describeLogin({ login, plan }: Explanation): string {
@@ -145,8 +147,8 @@ function describeLogin({ login, plan }: Explanation): string {
   return `${login.target}${through}: ${login.reason || "ok"}`;
 }
 
-function describeService({ service, release }: Explanation): string | null {
-  if (service === null) return release && "not installed";
+function describeService({ service, release, status }: Explanation): string | null {
+  if (service === null) return release && !status?.selfManaged ? "not installed" : null;
   const { manager, detail, state, restarts } = service;
   const again = restarts === 0 ? "" : `; ${counted(restarts, "automatic restart")}`;
   return `${manager === "own" ? "own supervisord" : manager}: ${detail || state}${again}`;

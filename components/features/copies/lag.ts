@@ -20,6 +20,23 @@ export interface Lag {
 /** Retrying does not resolve these kinds of error, so they are reported at once. */
 const PERMANENT_KINDS = ["disk", "quota", "size", "damaged"];
 
+interface CopyFailure extends Pick<CopiesFact["rules"][number]["problems"][number], "source" | "kind"> {
+  /** Retrying has not resolved it, or cannot. */
+  readonly fails: boolean;
+  readonly text: string;
+}
+
+export function copyFailures({ rules }: Pick<CopiesFact, "rules">): CopyFailure[] {
+  return rules.flatMap(({ name, problems }) =>
+    problems.map(({ source, kind, error, persists, seconds }) => ({
+      source,
+      kind,
+      fails: persists || PERMANENT_KINDS.includes(kind),
+      text: `copy ${name}${source === "" ? "" : ` from ${source}`}, for ${describeAge(seconds)}: ${error}`,
+    })),
+  );
+}
+
 export function lagOf({ running, rules }: CopiesFact): Lag {
   const files = rules.reduce((sum, rule) => sum + rule.behindFiles, 0);
   const bytes = rules.reduce((sum, rule) => sum + rule.behindBytes, 0);
@@ -27,12 +44,7 @@ export function lagOf({ running, rules }: CopiesFact): Lag {
   const lag = { files, bytes, seconds };
   if (!running)
     return { ...lag, text: "unknown", failing: ["the copier is not running"], waiting: [] };
-  const problems = rules.flatMap(({ name, problems: all }) =>
-    all.map(({ source, kind, error, persists, seconds: lasted }) => ({
-      fails: persists || PERMANENT_KINDS.includes(kind),
-      text: `copy ${name}${source === "" ? "" : ` from ${source}`}, for ${describeAge(lasted)}: ${error}`,
-    })),
-  );
+  const problems = copyFailures({ rules });
   const unlisted = rules
     .filter((rule) => rule.failingSources > rule.problems.length)
     .map((rule) => `copy ${rule.name} fails from ${rule.failingSources} nodes in all`);

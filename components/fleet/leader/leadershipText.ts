@@ -39,7 +39,7 @@ function wanted(planned: string | null): string {
 function whyNone({ planned, silent }: Leadership): string {
   if (planned === null) return `${wanted(planned)}; fleet leader NAME chooses one`;
   return silent.includes(planned)
-    ? `${planned} should lead, but does not answer; restore it, or move the role with fleet leader NAME`
+    ? `${planned} should lead, but no daemon answers there`
     : `${planned} should lead, but does not`;
 }
 

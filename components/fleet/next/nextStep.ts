@@ -12,7 +12,7 @@ import { groupBy } from "../../shared/groupBy";
  * - `absent`: a host does not answer, such as a dead rental.
  * - `later`: the work goes on without it.
  */
-const URGENCIES = ["fleet", "leader", "code", "host", "absent", "later"] as const;
+export const URGENCIES = ["fleet", "leader", "code", "host", "absent", "later"] as const;
 export type Urgency = (typeof URGENCIES)[number];
 
 /** One way to take a step. */

@@ -76,8 +76,8 @@ export const WITHDRAWN_CODE = condition({
   code: "withdrawn-code",
   light: "green",
   alert: "GpuIdle",
-  text: "A worker is drained on withdrawn code, and has nothing to switch to.",
-  remedy: "pin the commit of the rollback, or a fix, and run up",
+  text: "A rollback has left the leader, a Mac or a drained worker on withdrawn code.",
+  remedy: "finish the rollback with the command that fleet status prints, or deploy a fix",
 });
 
 export const CANNOT_TRAIN = condition({

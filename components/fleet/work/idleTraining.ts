@@ -2,6 +2,7 @@
 
 import { type RunningJob } from "../../host/facts/jobs";
 import { GPU_STALLED_PERCENT } from "./judge";
+import { type WorkStatus } from "./types";
 
 /** A training may load its data for this long before it uses the GPU. */
 const LOADING_SECONDS = 300;
@@ -15,6 +16,18 @@ export function idleTraining(
   // A training that a person has started is not ended along with the daemon's.
   const daemons = old.filter(({ endsWithDaemon }) => endsWithDaemon);
   return daemons.length > 0 ? daemons : old;
+}
+
+/** A training that makes progress saves a model within this time. */
+const SAVING_SECONDS = 1800;
+
+/** Returns whether an idle training has also saved nothing for long, which one reading of the GPU cannot show. */
+export function seemsHung(
+  idle: readonly RunningJob[],
+  work: Pick<WorkStatus, "modelAgeSeconds"> | undefined,
+): boolean {
+  const isOld = (seconds: number | null | undefined) => (seconds ?? Infinity) > SAVING_SECONDS;
+  return idle.some(({ ageSeconds }) => isOld(ageSeconds)) && isOld(work?.modelAgeSeconds);
 }
 
 /**

@@ -1,0 +1,84 @@
+/** Words which hosts lack the wanted commit, and whether they get it by themselves. Pure. */
+
+import { type NextStep } from "../../components/fleet/next/nextStep";
+import { shortCommit } from "../../components/fleet/report/versions";
+import { awaitsRun, describePending, isArmed } from "../../components/host/facts/pending";
+import { pinStep } from "../why/codeSteps";
+import { type Adviser } from "./adviser";
+import { alike } from "./alike";
+import { type FleetCode, type PinState } from "./code";
+import { type Concern } from "./concern";
+import { type FleetStatus, type HostStatus } from "./fleetStatus";
+import { codeNeedOf, switchesByItself } from "./hostNeeds";
+
+const PIN_TEXTS: Readonly<Record<Exclude<PinState, "current">, string>> = {
+  new: "which has not been deployed yet",
+  replaced: "which a later deploy has replaced",
+  withdrawn: "which a rollback has withdrawn",
+  rejected: "which a canary has rejected",
+};
+
+/** Returns the healthy hosts that need a step to get the voters' code, and are not listed for withdrawn code. */
+function lackingHosts({ hosts, problems = [] }: FleetStatus, code: FleetCode | undefined): HostStatus[] {
+  const withdrawn = new Set(problems.flatMap(({ kind, host }) => (kind === "withdrawn-code" ? host : [])));
+  return hosts.filter(
+    (one) =>
+      one.state === "HEALTHY" &&
+      !withdrawn.has(one.host) &&
+      // A voter of another stack has that stack's deploys.
+      (isArmed(one.pendingSwitch) || code?.deploys.evidence.hosts.has(one.host)) &&
+      codeNeedOf(one, code) === "step",
+  );
+}
+
+function describeLack({ commit, pendingSwitch }: HostStatus, code: FleetCode | undefined): string {
+  if (pendingSwitch && isArmed(pendingSwitch)) {
+    const { error, state } = pendingSwitch;
+    const expires = error === null && state !== "leader-differs" && !awaitsRun(pendingSwitch);
+    return `${expires ? "its pending switch is about to expire: " : ""}it ${describePending(pendingSwitch)}`;
+  }
+  const lack = `it runs commit ${shortCommit(commit ?? "")}, and the voters run ${shortCommit(code?.commit ?? "")}`;
+  return pendingSwitch ? `${lack}; ${describePending(pendingSwitch)}` : lack;
+}
+
+/** Returns the concerns about the pin and the hosts' commits, and the steps of the Macs that are only behind. */
+export function codeConcerns(
+  status: FleetStatus,
+  { context, stepFor }: Adviser,
+): { concerns: Concern[]; steps: (NextStep | undefined)[] } {
+  const { code } = context;
+  // While a run is switching hosts, the others are only waiting for their turn.
+  if (status.hosts.some(({ switching }) => switching)) return { concerns: [], steps: [] };
+  const lacking = lackingHosts(status, code);
+  const findings = lacking
+    .filter(({ selfManaged }) => !selfManaged)
+    .map((one) => ({ host: one.host, text: describeLack(one, code) }));
+  const groups = alike(findings, status.leader?.planned);
+  const ofPin = pinStep(context);
+  if (ofPin && code?.pin && code.pinState !== "current") {
+    const text = `this checkout pins commit ${shortCommit(code.pin)}, ${PIN_TEXTS[code.pinState]}; the voters run ${shortCommit(code.commit ?? "")}`;
+    const details = groups.map((one) => one.text);
+    return { concerns: [{ text, details, next: { ...ofPin, urgency: "code" } }], steps: [] };
+  }
+  return {
+    concerns: groups.map(({ text, names }) => ({ text, next: stepFor(names, "code") })),
+    steps: lacking.flatMap(({ host, selfManaged }) => (selfManaged ? stepFor([host], "code") : [])),
+  };
+}
+
+/** Says which Macs are behind the voters. The fleet works with them as they are. */
+export function macRemarks(status: FleetStatus, { context: { code } }: Adviser): string[] {
+  const macs = lackingHosts(status, code).filter(({ selfManaged }) => selfManaged);
+  const findings = macs.map((one) => ({ host: one.host, text: describeLack(one, code) }));
+  return alike(findings, status.leader?.planned).map(({ text }) => text);
+}
+
+/** Says which hosts switch to another release without help. */
+export function pendingLines({ hosts }: FleetStatus): string[] {
+  const findings = hosts.flatMap(({ host, pendingSwitch: pending }) =>
+    pending && switchesByItself(pending)
+      ? { host, text: `${describePending(pending)}; it does that by itself`, kind: pending.commit ?? "" }
+      : [],
+  );
+  return alike(findings).map(({ text }) => text);
+}

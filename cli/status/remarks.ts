@@ -1,0 +1,85 @@
+/** Chooses the notes of `fleet status`: what is worth knowing, but may be intended or pass by itself. Pure. */
+
+import { describeIdentity } from "../../components/features/identity/status";
+import { NO_JOBS } from "../../components/fleet/leader/followers";
+import { isBroken } from "../../components/fleet/leader/leadership";
+import { describeLeadership } from "../../components/fleet/leader/leadershipText";
+import { linkNotes } from "../../components/fleet/work/links";
+import { workRemark } from "../../components/fleet/work/text";
+import { describePending, isArmed } from "../../components/host/facts/pending";
+import { describeStorage } from "../../components/host/facts/storage";
+import { hostList } from "../../components/shared/hostList";
+import { alike } from "./alike";
+import { type FleetStatus, type HostStatus } from "./fleetStatus";
+import { observedLine } from "./observed";
+import { errorLines } from "./sinceStart";
+import { tunnelRemarks } from "./tunnelRemarks";
+
+const SHOWN_HOSTS = 3;
+
+/** Returns the notes. The observer's come last, because a busy fleet always has some. */
+export function remarksOf(status: FleetStatus): string[] {
+  const { hosts, leader, identity, tunnels, round = [], unmanaged = [] } = status;
+  const about = (names: readonly string[], text: string) =>
+    names.length === 0 ? [] : [`${hostList(names, SHOWN_HOSTS)}: ${text}`];
+  const details = hosts
+    .filter(({ state }) => state === "HEALTHY")
+    .map((one) => ({ host: one.host, text: otherDetail(one, status) }))
+    .filter(({ text }) => text !== "");
+  const exposed = hosts.flatMap(({ host, listens }) => (listens === "all, exposed" ? [host] : []));
+  // A self-managed leader can never be checked, and its own note says who hears it.
+  const isMember = hosts.some(({ host, selfManaged }) => selfManaged && host === leader?.planned);
+  const isUsual =
+    !leader ||
+    isBroken(leader) ||
+    (leader.leaders[0] === leader.planned && (isMember || leader.indirect.length === 0));
+  return [
+    ...(isUsual ? [] : [`leader: ${describeLeadership(leader)}`]),
+    ...about(exposed, "the daemon listens on all addresses, and no firewall of ours guards it"),
+    ...newErrorRemarks(hosts),
+    ...(identity ? describeIdentity(identity).slice(1) : []),
+    ...alike(details).map(({ text }) => text),
+    ...about(leader?.withoutJobs ?? [], NO_JOBS),
+    ...linkNotes(round),
+    ...about(tunnels?.unknown ?? [], "nobody answers at this tunnel's name"),
+    ...tunnelRemarks(status, SHOWN_HOSTS),
+    ...about(
+      unmanaged.map(({ node }) => node),
+      "joined by itself, and is not in the inventory; --full shows the entry to add",
+    ),
+    ...observedRemarks(hosts),
+  ];
+}
+
+/** Returns a healthy host's detail without the clauses that the problems, or the line of pending switches, have already. */
+function otherDetail(one: HostStatus, { problems = [] }: FleetStatus): string {
+  const { host, detail, work, gpu, storage = [], pendingSwitch } = one;
+  const said = [
+    ...(work?.excused === null && work.causes.length > 0 ? [workRemark(work, true)] : []),
+    ...(gpu?.problem ? [`GPU: ${gpu.problem}`] : []),
+    ...storage.map(describeStorage),
+    ...(pendingSwitch && isArmed(pendingSwitch) ? [describePending(pendingSwitch)] : []),
+    ...problems.flatMap((problem) => (problem.host === host ? problem.text : [])),
+  ].flatMap((text) => text.split("; "));
+  return detail
+    .split("; ")
+    .filter((clause) => !said.includes(clause))
+    .join("; ");
+}
+
+/** Quotes the errors that recent releases have brought, each once for all of its hosts. */
+export function newErrorRemarks(hosts: readonly HostStatus[]): string[] {
+  const found = hosts.flatMap((one) => errorLines(one).map((text) => ({ host: one.host, text })));
+  return alike(found).map(({ text }) => text);
+}
+
+/** Says where programs have stalled and what has taken the memory. Stalls of running releases come first. */
+export function observedRemarks(hosts: readonly HostStatus[]): string[] {
+  const remarks = (isEarlier: boolean) =>
+    alike(
+      hosts
+        .filter(({ observed }) => (observed?.stalls[0]?.isEarlier ?? false) === isEarlier)
+        .flatMap((one) => observedLine(one).map((text) => ({ host: one.host, text }))),
+    );
+  return [...remarks(false), ...remarks(true)].map(({ text }) => text);
+}

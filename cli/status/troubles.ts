@@ -1,0 +1,184 @@
+/** Lists what is wrong with each host and with the work, and puts every symptom below its cause. Pure. */
+
+import { copyFailures } from "../../components/features/copies/lag";
+import { describePaths } from "../../components/features/paths/health";
+import { minute } from "../../components/fleet/report/text";
+import { idleTraining, seemsHung } from "../../components/fleet/work/idleTraining";
+import { type NoWorkCause, type Problem } from "../../components/fleet/work/types";
+import { type Facts } from "../../components/host/facts";
+import { describeJobs } from "../../components/host/facts/jobs";
+import { isArmed } from "../../components/host/facts/pending";
+import { describeStorage } from "../../components/host/facts/storage";
+import { LOOP_NAME } from "../../components/ringrift/loop";
+import { clipMiddle } from "../../components/shared/columns";
+import { type Topic } from "./concern";
+import { type HostsStatus, type HostStatus } from "./fleetStatus";
+import { followsFromLostContact } from "./networkConcerns";
+import { describeStale } from "./sinceStart";
+
+export interface Trouble {
+  /** This is null for a trouble of the whole fleet. */
+  readonly host: string | null;
+  readonly topic: Topic;
+  readonly text: string;
+  /** Has what fails because of it, and further particulars. */
+  readonly details: readonly string[];
+}
+
+type FleetFacts = ReadonlyMap<string, Facts | undefined>;
+
+/** A longer error of a daemon loses its middle. The table of `--full` and the JSON have all of it. */
+const QUOTED_COLUMNS = 240;
+
+/** Matches how the kernel and SQLite say that a disk takes no more, in the errors that we quote. */
+const DISK_ERROR =
+  /no space left on device|disk quota exceeded|read-only file system|database or disk is full|disk I\/O error/i;
+
+/** Freeing space brings no data back, so nothing absorbs these. */
+const LOSSES: readonly Problem["kind"][] = ["data-lost", "large-deletion", "result-refused"];
+
+const kindOf = ({ topic }: Trouble) => (typeof topic === "string" ? topic : topic.kind);
+
+/** Returns the causes. Those of one host are in the order in which they have to be removed. */
+export function troublesOf(status: HostsStatus, facts: FleetFacts): Trouble[] {
+  const problems = (status.problems ?? [])
+    .filter(({ kind }) => kind !== "storage-fails")
+    .map((one): Trouble => ({ host: one.host, topic: one, text: one.text, details: [] }));
+  const own = status.hosts.flatMap((host) => hostTroubles(host, status, facts.get(host.host)));
+  const stale = status.hosts.flatMap(({ host, staleKeys }): Trouble[] =>
+    staleKeys ? [{ host, topic: "stale-keys", text: describeStale(staleKeys), details: [] }] : [],
+  );
+  const all = [...own, ...problems, ...stale];
+  const causes = new Causes(all, status);
+  const symptoms = new Map(all.map((one): [Trouble, string[]] => [one, []]));
+  const roots = all.filter((one) => {
+    const root = causes.rootOf(one);
+    const where = one.host === null || one.host === root.host ? "" : `${one.host}: `;
+    if (root !== one) symptoms.get(root)?.push(where + one.text, ...one.details);
+    return root === one;
+  });
+  return roots.map((one) => ({ ...one, details: [...one.details, ...(symptoms.get(one) ?? [])] }));
+}
+
+function hostTroubles(one: HostStatus, status: HostsStatus, facts: Facts | undefined): Trouble[] {
+  const { host, state, storage = [], work, gpu, paths } = one;
+  const trouble = (topic: Topic, texts: readonly string[]): Trouble[] => {
+    const [text, ...details] = texts;
+    return text === undefined ? [] : [{ host, topic, text, details }];
+  };
+  const limits = state === "HEALTHY" && work?.excused === null ? work.causes : [];
+  const noWork = (fits: (cause: NoWorkCause) => boolean): string[] =>
+    limits.filter(fits).map(({ text }) => `gets no work: ${text}`);
+  const isOwn = !followsFromLostContact(one, status);
+  const disk = trouble("disk", [...storage.map(describeStorage), ...noWork(({ kind }) => kind === "disk")]);
+  if (state !== "HEALTHY") return [...disk, ...(isOwn ? trouble("state", describeState(one, facts)) : [])];
+  return [
+    ...disk,
+    ...trouble("obstacle", [
+      ...(isOwn && paths?.verdict === "cut off" ? [describePaths(paths)] : []),
+      ...(gpu?.problem ? [`GPU: ${gpu.problem}`] : []),
+      ...noWork(({ kind }) => kind !== "disk"),
+    ]),
+    ...trouble("training", describeHang(one, facts)),
+  ];
+}
+
+/** Returns a host's state with its cause, and then why it has not been installed. */
+function describeState({ state, detail, since, inMesh }: HostStatus, facts: Facts | undefined): string[] {
+  const error = facts?.lastError ?? "";
+  const cause = detail.replace(error, () => clipMiddle(error, QUOTED_COLUMNS));
+  const when = since === null ? "" : ` since ${minute(since)}`;
+  const heard = inMesh ? "; its peers still count it as alive" : "";
+  const { refusals = [], lastRun } = (state === "NOT STARTED" && facts) || {};
+  return [
+    `${state}${when}${cause === "" ? "" : `: ${cause}`}${heard}`,
+    ...refusals.map(({ text }) => `it cannot be installed: ${text}`),
+    ...(lastRun?.ok === false && lastRun.error ? [`the last run has failed: ${lastRun.error}`] : []),
+  ];
+}
+
+/** Names a training that seems to hang, with the switch that waits for it. */
+function describeHang({ work, pendingSwitch }: HostStatus, facts: Facts | undefined): string[] {
+  const idle = idleTraining(facts?.runningJobs ?? [], work?.gpuPercent);
+  if (!seemsHung(idle, work)) return [];
+  return [
+    `its GPU is idle, and no model was saved lately, so this job seems to hang: ${describeJobs(idle)}`,
+    ...(isArmed(pendingSwitch) ? ["its switch to another release waits for that job"] : []),
+  ];
+}
+
+/** Finds which of the troubles explains another. */
+class Causes {
+  private readonly byHost = new Map<string | null, Trouble[]>();
+  private readonly hosts: ReadonlyMap<string | null, HostStatus>;
+  private readonly leader: string | undefined;
+
+  constructor(all: readonly Trouble[], { hosts, leader }: HostsStatus) {
+    for (const one of all) this.byHost.set(one.host, [...(this.byHost.get(one.host) ?? []), one]);
+    this.hosts = new Map(hosts.map((one) => [one.host, one]));
+    this.leader = leader?.leaders[0] ?? leader?.planned ?? undefined;
+  }
+
+  rootOf(trouble: Trouble): Trouble {
+    const cause = this.causeOf(trouble);
+    return cause && cause !== trouble ? this.rootOf(cause) : trouble;
+  }
+
+  private causeOf(trouble: Trouble): Trouble | undefined {
+    const { host, topic } = trouble;
+    if (typeof topic !== "string" && LOSSES.includes(topic.kind)) return this.firstAlike(trouble);
+    const disk = this.find(host ?? this.leader, "disk");
+    if (disk && this.followsFromDisk(trouble)) return disk;
+    return typeof topic === "string" ? undefined : (this.upstreamOf(topic) ?? this.firstAlike(trouble));
+  }
+
+  private followsFromDisk(trouble: Trouble): boolean {
+    const { host, topic, text, details } = trouble;
+    const { state, storage = [], copies } = this.hosts.get(host ?? this.leader ?? "") ?? {};
+    const faults = storage.filter(({ isArchive }) => !isArchive);
+    const failures = copies ? copyFailures(copies) : [];
+    const lacksSpace = faults.length > 0 || failures.some(({ kind }) => kind === "disk");
+    // The probe gives up on a host with a hung mount.
+    if (topic === "state" && state === "DEGRADED" && faults.some(({ cause }) => cause === "hung")) return true;
+    if (failures.some((one) => one.kind === "disk" && one.text === text)) return true;
+    if (["standby-stale", "standby-behind"].includes(kindOf(trouble))) return lacksSpace;
+    // An error that names another cause stays a problem, which will still be there when the disk has room.
+    return [text, ...details].some((one) => DISK_ERROR.test(one));
+  }
+
+  /** Returns the trouble of another host or part, without which the problem would not exist. */
+  private upstreamOf({ kind, host, text }: Problem): Trouble | undefined {
+    const { leader } = this;
+    switch (kind) {
+      case "copy-fails": {
+        const { copies } = this.hosts.get(host) ?? {};
+        const failure = copies && copyFailures(copies).find((one) => one.text === text);
+        return failure?.kind === "unreachable" ? this.find(failure.source, "state") : undefined;
+      }
+      case "standby-stale":
+      case "result-waiting":
+        return this.find(leader, "state");
+      case "claims-refused":
+        return this.find(leader, "withdrawn-code");
+      case "nothing-completes":
+        return this.find(null, "claims-refused");
+      case "training-files-stale":
+      case "promoted-models-stale":
+        return this.byHost
+          .get(leader ?? "")
+          ?.find(({ topic }) => typeof topic !== "string" && topic.service === LOOP_NAME);
+      default:
+        return undefined;
+    }
+  }
+
+  /** Returns the host's first refused or waiting result, which stands for the others. */
+  private firstAlike(trouble: Trouble): Trouble | undefined {
+    const kind = kindOf(trouble);
+    return kind === "result-refused" || kind === "result-waiting" ? this.find(trouble.host, kind) : undefined;
+  }
+
+  private find(host: string | null | undefined, kind: ReturnType<typeof kindOf>): Trouble | undefined {
+    return host === undefined ? undefined : this.byHost.get(host)?.find((one) => kindOf(one) === kind);
+  }
+}

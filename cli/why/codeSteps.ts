@@ -1,0 +1,115 @@
+/** Chooses the steps that bring hosts, or the stack's pin, to the wanted commit. Pure. */
+
+import { commandLine } from "../../components/fleet/next/commandLine";
+import { shortCommit } from "../../components/fleet/report/versions";
+import { stepByName } from "../operate/rollbackSteps";
+import { type FleetCode } from "../status/code";
+import {
+  areAllTraining,
+  byHand,
+  change,
+  codeIn,
+  look,
+  namesIn,
+  onFleet,
+  onHost,
+  type Remedy,
+  runCommand,
+  scopeOfDeploy,
+  type StepContext,
+} from "./stepContext";
+
+const deployOf = (context: StepContext, commit: string, ...flags: string[]): string =>
+  commandLine(scopeOfDeploy(context), "deploy", commit, ...flags);
+
+/** Returns the step for a pin that the voters do not run, or undefined if they do. */
+export function pinStep(given: StepContext): Remedy | undefined {
+  const context = { ...given, hosts: [] };
+  const { pin, pinState, commit } = codeIn(context) ?? {};
+  if (!pin || !commit || pinState === "current") return undefined;
+  const running = shortCommit(commit);
+  const step =
+    pinState === "new"
+      ? change(
+          `deploy the pinned commit ${shortCommit(pin)}, which a canary tries as soon as one is free`,
+          deployOf(context, pin, "--wait-for-canary"),
+        )
+      : pinState === "replaced"
+        ? byHand(
+            `update this checkout with git pull, so that it pins ${running} like the last deploy; then check again`,
+            onFleet(context, "status"),
+          )
+        : change(
+            `pin ${running}, which the fleet runs, and then commit and push the stack's file`,
+            deployOf(context, commit),
+          );
+  return { ...step, urgency: "code" };
+}
+
+/** Returns the step for hosts that lack the wanted commit, and will not get it by themselves. */
+export function catchUpStep(context: StepContext): Remedy {
+  const code = codeIn(context);
+  const names = namesIn(context);
+  const ofPin = pinStep(context);
+  if (ofPin) return ofPin;
+  if (!code?.commit)
+    return look(`see what a run would change on ${names}`, onFleet(context, "preview"));
+  const wanted = shortCommit(code.commit);
+  const facts = context.observation.facts.get(context.hosts[0] ?? "");
+  const { rolledBackFrom, failed = [] } = facts?.release ?? {};
+  if (rolledBackFrom?.commit === code.commit)
+    return {
+      ...byHand(
+        `find out why somebody has rolled ${names} back; if that reason is gone, deploy ${wanted} there again`,
+        runCommand(context),
+      ),
+      urgency: "later",
+    };
+  if (facts?.pendingSwitch?.error || failed.some(({ commit }) => commit === code.commit))
+    return byHand(`remove the cause of the failed switch on ${names}, and then try again`, runCommand(context));
+  // Without p2p:busyWorkers: drain, a run leaves a host that trains as it is.
+  return areAllTraining(context) && !facts?.tracksJobs && !facts?.pendingSwitch
+    ? change(`update ${names} to ${wanted} once the training has ended`, runCommand(context, "--wait-for-jobs"))
+    : change(`update ${names} to ${wanted}; a host that trains switches after its job`, runCommand(context));
+}
+
+/** Returns the step for hosts that a rollback has left on withdrawn code. */
+export function withdrawnStep(context: StepContext, isLockedMac: boolean): Remedy {
+  const code = codeIn(context);
+  const [names, [host = ""]] = [namesIn(context), context.hosts];
+  if (!code?.commit) return catchUpStep(context);
+  const advice = `roll ${names} back to ${shortCommit(code.commit)}`;
+  const scope = { ...scopeOfDeploy(context), limit: [] };
+  if (canReturn(code, host))
+    return isLockedMac
+      ? change(`${advice}; this asks for its sudo password`, commandLine(scope, "install", host, "--rollback"))
+      : change(advice, commandLine(scope, "rollback"));
+  // A deploy of the old commit would take the place of a fix that is pinned already.
+  const fix = code.pinState === "new" ? pinStep(context) : undefined;
+  return fix ?? change(advice, deployOf(context, code.commit));
+}
+
+/** Returns whether the host's previous release has the voters' code. */
+function canReturn({ deploys, commit }: FleetCode, host: string): boolean {
+  const facts = deploys.evidence.hosts.get(host);
+  const step = facts && !facts.pendingSwitch ? stepByName(facts, deploys.on(host)) : undefined;
+  return step?.kind === "return" && deploys.fleet.isSameCode(step.move.to.commit, commit);
+}
+
+/**
+ * Returns the command that gives the voters' code to a Mac whose sudo needs a password. `fleet install` sends the folder
+ * of the last run, which has the voters' code only if their last deploy is still pinned.
+ */
+export function macCommand(context: StepContext): string {
+  const code = codeIn(context);
+  const isRolledBack = code?.deploys.fleet.lastOfVoters?.action === "rollback";
+  return code?.commit && (code.pinState !== "current" || isRolledBack)
+    ? deployOf(context, code.commit)
+    : onHost(context, "install");
+}
+
+/** Returns the step for a Mac that has other code than the voters. */
+export function macStep(context: StepContext): Remedy {
+  const advice = `install the voters' commit on ${namesIn(context)}; this asks for its sudo password`;
+  return pinStep(context) ?? { ...change(advice, macCommand(context)), urgency: "later" };
+}

@@ -1,0 +1,101 @@
+/** Chooses the steps for problems of the whole fleet, and for failures of the network. Pure. */
+
+import { type FailedCheck, REMEDY_BY_CAUSE, titleOf } from "../../components/fleet/checks/text";
+import { commandLine } from "../../components/fleet/next/commandLine";
+import { type Problem } from "../../components/fleet/work/types";
+import { LOOP_NAME } from "../../components/ringrift/loop";
+import { hostList } from "../../components/shared/hostList";
+import { REMEDIES } from "../status/problems";
+import {
+  byHand,
+  change,
+  inVotersStack,
+  look,
+  onFleet,
+  type Remedy,
+  runCommand,
+  scopeOfDeploy,
+  type Step,
+  type StepContext,
+} from "./stepContext";
+
+const SHOWN_HOSTS = 3;
+
+/** Returns the step for a problem of the fleet, or of a node that is not in the inventory. */
+export function fleetStep(problem: Problem, context: StepContext): Step {
+  const urgency = problem.host === null ? "leader" : "host";
+  return { urgency, ...remedyFor(problem, { ...inVotersStack(context), hosts: [] }) };
+}
+
+function remedyFor({ kind, host }: Problem, context: StepContext): Remedy {
+  switch (kind) {
+    case "data-lost":
+      return lossStep(context, "bring the leader's data back, or make the standby the leader (docs/operate/standby.md#a-leader-that-has-lost-its-data)");
+    case "claims-refused":
+      return context.code?.deploys.fleet.lastOfVoters?.action === "up"
+        ? {
+            ...change(
+              "take the last deploy back, unless the leader refused claims before it too",
+              commandLine(scopeOfDeploy(context), "rollback"),
+            ),
+            urgency: "fleet",
+          }
+        : { ...leaderLogStep(context, "why it refuses claims"), urgency: "fleet" };
+    case "nothing-completes":
+      return { ...leaderLogStep(context, "why no job completes"), urgency: "fleet" };
+    case "queue-unreadable":
+      return leaderLogStep(context, "whether it is overloaded, or its queue's database is damaged");
+    case "training-files-stale":
+      return leaderLogStep(context, "whether the training loop runs, and gets games to export", LOOP_NAME);
+    case "promoted-models-stale":
+      return leaderLogStep(context, "whether the training loop runs, and evaluates the candidates", LOOP_NAME);
+    default:
+      return byHand(`on ${host ?? "the leader"}, ${REMEDIES[kind]}; then check again`, onFleet(context, "status", "--full"));
+  }
+}
+
+/** Returns the step for data that the leader no longer has. */
+export function lossStep(context: StepContext, advice: string): Remedy {
+  const ofVoters = inVotersStack(context);
+  return {
+    ...byHand(`${advice}; then check again`, onFleet(context, "status", "--full")),
+    urgency: "fleet",
+    or: [{ advice: "go on without that data", command: onFleet(ofVoters, "leader", "--accept-loss") }],
+  };
+}
+
+/**
+ * Returns the step that reads the leader's log. No command can do that if the leader is self-managed.
+ * @param question completes "to see"
+ * @param service its log is read instead of the daemon's, if the leader has that service
+ */
+export function leaderLogStep(context: StepContext, question: string, service?: string): Remedy {
+  const { hosts, leader } = context.observation.status;
+  const name = leader?.leaders[0] ?? leader?.planned;
+  const found = hosts.find(({ host }) => host === name);
+  if (!found || found.selfManaged)
+    return byHand(
+      `read the log on the leader's machine to see ${question}; this shows the queue and its errors`,
+      onFleet(context, "status", "--full"),
+    );
+  const only = found.services?.find((one) => one.name === service);
+  return look(
+    `read the log of the leader ${found.host} to see ${question}`,
+    onFleet(context, "logs", found.host, ...(only ? ["--service", only.name] : [])),
+  );
+}
+
+/** Returns the step for a path, a relay, a monitor or a service that carries no requests. */
+export function checkStep(check: FailedCheck, given: StepContext): Step {
+  const { kind, direction, cause, hosts } = check;
+  const context = { ...given, hosts, limit: hosts.join() };
+  const names = hostList(hosts, SHOWN_HOSTS);
+  const step =
+    kind === "service"
+      ? change(`start the ${check.name} on ${names} again`, runCommand(context))
+      : byHand(
+          `to mend the ${titleOf(check)} ${direction} ${names}, ${REMEDY_BY_CAUSE[cause]}; then check again`,
+          onFleet(context, "why", ...hosts.slice(0, 1)),
+        );
+  return { ...step, urgency: "host" };
+}

@@ -1,0 +1,190 @@
+/** Chooses the step for a host whose daemon runs, but whose work is held up. Pure. */
+
+import { conditionOf, cutOffHosts, isAffected } from "../../components/fleet/checks/leaderContact";
+import { commandLine } from "../../components/fleet/next/commandLine";
+import { idleTraining, killCommand, seemsHung } from "../../components/fleet/work/idleTraining";
+import { OBSTACLES } from "../../components/fleet/work/obstacles";
+import { type Problem } from "../../components/fleet/work/types";
+import { GPU_REMEDY } from "../../components/host/facts/gpu";
+import { type StorageProblem } from "../../components/host/facts/storage";
+import { CAP_PERCENT, CLEAN_UP_PERCENT } from "../../components/ringrift/cleanUp";
+import { REMEDIES } from "../status/problems";
+import { withdrawnStep } from "./codeSteps";
+import { type Explanation, type WorkObstacle } from "./explain";
+import { fleetStep, lossStep } from "./fleetSteps";
+import {
+  byHand,
+  change,
+  inVotersStack,
+  look,
+  namesIn,
+  onFleet,
+  onHost,
+  optional,
+  type Remedy,
+  restartStep,
+  runCommand,
+  scopeOfDeploy,
+  type StepContext,
+} from "./stepContext";
+
+const STORAGE_REMEDIES: Readonly<Record<StorageProblem["cause"], string>> = {
+  full: "free space on",
+  "over-quota": "free space on, or raise the quota of,",
+  "no-inodes": "delete small files on",
+  "read-only": "repair and remount",
+  hung: "reconnect or unmount",
+  unmounted: "mount",
+};
+
+/** Returns the step for a disk that takes no files, or is over the daemon's limit. */
+export function diskStep({ status }: Explanation, context: StepContext): Remedy {
+  const names = namesIn(context);
+  const [fault] = status?.storage ?? [];
+  const df = onHost(context, "ssh", "df", fault?.cause === "no-inodes" ? "-i" : "-h");
+  const how = "for example by deleting old games and checkpoints; this shows the disks";
+  if (fault) {
+    const advice = `${STORAGE_REMEDIES[fault.cause]} the disk at ${fault.mount} of ${names}`;
+    if (["full", "over-quota", "no-inodes"].includes(fault.cause)) return byHand(`${advice}, ${how}`, df);
+    // `df` would hang on a hung mount.
+    return byHand(`${advice} (docs/runbook.md#storagefails); then check again`, onHost(context, "why"));
+  }
+  const step = byHand(`free disk space on ${names}, ${how}`, df);
+  const isBelowCap = (name: string): boolean =>
+    (context.observation.facts.get(name)?.work?.diskPercent ?? status?.work?.diskPercent ?? 0) < CAP_PERCENT;
+  const advice = `raise RINGRIFT_P2P_DISK_WARNING_THRESHOLD in p2p:env to at most ${CAP_PERCENT} (the daemon deletes games from ${CLEAN_UP_PERCENT} %)`;
+  return context.hosts.every(isBelowCap) ? { ...step, or: [{ advice }] } : step;
+}
+
+/** Returns the step for a training whose GPU is idle, or undefined if there is none. */
+export function trainingStep({ host, jobs, status }: Explanation, context: StepContext): Remedy | undefined {
+  const idle = idleTraining(jobs ?? [], status?.work?.gpuPercent);
+  if (idle.length === 0) return undefined;
+  const kill = onHost(context, "exec", "--", ...killCommand(idle).split(" "));
+  // One reading of the GPU does not prove a hang, so the reader looks before anything is ended.
+  const watch = `watch the GPU of ${host} for a few minutes`;
+  return seemsHung(idle, status?.work)
+    ? byHand(`${watch}; if it stays idle, the training hangs, and this ends it`, kill)
+    : {
+        ...look(`${watch}, because its training may only be loading or saving`, onHost(context, "ssh", "nvidia-smi")),
+        or: [{ advice: "end the training, if its GPU stays idle", command: kill }],
+      };
+}
+
+export function obstacleStep({ kind }: WorkObstacle, explanation: Explanation, context: StepContext): Remedy {
+  const { host, leader, service } = explanation;
+  const names = namesIn(context);
+  switch (kind) {
+    case "cut-off":
+      return cutOffStep(context);
+    case "leader":
+      return { ...leaderlessStep(context), urgency: "fleet" };
+    case "old-leader":
+      return restartStep(context, "if it does not follow the new leader within a few minutes");
+    case "role":
+      return byHand(`to let ${host} work, give it another role in the inventory and apply that; then restart its daemon`, onHost(context, "restart"));
+    case "queue": {
+      const name = leader?.leaders[0] ?? host;
+      const ofLeader = { ...inVotersStack(context), hosts: [name], limit: name };
+      return restartStep(ofLeader, `so that it reads an inventory with ${host}`);
+    }
+    case "gpu":
+      return byHand(`for ${names}, ${GPU_REMEDY}; this shows the GPUs`, onHost(context, "ssh", "nvidia-smi"));
+    case "drained":
+      return {
+        ...change(`when ${host} is to take work again, end its drain`, onHost(context, "drain", "--end")),
+        urgency: "later",
+      };
+    case "disk":
+      return diskStep(explanation, context);
+    case "memory":
+      return byHand(
+        `end what holds the memory of ${names}; this shows the largest processes`,
+        onHost(context, "ssh", service?.manager === "launchd" ? "ps -amxo pid,rss,command | head" : "ps aux --sort=-rss | head"),
+      );
+    case "memory-installed":
+      return byHand(`for ${names}, ${OBSTACLES[kind].remedy}; then apply that`, runCommand({ ...context, hosts: [] }));
+  }
+}
+
+/** Returns the step for a host that reaches too few voters, or not the leader. */
+export function cutOffStep(context: StepContext): Remedy {
+  const { lostContact } = context.observation.status;
+  const [host = ""] = context.hosts;
+  if (!lostContact || !isAffected(host, lostContact))
+    return look(`read why the paths of ${host} fail`, onHost(context, "logs"));
+  const ofCutOff = { ...context, hosts: cutOffHosts(lostContact) };
+  const logs = onHost(context, "logs");
+  return lostContact.isLeaderCutOff
+    ? {
+        ...byHand(`restore the network of the leader ${lostContact.leader}; the log of ${host} has the errors`, logs),
+        urgency: "fleet",
+        or: [MOVE_LEADER],
+      }
+    : byHand(`for ${namesIn(ofCutOff)}, ${conditionOf(lostContact).remedy}; the log has the errors`, logs);
+}
+
+/** A new leader starts without the old one's data unless it is the standby, so this names the page and no command. */
+export const MOVE_LEADER = {
+  advice: "make another host the leader, if this one is lost (docs/operate/leader.md)",
+};
+
+/** Returns the step for a fleet without a leader, or with several. */
+export function leaderlessStep(context: StepContext): Remedy {
+  const { hosts, leader } = context.observation.status;
+  const ofVoters = inVotersStack(context);
+  const planned = hosts.find(({ host }) => host === leader?.planned);
+  if (!planned)
+    return leader?.planned
+      ? look("see who follows whom", onFleet(ofVoters, "leader"))
+      : byHand("give one voter role: coordinator in the inventory, and then apply that", runCommand({ ...ofVoters, hosts: [] }));
+  if (planned.state !== "HEALTHY")
+    return look(`see why the leader ${planned.host} is down`, onFleet(ofVoters, "why", planned.host));
+  const others = leader?.leaders.filter((name) => name !== planned.host) ?? [];
+  return others.length > 0
+    ? change(`make ${others.join(" and ")} step down, so that only ${planned.host} leads`, runCommand({ ...ofVoters, hosts: [] }))
+    : look("see who follows whom", onFleet(ofVoters, "leader"));
+}
+
+export function problemStep(problem: Problem, explanation: Explanation, context: StepContext): Remedy {
+  const { kind, service: named } = problem;
+  const { host, status } = explanation;
+  const names = namesIn(context);
+  const logs = (advice: string): Remedy =>
+    status?.selfManaged
+      ? byHand(`${advice} on that machine; then check again`, onFleet(context, "status", "--full"))
+      : look(advice, onHost(context, "logs"));
+  if (problem.host === null) return fleetStep(problem, context);
+  switch (kind) {
+    case "withdrawn-code":
+      return withdrawnStep(context, status?.selfManaged === true);
+    case "storage-fails":
+      return diskStep(explanation, context);
+    case "large-deletion":
+      return lossStep(context, `bring the leader's files back from the standby ${host} (docs/operate/standby.md#files-that-the-leader-no-longer-has)`);
+    case "gpu-unseen":
+      return restartStep(context, "because it looks for a GPU only at its start");
+    case "cannot-train":
+      return byHand(`correct p2p:requirements, or set training_enabled to false for ${names}; then apply that`, runCommand(context));
+    case "service-down":
+      return named && status?.services?.find(({ name }) => name === named)?.state === "crashed"
+        ? look(`read why the service ${named} on ${host} keeps exiting`, onHost(context, "logs", "--service", named))
+        : change(`install and start the service ${named ?? ""} on ${names}`, runCommand(context));
+    case "result-refused":
+      return change(`fetch the model that is still on ${host}; this drains the host`, onHost(context, "drain", "--collect"));
+    case "result-waiting":
+    case "job-abandoned":
+      return optional(logs(`${REMEDIES[kind]}; to read the log of ${host}`));
+    case "job-starts-fail": {
+      const command = commandLine({ ...scopeOfDeploy(context), limit: [] }, "rollback");
+      const or = [{ advice: "take the last deploy back, if the failures began with it", command }];
+      return { ...logs(`read why jobs do not start on ${host}`), or };
+    }
+    case "jobs-fail": {
+      const or = [{ advice: "keep jobs away from it", command: onHost(context, "drain") }];
+      return { ...logs(`read why jobs fail on ${host}`), ...(!status?.selfManaged && { or }) };
+    }
+    default:
+      return logs(`${REMEDIES[kind]}; read the log of ${host}`);
+  }
+}
