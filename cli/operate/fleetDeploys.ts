@@ -14,7 +14,10 @@ import { UsageError } from "../usageError";
 import { type Probes } from "./hostSelection";
 
 /** Each stack has deploys of its own. A Mac shows its record without the password. */
-export function deploysIn({ shardPlan }: { readonly shardPlan: StackPlan }, probes: Probes): Deploys {
+export function deploysIn(
+  { shardPlan }: { readonly shardPlan: StackPlan },
+  probes: Probes,
+): Deploys {
   const installed = [...probes].flatMap(([name, probe]) => {
     const facts = factsOf(probe) ?? lockedFacts(probe);
     return facts?.release.current && shardPlan.hosts.has(name) ? [[name, facts] as const] : [];

@@ -12,9 +12,8 @@ import { type FleetCode } from "./code";
 import { type Topic } from "./concern";
 import { type HostsStatus } from "./fleetStatus";
 
-/** Knows what the hosts have answered, and the commands for the user's inventory and stack. */
+/** Knows the steps and the commands for the user's inventory and stack. */
 export interface Adviser {
-  readonly facts: FleetObservation["facts"];
   /** The context of a step that is about no host in particular. */
   readonly context: StepContext;
   /** Returns the step for hosts that are alike, or for the fleet if none is named. It is undefined if none is needed. */
@@ -45,7 +44,6 @@ export function adviserFor(
     return nextStep(explain(host, observation, [], {}), context, topic);
   };
   return {
-    facts: observation.facts,
     context: ofFleet,
     command: (name, ...words) => commandLine(invocationOf(), name, ...words),
     stepFor: (names, topic) => {

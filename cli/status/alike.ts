@@ -26,9 +26,13 @@ export interface AlikeFindings<T> {
  * Returns the groups, the largest first.
  * @param leader this host is marked as the leader
  */
-export function alike<T extends HostFinding>(findings: readonly T[], leader?: string | null): AlikeFindings<T>[] {
+export function alike<T extends HostFinding>(
+  findings: readonly T[],
+  leader?: string | null,
+): AlikeFindings<T>[] {
   const sorted = [...findings].sort((a, b) => byNumber(a.host, b.host));
-  const keyOf = ({ host, text, kind = "" }: T) => `${host === leader} ${kind} ${patternOf(text, [host])}`;
+  const keyOf = ({ host, text, kind = "" }: T) =>
+    `${host === leader} ${kind} ${patternOf(text, [host])}`;
   return groupBy(sorted, keyOf, ([first], members) => {
     const names = [...new Set(members.map(({ host }) => host))];
     const isSame = members.every(({ text }) => text === first.text);

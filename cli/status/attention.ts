@@ -50,7 +50,10 @@ export function attentionOf(status: FleetStatus, adviser: Adviser): Attention {
       ? [
           {
             text: `open to everybody who knows the name: ${hostList(tunnels.open, SHOWN_HOSTS)}`,
-            next: { ...change("close the tunnels", runCommand(context)), urgency: "fleet" } as const,
+            next: {
+              ...change("close the tunnels", runCommand(context)),
+              urgency: "fleet",
+            } as const,
           },
         ]
       : []),
@@ -63,53 +66,65 @@ export function attentionOf(status: FleetStatus, adviser: Adviser): Attention {
     ...(repair && !isRepairing(repair) ? [repairConcern(repair, adviser)] : []),
   ].sort((a, b) => rankOf(a) - rankOf(b));
   const neglected = hosts.flatMap(({ host, state }) =>
-    state === "HEALTHY" && needsUpkeep(adviser.facts.get(host)) ? host : [],
+    state === "HEALTHY" && needsUpkeep(context.observation.facts.get(host)) ? host : [],
   );
   const ofNotes = [...code.steps, neglected.length > 0 ? stepFor(neglected, "upkeep") : undefined];
   const steps = [...concerns.map(({ next }) => next), ...ofNotes];
   return { concerns, steps: steps.filter((step) => step !== undefined) };
 }
 
-const rankOf = ({ next }: Concern): number => (next ? URGENCIES.indexOf(next.urgency) : URGENCIES.length);
+const rankOf = ({ next }: Concern): number =>
+  next ? URGENCIES.indexOf(next.urgency) : URGENCIES.length;
 
 /** Returns a concern for each cause among the hosts and the work. A lost quorum or leader stands below the hosts that are down. */
 function causeConcerns(status: FleetStatus, adviser: Adviser, network: NetworkConcerns): Concern[] {
   const { voters, leader } = status;
   const byName = new Map(status.hosts.map((one) => [one.host, one]));
-  const troubles = troublesOf(status, adviser.facts);
+  const troubles = troublesOf({ ...adviser.context.observation, status });
   if (voters.noContact) {
     const advice = `${NO_CONTACT[voters.noContact].remedy}, because the fleet itself may be healthy; then ask again`;
     const next = { ...byHand(advice, adviser.command("status")), urgency: "fleet" } as const;
     const [example] = alike(troubles.flatMap(({ host, text }) => (host ? { host, text } : [])));
-    return [{ text: describeNoContact(voters.noContact), details: example ? [example.text] : [], next }];
+    return [
+      { text: describeNoContact(voters.noContact), details: example ? [example.text] : [], next },
+    ];
   }
   const ofHosts = troubles.flatMap(({ host, ...one }) =>
     host === null ? [] : { ...one, host, kind: kindOf(one, byName.get(host)) },
   );
   const effects = fleetEffects(status, adviser);
-  const concerns = alike(ofHosts, leader?.planned).map(({ text, names, first, members }): Concern => {
-    const { topic } = first;
-    const own = names.flatMap((name) => byName.get(name) ?? []);
-    // A host that is down has its state either as the cause, or below its full disk.
-    const hasState = topic === "state" || (topic === "disk" && !ofHosts.some((one) => one.topic === "state" && names.includes(one.host)));
-    const down = hasState ? own.filter(({ state }) => state !== "HEALTHY") : [];
-    const follows = effects.filter(({ isCausedBy }) => down.some(isCausedBy));
-    for (const effect of follows) effects.splice(effects.indexOf(effect), 1);
-    const symptoms = members.flatMap(({ host, details }) => details.map((line) => ({ host, text: line })));
-    const step = adviser.stepFor(names, topic);
-    const mending = SELF_MENDING[typeof topic === "string" ? (down[0]?.state ?? "") : topic.kind];
-    return {
-      text,
-      details: [
-        ...follows.map((one) => one.text),
-        ...(names.length === 1 ? symptoms : alike(symptoms)).map((one) => one.text),
-        ...network.explainedBy(own.filter((one) => isOffNetwork(one, topic)).map(({ host }) => host)),
-        ...(mending && !step ? [mending] : []),
-      ],
-      next: step && follows.length > 0 ? { ...step, urgency: "fleet" } : step,
-      ...(topic === "state" && names.length === 1 && { about: first.host }),
-    };
-  });
+  const concerns = alike(ofHosts, leader?.planned).map(
+    ({ text, names, first, members }): Concern => {
+      const { topic } = first;
+      const own = names.flatMap((name) => byName.get(name) ?? []);
+      // A host that is down has its state either as the cause, or below its full disk.
+      const hasState =
+        topic === "state" ||
+        (topic === "disk" &&
+          !ofHosts.some((one) => one.topic === "state" && names.includes(one.host)));
+      const down = hasState ? own.filter(({ state }) => state !== "HEALTHY") : [];
+      const follows = effects.filter(({ isCausedBy }) => down.some(isCausedBy));
+      for (const effect of follows) effects.splice(effects.indexOf(effect), 1);
+      const symptoms = members.flatMap(({ host, details }) =>
+        details.map((line) => ({ host, text: line })),
+      );
+      const step = adviser.stepFor(names, topic);
+      const mending = SELF_MENDING[typeof topic === "string" ? (down[0]?.state ?? "") : topic.kind];
+      return {
+        text,
+        details: [
+          ...follows.map((one) => one.text),
+          ...(names.length === 1 ? symptoms : alike(symptoms)).map((one) => one.text),
+          ...network.explainedBy(
+            own.filter((one) => isOffNetwork(one, topic)).map(({ host }) => host),
+          ),
+          ...(mending && !step ? [mending] : []),
+        ],
+        next: step && follows.length > 0 ? { ...step, urgency: "fleet" } : step,
+        ...(topic === "state" && names.length === 1 && { about: first.host }),
+      };
+    },
+  );
   return [
     ...effects.map(({ text, next }) => ({ text, next })),
     ...troubles.flatMap(({ host, topic, text, details }) =>
@@ -120,11 +135,12 @@ function causeConcerns(status: FleetStatus, adviser: Adviser, network: NetworkCo
 }
 
 /** Hosts with the same text may need different steps. That for a host without a login depends on its provider. */
-function kindOf({ topic }: Pick<Trouble, "topic">, host: HostStatus | undefined): string {
+function kindOf({ topic, details }: Omit<Trouble, "host">, host: HostStatus | undefined): string {
   if (typeof topic !== "string") return `${topic.kind} ${host?.selfManaged ?? ""}`;
   // Each of these hosts has its own processes to end.
   if (topic === "training") return host?.host ?? "";
-  return `${topic} ${host?.state === "UNREACHABLE" ? host.provider : ""}`;
+  const isHeld = host?.state === "NOT STARTED" && details.length > 0;
+  return `${topic} ${isHeld} ${host?.state === "UNREACHABLE" ? host.provider : ""}`;
 }
 
 function isOffNetwork({ state, paths }: HostStatus, topic: Trouble["topic"]): boolean {
@@ -137,7 +153,10 @@ interface FleetEffect extends Concern {
   readonly isCausedBy: (host: HostStatus) => boolean;
 }
 
-function fleetEffects({ voters, leader }: FleetStatus, { command, context }: Adviser): FleetEffect[] {
+function fleetEffects(
+  { voters, leader }: FleetStatus,
+  { command, context }: Adviser,
+): FleetEffect[] {
   const effects: FleetEffect[] = [];
   const { alive, quorum, declared } = voters;
   if (alive < quorum)
@@ -147,7 +166,8 @@ function fleetEffects({ voters, leader }: FleetStatus, { command, context }: Adv
       isCausedBy: ({ voter }) => voter,
     });
   if (leader && isBroken(leader)) {
-    const outcome = leader.state === "none" ? "no jobs are handed out" : "jobs may be handed out twice";
+    const outcome =
+      leader.state === "none" ? "no jobs are handed out" : "jobs may be handed out twice";
     effects.push({
       text: `${outcome}; leader: ${describeLeadership(leader)}`,
       next: { ...leaderlessStep(context), urgency: "fleet" },
@@ -165,7 +185,10 @@ function leaderWarnings({ leader }: FleetStatus, { command, context }: Adviser):
   return leader.warnings.map((text, index): Concern => {
     const hosts = groups[index - firstOfGroups]?.hosts;
     const next = hosts
-      ? restartStep({ ...context, hosts, limit: hosts.join() }, "if it does not follow the new leader within a few minutes")
+      ? restartStep(
+          { ...context, hosts, limit: hosts.join() },
+          "if it does not follow the new leader within a few minutes",
+        )
       : look("see who leads, and who follows whom", command("leader"));
     return { text, next: { ...next, urgency: hosts ? "host" : "leader" } };
   });
@@ -176,7 +199,16 @@ function repairConcern(repair: RepairStatus, { command }: Adviser): Concern {
   if (repair.suspension) {
     const [advice, name, ...words] = remedyFor(repair.suspension, repair.pause !== null);
     const effect = repair.pause ? "changes" : name === "preview" ? "looks" : "manual";
-    return { text, next: { advice, command: command(name, ...words), effect, urgency: "later", isAlwaysShown: true } };
+    return {
+      text,
+      next: {
+        advice,
+        command: command(name, ...words),
+        effect,
+        urgency: "later",
+        isAlwaysShown: true,
+      },
+    };
   }
   const pass = command("repair", "--dry-run");
   const next = repair.isOverdue

@@ -2,6 +2,7 @@
 
 import { type NextStep } from "../../components/fleet/next/nextStep";
 import { shortCommit } from "../../components/fleet/report/versions";
+import { hungTraining } from "../../components/fleet/work/idleTraining";
 import { awaitsRun, describePending, isArmed } from "../../components/host/facts/pending";
 import { pinStep } from "../why/codeSteps";
 import { type Adviser } from "./adviser";
@@ -19,8 +20,13 @@ const PIN_TEXTS: Readonly<Record<Exclude<PinState, "current">, string>> = {
 };
 
 /** Returns the healthy hosts that need a step to get the voters' code, and are not listed for withdrawn code. */
-function lackingHosts({ hosts, problems = [] }: FleetStatus, code: FleetCode | undefined): HostStatus[] {
-  const withdrawn = new Set(problems.flatMap(({ kind, host }) => (kind === "withdrawn-code" ? host : [])));
+function lackingHosts(
+  { hosts, problems = [] }: FleetStatus,
+  code: FleetCode | undefined,
+): HostStatus[] {
+  const withdrawn = new Set(
+    problems.flatMap(({ kind, host }) => (kind === "withdrawn-code" ? host : [])),
+  );
   return hosts.filter(
     (one) =>
       one.state === "HEALTHY" &&
@@ -74,10 +80,16 @@ export function macRemarks(status: FleetStatus, { context: { code } }: Adviser):
 }
 
 /** Says which hosts switch to another release without help. */
-export function pendingLines({ hosts }: FleetStatus): string[] {
-  const findings = hosts.flatMap(({ host, pendingSwitch: pending }) =>
-    pending && switchesByItself(pending)
-      ? { host, text: `${describePending(pending)}; it does that by itself`, kind: pending.commit ?? "" }
+export function pendingLines({ hosts }: FleetStatus, { context }: Adviser): string[] {
+  const findings = hosts.flatMap(({ host, work, pendingSwitch: pending }) =>
+    pending &&
+    switchesByItself(pending) &&
+    hungTraining(context.observation.facts.get(host)?.runningJobs ?? [], work).length === 0
+      ? {
+          host,
+          text: `it needs no action, and ${describePending(pending)}`,
+          kind: pending.commit ?? "",
+        }
       : [],
   );
   return alike(findings).map(({ text }) => text);

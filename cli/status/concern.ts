@@ -26,5 +26,9 @@ export type Topic =
   | "code"
   /** Something of ours is missing or was changed there, which a run restores. */
   | "upkeep"
+  /** Its sudo needs a password, so no run can change it. */
+  | "sudo"
+  /** It leads, and its queue refuses some nodes. */
+  | "queue"
   | "stale-keys"
   | Problem;

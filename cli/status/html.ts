@@ -1,12 +1,7 @@
-/**
- * Renders the building blocks of the status page. Arguments and results are HTML, except for those of `escape` and
- * `time`.
- */
+/** Renders the building blocks of the status page. Arguments and results are HTML, except for the argument of `time`. */
 
 import { minute } from "../../components/fleet/report/text";
-import { escapeHtml as escape } from "../../components/shared/html";
-
-export { escape };
+import { escapeHtml } from "../../components/shared/html";
 
 export interface Column<Row> {
   readonly title: string;
@@ -44,4 +39,4 @@ export function small(html: string): string {
 }
 
 export const time = (iso: string): string =>
-  `<time datetime="${escape(iso)}">${escape(minute(iso))}</time>`;
+  `<time datetime="${escapeHtml(iso)}">${escapeHtml(minute(iso))}</time>`;

@@ -16,7 +16,7 @@ import { checkStep } from "../why/fleetSteps";
 import { cutOffStep } from "../why/workSteps";
 import { type Adviser } from "./adviser";
 import { type Concern } from "./concern";
-import { type FleetStatus, type HostStatus } from "./fleetStatus";
+import { type FleetStatus, type HostsStatus, type HostStatus } from "./fleetStatus";
 
 const SHOWN_HOSTS = 3;
 
@@ -24,7 +24,7 @@ const described = (checks: readonly FailedCheck[]): string[] =>
   checks.map((check) => describeCheck(check, SHOWN_HOSTS));
 
 /** Returns whether a host's trouble only follows from the lost contact with the leader. */
-export function followsFromLostContact(host: HostStatus, { lostContact }: FleetStatus): boolean {
+export function followsFromLostContact(host: HostStatus, { lostContact }: HostsStatus): boolean {
   if (!lostContact || !isAffected(host.host, lostContact)) return false;
   return (
     host.state === "ISOLATED" || (host.state === "HEALTHY" && host.paths?.verdict === "cut off")

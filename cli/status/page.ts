@@ -11,6 +11,7 @@ import { describeCheck } from "../../components/fleet/checks/text";
 import { isBroken } from "../../components/fleet/leader/leadership";
 import { describeLeadership } from "../../components/fleet/leader/leadershipText";
 import { type NextStep } from "../../components/fleet/next/nextStep";
+import { asHtml, renderNext } from "../../components/fleet/next/render";
 import { counted } from "../../components/fleet/report/amounts";
 import { describeVoters } from "../../components/fleet/report/report";
 import { describeLink, linkNotes } from "../../components/fleet/work/links";
@@ -21,13 +22,13 @@ import {
 } from "../../components/fleet/work/queueText";
 import { summarizeWork } from "../../components/fleet/work/text";
 import { hostList } from "../../components/shared/hostList";
-import { asHtml, renderNext } from "../../components/fleet/next/render";
+import { escapeHtml } from "../../components/shared/html";
 import { type Adviser, plainAdviser } from "./adviser";
 import { attentionOf } from "./attention";
 import { macRemarks, pendingLines } from "./codeConcerns";
 import { type Concern } from "./concern";
 import { type FleetStatus, type HostStatus } from "./fleetStatus";
-import { type Column, escape, small, table, time } from "./html";
+import { type Column, small, table, time } from "./html";
 import { describeRepair, isRepairing } from "./lastPass";
 import { hostTable } from "./pageHosts";
 import { copyTable, queueTables, serviceTable } from "./pageRound";
@@ -92,13 +93,19 @@ function attention(concerns: readonly Concern[], steps: readonly NextStep[]): st
   const itemOf = ({ text, details = [] }: Concern): string => {
     const more = details.length - SHOWN_TROUBLES;
     const lines = [...details.slice(0, SHOWN_TROUBLES), ...(more > 0 ? [`and ${more} more`] : [])];
-    return escape(text) + lines.map((line) => small(escape(line))).join("");
+    return escapeHtml(text) + lines.map((line) => small(escapeHtml(line))).join("");
   };
   const list = (some: readonly Concern[]): string =>
     `<ul class="problems">${some.map((one) => `<li>${itemOf(one)}</li>`).join("")}</ul>`;
   const rest = concerns.slice(SHOWN_CONCERNS);
-  const folded = rest.length === 0 ? "" : `<details><summary>and ${rest.length} more</summary>${list(rest)}</details>`;
-  const problems = concerns.length === 0 ? "" : `<div>\n<h2>Problems</h2>\n${list(concerns.slice(0, SHOWN_CONCERNS))}${folded}</div>`;
+  const folded =
+    rest.length === 0
+      ? ""
+      : `<details><summary>and ${rest.length} more</summary>${list(rest)}</details>`;
+  const problems =
+    concerns.length === 0
+      ? ""
+      : `<div>\n<h2>Problems</h2>\n${list(concerns.slice(0, SHOWN_CONCERNS))}${folded}</div>`;
   const both = problems + renderNext(steps, asHtml).join("");
   return both === "" ? "" : `<div class="attention">${both}</div>\n`;
 }
@@ -115,8 +122,10 @@ interface Line {
 }
 
 function card(title: string, headline: Line, lines: readonly Line[]): string {
-  const paragraphs = lines.map(({ text, tone = "" }) => `<p class="${tone}">${escape(text)}</p>`);
-  const first = `<b class="headline ${headline.tone ?? ""}">${escape(headline.text)}</b>`;
+  const paragraphs = lines.map(
+    ({ text, tone = "" }) => `<p class="${tone}">${escapeHtml(text)}</p>`,
+  );
+  const first = `<b class="headline ${headline.tone ?? ""}">${escapeHtml(headline.text)}</b>`;
   return `<section><h2>${title}</h2>${first}${paragraphs.join("")}</section>`;
 }
 
@@ -135,7 +144,7 @@ function commitCard(status: FleetStatus, adviser: Adviser): string {
   const { hosts, rollout, repair } = status;
   const text = describeCommits(hosts);
   const lines: Line[] = rollout ? [{ text: describeRollout(rollout), tone: "warn" }] : [];
-  const notes = [...macRemarks(status, adviser), ...pendingLines(status)];
+  const notes = [...macRemarks(status, adviser), ...pendingLines(status, adviser)];
   lines.push(...notes.slice(0, SHOWN_TROUBLES).map((note) => ({ text: note })));
   if (repair) {
     const tone = isRepairing(repair) ? undefined : "warn";
@@ -165,7 +174,7 @@ function queueCard({ queue }: FleetStatus): string {
 
 function roundSection({ round }: FleetStatus): string {
   if (round === undefined) return "";
-  const notes = linkNotes(round).map((note) => `<p class="warn">${escape(note)}</p>\n`);
+  const notes = linkNotes(round).map((note) => `<p class="warn">${escapeHtml(note)}</p>\n`);
   return `<h2>Round</h2>\n<p>${round.map(describeLink).join(" → ")}</p>\n${notes.join("")}`;
 }
 
@@ -202,10 +211,10 @@ function providerTable({ hosts, cost }: FleetStatus): string {
     .map((provider) => ({ provider, hosts: 0, healthy: 0, troubles: [] }));
   const costCell = ({ provider }: ProviderStatus): string => {
     const sum = sums.get(provider);
-    return sum ? escape(describeSum(sum)) : "";
+    return sum ? escapeHtml(describeSum(sum)) : "";
   };
   const columns: Column<ProviderStatus>[] = [
-    { title: "Provider", isObvious: true, cell: ({ provider }) => escape(provider) },
+    { title: "Provider", isObvious: true, cell: ({ provider }) => escapeHtml(provider) },
     { title: "Healthy", kind: "short", cell: healthyCell },
     { title: "Cost", kind: "text", cell: costCell },
     { title: "Not healthy", kind: "text", isObvious: true, cell: troublesCell },
@@ -231,5 +240,5 @@ function troublesCell({ troubles }: ProviderStatus): string {
 
 function troubleItem({ state, since, hosts }: Trouble): string {
   const when = since === null ? "" : ` since ${time(since)}`;
-  return `<b>${escape(hostList(hosts, SHOWN_HOSTS))}</b> <span class="ill">${state}</span>${when}`;
+  return `<b>${escapeHtml(hostList(hosts, SHOWN_HOSTS))}</b> <span class="ill">${state}</span>${when}`;
 }

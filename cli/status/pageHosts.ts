@@ -11,8 +11,9 @@ import {
 } from "../../components/fleet/work/text";
 import { type NoWorkCause, type WorkStatus } from "../../components/fleet/work/types";
 import { describeAge } from "../../components/shared/age";
+import { escapeHtml } from "../../components/shared/html";
 import { type HostStatus } from "./fleetStatus";
-import { type Column, escape, small, table, time } from "./html";
+import { type Column, small, table, time } from "./html";
 import { byNumber } from "./providers";
 
 const ofWork =
@@ -46,9 +47,9 @@ const COLUMNS: readonly Column<HostStatus>[] = [
   {
     title: "Paths",
     kind: "text",
-    cell: ({ paths }) => (paths ? escape(describePaths(paths)) : ""),
+    cell: ({ paths }) => (paths ? escapeHtml(describePaths(paths)) : ""),
   },
-  { title: "Detail", kind: "below", cell: ({ detail }) => escape(detail) },
+  { title: "Detail", kind: "below", cell: ({ detail }) => escapeHtml(detail) },
 ];
 
 /** Renders the table with the unhealthy hosts first, then the leader, and then those that should work and do not. */
@@ -56,7 +57,7 @@ export function hostTable(hosts: readonly HostStatus[], leaders: readonly string
   const rank = (one: HostStatus): number => rankOf(one, leaders.includes(one.host));
   const sorted = [...hosts].sort((a, b) => rank(a) - rank(b) || byNumber(a.host, b.host));
   const nameCell = ({ host }: HostStatus): string =>
-    escape(host) + (leaders.includes(host) ? ' <span class="badge">leader</span>' : "");
+    escapeHtml(host) + (leaders.includes(host) ? ' <span class="badge">leader</span>' : "");
   return table([{ title: "Host", isObvious: true, cell: nameCell }, ...COLUMNS], sorted);
 }
 
@@ -76,23 +77,23 @@ function stateCell({ state, since, inMesh }: HostStatus): string {
 }
 
 function commitCell({ commit = "", switching }: HostStatus): string {
-  return escape(shortCommit(commit)) + small(switching ? "switching" : "");
+  return escapeHtml(shortCommit(commit)) + small(switching ? "switching" : "");
 }
 
 function providerCell({ provider, voter, price }: HostStatus): string {
   const cost = price ? describePrice(price) : provider === "local" ? "" : "price unknown";
-  return `${escape(provider)}${voter ? ", voter" : ""}${small(escape(cost))}`;
+  return `${escapeHtml(provider)}${voter ? ", voter" : ""}${small(escapeHtml(cost))}`;
 }
 
 function jobsCell(work: WorkStatus): string {
-  const activity = escape(describeActivity(work));
+  const activity = escapeHtml(describeActivity(work));
   const remark = isAmiss(work) ? `<b class="warn">${activity}</b>` : activity;
-  const jobs = work.idle && activity !== "" ? "" : escape(describeJobCounts(work));
+  const jobs = work.idle && activity !== "" ? "" : escapeHtml(describeJobCounts(work));
   const age = (kind: string, seconds: number | null) =>
     seconds === null ? [] : [`${kind} ${describeAge(seconds, { isEstimate: work.agesEstimated })}`];
   const ages = [...age("game", work.gameAgeSeconds), ...age("model", work.modelAgeSeconds)];
   const newest = ages.length === 0 ? "" : `newest ${ages.join(", ")}`;
-  return [jobs, remark].filter(Boolean).join(", ") + small(escape(newest));
+  return [jobs, remark].filter(Boolean).join(", ") + small(escapeHtml(newest));
 }
 
 /**

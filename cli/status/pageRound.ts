@@ -3,7 +3,8 @@
 import { type Queue, type QueueFact } from "../../components/host/facts/queue";
 import { describeAge } from "../../components/shared/age";
 import { hostList } from "../../components/shared/hostList";
-import { type Column, escape, small, table } from "./html";
+import { escapeHtml } from "../../components/shared/html";
+import { type Column, small, table } from "./html";
 import {
   type CopyRow,
   copyRows,
@@ -29,14 +30,14 @@ const COUNTS: readonly Column<Counts>[] = [
     kind: "gauge",
     cell: ({ failed }) => (failed === 0 ? "0" : `<b class="ill">${failed}</b>`),
   },
-  { title: "Last error", kind: "text", cell: ({ lastError }) => escape(lastError ?? "") },
+  { title: "Last error", kind: "text", cell: ({ lastError }) => escapeHtml(lastError ?? "") },
 ];
 
 export function queueTables(queue: QueueFact | undefined): string {
   if (queue?.error !== null || queue.types.length === 0) return "";
   const types = table<Queue["types"][number]>(
     [
-      { title: "Type", isObvious: true, cell: ({ type }) => escape(type) },
+      { title: "Type", isObvious: true, cell: ({ type }) => escapeHtml(type) },
       { title: "Pending", cell: ({ pending }) => String(pending) },
       ...COUNTS,
     ],
@@ -47,8 +48,8 @@ export function queueTables(queue: QueueFact | undefined): string {
   if (queue.nodes.length === 0) return byType;
   const nodes = shortTable<Queue["nodes"][number]>(
     [
-      { title: "Node", isObvious: true, cell: ({ node }) => escape(node) },
-      { title: "Type", isObvious: true, cell: ({ type }) => escape(type) },
+      { title: "Node", isObvious: true, cell: ({ node }) => escapeHtml(node) },
+      { title: "Type", isObvious: true, cell: ({ type }) => escapeHtml(type) },
       ...COUNTS,
     ],
     queue.nodes,
@@ -63,10 +64,10 @@ export function serviceTable(hosts: readonly RoundHost[]): string {
   const stateCell = ({ state, isFault }: ServiceRow) =>
     `<span class="state ${isFault ? "ill" : state === "running" ? "well" : ""}">${state}</span>`;
   const columns: Column<ServiceRow>[] = [
-    { title: "Service", isObvious: true, cell: ({ name }) => escape(name) },
+    { title: "Service", isObvious: true, cell: ({ name }) => escapeHtml(name) },
     { title: "State", kind: "short", isObvious: true, cell: stateCell },
-    { title: "Hosts", kind: "text", cell: (row) => escape(hostList(row.hosts, SHOWN_HOSTS)) },
-    { title: "Detail", kind: "text", isObvious: true, cell: ({ detail }) => escape(detail) },
+    { title: "Hosts", kind: "text", cell: (row) => escapeHtml(hostList(row.hosts, SHOWN_HOSTS)) },
+    { title: "Detail", kind: "text", isObvious: true, cell: ({ detail }) => escapeHtml(detail) },
   ];
   return `<h2>Services</h2>\n${shortTable(columns, rows)}\n`;
 }
@@ -75,14 +76,14 @@ export function copyTable(hosts: readonly RoundHost[]): string {
   const { summary, behind } = copyRows(hosts);
   if (summary === "") return "";
   const stateCell = (row: CopyRow) =>
-    `<span class="${row.failing.length > 0 ? "ill" : ""}">${escape(describeLag(row))}</span>`;
+    `<span class="${row.failing.length > 0 ? "ill" : ""}">${escapeHtml(describeLag(row))}</span>`;
   const columns: Column<CopyRow>[] = [
-    { title: "Receiver", isObvious: true, cell: ({ host }) => escape(host) },
+    { title: "Receiver", isObvious: true, cell: ({ host }) => escapeHtml(host) },
     { title: "State", kind: "text", isObvious: true, cell: stateCell },
   ];
   const standby = standbyLine(hosts);
   const line = standby
-    ? `<p class="${standby.isStale ? "ill" : ""}">Standby ${escape(standby.text)}</p>\n`
+    ? `<p class="${standby.isStale ? "ill" : ""}">Standby ${escapeHtml(standby.text)}</p>\n`
     : "";
   return `<h2>Copies</h2>\n<p>${summary}</p>\n${line}${shortTable(columns, behind)}\n`;
 }

@@ -28,8 +28,13 @@ export async function probeFleetStatus(
   const { requestOf } = await import("../statusRequest");
   const managed = deployed.filter(({ selfManaged }) => !selfManaged);
   const progress = probeProgress(managed.length);
-  const members = deployed.flatMap(({ name, selfManaged }) => (selfManaged ? [name] : []));
-  const votersFirst = [...managed].sort((a, b) => Number(b.voter) - Number(a.voter));
+  // Whether a Mac's sudo needs a password shows only in its probe, and then it cannot read its own queue.
+  const members = deployed.flatMap(({ name, selfManaged, byInstaller }) =>
+    selfManaged || byInstaller ? [name] : [],
+  );
+  const votersFirst = managed
+    .filter(({ byInstaller }) => !byInstaller)
+    .sort((a, b) => Number(b.voter) - Number(a.voter));
   const readers = members.length === 0 ? [] : votersFirst.slice(0, QUEUE_READERS);
   const withWork = (host: DeployHostPlan) => ({
     ...requestOf(host),

@@ -1,14 +1,19 @@
 /** Chooses the notes of `fleet status`: what is worth knowing, but may be intended or pass by itself. Pure. */
 
 import { describeIdentity } from "../../components/features/identity/status";
+import { factsOf } from "../../components/fleet/commandDecision";
 import { NO_JOBS } from "../../components/fleet/leader/followers";
 import { isBroken } from "../../components/fleet/leader/leadership";
 import { describeLeadership } from "../../components/fleet/leader/leadershipText";
+import { refusalOf } from "../../components/fleet/report/work";
 import { linkNotes } from "../../components/fleet/work/links";
 import { workRemark } from "../../components/fleet/work/text";
 import { describePending, isArmed } from "../../components/host/facts/pending";
 import { describeStorage } from "../../components/host/facts/storage";
+import { type ProbeResult } from "../../components/host/probe/types";
+import { lockedFacts } from "../../components/host/sudoPassword";
 import { hostList } from "../../components/shared/hostList";
+import { type FleetObservation } from "../why/explain";
 import { alike } from "./alike";
 import { type FleetStatus, type HostStatus } from "./fleetStatus";
 import { observedLine } from "./observed";
@@ -18,13 +23,13 @@ import { tunnelRemarks } from "./tunnelRemarks";
 const SHOWN_HOSTS = 3;
 
 /** Returns the notes. The observer's come last, because a busy fleet always has some. */
-export function remarksOf(status: FleetStatus): string[] {
+export function remarksOf(status: FleetStatus, probes?: FleetObservation["probes"]): string[] {
   const { hosts, leader, identity, tunnels, round = [], unmanaged = [] } = status;
   const about = (names: readonly string[], text: string) =>
     names.length === 0 ? [] : [`${hostList(names, SHOWN_HOSTS)}: ${text}`];
   const details = hosts
     .filter(({ state }) => state === "HEALTHY")
-    .map((one) => ({ host: one.host, text: otherDetail(one, status) }))
+    .map((one) => ({ host: one.host, text: otherDetail(one, status, probes?.get(one.host)) }))
     .filter(({ text }) => text !== "");
   const exposed = hosts.flatMap(({ host, listens }) => (listens === "all, exposed" ? [host] : []));
   // A self-managed leader can never be checked, and its own note says who hears it.
@@ -52,13 +57,22 @@ export function remarksOf(status: FleetStatus): string[] {
 }
 
 /** Returns a healthy host's detail without the clauses that the problems, or the line of pending switches, have already. */
-function otherDetail(one: HostStatus, { problems = [] }: FleetStatus): string {
+function otherDetail(
+  one: HostStatus,
+  { problems = [], rollout }: FleetStatus,
+  probe: ProbeResult | undefined,
+): string {
+  const facts = factsOf(probe);
   const { host, detail, work, gpu, storage = [], pendingSwitch } = one;
   const said = [
     ...(work?.excused === null && work.causes.length > 0 ? [workRemark(work, true)] : []),
     ...(gpu?.problem ? [`GPU: ${gpu.problem}`] : []),
     ...storage.map(describeStorage),
-    ...(pendingSwitch && isArmed(pendingSwitch) ? [describePending(pendingSwitch)] : []),
+    (facts && refusalOf(facts)) ?? "",
+    probe?.class === "degraded" && lockedFacts(probe) ? probe.reason : "",
+    ...(pendingSwitch && (isArmed(pendingSwitch) || (rollout?.pending.includes(host) ?? false))
+      ? [describePending(pendingSwitch)]
+      : []),
     ...problems.flatMap((problem) => (problem.host === host ? problem.text : [])),
   ].flatMap((text) => text.split("; "));
   return detail

@@ -88,12 +88,20 @@ function summaryLines(status: FleetStatus, adviser: Adviser, width: number): str
     repair: repair && isRepairing(repair) && describeRepair(repair),
     cost: cost && hasPrices(cost.total) && [describeSum(cost.total), ...waste].join("; "),
   };
-  const some = (texts: readonly string[]) => firstOf(texts, SHOWN_REMARKS, (text) => [singleLine(text)]);
+  const some = (texts: readonly string[]) =>
+    firstOf(texts, SHOWN_REMARKS, (text) => [singleLine(text)]);
   return [
-    ...labelled("pending", some(pendingLines(status)), width),
+    ...labelled("pending", some(pendingLines(status, adviser)), width),
     ...Object.entries(lines).flatMap(([label, text]) =>
       text ? labelled(label, [text], width) : [],
     ),
-    ...labelled("notes", some([...macRemarks(status, adviser), ...remarksOf(status)]), width),
+    ...labelled(
+      "notes",
+      some([
+        ...macRemarks(status, adviser),
+        ...remarksOf(status, adviser.context.observation.probes),
+      ]),
+      width,
+    ),
   ];
 }

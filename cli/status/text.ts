@@ -19,15 +19,15 @@ import { colour } from "../terminal";
 import { type Adviser, plainAdviser } from "./adviser";
 import { attentionOf } from "./attention";
 import { macRemarks } from "./codeConcerns";
-import { newErrorRemarks, observedRemarks } from "./remarks";
-import { concernLines, joinBlocks, nextLines, verdictLines } from "./verdict";
 import { type FleetStatus, type HostStatus, type LeaderStatus } from "./fleetStatus";
 import { describeRepair } from "./lastPass";
 import { byProvider, type Trouble } from "./providers";
+import { newErrorRemarks, observedRemarks } from "./remarks";
 import { describeCommits, describeRollout } from "./rollout";
 import { copyLines, queueLines, roundLines, serviceLines } from "./roundText";
 import { labelled } from "./section";
 import { tunnelRemarks } from "./tunnelRemarks";
+import { concernLines, joinBlocks, nextLines, verdictLines } from "./verdict";
 import { workLines } from "./work";
 
 /** One line names at most this many hosts. The table has all of them. */
@@ -96,7 +96,11 @@ function sectionLines(status: FleetStatus, width: number, adviser: Adviser): str
     ...queueLines(status.queue, width),
     ...serviceLines(hosts, width),
     ...copyLines(hosts, width),
-    ...labelled("problems", kinds.length > 0 ? [`--strict fails for ${kinds.join(", ")}`] : [], width),
+    ...labelled(
+      "problems",
+      kinds.length > 0 ? [`--strict fails for ${kinds.join(", ")}`] : [],
+      width,
+    ),
     `voters   ${noContact ? NOBODY_ASKED : votes}`,
     ...(leader ? leaderLines(leader) : []),
     ...labelled(

@@ -2,15 +2,20 @@
 
 import { copyFailures } from "../../components/features/copies/lag";
 import { describePaths } from "../../components/features/paths/health";
+import { factsOf } from "../../components/fleet/commandDecision";
 import { minute } from "../../components/fleet/report/text";
-import { idleTraining, seemsHung } from "../../components/fleet/work/idleTraining";
+import { hungTraining } from "../../components/fleet/work/idleTraining";
 import { type NoWorkCause, type Problem } from "../../components/fleet/work/types";
 import { type Facts } from "../../components/host/facts";
 import { describeJobs } from "../../components/host/facts/jobs";
 import { isArmed } from "../../components/host/facts/pending";
 import { describeStorage } from "../../components/host/facts/storage";
+import { type ProbeResult } from "../../components/host/probe/types";
+import { lockedFacts } from "../../components/host/sudoPassword";
 import { LOOP_NAME } from "../../components/ringrift/loop";
 import { clipMiddle } from "../../components/shared/columns";
+import { hostList } from "../../components/shared/hostList";
+import { type FleetObservation } from "../why/explain";
 import { type Topic } from "./concern";
 import { type HostsStatus, type HostStatus } from "./fleetStatus";
 import { followsFromLostContact } from "./networkConcerns";
@@ -25,8 +30,7 @@ export interface Trouble {
   readonly details: readonly string[];
 }
 
-type FleetFacts = ReadonlyMap<string, Facts | undefined>;
-
+const SHOWN_HOSTS = 6;
 /** A longer error of a daemon loses its middle. The table of `--full` and the JSON have all of it. */
 const QUOTED_COLUMNS = 240;
 
@@ -40,11 +44,11 @@ const LOSSES: readonly Problem["kind"][] = ["data-lost", "large-deletion", "resu
 const kindOf = ({ topic }: Trouble) => (typeof topic === "string" ? topic : topic.kind);
 
 /** Returns the causes. Those of one host are in the order in which they have to be removed. */
-export function troublesOf(status: HostsStatus, facts: FleetFacts): Trouble[] {
+export function troublesOf({ status, probes }: Omit<FleetObservation, "facts">): Trouble[] {
   const problems = (status.problems ?? [])
     .filter(({ kind }) => kind !== "storage-fails")
     .map((one): Trouble => ({ host: one.host, topic: one, text: one.text, details: [] }));
-  const own = status.hosts.flatMap((host) => hostTroubles(host, status, facts.get(host.host)));
+  const own = status.hosts.flatMap((host) => hostTroubles(host, status, probes.get(host.host)));
   const stale = status.hosts.flatMap(({ host, staleKeys }): Trouble[] =>
     staleKeys ? [{ host, topic: "stale-keys", text: describeStale(staleKeys), details: [] }] : [],
   );
@@ -60,7 +64,12 @@ export function troublesOf(status: HostsStatus, facts: FleetFacts): Trouble[] {
   return roots.map((one) => ({ ...one, details: [...one.details, ...(symptoms.get(one) ?? [])] }));
 }
 
-function hostTroubles(one: HostStatus, status: HostsStatus, facts: Facts | undefined): Trouble[] {
+function hostTroubles(
+  one: HostStatus,
+  status: HostsStatus,
+  probe: ProbeResult | undefined,
+): Trouble[] {
+  const facts = factsOf(probe);
   const { host, state, storage = [], work, gpu, paths } = one;
   const trouble = (topic: Topic, texts: readonly string[]): Trouble[] => {
     const [text, ...details] = texts;
@@ -70,8 +79,12 @@ function hostTroubles(one: HostStatus, status: HostsStatus, facts: Facts | undef
   const noWork = (fits: (cause: NoWorkCause) => boolean): string[] =>
     limits.filter(fits).map(({ text }) => `gets no work: ${text}`);
   const isOwn = !followsFromLostContact(one, status);
-  const disk = trouble("disk", [...storage.map(describeStorage), ...noWork(({ kind }) => kind === "disk")]);
-  if (state !== "HEALTHY") return [...disk, ...(isOwn ? trouble("state", describeState(one, facts)) : [])];
+  const disk = trouble("disk", [
+    ...storage.map(describeStorage),
+    ...noWork(({ kind }) => kind === "disk"),
+  ]);
+  if (state !== "HEALTHY")
+    return [...disk, ...(isOwn ? trouble("state", describeState(one, facts)) : [])];
   return [
     ...disk,
     ...trouble("obstacle", [
@@ -80,11 +93,21 @@ function hostTroubles(one: HostStatus, status: HostsStatus, facts: Facts | undef
       ...noWork(({ kind }) => kind !== "disk"),
     ]),
     ...trouble("training", describeHang(one, facts)),
+    ...trouble("queue", facts?.refusedWork.length ? [describeRefused(facts)] : []),
+    ...trouble(
+      "sudo",
+      probe?.class === "degraded" && lockedFacts(probe) && !one.selfManaged
+        ? [`no run can change it: ${probe.reason}`]
+        : [],
+    ),
   ];
 }
 
 /** Returns a host's state with its cause, and then why it has not been installed. */
-function describeState({ state, detail, since, inMesh }: HostStatus, facts: Facts | undefined): string[] {
+function describeState(
+  { state, detail, since, inMesh }: HostStatus,
+  facts: Facts | undefined,
+): string[] {
   const error = facts?.lastError ?? "";
   const cause = detail.replace(error, () => clipMiddle(error, QUOTED_COLUMNS));
   const when = since === null ? "" : ` since ${minute(since)}`;
@@ -93,14 +116,19 @@ function describeState({ state, detail, since, inMesh }: HostStatus, facts: Fact
   return [
     `${state}${when}${cause === "" ? "" : `: ${cause}`}${heard}`,
     ...refusals.map(({ text }) => `it cannot be installed: ${text}`),
-    ...(lastRun?.ok === false && lastRun.error ? [`the last run has failed: ${lastRun.error}`] : []),
+    ...(lastRun?.ok === false && lastRun.error
+      ? [`the last run has failed: ${lastRun.error}`]
+      : []),
   ];
 }
 
+const describeRefused = ({ refusedWork }: Facts): string =>
+  `its queue gives no work to ${hostList(refusedWork, SHOWN_HOSTS)}, which ${refusedWork.length === 1 ? "was" : "were"} not in the inventory when its daemon started`;
+
 /** Names a training that seems to hang, with the switch that waits for it. */
 function describeHang({ work, pendingSwitch }: HostStatus, facts: Facts | undefined): string[] {
-  const idle = idleTraining(facts?.runningJobs ?? [], work?.gpuPercent);
-  if (!seemsHung(idle, work)) return [];
+  const idle = hungTraining(facts?.runningJobs ?? [], work);
+  if (idle.length === 0) return [];
   return [
     `its GPU is idle, and no model was saved lately, so this job seems to hang: ${describeJobs(idle)}`,
     ...(isArmed(pendingSwitch) ? ["its switch to another release waits for that job"] : []),
@@ -129,7 +157,9 @@ class Causes {
     if (typeof topic !== "string" && LOSSES.includes(topic.kind)) return this.firstAlike(trouble);
     const disk = this.find(host ?? this.leader, "disk");
     if (disk && this.followsFromDisk(trouble)) return disk;
-    return typeof topic === "string" ? undefined : (this.upstreamOf(topic) ?? this.firstAlike(trouble));
+    return typeof topic === "string"
+      ? undefined
+      : (this.upstreamOf(topic) ?? this.firstAlike(trouble));
   }
 
   private followsFromDisk(trouble: Trouble): boolean {
@@ -139,7 +169,8 @@ class Causes {
     const failures = copies ? copyFailures(copies) : [];
     const lacksSpace = faults.length > 0 || failures.some(({ kind }) => kind === "disk");
     // The probe gives up on a host with a hung mount.
-    if (topic === "state" && state === "DEGRADED" && faults.some(({ cause }) => cause === "hung")) return true;
+    if (topic === "state" && state === "DEGRADED" && faults.some(({ cause }) => cause === "hung"))
+      return true;
     if (failures.some((one) => one.kind === "disk" && one.text === text)) return true;
     if (["standby-stale", "standby-behind"].includes(kindOf(trouble))) return lacksSpace;
     // An error that names another cause stays a problem, which will still be there when the disk has room.
@@ -175,10 +206,17 @@ class Causes {
   /** Returns the host's first refused or waiting result, which stands for the others. */
   private firstAlike(trouble: Trouble): Trouble | undefined {
     const kind = kindOf(trouble);
-    return kind === "result-refused" || kind === "result-waiting" ? this.find(trouble.host, kind) : undefined;
+    return kind === "result-refused" || kind === "result-waiting"
+      ? this.find(trouble.host, kind)
+      : undefined;
   }
 
-  private find(host: string | null | undefined, kind: ReturnType<typeof kindOf>): Trouble | undefined {
-    return host === undefined ? undefined : this.byHost.get(host)?.find((one) => kindOf(one) === kind);
+  private find(
+    host: string | null | undefined,
+    kind: ReturnType<typeof kindOf>,
+  ): Trouble | undefined {
+    return host === undefined
+      ? undefined
+      : this.byHost.get(host)?.find((one) => kindOf(one) === kind);
   }
 }

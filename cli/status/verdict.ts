@@ -15,7 +15,11 @@ export const FULL = "--full shows all";
 
 const SHOWN_DETAILS = 4;
 
-export function verdictLines(status: FleetStatus, concerns: readonly Concern[], width: number): string[] {
+export function verdictLines(
+  status: FleetStatus,
+  concerns: readonly Concern[],
+  width: number,
+): string[] {
   const { hosts, leader, voters } = status;
   if (hosts.length === 0) return ["No host is deployed."];
   const healthy = hosts.filter(({ state }) => state === "HEALTHY").length;
@@ -23,7 +27,9 @@ export function verdictLines(status: FleetStatus, concerns: readonly Concern[], 
   const leads = leader?.state === "one" && !status.lostContact?.isLeaderCutOff;
   const clauses = [
     `${healthy} of ${plural(hosts.length, "host")} ${healthy === 1 ? "is" : "are"} healthy`,
-    ...(commit?.hosts.length === hosts.length ? [`the commit is ${shortCommit(commit.commit)}`] : []),
+    ...(commit?.hosts.length === hosts.length
+      ? [`the commit is ${shortCommit(commit.commit)}`]
+      : []),
     ...(voters.alive < voters.quorum && !voters.noContact ? ["the voters have no quorum"] : []),
     ...(leads ? [`${leader.leaders.join("")} leads`] : []),
     ...(leader?.state === "none" ? ["nobody leads"] : []),
@@ -40,12 +46,23 @@ export function verdictLines(status: FleetStatus, concerns: readonly Concern[], 
 }
 
 /** Renders the first items, and counts the others. */
-export function firstOf<T>(items: readonly T[], most: number, render: (item: T) => string[]): string[] {
+export function firstOf<T>(
+  items: readonly T[],
+  most: number,
+  render: (item: T) => string[],
+): string[] {
   const more = items.length - most;
-  return [...items.slice(0, most).flatMap(render), ...(more > 0 ? [`and ${more} more: ${FULL}`] : [])];
+  return [
+    ...items.slice(0, most).flatMap(render),
+    ...(more > 0 ? [`and ${more} more: ${FULL}`] : []),
+  ];
 }
 
-export function concernLines({ text, details = [] }: Concern, width: number, most = SHOWN_DETAILS): string[] {
+export function concernLines(
+  { text, details = [] }: Concern,
+  width: number,
+  most = SHOWN_DETAILS,
+): string[] {
   const below = firstOf(details, most, (line) => wrap(singleLine(line), width - 4, "", "  "));
   return [...wrap(singleLine(text), width, "- ", "  "), ...below.map((line) => `    ${line}`)];
 }

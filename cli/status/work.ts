@@ -1,11 +1,7 @@
 /** Renders the section `work` of `fleet status`. */
 
 import { jobCount } from "../../components/fleet/work/judge";
-import {
-  describeActivity,
-  describePercent,
-  summarizeWork,
-} from "../../components/fleet/work/text";
+import { describeActivity, describePercent, summarizeWork } from "../../components/fleet/work/text";
 import { type WorkStatus } from "../../components/fleet/work/types";
 import { describeAge } from "../../components/shared/age";
 import { colour } from "../terminal";
@@ -18,11 +14,7 @@ const COLUMNS = ["HOST", "JOBS", "GPU", "MEMORY", "DISK", "GAME", "MODEL", "NOTE
 export function workLines(hosts: readonly HostStatus[], width: number): string[] {
   const rows = hosts.flatMap(({ host, work }) => (work ? [[host, ...cellsOf(work)]] : []));
   if (rows.length === 0) return [];
-  return [
-    `work     ${summarizeWork(hosts)}`,
-    ...indentedTable(COLUMNS, rows, width),
-    "",
-  ];
+  return [`work     ${summarizeWork(hosts)}`, ...indentedTable(COLUMNS, rows, width), ""];
 }
 
 function cellsOf(work: WorkStatus): string[] {

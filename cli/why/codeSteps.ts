@@ -66,11 +66,20 @@ export function catchUpStep(context: StepContext): Remedy {
       urgency: "later",
     };
   if (facts?.pendingSwitch?.error || failed.some(({ commit }) => commit === code.commit))
-    return byHand(`remove the cause of the failed switch on ${names}, and then try again`, runCommand(context));
+    return byHand(
+      `remove the cause of the failed switch on ${names}, and then try again`,
+      runCommand(context),
+    );
   // Without p2p:busyWorkers: drain, a run leaves a host that trains as it is.
   return areAllTraining(context) && !facts?.tracksJobs && !facts?.pendingSwitch
-    ? change(`update ${names} to ${wanted} once the training has ended`, runCommand(context, "--wait-for-jobs"))
-    : change(`update ${names} to ${wanted}; a host that trains switches after its job`, runCommand(context));
+    ? change(
+        `update ${names} to ${wanted} once the training has ended`,
+        runCommand(context, "--wait-for-jobs"),
+      )
+    : change(
+        `update ${names} to ${wanted}; a host that trains switches after its job`,
+        runCommand(context),
+      );
 }
 
 /** Returns the step for hosts that a rollback has left on withdrawn code. */
@@ -82,7 +91,10 @@ export function withdrawnStep(context: StepContext, isLockedMac: boolean): Remed
   const scope = { ...scopeOfDeploy(context), limit: [] };
   if (canReturn(code, host))
     return isLockedMac
-      ? change(`${advice}; this asks for its sudo password`, commandLine(scope, "install", host, "--rollback"))
+      ? change(
+          `${advice}; this asks for its sudo password`,
+          commandLine(scope, "install", host, "--rollback"),
+        )
       : change(advice, commandLine(scope, "rollback"));
   // A deploy of the old commit would take the place of a fix that is pinned already.
   const fix = code.pinState === "new" ? pinStep(context) : undefined;

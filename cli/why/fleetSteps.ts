@@ -1,7 +1,8 @@
 /** Chooses the steps for problems of the whole fleet, and for failures of the network. Pure. */
 
-import { type FailedCheck, REMEDY_BY_CAUSE, titleOf } from "../../components/fleet/checks/text";
+import { type FailedCheck, REMEDY_BY_CAUSE } from "../../components/fleet/checks/text";
 import { commandLine } from "../../components/fleet/next/commandLine";
+import { minute } from "../../components/fleet/report/text";
 import { type Problem } from "../../components/fleet/work/types";
 import { LOOP_NAME } from "../../components/ringrift/loop";
 import { hostList } from "../../components/shared/hostList";
@@ -9,6 +10,7 @@ import { REMEDIES } from "../status/problems";
 import {
   byHand,
   change,
+  codeIn,
   inVotersStack,
   look,
   onFleet,
@@ -30,28 +32,67 @@ export function fleetStep(problem: Problem, context: StepContext): Step {
 function remedyFor({ kind, host }: Problem, context: StepContext): Remedy {
   switch (kind) {
     case "data-lost":
-      return lossStep(context, "bring the leader's data back, or make the standby the leader (docs/operate/standby.md#a-leader-that-has-lost-its-data)");
+      return lossStep(
+        context,
+        "bring the leader's data back, or make the standby the leader (docs/operate/standby.md#a-leader-that-has-lost-its-data)",
+      );
     case "claims-refused":
-      return context.code?.deploys.fleet.lastOfVoters?.action === "up"
-        ? {
-            ...change(
-              "take the last deploy back, unless the leader refused claims before it too",
-              commandLine(scopeOfDeploy(context), "rollback"),
-            ),
-            urgency: "fleet",
-          }
-        : { ...leaderLogStep(context, "why it refuses claims"), urgency: "fleet" };
-    case "nothing-completes":
-      return { ...leaderLogStep(context, "why no job completes"), urgency: "fleet" };
+      return {
+        ...afterDeploy(leaderLogStep(context, "why it refuses claims"), context),
+        urgency: "fleet",
+      };
+    case "nothing-completes": {
+      const { queue } = context.observation.status;
+      const step =
+        queue?.error === null && queue.lastError !== null
+          ? byHand(
+              "remove the cause of the jobs' last error; this shows the errors by type and by node",
+              onFleet(context, "status", "--full"),
+            )
+          : leaderLogStep(context, "why no job completes");
+      return { ...step, urgency: "fleet" };
+    }
     case "queue-unreadable":
       return leaderLogStep(context, "whether it is overloaded, or its queue's database is damaged");
     case "training-files-stale":
-      return leaderLogStep(context, "whether the training loop runs, and gets games to export", LOOP_NAME);
+      return leaderLogStep(
+        context,
+        "whether the training loop runs, and gets games to export",
+        LOOP_NAME,
+      );
     case "promoted-models-stale":
-      return leaderLogStep(context, "whether the training loop runs, and evaluates the candidates", LOOP_NAME);
+      return leaderLogStep(
+        context,
+        "whether the training loop runs, and evaluates the candidates",
+        LOOP_NAME,
+      );
     default:
-      return byHand(`on ${host ?? "the leader"}, ${REMEDIES[kind]}; then check again`, onFleet(context, "status", "--full"));
+      return byHand(
+        `on ${host ?? "the leader"}, ${REMEDIES[kind]}; then check again`,
+        onFleet(context, "status", "--full"),
+      );
   }
+}
+
+/** A fault that shows within this time after a deploy is put down to it. */
+const RECENT_DEPLOY_SECONDS = 24 * 3600;
+
+/**
+ * Puts the rollback of a recent deploy before the step, which becomes its alternative.
+ * @param failingSeconds for how long the fault has lasted; one that is older than the deploy has another cause
+ */
+export function afterDeploy(step: Remedy, context: StepContext, failingSeconds = 0): Remedy {
+  const last = codeIn(context)?.deploys.fleet.lastOfVoters;
+  const age = (Date.now() - Date.parse(last?.id ?? "")) / 1000;
+  const isSuspect = failingSeconds > 0 ? failingSeconds <= age : age <= RECENT_DEPLOY_SECONDS;
+  if (last?.action !== "up" || !isSuspect) return step;
+  const advice = `take back the deploy of ${minute(last.id)}, unless the fault was there before it`;
+  const command = commandLine({ ...scopeOfDeploy(context), limit: [] }, "rollback");
+  return {
+    ...change(advice, command),
+    urgency: "code",
+    or: [{ advice: step.advice, command: step.command }],
+  };
 }
 
 /** Returns the step for data that the leader no longer has. */
@@ -60,7 +101,9 @@ export function lossStep(context: StepContext, advice: string): Remedy {
   return {
     ...byHand(`${advice}; then check again`, onFleet(context, "status", "--full")),
     urgency: "fleet",
-    or: [{ advice: "go on without that data", command: onFleet(ofVoters, "leader", "--accept-loss") }],
+    or: [
+      { advice: "go on without that data", command: onFleet(ofVoters, "leader", "--accept-loss") },
+    ],
   };
 }
 
@@ -94,7 +137,7 @@ export function checkStep(check: FailedCheck, given: StepContext): Step {
     kind === "service"
       ? change(`start the ${check.name} on ${names} again`, runCommand(context))
       : byHand(
-          `to mend the ${titleOf(check)} ${direction} ${names}, ${REMEDY_BY_CAUSE[cause]}; then check again`,
+          `to mend the ${kind} ${check.name} ${direction} ${names}, ${REMEDY_BY_CAUSE[cause]}; then check again`,
           onFleet(context, "why", ...hosts.slice(0, 1)),
         );
   return { ...step, urgency: "host" };

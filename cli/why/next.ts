@@ -10,7 +10,7 @@ import { troublesOf } from "../status/troubles";
 import { catchUpStep, macStep } from "./codeSteps";
 import { type Explanation } from "./explain";
 import { checkStep, leaderLogStep } from "./fleetSteps";
-import { silentMemberStep, undeployedStep, unhealthyStep } from "./stateSteps";
+import { silentMemberStep, sudoStep, undeployedStep, unhealthyStep } from "./stateSteps";
 import {
   change,
   codeIn,
@@ -26,7 +26,14 @@ import {
   type Step,
   type StepContext,
 } from "./stepContext";
-import { diskStep, MOVE_LEADER, obstacleStep, problemStep, trainingStep } from "./workSteps";
+import {
+  diskStep,
+  MOVE_LEADER,
+  obstacleStep,
+  problemStep,
+  refusedWorkStep,
+  trainingStep,
+} from "./workSteps";
 
 /** Returns the step for the topic, or by default for the most basic thing that is wrong. */
 export function nextStep(explanation: Explanation, context: StepContext, topic?: Topic): Step {
@@ -41,7 +48,11 @@ function urgencyOf({ plan, status }: Explanation): Urgency {
   return status?.state === "UNREACHABLE" ? "absent" : "host";
 }
 
-function stepAbout(topic: Topic, explanation: Explanation, context: StepContext): Remedy | undefined {
+function stepAbout(
+  topic: Topic,
+  explanation: Explanation,
+  context: StepContext,
+): Remedy | undefined {
   const { status, obstacles } = explanation;
   switch (topic) {
     case "state":
@@ -49,20 +60,32 @@ function stepAbout(topic: Topic, explanation: Explanation, context: StepContext)
     case "disk":
       return diskStep(explanation, context);
     case "obstacle": {
-      const own = obstacles.find(({ kind }) => ["cut-off", "gpu", "memory", "memory-installed"].includes(kind));
+      const own = obstacles.find(({ kind }) =>
+        ["cut-off", "gpu", "memory", "memory-installed"].includes(kind),
+      );
       return own && obstacleStep(own, explanation, context);
     }
     case "training":
       return trainingStep(explanation, context);
+    case "sudo":
+      return sudoStep(context);
+    case "queue":
+      return refusedWorkStep(explanation.host, context);
     case "code":
       return status?.selfManaged ? macStep(context) : catchUpStep(context);
     case "upkeep":
       return {
-        ...change(`restore what is missing or was changed on ${namesIn(context)}`, runCommand(context)),
+        ...change(
+          `restore what is missing or was changed on ${namesIn(context)}`,
+          runCommand(context),
+        ),
         urgency: "later",
       };
     case "stale-keys":
-      return { ...restartStep(context, "to apply the edit, which ends running selfplay"), urgency: "later" };
+      return {
+        ...restartStep(context, "to apply the edit, which ends running selfplay"),
+        urgency: "later",
+      };
     default:
       return problemStep(topic, explanation, context);
   }
@@ -84,10 +107,12 @@ function firstStep(explanation: Explanation, context: StepContext): Remedy | und
   if (status === null) return undeployedStep(explanation, context);
   const { observation } = context;
   const facts = observation.facts.get(host);
-  const causes = troublesOf(observation.status, observation.facts).filter((one) => one.host === host);
+  const causes = troublesOf(observation).filter((one) => one.host === host);
   const isDown = status.state !== "HEALTHY";
   // Nothing else helps while the fleet has no leader, or the host no path to it.
-  const basic = isDown ? [] : obstacles.filter(({ kind }) => kind === "cut-off" || kind === "leader");
+  const basic = isDown
+    ? []
+    : obstacles.filter(({ kind }) => kind === "cut-off" || kind === "leader");
   const about = (topic: Topic) => stepAbout(topic, explanation, context);
   const steps = [
     ...basic.map((one) => obstacleStep(one, explanation, context)),
@@ -108,7 +133,9 @@ function firstStep(explanation: Explanation, context: StepContext): Remedy | und
 function quietStep(explanation: Explanation, context: StepContext): Remedy {
   const { host, status, leader, lostClaims, leaderIsSelfManaged } = explanation;
   const [stall] = status?.observed?.stalls ?? [];
-  const watch = optional(look(`nothing keeps ${host} from its work; to watch it`, onHost(context, "logs", "-f")));
+  const watch = optional(
+    look(`nothing keeps ${host} from its work; to watch it`, onHost(context, "logs", "-f")),
+  );
   if (status?.selfManaged) {
     const fleet = onFleet(context, "status");
     return stall
@@ -116,7 +143,10 @@ function quietStep(explanation: Explanation, context: StepContext): Remedy {
       : optional(look("nothing is known to be wrong; to see the whole fleet", fleet));
   }
   if (status?.newErrors)
-    return look(`read the log of ${host} to see whether the new errors matter`, onHost(context, "logs"));
+    return look(
+      `read the log of ${host} to see whether the new errors matter`,
+      onHost(context, "logs"),
+    );
   // It is idle on purpose until it has switched.
   if (isArmed(status?.pendingSwitch)) return watch;
   if (status?.work?.idle && lostClaims)

@@ -24,25 +24,45 @@ import {
 
 export function undeployedStep({ host, plan, mesh }: Explanation, context: StepContext): Remedy {
   if (plan.action === "refused")
-    return byHand(`correct the entry of ${host} in the inventory, and then check it`, onFleet(context, "check"));
+    return byHand(
+      `correct the entry of ${host} in the inventory, and then check it`,
+      onFleet(context, "check"),
+    );
   if (plan.leaving && mesh.state === "up")
     return change(`uninstall ${host}, which is retired but still runs`, runCommand(context));
-  return byHand(`to deploy ${host}, change its entry in the inventory, and then see the plan`, onFleet(context, "plan"));
+  return byHand(
+    `to deploy ${host}, change its entry in the inventory, and then see the plan`,
+    onFleet(context, "plan"),
+  );
 }
 
 /** Returns the step for a host that only its peers report on, and that they do not hear. */
 export function silentMemberStep({ host, mesh }: Explanation, context: StepContext): Remedy {
   const status = onFleet(context, "status");
-  if (mesh.state === "unknown")
-    return look(`start the other daemons first, because only they can hear ${host}; see why they are down`, status);
+  if (mesh.state === "unknown") {
+    const advice = `start the other daemons, because only they can tell whether ${host} runs`;
+    return { ...change(advice, runCommand({ ...context, hosts: [] })), urgency: "later" };
+  }
   if (lockedFacts(context.observation.probes.get(host)))
-    return change(`install the voters' commit on ${host}, which starts its daemon; this asks for its sudo password`, macCommand(context));
+    return change(
+      `install the voters' commit on ${host}, which starts its daemon; this asks for its sudo password`,
+      macCommand(context),
+    );
   const start = `ask the owner of ${host} to start its daemon`;
   // The stack's folder has the pinned commit, which a canary may not have tried.
   return (codeIn(context)?.pinState ?? "current") === "current"
-    ? byHand(`${start}, or to install it from the folder that this writes`, onFleet(context, "outputs", "--format", "node", "--host", host))
+    ? byHand(
+        `${start}, or to install it from the folder that this writes`,
+        onFleet(context, "outputs", "--format", "node", "--host", host),
+      )
     : byHand(`${start}, and then check again`, status);
 }
+
+export const sudoStep = (context: StepContext): Remedy =>
+  byHand(
+    `let the SSH user of ${namesIn(context)} run sudo without a password; to log in`,
+    onHost(context, "ssh"),
+  );
 
 export function unhealthyStep(
   state: Exclude<NodeState, "HEALTHY">,
@@ -55,34 +75,55 @@ export function unhealthyStep(
   switch (state) {
     case "UNTRUSTED": {
       const unpinned = login?.unpinned ?? host;
-      return change(`compare the SSH fingerprint of ${unpinned} with its provider's, and record the key`, onFleet(context, "trust", unpinned));
+      return change(
+        `compare the SSH fingerprint of ${unpinned} with its provider's, and record the key`,
+        onFleet(context, "trust", unpinned),
+      );
     }
     case "UNREACHABLE":
       return unreachableStep(explanation, context);
     case "SLOW":
-      return byHand(`log in to ${host}, and find out what makes its login or its commands slow`, onHost(context, "ssh"));
+      return byHand(
+        `log in to ${host}, and find out what makes its login or its commands slow`,
+        onHost(context, "ssh"),
+      );
     case "DEGRADED":
       if (facts && lacksStartFiles(facts))
         return change(`restore the files that the daemon on ${names} needs to start`, run);
       return lockedFacts(context.observation.probes.get(host))
-        ? byHand(`log in to ${host}, and let its SSH user run sudo without a password`, onHost(context, "ssh"))
-        : byHand(`log in to ${host}, and remove the cause that is named above`, onHost(context, "ssh"));
+        ? sudoStep(context)
+        : byHand(
+            `log in to ${host}, and remove the cause that is named above`,
+            onHost(context, "ssh"),
+          );
     case "BLOCKED":
-      return byHand(`stop the program that has the daemon's port on ${names}, or set p2p:takeover if it is an old daemon; then start ours`, run);
+      return byHand(
+        `stop the program that has the daemon's port on ${names}, or set p2p:takeover if it is an old daemon; then start ours`,
+        run,
+      );
     case "NOT STARTED":
       if (refusals.length > 0)
-        return byHand(`remove what keeps ${names} from being installed, as described above, and then install it`, run);
+        return byHand(
+          `remove what keeps ${names} from being installed, as described above, and then install it`,
+          run,
+        );
       if (lastFailure)
-        return byHand(`remove the cause of the failed run on ${names}, which is named above, and then try again`, run);
-      return change(`install and start the daemon on ${names}`, run);
+        return byHand(
+          `remove the cause of the failed run on ${names}, which is named above, and then try again`,
+          run,
+        );
+      return isNewFleet(context)
+        ? change("install the fleet", runCommand({ ...context, hosts: [] }))
+        : change(`${facts?.release.current ? "start" : "install"} the daemon on ${names}`, run);
     case "CRASHED":
       return lastError?.includes("ModuleNotFoundError")
-        ? change(`install the missing module on ${names}; if it is one of your own choice, add it to p2p:requirements first`, run)
+        ? change(
+            `install the missing module on ${names}; if it is one of your own choice, add it to p2p:requirements first`,
+            run,
+          )
         : look(`read why the daemon on ${host} keeps exiting`, onHost(context, "logs"));
-    case "STARTING": {
-      const watch = look(`watch the daemon on ${host} start`, onHost(context, "logs", "-f"));
-      return optional(watch);
-    }
+    case "STARTING":
+      return optional(look(`watch the daemon on ${host} start`, onHost(context, "logs", "-f")));
     case "ISOLATED":
       return look(`read why the daemon on ${host} reaches no peer`, onHost(context, "logs"));
     case "NOT ANSWERING":
@@ -90,11 +131,17 @@ export function unhealthyStep(
   }
 }
 
+const isNewFleet = ({ observation }: StepContext): boolean =>
+  [...observation.facts.values()].every((facts) => !facts?.release.current);
+
 function unreachableStep(explanation: Explanation, context: StepContext): Remedy {
   const { host, provider, login, mesh } = explanation;
   const names = namesIn(context);
   if (login?.result === "host-key-changed")
-    return byHand(`find out why the SSH key of ${host} has changed, and only then record the new one`, onFleet(context, "trust", "--replace", host));
+    return byHand(
+      `find out why the SSH key of ${host} has changed, and only then record the new one`,
+      onFleet(context, "trust", "--replace", host),
+    );
   if (login?.result === "login-refused") return refusedLoginStep(login.keyFault, context);
   const isHeard = mesh.state === "up" || mesh.state === "silent";
   const isUp = isHeard && !mayHaveStopped(explanation);
@@ -105,23 +152,41 @@ function unreachableStep(explanation: Explanation, context: StepContext): Remedy
         : `ask the provider whether ${names} ${context.hosts.length === 1 ? "has" : "have"} stopped or moved`,
       onFleet(context, `sync ${provider}`),
     );
-  const checks = "SSH address, sshd, login scripts and firewall";
+  const ssh = onHost(context, "ssh");
+  if (login?.result === "stalled")
+    return byHand(
+      `log in to ${host}, and answer what its login asks; if sshd does not answer at all, restart it or reboot the machine`,
+      ssh,
+    );
+  const isRented = provider !== "local" && provider !== "unknown";
   const advice = isUp
-    ? `the machine runs; check the ${checks} of ${names}`
-    : isHeard
-      ? `see at the provider of ${names} whether the machine has stopped; if not, check its network, ${checks}`
-      : `check the power and the network of ${names}, or reboot the machine at its provider`;
-  return byHand(`${advice}; then try the login`, onHost(context, "ssh"));
+    ? `the machine runs; check ssh_user, the SSH address, sshd and the firewall of ${names}`
+    : isRented
+      ? `see at the provider whether the machine has stopped, and start ${names} there; if it runs, check its SSH address, sshd and firewall`
+      : `check whether the machine has stopped, sleeps or has lost its network, and bring ${names} back`;
+  const step = byHand(`${advice}; then try the login`, ssh);
+  const canLeave = !isUp && !explanation.plan.voter && !explanation.plan.coordinator;
+  return canLeave
+    ? { ...step, or: [{ advice: "delete its entry from the inventory, if the machine is gone" }] }
+    : step;
 }
 
 function refusedLoginStep(fault: KeyFault | undefined, context: StepContext): Remedy {
   const names = namesIn(context);
   // `fleet ssh` may succeed with these faults, and so would prove nothing.
-  const andCheck = (advice: string) => byHand(`${advice}; then check again`, onHost(context, "why"));
+  const andCheck = (advice: string) =>
+    byHand(`${advice}; then check again`, onHost(context, "why"));
   if (fault === "expired") return andCheck(`renew the SSH certificate for ${names}`);
   if (fault === "tailscale-ssh")
-    return andCheck(`open the link of Tailscale's check if there is one, or let an ssh rule of the tailnet's policy accept the login to ${names} without a check`);
+    return andCheck(
+      `open the link of Tailscale's check if there is one, or let an ssh rule of the tailnet's policy accept the login to ${names} without a check`,
+    );
   if (fault === "needs-ssh")
-    return andCheck(`let ${names} accept a key that needs no token or second step, and name it with ssh_key`);
-  return byHand(`correct ssh_user and ssh_key of ${names}, or authorize the key there; then try the login`, onHost(context, "ssh"));
+    return andCheck(
+      `let ${names} accept a key that needs no token or second step, and name it with ssh_key`,
+    );
+  return byHand(
+    `correct ssh_user and ssh_key of ${names}, or authorize the key there; then try the login`,
+    onHost(context, "ssh"),
+  );
 }

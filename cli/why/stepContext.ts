@@ -60,10 +60,19 @@ export const inVotersStack = (context: StepContext): StepContext => ({
 });
 
 export function onHost(context: StepContext, name: CommandName, ...words: string[]): string {
-  return commandLine({ stack: context.stack, file: context.file }, name, ...context.hosts.slice(0, 1), ...words);
+  return commandLine(
+    { stack: context.stack, file: context.file },
+    name,
+    ...context.hosts.slice(0, 1),
+    ...words,
+  );
 }
 
-export function onFleet({ stack, file }: StepContext, name: CommandName, ...words: string[]): string {
+export function onFleet(
+  { stack, file }: StepContext,
+  name: CommandName,
+  ...words: string[]
+): string {
   return commandLine({ stack, file }, name, ...words);
 }
 
@@ -93,6 +102,9 @@ export const areAllTraining = ({ hosts, observation }: StepContext): boolean =>
 export function restartStep(context: StepContext, purpose: string): Remedy {
   const [names, command] = [namesIn(context), onFleet(context, "restart", context.limit)];
   return areAllTraining(context)
-    ? byHand(`wait until the training on ${names} has ended, and then restart the daemon ${purpose}`, command)
+    ? byHand(
+        `wait until the training on ${names} has ended, and then restart the daemon ${purpose}`,
+        command,
+      )
     : change(`restart the daemon on ${names} ${purpose}`, command);
 }

@@ -36,7 +36,11 @@ const QUOTED_COLUMNS = 240;
 type Row = readonly [label: string, text: string | null | undefined];
 
 /** @param next is undefined if nothing has to be done */
-export function renderWhy(explanation: Explanation, next: NextStep | undefined, width: number): string {
+export function renderWhy(
+  explanation: Explanation,
+  next: NextStep | undefined,
+  width: number,
+): string {
   const { status, leader, lastError, jobs } = explanation;
   // The others are among the problems.
   const services = (status?.services ?? []).filter(({ isFault }) => !isFault);
@@ -86,8 +90,12 @@ export function renderWhy(explanation: Explanation, next: NextStep | undefined, 
 
 function headline(explanation: Explanation, hasStep: boolean): string {
   const { host, provider, plan, status, ok, problems } = explanation;
-  const facts = [...(provider === "unknown" ? [] : [provider]), ...(plan.coordinator ? ["the leader"] : [])];
-  const name = colour.bold(singleLine(host)) + (facts.length > 0 ? ` (${singleLine(facts.join(", "))})` : "");
+  const facts = [
+    ...(provider === "unknown" ? [] : [provider]),
+    ...(plan.coordinator ? ["the leader"] : []),
+  ];
+  const name =
+    colour.bold(singleLine(host)) + (facts.length > 0 ? ` (${singleLine(facts.join(", "))})` : "");
   if (status === null)
     return `${name}: ${plan.action === "refused" ? colour.red("REFUSED") : "SKIPPED"}`;
   const isHealthy = status.state === "HEALTHY";
@@ -96,7 +104,8 @@ function headline(explanation: Explanation, hasStep: boolean): string {
   const whose = problems[0]?.host === null ? "the fleet" : "it";
   const problem = problems.length === 0 ? "" : `, but ${whose} has a problem`;
   const but = ok ? problem : ", but it gets no work";
-  const outlook = isHealthy && problems.length === 0 ? "Nothing needs to be done" : "This will mend itself";
+  const outlook =
+    isHealthy && problems.length === 0 ? "Nothing needs to be done" : "This will mend itself";
   return `${name}: ${paint(status.state)}${since}${isHealthy ? but : ""}${hasStep ? "" : `. ${outlook}.`}`;
 }
 
@@ -136,7 +145,11 @@ function findingLines({ findings }: Explanation): string[] {
 
 function describePlan({ plan }: Explanation): string {
   if (plan.action === "skip" || plan.action === "refused") return `not deployed (${plan.reason})`;
-  const role = plan.coordinator ? `the leader${plan.voter ? " and a voter" : ""}` : plan.voter ? "a voter" : "a worker";
+  const role = plan.coordinator
+    ? `the leader${plan.voter ? " and a voter" : ""}`
+    : plan.voter
+      ? "a voter"
+      : "a worker";
   return `the inventory makes it ${role}${plan.action === "member" ? ", which its owner installs" : ""}`;
 }
 

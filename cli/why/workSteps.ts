@@ -1,8 +1,7 @@
 /** Chooses the step for a host whose daemon runs, but whose work is held up. Pure. */
 
 import { conditionOf, cutOffHosts, isAffected } from "../../components/fleet/checks/leaderContact";
-import { commandLine } from "../../components/fleet/next/commandLine";
-import { idleTraining, killCommand, seemsHung } from "../../components/fleet/work/idleTraining";
+import { hungTraining, idleTraining, killCommand } from "../../components/fleet/work/idleTraining";
 import { OBSTACLES } from "../../components/fleet/work/obstacles";
 import { type Problem } from "../../components/fleet/work/types";
 import { GPU_REMEDY } from "../../components/host/facts/gpu";
@@ -11,7 +10,7 @@ import { CAP_PERCENT, CLEAN_UP_PERCENT } from "../../components/ringrift/cleanUp
 import { REMEDIES } from "../status/problems";
 import { withdrawnStep } from "./codeSteps";
 import { type Explanation, type WorkObstacle } from "./explain";
-import { fleetStep, lossStep } from "./fleetSteps";
+import { afterDeploy, fleetStep, leaderLogStep, lossStep } from "./fleetSteps";
 import {
   byHand,
   change,
@@ -24,7 +23,6 @@ import {
   type Remedy,
   restartStep,
   runCommand,
-  scopeOfDeploy,
   type StepContext,
 } from "./stepContext";
 
@@ -45,33 +43,48 @@ export function diskStep({ status }: Explanation, context: StepContext): Remedy 
   const how = "for example by deleting old games and checkpoints; this shows the disks";
   if (fault) {
     const advice = `${STORAGE_REMEDIES[fault.cause]} the disk at ${fault.mount} of ${names}`;
-    if (["full", "over-quota", "no-inodes"].includes(fault.cause)) return byHand(`${advice}, ${how}`, df);
+    if (["full", "over-quota", "no-inodes"].includes(fault.cause))
+      return byHand(`${advice}, ${how}`, df);
     // `df` would hang on a hung mount.
-    return byHand(`${advice} (docs/runbook.md#storagefails); then check again`, onHost(context, "why"));
+    return byHand(
+      `${advice} (docs/runbook.md#storagefails); then check again`,
+      onHost(context, "why"),
+    );
   }
   const step = byHand(`free disk space on ${names}, ${how}`, df);
   const isBelowCap = (name: string): boolean =>
-    (context.observation.facts.get(name)?.work?.diskPercent ?? status?.work?.diskPercent ?? 0) < CAP_PERCENT;
+    (context.observation.facts.get(name)?.work?.diskPercent ?? status?.work?.diskPercent ?? 0) <
+    CAP_PERCENT;
   const advice = `raise RINGRIFT_P2P_DISK_WARNING_THRESHOLD in p2p:env to at most ${CAP_PERCENT} (the daemon deletes games from ${CLEAN_UP_PERCENT} %)`;
   return context.hosts.every(isBelowCap) ? { ...step, or: [{ advice }] } : step;
 }
 
 /** Returns the step for a training whose GPU is idle, or undefined if there is none. */
-export function trainingStep({ host, jobs, status }: Explanation, context: StepContext): Remedy | undefined {
+export function trainingStep(
+  { host, jobs, status }: Explanation,
+  context: StepContext,
+): Remedy | undefined {
   const idle = idleTraining(jobs ?? [], status?.work?.gpuPercent);
   if (idle.length === 0) return undefined;
   const kill = onHost(context, "exec", "--", ...killCommand(idle).split(" "));
   // One reading of the GPU does not prove a hang, so the reader looks before anything is ended.
   const watch = `watch the GPU of ${host} for a few minutes`;
-  return seemsHung(idle, status?.work)
+  return hungTraining(idle, status?.work).length > 0
     ? byHand(`${watch}; if it stays idle, the training hangs, and this ends it`, kill)
     : {
-        ...look(`${watch}, because its training may only be loading or saving`, onHost(context, "ssh", "nvidia-smi")),
+        ...look(
+          `${watch}, because its training may only be loading or saving`,
+          onHost(context, "ssh", "nvidia-smi"),
+        ),
         or: [{ advice: "end the training, if its GPU stays idle", command: kill }],
       };
 }
 
-export function obstacleStep({ kind }: WorkObstacle, explanation: Explanation, context: StepContext): Remedy {
+export function obstacleStep(
+  { kind }: WorkObstacle,
+  explanation: Explanation,
+  context: StepContext,
+): Remedy {
   const { host, leader, service } = explanation;
   const names = namesIn(context);
   switch (kind) {
@@ -82,17 +95,23 @@ export function obstacleStep({ kind }: WorkObstacle, explanation: Explanation, c
     case "old-leader":
       return restartStep(context, "if it does not follow the new leader within a few minutes");
     case "role":
-      return byHand(`to let ${host} work, give it another role in the inventory and apply that; then restart its daemon`, onHost(context, "restart"));
-    case "queue": {
-      const name = leader?.leaders[0] ?? host;
-      const ofLeader = { ...inVotersStack(context), hosts: [name], limit: name };
-      return restartStep(ofLeader, `so that it reads an inventory with ${host}`);
-    }
+      return byHand(
+        `to let ${host} work, give it another role in the inventory and apply that; then restart its daemon`,
+        onHost(context, "restart"),
+      );
+    case "queue":
+      return refusedWorkStep(leader?.leaders[0] ?? host, context);
     case "gpu":
-      return byHand(`for ${names}, ${GPU_REMEDY}; this shows the GPUs`, onHost(context, "ssh", "nvidia-smi"));
+      return byHand(
+        `for ${names}, ${GPU_REMEDY}; this shows the GPUs`,
+        onHost(context, "ssh", "nvidia-smi"),
+      );
     case "drained":
       return {
-        ...change(`when ${host} is to take work again, end its drain`, onHost(context, "drain", "--end")),
+        ...change(
+          `when ${host} is to take work again, end its drain`,
+          onHost(context, "drain", "--end"),
+        ),
         urgency: "later",
       };
     case "disk":
@@ -100,11 +119,33 @@ export function obstacleStep({ kind }: WorkObstacle, explanation: Explanation, c
     case "memory":
       return byHand(
         `end what holds the memory of ${names}; this shows the largest processes`,
-        onHost(context, "ssh", service?.manager === "launchd" ? "ps -amxo pid,rss,command | head" : "ps aux --sort=-rss | head"),
+        onHost(
+          context,
+          "ssh",
+          service?.manager === "launchd"
+            ? "ps -amxo pid,rss,command | head"
+            : "ps aux --sort=-rss | head",
+        ),
       );
     case "memory-installed":
-      return byHand(`for ${names}, ${OBSTACLES[kind].remedy}; then apply that`, runCommand({ ...context, hosts: [] }));
+      return byHand(
+        `for ${names}, ${OBSTACLES[kind].remedy}; then apply that`,
+        runCommand({ ...context, hosts: [] }),
+      );
   }
+}
+
+/** Returns the step for a leader whose queue refuses the nodes that were not in its inventory when it started. */
+export function refusedWorkStep(leader: string, context: StepContext): Remedy {
+  const { facts, status } = context.observation;
+  const ofLeader = { ...inVotersStack(context), hosts: [leader], limit: leader };
+  const restart = restartStep(ofLeader, "so that its queue knows all hosts");
+  const known = new Set([...context.hosts, ...status.hosts.map(({ host }) => host)]);
+  const refused = facts.get(leader)?.refusedWork ?? [];
+  if (refused.some((name) => known.has(name))) return restart;
+  const entry = `${refused[0] ?? "NAME"}: { ssh_host: ADDRESS, p2p_enabled: false }`;
+  const advice = `add the refused nodes to the inventory (\`${entry}\` for one that somebody else deploys) and apply that; then restart the leader`;
+  return { ...byHand(advice, restart.command), urgency: "later" };
 }
 
 /** Returns the step for a host that reaches too few voters, or not the leader. */
@@ -117,11 +158,17 @@ export function cutOffStep(context: StepContext): Remedy {
   const logs = onHost(context, "logs");
   return lostContact.isLeaderCutOff
     ? {
-        ...byHand(`restore the network of the leader ${lostContact.leader}; the log of ${host} has the errors`, logs),
+        ...byHand(
+          `restore the network of the leader ${lostContact.leader}; the log of ${host} has the errors`,
+          logs,
+        ),
         urgency: "fleet",
         or: [MOVE_LEADER],
       }
-    : byHand(`for ${namesIn(ofCutOff)}, ${conditionOf(lostContact).remedy}; the log has the errors`, logs);
+    : byHand(
+        `for ${namesIn(ofCutOff)}, ${conditionOf(lostContact).remedy}; the log has the errors`,
+        logs,
+      );
 }
 
 /** A new leader starts without the old one's data unless it is the standby, so this names the page and no command. */
@@ -137,16 +184,26 @@ export function leaderlessStep(context: StepContext): Remedy {
   if (!planned)
     return leader?.planned
       ? look("see who follows whom", onFleet(ofVoters, "leader"))
-      : byHand("give one voter role: coordinator in the inventory, and then apply that", runCommand({ ...ofVoters, hosts: [] }));
+      : byHand(
+          "give one voter role: coordinator in the inventory, and then apply that",
+          runCommand({ ...ofVoters, hosts: [] }),
+        );
   if (planned.state !== "HEALTHY")
-    return look(`see why the leader ${planned.host} is down`, onFleet(ofVoters, "why", planned.host));
+    return look(
+      `see why the leader ${planned.host} is down`,
+      onFleet(ofVoters, "why", planned.host),
+    );
   const others = leader?.leaders.filter((name) => name !== planned.host) ?? [];
-  return others.length > 0
-    ? change(`make ${others.join(" and ")} step down, so that only ${planned.host} leads`, runCommand({ ...ofVoters, hosts: [] }))
-    : look("see who follows whom", onFleet(ofVoters, "leader"));
+  if (others.length === 0) return leaderLogStep(ofVoters, "why it does not take the lead");
+  const advice = `make ${others.join(" and ")} step down, so that only ${planned.host} leads`;
+  return afterDeploy(change(advice, runCommand({ ...ofVoters, hosts: [] })), ofVoters);
 }
 
-export function problemStep(problem: Problem, explanation: Explanation, context: StepContext): Remedy {
+export function problemStep(
+  problem: Problem,
+  explanation: Explanation,
+  context: StepContext,
+): Remedy {
   const { kind, service: named } = problem;
   const { host, status } = explanation;
   const names = namesIn(context);
@@ -161,30 +218,51 @@ export function problemStep(problem: Problem, explanation: Explanation, context:
     case "storage-fails":
       return diskStep(explanation, context);
     case "large-deletion":
-      return lossStep(context, `bring the leader's files back from the standby ${host} (docs/operate/standby.md#files-that-the-leader-no-longer-has)`);
+      return lossStep(
+        context,
+        `bring the leader's files back from the standby ${host} (docs/operate/standby.md#files-that-the-leader-no-longer-has)`,
+      );
     case "gpu-unseen":
       return restartStep(context, "because it looks for a GPU only at its start");
     case "cannot-train":
-      return byHand(`correct p2p:requirements, or set training_enabled to false for ${names}; then apply that`, runCommand(context));
+      return byHand(
+        `correct p2p:requirements, or set training_enabled to false for ${names}; then apply that`,
+        runCommand(context),
+      );
     case "service-down":
       return named && status?.services?.find(({ name }) => name === named)?.state === "crashed"
-        ? look(`read why the service ${named} on ${host} keeps exiting`, onHost(context, "logs", "--service", named))
+        ? look(
+            `read why the service ${named} on ${host} keeps exiting`,
+            onHost(context, "logs", "--service", named),
+          )
         : change(`install and start the service ${named ?? ""} on ${names}`, runCommand(context));
     case "result-refused":
-      return change(`fetch the model that is still on ${host}; this drains the host`, onHost(context, "drain", "--collect"));
+      return change(
+        `fetch the model that is still on ${host}; this drains the host`,
+        onHost(context, "drain", "--collect"),
+      );
     case "result-waiting":
     case "job-abandoned":
       return optional(logs(`${REMEDIES[kind]}; to read the log of ${host}`));
     case "job-starts-fail": {
-      const command = commandLine({ ...scopeOfDeploy(context), limit: [] }, "rollback");
-      const or = [{ advice: "take the last deploy back, if the failures began with it", command }];
-      return { ...logs(`read why jobs do not start on ${host}`), or };
+      const starts = context.observation.facts.get(host)?.paths?.activity?.jobStarts;
+      return afterDeploy(
+        logs(`read why jobs do not start on ${host}`),
+        context,
+        starts?.failingSeconds ?? 0,
+      );
     }
     case "jobs-fail": {
       const or = [{ advice: "keep jobs away from it", command: onHost(context, "drain") }];
-      return { ...logs(`read why jobs fail on ${host}`), ...(!status?.selfManaged && { or }) };
+      const advice = `repair what the error names on ${names}`;
+      return status?.selfManaged
+        ? byHand(`${advice}; then check again`, onFleet(context, "status"))
+        : { ...byHand(`${advice}; the log has more`, onHost(context, "logs")), or };
     }
     default:
-      return logs(`${REMEDIES[kind]}; read the log of ${host}`);
+      return byHand(
+        `remove the cause of the error on ${names}; ${REMEDIES[kind]}. This shows more`,
+        status?.selfManaged ? onFleet(context, "status", "--full") : onHost(context, "logs"),
+      );
   }
 }

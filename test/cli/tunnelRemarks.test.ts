@@ -1,4 +1,4 @@
-import { remarksOf } from "../../cli/status/attention";
+import { remarksOf } from "../../cli/status/remarks";
 import { pathsOf } from "../../components/features/paths/health";
 import { pathsFact } from "../../components/host/facts/network";
 import { exampleStatus } from "./exampleStatus";

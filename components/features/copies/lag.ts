@@ -20,7 +20,10 @@ export interface Lag {
 /** Retrying does not resolve these kinds of error, so they are reported at once. */
 const PERMANENT_KINDS = ["disk", "quota", "size", "damaged"];
 
-interface CopyFailure extends Pick<CopiesFact["rules"][number]["problems"][number], "source" | "kind"> {
+interface CopyFailure extends Pick<
+  CopiesFact["rules"][number]["problems"][number],
+  "source" | "kind"
+> {
   /** Retrying has not resolved it, or cannot. */
   readonly fails: boolean;
   readonly text: string;

@@ -21,13 +21,15 @@ export function idleTraining(
 /** A training that makes progress saves a model within this time. */
 const SAVING_SECONDS = 1800;
 
-/** Returns whether an idle training has also saved nothing for long, which one reading of the GPU cannot show. */
-export function seemsHung(
-  idle: readonly RunningJob[],
-  work: Pick<WorkStatus, "modelAgeSeconds"> | undefined,
-): boolean {
-  const isOld = (seconds: number | null | undefined) => (seconds ?? Infinity) > SAVING_SECONDS;
-  return idle.some(({ ageSeconds }) => isOld(ageSeconds)) && isOld(work?.modelAgeSeconds);
+/** Returns the idle trainings if the host has also saved no model for long, which one reading of the GPU cannot show. */
+export function hungTraining(
+  jobs: readonly RunningJob[],
+  work: Pick<WorkStatus, "gpuPercent" | "modelAgeSeconds"> | undefined,
+): RunningJob[] {
+  if ((work?.modelAgeSeconds ?? Infinity) <= SAVING_SECONDS) return [];
+  return idleTraining(jobs, work?.gpuPercent).filter(
+    ({ ageSeconds }) => ageSeconds > SAVING_SECONDS,
+  );
 }
 
 /**

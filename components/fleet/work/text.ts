@@ -4,8 +4,7 @@ import { describeAge } from "../../shared/age";
 import { hostList } from "../../shared/hostList";
 import { counted } from "../report/amounts";
 import { GPU_STALLED_PERCENT, jobCount } from "./judge";
-import { OBSTACLES } from "./obstacles";
-import { type NoWorkCause, type WorkStatus } from "./types";
+import { type WorkStatus } from "./types";
 
 const SHOWN_HOSTS = 6;
 
@@ -14,10 +13,6 @@ const EXCUSES: Readonly<Record<NonNullable<WorkStatus["excused"]>, string>> = {
   coordinator: "coordinates only",
   disabled: "jobs are disabled",
 };
-
-export function remedyOf({ kind }: NoWorkCause): string {
-  return OBSTACLES[kind].remedy;
-}
 
 /**
  * Says in a host's detail why it gets no work, or returns an empty text if it does.
