@@ -7,7 +7,7 @@ import { type HostPlan } from "../../hosts/plan/types";
 import { explain, type FleetObservation } from "../why/explain";
 import { fleetStep } from "../why/fleetSteps";
 import { nextStep } from "../why/next";
-import { type Invocation, type StepContext } from "../why/stepContext";
+import { type Invocation, look, onFleet, type Step, type StepContext } from "../why/stepContext";
 import { type FleetCode } from "./code";
 import { type Topic } from "./concern";
 import { type HostsStatus } from "./fleetStatus";
@@ -32,11 +32,16 @@ export function adviserFor(
   code?: FleetCode,
 ): Adviser {
   const ofFleet: StepContext = { ...invocationOf(), observation, code, hosts: [], limit: "*" };
-  const stepFor = (names: readonly string[], topic: Topic) => {
+  const stepFor = (names: readonly string[], topic: Topic): Step => {
     const [first = ""] = names;
     const host = hosts.get(first);
     // The leader's queue also names nodes that are not in the inventory.
-    if (!host) return typeof topic === "string" ? undefined : fleetStep(topic, ofFleet);
+    if (!host && typeof topic !== "string") return fleetStep(topic, ofFleet);
+    if (!host)
+      return {
+        ...look(`see what is wrong with ${first}`, onFleet(ofFleet, "why", first)),
+        urgency: "host",
+      };
     const invocation = invocationOf(first);
     const together = names.filter((name) => invocationOf(name).stack === invocation.stack);
     const limit = limitFor([...together].sort(), [...hosts.keys()]) ?? first;
@@ -48,11 +53,11 @@ export function adviserFor(
     command: (name, ...words) => commandLine(invocationOf(), name, ...words),
     stepFor: (names, topic) => {
       const step = stepFor(names, topic);
-      return step?.isOptional ? undefined : step;
+      return step.isOptional ? undefined : step;
     },
   };
 }
 
-/** Returns an adviser that knows only the status. It has no steps for single hosts. */
+/** Returns an adviser that knows only the status. For a single host, it refers to `fleet why`. */
 export const plainAdviser = (status: HostsStatus): Adviser =>
   adviserFor(new Map(), { status, probes: new Map(), facts: new Map() }, () => ({}));

@@ -17,6 +17,7 @@ import { needsUpkeep } from "./hostNeeds";
 import { describeRepair, isRepairing, remedyFor, type RepairStatus } from "./lastPass";
 import { NetworkConcerns } from "./networkConcerns";
 import { type Trouble, troublesOf } from "./troubles";
+import { describeNoQuorum } from "./verdict";
 
 const SHOWN_HOSTS = 3;
 
@@ -24,7 +25,8 @@ const SHOWN_HOSTS = 3;
 const SELF_MENDING: Readonly<Record<string, string>> = {
   STARTING: "it needs up to a minute, and no action",
   "result-waiting": "the host keeps the result, and delivers it by itself when the leader takes it",
-  "job-abandoned": "the leader hands the job out again by itself when the claim expires",
+  "job-abandoned":
+    "the leader hands the job out again by itself when the claim expires; POST /work/cancel there ends it now",
 };
 
 export interface Attention {
@@ -93,38 +95,46 @@ function causeConcerns(status: FleetStatus, adviser: Adviser, network: NetworkCo
     host === null ? [] : { ...one, host, kind: kindOf(one, byName.get(host)) },
   );
   const effects = fleetEffects(status, adviser);
-  const concerns = alike(ofHosts, leader?.planned).map(
-    ({ text, names, first, members }): Concern => {
-      const { topic } = first;
-      const own = names.flatMap((name) => byName.get(name) ?? []);
-      // A host that is down has its state either as the cause, or below its full disk.
-      const hasState =
-        topic === "state" ||
-        (topic === "disk" &&
-          !ofHosts.some((one) => one.topic === "state" && names.includes(one.host)));
-      const down = hasState ? own.filter(({ state }) => state !== "HEALTHY") : [];
-      const follows = effects.filter(({ isCausedBy }) => down.some(isCausedBy));
-      for (const effect of follows) effects.splice(effects.indexOf(effect), 1);
-      const symptoms = members.flatMap(({ host, details }) =>
-        details.map((line) => ({ host, text: line })),
-      );
-      const step = adviser.stepFor(names, topic);
-      const mending = SELF_MENDING[typeof topic === "string" ? (down[0]?.state ?? "") : topic.kind];
-      return {
-        text,
-        details: [
-          ...follows.map((one) => one.text),
-          ...(names.length === 1 ? symptoms : alike(symptoms)).map((one) => one.text),
-          ...network.explainedBy(
-            own.filter((one) => isOffNetwork(one, topic)).map(({ host }) => host),
-          ),
-          ...(mending && !step ? [mending] : []),
-        ],
-        next: step && follows.length > 0 ? { ...step, urgency: "fleet" } : step,
-        ...(topic === "state" && names.length === 1 && { about: first.host }),
-      };
-    },
-  );
+  // One restart applies an edit on the leader and on the others.
+  const isEdit = ({ topic }: Pick<Trouble, "topic">): boolean => topic === "stale-keys";
+  const groups = [
+    ...alike(
+      ofHosts.filter((one) => !isEdit(one)),
+      leader?.planned,
+    ),
+    ...alike(ofHosts.filter(isEdit)),
+  ];
+  const concerns = groups.map(({ text, names, first, members }): Concern => {
+    const { topic } = first;
+    const own = names.flatMap((name) => byName.get(name) ?? []);
+    // A host that is down has its state either as the cause, or below its full disk.
+    const hasState =
+      topic === "state" ||
+      (topic === "disk" &&
+        !ofHosts.some((one) => one.topic === "state" && names.includes(one.host)));
+    const down = hasState ? own.filter(({ state }) => state !== "HEALTHY") : [];
+    const follows = effects.filter(({ isCausedBy }) => down.some(isCausedBy));
+    for (const effect of follows) effects.splice(effects.indexOf(effect), 1);
+    const symptoms = members.flatMap(({ host, details }) =>
+      details.map((line) => ({ host, text: line })),
+    );
+    const step = adviser.stepFor(names, topic);
+    const mending = SELF_MENDING[typeof topic === "string" ? (down[0]?.state ?? "") : topic.kind];
+    return {
+      text,
+      details: [
+        ...follows.map(({ symptom }) => symptom),
+        ...(names.length === 1 ? symptoms : alike(symptoms)).map((one) => one.text),
+        ...members.flatMap(({ elsewhere = [] }) => elsewhere),
+        ...network.explainedBy(
+          own.filter((one) => isOffNetwork(one, topic)).map(({ host }) => host),
+        ),
+        ...(mending && !step ? [mending] : []),
+      ],
+      next: step && follows.length > 0 ? { ...step, urgency: "fleet" } : step,
+      ...(topic === "state" && names.length === 1 && { about: first.host }),
+    };
+  });
   return [
     ...effects.map(({ text, next }) => ({ text, next })),
     ...troubles.flatMap(({ host, topic, text, details }) =>
@@ -149,6 +159,8 @@ function isOffNetwork({ state, paths }: HostStatus, topic: Trouble["topic"]): bo
 }
 
 interface FleetEffect extends Concern {
+  /** Stands below the host that causes it. */
+  readonly symptom: string;
   /** Tells whether this host, which is down, is a cause. Without such a host, the effect is a concern of its own. */
   readonly isCausedBy: (host: HostStatus) => boolean;
 }
@@ -158,18 +170,17 @@ function fleetEffects(
   { command, context }: Adviser,
 ): FleetEffect[] {
   const effects: FleetEffect[] = [];
-  const { alive, quorum, declared } = voters;
-  if (alive < quorum)
+  if (voters.alive < voters.quorum)
     effects.push({
-      text: `no quorum: it takes ${quorum} of the ${declared} voters, and ${alive} ${alive === 1 ? "is" : "are"} alive`,
+      text: describeNoQuorum(voters),
+      symptom: describeNoQuorum(voters),
       next: { ...look("see which voters are not deployed", command("plan")), urgency: "fleet" },
       isCausedBy: ({ voter }) => voter,
     });
   if (leader && isBroken(leader)) {
-    const outcome =
-      leader.state === "none" ? "no jobs are handed out" : "jobs may be handed out twice";
     effects.push({
-      text: `${outcome}; leader: ${describeLeadership(leader)}`,
+      text: `leader: ${describeLeadership(leader)}`,
+      symptom: "the fleet has no leader, so no jobs are handed out",
       next: { ...leaderlessStep(context), urgency: "fleet" },
       isCausedBy: ({ host }) => leader.state === "none" && host === leader.planned,
     });

@@ -87,7 +87,7 @@ export function pendingLines({ hosts }: FleetStatus, { context }: Adviser): stri
     hungTraining(context.observation.facts.get(host)?.runningJobs ?? [], work).length === 0
       ? {
           host,
-          text: `it needs no action, and ${describePending(pending)}`,
+          text: `${describePending(pending)}; this happens by itself`,
           kind: pending.commit ?? "",
         }
       : [],

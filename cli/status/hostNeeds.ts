@@ -1,9 +1,11 @@
-/** Decides whether a healthy host needs a run, or will get what it lacks by itself. Pure. */
+/** Decides whether a host needs a run or a person, or will get what it lacks by itself. Pure. */
 
 import { type Facts } from "../../components/host/facts";
 import { awaitsRun, isArmed, type PendingSwitch } from "../../components/host/facts/pending";
 import { uncheckedTorch } from "../../components/host/notes/jobs";
 import { startWarnings } from "../../components/host/notes/start";
+import { type ProbeResult } from "../../components/host/probe/types";
+import { lockedFacts } from "../../components/host/sudoPassword";
 import { differsFromVoters, type FleetCode } from "./code";
 import { type HostStatus } from "./fleetStatus";
 
@@ -35,4 +37,21 @@ export function codeNeedOf(
 export function needsUpkeep(facts: Facts | undefined): boolean {
   if (!facts) return false;
   return !!facts.lacksDataGuard || [...startWarnings(facts), ...uncheckedTorch(facts)].length > 0;
+}
+
+/** Returns the error with which the last run, or the last switch of the release, has failed on a host. */
+export function lastFailureOn(facts: Facts | undefined): string | undefined {
+  const { lastRun, history = [] } = facts ?? {};
+  return (
+    (lastRun?.ok === false
+      ? lastRun.error
+      : history[0]?.outcome === "failed"
+        ? history[0].error
+        : null) ?? undefined
+  );
+}
+
+/** Returns whether a Mac whose sudo needs a password has shown its probe a running daemon. */
+export function hasOwnDaemon(probe: ProbeResult | undefined): boolean {
+  return lockedFacts(probe)?.health?.status === 200;
 }

@@ -16,8 +16,10 @@ import { LOOP_NAME } from "../../components/ringrift/loop";
 import { clipMiddle } from "../../components/shared/columns";
 import { hostList } from "../../components/shared/hostList";
 import { type FleetObservation } from "../why/explain";
+import { alike } from "./alike";
 import { type Topic } from "./concern";
 import { type HostsStatus, type HostStatus } from "./fleetStatus";
+import { lastFailureOn, hasOwnDaemon } from "./hostNeeds";
 import { followsFromLostContact } from "./networkConcerns";
 import { describeStale } from "./sinceStart";
 
@@ -28,6 +30,8 @@ export interface Trouble {
   readonly text: string;
   /** Has what fails because of it, and further particulars. */
   readonly details: readonly string[];
+  /** Has what fails on other hosts because of it, with their names. @default nothing */
+  readonly elsewhere?: readonly string[];
 }
 
 const SHOWN_HOSTS = 6;
@@ -54,14 +58,26 @@ export function troublesOf({ status, probes }: Omit<FleetObservation, "facts">):
   );
   const all = [...own, ...problems, ...stale];
   const causes = new Causes(all, status);
-  const symptoms = new Map(all.map((one): [Trouble, string[]] => [one, []]));
+  const symptoms = new Map(all.map((one): [Trouble, Trouble[]] => [one, []]));
   const roots = all.filter((one) => {
     const root = causes.rootOf(one);
-    const where = one.host === null || one.host === root.host ? "" : `${one.host}: `;
-    if (root !== one) symptoms.get(root)?.push(where + one.text, ...one.details);
+    if (root !== one) symptoms.get(root)?.push(one);
     return root === one;
   });
-  return roots.map((one) => ({ ...one, details: [...one.details, ...(symptoms.get(one) ?? [])] }));
+  return roots.map((one) => withSymptoms(one, symptoms.get(one) ?? []));
+}
+
+function withSymptoms(cause: Trouble, symptoms: readonly Trouble[]): Trouble {
+  const isHere = ({ host }: Trouble): boolean => host === null || host === cause.host;
+  const here = symptoms.filter(isHere).flatMap(({ text, details }) => [text, ...details]);
+  const elsewhere = symptoms.flatMap((one) =>
+    isHere(one) ? [] : { host: one.host ?? "", text: one.text },
+  );
+  return {
+    ...cause,
+    details: [...cause.details, ...here],
+    elsewhere: alike(elsewhere).map(({ text }) => text),
+  };
 }
 
 function hostTroubles(
@@ -84,7 +100,7 @@ function hostTroubles(
     ...noWork(({ kind }) => kind === "disk"),
   ]);
   if (state !== "HEALTHY")
-    return [...disk, ...(isOwn ? trouble("state", describeState(one, facts)) : [])];
+    return [...disk, ...(isOwn ? trouble("state", describeState(one, probe)) : [])];
   return [
     ...disk,
     ...trouble("obstacle", [
@@ -103,21 +119,22 @@ function hostTroubles(
   ];
 }
 
-/** Returns a host's state with its cause, and then why it has not been installed. */
-function describeState(
-  { state, detail, since, inMesh }: HostStatus,
-  facts: Facts | undefined,
-): string[] {
+/** Returns a host's state with its cause, and then what else is known of why its daemon is down. */
+function describeState(one: HostStatus, probe: ProbeResult | undefined): string[] {
+  const { state, detail, since, inMesh, selfManaged } = one;
+  const facts = factsOf(probe);
   const error = facts?.lastError ?? "";
   const cause = detail.replace(error, () => clipMiddle(error, QUOTED_COLUMNS));
   const when = since === null ? "" : ` since ${minute(since)}`;
   const heard = inMesh ? "; its peers still count it as alive" : "";
-  const { refusals = [], lastRun } = (state === "NOT STARTED" && facts) || {};
+  const stopped = state === "NOT STARTED" ? facts : undefined;
+  const failure = lastFailureOn(stopped);
   return [
     `${state}${when}${cause === "" ? "" : `: ${cause}`}${heard}`,
-    ...refusals.map(({ text }) => `it cannot be installed: ${text}`),
-    ...(lastRun?.ok === false && lastRun.error
-      ? [`the last run has failed: ${lastRun.error}`]
+    ...(stopped?.refusals ?? []).map(({ text }) => `it cannot be installed: ${text}`),
+    ...(failure ? [`the last run has failed there: ${failure}`] : []),
+    ...(selfManaged && hasOwnDaemon(probe)
+      ? ["its daemon runs, so it is cut off from the other hosts"]
       : []),
   ];
 }
@@ -130,7 +147,7 @@ function describeHang({ work, pendingSwitch }: HostStatus, facts: Facts | undefi
   const idle = hungTraining(facts?.runningJobs ?? [], work);
   if (idle.length === 0) return [];
   return [
-    `its GPU is idle, and no model was saved lately, so this job seems to hang: ${describeJobs(idle)}`,
+    `its GPU is idle, and no candidate was saved lately, so this job seems to hang: ${describeJobs(idle)}`,
     ...(isArmed(pendingSwitch) ? ["its switch to another release waits for that job"] : []),
   ];
 }
@@ -155,11 +172,20 @@ class Causes {
   private causeOf(trouble: Trouble): Trouble | undefined {
     const { host, topic } = trouble;
     if (typeof topic !== "string" && LOSSES.includes(topic.kind)) return this.firstAlike(trouble);
+    if (topic === "obstacle") return this.voterBehind(trouble);
     const disk = this.find(host ?? this.leader, "disk");
     if (disk && this.followsFromDisk(trouble)) return disk;
     return typeof topic === "string"
       ? undefined
       : (this.upstreamOf(topic) ?? this.firstAlike(trouble));
+  }
+
+  /** Returns the trouble of a voter that is down, if the host is cut off only from such voters. */
+  private voterBehind({ host, details }: Trouble): Trouble | undefined {
+    const { paths } = this.hosts.get(host) ?? {};
+    if (paths?.verdict !== "cut off" || details.length > 0) return undefined;
+    const down = paths.unreachable.map((name) => this.find(name, "state"));
+    return down.includes(undefined) ? undefined : down[0];
   }
 
   private followsFromDisk(trouble: Trouble): boolean {

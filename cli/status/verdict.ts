@@ -45,6 +45,9 @@ export function verdictLines(
   return [first.replace(verdict, colour.bold(paint(verdict))), ...rest];
 }
 
+export const describeNoQuorum = ({ alive, quorum, declared }: FleetStatus["voters"]): string =>
+  `no quorum: it takes ${quorum} of the ${declared} voters, and ${alive} ${alive === 1 ? "is" : "are"} alive`;
+
 /** Renders the first items, and counts the others. */
 export function firstOf<T>(
   items: readonly T[],

@@ -98,6 +98,8 @@ export interface Explanation {
   readonly leader: LeaderStatus | null;
   /** Is set if the leader is self-managed, so that no command reads its log. */
   readonly leaderIsSelfManaged?: true;
+  /** Is set if too few voters are alive. */
+  readonly noQuorum?: HostsStatus["voters"];
   /** The leader that its daemon names. */
   readonly follows: string | null;
   /** What the other nodes that were asked know about it. */
@@ -140,7 +142,7 @@ export function explain(
   const others = new Map([...observation.facts].filter(([other]) => other !== name));
   const { state, witnesses } = sightingOf(name, others);
   const obstacles = status ? obstaclesOf(status, observation) : [];
-  const { queue, problems = [] } = observation.status;
+  const { queue, voters, problems = [] } = observation.status;
   const isDeployed = host.action === "deploy";
   const claims = queue?.error === null && status?.work?.idle ? queue.claims : [];
   const lostClaims = [
@@ -175,6 +177,7 @@ export function explain(
       .map((check) => ({ ...check, hosts: [name] })),
     release: releaseOf(facts ?? (status?.selfManaged && lockedFacts(probe)), pin),
     leader: observation.status.leader ?? null,
+    ...(voters.alive < voters.quorum && !voters.noContact && { noQuorum: voters }),
     follows: facts?.health?.leaderId ?? null,
     mesh: { state, witnesses },
     jobs: facts?.runningJobs ?? null,

@@ -5,7 +5,6 @@ import { isArmed } from "../../components/host/facts/pending";
 import { LOOP_NAME } from "../../components/ringrift/loop";
 import { type Topic } from "../status/concern";
 import { codeNeedOf, needsUpkeep } from "../status/hostNeeds";
-import { REMEDIES } from "../status/problems";
 import { troublesOf } from "../status/troubles";
 import { catchUpStep, macStep } from "./codeSteps";
 import { type Explanation } from "./explain";
@@ -150,9 +149,11 @@ function quietStep(explanation: Explanation, context: StepContext): Remedy {
   // It is idle on purpose until it has switched.
   if (isArmed(status?.pendingSwitch)) return watch;
   if (status?.work?.idle && lostClaims)
-    return look(
-      `the leader still counts the job ${lostClaims.join(", ")} as this host's, which keeps other jobs for that board away. Unless it starts now, ${REMEDIES["job-abandoned"]}. This shows the queue`,
-      onFleet(context, "status", "--full"),
+    return optional(
+      look(
+        `see the jobs that the leader counts as those of ${host}`,
+        onFleet(context, "status", "--full"),
+      ),
     );
   const [leading] = leader?.leaders ?? [];
   if (status?.work?.idle && status.work.excused === null && leading !== undefined)

@@ -4,6 +4,7 @@ import { type NodeState } from "../../components/fleet/report/state";
 import { lacksStartFiles } from "../../components/host/notes/start";
 import { lockedFacts } from "../../components/host/sudoPassword";
 import { type KeyFault } from "../../components/ssh/failure";
+import { hasOwnDaemon, lastFailureOn } from "../status/hostNeeds";
 import { LIST_APIS } from "../sync/fetchPages";
 import { macCommand } from "./codeSteps";
 import { type Explanation, mayHaveStopped } from "./explain";
@@ -43,7 +44,13 @@ export function silentMemberStep({ host, mesh }: Explanation, context: StepConte
     const advice = `start the other daemons, because only they can tell whether ${host} runs`;
     return { ...change(advice, runCommand({ ...context, hosts: [] })), urgency: "later" };
   }
-  if (lockedFacts(context.observation.probes.get(host)))
+  const probe = context.observation.probes.get(host);
+  if (hasOwnDaemon(probe))
+    return byHand(
+      `restore the network between ${host} and the other hosts; then check again`,
+      status,
+    );
+  if (lockedFacts(probe))
     return change(
       `install the voters' commit on ${host}, which starts its daemon; this asks for its sudo password`,
       macCommand(context),
@@ -69,7 +76,7 @@ export function unhealthyStep(
   explanation: Explanation,
   context: StepContext,
 ): Remedy {
-  const { host, login, refusals, lastFailure, lastError } = explanation;
+  const { host, login, refusals, lastError } = explanation;
   const [names, run] = [namesIn(context), runCommand(context)];
   const facts = context.observation.facts.get(host);
   switch (state) {
@@ -107,14 +114,17 @@ export function unhealthyStep(
           `remove what keeps ${names} from being installed, as described above, and then install it`,
           run,
         );
-      if (lastFailure)
+      if (lastFailureOn(facts))
         return byHand(
           `remove the cause of the failed run on ${names}, which is named above, and then try again`,
           run,
         );
       return isNewFleet(context)
         ? change("install the fleet", runCommand({ ...context, hosts: [] }))
-        : change(`${facts?.release.current ? "start" : "install"} the daemon on ${names}`, run);
+        : change(
+            `${facts?.service && facts.service.state !== "absent" ? "start" : "install"} the daemon on ${names}`,
+            run,
+          );
     case "CRASHED":
       return lastError?.includes("ModuleNotFoundError")
         ? change(

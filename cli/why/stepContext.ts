@@ -95,16 +95,17 @@ export const areAllTraining = ({ hosts, observation }: StepContext): boolean =>
   hosts.every((name) => trainingOf(observation.facts.get(name)).length > 0);
 
 /**
- * Returns the step that restarts the hosts' daemons. `fleet restart` leaves out a host that trains, so the reader has to
- * wait if all do.
+ * Returns the step that restarts the hosts' daemons. `fleet restart` leaves out a host that trains, and such a host
+ * claims its next job at once, so hosts that all train are drained first.
  * @param purpose a clause such as `because it hangs`
  */
 export function restartStep(context: StepContext, purpose: string): Remedy {
-  const [names, command] = [namesIn(context), onFleet(context, "restart", context.limit)];
-  return areAllTraining(context)
-    ? byHand(
-        `wait until the training on ${names} has ended, and then restart the daemon ${purpose}`,
-        command,
-      )
-    : change(`restart the daemon on ${names} ${purpose}`, command);
+  const { hosts, limit, observation } = context;
+  const advice = `restart the daemon on ${namesIn(context)} ${purpose}`;
+  const restart = onFleet(context, "restart", limit);
+  if (!areAllTraining(context)) return change(advice, restart);
+  const working = hosts.filter((name) => !observation.facts.get(name)?.drain);
+  const resume = working.length > 0 ? [onFleet(context, "drain", working.join(), "--end")] : [];
+  const commands = [onFleet(context, "drain", limit), restart, ...resume];
+  return change(`once the training has ended, ${advice}`, commands.join(" && "));
 }

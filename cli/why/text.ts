@@ -14,6 +14,7 @@ import {
 } from "../../components/fleet/report/observedText";
 import { minute } from "../../components/fleet/report/text";
 import { shortCommit } from "../../components/fleet/report/versions";
+import { JOB_ABANDONED } from "../../components/fleet/work/conditions";
 import { describeNodeJobs } from "../../components/fleet/work/queueText";
 import { describeActivity, describePercent, describeWork } from "../../components/fleet/work/text";
 import { actionOf } from "../../components/host/facts/history";
@@ -23,7 +24,7 @@ import { hostList } from "../../components/shared/hostList";
 import { singleLine } from "../../components/shared/untrusted";
 import { describeLag, describeService as describeTeamService } from "../status/round";
 import { describeStale, errorLines } from "../status/sinceStart";
-import { joinBlocks, nextLines } from "../status/verdict";
+import { describeNoQuorum, joinBlocks, nextLines } from "../status/verdict";
 import { renderTable } from "../table";
 import { colour } from "../terminal";
 import { type Explanation, mayHaveStopped } from "./explain";
@@ -64,12 +65,14 @@ export function renderWhy(
     ["inventory", status?.staleKeys && describeStale(status.staleKeys)],
     ["leader", leader && `${describeLeadership(leader)}${describeFollowing(explanation)}`],
     ...listed("", leader ? stragglers(leader).map(describeStragglers) : []),
+    ["voters", explanation.noQuorum && describeNoQuorum(explanation.noQuorum)],
     ["mesh", describeMesh(explanation)],
     ["paths", describeNetwork(explanation)],
     ["GPU", describeGpu(explanation)],
     ["work", describeLoad(explanation)],
     ["jobs", jobs && (describeJobs(jobs) || "no job process")],
     ...listed("queue", (explanation.queue ?? []).map(describeNodeJobs)),
+    ["claims", describeLostClaims(explanation)],
     ...listed("services", services.map(describeTeamService)),
     ["copies", status?.copies && describeLag(status.copies)],
     ...awsRows(explanation),
@@ -91,13 +94,8 @@ export function renderWhy(
 }
 
 function headline(explanation: Explanation, hasStep: boolean): string {
-  const { host, provider, plan, status, ok, problems } = explanation;
-  const facts = [
-    ...(provider === "unknown" ? [] : [provider]),
-    ...(plan.coordinator ? ["the leader"] : []),
-  ];
-  const name =
-    colour.bold(singleLine(host)) + (facts.length > 0 ? ` (${singleLine(facts.join(", "))})` : "");
+  const { host, provider, plan, status, ok, obstacles, problems } = explanation;
+  const name = `${colour.bold(singleLine(host))} (${singleLine(provider)})`;
   if (status === null)
     return `${name}: ${plan.action === "refused" ? colour.red("REFUSED") : "SKIPPED"}`;
   const isHealthy = status.state === "HEALTHY";
@@ -105,7 +103,7 @@ function headline(explanation: Explanation, hasStep: boolean): string {
   const since = status.since === null ? "" : ` since ${singleLine(minute(status.since))}`;
   const whose = problems[0]?.host === null ? "the fleet" : "it";
   const problem = problems.length === 0 ? "" : `, but ${whose} has a problem`;
-  const but = ok ? problem : ", but it gets no work";
+  const but = ok ? problem : `, but it cannot work: ${singleLine(obstacles[0]?.text ?? "")}`;
   const outlook =
     isHealthy && problems.length === 0 ? "Nothing needs to be done" : "This will mend itself";
   return `${name}: ${paint(status.state)}${since}${isHealthy ? but : ""}${hasStep ? "" : `. ${outlook}.`}`;
@@ -119,8 +117,8 @@ function listed(label: string, lines: readonly string[], shown = SHOWN): Row[] {
 function awsRows({ missingAws }: Explanation): Row[] {
   if (!missingAws) return [];
   return [
-    ["aws", `${describeMissingAws(missingAws)}, run this on the host:`, true],
-    ["", missingAws.link, true],
+    ["aws", `${describeMissingAws(missingAws)}, run this on the host:`],
+    ["", missingAws.link],
   ];
 }
 
@@ -193,6 +191,11 @@ function describeRelease({ release }: Explanation): string | null {
 function describeFailure({ lastFailure, release }: Explanation): string | null {
   if (!lastFailure?.error || lastFailure.error === release?.last?.error) return null;
   return `${lastFailure.phase} failed ${minute(lastFailure.at)}: ${lastFailure.error}`;
+}
+
+function describeLostClaims({ lostClaims }: Explanation): string | null {
+  if (!lostClaims) return null;
+  return `the leader still counts the job ${lostClaims.join(", ")} as this host's, which keeps other jobs for that board away. Unless it starts now, ${JOB_ABANDONED.remedy}`;
 }
 
 function describeFollowing({ host, leader, follows }: Explanation): string {

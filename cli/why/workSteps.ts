@@ -1,6 +1,6 @@
 /** Chooses the step for a host whose daemon runs, but whose work is held up. Pure. */
 
-import { conditionOf, cutOffHosts, isAffected } from "../../components/fleet/checks/leaderContact";
+import { cutOffHosts, isAffected } from "../../components/fleet/checks/leaderContact";
 import { hungTraining, idleTraining, killCommand } from "../../components/fleet/work/idleTraining";
 import { OBSTACLES } from "../../components/fleet/work/obstacles";
 import { type Problem } from "../../components/fleet/work/types";
@@ -166,7 +166,7 @@ export function cutOffStep(context: StepContext): Remedy {
         or: [MOVE_LEADER],
       }
     : byHand(
-        `for ${namesIn(ofCutOff)}, ${conditionOf(lostContact).remedy}; the log has the errors`,
+        `restore a path from ${namesIn(ofCutOff)} to the leader; behind NAT, that takes the tailnet, a tunnel or an open relay. The log has the errors`,
         logs,
       );
 }

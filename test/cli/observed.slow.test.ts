@@ -130,7 +130,7 @@ it("lets no earlier stall hide the advice for an idle host", async () => {
     work: { ...WORKING, selfplayJobs: 0, trainingJobs: 0, gpuPercent: 0 },
     leftClaims: [{ workId: "a1", kind: "training" }],
   });
-  expect(await flat("why", "w1")).toMatch(/count_jobs.* Next: the leader still counts the job a1/);
+  expect(await flat("why", "w1")).toMatch(/count_jobs.* claims the leader still counts the job a1/);
 });
 
 it("offers to end a training whose GPU is idle, also on a drained host", async () => {

@@ -74,6 +74,17 @@ vast      3 of 4   c3: UNREACHABLE, connection refused
 
 voters   3 of 3 alive, quorum 2, margin 1
 paths    c2 cannot reach enough voters; c1 depends on cloudflare, h1 and h2; nothing is known of c3
+
+2 problems need attention. 3 of 4 hosts are healthy.
+
+- c2: CUT OFF from h1, h2; 1 peer over tailscale
+- c3: UNREACHABLE: connection refused
+
+Next:
+  1. See what is wrong with c2:
+       npx fleet why c2
+  2. See what is wrong with c3:
+       npx fleet why c3
 `);
   });
 
@@ -122,7 +133,7 @@ describe("fleet status with tunnels", () => {
       "open names",
       { open: [name], unknown: [] },
       1,
-      `OPEN to everybody who knows the name: ${name}; close them with pulumi up`,
+      `OPEN to everybody who knows the name: ${name}`,
     ],
   ])("prints %s, and exits with their code", (_, tunnels, code, text) => {
     const status = { hosts: [host("h1", null)], voters, tunnels };
@@ -196,7 +207,7 @@ describe("fleet status by provider", () => {
       new Date(since),
       60,
     );
-    expect(page).toContain("<title>2 of 7 nodes healthy</title>");
+    expect(page).toContain("<title>2 of 7 nodes healthy, 4 problems</title>");
     expect(page).toContain('content="60"');
     expect(page).toContain("is alive, but the quorum needs 2");
     expect(page).toContain(">2026-01-02 03:04 UTC</time>");

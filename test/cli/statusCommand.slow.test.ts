@@ -44,12 +44,19 @@ itUnless(NEEDS_LINUX)(
     expect(short.stdout).toMatch(
       /^1 problem needs attention. 4 of 5 hosts are healthy, the commit is ccccccc, and v1 leads/,
     );
-    expect(short.stdout).toContain("npx fleet up --stack prod --limit w1\n");
     expect(piped.stdout).toMatch(
       /^HOST +PROVIDER[^]*\ncommit +ccccccc on 5 hosts\nrepair +the last/,
     );
-    const steady = (text: string) => text.replace(/\d+ s ago/, "");
-    expect(steady(full.stdout)).toBe(steady(piped.stdout));
+    // On a terminal the verdict comes first, and in a pipe the table that scripts read.
+    const blocks = (text: string) =>
+      text
+        .replace(/\d+ s ago/, "")
+        .split("\n\n")
+        .sort();
+    expect(blocks(full.stdout)).toEqual(blocks(piped.stdout));
+    expect(full.stdout).toMatch(/^1 problem needs attention/);
+    for (const { stdout } of [short, full, piped])
+      expect(stdout).toMatch(/\n\nNext:\n.*\n +npx fleet up --stack prod --limit w1\n$/);
     expect([short.code, full.code, piped.code]).toEqual([1, 1, 1]);
   },
 );

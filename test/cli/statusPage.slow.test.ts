@@ -55,13 +55,14 @@ describe("the status page", () => {
     );
   });
 
-  it("lists broken hosts first, then those without work", () => {
-    const names = [...hostTable.matchAll(/^<tr><td>(\w+-\d)</gm)].map(([, name]) => name);
-    expect(names.join(" ")).toBe("vast-3 vast-4 vast-2 hetzner-1 lambda-1 lambda-2 vast-1");
+  it("lists broken hosts first, then the marked leader, then those without work", () => {
+    const names = [...hostTable.matchAll(/^<tr><td>(\w+-\d)[ <]/gm)].map(([, name]) => name);
+    expect(names.join(" ")).toBe("vast-3 vast-4 hetzner-1 vast-2 lambda-1 lambda-2 vast-1");
+    expect(hostTable.match(/[\w-]+(?= <span class="badge">leader<)/g)).toEqual(["hetzner-1"]);
   });
 
   it("has a bar for each figure that is known, and marks the one that keeps work away", () => {
-    const bars = (host: string) => lineWith(`<tr><td>${host}<`).match(/(?<=width:)\d+/g);
+    const bars = (host: string) => lineWith(`<tr><td>${host}`).match(/(?<=width:)\d+/g);
     expect(["vast-1", "hetzner-1", "vast-4"].map(bars)).toEqual([
       ["91", "42", "31"],
       ["23", "31"],
@@ -109,7 +110,7 @@ const MEASURE = `(frame) => {
     isTooWide: root.scrollWidth > root.clientWidth,
     colours: [backgroundColor, color],
     rows: rows.length,
-    tallestRow: Math.max(...rows.slice(2).map((row) => row.offsetHeight)),
+    tallestRow: Math.max(...rows.slice(4).map((row) => row.offsetHeight)),
     hostsAt: rows[0].getBoundingClientRect().top,
     firstDetail: detail.textContent,
     isDetailWide: width(detail) > 0.95 * width(rows[0]),
@@ -121,7 +122,7 @@ const MEASURE = `(frame) => {
 describeUnless(!CHROMIUM && "there is no Chromium")(
   "the status page of 500 hosts in a browser",
   () => {
-    const copies = Array.from({ length: 498 }, (_, index): ExampleHost => {
+    const copies = Array.from({ length: 496 }, (_, index): ExampleHost => {
       const example = EXAMPLE_HOSTS[index % EXAMPLE_HOSTS.length];
       const host = `${example?.host ?? ""}-${index}`;
       return {
@@ -132,8 +133,13 @@ describeUnless(!CHROMIUM && "there is no Chromium")(
       };
     });
     const hosts: ExampleHost[] = [
-      { host: "aws-1", state: "CRASHED", detail: MARKUP },
-      { host: "aws-2-".padEnd(63, "n"), state: "CRASHED", detail: "x".repeat(300) },
+      // The table has a detail only if the list of problems gives it for several hosts.
+      ...["aws-1", "aws-2"].map((host) => ({ host, state: "CRASHED" as const, detail: MARKUP })),
+      ...["aws-3-", "aws-4-"].map((start) => ({
+        host: start.padEnd(63, "n"),
+        state: "CRASHED" as const,
+        detail: "x".repeat(300),
+      })),
       ...copies,
     ];
 
@@ -164,7 +170,5 @@ describeUnless(!CHROMIUM && "there is no Chromium")(
 
 it("gives the cause of a crashed host once", () => {
   const status = exampleStatus([{ host: "h1", state: "CRASHED", detail: "KeyError: 7" }]);
-  const adviser = { command: () => "", forHosts: () => ({ advice: "", command: "" }) };
-  for (const given of [adviser, undefined])
-    expect(renderPage(status, EXAMPLE_TIME, undefined, given).match(/KeyError/g)).toHaveLength(1);
+  expect(renderPage(status, EXAMPLE_TIME).match(/KeyError/g)).toHaveLength(1);
 });

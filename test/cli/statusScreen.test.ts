@@ -3,6 +3,7 @@
 import { stripVTControlCharacters } from "node:util";
 import { stringify } from "yaml";
 import { adviserFor } from "../../cli/status/adviser";
+import { judgeCode } from "../../cli/status/code";
 import { exitCodeOf, type FleetStatus, judgeFleet } from "../../cli/status/fleetStatus";
 import { repairStatus } from "../../cli/status/lastPass";
 import { REMEDIES } from "../../cli/status/problems";
@@ -122,12 +123,24 @@ function look({ names = VOTERS, changes = {}, full = [], notes, more, width = 10
     ...more,
   };
   const facts = new Map([...probes].map(([name, probe]) => [name, factsOf(probe)]));
-  const adviser = adviserFor(plan.hosts, { status, probes, facts }, () => ({}));
+  const adviser = adviserFor(
+    plan.hosts,
+    { status, probes, facts },
+    () => ({}),
+    judgeCode(plan, probes, COMMIT),
+  );
   const screen = stripVTControlCharacters(renderScreen(status, adviser, width));
-  for (const [command] of screen.matchAll(/(?<=npx )fleet .*/g))
+  for (const [command] of screen.matchAll(/(?<=npx )fleet .*?(?= &&|$)/gm))
     expect(mistakeIn({ words: command.split(" "), isWhole: true })).toBeUndefined();
   const lines = screen.trimEnd().split("\n");
-  return { status, screen, lines, said: screen.replace(/\s+/g, " ") };
+  const said = screen.replace(/\s+/g, " ");
+  const [, next = ""] = said.trimEnd().split(" Next: ");
+  const listed = lines.slice(
+    0,
+    lines.findIndex((line) => line.startsWith("HOST")),
+  );
+  const problems = listed.filter((line) => /^(- | {4}\w)/.test(line));
+  return { status, screen, lines, said, next, problems };
 }
 
 const THREE_PROBLEMS: Situation = {
@@ -168,7 +181,7 @@ describe("the golden screens", () => {
     const { lines, said } = look({ names: LARGE, changes: Object.fromEntries(changes) });
     expect(lines.length).toBeLessThan(55);
     expect(said).toMatch(
-      /^48 problems need attention. .* and 40 more: --full shows all .* and 25 more rows: /,
+      /^45 problems need attention. .* and 37 more: --full shows all .* and 25 more rows: /,
     );
   });
 });
@@ -184,44 +197,56 @@ describe("the problems", () => {
     expect(said).not.toMatch(/quorum|alive/);
   });
 
-  it.each<[string, Situation, number, string]>([
+  it.each<[string, Situation, number, string, string]>([
     [
       "no quorum",
       { changes: each(VOTERS.slice(1), crashed("KeyError")) },
       3,
-      "- no quorum: it takes 2 of the 3 voters, and 1 is alive Next: bring the voters back, beginning with: npx fleet why hetzner-2",
+      "KeyError no quorum: it takes 2 of the 3 voters, and 1 is alive",
+      "npx fleet logs hetzner-2",
     ],
     [
       "no leader",
       { changes: { "hetzner-1": crashed("KeyError") } },
       1,
-      "with fleet leader NAME Next: read why it ends: npx fleet logs hetzner-1",
+      "- hetzner-1 (the leader): CRASHED since 2026-11-30 22:05 UTC: KeyError the fleet has no leader",
+      "npx fleet logs hetzner-1",
     ],
     [
       "an open tunnel",
       { more: { tunnels: { open: ["a.example.com"], unknown: [] } } },
       1,
-      "- open to everybody who knows the name: a.example.com Next: close the tunnels: npx fleet up",
+      "- open to everybody who knows the name: a.example.com",
+      "Close the tunnels: npx fleet up",
     ],
     [
       "a host on another commit",
       { changes: { "hetzner-3": at(OLD) } },
       0,
-      "- the stack's commit 9c41d7e runs on 2 of 3 hosts, but not on hetzner-3 Next: see what up would change: npx fleet preview",
+      "- hetzner-3: it runs commit 5d6e7f8, and the voters run 9c41d7e",
+      "npx fleet up --limit hetzner-3",
     ],
-    ["a rollback", { changes: each(VOTERS, at(OLD)) }, 0, "9c41d7e runs on no host Next:"],
-    ["no pass", { notes: {} }, 0, "no pass has run yet Next: check the timer that runs it"],
+    [
+      "a pin that no host has",
+      { changes: each(VOTERS, at(OLD)) },
+      0,
+      "pins commit 9c41d7e, which has not been deployed yet; the voters run 5d6e7f8",
+      `npx fleet deploy ${COMMIT} --wait-for-canary`,
+    ],
+    ["no pass", { notes: {} }, 0, "no pass has run yet", "Check the timer that runs the repair"],
     [
       "an old pass",
       { notes: { pass: { ...PASS, at: "2026-12-01T06:00:00Z" } } },
       0,
-      "the last pass ran 3 h ago Next: check the timer",
+      "the last pass ran 3 h ago",
+      "Check the timer",
     ],
     [
       "a pass with problems",
       { notes: { pass: { ...PASS, told: ["1"] } } },
       0,
-      "4 min ago, and reported problems Next: see them: npx fleet repair --dry-run",
+      "4 min ago, and reported problems",
+      "npx fleet repair --dry-run",
     ],
     [
       "a refused pass",
@@ -231,13 +256,15 @@ describe("the problems", () => {
         },
       },
       0,
-      "failover is off, because passes on ops-1 are refused: an edit Next: in the timer's checkout on ops-1",
+      "failover is off, because passes on ops-1 are refused: an edit",
+      "In the timer's checkout on ops-1",
     ],
     [
       "a refused pass of an older version",
       { notes: { pass: { ...PASS, actedAt: PASS.at } } },
       0,
       "failover is off, because passes are refused",
+      "npx fleet repair --fetch",
     ],
     [
       "a rollback that no pass has met yet",
@@ -249,6 +276,7 @@ describe("the problems", () => {
       },
       0,
       "failover is off, because passes are paused: ada ran fleet rollback",
+      "npx fleet preview",
     ],
     [
       "a pause",
@@ -259,22 +287,38 @@ describe("the problems", () => {
         },
       },
       0,
-      "ada paused it at 2026-12-01 09:26 UTC Next: end the pause: npx fleet repair --resume",
+      "ada paused it at 2026-12-01 09:26 UTC",
+      "npx fleet repair --resume",
     ],
-  ])("include %s", (_, situation, code, text) => {
-    const { status, said } = look(situation);
-    expect(said).toMatch(/^\d problems? needs? attention\. /);
+  ])("include %s", (_, situation, code, text, step) => {
+    const { status, said, next } = look(situation);
+    expect(said).toMatch(/^1 problem needs attention\. /);
+    expect(next).toContain(step);
     expect(said).toContain(text);
     expect(exitCodeOf(status)).toBe(code);
   });
 
-  it.each(Object.keys(REMEDIES) as Problem["kind"][])("include each %s with a command", (kind) => {
+  const SELF_MENDING: Problem["kind"][] = ["job-abandoned", "result-waiting"];
+  // The disk's fault comes from the host's facts, which name the mount.
+  const KINDS = (Object.keys(REMEDIES) as Problem["kind"][]).filter(
+    (kind) => !SELF_MENDING.includes(kind) && kind !== "storage-fails",
+  );
+
+  it.each(KINDS)("include each %s with a command", (kind) => {
     for (const host of [null, "hetzner-2", "a stranger"]) {
       const { said } = look({ more: { problems: [{ kind, host, text: "it is amiss" }] } });
       expect(said).toMatch(
-        /^1 problem needs attention. .* - (.+: )?it is amiss Next: .* npx fleet /,
+        /^1 problem needs attention. .* - (.+: )?it is amiss .* Next: 1\. .* npx fleet /,
       );
     }
+  });
+
+  it.each(SELF_MENDING)("include %s without a step, because it mends itself", (kind) => {
+    const { said, next } = look({
+      more: { problems: [{ kind, host: "hetzner-2", text: "it is amiss" }] },
+    });
+    expect(said).toMatch(/^1 problem will mend itself\. .* it is amiss .* by itself/);
+    expect(next).toBe("");
   });
 
   it("do not include a rollout that is under way", () => {
@@ -301,7 +345,7 @@ describe("the problems", () => {
   it("cannot be faked by a host's text", () => {
     const { lines } = look({ changes: { "hetzner-2": crashed(`x\nOK: ${"y".repeat(600)}`) } });
     expect(lines.filter((line) => line.startsWith("OK"))).toEqual([]);
-    expect(lines.length).toBeLessThan(20);
+    expect(lines.length).toBeLessThan(21);
   });
 });
 
@@ -327,14 +371,14 @@ describe("a failure of the network", () => {
 
   it("is one problem for each cause, with the failed paths below it", () => {
     const failedChecks = [failing("direct", [LEADER]), failing("tailscale", [LEADER, "vast-1"])];
-    const { status, lines } = look({
+    const { status, lines, problems } = look({
       names,
       changes: each(OTHERS, { paths }),
       more: { failedChecks },
     });
     expect(exitCodeOf(status)).toBe(1);
     expect(lines[0]).toMatch(/^2 problems need attention\.(?!.*leads)/);
-    expect(lines.filter((line) => /^(- | {4}\w)/.test(line))).toEqual([
+    expect(problems).toEqual([
       "- the leader hetzner-1 is cut off: hetzner-2, hetzner-3 have had no path to it for 3 min",
       "    path direct to hetzner-1: timed out",
       "    path tailscale to hetzner-1: timed out",
@@ -345,8 +389,8 @@ describe("a failure of the network", () => {
   it("names a worker without a path to the leader", () => {
     const { status, said } = look({ names, changes: { "vast-1": { paths } } });
     expect(exitCodeOf(status)).toBe(0);
-    expect(said).toContain(
-      "- vast-1 has had no path to the leader hetzner-1 for 3 min Next: restore",
+    expect(said).toMatch(
+      /- vast-1 has had no path to the leader hetzner-1 for 3 min .* Next: 1\. Restore a path from vast-1/,
     );
   });
 });

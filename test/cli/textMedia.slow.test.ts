@@ -86,7 +86,7 @@ it("Markdown shows a text as one paragraph without markup, or as one block", () 
   }));
 
 it.each([
-  ["the page", escape, /[<>"']/],
+  ["the page", escapeHtml, /[<>"']/],
   ["Slack", slackText, /[<>]/],
 ])("%s gets no tag, and shows the text once its entities are decoded", (_, write, active) =>
   check(line, (text) => {

@@ -114,7 +114,7 @@ describe("a host with a login", () => {
     expect((await why("w1")).missingAws?.link).toBe(`sudo mkdir -p /usr/local/bin && ${link}`);
   });
 
-  it("is explained on one screen that ends with a command", async () => {
+  it("is explained on one screen that ends with the next step", async () => {
     hosts.change("w1", {
       work: { ...IDLE, diskPercent: 72.4 },
       gpu: { expected: 2, found: 2, error: null },
@@ -126,8 +126,8 @@ describe("a host with a login", () => {
     expect(stdout.split("\n").length).toBeLessThanOrEqual(24);
     // The mock's hosts share a key, which is a warning about the entry.
     expect(flat(stdout).replace(/entry warning.*the other /, "")).toBe(
-      flat(`w1 (unknown): HEALTHY since 1970-01-01 00:00 UTC, but something keeps work away
-plan     deploy (status: absent, taken as ready)
+      flat(`w1 (unknown): HEALTHY since 1970-01-01 00:00 UTC, but it cannot work: disk 72 % full (limit 70 %)
+plan     the inventory makes it a worker
 login    root@192.0.2.4:22 through gateway: ok
 service  systemd: active (running)
 release  commit bbbbbbb
@@ -140,12 +140,14 @@ work     no jobs, GPU 0 %, memory 35 % of 64 GB, disk 72 %, newest game 20 s old
 jobs     no job process
 no work  disk 72 % full (limit 70 %)
 
-Next:  delete old games and checkpoints, or raise RINGRIFT_P2P_DISK_WARNING_THRESHOLD in p2p:env to
-       at most 85 (the daemon deletes games from 88 %); to see the disks:
-  npx fleet ssh w1 df -h
+Next:
+  1. Free disk space on w1, for example by deleting old games and checkpoints; this shows the disks:
+       npx fleet ssh w1 df -h
+     Or raise RINGRIFT_P2P_DISK_WARNING_THRESHOLD in p2p:env to at most 85 (the daemon deletes games
+     from 88 %).
 `),
     );
-    expect(stdout).toMatch(/\n {2}npx fleet ssh w1 df -h\n$/);
+    expect(stdout).toContain("\n       npx fleet ssh w1 df -h\n");
   });
 
   const drain = { since: null, operator: "ada", forwarder: "enforcing" } as const;
@@ -188,10 +190,12 @@ Next:  delete old games and checkpoints, or raise RINGRIFT_P2P_DISK_WARNING_THRE
     const lastRun = { id: "1", phase: "prepare", at, ok: false, error: "pip: no index" };
     hosts.change("w1", { ...DOWN, service: null, lastRun });
     expect(flat((await fleet("why", "w1")).stdout)).toMatch(
-      /last run prepare failed 2026-01-02 03:04 UTC: pip: no index .* Next: remove the cause/,
+      /last run prepare failed 2026-01-02 03:04 UTC: pip: no index .* Next: 1. Remove the cause/,
     );
     hosts.change("w1", { ...DOWN, service: null, refusals: [{ step: "venv", text: "no venv" }] });
-    expect(flat((await fleet("why", "w1")).stdout)).toMatch(/refused no venv .* the refusal above/);
+    expect(flat((await fleet("why", "w1")).stdout)).toMatch(
+      /refused no venv .* Remove what keeps w1 from being installed/,
+    );
   });
 
   it("names what the leader does to it, and keeps the options for the next command", async () => {
@@ -250,7 +254,7 @@ describe("a host without a login", () => {
     const { code, stdout } = await fleet("why", "w1");
     expect(code).toBe(1);
     expect(flat(stdout)).toMatch(
-      /^w1 .*UNREACHABLE .* still in the mesh: heard by v1, v2, v3 .*the machine runs/,
+      /^w1 .*UNREACHABLE .* still in the mesh: heard by v1, v2, v3 .*The machine runs/,
     );
     forget(NAMES);
     expect(await why("w1")).toMatchObject({ mesh: { state: "down" }, service: null });
@@ -261,7 +265,7 @@ describe("a host without a login", () => {
     edit({ ssh_port: 2223 });
     const told = flat((await fleet("why", "w1")).stdout);
     expect(told).toMatch(/mesh last heard by v1, v2, v3; .* whether the machine has stopped/);
-    expect(told).not.toMatch(/the machine runs|in the mesh/);
+    expect(told).not.toMatch(/the machine runs|in the mesh/i);
   });
 
   it.each([
@@ -281,7 +285,7 @@ describe("a host without a login", () => {
       keygen("-s", "id", "-I", "operator", "-V", "-2d:-1d", "id.pub");
       edit({ ssh_key: join(folder, "id") });
       expect(flat((await fleet("why", "w1")).stdout)).toMatch(
-        /expired at .* renew the SSH certificate/,
+        /expired at .* Renew the SSH certificate/,
       );
       expect((await fleet("status", "--json")).stdout).toContain("id-cert.pub expired at");
     } finally {

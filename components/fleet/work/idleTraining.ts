@@ -18,15 +18,15 @@ export function idleTraining(
   return daemons.length > 0 ? daemons : old;
 }
 
-/** A training that makes progress saves a model within this time. */
+/** A training that makes progress saves a candidate within this time. */
 const SAVING_SECONDS = 1800;
 
-/** Returns the idle trainings if the host has also saved no model for long, which one reading of the GPU cannot show. */
+/** Returns the idle trainings if the host has also saved no candidate for long, which one reading of the GPU cannot show. */
 export function hungTraining(
   jobs: readonly RunningJob[],
-  work: Pick<WorkStatus, "gpuPercent" | "modelAgeSeconds"> | undefined,
+  work: Pick<WorkStatus, "gpuPercent" | "candidateAgeSeconds"> | undefined,
 ): RunningJob[] {
-  if ((work?.modelAgeSeconds ?? Infinity) <= SAVING_SECONDS) return [];
+  if ((work?.candidateAgeSeconds ?? Infinity) <= SAVING_SECONDS) return [];
   return idleTraining(jobs, work?.gpuPercent).filter(
     ({ ageSeconds }) => ageSeconds > SAVING_SECONDS,
   );

@@ -92,7 +92,7 @@ describeUnless(whyNoCloudflared())("fleet status with protected tunnels", () => 
     });
     const [table, json] = [await status(), await status("--json")];
     expect(table.stdout).toContain(
-      `\ntunnels  OPEN to everybody who knows the name: g1.${LAB_ZONE}; close them with pulumi up; unknown, no answer: p2p.${LAB_ZONE}\n`,
+      `\ntunnels  OPEN to everybody who knows the name: g1.${LAB_ZONE}; unknown, no answer: p2p.${LAB_ZONE}\n`,
     );
     expect((JSON.parse(json.stdout) as { tunnels: object }).tunnels).toEqual({
       open: [`g1.${LAB_ZONE}`],

@@ -80,7 +80,6 @@ describe("a node's work", () => {
       "  g3    0     0 %   30 %    41 %  3 min   -      idle",
       "  g4    4     4 %   30 %    41 %  3 min   -      GPU unused",
       "  g5    0     0 %   90 %    41 %  3 min   -      drained",
-      expect.stringMatching(/^ {2}disk: delete old games/),
       "",
     ]);
     expect(workLines(hosts.slice(-1), 120)).toEqual([]);
