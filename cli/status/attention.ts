@@ -103,7 +103,7 @@ function causeConcerns(status: FleetStatus, adviser: Adviser, network: NetworkCo
       leader?.planned,
     ),
     ...alike(ofHosts.filter(isEdit)),
-  ];
+  ].sort((a, b) => placeOf(a.first) - placeOf(b.first));
   const concerns = groups.map(({ text, names, first, members }): Concern => {
     const { topic } = first;
     const own = names.flatMap((name) => byName.get(name) ?? []);
@@ -143,6 +143,10 @@ function causeConcerns(status: FleetStatus, adviser: Adviser, network: NetworkCo
     ...concerns,
   ];
 }
+
+/** Among equally urgent causes, a full disk comes first, because it may defeat the other remedies, and then a daemon that is down. */
+const placeOf = ({ topic, details }: Omit<Trouble, "host">): number =>
+  topic === "disk" && details.length > 0 ? 0 : topic === "state" ? 1 : 2;
 
 /** Hosts with the same text may need different steps. That for a host without a login depends on its provider. */
 function kindOf({ topic, details }: Omit<Trouble, "host">, host: HostStatus | undefined): string {

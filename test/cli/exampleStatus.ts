@@ -1,6 +1,8 @@
 /** An invented fleet's status, for the page's tests and its picture in the docs. */
 
+import { adviserFor } from "../../cli/status/adviser";
 import { type FleetStatus, type HostStatus } from "../../cli/status/fleetStatus";
+import { renderPage } from "../../cli/status/page";
 import { fleetCost, priceOf } from "../../components/features/monitoring/cost/cost";
 import { type WorkStatus } from "../../components/fleet/work/types";
 import { type Queue } from "../../components/host/facts/queue";
@@ -120,13 +122,26 @@ export const EXAMPLE_HOSTS: readonly ExampleHost[] = [
   { host: "vast-4", costs: "0.29", state: "UNREACHABLE", detail: "timed out" },
 ];
 
-export function exampleStatus(examples: readonly ExampleHost[] = EXAMPLE_HOSTS): FleetStatus {
+function inventoryOf(examples: readonly ExampleHost[]) {
   const entries = examples.map(
     ({ host, costs = "" }) =>
       `  ${host}: {ssh_host: ${host}.example.com, cost_per_hour: "${costs}"}\n`,
   );
   const { plan, fleet } = loadInventory(`hosts:\n${entries.join("")}`, "hosts.yaml");
   if (!plan || !fleet) throw new Error("no plan");
+  return { plan, fleet };
+}
+
+/** Returns the page of the manual's picture. */
+export function examplePage(): string {
+  const status = exampleStatus();
+  const observation = { status, probes: new Map(), facts: new Map() };
+  const adviser = adviserFor(inventoryOf(EXAMPLE_HOSTS).plan.hosts, observation, () => ({}));
+  return renderPage(status, EXAMPLE_TIME, undefined, adviser);
+}
+
+export function exampleStatus(examples: readonly ExampleHost[] = EXAMPLE_HOSTS): FleetStatus {
+  const { plan, fleet } = inventoryOf(examples);
   const hosts = examples.map((example): HostStatus => ({
     provider: fleet.hosts.get(example.host)?.provider ?? "unknown",
     price: priceOf(fleet.hosts.get(example.host)),

@@ -8,13 +8,14 @@ import {
   EXAMPLE_HOSTS,
   EXAMPLE_TIME,
   type ExampleHost,
+  examplePage,
   exampleStatus,
 } from "./exampleStatus";
 
 const textOf = (html: string) => html.replace(/(<[^>]*>)+/g, "|");
 
 describe("the status page", () => {
-  const page = renderPage(exampleStatus(), EXAMPLE_TIME);
+  const page = examplePage();
   const hostTable = page.slice(page.indexOf("<h2>Hosts"), page.indexOf("<h2>Queue by type"));
   const lineWith = (start: string) =>
     hostTable.split("\n").find((line) => line.startsWith(start)) ?? "";
@@ -28,6 +29,15 @@ describe("the status page", () => {
       "|Queue|12 pending, 1 running|14 completed and 3 failed in the last 2 h|",
       "|Cost|at least $69.60 + €1.20 a day|unreachable: $6.96 a day (vast-4)|broken: $8.88 a day (vast-3)|idle: $9.84 a day (vast-2)|price unknown: lambda-2|",
     ]);
+  });
+
+  it("counts its list of problems, and has the three most urgent steps above the cards", () => {
+    const top = page.slice(0, page.indexOf('<div class="cards">'));
+    const [problems = "", steps = ""] = top.split('<section class="next">');
+    expect(top).toContain(">5 of 7 nodes healthy, 4 problems</h1>");
+    expect(problems.match(/<li>/g)).toHaveLength(4);
+    expect(steps.match(/(?<=<li>.*?<pre><code>)npx fleet (logs|ssh)[^<]*/g)).toHaveLength(3);
+    expect(steps).toContain("1 less urgent step is not shown");
   });
 
   it("has the hosts before the queue, each with its commit", () => {
@@ -135,8 +145,8 @@ describeUnless(!CHROMIUM && "there is no Chromium")(
     const hosts: ExampleHost[] = [
       // The table has a detail only if the list of problems gives it for several hosts.
       ...["aws-1", "aws-2"].map((host) => ({ host, state: "CRASHED" as const, detail: MARKUP })),
-      ...["aws-3-", "aws-4-"].map((start) => ({
-        host: start.padEnd(63, "n"),
+      ...["aws-3-".padEnd(63, "n"), "aws-4"].map((host) => ({
+        host,
         state: "CRASHED" as const,
         detail: "x".repeat(300),
       })),
