@@ -11,8 +11,9 @@ import {
 } from "../../components/fleet/work/text";
 import { type NoWorkCause, type WorkStatus } from "../../components/fleet/work/types";
 import { describeAge } from "../../components/shared/age";
+import { escapeHtml } from "../../components/shared/html";
 import { type HostStatus } from "./fleetStatus";
-import { type Column, escape, small, table, time } from "./html";
+import { type Column, small, table, time } from "./html";
 import { byNumber } from "./providers";
 
 const ofWork =
@@ -24,7 +25,6 @@ const isHeldBy = ({ causes }: WorkStatus, kind: NoWorkCause["kind"]): boolean =>
   causes.some((cause) => cause.kind === kind);
 
 const COLUMNS: readonly Column<HostStatus>[] = [
-  { title: "Host", isObvious: true, cell: ({ host }) => escape(host) },
   { title: "State", kind: "short", isObvious: true, cell: stateCell },
   { title: "Commit", kind: "short", cell: commitCell },
   { title: "Provider", kind: "short", isObvious: true, cell: providerCell },
@@ -47,20 +47,24 @@ const COLUMNS: readonly Column<HostStatus>[] = [
   {
     title: "Paths",
     kind: "text",
-    cell: ({ paths }) => (paths ? escape(describePaths(paths)) : ""),
+    cell: ({ paths }) => (paths ? escapeHtml(describePaths(paths)) : ""),
   },
-  { title: "Detail", kind: "below", cell: ({ detail }) => escape(detail) },
+  { title: "Detail", kind: "below", cell: ({ detail }) => escapeHtml(detail) },
 ];
 
-/** Renders the table with the unhealthy hosts first, and then those that should work and do not. */
-export function hostTable(hosts: readonly HostStatus[]): string {
-  const sorted = [...hosts].sort((a, b) => rankOf(a) - rankOf(b) || byNumber(a.host, b.host));
-  return table(COLUMNS, sorted);
+/** Renders the table with the unhealthy hosts first, then the leader, and then those that should work and do not. */
+export function hostTable(hosts: readonly HostStatus[], leaders: readonly string[] = []): string {
+  const rank = (one: HostStatus): number => rankOf(one, leaders.includes(one.host));
+  const sorted = [...hosts].sort((a, b) => rank(a) - rank(b) || byNumber(a.host, b.host));
+  const nameCell = ({ host }: HostStatus): string =>
+    escapeHtml(host) + (leaders.includes(host) ? ' <span class="badge">leader</span>' : "");
+  return table([{ title: "Host", isObvious: true, cell: nameCell }, ...COLUMNS], sorted);
 }
 
-function rankOf(host: HostStatus): number {
+function rankOf(host: HostStatus, leads: boolean): number {
   if (host.state !== "HEALTHY") return 0;
-  return unusedKindOf(host) !== null || (host.work && isAmiss(host.work)) ? 1 : 2;
+  if (leads) return 1;
+  return unusedKindOf(host) !== null || (host.work && isAmiss(host.work)) ? 2 : 3;
 }
 
 function isAmiss(work: WorkStatus): boolean {
@@ -73,23 +77,23 @@ function stateCell({ state, since, inMesh }: HostStatus): string {
 }
 
 function commitCell({ commit = "", switching }: HostStatus): string {
-  return escape(shortCommit(commit)) + small(switching ? "switching" : "");
+  return escapeHtml(shortCommit(commit)) + small(switching ? "switching" : "");
 }
 
 function providerCell({ provider, voter, price }: HostStatus): string {
   const cost = price ? describePrice(price) : provider === "local" ? "" : "price unknown";
-  return `${escape(provider)}${voter ? ", voter" : ""}${small(escape(cost))}`;
+  return `${escapeHtml(provider)}${voter ? ", voter" : ""}${small(escapeHtml(cost))}`;
 }
 
 function jobsCell(work: WorkStatus): string {
-  const activity = escape(describeActivity(work));
+  const activity = escapeHtml(describeActivity(work));
   const remark = isAmiss(work) ? `<b class="warn">${activity}</b>` : activity;
-  const jobs = work.idle && activity !== "" ? "" : escape(describeJobCounts(work));
+  const jobs = work.idle && activity !== "" ? "" : escapeHtml(describeJobCounts(work));
   const age = (kind: string, seconds: number | null) =>
     seconds === null ? [] : [`${kind} ${describeAge(seconds, { isEstimate: work.agesEstimated })}`];
   const ages = [...age("game", work.gameAgeSeconds), ...age("model", work.modelAgeSeconds)];
   const newest = ages.length === 0 ? "" : `newest ${ages.join(", ")}`;
-  return [jobs, remark].filter(Boolean).join(", ") + small(escape(newest));
+  return [jobs, remark].filter(Boolean).join(", ") + small(escapeHtml(newest));
 }
 
 /**
