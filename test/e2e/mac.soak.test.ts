@@ -196,7 +196,7 @@ onLab("a Mac that leads", () => {
     const ship = (id: string) =>
       fleet.configure("p2p:source", { repository: REPOSITORY, commit: id });
     ship(commit("Third"));
-    expect(await up()).toMatch(/Fleet: yellow.*run npx fleet install h1/);
+    expect(await up()).toMatch(/Fleet: yellow.*Next: .*npx fleet install h1/);
     expect(await install("wrong")).toMatch(/^1: .*sudo has refused/);
     expect(await head()).toBe("First");
     expect(await install()).toMatch(/^0: .*its daemon is healthy/);

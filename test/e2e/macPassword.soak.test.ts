@@ -153,7 +153,7 @@ onLab("a Mac with a password that leads", () => {
   it("is taken over once the printed commands have ended its own loop", async () => {
     const step = printed(
       await run("up --yes --skip-preview"),
-      /First, take over the leader[^]*?npx fleet (.*)/,
+      /\d\. Take over the leader[^]*?npx fleet (.*)/,
     );
     const [install = "", confirm = ""] = step.split(" && npx fleet ");
     const commands = printed(await run(install), /On the host, run: (.*)/);
@@ -162,7 +162,7 @@ onLab("a Mac with a password that leads", () => {
     await asRoot(commands);
     await eventually(async () => (await loops()).join() === "");
     expect(await run(install)).toMatch(/^0: /);
-    const next = printed(await run(`${confirm} --yes`), /Next, take over .*\n *npx fleet (.*)/);
+    const next = printed(await run(`${confirm} --yes`), /\d\. Take over [^]*?\n *npx fleet (.*)/);
     // As that command says, the worker waits until it has not heard from the old leader for a minute.
     await eventually(async () => !flat(await run(`${next} --yes`)).includes("a minute later"));
     expect(await up()).toMatch(/^0: .*Fleet: green/);

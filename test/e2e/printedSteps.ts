@@ -12,6 +12,21 @@ export function editYaml(file: string, path: readonly string[], value: unknown):
 
 export const flat = (text: string): string => text.replace(/\s+/g, " ");
 
+const OF_TAKEOVER =
+  /\b(take over|allow the takeover|turn on the forwarders|give the daemons' files)/i;
+
+/** Returns the commands with which a takeover goes on: those that `fleet init` lists, or that of its step in the last recap. */
+export function takeoverCommands(said: string): string[] {
+  const ending = said.split(/^Next:$/m).at(-1) ?? "";
+  const step = ending
+    .split(/^ +\d+\. /m)
+    .slice(1)
+    .find((one) => OF_TAKEOVER.test(flat(one)));
+  if (step !== undefined) return /^ {7}((?:npx|pulumi) .*)/m.exec(step)?.slice(1) ?? [];
+  const block = [...said.matchAll(/:\n((?: {2}(?:npx|pulumi) .*\n)+)/g)].at(-1)?.[1];
+  return /^ +1\. /m.test(ending) ? [] : (block?.trim().split(/\n +/) ?? []);
+}
+
 export function transcriptOf(reader: () => Reader) {
   /** All output so far. */
   let said = "";
@@ -30,10 +45,5 @@ export function transcriptOf(reader: () => Reader) {
     return [...rest.matchAll(/`(.*?)`/g)].slice(0, count).map(([, command = ""]) => command);
   }
 
-  /** Returns the commands with which the last output has ended. */
-  const nextSteps = (): string[] =>
-    [...said.matchAll(/:\n((?: {2}(?:npx|pulumi) .*\n)+)/g)].at(-1)?.[1]?.trim().split(/\n +/) ??
-    [];
-
-  return { run, printed, nextSteps };
+  return { run, printed, nextSteps: () => takeoverCommands(said) };
 }

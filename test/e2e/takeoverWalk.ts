@@ -13,6 +13,7 @@ import { read } from "../docs/pages";
 import { installPackage } from "../package/installed";
 import { LabFleet } from "./labFleet";
 import { preferLab } from "./preferLab";
+import { takeoverCommands } from "./printedSteps";
 import { Reader } from "./reader";
 import { smallLab } from "./smallLab";
 
@@ -63,9 +64,9 @@ export function takeoverTests(leader: "mac" | "linux"): void {
 
   /** Runs the commands with which the last output has ended. The manual has to show each of them. */
   async function follow(count = Infinity): Promise<void> {
-    const block = [...said.matchAll(/:\n((?: {2}(?:npx|pulumi) .*\n)+)/g)].at(-1)?.[1];
-    if (block === undefined) throw new Error(`no next step in:\n${said}`);
-    for (const line of block.trim().split(/\n +/).slice(0, count)) {
+    const lines = takeoverCommands(said);
+    if (lines.length === 0) throw new Error(`no next step in:\n${said}`);
+    for (const line of lines.slice(0, count)) {
       for (const command of line.split(" && "))
         expect(read("docs/start/takeover.md")).toContain(
           command.replace(/ --stack prod| c1$/g, ""),
