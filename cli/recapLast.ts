@@ -79,8 +79,7 @@ function recapOfUp(code: number, { preview, up }: Recaps, caller: Caller): RunRe
   if (up === undefined) return undefined;
   const reason = `Pulumi failed with exit code ${code}: see its errors above`;
   const conditions = [...remediesFor([PULUMI_FAILED.code]), ...(up.conditions ?? [])];
-  const advice =
-    "Pulumi's errors stand above this recap. Remove their cause, and then repeat the run";
+  const advice = "Remove the cause of Pulumi's errors, which are printed above. Then run";
   const limit = splitPatterns(process.env["P2P_LIMIT"] ?? "");
   const again = { ...(caller.by === "fleet" && { stack: caller.stack }), limit };
   const step = { advice, up: again, effect: "manual", urgency: "fleet" } as const;

@@ -20,7 +20,7 @@ Voters: 1 of 1 can vote, and none may fail
 failed  1 a
           prepare: no room
 Next:
-  1. Remove the causes that are listed above. Then repeat the run:
+  1. Remove the causes that are listed above. Then run:
        npx fleet up`;
 
 describe("fleet preview and fleet up", () => {

@@ -87,7 +87,7 @@ Voters: 1 of 2 can vote, but the quorum needs 2
 failed  1 a
           prepare: no room
 Next:
-  1. Remove the causes that are listed above. Then repeat the run:
+  1. Remove the causes that are listed above. Then run:
        P2P_LIMIT=a pulumi up
 `,
     ],

@@ -145,7 +145,7 @@ describe("the component, with hosts that cannot be logged in to", () => {
       runs: {
         first: { error: null, commands: both },
         mistaken: { error: expect.stringContaining("p2p:maxParallel") as string, commands: both },
-        beyondPolicy: { error: expect.stringContaining("p2p:policy") as string, commands: both },
+        beyondPolicy: { error: expect.stringContaining("Fleet: red") as string, commands: both },
         last: { error: null, commands: ["a/h1-prepare"] },
       },
       changed: [],

@@ -42,7 +42,7 @@ it("gives a hold's own remedy, once for all hosts that have it", async () => {
   const { recap } = await stack.up();
   expect(renderText(recap, 1000)).toMatch(/^Fleet: red \([^)]*3 of 3 voters are held\)\n/);
   expect(stepsIn(recap)).toEqual([
-    `Fix h1: ${text}. Do the same on the other hosts that are listed above. Then repeat the run: npx fleet up --stack test`,
+    `Fix h1: ${text}. Do the same on the other hosts that are listed above. Then run: npx fleet up --stack test`,
   ]);
   expect(recap.retry).toBe("*");
 });
@@ -75,8 +75,8 @@ it("repeats an override only for hosts that the run was meant for", async () => 
   stack.hosts.faults.set("w2", "off");
   const said = async (limit: string) =>
     (await stack.up({ P2P_END_JOBS: "true", P2P_LIMIT: limit })).said;
-  expect(await said("w1")).toContain("repeat the run: P2P_LIMIT=w2 pulumi up");
-  expect(await said("w*")).toContain("repeat the run: P2P_END_JOBS=true P2P_LIMIT=w2 pulumi up");
+  expect(await said("w1")).toContain("Then run: P2P_LIMIT=w2 pulumi up");
+  expect(await said("w*")).toContain("Then run: P2P_END_JOBS=true P2P_LIMIT=w2 pulumi up");
 });
 
 it("asks only for a fix after a canary has rejected the commit, and for no retry of a dead rental", async () => {

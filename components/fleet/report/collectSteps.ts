@@ -145,7 +145,7 @@ function toStored(step: Found, { stack, retry, limit }: StepSources): StoredStep
   const isRetried = retry !== null && hosts.some((host) => matchesLimit(host, unfinished));
   const usual = isRetried ? unfinished.filter((pattern) => pattern !== "*") : limit;
   const stored = ({ advice, command, up, isRunAfterwards }: RunAction): StoredAction => ({
-    advice: up && isRunAfterwards ? `${advice}. Then repeat the run` : advice,
+    advice: up && isRunAfterwards ? `${advice}. Then run` : advice,
     ...(command && { command }),
     ...(up && { up: { ...(stack && { stack }), ...up, limit: up.limit ?? usual } }),
   });

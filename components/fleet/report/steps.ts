@@ -43,12 +43,12 @@ export function stepsOf(
   });
   // A lab has only its own commands, so an alternative with another would not work there.
   const works = ({ command }: StoredAction): boolean => caller.by !== "lab" || !command;
-  return [
-    ...hangingJobSteps(recap),
-    ...(recap.steps ?? olderSteps(recap, caller)).map((step) =>
-      withCanaryWait(step, recap, caller),
-    ),
-  ].map((step) => {
+  const hanging = hangingJobSteps(recap);
+  // A job that is both old and idle needs only the step that can also end it.
+  const stored = (recap.steps ?? olderSteps(recap, caller))
+    .filter(({ topic }) => topic !== TOPICS.hangingJob || hanging.length === 0)
+    .map((step) => withCanaryWait(step, recap, caller));
+  return [...hanging, ...stored].map((step) => {
     const { effect, urgency, isAlwaysShown, topic, or } = step;
     return {
       ...typed(step),
@@ -92,7 +92,7 @@ function olderSteps({ next, retry }: RunRecap, caller: Caller): StoredStep[] {
   if (next)
     return [{ advice: next.text, command: next.command, effect: "changes", urgency: "code" }];
   const stack = caller.by === "fleet" ? caller.stack : undefined;
-  const advice = "Remove the causes that are listed above. Then repeat the run";
+  const advice = "Remove the causes that are listed above. Then run";
   return retry
     ? [{ advice, up: { stack, limit: splitPatterns(retry) }, effect: "manual", urgency: "host" }]
     : [];

@@ -55,7 +55,7 @@ it.each(["drain", "defer"])("shows a training that hangs with busyWorkers: %s", 
   const [hung, later] = [await upWith(3 * 86_400, 0), await upWith(4 * 86_400, 50)];
   for (const screen of hung.screens)
     expect(screen).toMatch(
-      /3 days\); its GPU is idle; .*\s+npx fleet exec --stack \S+ w1 -- kill -9 812/,
+      /3 days\)[^]*its GPU is idle[^]*\n +npx fleet exec --stack \S+ w1 -- kill -9 812/,
     );
   expect(hung.stored).toContain("w1: its job has run for more than 12 hours");
   expect(later.stored).toBe(hung.stored);

@@ -122,7 +122,7 @@ Voters: 1 of 2 can vote, but the quorum needs 2.
 
 **Next:**
 
-1. Check the power and the network of c, and reboot if need be. Then repeat the run:
+1. Check the power and the network of c, and reboot if need be. Then run:
 
    \`\`\`bash
    P2P_LIMIT=c pulumi up
@@ -166,8 +166,7 @@ Codes: unreachable (docs/troubleshoot/reasons.md)
 Notes:
   a: slow
 Next:
-  1. Check the power and the network of c, and reboot if need be. Then repeat
-     the run:
+  1. Check the power and the network of c, and reboot if need be. Then run:
        P2P_LIMIT=c pulumi up
      Or find out why c does not answer:
        npx fleet why c
@@ -280,7 +279,7 @@ Next:
       "Notes:",
       "  gpu-10, gpu-11, gpu-12, gpu-13, gpu-14, gpu-15, gpu-16: competes: process 0; similar on the others",
       "Next:",
-      "  1. Stop the process that has the daemon's port on gpu-10, gpu-11, gpu-12, gpu-13 and 3 more, or set p2p:takeover if it is your old daemon. Then repeat the run:",
+      "  1. Stop the process that has the daemon's port on gpu-10, gpu-11, gpu-12, gpu-13 and 3 more, or set p2p:takeover if it is your old daemon. Then run:",
       "       pulumi up",
       "",
     ]);
