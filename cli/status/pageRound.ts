@@ -1,12 +1,10 @@
-/** Renders the status page's problems, and its tables of the queue, services and copies. Pure. */
+/** Renders the status page's tables of the queue, services and copies. Pure. */
 
-import { type Problem } from "../../components/fleet/work/types";
 import { type Queue, type QueueFact } from "../../components/host/facts/queue";
 import { describeAge } from "../../components/shared/age";
 import { hostList } from "../../components/shared/hostList";
-import { type Concern } from "./concern";
-import { type Column, escape, small, table } from "./html";
-import { groupProblems, REMEDIES } from "./problems";
+import { escapeHtml } from "../../components/shared/html";
+import { type Column, small, table } from "./html";
 import {
   type CopyRow,
   copyRows,
@@ -16,27 +14,11 @@ import {
   serviceRows,
   standbyLine,
 } from "./round";
-import { moreRows, SHOWN_CONCERNS, SHOWN_ROWS } from "./section";
+import { moreRows, SHOWN_ROWS } from "./section";
 
 const SHOWN_HOSTS = 3;
 /** A longer table is folded, so that the sections after it stay near. */
 const OPEN_ROWS = 5;
-
-export function problemList(concerns: readonly Concern[], problems: readonly Problem[]): string {
-  const nextOf = ({ next }: Concern): string =>
-    small(`Next: ${escape(next.advice)}: <code>${escape(next.command)}</code>`);
-  const more = concerns.length - SHOWN_CONCERNS;
-  const items = [
-    ...concerns.slice(0, SHOWN_CONCERNS).map((one) => escape(one.text) + nextOf(one)),
-    ...(more > 0 ? [`and ${more} more below`] : []),
-    ...groupProblems(problems).map(
-      ({ kind, lines }) => lines.map(escape).join("<br>") + small(REMEDIES[kind]),
-    ),
-  ].map((item) => `<li>${item}</li>`);
-  return items.length === 0
-    ? ""
-    : `<h2>Problems</h2>\n<ul class="problems">${items.join("")}</ul>\n`;
-}
 
 type Counts = Pick<Queue, "running" | "completed" | "failed" | "lastError">;
 
@@ -48,14 +30,14 @@ const COUNTS: readonly Column<Counts>[] = [
     kind: "gauge",
     cell: ({ failed }) => (failed === 0 ? "0" : `<b class="ill">${failed}</b>`),
   },
-  { title: "Last error", kind: "text", cell: ({ lastError }) => escape(lastError ?? "") },
+  { title: "Last error", kind: "text", cell: ({ lastError }) => escapeHtml(lastError ?? "") },
 ];
 
 export function queueTables(queue: QueueFact | undefined): string {
   if (queue?.error !== null || queue.types.length === 0) return "";
   const types = table<Queue["types"][number]>(
     [
-      { title: "Type", isObvious: true, cell: ({ type }) => escape(type) },
+      { title: "Type", isObvious: true, cell: ({ type }) => escapeHtml(type) },
       { title: "Pending", cell: ({ pending }) => String(pending) },
       ...COUNTS,
     ],
@@ -66,8 +48,8 @@ export function queueTables(queue: QueueFact | undefined): string {
   if (queue.nodes.length === 0) return byType;
   const nodes = shortTable<Queue["nodes"][number]>(
     [
-      { title: "Node", isObvious: true, cell: ({ node }) => escape(node) },
-      { title: "Type", isObvious: true, cell: ({ type }) => escape(type) },
+      { title: "Node", isObvious: true, cell: ({ node }) => escapeHtml(node) },
+      { title: "Type", isObvious: true, cell: ({ type }) => escapeHtml(type) },
       ...COUNTS,
     ],
     queue.nodes,
@@ -82,10 +64,10 @@ export function serviceTable(hosts: readonly RoundHost[]): string {
   const stateCell = ({ state, isFault }: ServiceRow) =>
     `<span class="state ${isFault ? "ill" : state === "running" ? "well" : ""}">${state}</span>`;
   const columns: Column<ServiceRow>[] = [
-    { title: "Service", isObvious: true, cell: ({ name }) => escape(name) },
+    { title: "Service", isObvious: true, cell: ({ name }) => escapeHtml(name) },
     { title: "State", kind: "short", isObvious: true, cell: stateCell },
-    { title: "Hosts", kind: "text", cell: (row) => escape(hostList(row.hosts, SHOWN_HOSTS)) },
-    { title: "Detail", kind: "text", isObvious: true, cell: ({ detail }) => escape(detail) },
+    { title: "Hosts", kind: "text", cell: (row) => escapeHtml(hostList(row.hosts, SHOWN_HOSTS)) },
+    { title: "Detail", kind: "text", isObvious: true, cell: ({ detail }) => escapeHtml(detail) },
   ];
   return `<h2>Services</h2>\n${shortTable(columns, rows)}\n`;
 }
@@ -94,14 +76,14 @@ export function copyTable(hosts: readonly RoundHost[]): string {
   const { summary, behind } = copyRows(hosts);
   if (summary === "") return "";
   const stateCell = (row: CopyRow) =>
-    `<span class="${row.failing.length > 0 ? "ill" : ""}">${escape(describeLag(row))}</span>`;
+    `<span class="${row.failing.length > 0 ? "ill" : ""}">${escapeHtml(describeLag(row))}</span>`;
   const columns: Column<CopyRow>[] = [
-    { title: "Receiver", isObvious: true, cell: ({ host }) => escape(host) },
+    { title: "Receiver", isObvious: true, cell: ({ host }) => escapeHtml(host) },
     { title: "State", kind: "text", isObvious: true, cell: stateCell },
   ];
   const standby = standbyLine(hosts);
   const line = standby
-    ? `<p class="${standby.isStale ? "ill" : ""}">Standby ${escape(standby.text)}</p>\n`
+    ? `<p class="${standby.isStale ? "ill" : ""}">Standby ${escapeHtml(standby.text)}</p>\n`
     : "";
   return `<h2>Copies</h2>\n<p>${summary}</p>\n${line}${shortTable(columns, behind)}\n`;
 }
