@@ -218,7 +218,9 @@ describe("fleet rollback", () => {
     const { code, stdout } = await fleet("rollback", "--yes", "--stack", "prod");
     expect([code, calls()]).toEqual([0, [...RECORDS, "w1 rollback", "v2 rollback"]]);
     expect(flat(stdout)).toContain("w1 roll back worker; from commit ccccccc to bbbbbbb");
-    expect(flat(stdout)).toContain("w2 unchanged it already runs the commit to which the fleet goes back");
+    expect(flat(stdout)).toContain(
+      "w2 unchanged it already runs the commit to which the fleet goes back",
+    );
     expect(stdout).toContain(
       `\n       pulumi config set --path p2p:source.commit ${OLD} --stack prod\n`,
     );

@@ -8,6 +8,7 @@ import { hasSameCode } from "../../host/facts/daemonCode";
 import { type Deploy, goesBack, type WantedRelease } from "../../host/facts/deploys";
 import { type CodeVerdict } from "../../host/facts/verdicts";
 import { groupBy } from "../../shared/groupBy";
+import { compareText } from "../../shared/order";
 import { type FleetEvidence } from "../membership/fleetEvidence";
 import { inForce } from "../rollout/verdicts";
 import { History, type KnownCode } from "./history";
@@ -143,7 +144,7 @@ export class Deploys {
     );
     const changes = evidence
       .agreed((_, name) => [this.changes.get(name) ?? []].flat())
-      .sort((a, b) => a.id.localeCompare(b.id));
+      .sort((a, b) => compareText(a.id, b.id));
     return changes.reduce(
       (history, change) => this.withRollbackByName(withChange(history, change, changes)),
       this.withRollbackByName(this.withoutTrialAsTarget(new History(recorded, code))),

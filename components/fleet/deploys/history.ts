@@ -2,6 +2,7 @@
 
 import { askedAt, type Deploy, goesBack, type WantedRelease } from "../../host/facts/deploys";
 import { type CodeVerdict } from "../../host/facts/verdicts";
+import { compareText } from "../../shared/order";
 import { isDoubted } from "../rollout/verdicts";
 import { equalCommits, idAfter } from "./hostRecord";
 
@@ -21,7 +22,7 @@ export class History {
     deploys: readonly Deploy[],
     readonly code: KnownCode,
   ) {
-    const sorted = [...deploys].sort((a, b) => a.id.localeCompare(b.id) || a.revision - b.revision);
+    const sorted = [...deploys].sort((a, b) => compareText(a.id, b.id) || a.revision - b.revision);
     this.all = [...new Map(sorted.map((one) => [one.id, one])).values()];
   }
 

@@ -3,6 +3,7 @@
 import { type Facts } from "../../host/facts";
 import { askedAt, type Deploy } from "../../host/facts/deploys";
 import { isArmed } from "../../host/facts/pending";
+import { compareText } from "../../shared/order";
 import { isDoubted } from "../rollout/verdicts";
 import { type Deploys } from "./deploys";
 import { type History } from "./history";
@@ -41,7 +42,7 @@ export function deploysOfWorkers(deploys: Deploys, upTo: string | undefined): De
   return [...deploys.evidence.hosts.keys()]
     .flatMap((name) => deploys.laterDeployOn(name, deploys.fleet.lastAskedAt) ?? [])
     .filter(({ id }) => upTo === undefined || id <= upTo)
-    .sort((a, b) => a.id.localeCompare(b.id));
+    .sort((a, b) => compareText(a.id, b.id));
 }
 
 /**

@@ -60,14 +60,14 @@ describe("after a merge that the canary has rejected", () => {
   });
 
   it("offers both meanings as one step, with the flags that were given", async () => {
-    const refusal = await run("rollback --yes --deploy --end-jobs --limit w* --stack stack");
+    const refusal = await run("rollback --yes --deploy --end-jobs --limit w* --stack test");
     expect([refusal.code, pinned(), ...runs("h2", "w1")]).toEqual([2, 3, 2, 2]);
     expect(inOneLine(refusal)).toMatch(
       /pins 3aaaaaa, which a canary has rejected.*under way goes on.*Ctrl-C.*Next: 1\. .* Or to /,
     );
     expect(commandsOf(refusal).map((one) => one.replace(/--for \S+/, "--for ID"))).toEqual([
-      `deploy ${"2".padEnd(40, "a")} --yes --limit 'w*' --for ID --stack stack`,
-      "rollback --yes --write --deploy --end-jobs --limit 'w*' --for ID --stack stack",
+      `deploy ${"2".padEnd(40, "a")} --yes --limit 'w*' --for ID --stack test`,
+      "rollback --yes --write --deploy --end-jobs --limit 'w*' --for ID --stack test",
     ]);
   });
 
