@@ -14,9 +14,9 @@ import { renderOutputs } from "../../cli/outputs";
 import { renderSshFiles } from "../../cli/remote/sshConfig";
 import { discordText, slackText } from "../../cli/repair/chatText";
 import { type StackOutputs } from "../../cli/stack/outputs";
-import { escape } from "../../cli/status/html";
 import { renderTable } from "../../cli/table";
 import { clip, wrap } from "../../components/shared/columns";
+import { escapeHtml } from "../../components/shared/html";
 import { fenced, inline } from "../../components/shared/markdownText";
 import { clean } from "../../components/shared/untrusted";
 import { toYaml } from "../../hosts/yamlText";
@@ -86,7 +86,7 @@ it("Markdown shows a text as one paragraph without markup, or as one block", () 
   }));
 
 it.each([
-  ["the page", escape, /[<>"']/],
+  ["the page", escapeHtml, /[<>"']/],
   ["Slack", slackText, /[<>]/],
 ])("%s gets no tag, and shows the text once its entities are decoded", (_, write, active) =>
   check(line, (text) => {
