@@ -49,7 +49,7 @@ export const TOPICS = {
 } as const;
 
 /** Says what a condition's step is about. */
-export interface Subject {
+export interface StepSubject {
   /** The hosts whose outcome has the condition. A notice about the fleet has none. */
   readonly hosts: readonly string[];
   /** Their names, for a sentence. */
@@ -62,12 +62,13 @@ export interface Subject {
   readonly leader: string | null;
   /** All hosts of the run that have failed, are held, or could not be checked. */
   readonly inTrouble: readonly Outcome[];
+  readonly stack: string | undefined;
   /** Builds a command for the run's stack. */
   readonly command: (name: CommandName, ...words: string[]) => string;
 }
 
 /** Returns a condition's step, or undefined if it needs none in this run. */
-export type StepRule = (subject: Subject) => RunStep | undefined;
+export type StepRule = (subject: StepSubject) => RunStep | undefined;
 
 /** Returns a step that a person takes by hand, and that a further run has to follow. */
 export const fixThenUp = (advice: string, up: FurtherRun = {}): RunStep => ({

@@ -3,7 +3,13 @@
 import { groupBy } from "../../shared/groupBy";
 import { hostList } from "../../shared/hostList";
 import { catalogue } from "../conditions/catalogue";
-import { byHand, fixThenUp, type RunAction, type RunStep, type Subject } from "../conditions/step";
+import {
+  byHand,
+  fixThenUp,
+  type RunAction,
+  type RunStep,
+  type StepSubject,
+} from "../conditions/step";
 import { matchesLimit, splitPatterns } from "../limit";
 import { commandLine } from "../next/commandLine";
 import { type Urgency } from "../next/nextStep";
@@ -105,7 +111,7 @@ function stepsOfHosts(sources: StepSources, covered: readonly string[]): Found[]
   ).flat();
 }
 
-function subjectOf(hosts: readonly string[], detail: string, sources: StepSources): Subject {
+function subjectOf(hosts: readonly string[], detail: string, sources: StepSources): StepSubject {
   const { leader, outcomes, stack } = sources;
   const isLeader = hosts.length === 1 && hosts[0] === leader;
   return {
@@ -113,13 +119,14 @@ function subjectOf(hosts: readonly string[], detail: string, sources: StepSource
     names: `${isLeader ? "the leader " : ""}${hostList(hosts, SHOWN_HOSTS)}`,
     detail,
     leader,
+    stack,
     inTrouble: outcomes.filter(({ kind }) => IN_TROUBLE.includes(kind)),
     command: (name, ...words) => commandLine({ stack }, name, ...words),
   };
 }
 
 /** Applies the rule of a condition. Without one, its remedy is the step. */
-function stepOf(code: string | undefined, subject: Subject): RunStep | undefined {
+function stepOf(code: string | undefined, subject: StepSubject): RunStep | undefined {
   const entry = catalogue().get(code ?? "");
   if (!entry) return undefined;
   if (entry.step) return entry.step(subject);

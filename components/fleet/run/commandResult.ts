@@ -20,7 +20,7 @@ export function failureOf(result: CommandResult): string | undefined {
   const failed = verdict.steps.filter((step) => step.status === "failed");
   const steps = failed.map(({ name, error }) => `${name}: ${error ?? "failed"}`);
   // The names of a trial's steps mean nothing to a reader, so what the canary did is quoted without them.
-  const finding = verdict.failedChecks && failed.find(({ name }) => name === "comparison")?.error;
+  const finding = failed.find(({ name }) => name === "comparison")?.error;
   const errors = finding ? [finding] : verdict.error === undefined ? steps : [verdict.error];
   const { rollback } = verdict;
   if (rollback) {

@@ -198,8 +198,18 @@ def reason(output: str) -> str:
     errors = [index for index, line in enumerate(lines) if line.startswith(("fatal:", "error:"))]
     if not errors:
         return str(shell.last_words(output))
-    relevant = [*lines[max(0, errors[0] - 2) : errors[0] + 1], lines[errors[-1]]]
-    return "; ".join(dict.fromkeys(line[:300].rstrip(".") for line in relevant))
+    # After "unable to connect to HOST:", the cause is on the next line.
+    first, last = (
+        " ".join(lines[index : index + (2 if lines[index].endswith(":") else 1)])
+        for index in (errors[0], errors[-1])
+    )
+    relevant = [*lines[max(0, errors[0] - 2) : errors[0]], first, last]
+    return "; ".join(dict.fromkeys(without_middle(line).rstrip(".") for line in relevant))
+
+
+def without_middle(line: str, most: int = 300) -> str:
+    """Shortens a long line in its middle, because git names the cause at its end."""
+    return line if len(line) <= most else f"{line[: most // 2]}...{line[3 - most // 2 :]}"
 
 
 def checked(code: int, output: str) -> str:

@@ -224,6 +224,8 @@ class Git(Case):
         for before, cause, after in (
             ("Warning: Permanently added 'x'\n", "git@x: Permission denied (publickey)", advice),
             ("@@@\n" * 9, "Host key verification failed", advice),
+            ("fatal: unable to connect to x:\n", "x[0: 192.0.2.1]: errno=Connection refused", ""),
+            (f"fatal: unable to access '{'x' * 400}': ", "Could not resolve host", ""),
             ("", "remote: Repository not found", "fatal: repository 'x' not found"),
             ("", "error: insufficient permission", "fatal: cannot write\nfatal: unpack failed"),
         ):

@@ -6,7 +6,8 @@ import { type DeployHostPlan } from "../../../../hosts/plan/types";
 import { findProvider } from "../../../../hosts/providers";
 import { shellWord } from "../../../../hosts/shellWord";
 import { condition, type Condition } from "../../../fleet/conditions/catalogue";
-import { type Notice, notice } from "../../../fleet/report/notice";
+import { byHand, fixThenUp } from "../../../fleet/conditions/step";
+import { type Notice, notice, withAdvice } from "../../../fleet/report/notice";
 import { type RunEnd, type RunStart } from "../../../fleet/run/hooks";
 import { type Task } from "../../../fleet/run/task";
 import { isLockedOut, isNameOf, isOverTailnet } from "../../../host/join";
@@ -24,8 +25,7 @@ const NO_PROXY = condition({
   code: "tailnet-no-proxy",
   light: "yellow",
   text: "A daemon cannot dial into the tailnet, because the host's own tailscaled has no proxy.",
-  remedy:
-    "turn on p2p:paths, or start that tailscaled with --socks5-server=localhost:1055 and run up",
+  remedy: "turn on p2p:paths, or start that tailscaled with --socks5-server=localhost:1055",
 });
 
 const TAILSCALED_DOWN = condition({
@@ -57,6 +57,12 @@ const CREDENTIALS_REFUSED = condition({
   text: "Tailscale's API refuses the credentials, so no host can join, and none loses its device.",
   remedy:
     "store a new one with pulumi config set --secret tailscale:apiKey (or tailscale:oauthClientSecret), and run up",
+  step: ({ stack }) => ({
+    ...byHand(
+      "Create a new API key in Tailscale's admin console, and store it. An OAuth client's setting is tailscale:oauthClientSecret",
+    ),
+    command: `pulumi config set --secret tailscale:apiKey${stack ? ` --stack ${shellWord(stack)}` : ""}`,
+  }),
 });
 
 /** Says that the API could not be read. An outage passes by itself, so it is only a note. */
@@ -79,9 +85,10 @@ const DEVICE_UNLISTED = condition({
 
 /** Returns a notice with the condition's remedy, or none if no host has that condition. */
 function noticeForHosts(entry: Condition, names: readonly string[], text: string): Notice[] {
-  return names.length === 0
-    ? []
-    : [notice(entry, `${hostList(names, SHOWN_HOSTS)}: ${text}; ${entry.remedy}`)];
+  if (names.length === 0) return [];
+  const hosts = hostList(names, SHOWN_HOSTS);
+  const step = { ...fixThenUp(`For ${hosts}, ${entry.remedy}`), urgency: "host" } as const;
+  return [withAdvice(notice(entry, `${hosts}: ${text}`), `; ${entry.remedy}`, step)];
 }
 
 /** Returns the notices that also apply while `p2p:tailnet` is off. */

@@ -48,7 +48,7 @@ describe("a fleet", () => {
     const { said, recap } = await fleet.up();
     expect([recap.light, fleet.hostsOn(commit)]).toEqual(["red", []]);
     expect(said).toMatch(
-      /rejected on w1\. .* idle canary follows the leader and asks.*SKIP_CHECKS/,
+      /rejected on w1\. .* without a job follows the leader and asks.*SKIP_CHECKS/,
     );
     fleet.hosts.faults.delete("w4");
     expect([await canaries(), lacking()]).toEqual([["w4"], []]);
