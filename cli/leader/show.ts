@@ -1,20 +1,27 @@
 /** `fleet leader` without a name: who leads, and who follows whom. */
 
 import { NO_JOBS } from "../../components/fleet/leader/followers";
-import { judgeLeadership } from "../../components/fleet/leader/leadership";
+import { isBroken, judgeLeadership } from "../../components/fleet/leader/leadership";
+import { sortSteps } from "../../components/fleet/next/nextStep";
+import { attentionOf } from "../status/attention";
 import { type HostStatus, type LeaderStatus } from "../status/fleetStatus";
 import { loadStatus } from "../status/load";
 import { standbyLine } from "../status/round";
 import { leaderLines } from "../status/text";
+import { joinBlocks, nextLines } from "../status/verdict";
 import { renderTable } from "../table";
 import { colour, printJson, tableWidth } from "../terminal";
 import { type LeaderOptions } from "./options";
 
 export async function showLeader(options: LeaderOptions): Promise<void> {
-  const { status, tellMistakes } = await loadStatus(options.file, options);
+  const { status, adviser, tellMistakes } = await loadStatus(options.file, options);
   const { hosts, leader = withoutHosts() } = status;
   if (options.json) printJson(leader);
   else process.stdout.write(renderLeader(leader, hosts, tableWidth()));
+  if (!options.json && isBroken(leader)) {
+    const [first] = sortSteps(attentionOf(status, adviser).steps);
+    process.stdout.write(`\n${joinBlocks([nextLines(first ? [first] : [], tableWidth())])}`);
+  }
   tellMistakes();
   process.exitCode = leader.state === "one" || leader.state === "waiting" ? 0 : 1;
 }

@@ -174,11 +174,20 @@ function fleetEffects(
   { command, context }: Adviser,
 ): FleetEffect[] {
   const effects: FleetEffect[] = [];
+  // A limit may leave the voters out of the status.
+  const down = context.observation.status.hosts.find(
+    ({ voter, state }) => voter && state !== "HEALTHY",
+  );
   if (voters.alive < voters.quorum)
     effects.push({
       text: describeNoQuorum(voters),
       symptom: describeNoQuorum(voters),
-      next: { ...look("see which voters are not deployed", command("plan")), urgency: "fleet" },
+      next: {
+        ...(down
+          ? look(`see why the voter ${down.host} is down`, command("why", down.host))
+          : look("see which voters are not deployed", command("plan"))),
+        urgency: "fleet",
+      },
       isCausedBy: ({ voter }) => voter,
     });
   if (leader && isBroken(leader)) {

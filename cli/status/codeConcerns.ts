@@ -10,7 +10,7 @@ import { alike } from "./alike";
 import { type FleetCode, type PinState } from "./code";
 import { type Concern } from "./concern";
 import { type FleetStatus, type HostStatus } from "./fleetStatus";
-import { codeNeedOf, switchesByItself } from "./hostNeeds";
+import { codeNeedOf, lastFailureOn, switchesByItself } from "./hostNeeds";
 
 const PIN_TEXTS: Readonly<Record<Exclude<PinState, "current">, string>> = {
   new: "which has not been deployed yet",
@@ -58,7 +58,13 @@ export function codeConcerns(
   const lacking = lackingHosts(status, code);
   const findings = lacking
     .filter(({ selfManaged }) => !selfManaged)
-    .map((one) => ({ host: one.host, text: describeLack(one, code) }));
+    .map((one) => {
+      const failure = one.pendingSwitch
+        ? undefined
+        : lastFailureOn(context.observation.facts.get(one.host));
+      const cause = failure ? `; the last run has failed there: ${failure}` : "";
+      return { host: one.host, text: describeLack(one, code) + cause };
+    });
   const groups = alike(findings, status.leader?.planned);
   const ofPin = pinStep(context);
   if (ofPin && code?.pin && code.pinState !== "current") {
@@ -81,16 +87,10 @@ export function macRemarks(status: FleetStatus, { context: { code } }: Adviser):
 
 /** Says which hosts switch to another release without help. */
 export function pendingLines({ hosts }: FleetStatus, { context }: Adviser): string[] {
-  const findings = hosts.flatMap(({ host, work, pendingSwitch: pending }) =>
-    pending &&
-    switchesByItself(pending) &&
-    hungTraining(context.observation.facts.get(host)?.runningJobs ?? [], work).length === 0
-      ? {
-          host,
-          text: `${describePending(pending)}; this happens by itself`,
-          kind: pending.commit ?? "",
-        }
-      : [],
-  );
+  const findings = hosts.flatMap(({ host, work, pendingSwitch: pending }) => {
+    const jobs = context.observation.facts.get(host)?.runningJobs ?? [];
+    if (!pending || !switchesByItself(pending) || hungTraining(jobs, work).length > 0) return [];
+    return { host, text: describePending(pending, true), kind: pending.commit ?? "" };
+  });
   return alike(findings).map(({ text }) => text);
 }

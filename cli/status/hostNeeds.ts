@@ -2,6 +2,7 @@
 
 import { type Facts } from "../../components/host/facts";
 import { awaitsRun, isArmed, type PendingSwitch } from "../../components/host/facts/pending";
+import { type StorageProblem } from "../../components/host/facts/storage";
 import { uncheckedTorch } from "../../components/host/notes/jobs";
 import { startWarnings } from "../../components/host/notes/start";
 import { type ProbeResult } from "../../components/host/probe/types";
@@ -42,16 +43,17 @@ export function needsUpkeep(facts: Facts | undefined): boolean {
 /** Returns the error with which the last run, or the last switch of the release, has failed on a host. */
 export function lastFailureOn(facts: Facts | undefined): string | undefined {
   const { lastRun, history = [] } = facts ?? {};
-  return (
-    (lastRun?.ok === false
-      ? lastRun.error
-      : history[0]?.outcome === "failed"
-        ? history[0].error
-        : null) ?? undefined
-  );
+  const [last] = history;
+  if (lastRun?.ok === false) return lastRun.error ?? undefined;
+  const hasFailed = last?.outcome === "failed" || last?.outcome === "rolled-back";
+  return (hasFailed && last.error) || undefined;
 }
 
 /** Returns whether a Mac whose sudo needs a password has shown its probe a running daemon. */
 export function hasOwnDaemon(probe: ProbeResult | undefined): boolean {
   return lockedFacts(probe)?.health?.status === 200;
 }
+
+/** Returns whether deleting files on a disk that the daemon uses would mend the fault. */
+export const lacksSpace = ({ cause, isArchive }: StorageProblem): boolean =>
+  !isArchive && ["full", "over-quota", "no-inodes"].includes(cause);

@@ -32,7 +32,7 @@ export function remarksOf(status: FleetStatus, probes?: FleetObservation["probes
     .map((one) => ({ host: one.host, text: otherDetail(one, status, probes?.get(one.host)) }))
     .filter(({ text }) => text !== "");
   const exposed = hosts.flatMap(({ host, listens }) => (listens === "all, exposed" ? [host] : []));
-  // A self-managed leader can never be checked, and its own note says who hears it.
+  // A self-managed leader can never be checked, so that needs no note.
   const isMember = hosts.some(({ host, selfManaged }) => selfManaged && host === leader?.planned);
   const isUsual =
     !leader ||
@@ -63,11 +63,13 @@ function otherDetail(
   probe: ProbeResult | undefined,
 ): string {
   const facts = factsOf(probe);
-  const { host, detail, work, gpu, storage = [], pendingSwitch } = one;
+  const { host, detail, work, gpu, storage = [], pendingSwitch, selfManaged } = one;
   const said = [
     ...(work?.excused === null && work.causes.length > 0 ? [workRemark(work, true)] : []),
     ...(gpu?.problem ? [`GPU: ${gpu.problem}`] : []),
     ...storage.map(describeStorage),
+    // That its peers hear a self-managed host is what HEALTHY means for it.
+    selfManaged ? detail.split("; ", 2).join("; ") : "",
     (facts && refusalOf(facts)) ?? "",
     probe?.class === "degraded" && lockedFacts(probe) ? probe.reason : "",
     ...(pendingSwitch && (isArmed(pendingSwitch) || (rollout?.pending.includes(host) ?? false))

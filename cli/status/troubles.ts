@@ -19,7 +19,7 @@ import { type FleetObservation } from "../why/explain";
 import { alike } from "./alike";
 import { type Topic } from "./concern";
 import { type HostsStatus, type HostStatus } from "./fleetStatus";
-import { lastFailureOn, hasOwnDaemon } from "./hostNeeds";
+import { hasOwnDaemon, lacksSpace, lastFailureOn } from "./hostNeeds";
 import { followsFromLostContact } from "./networkConcerns";
 import { describeStale } from "./sinceStart";
 
@@ -95,10 +95,10 @@ function hostTroubles(
   const noWork = (fits: (cause: NoWorkCause) => boolean): string[] =>
     limits.filter(fits).map(({ text }) => `gets no work: ${text}`);
   const isOwn = !followsFromLostContact(one, status);
-  const disk = trouble("disk", [
-    ...storage.map(describeStorage),
-    ...noWork(({ kind }) => kind === "disk"),
-  ]);
+  // A mount that is hung or read-only is another cause than a disk that is over the limit.
+  const isOneDisk = storage.length === 0 || storage.some(lacksSpace);
+  const isOfDisk = ({ kind }: NoWorkCause): boolean => isOneDisk && kind === "disk";
+  const disk = trouble("disk", [...storage.map(describeStorage), ...noWork(isOfDisk)]);
   if (state !== "HEALTHY")
     return [...disk, ...(isOwn ? trouble("state", describeState(one, probe)) : [])];
   return [
@@ -106,7 +106,7 @@ function hostTroubles(
     ...trouble("obstacle", [
       ...(isOwn && paths?.verdict === "cut off" ? [describePaths(paths)] : []),
       ...(gpu?.problem ? [`GPU: ${gpu.problem}`] : []),
-      ...noWork(({ kind }) => kind !== "disk"),
+      ...noWork((cause) => !isOfDisk(cause)),
     ]),
     ...trouble("training", describeHang(one, facts)),
     ...trouble("queue", facts?.refusedWork.length ? [describeRefused(facts)] : []),
@@ -193,12 +193,12 @@ class Causes {
     const { state, storage = [], copies } = this.hosts.get(host ?? this.leader ?? "") ?? {};
     const faults = storage.filter(({ isArchive }) => !isArchive);
     const failures = copies ? copyFailures(copies) : [];
-    const lacksSpace = faults.length > 0 || failures.some(({ kind }) => kind === "disk");
+    const isFull = faults.length > 0 || failures.some(({ kind }) => kind === "disk");
     // The probe gives up on a host with a hung mount.
     if (topic === "state" && state === "DEGRADED" && faults.some(({ cause }) => cause === "hung"))
       return true;
     if (failures.some((one) => one.kind === "disk" && one.text === text)) return true;
-    if (["standby-stale", "standby-behind"].includes(kindOf(trouble))) return lacksSpace;
+    if (["standby-stale", "standby-behind"].includes(kindOf(trouble))) return isFull;
     // An error that names another cause stays a problem, which will still be there when the disk has room.
     return [text, ...details].some((one) => DISK_ERROR.test(one));
   }

@@ -3,7 +3,8 @@
 import { commandLine } from "../../components/fleet/next/commandLine";
 import { shortCommit } from "../../components/fleet/report/versions";
 import { stepByName } from "../operate/rollbackSteps";
-import { type FleetCode } from "../status/code";
+import { differsFromVoters, type FleetCode } from "../status/code";
+import { lastFailureOn } from "../status/hostNeeds";
 import {
   areAllTraining,
   byHand,
@@ -65,9 +66,10 @@ export function catchUpStep(context: StepContext): Remedy {
       ),
       urgency: "later",
     };
-  if (facts?.pendingSwitch?.error || failed.some(({ commit }) => commit === code.commit))
+  const hasFailed = failed.some(({ commit }) => commit === code.commit) || lastFailureOn(facts);
+  if (facts?.pendingSwitch ? facts.pendingSwitch.error : hasFailed)
     return byHand(
-      `remove the cause of the failed switch on ${names}, and then try again`,
+      `remove the cause of the failure on ${names}, which is named above, and then try again`,
       runCommand(context),
     );
   // Without p2p:busyWorkers: drain, a run leaves a host that trains as it is.
@@ -114,10 +116,21 @@ function canReturn({ deploys, commit }: FleetCode, host: string): boolean {
  */
 export function macCommand(context: StepContext): string {
   const code = codeIn(context);
-  const isRolledBack = code?.deploys.fleet.lastOfVoters?.action === "rollback";
-  return code?.commit && (code.pinState !== "current" || isRolledBack)
+  if (!code?.commit) return onHost(context, "install");
+  const isRolledBack = code.deploys.fleet.lastOfVoters?.action === "rollback";
+  return code.pinState !== "current" || isRolledBack || hasLaterRun(code)
     ? deployOf(context, code.commit)
     : onHost(context, "install");
+}
+
+/** Returns whether a run from another checkout has offered a host other code since the voters' last deploy. */
+function hasLaterRun(code: FleetCode): boolean {
+  const { evidence, fleet } = code.deploys;
+  const since = Date.parse(fleet.lastOfVoters?.id ?? "");
+  return [...evidence.hosts.values()].some(
+    ({ history: [last] = [] }) =>
+      last?.commit && Date.parse(last.at) > since && differsFromVoters(code, last.commit),
+  );
 }
 
 /** Returns the step for a Mac that has other code than the voters. */

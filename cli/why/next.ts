@@ -59,9 +59,8 @@ function stepAbout(
     case "disk":
       return diskStep(explanation, context);
     case "obstacle": {
-      const own = obstacles.find(({ kind }) =>
-        ["cut-off", "gpu", "memory", "memory-installed"].includes(kind),
-      );
+      const kinds = ["cut-off", "gpu", "memory", "memory-installed", "disk"];
+      const [own] = kinds.flatMap((kind) => obstacles.filter((one) => one.kind === kind));
       return own && obstacleStep(own, explanation, context);
     }
     case "training":

@@ -173,7 +173,7 @@ function unreachableStep(explanation: Explanation, context: StepContext): Remedy
     ? `the machine runs; check ssh_user, the SSH address, sshd and the firewall of ${names}`
     : isRented
       ? `see at the provider whether the machine has stopped, and start ${names} there; if it runs, check its SSH address, sshd and firewall`
-      : `check whether the machine has stopped, sleeps or has lost its network, and bring ${names} back`;
+      : `check whether ${names} ${context.hosts.length === 1 ? "has" : "have"} stopped, gone to sleep or lost the network, and mend that`;
   const step = byHand(`${advice}; then try the login`, ssh);
   const canLeave = !isUp && !explanation.plan.voter && !explanation.plan.coordinator;
   return canLeave

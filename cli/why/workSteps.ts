@@ -7,6 +7,7 @@ import { type Problem } from "../../components/fleet/work/types";
 import { GPU_REMEDY } from "../../components/host/facts/gpu";
 import { type StorageProblem } from "../../components/host/facts/storage";
 import { CAP_PERCENT, CLEAN_UP_PERCENT } from "../../components/ringrift/cleanUp";
+import { lacksSpace } from "../status/hostNeeds";
 import { REMEDIES } from "../status/problems";
 import { withdrawnStep } from "./codeSteps";
 import { type Explanation, type WorkObstacle } from "./explain";
@@ -36,15 +37,18 @@ const STORAGE_REMEDIES: Readonly<Record<StorageProblem["cause"], string>> = {
 };
 
 /** Returns the step for a disk that takes no files, or is over the daemon's limit. */
-export function diskStep({ status }: Explanation, context: StepContext): Remedy {
+export function diskStep(
+  { status }: Explanation,
+  context: StepContext,
+  faults = status?.storage ?? [],
+): Remedy {
   const names = namesIn(context);
-  const [fault] = status?.storage ?? [];
+  const [fault] = faults;
   const df = onHost(context, "ssh", "df", fault?.cause === "no-inodes" ? "-i" : "-h");
   const how = "for example by deleting old games and checkpoints; this shows the disks";
   if (fault) {
     const advice = `${STORAGE_REMEDIES[fault.cause]} the disk at ${fault.mount} of ${names}`;
-    if (["full", "over-quota", "no-inodes"].includes(fault.cause))
-      return byHand(`${advice}, ${how}`, df);
+    if (lacksSpace(fault)) return byHand(`${advice}, ${how}`, df);
     // `df` would hang on a hung mount.
     return byHand(
       `${advice} (docs/runbook.md#storagefails); then check again`,
@@ -115,7 +119,7 @@ export function obstacleStep(
         urgency: "later",
       };
     case "disk":
-      return diskStep(explanation, context);
+      return diskStep(explanation, context, explanation.status?.storage?.filter(lacksSpace));
     case "memory":
       return byHand(
         `end what holds the memory of ${names}; this shows the largest processes`,

@@ -66,11 +66,12 @@ export function pendingRemark(facts: {
   return facts.hasDrainLease ? "a command has drained it, for at most 20 minutes" : "";
 }
 
-export function describePending(pending: PendingSwitch): string {
+/** @param isUnaided says that nobody has to do anything for the switch */
+export function describePending(pending: PendingSwitch, isUnaided = false): string {
   const { state, error, secondsLeft } = pending;
   if (isEnding(state))
     return `its pending switch to ${targetOf(pending)} ${ENDINGS[state]}${error ? `: ${error}` : ""}`;
   const expiry = state === "switching" ? "" : ` (expires in ${describeAge(secondsLeft)})`;
   const failure = error ? `; its own switch has failed: ${error}` : "";
-  return `switches to ${targetOf(pending)} ${WAITS[state]}${expiry}${failure}`;
+  return `switches to ${targetOf(pending)} ${isUnaided ? "by itself " : ""}${WAITS[state]}${expiry}${failure}`;
 }
