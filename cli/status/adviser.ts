@@ -7,7 +7,13 @@ import { type HostPlan } from "../../hosts/plan/types";
 import { explain, type FleetObservation } from "../why/explain";
 import { fleetStep } from "../why/fleetSteps";
 import { nextStep } from "../why/next";
-import { type Invocation, look, onFleet, type Step, type StepContext } from "../why/stepContext";
+import {
+  type StepScope,
+  look,
+  onFleet,
+  type RankedStep,
+  type StepContext,
+} from "../why/stepContext";
 import { type FleetCode } from "./code";
 import { type Topic } from "./concern";
 import { type HostsStatus } from "./fleetStatus";
@@ -28,11 +34,11 @@ export interface Adviser {
 export function adviserFor(
   hosts: ReadonlyMap<string, HostPlan>,
   observation: FleetObservation,
-  invocationOf: (host?: string) => Invocation,
+  invocationOf: (host?: string) => StepScope,
   code?: FleetCode,
 ): Adviser {
   const ofFleet: StepContext = { ...invocationOf(), observation, code, hosts: [], limit: "*" };
-  const stepFor = (names: readonly string[], topic: Topic): Step => {
+  const stepFor = (names: readonly string[], topic: Topic): RankedStep => {
     const [first = ""] = names;
     const host = hosts.get(first);
     // The leader's queue also names nodes that are not in the inventory.

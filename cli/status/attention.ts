@@ -16,7 +16,7 @@ import { type FleetStatus, type HostStatus } from "./fleetStatus";
 import { needsUpkeep } from "./hostNeeds";
 import { describeRepair, isRepairing, remedyFor, type RepairStatus } from "./lastPass";
 import { NetworkConcerns } from "./networkConcerns";
-import { type Trouble, troublesOf } from "./troubles";
+import { type FleetTrouble, troublesOf } from "./troubles";
 import { describeNoQuorum } from "./verdict";
 
 const SHOWN_HOSTS = 3;
@@ -96,14 +96,17 @@ function causeConcerns(status: FleetStatus, adviser: Adviser, network: NetworkCo
   );
   const effects = fleetEffects(status, adviser);
   // One restart applies an edit on the leader and on the others.
-  const isEdit = ({ topic }: Pick<Trouble, "topic">): boolean => topic === "stale-keys";
+  const isEdit = ({ topic }: Pick<FleetTrouble, "topic">): boolean => topic === "stale-keys";
   const groups = [
     ...alike(
       ofHosts.filter((one) => !isEdit(one)),
       leader?.planned,
     ),
     ...alike(ofHosts.filter(isEdit)),
-  ].sort((a, b) => placeOf(a.first) - placeOf(b.first));
+  ].sort(
+    (a, b) =>
+      placeOf(a.first, byName.get(a.first.host)) - placeOf(b.first, byName.get(b.first.host)),
+  );
   const concerns = groups.map(({ text, names, first, members }): Concern => {
     const { topic } = first;
     const own = names.flatMap((name) => byName.get(name) ?? []);
@@ -145,11 +148,14 @@ function causeConcerns(status: FleetStatus, adviser: Adviser, network: NetworkCo
 }
 
 /** Among equally urgent causes, a full disk comes first, because it may defeat the other remedies, and then a daemon that is down. */
-const placeOf = ({ topic, details }: Omit<Trouble, "host">): number =>
-  topic === "disk" && details.length > 0 ? 0 : topic === "state" ? 1 : 2;
+const placeOf = ({ topic }: Pick<FleetTrouble, "topic">, host: HostStatus | undefined): number =>
+  topic === "disk" && host?.storage ? 0 : topic === "state" ? 1 : 2;
 
 /** Hosts with the same text may need different steps. That for a host without a login depends on its provider. */
-function kindOf({ topic, details }: Omit<Trouble, "host">, host: HostStatus | undefined): string {
+function kindOf(
+  { topic, details }: Omit<FleetTrouble, "host">,
+  host: HostStatus | undefined,
+): string {
   if (typeof topic !== "string") return `${topic.kind} ${host?.selfManaged ?? ""}`;
   // Each of these hosts has its own processes to end.
   if (topic === "training") return host?.host ?? "";
@@ -157,7 +163,7 @@ function kindOf({ topic, details }: Omit<Trouble, "host">, host: HostStatus | un
   return `${topic} ${isHeld} ${host?.state === "UNREACHABLE" ? host.provider : ""}`;
 }
 
-function isOffNetwork({ state, paths }: HostStatus, topic: Trouble["topic"]): boolean {
+function isOffNetwork({ state, paths }: HostStatus, topic: FleetTrouble["topic"]): boolean {
   if (topic === "obstacle") return paths?.verdict === "cut off";
   return topic === "state" && (state === "UNREACHABLE" || state === "ISOLATED");
 }

@@ -10,11 +10,12 @@ import { positive } from "../positive";
 import { loadStackContext, type StackContext } from "../stack/settings";
 import { UsageError } from "../usageError";
 import { type FleetObservation } from "../why/explain";
-import { invocationsIn, observeFleet } from "../why/observe";
+import { invocationsIn } from "../why/invocations";
 import { type Adviser, adviserFor } from "./adviser";
 import { judgeCode } from "./code";
 import { type FleetStatus } from "./fleetStatus";
 import { repairStatus, type RepairStatus } from "./lastPass";
+import { observeFleet } from "./probeFleet";
 import { rolloutOf } from "./rollout";
 import { recall, remember, stateFile, withSince } from "./since";
 

@@ -2,24 +2,26 @@
 
 import { type ProviderKeys } from "../../components/features/rentals/newEntry";
 import { unmanagedIn } from "../../components/features/rentals/unmanaged";
+import { factsOf } from "../../components/fleet/commandDecision";
 import { type Connector } from "../../components/host/connector";
-import { type ProbeOptions, type ProbeResult } from "../../components/host/probe/types";
+import { type ProbeOptions } from "../../components/host/probe/types";
 import { type Inventory } from "../../hosts/inventory";
 import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
 import { probeProgress } from "../progress";
-import { type HostsStatus, judgeFleet, withCost, withIdleCoordinators } from "./fleetStatus";
+import { type FleetObservation } from "../why/explain";
+import { judgeFleet, withCost, withIdleCoordinators } from "./fleetStatus";
 import { type JudgeOptions } from "./round";
 
 /** This many hosts read a self-managed leader's queue, in case one cannot. */
 const QUEUE_READERS = 3;
 
-/** Probes every deployed host; progress goes to standard error. */
-export async function probeFleetStatus(
+/** Probes every deployed host, and keeps the answers beside the status. Progress goes to standard error. */
+export async function observeFleet(
   { plan, fleet }: Inventory,
-  options: Pick<ProbeOptions, "parallel" | "longest" | "onResult"> &
+  options: Pick<ProbeOptions, "parallel" | "longest"> &
     JudgeOptions & { readonly providerKeys?: ProviderKeys },
   connector?: Pick<Connector, "probe">,
-): Promise<HostsStatus> {
+): Promise<FleetObservation> {
   const deployed = [...(plan as FleetPlan).hosts.values()].filter(
     (host): host is DeployHostPlan => host.action === "deploy",
   );
@@ -46,10 +48,7 @@ export async function probeFleetStatus(
       ...(readers.some(({ name }) => name === host.name) ? { queueOf: members } : {}),
     },
   });
-  const onResult = (name: string, result: ProbeResult): void => {
-    progress.one();
-    options.onResult?.(name, result);
-  };
+  const onResult = (): void => progress.one();
   const { probes } = await probeHosts(managed, withWork, { ...options, onResult }, connector);
   progress.end();
   const { withProbedLockedMacs } = await import("../../components/host/sudoPassword");
@@ -57,5 +56,7 @@ export async function probeFleetStatus(
   const judged = deployed.map(({ name }) => found.hosts.get(name) as DeployHostPlan);
   const status = judgeFleet(judged, probes, found, options);
   const whole = withIdleCoordinators(withCost(status, { plan, fleet }), { plan, fleet });
-  return { ...whole, ...unmanagedIn(probes, fleet, options.providerKeys) };
+  const unmanaged = unmanagedIn(probes, fleet, options.providerKeys);
+  const facts = new Map([...probes].map(([name, probe]) => [name, factsOf(probe)]));
+  return { status: { ...whole, ...unmanaged }, probes, facts };
 }

@@ -23,7 +23,7 @@ import { hasOwnDaemon, lacksSpace, lastFailureOn } from "./hostNeeds";
 import { followsFromLostContact } from "./networkConcerns";
 import { describeStale } from "./sinceStart";
 
-export interface Trouble {
+export interface FleetTrouble {
   /** This is null for a trouble of the whole fleet. */
   readonly host: string | null;
   readonly topic: Topic;
@@ -45,20 +45,20 @@ const DISK_ERROR =
 /** Freeing space brings no data back, so nothing absorbs these. */
 const LOSSES: readonly Problem["kind"][] = ["data-lost", "large-deletion", "result-refused"];
 
-const kindOf = ({ topic }: Trouble) => (typeof topic === "string" ? topic : topic.kind);
+const kindOf = ({ topic }: FleetTrouble) => (typeof topic === "string" ? topic : topic.kind);
 
 /** Returns the causes. Those of one host are in the order in which they have to be removed. */
-export function troublesOf({ status, probes }: Omit<FleetObservation, "facts">): Trouble[] {
+export function troublesOf({ status, probes }: Omit<FleetObservation, "facts">): FleetTrouble[] {
   const problems = (status.problems ?? [])
     .filter(({ kind }) => kind !== "storage-fails")
-    .map((one): Trouble => ({ host: one.host, topic: one, text: one.text, details: [] }));
+    .map((one): FleetTrouble => ({ host: one.host, topic: one, text: one.text, details: [] }));
   const own = status.hosts.flatMap((host) => hostTroubles(host, status, probes.get(host.host)));
-  const stale = status.hosts.flatMap(({ host, staleKeys }): Trouble[] =>
+  const stale = status.hosts.flatMap(({ host, staleKeys }): FleetTrouble[] =>
     staleKeys ? [{ host, topic: "stale-keys", text: describeStale(staleKeys), details: [] }] : [],
   );
   const all = [...own, ...problems, ...stale];
   const causes = new Causes(all, status);
-  const symptoms = new Map(all.map((one): [Trouble, Trouble[]] => [one, []]));
+  const symptoms = new Map(all.map((one): [FleetTrouble, FleetTrouble[]] => [one, []]));
   const roots = all.filter((one) => {
     const root = causes.rootOf(one);
     if (root !== one) symptoms.get(root)?.push(one);
@@ -67,8 +67,8 @@ export function troublesOf({ status, probes }: Omit<FleetObservation, "facts">):
   return roots.map((one) => withSymptoms(one, symptoms.get(one) ?? []));
 }
 
-function withSymptoms(cause: Trouble, symptoms: readonly Trouble[]): Trouble {
-  const isHere = ({ host }: Trouble): boolean => host === null || host === cause.host;
+function withSymptoms(cause: FleetTrouble, symptoms: readonly FleetTrouble[]): FleetTrouble {
+  const isHere = ({ host }: FleetTrouble): boolean => host === null || host === cause.host;
   const here = symptoms.filter(isHere).flatMap(({ text, details }) => [text, ...details]);
   const elsewhere = symptoms.flatMap((one) =>
     isHere(one) ? [] : { host: one.host ?? "", text: one.text },
@@ -84,10 +84,10 @@ function hostTroubles(
   one: HostStatus,
   status: HostsStatus,
   probe: ProbeResult | undefined,
-): Trouble[] {
+): FleetTrouble[] {
   const facts = factsOf(probe);
   const { host, state, storage = [], work, gpu, paths } = one;
-  const trouble = (topic: Topic, texts: readonly string[]): Trouble[] => {
+  const trouble = (topic: Topic, texts: readonly string[]): FleetTrouble[] => {
     const [text, ...details] = texts;
     return text === undefined ? [] : [{ host, topic, text, details }];
   };
@@ -154,22 +154,22 @@ function describeHang({ work, pendingSwitch }: HostStatus, facts: Facts | undefi
 
 /** Finds which of the troubles explains another. */
 class Causes {
-  private readonly byHost = new Map<string | null, Trouble[]>();
+  private readonly byHost = new Map<string | null, FleetTrouble[]>();
   private readonly hosts: ReadonlyMap<string | null, HostStatus>;
   private readonly leader: string | undefined;
 
-  constructor(all: readonly Trouble[], { hosts, leader }: HostsStatus) {
+  constructor(all: readonly FleetTrouble[], { hosts, leader }: HostsStatus) {
     for (const one of all) this.byHost.set(one.host, [...(this.byHost.get(one.host) ?? []), one]);
     this.hosts = new Map(hosts.map((one) => [one.host, one]));
     this.leader = leader?.leaders[0] ?? leader?.planned ?? undefined;
   }
 
-  rootOf(trouble: Trouble): Trouble {
+  rootOf(trouble: FleetTrouble): FleetTrouble {
     const cause = this.causeOf(trouble);
     return cause && cause !== trouble ? this.rootOf(cause) : trouble;
   }
 
-  private causeOf(trouble: Trouble): Trouble | undefined {
+  private causeOf(trouble: FleetTrouble): FleetTrouble | undefined {
     const { host, topic } = trouble;
     if (typeof topic !== "string" && LOSSES.includes(topic.kind)) return this.firstAlike(trouble);
     if (topic === "obstacle") return this.voterBehind(trouble);
@@ -181,14 +181,14 @@ class Causes {
   }
 
   /** Returns the trouble of a voter that is down, if the host is cut off only from such voters. */
-  private voterBehind({ host, details }: Trouble): Trouble | undefined {
+  private voterBehind({ host, details }: FleetTrouble): FleetTrouble | undefined {
     const { paths } = this.hosts.get(host) ?? {};
     if (paths?.verdict !== "cut off" || details.length > 0) return undefined;
     const down = paths.unreachable.map((name) => this.find(name, "state"));
     return down.includes(undefined) ? undefined : down[0];
   }
 
-  private followsFromDisk(trouble: Trouble): boolean {
+  private followsFromDisk(trouble: FleetTrouble): boolean {
     const { host, topic, text, details } = trouble;
     const { state, storage = [], copies } = this.hosts.get(host ?? this.leader ?? "") ?? {};
     const faults = storage.filter(({ isArchive }) => !isArchive);
@@ -204,7 +204,7 @@ class Causes {
   }
 
   /** Returns the trouble of another host or part, without which the problem would not exist. */
-  private upstreamOf({ kind, host, text }: Problem): Trouble | undefined {
+  private upstreamOf({ kind, host, text }: Problem): FleetTrouble | undefined {
     const { leader } = this;
     switch (kind) {
       case "copy-fails": {
@@ -230,7 +230,7 @@ class Causes {
   }
 
   /** Returns the host's first refused or waiting result, which stands for the others. */
-  private firstAlike(trouble: Trouble): Trouble | undefined {
+  private firstAlike(trouble: FleetTrouble): FleetTrouble | undefined {
     const kind = kindOf(trouble);
     return kind === "result-refused" || kind === "result-waiting"
       ? this.find(trouble.host, kind)
@@ -240,7 +240,7 @@ class Causes {
   private find(
     host: string | null | undefined,
     kind: ReturnType<typeof kindOf>,
-  ): Trouble | undefined {
+  ): FleetTrouble | undefined {
     return host === undefined
       ? undefined
       : this.byHost.get(host)?.find((one) => kindOf(one) === kind);

@@ -14,7 +14,7 @@ import {
   namesIn,
   onFleet,
   onHost,
-  type Remedy,
+  type DraftStep,
   runCommand,
   scopeOfDeploy,
   type StepContext,
@@ -24,7 +24,7 @@ const deployOf = (context: StepContext, commit: string, ...flags: string[]): str
   commandLine(scopeOfDeploy(context), "deploy", commit, ...flags);
 
 /** Returns the step for a pin that the voters do not run, or undefined if they do. */
-export function pinStep(given: StepContext): Remedy | undefined {
+export function pinStep(given: StepContext): DraftStep | undefined {
   const context = { ...given, hosts: [] };
   const { pin, pinState, commit } = codeIn(context) ?? {};
   if (!pin || !commit || pinState === "current") return undefined;
@@ -48,7 +48,7 @@ export function pinStep(given: StepContext): Remedy | undefined {
 }
 
 /** Returns the step for hosts that lack the wanted commit, and will not get it by themselves. */
-export function catchUpStep(context: StepContext): Remedy {
+export function catchUpStep(context: StepContext): DraftStep {
   const code = codeIn(context);
   const names = namesIn(context);
   const ofPin = pinStep(context);
@@ -85,7 +85,7 @@ export function catchUpStep(context: StepContext): Remedy {
 }
 
 /** Returns the step for hosts that a rollback has left on withdrawn code. */
-export function withdrawnStep(context: StepContext, isLockedMac: boolean): Remedy {
+export function withdrawnStep(context: StepContext, isLockedMac: boolean): DraftStep {
   const code = codeIn(context);
   const [names, [host = ""]] = [namesIn(context), context.hosts];
   if (!code?.commit) return catchUpStep(context);
@@ -123,18 +123,16 @@ export function macCommand(context: StepContext): string {
     : onHost(context, "install");
 }
 
-/** Returns whether a run from another checkout has offered a host other code since the voters' last deploy. */
+/** Returns whether a host with the voters' code has another commit ready, which a run from another checkout has left. */
 function hasLaterRun(code: FleetCode): boolean {
-  const { evidence, fleet } = code.deploys;
-  const since = Date.parse(fleet.lastOfVoters?.id ?? "");
-  return [...evidence.hosts.values()].some(
-    ({ history: [last] = [] }) =>
-      last?.commit && Date.parse(last.at) > since && differsFromVoters(code, last.commit),
+  return [...code.deploys.evidence.hosts].some(
+    ([name, { prepared }]) =>
+      prepared?.hasCommit && !differsFromVoters(code, code.deploys.releaseOn(name).commit ?? ""),
   );
 }
 
 /** Returns the step for a Mac that has other code than the voters. */
-export function macStep(context: StepContext): Remedy {
+export function macStep(context: StepContext): DraftStep {
   const advice = `install the voters' commit on ${namesIn(context)}; this asks for its sudo password`;
   return pinStep(context) ?? { ...change(advice, macCommand(context)), urgency: "later" };
 }

@@ -14,22 +14,22 @@ import {
   inVotersStack,
   look,
   onFleet,
-  type Remedy,
+  type DraftStep,
   runCommand,
   scopeOfDeploy,
-  type Step,
+  type RankedStep,
   type StepContext,
 } from "./stepContext";
 
 const SHOWN_HOSTS = 3;
 
 /** Returns the step for a problem of the fleet, or of a node that is not in the inventory. */
-export function fleetStep(problem: Problem, context: StepContext): Step {
+export function fleetStep(problem: Problem, context: StepContext): RankedStep {
   const urgency = problem.host === null ? "leader" : "host";
   return { urgency, ...remedyFor(problem, { ...inVotersStack(context), hosts: [] }) };
 }
 
-function remedyFor({ kind, host }: Problem, context: StepContext): Remedy {
+function remedyFor({ kind, host }: Problem, context: StepContext): DraftStep {
   switch (kind) {
     case "data-lost":
       return lossStep(
@@ -81,7 +81,7 @@ const RECENT_DEPLOY_SECONDS = 24 * 3600;
  * Puts the rollback of a recent deploy before the step, which becomes its alternative.
  * @param failingSeconds for how long the fault has lasted; one that is older than the deploy has another cause
  */
-export function afterDeploy(step: Remedy, context: StepContext, failingSeconds = 0): Remedy {
+export function afterDeploy(step: DraftStep, context: StepContext, failingSeconds = 0): DraftStep {
   const last = codeIn(context)?.deploys.fleet.lastOfVoters;
   const age = (Date.now() - Date.parse(last?.id ?? "")) / 1000;
   const isSuspect = failingSeconds > 0 ? failingSeconds <= age : age <= RECENT_DEPLOY_SECONDS;
@@ -96,7 +96,7 @@ export function afterDeploy(step: Remedy, context: StepContext, failingSeconds =
 }
 
 /** Returns the step for data that the leader no longer has. */
-export function lossStep(context: StepContext, advice: string): Remedy {
+export function lossStep(context: StepContext, advice: string): DraftStep {
   const ofVoters = inVotersStack(context);
   return {
     ...byHand(`${advice}; then check again`, onFleet(context, "status", "--full")),
@@ -112,7 +112,7 @@ export function lossStep(context: StepContext, advice: string): Remedy {
  * @param question completes "to see"
  * @param service its log is read instead of the daemon's, if the leader has that service
  */
-export function leaderLogStep(context: StepContext, question: string, service?: string): Remedy {
+export function leaderLogStep(context: StepContext, question: string, service?: string): DraftStep {
   const { hosts, leader } = context.observation.status;
   const name = leader?.leaders[0] ?? leader?.planned;
   const found = hosts.find(({ host }) => host === name);
@@ -129,7 +129,7 @@ export function leaderLogStep(context: StepContext, question: string, service?: 
 }
 
 /** Returns the step for a path, a relay, a monitor or a service that carries no requests. */
-export function checkStep(check: FailedCheck, given: StepContext): Step {
+export function checkStep(check: FailedCheck, given: StepContext): RankedStep {
   const { kind, direction, cause, hosts } = check;
   const context = { ...given, hosts, limit: hosts.join() };
   const names = hostList(hosts, SHOWN_HOSTS);

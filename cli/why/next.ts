@@ -19,10 +19,10 @@ import {
   onFleet,
   onHost,
   optional,
-  type Remedy,
+  type DraftStep,
   restartStep,
   runCommand,
-  type Step,
+  type RankedStep,
   type StepContext,
 } from "./stepContext";
 import {
@@ -35,7 +35,11 @@ import {
 } from "./workSteps";
 
 /** Returns the step for the topic, or by default for the most basic thing that is wrong. */
-export function nextStep(explanation: Explanation, context: StepContext, topic?: Topic): Step {
+export function nextStep(
+  explanation: Explanation,
+  context: StepContext,
+  topic?: Topic,
+): RankedStep {
   const remedy =
     (topic ? stepAbout(topic, explanation, context) : firstStep(explanation, context)) ??
     quietStep(explanation, context);
@@ -51,7 +55,7 @@ function stepAbout(
   topic: Topic,
   explanation: Explanation,
   context: StepContext,
-): Remedy | undefined {
+): DraftStep | undefined {
   const { status, obstacles } = explanation;
   switch (topic) {
     case "state":
@@ -89,7 +93,7 @@ function stepAbout(
   }
 }
 
-function stateStep(explanation: Explanation, context: StepContext): Remedy | undefined {
+function stateStep(explanation: Explanation, context: StepContext): DraftStep | undefined {
   const { status, plan } = explanation;
   if (status === null) return undeployedStep(explanation, context);
   if (status.state === "HEALTHY") return undefined;
@@ -100,7 +104,7 @@ function stateStep(explanation: Explanation, context: StepContext): Remedy | und
 }
 
 /** Returns the first step that is needed: for the host's own causes, and then for what it shares with the fleet. */
-function firstStep(explanation: Explanation, context: StepContext): Remedy | undefined {
+function firstStep(explanation: Explanation, context: StepContext): DraftStep | undefined {
   const { host, status, obstacles, problems, failedChecks } = explanation;
   if (status === null) return undeployedStep(explanation, context);
   const { observation } = context;
@@ -128,7 +132,7 @@ function firstStep(explanation: Explanation, context: StepContext): Remedy | und
 }
 
 /** Returns what is worth a look on a host for which nothing is known to be wrong. */
-function quietStep(explanation: Explanation, context: StepContext): Remedy {
+function quietStep(explanation: Explanation, context: StepContext): DraftStep {
   const { host, status, leader, lostClaims, leaderIsSelfManaged } = explanation;
   const [stall] = status?.observed?.stalls ?? [];
   const watch = optional(

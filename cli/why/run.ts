@@ -12,13 +12,14 @@ import { positive } from "../positive";
 import { type InventoryOptions } from "../remote/target";
 import { loadStackContext, type StackContext } from "../stack/settings";
 import { judgeCode } from "../status/code";
+import { observeFleet } from "../status/probeFleet";
 import { type JudgeOptions } from "../status/round";
 import { stateFile, recall } from "../status/since";
 import { printJson, tableWidth } from "../terminal";
 import { UsageError } from "../usageError";
 import { explain, type FleetObservation } from "./explain";
+import { invocationsIn } from "./invocations";
 import { nextStep } from "./next";
-import { invocationsIn, observeFleet } from "./observe";
 import { renderWhy } from "./text";
 
 export interface WhyOptions extends InventoryOptions {

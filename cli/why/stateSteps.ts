@@ -17,13 +17,13 @@ import {
   onFleet,
   onHost,
   optional,
-  type Remedy,
+  type DraftStep,
   restartStep,
   runCommand,
   type StepContext,
 } from "./stepContext";
 
-export function undeployedStep({ host, plan, mesh }: Explanation, context: StepContext): Remedy {
+export function undeployedStep({ host, plan, mesh }: Explanation, context: StepContext): DraftStep {
   if (plan.action === "refused")
     return byHand(
       `correct the entry of ${host} in the inventory, and then check it`,
@@ -38,7 +38,7 @@ export function undeployedStep({ host, plan, mesh }: Explanation, context: StepC
 }
 
 /** Returns the step for a host that only its peers report on, and that they do not hear. */
-export function silentMemberStep({ host, mesh }: Explanation, context: StepContext): Remedy {
+export function silentMemberStep({ host, mesh }: Explanation, context: StepContext): DraftStep {
   const status = onFleet(context, "status");
   if (mesh.state === "unknown") {
     const advice = `start the other daemons, because only they can tell whether ${host} runs`;
@@ -65,7 +65,7 @@ export function silentMemberStep({ host, mesh }: Explanation, context: StepConte
     : byHand(`${start}, and then check again`, status);
 }
 
-export const sudoStep = (context: StepContext): Remedy =>
+export const sudoStep = (context: StepContext): DraftStep =>
   byHand(
     `let the SSH user of ${namesIn(context)} run sudo without a password; to log in`,
     onHost(context, "ssh"),
@@ -75,7 +75,7 @@ export function unhealthyStep(
   state: Exclude<NodeState, "HEALTHY">,
   explanation: Explanation,
   context: StepContext,
-): Remedy {
+): DraftStep {
   const { host, login, refusals, lastError } = explanation;
   const [names, run] = [namesIn(context), runCommand(context)];
   const facts = context.observation.facts.get(host);
@@ -144,7 +144,7 @@ export function unhealthyStep(
 const isNewFleet = ({ observation }: StepContext): boolean =>
   [...observation.facts.values()].every((facts) => !facts?.release.current);
 
-function unreachableStep(explanation: Explanation, context: StepContext): Remedy {
+function unreachableStep(explanation: Explanation, context: StepContext): DraftStep {
   const { host, provider, login, mesh } = explanation;
   const names = namesIn(context);
   if (login?.result === "host-key-changed")
@@ -181,7 +181,7 @@ function unreachableStep(explanation: Explanation, context: StepContext): Remedy
     : step;
 }
 
-function refusedLoginStep(fault: KeyFault | undefined, context: StepContext): Remedy {
+function refusedLoginStep(fault: KeyFault | undefined, context: StepContext): DraftStep {
   const names = namesIn(context);
   // `fleet ssh` may succeed with these faults, and so would prove nothing.
   const andCheck = (advice: string) =>

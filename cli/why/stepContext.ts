@@ -13,14 +13,14 @@ import { type FleetObservation } from "./explain";
 
 const SHOWN_HOSTS = 3;
 
-export interface Invocation extends Pick<CommandScope, "stack" | "file"> {
+export interface StepScope extends Pick<CommandScope, "stack" | "file"> {
   /** In a fleet with several stacks, the one with the voters and the leader. */
   readonly votersStack?: string | undefined;
   /** Another stack deploys the host, so this stack's pin and deploys say nothing about it. */
   readonly isOfOtherStack?: boolean;
 }
 
-export interface StepContext extends Invocation {
+export interface StepContext extends StepScope {
   readonly observation: FleetObservation;
   readonly code: FleetCode | undefined;
   /** The hosts that the step is about. A command that takes one host gets the first. */
@@ -30,7 +30,7 @@ export interface StepContext extends Invocation {
 }
 
 /** A step before it has its urgency. It always has a command, because the JSON of `fleet why` promises one. */
-export interface Remedy extends Omit<NextStep, "urgency"> {
+export interface DraftStep extends Omit<NextStep, "urgency"> {
   readonly command: string;
   /** @default by the host's role and state */
   readonly urgency?: Urgency;
@@ -38,16 +38,16 @@ export interface Remedy extends Omit<NextStep, "urgency"> {
   readonly isOptional?: true;
 }
 
-export type Step = Remedy & NextStep;
+export type RankedStep = DraftStep & NextStep;
 
 const withEffect =
   (effect: NextStep["effect"]) =>
-  (advice: string, command: string): Remedy => ({ effect, advice, command });
+  (advice: string, command: string): DraftStep => ({ effect, advice, command });
 
 export const look = withEffect("looks");
 export const change = withEffect("changes");
 export const byHand = withEffect("manual");
-export const optional = (remedy: Remedy): Remedy => ({ ...remedy, isOptional: true });
+export const optional = (remedy: DraftStep): DraftStep => ({ ...remedy, isOptional: true });
 
 export const namesIn = ({ hosts }: StepContext): string => hostList(hosts, SHOWN_HOSTS);
 
@@ -99,7 +99,7 @@ export const areAllTraining = ({ hosts, observation }: StepContext): boolean =>
  * claims its next job at once, so hosts that all train are drained first.
  * @param purpose a clause such as `because it hangs`
  */
-export function restartStep(context: StepContext, purpose: string): Remedy {
+export function restartStep(context: StepContext, purpose: string): DraftStep {
   const { hosts, limit, observation } = context;
   const advice = `restart the daemon on ${namesIn(context)} ${purpose}`;
   const restart = onFleet(context, "restart", limit);

@@ -21,7 +21,7 @@ import {
   onFleet,
   onHost,
   optional,
-  type Remedy,
+  type DraftStep,
   restartStep,
   runCommand,
   type StepContext,
@@ -41,7 +41,7 @@ export function diskStep(
   { status }: Explanation,
   context: StepContext,
   faults = status?.storage ?? [],
-): Remedy {
+): DraftStep {
   const names = namesIn(context);
   const [fault] = faults;
   const df = onHost(context, "ssh", "df", fault?.cause === "no-inodes" ? "-i" : "-h");
@@ -67,7 +67,7 @@ export function diskStep(
 export function trainingStep(
   { host, jobs, status }: Explanation,
   context: StepContext,
-): Remedy | undefined {
+): DraftStep | undefined {
   const idle = idleTraining(jobs ?? [], status?.work?.gpuPercent);
   if (idle.length === 0) return undefined;
   const kill = onHost(context, "exec", "--", ...killCommand(idle).split(" "));
@@ -88,7 +88,7 @@ export function obstacleStep(
   { kind }: WorkObstacle,
   explanation: Explanation,
   context: StepContext,
-): Remedy {
+): DraftStep {
   const { host, leader, service } = explanation;
   const names = namesIn(context);
   switch (kind) {
@@ -140,7 +140,7 @@ export function obstacleStep(
 }
 
 /** Returns the step for a leader whose queue refuses the nodes that were not in its inventory when it started. */
-export function refusedWorkStep(leader: string, context: StepContext): Remedy {
+export function refusedWorkStep(leader: string, context: StepContext): DraftStep {
   const { facts, status } = context.observation;
   const ofLeader = { ...inVotersStack(context), hosts: [leader], limit: leader };
   const restart = restartStep(ofLeader, "so that its queue knows all hosts");
@@ -153,7 +153,7 @@ export function refusedWorkStep(leader: string, context: StepContext): Remedy {
 }
 
 /** Returns the step for a host that reaches too few voters, or not the leader. */
-export function cutOffStep(context: StepContext): Remedy {
+export function cutOffStep(context: StepContext): DraftStep {
   const { lostContact } = context.observation.status;
   const [host = ""] = context.hosts;
   if (!lostContact || !isAffected(host, lostContact))
@@ -181,7 +181,7 @@ export const MOVE_LEADER = {
 };
 
 /** Returns the step for a fleet without a leader, or with several. */
-export function leaderlessStep(context: StepContext): Remedy {
+export function leaderlessStep(context: StepContext): DraftStep {
   const { hosts, leader } = context.observation.status;
   const ofVoters = inVotersStack(context);
   const planned = hosts.find(({ host }) => host === leader?.planned);
@@ -207,11 +207,11 @@ export function problemStep(
   problem: Problem,
   explanation: Explanation,
   context: StepContext,
-): Remedy {
+): DraftStep {
   const { kind, service: named } = problem;
   const { host, status } = explanation;
   const names = namesIn(context);
-  const logs = (advice: string): Remedy =>
+  const logs = (advice: string): DraftStep =>
     status?.selfManaged
       ? byHand(`${advice} on that machine; then check again`, onFleet(context, "status", "--full"))
       : look(advice, onHost(context, "logs"));

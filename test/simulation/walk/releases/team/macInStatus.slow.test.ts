@@ -12,7 +12,8 @@ let operator: Operator;
 async function run(line: string) {
   const { code, text } = await operator.project.run(line.split(" "));
   operator.fleet.wait(1);
-  const [, step] = /\nNext:\n[^]*?\n +npx fleet (.*)/.exec(text) ?? [];
+  // The simulated workers watch only the leader, so status also asks to read about their paths.
+  const [step] = text.split("\nNext:\n")[1]?.match(/(?<=npx fleet )(?!logs).*/) ?? [];
   return { code, step, text: text.replace(/\s+/g, " ") };
 }
 
@@ -43,7 +44,7 @@ it("is a note with its command while it is only behind the voters", async () => 
   expect(status.text).toContain(
     "h1 (the leader): it runs commit 1aaaaaa, and the voters run 2aaaaaa",
   );
-  expect(status.text).toContain(" OK: ");
+  expect(status.text).not.toContain("- h1");
   expect([status.code, status.step, why.step]).toEqual([0, "install h1", "install h1"]);
   await run("install h1");
   expect([runs("h1"), (await run("status")).step]).toEqual([2, undefined]);
