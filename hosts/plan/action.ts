@@ -3,10 +3,10 @@
 import { type CheckedInventory, type Host, isLoopback, isManaged } from "../checkedInventory";
 import { quote } from "../finding";
 import { deadWord, isGoneWord } from "../status";
-import { type Action, type HostPlan, type SkipKind } from "./types";
+import { type PlannedAction, type HostPlan, type SkipKind } from "./types";
 
 export interface HostDecision {
-  readonly action: Action;
+  readonly action: PlannedAction;
   /** Set for a skipped host. */
   readonly skipKind?: SkipKind;
   /** The same for people, and also for hosts that are deployed or refused. */

@@ -3,10 +3,10 @@
  * hand.
  */
 
-import { type Action, type DeployHostPlan, type FleetPlan, type HostPlan } from "./types";
+import { type PlannedAction, type DeployHostPlan, type FleetPlan, type HostPlan } from "./types";
 
 /** Plans and outputs show one of these actions for each host. A self-managed host is shown as `member`. */
-export type ShownAction = Action | "member";
+export type ShownAction = PlannedAction | "member";
 
 export function isSelfManaged(host: HostPlan | undefined): boolean {
   return host?.action === "deploy" && host.selfManaged === true;

@@ -5,7 +5,7 @@
  * carries the daemon's traffic over a path that works. A voter is effective if it is deployed and reachable.
  */
 
-export type Action = "deploy" | "skip" | "refused";
+export type PlannedAction = "deploy" | "skip" | "refused";
 
 /**
  * Names the program that starts and restarts the daemon. `own` means a supervisord that we install in our venv, and

@@ -5,7 +5,7 @@ import { BOOLEAN_WORDS } from "../fields";
 import { type Path, quote, type Report } from "../finding";
 import { isRelayed, relayReason } from "../plan/addresses";
 import { aiServicePathOf, isRepositoryRoot, readVenvActivate } from "../plan/paths";
-import { type Action, type FleetPlan } from "../plan/types";
+import { type PlannedAction, type FleetPlan } from "../plan/types";
 import { PRICE_KEY } from "../price";
 import { HOST_SCHEMA } from "../schema";
 import { deadWord } from "../status";
@@ -111,7 +111,7 @@ function missingEnabledNotes(host: ReadHost): Report[] {
 }
 
 /** Warns if an active host's `note` says that the machine no longer exists. */
-function goneMachineNotes(host: ReadHost, action: Action): Report[] {
+function goneMachineNotes(host: ReadHost, action: PlannedAction): Report[] {
   const dead = deadWord(host.note);
   if (dead === undefined || host.status.kind !== "active" || host.p2pEnabled !== true) return [];
   const contradiction = `the host is ${host.status.word}, but its note says ${quote(dead)}`;

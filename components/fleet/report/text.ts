@@ -23,6 +23,7 @@ const SHOWN_GROUPS = 6;
 const SHOWN_HOSTS = 12;
 /** A host's error loses its middle beyond this many characters, because a journal's last error may fill a page. */
 const SHOWN_DETAIL = 400;
+const MOST_PARTS = 4;
 
 /**
  * Renders the whole recap, which ends with its steps.
@@ -199,12 +200,15 @@ function shownOf(items: readonly unknown[], most: number): number {
   return items.length === most + 1 ? items.length : most;
 }
 
-/** Removes a prefix that repeats the state's word, as in `unreachable: connection refused`. */
+/** Removes a prefix that repeats the state's word, as in `unreachable: connection refused`, and shortens errors. */
 function withoutKind(kind: string, detail: string, longest: number): string {
   const text = detail.startsWith(`${kind}: `) ? detail.slice(kind.length + 2) : detail;
   const alike = text.endsWith(ALIKE) ? ALIKE : "";
   const own = text.slice(0, text.length - alike.length);
-  return (kind === "failed" ? clipMiddle(own, longest + 1) : own) + alike;
+  if (kind !== "failed") return own + alike;
+  // Each part begins with our own words, such as what the host was rolled back to, and goes on with a quotation.
+  const parts = own.split("; ").map((part) => clipMiddle(part, longest + 1));
+  return clipMiddle(parts.join("; "), MOST_PARTS * longest) + alike;
 }
 
 const named = (hosts: readonly string[]): string => hostList(hosts, SHOWN_HOSTS);

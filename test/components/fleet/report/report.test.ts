@@ -312,7 +312,8 @@ Next:
   });
 
   it("cuts a long error in its middle, and none of our own sentences", () => {
-    const long = `the start${" word".repeat(120)}, and the cause`;
+    const error = `the start${" word".repeat(120)}, and the cause`;
+    const long = `${error}; rolled back, but it is not healthy either: ${error}`;
     const said = (kind: OutcomeKind) => {
       const one: Outcome = {
         host: "a",
@@ -322,9 +323,11 @@ Next:
         detail: long,
         notes: [],
       };
-      return renderText(makeRecap({ ...input, outcomes: [one], debts: {} }), 1000);
+      return renderText(makeRecap({ ...input, outcomes: [one], debts: {} }), 2000);
     };
-    expect(said("failed")).toMatch(/the start word.*….*word, and the cause\n/);
+    expect(said("failed")).toMatch(
+      /the start word.*….*the cause; rolled back, but it is not healthy either: .*….*the cause\n/,
+    );
     expect(said("held")).toContain(long);
   });
 
