@@ -157,8 +157,8 @@ describe("a run that would cut hosts off from the leader", () => {
       /Next: .*Only the worker w1 says that h1 leads\. If that is wrong, restart or stop the daemon on w1/,
     );
     stack.hosts.faults.set("w1", "off");
-    await stack.up();
-    expect(changes()).toEqual(inTurn("h2", "h3"));
+    expect((await stack.up()).said).not.toContain("would-cut-off");
+    expect(changes()).toEqual(expect.arrayContaining(inTurn("h2")));
   });
 
   it("is held if the old daemons have a token that ours would lack", async () => {

@@ -176,7 +176,9 @@ describe("printed commands", () => {
     await stack.up();
     stack.settings = { takeover: true, limit: "w1" };
     stack.hosts.faults.set("h2", "off");
-    expect((await stack.up({ P2P_END_JOBS: "true" })).said).toContain("again: P2P_LIMIT=h2 pulumi");
+    expect((await stack.up({ P2P_END_JOBS: "true" })).said).toContain(
+      "Then run: P2P_LIMIT=h2 pulumi",
+    );
   });
 
   it("keep them after Ctrl-C only with the same targets", () => {

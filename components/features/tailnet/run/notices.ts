@@ -86,9 +86,11 @@ const DEVICE_UNLISTED = condition({
 /** Returns a notice with the condition's remedy, or none if no host has that condition. */
 function noticeForHosts(entry: Condition, names: readonly string[], text: string): Notice[] {
   if (names.length === 0) return [];
-  const hosts = hostList(names, SHOWN_HOSTS);
-  const step = { ...fixThenUp(`For ${hosts}, ${entry.remedy}`), urgency: "host" } as const;
-  return [withAdvice(notice(entry, `${hosts}: ${text}`), `; ${entry.remedy}`, step)];
+  const fact = `${hostList(names, SHOWN_HOSTS)}: ${text}`;
+  // A host that blocks connections is unreachable for that reason, and a reboot would not help.
+  const covers = { hosts: entry === BLOCKS_INCOMING ? names : [] };
+  const step = { ...fixThenUp(`Fix ${fact}; ${entry.remedy}`), urgency: "host", covers } as const;
+  return [withAdvice(notice(entry, fact), `; ${entry.remedy}`, step)];
 }
 
 /** Returns the notices that also apply while `p2p:tailnet` is off. */
