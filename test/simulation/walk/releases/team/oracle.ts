@@ -12,6 +12,7 @@
  */
 
 import { type TeamFleet, type Version } from "./fleet";
+import { MAC } from "./mac";
 import { Pins } from "./pins";
 import { type Ended, type Project, type Run } from "./project";
 import { Promises } from "./promises";
@@ -74,7 +75,9 @@ export class Oracle {
       for (const [host, statement] of hasActed ? statementsIn(ended.text, switched) : [])
         promises.hear(host, statement);
       const unmet = ended.code === 0 ? reached.filter((host) => !this.isMet(words, host)) : [];
-      const unsaid = unmet.filter((host) => !this.isProvidedFor(host, ended));
+      // No screen may name the Mac's command before the other voters have the release.
+      const isDue = (host: string) => host !== MAC || verb !== "up" || !unmet.includes("h3");
+      const unsaid = unmet.filter((host) => isDue(host) && !this.isProvidedFor(host, ended));
       if (unsaid.length > 0)
         faults.push(`exit code 0 although the wish is unmet: ${unsaid.join()}`);
       if (words.includes("--deploy")) faults.push(...this.judgeFinish(reached, pin));

@@ -13,6 +13,8 @@ interface Told extends Statement {
   readonly at: number;
   /** The statement is about this release of the host, and ends with it. */
   readonly runs: Version | undefined;
+  /** It also ends with the restart by which the host learns of another leader. */
+  readonly leader: string | undefined;
 }
 
 const minutesSince = (time: number, now = Date.now()): number => (now - time) / MINUTE;
@@ -36,7 +38,8 @@ export class Promises {
   }
 
   hear(host: string, statement: Statement): void {
-    this.told.set(host, { ...statement, at: Date.now(), runs: this.fleet.versionOn(host) });
+    const [runs, leader] = [this.fleet.versionOn(host), this.leaderOn(host)];
+    this.told.set(host, { ...statement, at: Date.now(), runs, leader });
   }
 
   /** Notes that a command has ended, and which workers it could reach. */
@@ -99,6 +102,11 @@ export class Promises {
 
   private about(host: string, runs: Version | undefined): Told | undefined {
     const told = this.told.get(host);
-    return told && runs && this.wishes.isSame(told.runs, runs) ? told : undefined;
+    const stands = told && runs && this.wishes.isSame(told.runs, runs);
+    return stands && told.leader === this.leaderOn(host) ? told : undefined;
+  }
+
+  private leaderOn(host: string): string | undefined {
+    return this.fleet.variableOn(host, "P2P_FLEET_LEADER");
   }
 }
