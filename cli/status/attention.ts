@@ -9,7 +9,7 @@ import { hostList } from "../../components/shared/hostList";
 import { byHand, change, look, restartStep, runCommand } from "../why/stepContext";
 import { leaderlessStep } from "../why/workSteps";
 import { type Adviser } from "./adviser";
-import { alike } from "./alike";
+import { alike, type AlikeFindings, type HostFinding } from "./alike";
 import { codeConcerns } from "./codeConcerns";
 import { type Concern } from "./concern";
 import { type FleetStatus, type HostStatus } from "./fleetStatus";
@@ -97,45 +97,34 @@ function causeConcerns(status: FleetStatus, adviser: Adviser, network: NetworkCo
   const effects = fleetEffects(status, adviser);
   // One restart applies an edit on the leader and on the others.
   const isEdit = ({ topic }: Pick<FleetTrouble, "topic">): boolean => topic === "stale-keys";
-  const groups = [
-    ...alike(
-      ofHosts.filter((one) => !isEdit(one)),
-      leader?.planned,
-    ),
-    ...alike(ofHosts.filter(isEdit)),
-  ].sort(
-    (a, b) =>
-      placeOf(a.first, byName.get(a.first.host)) - placeOf(b.first, byName.get(b.first.host)),
+  const [edits, others] = [ofHosts.filter(isEdit), ofHosts.filter((one) => !isEdit(one))];
+  const place = (one: FleetTrouble & HostFinding): number => placeOf(one, byName.get(one.host));
+  const groups = [...alike(others, leader?.planned), ...alike(edits)].sort(
+    (a, b) => place(a.first) - place(b.first),
   );
-  const concerns = groups.map(({ text, names, first, members }): Concern => {
-    const { topic } = first;
-    const own = names.flatMap((name) => byName.get(name) ?? []);
+  const withState = new Set(ofHosts.flatMap(({ host, topic }) => (topic === "state" ? host : [])));
+  const concerns = groups.map((group): Concern => {
+    const { topic } = group.first;
+    const own = group.names.flatMap((name) => byName.get(name) ?? []);
     // A host that is down has its state either as the cause, or below its full disk.
-    const hasState =
-      topic === "state" ||
-      (topic === "disk" &&
-        !ofHosts.some((one) => one.topic === "state" && names.includes(one.host)));
-    const down = hasState ? own.filter(({ state }) => state !== "HEALTHY") : [];
+    const hasState = (host: string) =>
+      topic === "state" || (topic === "disk" && !withState.has(host));
+    const down = own.filter(({ host, state }) => state !== "HEALTHY" && hasState(host));
     const follows = effects.filter(({ isCausedBy }) => down.some(isCausedBy));
     for (const effect of follows) effects.splice(effects.indexOf(effect), 1);
-    const symptoms = members.flatMap(({ host, details }) =>
-      details.map((line) => ({ host, text: line })),
-    );
-    const step = adviser.stepFor(names, topic);
+    const offNetwork = own.filter((one) => isOffNetwork(one, topic)).map(({ host }) => host);
+    const step = adviser.stepFor(group.names, topic);
     const mending = SELF_MENDING[typeof topic === "string" ? (down[0]?.state ?? "") : topic.kind];
     return {
-      text,
+      text: group.text,
       details: [
         ...follows.map(({ symptom }) => symptom),
-        ...(names.length === 1 ? symptoms : alike(symptoms)).map((one) => one.text),
-        ...members.flatMap(({ elsewhere = [] }) => elsewhere),
-        ...network.explainedBy(
-          own.filter((one) => isOffNetwork(one, topic)).map(({ host }) => host),
-        ),
+        ...symptomsOf(group),
+        ...network.explainedBy(offNetwork),
         ...(mending && !step ? [mending] : []),
       ],
       next: step && follows.length > 0 ? { ...step, urgency: "fleet" } : step,
-      ...(topic === "state" && names.length === 1 && { about: first.host }),
+      about: topic === "state" && own.length === 1 ? group.first.host : undefined,
     };
   });
   return [
@@ -144,6 +133,15 @@ function causeConcerns(status: FleetStatus, adviser: Adviser, network: NetworkCo
       host === null ? { text, details, next: adviser.stepFor([], topic) } : [],
     ),
     ...concerns,
+  ];
+}
+
+/** Returns the group's symptoms. If it has several hosts, each line names those that it is about. */
+function symptomsOf({ names, members }: AlikeFindings<FleetTrouble & HostFinding>): string[] {
+  const own = members.flatMap(({ host, details }) => details.map((text) => ({ host, text })));
+  return [
+    ...(names.length === 1 ? own : alike(own)).map(({ text }) => text),
+    ...members.flatMap(({ elsewhere = [] }) => elsewhere),
   ];
 }
 

@@ -5,12 +5,14 @@ import { shortCommit } from "../../components/fleet/report/versions";
 import { hungTraining } from "../../components/fleet/work/idleTraining";
 import { awaitsRun, describePending, isArmed } from "../../components/host/facts/pending";
 import { pinStep } from "../why/codeSteps";
+import { look } from "../why/stepContext";
 import { type Adviser } from "./adviser";
 import { alike } from "./alike";
 import { type FleetCode, type PinState } from "./code";
 import { type Concern } from "./concern";
 import { type FleetStatus, type HostStatus } from "./fleetStatus";
 import { codeNeedOf, lastFailureOn, switchesByItself } from "./hostNeeds";
+import { describeRollout } from "./rollout";
 
 const PIN_TEXTS: Readonly<Record<Exclude<PinState, "current">, string>> = {
   new: "which has not been deployed yet",
@@ -50,11 +52,19 @@ function describeLack({ commit, pendingSwitch }: HostStatus, code: FleetCode | u
 /** Returns the concerns about the pin and the hosts' commits, and the steps of the Macs that are only behind. */
 export function codeConcerns(
   status: FleetStatus,
-  { context, stepFor }: Adviser,
+  { context, stepFor, command }: Adviser,
 ): { concerns: Concern[]; steps: (NextStep | undefined)[] } {
   const { code } = context;
   // While a run is switching hosts, the others are only waiting for their turn.
   if (status.hosts.some(({ switching }) => switching)) return { concerns: [], steps: [] };
+  // Without a commit that most voters run, an `up` may or may not be what is wanted.
+  if (status.rollout && !code?.commit) {
+    const next = {
+      ...look("see what a run would change", command("preview")),
+      urgency: "code",
+    } as const;
+    return { concerns: [{ text: describeRollout(status.rollout), next }], steps: [] };
+  }
   const lacking = lackingHosts(status, code);
   const findings = lacking
     .filter(({ selfManaged }) => !selfManaged)

@@ -1,10 +1,6 @@
 /** Turns the failures of the network into one concern for each cause, with the failed paths below it. Pure. */
 
-import {
-  cutOffHosts,
-  describeLostContact,
-  isAffected,
-} from "../../components/fleet/checks/leaderContact";
+import { cutOffHosts, describeLostContact } from "../../components/fleet/checks/leaderContact";
 import {
   describeCheck,
   type FailedCheck,
@@ -16,20 +12,12 @@ import { checkStep } from "../why/fleetSteps";
 import { cutOffStep } from "../why/workSteps";
 import { type Adviser } from "./adviser";
 import { type Concern } from "./concern";
-import { type FleetStatus, type HostsStatus, type HostStatus } from "./fleetStatus";
+import { type FleetStatus } from "./fleetStatus";
 
 const SHOWN_HOSTS = 3;
 
 const described = (checks: readonly FailedCheck[]): string[] =>
   checks.map((check) => describeCheck(check, SHOWN_HOSTS));
-
-/** Returns whether a host's trouble only follows from the lost contact with the leader. */
-export function followsFromLostContact(host: HostStatus, { lostContact }: HostsStatus): boolean {
-  if (!lostContact || !isAffected(host.host, lostContact)) return false;
-  return (
-    host.state === "ISOLATED" || (host.state === "HEALTHY" && host.paths?.verdict === "cut off")
-  );
-}
 
 /** Hands each failed check to the first concern that explains it. */
 export class NetworkConcerns {

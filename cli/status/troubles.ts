@@ -2,6 +2,7 @@
 
 import { copyFailures } from "../../components/features/copies/lag";
 import { describePaths } from "../../components/features/paths/health";
+import { isAffected } from "../../components/fleet/checks/leaderContact";
 import { factsOf } from "../../components/fleet/commandDecision";
 import { minute } from "../../components/fleet/report/text";
 import { hungTraining } from "../../components/fleet/work/idleTraining";
@@ -20,7 +21,6 @@ import { alike } from "./alike";
 import { type Topic } from "./concern";
 import { type HostsStatus, type HostStatus } from "./fleetStatus";
 import { hasOwnDaemon, lacksSpace, lastFailureOn } from "./hostNeeds";
-import { followsFromLostContact } from "./networkConcerns";
 import { describeStale } from "./sinceStart";
 
 export interface FleetTrouble {
@@ -119,6 +119,14 @@ function hostTroubles(
   ];
 }
 
+/** Returns whether a host's trouble only follows from the lost contact with the leader. */
+function followsFromLostContact(host: HostStatus, { lostContact }: HostsStatus): boolean {
+  if (!lostContact || !isAffected(host.host, lostContact)) return false;
+  return (
+    host.state === "ISOLATED" || (host.state === "HEALTHY" && host.paths?.verdict === "cut off")
+  );
+}
+
 /** Returns a host's state with its cause, and then what else is known of why its daemon is down. */
 function describeState(one: HostStatus, probe: ProbeResult | undefined): string[] {
   const { state, detail, since, inMesh, selfManaged } = one;
@@ -206,27 +214,18 @@ class Causes {
   /** Returns the trouble of another host or part, without which the problem would not exist. */
   private upstreamOf({ kind, host, text }: Problem): FleetTrouble | undefined {
     const { leader } = this;
-    switch (kind) {
-      case "copy-fails": {
-        const { copies } = this.hosts.get(host) ?? {};
-        const failure = copies && copyFailures(copies).find((one) => one.text === text);
-        return failure?.kind === "unreachable" ? this.find(failure.source, "state") : undefined;
-      }
-      case "standby-stale":
-      case "result-waiting":
-        return this.find(leader, "state");
-      case "claims-refused":
-        return this.find(leader, "withdrawn-code");
-      case "nothing-completes":
-        return this.find(null, "claims-refused");
-      case "training-files-stale":
-      case "promoted-models-stale":
-        return this.byHost
-          .get(leader ?? "")
-          ?.find(({ topic }) => typeof topic !== "string" && topic.service === LOOP_NAME);
-      default:
-        return undefined;
+    if (kind === "copy-fails") {
+      const { copies } = this.hosts.get(host) ?? {};
+      const failure = copies && copyFailures(copies).find((one) => one.text === text);
+      return failure?.kind === "unreachable" ? this.find(failure.source, "state") : undefined;
     }
+    if (kind === "standby-stale" || kind === "result-waiting") return this.find(leader, "state");
+    if (kind === "claims-refused") return this.find(leader, "withdrawn-code");
+    if (kind === "nothing-completes") return this.find(null, "claims-refused");
+    if (kind !== "training-files-stale" && kind !== "promoted-models-stale") return undefined;
+    return this.byHost
+      .get(leader ?? "")
+      ?.find(({ topic }) => typeof topic !== "string" && topic.service === LOOP_NAME);
   }
 
   /** Returns the host's first refused or waiting result, which stands for the others. */

@@ -29,49 +29,43 @@ export function fleetStep(problem: Problem, context: StepContext): RankedStep {
   return { urgency, ...remedyFor(problem, { ...inVotersStack(context), hosts: [] }) };
 }
 
+/** Says for a problem what the leader's log shows, and which service's log that is in. */
+const IN_LEADERS_LOG: Partial<Record<Problem["kind"], [question: string, service?: string]>> = {
+  "queue-unreadable": ["whether it is overloaded, or its queue's database is damaged"],
+  "training-files-stale": ["whether the training loop runs, and gets games to export", LOOP_NAME],
+  "promoted-models-stale": [
+    "whether the training loop runs, and evaluates the candidates",
+    LOOP_NAME,
+  ],
+};
+
 function remedyFor({ kind, host }: Problem, context: StepContext): DraftStep {
-  switch (kind) {
-    case "data-lost":
-      return lossStep(
-        context,
-        "bring the leader's data back, or make the standby the leader (docs/operate/standby.md#a-leader-that-has-lost-its-data)",
-      );
-    case "claims-refused":
-      return {
-        ...afterDeploy(leaderLogStep(context, "why it refuses claims"), context),
-        urgency: "fleet",
-      };
-    case "nothing-completes": {
-      const { queue } = context.observation.status;
-      const step =
-        queue?.error === null && queue.lastError !== null
-          ? byHand(
-              "remove the cause of the jobs' last error; this shows the errors by type and by node",
-              onFleet(context, "status", "--full"),
-            )
-          : leaderLogStep(context, "why no job completes");
-      return { ...step, urgency: "fleet" };
-    }
-    case "queue-unreadable":
-      return leaderLogStep(context, "whether it is overloaded, or its queue's database is damaged");
-    case "training-files-stale":
-      return leaderLogStep(
-        context,
-        "whether the training loop runs, and gets games to export",
-        LOOP_NAME,
-      );
-    case "promoted-models-stale":
-      return leaderLogStep(
-        context,
-        "whether the training loop runs, and evaluates the candidates",
-        LOOP_NAME,
-      );
-    default:
-      return byHand(
-        `on ${host ?? "the leader"}, ${REMEDIES[kind]}; then check again`,
-        onFleet(context, "status", "--full"),
-      );
+  const full = onFleet(context, "status", "--full");
+  if (kind === "data-lost")
+    return lossStep(
+      context,
+      "bring the leader's data back, or make the standby the leader (docs/operate/standby.md#a-leader-that-has-lost-its-data)",
+    );
+  if (kind === "claims-refused")
+    return {
+      ...afterDeploy(leaderLogStep(context, "why it refuses claims"), context),
+      urgency: "fleet",
+    };
+  if (kind === "nothing-completes") {
+    const { queue } = context.observation.status;
+    const step =
+      queue?.error === null && queue.lastError !== null
+        ? byHand(
+            "remove the cause of the jobs' last error; this shows the errors by type and by node",
+            full,
+          )
+        : leaderLogStep(context, "why no job completes");
+    return { ...step, urgency: "fleet" };
   }
+  const inLog = IN_LEADERS_LOG[kind];
+  return inLog
+    ? leaderLogStep(context, ...inLog)
+    : byHand(`on ${host ?? "the leader"}, ${REMEDIES[kind]}; then check again`, full);
 }
 
 /** A fault that shows within this time after a deploy is put down to it. */

@@ -57,6 +57,7 @@ function stepAbout(
   context: StepContext,
 ): DraftStep | undefined {
   const { status, obstacles } = explanation;
+  if (typeof topic !== "string") return problemStep(topic, explanation, context);
   switch (topic) {
     case "state":
       return stateStep(explanation, context);
@@ -88,8 +89,6 @@ function stepAbout(
         ...restartStep(context, "to apply the edit, which ends running selfplay"),
         urgency: "later",
       };
-    default:
-      return problemStep(topic, explanation, context);
   }
 }
 

@@ -215,8 +215,14 @@ export function problemStep(
     status?.selfManaged
       ? byHand(`${advice} on that machine; then check again`, onFleet(context, "status", "--full"))
       : look(advice, onHost(context, "logs"));
-  if (problem.host === null) return fleetStep(problem, context);
   switch (kind) {
+    case "data-lost":
+    case "claims-refused":
+    case "nothing-completes":
+    case "queue-unreadable":
+    case "training-files-stale":
+    case "promoted-models-stale":
+      return fleetStep(problem, context);
     case "withdrawn-code":
       return withdrawnStep(context, status?.selfManaged === true);
     case "storage-fails":
@@ -263,7 +269,9 @@ export function problemStep(
         ? byHand(`${advice}; then check again`, onFleet(context, "status"))
         : { ...byHand(`${advice}; the log has more`, onHost(context, "logs")), or };
     }
-    default:
+    case "copy-fails":
+    case "standby-stale":
+    case "standby-behind":
       return byHand(
         `remove the cause of the error on ${names}; ${REMEDIES[kind]}. This shows more`,
         status?.selfManaged ? onFleet(context, "status", "--full") : onHost(context, "logs"),

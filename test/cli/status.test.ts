@@ -77,14 +77,14 @@ paths    c2 cannot reach enough voters; c1 depends on cloudflare, h1 and h2; not
 
 2 problems need attention. 3 of 4 hosts are healthy.
 
-- c2: CUT OFF from h1, h2; 1 peer over tailscale
 - c3: UNREACHABLE: connection refused
+- c2: CUT OFF from h1, h2; 1 peer over tailscale
 
 Next:
-  1. See what is wrong with c2:
-       npx fleet why c2
-  2. See what is wrong with c3:
+  1. See what is wrong with c3:
        npx fleet why c3
+  2. See what is wrong with c2:
+       npx fleet why c2
 `);
   });
 

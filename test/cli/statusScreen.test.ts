@@ -62,7 +62,7 @@ describe("the golden screens", () => {
     const { lines, said } = look({ names: LARGE, changes: Object.fromEntries(changes) });
     expect(lines.length).toBeLessThan(55);
     expect(said).toMatch(
-      /^45 problems need attention. .* and 37 more: --full shows all .* and 25 more rows: /,
+      /^46 problems need attention. .* and 38 more: --full shows all .* and 25 more rows: /,
     );
   });
 });
@@ -113,6 +113,13 @@ describe("the problems", () => {
       0,
       "pins commit 9c41d7e, which has not been deployed yet; the voters run 5d6e7f8",
       `npx fleet deploy ${COMMIT} --wait-for-canary`,
+    ],
+    [
+      "voters without a common commit",
+      { changes: { "hetzner-2": at(OLD), "hetzner-3": at("1".repeat(40)) } },
+      0,
+      "the stack's commit 9c41d7e runs on 1 of 3 hosts",
+      "npx fleet preview",
     ],
     ["no pass", { notes: {} }, 0, "no pass has run yet", "Check the timer that runs the repair"],
     [

@@ -185,6 +185,20 @@ Next:
     expect([told.code, told.next.command]).toEqual([code, command]);
   });
 
+  it("gets no step while it waits for its own switch, but the JSON keeps a command", async () => {
+    const switches = { digest: "d2", commit: "c".repeat(40), code: "c2", error: null };
+    const pendingSwitch = { ...switches, state: "report", secondsLeft: 40_000 } as const;
+    hosts.change("w1", {
+      work: IDLE,
+      pendingSwitch,
+      source: { commit: "b".repeat(40), dirty: false },
+    });
+    const { stdout } = await fleet("why", "w1", "--stack", "prod");
+    expect(stdout).toMatch(/^w1 .*Nothing needs to be done\.\n[^]*switches to ccccccc/);
+    expect(stdout).not.toContain("Next:");
+    expect((await why("w1")).next.command).toBe("npx fleet logs w1 -f");
+  });
+
   it("says why it is not installed", async () => {
     const at = "2026-01-02T03:04:05Z";
     const lastRun = { id: "1", phase: "prepare", at, ok: false, error: "pip: no index" };
@@ -264,7 +278,7 @@ describe("a host without a login", () => {
     hosts.standIns["192.0.2.4:2223"] = "127.0.0.1:1";
     edit({ ssh_port: 2223 });
     const told = flat((await fleet("why", "w1")).stdout);
-    expect(told).toMatch(/mesh last heard by v1, v2, v3; .* whether the machine has stopped/);
+    expect(told).toMatch(/mesh last heard by v1, v2, v3; .* whether w1 has stopped/);
     expect(told).not.toMatch(/the machine runs|in the mesh/i);
   });
 

@@ -109,8 +109,13 @@ describe("a host that is down", () => {
 
 describe("a worker that trains on the old commit", () => {
   const TRAINING: RunningJob = {
-    ...{ pid: 812, kind: "training", program: "train", startedAt: "", ageSeconds: 9000 },
-    ...{ accounted: true, endsWithDaemon: true },
+    pid: 812,
+    kind: "training",
+    program: "train",
+    startedAt: "",
+    ageSeconds: 9000,
+    accounted: true,
+    endsWithDaemon: true,
   };
   const PENDING: PendingSwitch = {
     digest: "d2",
