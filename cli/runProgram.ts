@@ -3,6 +3,7 @@
 import { readRefusal } from "../components/features/confirmation/shownInputs";
 import { readEngineCommand } from "../components/fleet/engineCommand";
 import { commandLine } from "../components/fleet/next/commandLine";
+import { asText, renderNext } from "../components/fleet/next/render";
 import { hasSwitch, parseArguments, valuesOf, wordsOf } from "../components/fleet/pulumiArguments";
 import { type Interruption } from "../components/fleet/report/progress";
 import { interruptedPreviewText, interruptedText } from "../components/fleet/report/stepNotes";
@@ -14,6 +15,7 @@ import { type ProgramRun, recapLast } from "./recapLast";
 import { stackForPulumi } from "./stack/choice";
 import { choosePulumi, runPulumi } from "./stack/pulumi";
 import { withCurrentUrns } from "./targets/arguments";
+import { tableWidth } from "./terminal";
 import { upEnvironment } from "./upEnvironment";
 import { showsProgress, withProgress } from "./upProgress";
 
@@ -94,10 +96,20 @@ export async function launchProgram(
     result.recap === "" &&
     readEngineCommand([verb, ...args], process.env).refreshes
   )
-    process.stderr.write(
-      `A refresh uses the earlier credentials that the state has. If you have replaced Cloudflare's or Tailscale's, store the new ones first: ${up} --refresh=false\n`,
-    );
+    process.stderr.write(afterFailedRefresh(up));
   return { ...result, interrupted: interruption?.running };
+}
+
+function afterFailedRefresh(up: string): string {
+  const advice =
+    "A refresh uses the earlier credentials that the state has. If you have replaced Cloudflare's or Tailscale's, store the new ones first";
+  const step = {
+    advice,
+    command: `${up} --refresh=false`,
+    effect: "changes",
+    urgency: "host",
+  } as const;
+  return `${renderNext([step], asText(tableWidth())).join("\n")}\n`;
 }
 
 /** Returns this command as the user has typed it. */

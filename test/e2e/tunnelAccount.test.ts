@@ -83,7 +83,7 @@ describeUnless(whyNoCloudflared())("tunnels in an account that is in use", () =>
     await stack.outputs();
     const up = (...more: string[]) => stack.command("up", "--yes", "--skip-preview", ...more);
     const { stderr } = await up("--stack", "lab", "--refresh");
-    const advised = /store the new ones first: npx fleet up (.*)/.exec(stderr)?.[1];
+    const advised = /store\s+the\s+new\s+ones\s+first:\n +npx fleet up (.*)/.exec(stderr)?.[1];
     expect(advised).toBe("--stack lab --refresh=false");
     expect(await up(...(advised ?? "").split(" "))).toMatchObject({ code: 0 });
     expect(await stack.names()).toEqual({

@@ -1,9 +1,9 @@
 /** How the recap of a run ends. test/simulation/follow/ takes such steps, and checks that they work. */
 
-import { type Recap } from "../../components/fleet/report/report";
-import { type Caller } from "../../components/fleet/report/steps";
-import { renderText } from "../../components/fleet/report/text";
-import { SimulatedStack, sourceAt, withoutWaiting } from "./stack";
+import { type Recap } from "../../../../components/fleet/report/report";
+import { type Caller } from "../../../../components/fleet/report/steps";
+import { renderText } from "../../../../components/fleet/report/text";
+import { SimulatedStack, sourceAt, withoutWaiting } from "../../../simulation/stack";
 
 withoutWaiting();
 
