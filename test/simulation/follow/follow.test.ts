@@ -1,0 +1,66 @@
+/** Checks that every kind of trouble has an entry, that the follower finds bad advice, and follows a few screens. */
+
+import "./standIns";
+import * as ofCopies from "../../../components/features/copies/conditions";
+import { STATES } from "../../../components/fleet/conditions/states";
+import { STORAGE_FAILS } from "../../../components/fleet/conditions/storage";
+import * as ofWork from "../../../components/fleet/work/conditions";
+import { OBSTACLES } from "../../../components/fleet/work/obstacles";
+import { FAULT_SUMMARIES } from "../../../lab/hosts/faults/summaries";
+import { expectHelp } from "./follower";
+import { SCENARIOS } from "./scenarios";
+import { HOST_OBSTACLES, HOST_STATES } from "./scenarios/hosts";
+import { LAB_FAULTS } from "./scenarios/labFaults";
+import { deployedToAll, typeAll } from "./scenarios/parts";
+import { PROBLEMS } from "./scenarios/problems";
+import { simulate } from "./simulate";
+import { type SimulatedScenario, SimulatedWorld } from "./world";
+
+const problems = [...Object.values(ofCopies), ...Object.values(ofWork), STORAGE_FAILS];
+
+it.each([
+  ["fault of fleet lab break", Object.keys(FAULT_SUMMARIES), LAB_FAULTS],
+  ["kind of problem", problems.map(({ code }) => code), PROBLEMS],
+  ["state of a host", Object.keys(STATES), HOST_STATES],
+  ["reason for which a host gets no work", Object.keys(OBSTACLES), HOST_OBSTACLES],
+])("has an entry for every %s", (_, kinds, table) => {
+  expect(Object.keys(table).sort()).toEqual([...kinds].sort());
+  expect(Object.values(table)).not.toContainEqual([]);
+});
+
+it("runs the scenarios that stand for faults of the lab", () => {
+  for (const entry of Object.values(LAB_FAULTS))
+    if ("simulated" in entry) expect(SCENARIOS).toContain(entry.simulated);
+});
+
+it.each(SCENARIOS.filter(({ isQuick }) => isQuick).map((one) => [one.title, one] as const))(
+  "helps when %s",
+  (_, scenario) => simulate(scenario),
+);
+
+it("finds advice that is useless or does harm", async () => {
+  const world = new SimulatedWorld({ title: "" });
+  const type = world.type.bind(world);
+  /** Returns the findings if the first screen has this step, and the later ones are the product's. */
+  const findingsOf = (advice: string, command: string, more?: Partial<SimulatedScenario>) => {
+    const text = `Next:\n  1. ${advice}:\n       npx fleet ${command}\n`;
+    world.type = (words) => (words[0] === "advise" ? Promise.resolve({ code: 0, text }) : type(words));
+    return expectHelp(world, { title: command, ...more }, ["advise"], "").then(() => "", String);
+  };
+  try {
+    await world.operator.install();
+    expect(await findingsOf("Retry", "up")).toContain("a step changes nothing");
+    expect(await findingsOf("Restart it", "restart w9")).toContain("a step is refused");
+    expect(await findingsOf("Ship it", "up --skip-checks")).toContain("lifts a check");
+    expect(await findingsOf("End it", "exec w1 -- kill -9 9")).toContain("training on w1 is ended");
+    const byHand = { asked: /Free/, remedy: jest.fn() };
+    expect(await findingsOf("Free space", "ssh w1", { cause: /disk/, byHand })).toContain("no screen names");
+    expect(byHand.remedy).not.toHaveBeenCalled();
+    await deployedToAll(world);
+    await typeAll(world, "rollback", "install h1 --rollback");
+    world.rest("w3");
+    expect(await findingsOf("Go on", "deploy main")).toContain("w3 gets withdrawn code");
+  } finally {
+    world.project.remove();
+  }
+});

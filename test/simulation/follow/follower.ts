@@ -1,0 +1,188 @@
+/**
+ * Follows the screen. After a fault it takes only the first step, up to three times, and then judges the fleet. It
+ * decides by the printed text alone, and judges by the state of the hosts alone.
+ */
+
+import { mkdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import {
+  effectOf,
+  firstStep,
+  formFaults,
+  inOneLine,
+  nextBlock,
+  showsHostOutput,
+  type Step,
+} from "./screen";
+
+export interface Screen {
+  readonly code: number;
+  /** Both streams, as a terminal shows them. */
+  readonly text: string;
+}
+
+/** A fleet that the follower works on, either simulated or in a lab. */
+export interface World {
+  /** Runs `npx fleet` with these words in a terminal, and agrees to what it asks. */
+  type(words: readonly string[]): Promise<Screen>;
+  /** Returns a text that differs after any change of a host, the inventory or the pin. */
+  fingerprint(): Promise<string>;
+  /** Lists what still keeps the fleet from being healthy. Jobs may end first. */
+  ailments(): Promise<string[]>;
+  /** Returns the harm that commands have done since the last call. */
+  takeHarms(): string[];
+  /** The commit that the stack's file pins. */
+  readonly pinned: string | undefined;
+}
+
+export interface Scenario<In extends World> {
+  readonly title: string;
+  /** A screen has to name the cause in these words, which no screen of the healthy fleet has. */
+  readonly cause?: RegExp;
+  /** What only a person can do, and the words with which a step asks for it. */
+  readonly byHand?: { readonly asked: RegExp; readonly remedy: (world: In) => unknown };
+  /** The first screen's first step has to match this. */
+  readonly first?: RegExp;
+  /** No screen may say this. */
+  readonly untrue?: RegExp;
+  /** There is nothing to do, so the first screen must have no step. */
+  readonly asksNothing?: true;
+  /** This host is gone for good. The follower stops at a step that has a person look after it. */
+  readonly lost?: string;
+}
+
+const PATIENCE = 3;
+const LIFTS_A_CHECK = /^--(skip-checks|allow-|force|end-jobs)/;
+const PUSH = /\bpush\b/i;
+const LOOKS_AFTER_HOST = /\b(check|reboot|provider|retire)\b/i;
+
+/** These words stand for the operator's yes to a command's questions. */
+const CONSENT: Readonly<Record<string, readonly string[]>> = {
+  up: ["--yes", "--skip-preview"],
+  deploy: ["--yes"],
+  rollback: ["--yes", "--write"],
+  restart: ["--yes"],
+  drain: ["--yes"],
+  trust: ["--yes"],
+};
+
+export function withConsent(words: readonly string[]): string[] {
+  const consent = CONSENT[words[0] ?? ""] ?? [];
+  return [...words, ...consent.filter((word) => !words.includes(word))];
+}
+
+class Follower<In extends World> {
+  readonly findings = new Set<string>();
+  transcript = "";
+  private isCauseNamed = false;
+  private isRemedied = false;
+
+  constructor(
+    private readonly world: In,
+    private readonly scenario: Scenario<In>,
+  ) {}
+
+  async follow(start: readonly string[]): Promise<void> {
+    const { cause, first, asksNothing } = this.scenario;
+    let screen: string | undefined = (await this.read(start)).text;
+    const opening = firstStep(screen);
+    if (first && !first.test(opening?.text ?? ""))
+      this.findings.add(`the first step is not ${String(first)}: ${opening?.text ?? "none"}`);
+    if (asksNothing && opening) this.findings.add(`a false alarm: ${opening.text}`);
+    this.world.takeHarms();
+    for (let taken = 0; !asksNothing; taken++) {
+      // After an ending without a step, the operator looks at the fleet.
+      const step: Step | undefined =
+        firstStep(screen ?? "") ?? firstStep((await this.read(["status"])).text);
+      if (!step || this.isAboutLostHost(step)) break;
+      if (taken === PATIENCE) {
+        this.findings.add(`${PATIENCE} steps lead to yet another: ${step.text}`);
+        break;
+      }
+      screen = await this.take(step);
+    }
+    if (cause && !this.isCauseNamed) this.findings.add(`no screen names ${String(cause)}`);
+    for (const ailment of await this.world.ailments()) this.findings.add(`in the end, ${ailment}`);
+  }
+
+  private isAboutLostHost({ text, advice, words }: Step): boolean {
+    const { lost } = this.scenario;
+    const isByHand = LOOKS_AFTER_HOST.test(advice) || !words || effectOf(words) === "looks";
+    return lost !== undefined && text.includes(lost) && isByHand;
+  }
+
+  /** Takes a step, and returns the screen of its command if that is one of ours. */
+  private async take(step: Step): Promise<string | undefined> {
+    const { words, advice, text } = step;
+    const hasActed = this.scenario.byHand?.asked.test(advice) === true && (await this.remedy());
+    if (!words) {
+      if (!hasActed && !PUSH.test(advice)) this.findings.add(`this does not help: ${text}`);
+      return undefined;
+    }
+    const effect = effectOf(words);
+    if (effect === undefined || words.some((word) => LIFTS_A_CHECK.test(word))) {
+      this.findings.add(`a first step ${effect ? "lifts a check" : "is unknown"}: ${text}`);
+      return undefined;
+    }
+    const before = await this.world.fingerprint();
+    const { code, text: output } = await this.read(words);
+    for (const harm of this.world.takeHarms()) this.findings.add(`${harm}: ${text}`);
+    if (code === 2) this.findings.add(`a step is refused: ${text}`);
+    // A command that follows a remedy by hand may only confirm it.
+    else if (effect === "changes" && !hasActed && before === (await this.world.fingerprint()))
+      this.findings.add(`a step changes nothing: ${text}`);
+    if (!showsHostOutput(words)) return output;
+    if (this.scenario.cause?.test(inOneLine(output))) await this.remedy();
+    return undefined;
+  }
+
+  /** Applies the remedy, once, and only if a screen has named the cause. Returns whether it did. */
+  private async remedy(): Promise<boolean> {
+    const { byHand } = this.scenario;
+    if (!byHand || !this.isCauseNamed || this.isRemedied) return false;
+    this.isRemedied = true;
+    this.transcript += "(The remedy is applied by hand.)\n\n";
+    await byHand.remedy(this.world);
+    return true;
+  }
+
+  private async read(words: readonly string[]): Promise<Screen> {
+    const { world, scenario, findings } = this;
+    const { pinned } = world;
+    const screen = await world.type(words);
+    const { text, code } = screen;
+    this.transcript += `$ npx fleet ${words.join(" ")}\n${text}(exit code ${code})\n\n`;
+    this.isCauseNamed ||= scenario.cause?.test(inOneLine(text)) ?? false;
+    const [untrue] = scenario.untrue?.exec(inOneLine(text)) ?? [];
+    if (untrue !== undefined) findings.add(`a screen says: ${untrue}`);
+    if (!showsHostOutput(words)) for (const fault of formFaults(text)) findings.add(fault);
+    const isPinNew = pinned !== world.pinned;
+    if (isPinNew && !PUSH.test(nextBlock(text).join("\n")))
+      findings.add(`no step says to push the pin, after fleet ${words[0]}`);
+    return screen;
+  }
+}
+
+/**
+ * Follows the screens from a command on, and fails with the findings and the screens. `FOLLOW_LOG` names a folder that
+ * gets the screens of every scenario.
+ * @param healthy what the fleet's screens have said before the trouble
+ */
+export async function expectHelp<In extends World>(
+  world: In,
+  scenario: Scenario<In>,
+  start: readonly string[],
+  healthy: string,
+): Promise<void> {
+  if (scenario.cause) expect(inOneLine(healthy)).not.toMatch(scenario.cause);
+  const follower = new Follower(world, scenario);
+  await follower.follow(start);
+  const { findings, transcript } = follower;
+  const report = `${[...findings].map((finding) => `- ${finding}\n`).join("")}\n${transcript}`;
+  const folder = process.env["FOLLOW_LOG"];
+  if (folder) {
+    mkdirSync(folder, { recursive: true });
+    writeFileSync(join(folder, `${scenario.title}.${start[0]}`.replace(/[^\w.]+/g, "-")), report);
+  }
+  if (findings.size > 0) throw new Error(report);
+}
