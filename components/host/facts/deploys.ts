@@ -39,9 +39,10 @@ export const isCommitId = (commit: string | null | undefined): commit is string 
 
 export const deployId = z.iso.datetime({ precision: 3 });
 
+export const isDeployId = (id: string | undefined): id is string => deployId.safeParse(id).success;
+
 /** Returns what a printed command needs in order to refuse after a deploy that is later than this one. */
-export const forFlag = (id: string | undefined): string =>
-  deployId.safeParse(id).success ? ` --for ${id}` : "";
+export const forFlag = (id: string | undefined): string => (isDeployId(id) ? ` --for ${id}` : "");
 
 const wanted = z.object({ id: text(40), commit: text(64).nullable() });
 
@@ -63,6 +64,17 @@ export const KEPT_DEPLOYS = 10;
 
 /** The oldest comes first. A damaged record does not hide the host's other facts. */
 export const deploysFact = list(deploy, KEPT_DEPLOYS).catch([]).optional();
+
+/** Describes the release that a host is trying now, as during a soak. A saved plan under the plugin has no `deploy`. */
+export const switchingFact = z
+  .object({
+    digest: text(64),
+    commit: text(64).nullable(),
+    otherPackages: z.boolean(),
+    deploy: deploy.nullable(),
+  })
+  .nullish()
+  .catch(null);
 
 /** Says which deploy has brought a release. Older versions have not recorded that. */
 export const deployIdFact = text(40).nullish();
