@@ -10,6 +10,8 @@ it.each(SCENARIOS.filter(({ isQuick }) => !isQuick).map((one) => [one.title, one
 );
 
 describe("fleet why", () =>
-  it.each(SCENARIOS.filter(({ host, asksNothing }) => host && !asksNothing).map((one) => [one.title, one] as const))("%s", (_, scenario) =>
-    simulate(scenario, true),
-  ));
+  it.each(
+    SCENARIOS.filter(({ host, asksNothing }) => host && !asksNothing).map(
+      (one) => [one.title, one] as const,
+    ),
+  )("%s", (_, scenario) => simulate(scenario, true)));

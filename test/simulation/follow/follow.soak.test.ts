@@ -27,7 +27,9 @@ class LabWorld implements World {
       env: { ...env, NO_COLOR: "1", PULUMI_STACK: "lab" },
     });
     // A line of progress is overwritten by what follows its carriage return.
-    const text = stripVTControlCharacters(stdout).replaceAll("\r\n", "\n").replace(/[^\n]*\r/g, "");
+    const text = stripVTControlCharacters(stdout)
+      .replaceAll("\r\n", "\n")
+      .replace(/[^\n]*\r/g, "");
     return { code: code ?? 1, text };
   }
 

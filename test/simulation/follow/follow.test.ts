@@ -44,7 +44,8 @@ it("finds advice that is useless or does harm", async () => {
   /** Returns the findings if the first screen has this step, and the later ones are the product's. */
   const findingsOf = (advice: string, command: string, more?: Partial<SimulatedScenario>) => {
     const text = `Next:\n  1. ${advice}:\n       npx fleet ${command}\n`;
-    world.type = (words) => (words[0] === "advise" ? Promise.resolve({ code: 0, text }) : type(words));
+    world.type = (words) =>
+      words[0] === "advise" ? Promise.resolve({ code: 0, text }) : type(words);
     return expectHelp(world, { title: command, ...more }, ["advise"], "").then(() => "", String);
   };
   try {
@@ -54,7 +55,9 @@ it("finds advice that is useless or does harm", async () => {
     expect(await findingsOf("Ship it", "up --skip-checks")).toContain("lifts a check");
     expect(await findingsOf("End it", "exec w1 -- kill -9 9")).toContain("training on w1 is ended");
     const byHand = { asked: /Free/, remedy: jest.fn() };
-    expect(await findingsOf("Free space", "ssh w1", { cause: /disk/, byHand })).toContain("no screen names");
+    expect(await findingsOf("Free space", "ssh w1", { cause: /disk/, byHand })).toContain(
+      "no screen names",
+    );
     expect(byHand.remedy).not.toHaveBeenCalled();
     await deployedToAll(world);
     await typeAll(world, "rollback", "install h1 --rollback");

@@ -33,7 +33,8 @@ export class Harms {
       if (ran === undefined || runs === undefined) return;
       if (runs !== ran && request["ofFleet"]) this.withdrawn.add(ran);
       if (runs !== ran && answer["soaked"] && name !== MAC) this.tried.add(runs);
-      const given = runs !== ran ? runs : awaits !== awaited && awaits !== runs ? awaits : undefined;
+      const given =
+        runs !== ran ? runs : awaits !== awaited && awaits !== runs ? awaits : undefined;
       if (given === undefined) return;
       if (this.withdrawn.has(given)) this.note(`${name} gets withdrawn code`);
       else if (!this.tried.has(given)) this.note(`${name} gets untried code`);

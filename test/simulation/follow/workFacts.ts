@@ -6,6 +6,8 @@ import { type WorkFact } from "../../../components/host/facts/work";
 import { type FactsRequest } from "../../../components/host/spec";
 import { leads, type SimulatedHost } from "../../../lab/simulation/host";
 
+type Paths = NonNullable<Facts["paths"]>;
+
 const HOUR_SECONDS = 3600;
 
 const fullQueue = (leader: string): Queue => ({
@@ -28,11 +30,19 @@ const fullQueue = (leader: string): Queue => ({
 
 /** Returns a forwarder's report with its path to each of the other voters. */
 function pathsTo(voters: readonly SimulatedHost[], { node, paths }: Facts): Facts["paths"] {
-  const pathTo = ({ name, fault, answers }: SimulatedHost) =>
+  const pathTo = ({ name, fault, answers }: SimulatedHost): Paths["watched"][string] =>
     fault === "off"
       ? { active: null, up: [], down: { direct: "timed out" }, daemon: null }
-      : { ...paths?.watched[name], active: "direct", up: ["direct"], down: {}, daemon: answers ? "up" : "connection refused" };
-  const watched = voters.filter(({ name }) => name !== node).map((one) => [one.name, pathTo(one)] as const);
+      : {
+          ...paths?.watched[name],
+          active: "direct",
+          up: ["direct"],
+          down: {},
+          daemon: answers ? "up" : "connection refused",
+        };
+  const watched = voters
+    .filter(({ name }) => name !== node)
+    .map((one) => [one.name, pathTo(one)] as const);
   const cutOff = watched.flatMap(([name, { active }]) => (active ? [] : name));
   return paths && { ...paths, watched: Object.fromEntries(watched), cutOff };
 }
@@ -53,7 +63,8 @@ export function withWork(
   if (!host.answers) return { ...facts, at, service };
   const [hasGpu, trains] = [host.name.startsWith("w"), host.jobs.length > 0];
   const readsQueue = leader && (leader === host || asked.queueOf?.includes(leader.name));
-  const limit = (name: string, usual: number) => Number(host.setting(`RINGRIFT_P2P_${name}`) || usual);
+  const limit = (name: string, usual: number) =>
+    Number(host.setting(`RINGRIFT_P2P_${name}`) || usual);
   const work: WorkFact = {
     selfplayJobs: hasGpu || leads(host) ? 0 : 2,
     trainingJobs: host.jobs.length,
@@ -94,13 +105,15 @@ export const inWork =
 export const inQueue =
   (changes: Partial<Queue>): Change =>
   ({ work }) =>
-    work?.queue ? { work: { ...work, queue: { ...fullQueue(work.queue.leader), ...changes } } } : {};
+    work?.queue
+      ? { work: { ...work, queue: { ...fullQueue(work.queue.leader), ...changes } } }
+      : {};
 
 export const inPaths =
-  (changes: Partial<NonNullable<Facts["paths"]>>): Change =>
+  (changes: Partial<Paths>): Change =>
   ({ paths }) => ({ paths: paths && { ...paths, ...changes } });
 
-type Activity = NonNullable<NonNullable<Facts["paths"]>["activity"]>;
+type Activity = NonNullable<Paths["activity"]>;
 
 export const inActivity =
   (changes: Partial<Activity>): Change =>

@@ -3,13 +3,13 @@
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { parse } from "yaml";
-import { type TeamFleet } from "../walk/releases/team/fleet";
-import { parseHostKey } from "../../../components/ssh/hostKey";
 import { type Connector } from "../../../components/host/connector";
 import { type Facts } from "../../../components/host/facts";
 import { type ProbeResult, type ProbeTarget } from "../../../components/host/probe/types";
+import { type HostKey, parseHostKey } from "../../../components/ssh/hostKey";
 import { type Answer, type SimulatedHost } from "../../../lab/simulation/host";
 import { hostKeyOf } from "../../../lab/simulation/inventory";
+import { type TeamFleet } from "../walk/releases/team/fleet";
 import { MAC } from "../walk/releases/team/mac";
 import { Operator } from "../walk/releases/team/operator";
 import { type Scenario, type Screen, withConsent, type World } from "./follower";
@@ -85,7 +85,8 @@ export class SimulatedWorld implements World {
     };
     const scanKeys: Connector["scanKeys"] = (targets) => {
       this.trustedIn = resolve("distributed_hosts.yaml");
-      const keyOf = (name: string) => ({ ok: true, key: parseHostKey(hostKeyOf(name)) }) as const;
+      const keyOf = (name: string) =>
+        ({ ok: true, key: parseHostKey(hostKeyOf(name)) as HostKey }) as const;
       return Promise.resolve(new Map(targets.map(({ name }) => [name, keyOf(name)])));
     };
     Object.assign(hosts, { stream, scanKeys });
@@ -129,7 +130,9 @@ export class SimulatedWorld implements World {
     const filled = words.map((word) => (word === "COMMIT" ? this.fleet.commits.head : word));
     const screen = await this.project.run(withConsent(filled));
     if (this.trustedIn) {
-      const { hosts } = parse(readFileSync(this.trustedIn, "utf8")) as { hosts: TeamFleet["entries"] };
+      const { hosts } = parse(readFileSync(this.trustedIn, "utf8")) as {
+        hosts: TeamFleet["entries"];
+      };
       [this.fleet.entries, this.trustedIn] = [hosts, undefined];
     }
     this.fleet.wait(1);
@@ -204,7 +207,8 @@ export class SimulatedWorld implements World {
     const run = host.run.bind(host);
     this.starts.set(name, 0);
     const perform: typeof run = (phase, request) => {
-      if (phase === "drain") return Promise.resolve(this.drain(name, request["action"] === "begin"));
+      if (phase === "drain")
+        return Promise.resolve(this.drain(name, request["action"] === "begin"));
       if (phase !== "restart") return run(phase, request);
       const { endJobs } = request;
       return run("activate", { ...host.active, details: undefined, restart: true, endJobs });

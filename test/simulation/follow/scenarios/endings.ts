@@ -2,7 +2,15 @@
 
 import { type SimulatedScenario, type SimulatedWorld } from "../world";
 import { CHECKS_MACHINE } from "./hosts";
-import { AFTER_TRAINING, deployed, deployedToAll, deployOf, healed, mended, typeAll } from "./parts";
+import {
+  AFTER_TRAINING,
+  deployed,
+  deployedToAll,
+  deployOf,
+  healed,
+  mended,
+  typeAll,
+} from "./parts";
 
 function pinned(world: SimulatedWorld, kind: "good" | "crashing" | "idle"): string {
   world.project.pin = { ...world.project.pin, commit: world.fleet.push(kind) };
@@ -275,7 +283,12 @@ const OTHERS: readonly SimulatedScenario[] = [
     },
     endsOn: 2,
   },
-  { title: "a restart finds a training", arrange: () => "restart w1", cause: /deferred/, byHand: AFTER_TRAINING },
+  {
+    title: "a restart finds a training",
+    arrange: () => "restart w1",
+    cause: /deferred/,
+    byHand: AFTER_TRAINING,
+  },
 ];
 
 export const ENDINGS = [...DEPLOYS, ...UPS, ...ROLLBACKS, ...OTHERS];

@@ -5,13 +5,29 @@ import { type Stall } from "../../../../components/host/facts/observed";
 import { TRAINING } from "../../../../lab/simulation/host";
 import { inPaths, inWork } from "../workFacts";
 import { type SimulatedScenario } from "../world";
-import { AFTER_TRAINING, deployed, deployedToAll, deployOf, healed, showing, typeAll } from "./parts";
+import {
+  AFTER_TRAINING,
+  deployed,
+  deployedToAll,
+  deployOf,
+  healed,
+  showing,
+  typeAll,
+} from "./parts";
 
 function stallIn(name: string): Stall {
   const at = new Date(Date.now() - 600_000).toISOString().replace(/\.\d+/, "");
   const lengths = { count: 1, longestSeconds: 4, seconds: 4, percent: 100, lasts: false };
   const stacks = { stack: [{ function: name, file: "loops.py", line: 7 }], threadStack: [] };
-  return { program: "daemon", cause: "blocked", firstAt: at, at, thread: "", ...lengths, ...stacks };
+  return {
+    program: "daemon",
+    cause: "blocked",
+    firstAt: at,
+    at,
+    thread: "",
+    ...lengths,
+    ...stacks,
+  };
 }
 
 const refusing = (path: string) => (facts: Facts) => {
@@ -115,7 +131,8 @@ export const OF_FLEET: readonly SimulatedScenario[] = [
     },
     byHand: {
       asked: /\bpull\b/i,
-      remedy: ({ project, fleet }) => (project.pin = { ...project.pin, commit: fleet.commits.head }),
+      remedy: ({ project, fleet }) =>
+        (project.pin = { ...project.pin, commit: fleet.commits.head }),
     },
     cause: /2aaaaaa/,
     untrue: /agrees/,

@@ -31,7 +31,10 @@ export const FULL_DISK: SimulatedScenario = {
     const problem = { source: "h1", kind: "disk", error, seconds: 900, persists: true };
     const behind = { behindFiles: 1, behindBytes: 2 ** 27, behindSeconds: 900, checkedSeconds: 9 };
     const counts = { copiedFiles: 3, copiedBytes: 2 ** 29, failingSources: 1 };
-    const copies = { running: true, rules: [{ name: "models", ...behind, ...counts, problems: [problem] }] };
+    const copies = {
+      running: true,
+      rules: [{ name: "models", ...behind, ...counts, problems: [problem] }],
+    };
     world.suffer({
       on: ["w1"],
       facts: (facts) => ({
@@ -115,7 +118,11 @@ export const HOST_STATES: Table<Exclude<NodeState, "HEALTHY">> = {
       arrange: (world) =>
         world.suffer({
           on: ["w1"],
-          probe: { class: "slow", reason: "not done after 60 s (p2p:probeSeconds)", milliseconds: 6e4 },
+          probe: {
+            class: "slow",
+            reason: "not done after 60 s (p2p:probeSeconds)",
+            milliseconds: 6e4,
+          },
         }),
       cause: /not done after 60 s/,
       byHand: healed(/log in|load|busy/i),
@@ -195,7 +202,8 @@ export const HOST_OBSTACLES: Table<keyof typeof OBSTACLES> = {
     {
       title: "every worker's disk is at 80 percent",
       host: "w1",
-      arrange: (world) => world.suffer({ on: ["w1", "w2", "w3"], facts: inWork({ diskPercent: 80 }) }),
+      arrange: (world) =>
+        world.suffer({ on: ["w1", "w2", "w3"], facts: inWork({ diskPercent: 80 }) }),
       cause: /disk 80 % full/,
       byHand: healed(FREES_SPACE),
     },

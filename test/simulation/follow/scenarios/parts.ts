@@ -38,8 +38,10 @@ export const AFTER_TRAINING: SimulatedScenario["byHand"] = {
 };
 
 /** Pushes a good commit, and returns the words that deploy it. */
-export const deployOf = ({ fleet }: SimulatedWorld, kind: Parameters<typeof fleet.push>[0] = "good") =>
-  `deploy ${fleet.push(kind).slice(0, 7)}`;
+export const deployOf = (
+  { fleet }: SimulatedWorld,
+  kind: Parameters<typeof fleet.push>[0] = "good",
+) => `deploy ${fleet.push(kind).slice(0, 7)}`;
 
 export async function typeAll(world: SimulatedWorld, ...lines: string[]): Promise<void> {
   for (const line of lines) await world.type(line.split(" "));

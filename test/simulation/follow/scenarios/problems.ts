@@ -37,7 +37,15 @@ const withResult = (refused: boolean, reason: string) =>
 
 const withService = (condition: "crashed" | "stopped", why: string) => (): Partial<Facts> => ({
   teamServices: {
-    dashboard: { condition, why, exits: 3, since: null, leaderOnly: false, wanted: true, installed: null },
+    dashboard: {
+      condition,
+      why,
+      exits: 3,
+      since: null,
+      leaderOnly: false,
+      wanted: true,
+      installed: null,
+    },
   },
 });
 
@@ -76,7 +84,9 @@ export const PROBLEMS: Table<Problem["kind"]> = {
       host: "h3",
       arrange: showing(
         "h3",
-        withCopy({ deletion: { files: 310, bytes: 2 ** 33, paths: ["models/a.pth"], seconds: 90 } }),
+        withCopy({
+          deletion: { files: 310, bytes: 2 ** 33, paths: ["models/a.pth"], seconds: 90 },
+        }),
       ),
       cause: /310 files.*vanished/,
       byHand: healed(/bring .*back|restore/i),
@@ -112,7 +122,11 @@ export const PROBLEMS: Table<Problem["kind"]> = {
       arrange: (world) =>
         world.suffer({
           on: ALL,
-          facts: inQueue({ completedAgeSeconds: DAYS, failedInARow: 9, lastError: "KeyError: 'elo'" }),
+          facts: inQueue({
+            completedAgeSeconds: DAYS,
+            failedInARow: 9,
+            lastError: "KeyError: 'elo'",
+          }),
         }),
       cause: /KeyError: 'elo'/,
       byHand: healed(/error/i),
@@ -247,7 +261,11 @@ export const PROBLEMS: Table<Problem["kind"]> = {
       host: "w1",
       arrange(world) {
         world.rest("w1");
-        world.suffer({ on: ["w1"], facts: inWork({ seesGpu: false }), isOver: world.restartOf("w1") });
+        world.suffer({
+          on: ["w1"],
+          facts: inWork({ seesGpu: false }),
+          isOver: world.restartOf("w1"),
+        });
       },
       cause: /found no GPU/,
       isQuick: true,
@@ -311,7 +329,10 @@ export const PROBLEMS: Table<Problem["kind"]> = {
       title: "the standby has no room for its copy",
       leader: "h2",
       host: "h3",
-      arrange: showing("h3", withCopy({ ageSeconds: 7200, error: "the disk would be over 85 % full" })),
+      arrange: showing(
+        "h3",
+        withCopy({ ageSeconds: 7200, error: "the disk would be over 85 % full" }),
+      ),
       cause: /2 h old.*over 85 % full/,
       byHand: healed(/space|room|error|when-the-copy-is-stale/i),
     },
