@@ -27,6 +27,8 @@ export interface Trouble {
   readonly log?: string;
   /** Says whether it is over although nobody has called `heal`. */
   readonly isOver?: () => boolean;
+  /** Changes what else the remedy by hand changes. */
+  readonly onHeal?: () => void;
   /** It is no ailment of the fleet, and stays. */
   readonly isHarmless?: true;
 }
@@ -110,6 +112,7 @@ export class SimulatedWorld implements World {
 
   /** Removes the causes of all troubles, as a person does by hand. */
   heal(): void {
+    for (const { onHeal } of this.troubles) onHeal?.();
     this.troubles = this.troubles.filter(({ isHarmless }) => isHarmless);
   }
 
