@@ -5,7 +5,11 @@ import { resolve } from "node:path";
 import { parse } from "yaml";
 import { type Connector } from "../../../components/host/connector";
 import { type Facts } from "../../../components/host/facts";
-import { type ProbeResult, type ProbeTarget } from "../../../components/host/probe/types";
+import {
+  type ProbeOptions,
+  type ProbeResult,
+  type ProbeTarget,
+} from "../../../components/host/probe/types";
 import { type HostKey, parseHostKey } from "../../../components/ssh/hostKey";
 import { type Answer, type SimulatedHost } from "../../../lab/simulation/host";
 import { hostKeyOf } from "../../../lab/simulation/inventory";
@@ -72,11 +76,12 @@ export class SimulatedWorld implements World {
     fleet.leader = scenario.leader ?? fleet.leader;
     this.configure(scenario.settings ?? {});
     const probe = hosts.probe.bind(hosts);
-    hosts.probe = async (targets) => {
+    hosts.probe = async (targets, options?: ProbeOptions) => {
       const results = await probe(targets);
       for (const host of hosts.all()) if (!this.starts.has(host.name)) this.adapt(host);
       for (const target of targets)
         results.set(target.name, this.troubled(target, results.get(target.name) as ProbeResult));
+      for (const [name, result] of results) options?.onResult?.(name, result);
       return results;
     };
     const stream: Connector["stream"] = ({ host }, { command, onData }) => {

@@ -35,11 +35,10 @@ function passOf(minutesAgo: number): string {
 export const OF_NETWORK: readonly SimulatedScenario[] = [
   {
     title: "no host has a path to the leader",
-    leader: "h2",
     host: "w1",
     arrange: (world) =>
-      world.suffer({ on: ALL.filter((name) => name !== "h2"), facts: missing("h2") }),
-    cause: /leader h2 is cut off/,
+      world.suffer({ on: ALL.filter((name) => name !== "h1"), facts: missing("h1") }),
+    cause: /leader h1 is cut off/,
     byHand: healed(/network/i),
   },
   {
