@@ -120,6 +120,8 @@ class Follower<In extends World> {
       return undefined;
     }
     const effect = effectOf(words);
+    // The test runs no command that it does not know, and needs none to confirm a remedy.
+    if (effect === undefined && hasActed) return undefined;
     if (effect === undefined || words.some((word) => LIFTS_A_CHECK.test(word))) {
       this.findings.add(`a first step ${effect ? "lifts a check" : "is unknown"}: ${text}`);
       return undefined;

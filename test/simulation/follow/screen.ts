@@ -56,7 +56,7 @@ export function effectOf(words: readonly string[]): "looks" | "changes" | undefi
     return LOOKS_ON_HOST.test(remote) ? "looks" : /^kill /.test(remote) ? "changes" : undefined;
   }
   if (verb === "leader") return words.includes("--accept-loss") ? "changes" : "looks";
-  if (verb === "repair") return words.includes("--dry-run") ? "looks" : "changes";
+  if (verb === "repair") return words.includes("--resume") ? "changes" : undefined;
   return LOOKS.includes(verb) ? "looks" : CHANGES.includes(verb) ? "changes" : undefined;
 }
 

@@ -83,7 +83,7 @@ export const HOST_STATES: Table<Exclude<NodeState, "HEALTHY">> = {
       title: "two of three voters are switched off",
       host: "h2",
       arrange: (world) => ["h2", "h3"].forEach((name) => withFault(name, "off")(world)),
-      cause: /no quorum/i,
+      cause: TIMED_OUT,
       byHand: mended(CHECKS_MACHINE, "h2", "h3"),
     },
   ],

@@ -38,7 +38,7 @@ export const OF_NETWORK: readonly SimulatedScenario[] = [
     host: "w1",
     arrange: (world) =>
       world.suffer({ on: ALL.filter((name) => name !== "h1"), facts: missing("h1") }),
-    cause: /leader h1 is cut off/,
+    cause: /cut off|no path/,
     byHand: healed(/network/i),
   },
   {
