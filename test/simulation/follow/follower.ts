@@ -105,37 +105,44 @@ class Follower<In extends World> {
     for (const ailment of await this.world.ailments()) this.findings.add(`in the end, ${ailment}`);
   }
 
-  private isAboutLostHost({ text, advice, words }: Step): boolean {
+  private isAboutLostHost({ text, advice, commands }: Step): boolean {
     const { lost } = this.scenario;
-    const isByHand = LOOKS_AFTER_HOST.test(advice) || !words || effectOf(words) === "looks";
-    return lost !== undefined && text.includes(lost) && isByHand;
+    const onlyLooks = commands.every((words) => effectOf(words) === "looks");
+    return (
+      lost !== undefined && text.includes(lost) && (onlyLooks || LOOKS_AFTER_HOST.test(advice))
+    );
   }
 
-  /** Takes a step, and returns the screen of its command if that is one of ours. */
-  private async take(step: Step): Promise<string | undefined> {
-    const { words, advice, text } = step;
-    const hasActed = this.scenario.byHand?.asked.test(advice) === true && (await this.remedy());
-    if (!words) {
-      if (!hasActed && !PUSH.test(advice)) this.findings.add(`this does not help: ${text}`);
-      return undefined;
-    }
-    const effect = effectOf(words);
+  /** Takes a step, and returns the screen of its last command if that is one of ours. */
+  private async take({ commands, advice, text }: Step): Promise<string | undefined> {
+    const { world, scenario, findings } = this;
+    const hasActed = scenario.byHand?.asked.test(advice) === true && (await this.remedy());
+    const effects = commands.map(effectOf);
     // The test runs no command that it does not know, and needs none to confirm a remedy.
-    if (effect === undefined && hasActed) return undefined;
-    if (effect === undefined || words.some((word) => LIFTS_A_CHECK.test(word))) {
-      this.findings.add(`a first step ${effect ? "lifts a check" : "is unknown"}: ${text}`);
+    if (commands.length === 0 || effects.includes(undefined)) {
+      if (!hasActed && !PUSH.test(advice)) findings.add(`this does not help: ${text}`);
       return undefined;
     }
-    const before = await this.world.fingerprint();
-    const { code, text: output } = await this.read(words);
-    for (const harm of this.world.takeHarms()) this.findings.add(`${harm}: ${text}`);
-    if (code === 2) this.findings.add(`a step is refused: ${text}`);
+    if (commands.flat().some((word) => LIFTS_A_CHECK.test(word))) {
+      findings.add(`a first step lifts a check: ${text}`);
+      return undefined;
+    }
+    const before = await world.fingerprint();
+    const { code, text: output } = await this.readAll(commands);
+    for (const harm of world.takeHarms()) findings.add(`${harm}: ${text}`);
+    if (code === 2) findings.add(`a step is refused: ${text}`);
     // A command that follows a remedy by hand may only confirm it.
-    else if (effect === "changes" && !hasActed && before === (await this.world.fingerprint()))
-      this.findings.add(`a step changes nothing: ${text}`);
-    if (!showsHostOutput(words)) return output;
-    if (this.scenario.cause?.test(inOneLine(output))) await this.remedy();
+    else if (effects.includes("changes") && !hasActed && before === (await world.fingerprint()))
+      findings.add(`a step changes nothing: ${text}`);
+    if (!commands.some(showsHostOutput)) return output;
+    if (scenario.cause?.test(inOneLine(output))) await this.remedy();
     return undefined;
+  }
+
+  /** Runs commands as `&&` does, and returns the last screen. */
+  private async readAll([words = [], ...rest]: Step["commands"]): Promise<Screen> {
+    const screen = await this.read(words);
+    return screen.code === 0 && rest.length > 0 ? this.readAll(rest) : screen;
   }
 
   /** Applies the remedy, once, and only if a screen has named the cause. Returns whether it did. */

@@ -3,8 +3,8 @@
 export interface Step {
   /** The sentence above the command, in one line. */
   readonly advice: string;
-  /** The arguments of `npx fleet`. They are undefined if there is no command, or one that opens a shell or is git's. */
-  readonly words: readonly string[] | undefined;
+  /** The arguments of each `npx fleet` in its command. A login, or a command of git, is work by hand and is left out. */
+  readonly commands: readonly (readonly string[])[];
   /** The step as it is printed, in one line. */
   readonly text: string;
 }
@@ -29,14 +29,16 @@ export function firstStep(screen: string): Step | undefined {
   const lines = [first.replace("1.", ""), ...(end < 0 ? rest : rest.slice(0, end))];
   const command = lines.find((line) => COMMAND_LINE.test(line));
   const advice = inOneLine(lines.filter((line) => line !== command).join(" "));
-  return { advice, words: wordsOf(command?.trim() ?? ""), text: inOneLine(lines.join(" ")) };
+  return { advice, commands: commandsOf(command?.trim() ?? ""), text: inOneLine(lines.join(" ")) };
 }
 
-export function wordsOf(command: string): string[] | undefined {
-  if (!command.startsWith(FLEET)) return undefined;
-  const quoted = command.slice(FLEET.length).match(/(?:'[^']*'|[^\s'])+/g) ?? [];
-  const words = quoted.map((word) => word.replaceAll("'", ""));
-  return words[0] === "ssh" && remoteCommand(words) === "" ? undefined : words;
+function commandsOf(line: string): string[][] {
+  return line
+    .split(" && ")
+    .filter((command) => command.startsWith(FLEET))
+    .map((command) => command.slice(FLEET.length).match(/(?:'[^']*'|[^\s'])+/g) ?? [])
+    .map((quoted) => quoted.map((word) => word.replaceAll("'", "")))
+    .filter((words) => words[0] !== "ssh" || remoteCommand(words) !== "");
 }
 
 /** Returns what `fleet ssh` or `fleet exec` runs on the host. */
