@@ -3,26 +3,23 @@
 import { hasFailedBefore } from "../../host/restart";
 import { hostList } from "../../shared/hostList";
 import { condition } from "../conditions/catalogue";
+import { byHand } from "../conditions/step";
 import { judgeLeader, type LeaderVerdict } from "../leader/resources/recap";
 import { type Notice, notice } from "../report/notice";
 import { type Outcome } from "../report/outcome";
 import { afterRestart, isPlanned, verdictOf } from "../rollout/forecast";
+import { RELEASE_FAILED_BEFORE } from "../rollout/holds";
 import { type RunEnd, type RunStart } from "../run/hooks";
 import { retriedFailure } from "../run/outcomes";
 import { type Task } from "../run/task";
-
-const RELEASE_FAILED_BEFORE = condition({
-  code: "release-failed-before",
-  light: "yellow",
-  text: "The wanted release has failed on a host before.",
-  remedy: "fix or revert it before you run up",
-});
 
 const STEP_FAILED_BEFORE = condition({
   code: "step-failed-before",
   light: "yellow",
   text: "A preview plans an installation or a tailnet login that failed last time.",
   remedy: "remove the cause that its note names, or run up if that is gone",
+  step: () =>
+    byHand("Remove the cause of the failure that the notes above quote, if it is still there"),
 });
 
 const SHOWN_HOSTS = 3;

@@ -3,9 +3,10 @@
 import * as z from "zod";
 import { type FailedCheck } from "../checks/text";
 import { type Leadership } from "../leader/leadership";
+import { type NextStep } from "../next/nextStep";
 import { type NoContact } from "../report/noContact";
 import { type OutcomeKind } from "../report/outcome";
-import { number, type Stored, text, textOrNull, texts, word } from "./fields";
+import { number, type Stored, text, textOrNull, texts, word, trueOrAbsent } from "./fields";
 import { debt } from "./hosts";
 
 const listOf = <Shape extends z.ZodRawShape>(shape: Shape) => z.array(z.object(shape));
@@ -48,11 +49,35 @@ const failedChecks = listOf({
 } satisfies Record<keyof FailedCheck, z.ZodType>);
 
 const nextStep = z.object({ text, command: text });
-export type NextStep = Stored<typeof nextStep>;
+export type RecapNext = Stored<typeof nextStep>;
+
+const action = z.object({
+  advice: text,
+  command: text.optional(),
+  up: z
+    .object({ stack: text.optional(), limit: texts, variables: texts.optional() })
+    .optional()
+    .describe("In place of a command: a further `up` on these hosts, or on all if there are none."),
+});
+export type StoredAction = Stored<typeof action>;
+
+const step = action.extend({
+  effect: word<NextStep["effect"]>(),
+  urgency: word<NextStep["urgency"]>(),
+  or: z.array(action).optional().describe("Other ways, of which at most one is taken instead."),
+  isAlwaysShown: trueOrAbsent,
+  topic: text.optional().describe("What the step is about; usually the code of a condition."),
+});
+export type StoredStep = Stored<typeof step>;
 
 const conditions = listOf({ code: text, remedy: text });
 const providers = listOf({ provider: text, hosts: number, well: number });
 const shortForms = listOf({ text, short: text.optional(), isBackground: z.boolean().optional() });
+const paid = listOf({
+  since: text,
+  hosts: texts,
+  byItself: trueOrAbsent.describe("They have switched without a run."),
+});
 const badCommit = z.object({ commit: text, hosts: texts });
 
 export const recap = z.object({
@@ -69,10 +94,11 @@ export const recap = z.object({
   notices: texts.optional().describe("Remarks about the whole fleet."),
   shortForms: shortForms.optional().describe("The form in which screens show each long remark."),
   next: nextStep.optional().describe("A takeover's next step, or the way back from a bad release."),
+  steps: z.array(step).optional().describe("What screens list under `Next:`. Added in 0.13.0."),
   forOperator: texts.optional().describe("The reasons that no run can mend, such as a bad disk."),
   failedChecks: failedChecks.optional().describe("Paths, relays and monitors that do not work."),
   debts: listOf({ hosts: texts, ...debt.shape }).describe("The pending hosts, oldest first."),
-  paid: listOf({ since: text, hosts: texts }).describe("Hosts that were pending until this run."),
+  paid: paid.describe("Hosts that were pending until this run."),
   retry: textOrNull.describe("The `P2P_LIMIT` that retries the pending and failed hosts, if any."),
   badCommit: badCommit.optional().describe("A new commit that has failed and was rolled back."),
   overrideLimit: texts.optional().describe("The host patterns of a partial run's overrides."),
