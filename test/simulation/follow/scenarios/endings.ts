@@ -2,25 +2,20 @@
 
 import { type SimulatedScenario, type SimulatedWorld } from "../world";
 import { CHECKS_MACHINE } from "./hosts";
-import {
-  AFTER_TRAINING,
-  deployed,
-  deployedToAll,
-  deployOf,
-  healed,
-  mended,
-  typeAll,
-} from "./parts";
+import { deployed, deployedToAll, deployOf, healed, mended, typeAll } from "./parts";
 
 function pinned(world: SimulatedWorld, kind: "good" | "crashing" | "idle"): string {
   world.project.pin = { ...world.project.pin, commit: world.fleet.push(kind) };
   return "up";
 }
 
-/** The operator reverts the bad commit in the daemon's repository, and pins the result. */
+/** The operator reverts the bad commit in the daemon's repository, and pins the result in place of a bad pin. */
 const FIXED: SimulatedScenario["byHand"] = {
   asked: /\b(fix|revert)\b/i,
-  remedy: (world) => pinned(world, "good"),
+  remedy: (world) =>
+    world.fleet.qualities.get(world.pinned) === "good"
+      ? world.fleet.push("good")
+      : pinned(world, "good"),
 };
 
 const DEPLOYS: readonly SimulatedScenario[] = [
@@ -285,9 +280,11 @@ const OTHERS: readonly SimulatedScenario[] = [
   },
   {
     title: "a restart finds a training",
-    arrange: () => "restart w1",
+    arrange(world) {
+      world.suffer({ on: ["w1"], isOver: world.restartOf("w1") });
+      return "restart w1";
+    },
     cause: /deferred/,
-    byHand: AFTER_TRAINING,
   },
 ];
 

@@ -5,15 +5,7 @@ import { type Stall } from "../../../../components/host/facts/observed";
 import { TRAINING } from "../../../../lab/simulation/host";
 import { inPaths, inWork } from "../workFacts";
 import { type SimulatedScenario } from "../world";
-import {
-  AFTER_TRAINING,
-  deployed,
-  deployedToAll,
-  deployOf,
-  healed,
-  showing,
-  typeAll,
-} from "./parts";
+import { deployed, deployedToAll, deployOf, healed, showing, typeAll } from "./parts";
 
 function stallIn(name: string): Stall {
   const at = new Date(Date.now() - 600_000).toISOString().replace(/\.\d+/, "");
@@ -178,7 +170,6 @@ export const OF_FLEET: readonly SimulatedScenario[] = [
       world.suffer({ on: ["w1"], isOver: world.restartOf("w1") });
     },
     cause: /selfplay_enabled/,
-    byHand: AFTER_TRAINING,
   },
   {
     title: "a worker has lost one of its GPUs",

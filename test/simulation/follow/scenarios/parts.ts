@@ -31,12 +31,6 @@ export const mended = (asked: RegExp, ...hosts: string[]): SimulatedScenario["by
   },
 });
 
-/** The operator waits until the training on w1 has ended. */
-export const AFTER_TRAINING: SimulatedScenario["byHand"] = {
-  asked: /\b(once|when|after)\b.*\b(training|job)/i,
-  remedy: (world) => world.rest("w1"),
-};
-
 /** Pushes a good commit, and returns the words that deploy it. */
 export const deployOf = (
   { fleet }: SimulatedWorld,
