@@ -54,7 +54,9 @@ export interface Scenario<In extends World> {
 const PATIENCE = 3;
 const LIFTS_A_CHECK = /^--(skip-checks|allow-|force|end-jobs)/;
 const PUSH = /\bpush\b/i;
-const LOOKS_AFTER_HOST = /\b(check|reboot|provider|retire)\b/i;
+/** Such a step asks for the remedy of any cause that a screen has named. */
+const REMOVES_CAUSE = /\bremove (the cause|what keeps)\b/i;
+const LOOKS_AFTER_HOST = /\b(check|reboot|bring back|remove the cause)\b/i;
 
 /** These words stand for the operator's yes to a command's questions. */
 const CONSENT: Readonly<Record<string, readonly string[]>> = {
@@ -116,7 +118,8 @@ class Follower<In extends World> {
   /** Takes a step, and returns the screen of its last command if that is one of ours. */
   private async take({ commands, advice, text }: Step): Promise<string | undefined> {
     const { world, scenario, findings } = this;
-    const hasActed = scenario.byHand?.asked.test(advice) === true && (await this.remedy());
+    const isAsked = REMOVES_CAUSE.test(advice) || scenario.byHand?.asked.test(advice) === true;
+    const hasActed = isAsked && (await this.remedy());
     const effects = commands.map(effectOf);
     // The test runs no command that it does not know, and needs none to confirm a remedy.
     if (commands.length === 0 || effects.includes(undefined)) {

@@ -156,7 +156,7 @@ const UPS: readonly SimulatedScenario[] = [
       return "up";
     },
     cause: /not empty and not a checkout/,
-    byHand: healed(/\bmove\b|remove the cause/i),
+    byHand: healed(/\bmove\b/i),
   },
   {
     title: "an up finds local changes in a worker's checkout",
@@ -167,7 +167,7 @@ const UPS: readonly SimulatedScenario[] = [
       return pinned(world, "good");
     },
     cause: /local changes/,
-    byHand: mended(/commit|stash|local changes|remove the cause/i, "w1"),
+    byHand: mended(/commit|stash|local changes/i, "w1"),
     endsOn: 2,
   },
   {

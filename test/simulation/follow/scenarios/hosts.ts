@@ -8,7 +8,7 @@ import { type SimulatedScenario, type SimulatedWorld } from "../world";
 import { healed, mended, showing, type Table, typeAll } from "./parts";
 
 const FREES_SPACE = /\b(free|delete|make room|remove)\b/i;
-export const CHECKS_MACHINE = /\b(check|reboot|start|switch .*on|provider)\b/i;
+export const CHECKS_MACHINE = /\b(check|reboot|bring back)\b/i;
 const TIMED_OUT = /UNREACHABLE|does not answer|no answer/i;
 
 const withFault =
@@ -180,7 +180,7 @@ export const HOST_STATES: Table<Exclude<NodeState, "HEALTHY">> = {
         showing("w1", crashing(error), `${error}: logs/p2p_orchestrator/w1_state.db`)(world);
       },
       cause: /w1_state\.db/,
-      byHand: mended(/remove the cause|fix/i, "w1"),
+      byHand: mended(/fix/i, "w1"),
     },
   ],
   STARTING: {

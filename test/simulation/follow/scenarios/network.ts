@@ -57,7 +57,7 @@ export const OF_NETWORK: readonly SimulatedScenario[] = [
       "forwarder: OSError: [Errno 24] Too many open files",
     ),
     cause: /Too many open files/,
-    byHand: healed(/remove the cause|fix/i),
+    byHand: healed(/fix/i),
   },
   {
     title: "a worker cannot reach the relay",
