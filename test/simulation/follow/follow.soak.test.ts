@@ -8,6 +8,7 @@ import { type LabFleet } from "../../e2e/labFleet";
 import { withSharedLab } from "../../e2e/sharedLab";
 import { expectHelp, type Scenario, type Screen, withConsent, type World } from "./follower";
 import { LAB_FAULTS } from "./scenarios/labFaults";
+import { firstStep } from "./screen";
 
 /** This worker's login is not root. */
 const WORKER = "h4";
@@ -71,6 +72,8 @@ withSharedLab("following the screen", { hosts: ["h1", WORKER], voters: ["h1"] },
   };
 
   beforeAll(async () => {
+    // The first command makes the stack's file.
+    await fleet().pulumi("stack", "ls");
     // The hosts share this machine's disk and memory, whose use is no fault of theirs.
     fleet().configure("p2p:env", {
       RINGRIFT_P2P_DISK_WARNING_THRESHOLD: "85",
@@ -79,6 +82,7 @@ withSharedLab("following the screen", { hosts: ["h1", WORKER], voters: ["h1"] },
     await fleet().mustUp();
     await fleet().leadership(["h1", WORKER]);
     healthy = (await new LabWorld(fleet()).type(["status"])).text;
+    expect(firstStep(healthy)).toBeUndefined();
   });
   afterEach(() => fleet().lab.heal(WORKER));
 
