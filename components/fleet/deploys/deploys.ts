@@ -5,9 +5,10 @@
 
 import { type Facts } from "../../host/facts";
 import { hasSameCode } from "../../host/facts/daemonCode";
-import { type Deploy, type WantedRelease } from "../../host/facts/deploys";
+import { type Deploy, goesBack, type WantedRelease } from "../../host/facts/deploys";
 import { type CodeVerdict } from "../../host/facts/verdicts";
 import { groupBy } from "../../shared/groupBy";
+import { compareText } from "../../shared/order";
 import { type FleetEvidence } from "../membership/fleetEvidence";
 import { inForce } from "../rollout/verdicts";
 import { History, type KnownCode } from "./history";
@@ -81,7 +82,7 @@ export class Deploys {
     const commit = this.commitOfMost();
     if (!last) return { id: "", commit: commit ?? null };
     if (commit === undefined || fleet.isWithdrawnCode(commit))
-      return last.action === "up" ? last.from : last.to;
+      return goesBack(last) ? last.to : last.from;
     const brought = fleet.all.filter(({ to }) => fleet.isSameCode(to.commit, commit)).at(-1);
     return brought?.to ?? { id: "", commit };
   }
@@ -143,7 +144,7 @@ export class Deploys {
     );
     const changes = evidence
       .agreed((_, name) => [this.changes.get(name) ?? []].flat())
-      .sort((a, b) => a.id.localeCompare(b.id));
+      .sort((a, b) => compareText(a.id, b.id));
     return changes.reduce(
       (history, change) => this.withRollbackByName(withChange(history, change, changes)),
       this.withRollbackByName(this.withoutTrialAsTarget(new History(recorded, code))),

@@ -6,7 +6,8 @@ import { type DeployHostPlan } from "../../../../hosts/plan/types";
 import { findProvider } from "../../../../hosts/providers";
 import { shellWord } from "../../../../hosts/shellWord";
 import { condition, type Condition } from "../../../fleet/conditions/catalogue";
-import { type Notice, notice } from "../../../fleet/report/notice";
+import { byHand, fixThenUp } from "../../../fleet/conditions/step";
+import { type Notice, notice, withAdvice } from "../../../fleet/report/notice";
 import { type RunEnd, type RunStart } from "../../../fleet/run/hooks";
 import { type Task } from "../../../fleet/run/task";
 import { isLockedOut, isNameOf, isOverTailnet } from "../../../host/join";
@@ -24,8 +25,7 @@ const NO_PROXY = condition({
   code: "tailnet-no-proxy",
   light: "yellow",
   text: "A daemon cannot dial into the tailnet, because the host's own tailscaled has no proxy.",
-  remedy:
-    "turn on p2p:paths, or start that tailscaled with --socks5-server=localhost:1055 and run up",
+  remedy: "turn on p2p:paths, or start that tailscaled with --socks5-server=localhost:1055",
 });
 
 const TAILSCALED_DOWN = condition({
@@ -43,12 +43,26 @@ const LOCKED_OUT = condition({
     "run tailscale lock status on the host, and the command that it prints on a signing device",
 });
 
+const BLOCKS_INCOMING = condition({
+  code: "device-blocks-incoming",
+  light: "yellow",
+  text: "A host's Tailscale blocks incoming connections, so every connection to it over the tailnet times out.",
+  remedy:
+    'tick "Allow incoming connections" in Tailscale\'s menu on a Mac, or run tailscale set --shields-up=false on the host',
+});
+
 const CREDENTIALS_REFUSED = condition({
   code: "tailnet-credentials",
   light: "yellow",
   text: "Tailscale's API refuses the credentials, so no host can join, and none loses its device.",
   remedy:
     "store a new one with pulumi config set --secret tailscale:apiKey (or tailscale:oauthClientSecret), and run up",
+  step: ({ stack }) => ({
+    ...byHand(
+      "Create a new API key in Tailscale's admin console, and store it. An OAuth client's setting is tailscale:oauthClientSecret",
+    ),
+    command: `pulumi config set --secret tailscale:apiKey${stack ? ` --stack ${shellWord(stack)}` : ""}`,
+  }),
 });
 
 /** Says that the API could not be read. An outage passes by itself, so it is only a note. */
@@ -71,9 +85,10 @@ const DEVICE_UNLISTED = condition({
 
 /** Returns a notice with the condition's remedy, or none if no host has that condition. */
 function noticeForHosts(entry: Condition, names: readonly string[], text: string): Notice[] {
-  return names.length === 0
-    ? []
-    : [notice(entry, `${hostList(names, SHOWN_HOSTS)}: ${text}; ${entry.remedy}`)];
+  if (names.length === 0) return [];
+  const hosts = hostList(names, SHOWN_HOSTS);
+  const step = { ...fixThenUp(`For ${hosts}, ${entry.remedy}`), urgency: "host" } as const;
+  return [withAdvice(notice(entry, `${hosts}: ${text}`), `; ${entry.remedy}`, step)];
 }
 
 /** Returns the notices that also apply while `p2p:tailnet` is off. */
@@ -110,7 +125,8 @@ export function tailscaledNotices(
 }
 
 /**
- * Returns notices about the team's own devices that are untagged, or missing from the inventory.
+ * Returns notices about the team's own devices that are untagged or missing from the inventory, and about any device
+ * that blocks incoming connections.
  * @param stack the stack's name for `--stack`
  */
 export function teamDeviceNotices(
@@ -143,7 +159,13 @@ export function teamDeviceNotices(
       !mayBePersonal(host, task, start) &&
       !peer.addresses.some((address) => team.controllerAddresses.includes(address)),
   );
+  const blocking = deployedHosts(plan).filter(({ name }) => team.hosts.get(name)?.blocksIncoming);
   return [
+    ...noticeForHosts(
+      BLOCKS_INCOMING,
+      blocking.map(({ name }) => name),
+      "its Tailscale blocks incoming connections, so they time out",
+    ).map((one): Notice => ({ ...one, isForOperator: true })),
     ...noticeForHosts(
       DEVICE_UNLISTED,
       unlisted.map(({ host, peer }) => `${host.name} (${peer.addresses[0]})`),
