@@ -16,6 +16,11 @@ export class Commits {
     this.codes.set(commit, changesDaemon ? commit : this.codeOf(this.head));
   }
 
+  /** Gives a commit the daemon's code of an earlier one. */
+  revert(commit: string, to: string): void {
+    this.codes.set(commit, this.codeOf(to));
+  }
+
   codeOf(commit: string): string {
     return this.codes.get(commit) ?? commit;
   }

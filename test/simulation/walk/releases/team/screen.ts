@@ -88,6 +88,15 @@ export function commandsIn(text: string): string[][] {
     .filter((words) => !words.includes(PLACEHOLDER));
 }
 
+/** Returns the steps of the last block `Next:`, without their alternatives. */
+export function stepsIn(text: string): { advice: string; command?: string }[] {
+  const [, ...blocks] = text.split(/^Next:\n/m);
+  const steps = (blocks.at(-1) ?? "").matchAll(
+    /^ +\d+\. (.*(?:\n {5}(?!Or )\S.*)*)(?:\n {7}(\S.*))?/gm,
+  );
+  return [...steps].map(([, advice = "", command]) => ({ advice: inOneLine(advice), command }));
+}
+
 /** Returns the words after `npx fleet` of the last step's command whose advice has these words. */
 export function commandAfter(text: string, words: string): string | undefined {
   const actions = [...text.matchAll(ACTION)].map(({ groups }) => groups ?? {});
