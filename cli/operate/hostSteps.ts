@@ -27,7 +27,8 @@ export const isFinished = ({ outcome }: HostResult): boolean =>
 export function nameHosts(names: readonly string[], leader: string | null | undefined): string {
   const others = names.filter((name) => name !== leader).sort();
   if (others.length === names.length) return hostList(others, SHOWN_HOSTS);
-  return `the leader ${leader}${others.length > 0 ? ` and ${hostList(others, SHOWN_HOSTS)}` : ""}`;
+  if (others.length === 0) return `the leader ${leader}`;
+  return `${leader} (the leader), ${hostList(others, SHOWN_HOSTS)}`;
 }
 
 /** Returns the end of a verdict, such as `3 of 5 hosts, but not on the leader h1`. */

@@ -1,6 +1,5 @@
 /** Says how the stack's settings have to change, so that the next `up` keeps a rollback. Pure. */
 
-import { commandLine } from "../../components/fleet/next/commandLine";
 import { type NextStep } from "../../components/fleet/next/nextStep";
 import { shortCommit } from "../../components/fleet/report/versions";
 import { hostList } from "../../components/shared/hostList";
@@ -30,18 +29,18 @@ const pinCommand = (commit: string, stack: string | undefined): string =>
   `pulumi config set --path p2p:source.commit ${commit}${stackFlagOf({ stack })}`;
 
 /** Returns the step after which every checkout pins the commit to which hosts have gone back. */
-export function pinStep(target: string, { stack, commit, writtenTo }: StackPin): NextStep {
+function pinStep(target: string, { stack, commit, writtenTo }: StackPin): NextStep {
   const [pin, command] = [shortCommit(target), pinCommand(target, stack)];
   const undoes = "an up from another checkout undoes the rollback";
-  if (writtenTo !== undefined)
-    return {
-      advice: `Commit and push ${writtenTo}, which pins ${pin} again. Until then, ${undoes}`,
-      ...BY_HAND,
-    };
+  const settings = "If that deploy has changed settings too, revert them";
+  if (writtenTo !== undefined) {
+    const advice = `Commit and push ${writtenTo}, which pins ${pin} again. Until then, ${undoes}. ${settings}`;
+    return { advice, ...BY_HAND };
+  }
   const advice =
     commit === target
       ? `This checkout pins ${pin}, but may be out of date. Pull. If the stack's file then has the withdrawn commit, put ${pin} back, and push that, or ${undoes}`
-      : `The next up would undo the rollback. Pin ${pin} again, and then commit and push the stack's file`;
+      : `The next up would undo the rollback. ${settings}. Pin ${pin} again, and then commit and push the stack's file`;
   return { advice, command, ...BY_HAND };
 }
 
@@ -53,8 +52,6 @@ export function adviceOnSettings(moves: ReadonlyMap<string, ReleaseMove>, pin: S
   const reached = commitAfter([...moves.values()]);
   const target = pin.target ?? (reached === pin.commit ? reached : undefined);
   const isAboutPin = needsPin || pin.writtenTo !== undefined || !pin.isOfSettings;
-  const preview = commandLine({ stack: pin.stack }, "preview");
-  const differs = "whatever still differs, such as settings that changed in the same run";
   const lines = [
     ...(needsPin ? [pinCommand(pin.target, pin.stack)] : []),
     ...edits.map((edit) => `${edit}.`),
@@ -66,14 +63,13 @@ export function adviceOnSettings(moves: ReadonlyMap<string, ReleaseMove>, pin: S
         ...BY_HAND,
       })),
       ...(target !== undefined && isAboutPin ? [pinStep(target, pin)] : []),
-      { advice: `To see ${differs}`, command: preview, effect: "looks", urgency: "later" },
     ],
     entries: [
       lines.length > 0
         ? "The next `up` undoes this rollback, unless the stack's settings agree with it:"
         : `p2p:source.commit agrees with the rollback${pin.writtenTo ? "" : " in this checkout, which may be out of date"}.`,
       ...lines.map((line) => `  ${line}`),
-      `\`fleet preview${stackFlagOf(pin)}\` shows ${differs}.`,
+      `\`fleet preview${stackFlagOf(pin)}\` shows whatever still differs, such as settings that changed in the same run.`,
     ],
   };
 }

@@ -99,9 +99,11 @@ export function adviceForRun(words: string, names: readonly string[], after: Aft
   }
   const command = commandLine(scopeOf(after, names), "deploy", commit);
   const step = { advice: `${words} ${shown}`, command, effect: "changes", urgency } as const;
-  // Where the old code has run and failed, its error comes first, because a run may fail alike.
   const hasCrashed = results.some(({ host, wasTried }) => wasTried && names.includes(host));
-  return [asked(hasCrashed ? { ...step, urgency: "absent" } : step, `${words} ${stored}`)];
+  // The old code has run and failed there, so a run fails too until somebody has removed the cause.
+  const advice = `Once the earlier release can run, finish the rollback on ${shown}`;
+  const afterCause = { advice, command, effect: "manual", urgency: "host" } as const;
+  return [asked(hasCrashed ? afterCause : step, `${words} ${stored}`)];
 }
 
 /** Advises on the hosts that have not gone back, and need no run for that. */

@@ -69,9 +69,16 @@ function render(rows: readonly ReturnType<typeof rowOf>[], history: History): st
   const short = (commit: WantedRelease["commit"]): string => shortCommit(commit ?? "-");
   const cells = rows.map(({ at, action, from, to, changes, operator, state, onlyWorkers }) => {
     const what = onlyWorkers ? `${changes}, on workers` : changes;
-    const first = firstTargetOf(at, history);
-    const target = first === undefined ? short(to) : `${short(first)}, then ${short(to)}`;
+    const target = short(firstTargetOf(at, history) ?? to);
     return [minute(at), action, short(from), target, what, operator ?? "-", state].map(oneLine);
   });
-  return renderTable([header.map((name) => colour.bold(name)), ...cells], tableWidth());
+  const followed = rows.flatMap(({ at, to }) =>
+    firstTargetOf(at, history) === undefined
+      ? []
+      : oneLine(
+          `After the rollback of ${minute(at)}, commit ${short(to)} has brought the same code.`,
+        ),
+  );
+  const table = renderTable([header.map((name) => colour.bold(name)), ...cells], tableWidth());
+  return [table, ...followed].join("\n");
 }

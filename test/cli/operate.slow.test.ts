@@ -185,6 +185,35 @@ describe("fleet restart", () => {
     });
   });
 
+  it("shares a row among trainers, and first offers to wait for their jobs", async () => {
+    hosts.onPhase = (host) =>
+      host === "v2" ? {} : { outcome: "deferred", notes: [`${host} trains`] };
+    const { code, stdout } = await fleet("restart", "w*", "v2", "--yes");
+    expect([code, stdout.slice(stdout.indexOf("The daemon"))]).toEqual([
+      3,
+      `The daemon was restarted on 1 of 3 hosts, but not on w1, w2.
+HOST    RESULT    DETAIL
+v2      done      restarted
+w1, w2  deferred  running jobs
+
+Next:
+  1. To restart w1, w2 once the running jobs have ended:
+       npx fleet drain w1 w2 && npx fleet restart w1 w2 && npx fleet drain w1 w2 --end
+     Or to end those jobs, which are then lost:
+       npx fleet restart w1 w2 --end-jobs
+`,
+    ]);
+  });
+
+  it("asks for a look at a failure before the hosts that it has held, and for a dead host last", async () => {
+    hosts.onPhase = () => ({ ok: false, error: "crash loop" });
+    hosts.broken.add("v3");
+    const { stdout } = await fleet("restart", "*", "--yes", "--stack", "prod");
+    expect(flat(stdout)).toMatch(
+      /Next: 1\. [^:]*: npx fleet why --stack prod w1 2\. [^:]*: npx fleet restart --stack prod v1 v2 w2 3\. No answer comes from v3\./,
+    );
+  });
+
   it("holds a voter that the quorum needs, unless its loss is allowed", async () => {
     hosts.change("v3", DOWN);
     const { code, report } = await json("restart", "v2");

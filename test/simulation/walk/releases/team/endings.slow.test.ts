@@ -1,4 +1,4 @@
-/** How `deploy`, `rollback`, `restart` and `install` end, and that their first step works. */
+/** How `deploy`, `rollback` and `install` end, and that their first step works. */
 
 import "./standIns";
 import type * as prompts from "../../../../../cli/confirm";
@@ -59,7 +59,7 @@ describe("a rollback", () => {
     operator.fleet.hosts.faults.set("w3", "off");
     const { text, steps } = await run("rollback --yes --write");
     expect(text).toMatch(
-      /The rollback to commit 1aaaaaa is finished on 2 of 6 hosts, but not on the leader h1 and w1, w2, w3\. HOST RESULT.* h2, h3 done .* w1, w2 deferred .*goes back by itself/,
+      /The rollback to commit 1aaaaaa is finished on 2 of 6 hosts, but not on h1 \(the leader\), w1, w2, w3\. HOST RESULT.* h2, h3 done .* w1, w2 deferred .*goes back by itself/,
     );
     expect(steps).toMatchObject([
       {
@@ -131,7 +131,9 @@ describe("a rollback", () => {
     const revert = fleet.push("good");
     fleet.commits.revert(revert, fleet.commits.all[0] ?? "");
     await run(`deploy ${revert} --yes`);
-    expect((await run("status --history")).text).toMatch(/rollback 2aaaaaa 1aaaaaa, then 3aaaaaa/);
+    expect((await run("status --history")).text).toMatch(
+      /rollback 2aaaaaa 1aaaaaa code .*commit 3aaaaaa has brought the same code/,
+    );
   });
 });
 
@@ -242,16 +244,4 @@ describe("fleet install asks nothing", () => {
     const confirm = answer(false);
     expect([(await run("install h1")).code, confirm.mock.calls, ...runs("h1")]).toEqual([0, [], 1]);
   });
-});
-
-it("a restart shares a row among trainers, and first offers to wait for their jobs", async () => {
-  rest("w3");
-  const { code, text, steps } = await run("restart w* --yes");
-  expect(code).toBe(3);
-  expect(text).toMatch(
-    /The daemon was restarted on 1 of 3 hosts, but not on w1, w2\. HOST .* w1, w2 deferred \w/,
-  );
-  expect(steps.map(({ command }) => command)).toEqual([
-    "npx fleet drain w1 w2 && npx fleet restart w1 w2 && npx fleet drain w1 w2 --end",
-  ]);
 });

@@ -252,7 +252,7 @@ describe("after a deploy of commit 2", () => {
     fleet.hosts.withoutSsh.clear();
     const unpinned = await run("rollback --yes");
     expect(unpinned.text).not.toContain("npx fleet up");
-    expect(printed(unpinned, "also to the leader h1 and w1")).toMatch(
+    expect(printed(unpinned, "also to h1 \\(the leader\\), w1")).toMatch(
       /^deploy 3a{39} --limit h1,w1/,
     );
     expect((await rollBack()).text).toContain("also to h1, w1: npx fleet up");
