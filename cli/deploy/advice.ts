@@ -1,12 +1,18 @@
 /** Chooses the steps that are left after `fleet deploy`. They depend first of all on which commit is pinned in the end. */
 
+import { LIMITED } from "../../components/fleet/conditions/probe";
+import { TOPICS } from "../../components/fleet/conditions/step";
+import { idAfter } from "../../components/fleet/deploys/hostRecord";
+import { matchesLimit } from "../../components/fleet/limit";
 import { commandLine } from "../../components/fleet/next/commandLine";
-import { type NextStep } from "../../components/fleet/next/nextStep";
+import { type Action } from "../../components/fleet/next/nextStep";
+import { flagOf } from "../../components/fleet/overrides";
 import { type RunRecap } from "../../components/fleet/report/commits";
-import { SPLITS_FLEET } from "../../components/fleet/rollout/holds";
-import { CLAIMS_REFUSED } from "../../components/fleet/work/conditions";
+import { type RecapStep, type Repetition, stepsOf } from "../../components/fleet/report/steps";
+import { NO_CANARY } from "../../components/fleet/rollout/holds";
 import { isCommitId } from "../../components/host/facts/deploys";
 import { type MacResult, macStep } from "../mac/turn";
+import { nameHosts } from "../operate/hostSteps";
 import { busyCanaries, type Deployment, type Ending, scopeOf } from "./deployment";
 import { short } from "./lines";
 import { waitStepFromNow } from "./waitText";
@@ -17,35 +23,75 @@ export function stepsAfter(
   deployment: Deployment,
   ending: Ending,
   macs: readonly MacResult[] = [],
-): NextStep[] {
+): RecapStep[] {
   if (ending.pin === "undecided") return [afterUnfinishedRun(deployment)];
-  if (ending.pin === "old")
-    return [...afterRollback(deployment, ending.result), ...afterOldPin(deployment, ending)];
   const recap = ending.result;
-  if (recap.isRolledBack) return afterRollback(deployment, recap);
-  const mend = afterBadCommit(deployment, recap, macs);
-  if (mend) return [mend];
-  const leader = recap.leader?.planned;
+  const ofPin = ending.pin === "old" ? confirmOldPin(deployment, ending) : pushNewPin(deployment);
+  if (!recap) return [afterEarlyEnd(deployment)];
+  if (recap.isRolledBack)
+    return [repeatRollback(deployment, recap), ...(ending.pin === "old" ? ofPin : [])];
+
+  const ofRun = stepsOfRun(deployment, recap, ending.pin === "new");
+  if (ending.pin === "old")
+    return [...ofPin, ...(recap.isRejected ? [shipFix(deployment)] : []), ...ofRun];
+  // Nobody should spread or push a commit that has failed after its canary.
+  const wayBack = ofRun.find(({ topic }) => topic === TOPICS.wayBack);
+  if (wayBack || recap.isRejected) return [wayBack ?? shipFix(deployment)];
+  const command = commandLine({ stack: deployment.stack, deployId: recap.deployId }, "rollback");
+  const goBack = { advice: "To go back", command };
+  if (macs.some(({ hasSwitched }) => hasSwitched)) return [{ ...goBack, ...ABOUT_CODE }];
   return [
-    ...macs.flatMap((mac) => macStep("install", mac, leader)),
-    ...forOtherHosts(deployment, recap, macs),
-    ...afterNewPin(deployment),
+    ...macs.flatMap((mac) => forMac(deployment, recap, mac, goBack)),
+    ...ofRun,
+    ...forHeldMacs(deployment, recap, macs),
+    ...beyondLimit(deployment, recap, macs),
+    ...ofPin,
   ];
 }
 
 const hasNewCommit = ({ target, pinned }: Deployment): boolean => target.commit !== pinned;
 
+const lacksCanary = (recap: RunRecap): boolean => busyCanaries(recap.commits).length > 0;
+
 /** Returns the command for all hosts. It lacks an override that was given for only some. */
 const onAllHosts = (deployment: Deployment, name: "up" | "deploy", ...words: string[]): string =>
   commandLine({ ...scopeOf(deployment), limit: [] }, name, ...words);
 
-/** Returns the step that waits for a canary, if busy workers were all that kept the commit from its trial. */
-function stepToWait(deployment: Deployment, recap: RunRecap | undefined): NextStep | undefined {
-  const isBusy = busyCanaries(recap?.commits).length > 0 && !recap?.isRolledBack;
-  return isBusy ? waitStepFromNow({ ...deployment, deployId: recap?.deployId }) : undefined;
+/** Returns the command that repeats this deploy, and refuses after a later one. */
+function deployAgain(deployment: Deployment, ...flags: string[]): string {
+  const deployId = idAfter(deployment.deployId, new Date().toISOString());
+  return commandLine(
+    { ...scopeOf(deployment), deployId },
+    "deploy",
+    deployment.target.commit,
+    ...flags,
+  );
 }
 
-function afterUnfinishedRun(deployment: Deployment): NextStep {
+/** Returns the steps of the run's own recap, without those for which a deploy has a better one. */
+function stepsOfRun(deployment: Deployment, recap: RunRecap, isPinned: boolean): RecapStep[] {
+  const waits = lacksCanary(recap);
+  const steps = (recap.steps ?? []).filter(({ topic, effect, up }) => {
+    // A Mac has had its turn. A node that the team installs by hand needs a folder of the pinned commit.
+    if (topic === TOPICS.install) return isPinned && effect === "manual";
+    // The ending says what a changed pin means for repair.
+    if (topic === TOPICS.repair) return !up || (isPinned && !hasNewCommit(deployment));
+    if (topic === TOPICS.wait || topic === NO_CANARY.code) return !waits;
+    return topic !== TOPICS.rejected;
+  });
+  // With the old pin, an `up` would not ship the commit.
+  const again = ({ variables = [] }: Repetition) =>
+    deployAgain(deployment, ...variables.map(flagOf));
+  const caller = { by: "fleet", stack: deployment.stack } as const;
+  const own = { ...recap, steps, overrideLimit: deployment.limit ?? [] };
+  const wait = waitStepFromNow({ ...deployment, deployId: recap.deployId });
+  return [
+    ...stepsOf(own, caller, isPinned ? undefined : again),
+    ...(waits && !deployment.waitsNext ? [wait] : []),
+  ];
+}
+
+function afterUnfinishedRun(deployment: Deployment): RecapStep {
   const { pinned, stack } = deployment;
   const goBack = { advice: "to go back", command: commandLine({ stack }, "deploy", short(pinned)) };
   return {
@@ -56,22 +102,22 @@ function afterUnfinishedRun(deployment: Deployment): NextStep {
   };
 }
 
-function afterRollback({ stack }: Deployment, recap: RunRecap | undefined): NextStep[] {
-  if (!recap?.isRolledBack) return [];
-  const command = commandLine({ stack, deployId: recap.deployId }, "rollback");
-  return [
-    {
-      advice: "To repeat the rollback on hosts that this run has changed since",
-      command,
-      ...ABOUT_CODE,
-    },
-  ];
+function afterEarlyEnd(deployment: Deployment): RecapStep {
+  const advice = "Remove the cause of the error above, and then deploy again";
+  return { advice, command: deployAgain(deployment), effect: "manual", urgency: "code" };
 }
 
-function afterOldPin(deployment: Deployment, ending: Extract<Ending, { pin: "old" }>): NextStep[] {
-  const { unconfirmed, wanted, result } = ending;
-  const wait = deployment.waitsNext ? undefined : stepToWait(deployment, result);
-  const confirm = isCommitId(wanted)
+function repeatRollback({ stack }: Deployment, { deployId }: RunRecap): RecapStep {
+  const advice = "To repeat the rollback on hosts that this run has changed since";
+  return { advice, command: commandLine({ stack, deployId }, "rollback"), ...ABOUT_CODE };
+}
+
+function confirmOldPin(
+  deployment: Deployment,
+  { unconfirmed, wanted }: Extract<Ending, { pin: "old" }>,
+): RecapStep[] {
+  if (unconfirmed === null) return [];
+  const action = isCommitId(wanted)
     ? {
         advice: "To pin the commit to which the fleet has gone back",
         command: commandLine({ stack: deployment.stack }, "deploy", wanted),
@@ -80,14 +126,10 @@ function afterOldPin(deployment: Deployment, ending: Extract<Ending, { pin: "old
         advice: "To see what the old pin would change, and to apply it",
         command: onAllHosts(deployment, "up"),
       };
-  return [
-    ...(unconfirmed === null ? [] : [{ ...confirm, ...ABOUT_CODE, isAlwaysShown: true } as const]),
-    ...(result?.isRejected ? [shipFix(deployment)] : []),
-    ...(wait ? [wait] : []),
-  ];
+  return [{ ...action, ...ABOUT_CODE, isAlwaysShown: true }];
 }
 
-function shipFix({ stack }: Deployment): NextStep {
+function shipFix({ stack }: Deployment): RecapStep {
   return {
     advice: "Fix or revert the rejected code, push that, and ship the new commit",
     command: commandLine({ stack }, "deploy", "COMMIT"),
@@ -96,58 +138,61 @@ function shipFix({ stack }: Deployment): NextStep {
   };
 }
 
-/** Returns the only step after a commit that stays pinned, although it has failed on a canary, after it, or on a Mac. */
-function afterBadCommit(
+/** Returns the step for a Mac that waits for its password, or whose turn has failed. */
+function forMac(
   deployment: Deployment,
-  { light, next, conditions = [], isRejected, deployId }: RunRecap,
-  macs: readonly MacResult[],
-): NextStep | undefined {
-  const stopsWork = conditions.some(
-    ({ code }) => code === CLAIMS_REFUSED.code || code === SPLITS_FLEET.code,
-  );
-  if (next && light === "red" && stopsWork)
-    return { advice: next.text, command: next.command, effect: "changes", urgency: "fleet" };
-  if (isRejected) return shipFix(deployment);
-  const { target, stack } = deployment;
-  const goBack = { advice: "To go back", command: commandLine({ stack, deployId }, "rollback") };
-  if (macs.some(({ hasSwitched }) => hasSwitched)) return { ...goBack, ...ABOUT_CODE };
-  const failed = macs.find(({ outcome }) => outcome === "failed");
-  return (
-    failed && {
-      advice: `Remove the cause of the failure on ${failed.host}, and then go on`,
-      command: commandLine({ ...scopeOf(deployment), deployId }, "deploy", short(target.commit)),
-      effect: "manual",
-      urgency: "code",
-      or: [goBack],
-    }
-  );
+  recap: RunRecap,
+  mac: MacResult,
+  goBack: Action,
+): RecapStep[] {
+  const leader = recap.leader?.planned;
+  if (mac.outcome !== "failed" || mac.command) return macStep("install", mac, leader);
+  const advice = `Remove the cause of the failure on ${nameHosts([mac.host], leader)}, and then go on`;
+  const urgency = mac.host === leader ? "leader" : "code";
+  return [{ advice, command: deployAgain(deployment), effect: "manual", urgency, or: [goBack] }];
 }
 
-function afterNewPin(deployment: Deployment): NextStep[] {
+function pushNewPin(deployment: Deployment): RecapStep[] {
   if (!hasNewCommit(deployment)) return [];
   const advice = `Commit and push ${deployment.file}. Until then, other checkouts still pin ${short(deployment.pinned)}, and an up from there ships it again`;
   return [{ advice, effect: "manual", urgency: "code", isAlwaysShown: true }];
 }
 
-/** Returns the step for the hosts that neither run the commit, nor switch to it by themselves. */
-function forOtherHosts(
+/** A held Mac gets no `fleet install`, which would pass over the hold. The wait for a canary ends with its turn. */
+function forHeldMacs(
   deployment: Deployment,
   recap: RunRecap,
   macs: readonly MacResult[],
-): NextStep[] {
-  const { commit: wanted } = deployment.target;
-  const wait = stepToWait(deployment, recap);
-  if (wait) return deployment.waitsNext ? [] : [wait];
-  const { commits = [], members, pendingHosts = [] } = recap;
-  const isBehind = commits.some(
-    ({ host, commit }) => commit !== wanted && !members?.[host] && !pendingHosts.includes(host),
+): RecapStep[] {
+  const held = macs.flatMap(({ host, outcome }) =>
+    outcome === "held" && matchesLimit(host, deployment.limit ?? []) ? host : [],
   );
+  if (held.length === 0 || lacksCanary(recap)) return [];
+  const advice = `Remove what holds ${nameHosts(held, recap.leader?.planned)}, and then deploy again`;
+  return [{ advice, command: deployAgain(deployment), effect: "manual", urgency: "host" }];
+}
+
+/** Returns the step that ships the commit to the hosts outside the limit. */
+function beyondLimit(
+  deployment: Deployment,
+  recap: RunRecap,
+  macs: readonly MacResult[],
+): RecapStep[] {
+  const { target, limit } = deployment;
+  const { commits = [], members, pendingHosts = [], groups } = recap;
+  const limited = groups.flatMap(({ kind, hosts }) => (kind === "limited" ? hosts : []));
+  const isBehind = commits.some(
+    ({ host, commit }) =>
+      commit !== target.commit &&
+      limited.includes(host) &&
+      !members?.[host] &&
+      !pendingHosts.includes(host),
+  );
+  const hasMac = macs.some(({ host }) => !matchesLimit(host, limit ?? []));
+  if (lacksCanary(recap) || !(hasMac || isBehind)) return [];
   // `up` does not ask for a Mac's password.
-  const hasMac = macs.some(({ outcome }) => outcome === "held");
   const command = hasMac
-    ? onAllHosts(deployment, "deploy", short(wanted))
+    ? onAllHosts(deployment, "deploy", short(target.commit))
     : onAllHosts(deployment, "up");
-  return hasMac || isBehind
-    ? [{ advice: "To update the other hosts", command, ...ABOUT_CODE }]
-    : [];
+  return [{ advice: "To update the other hosts", command, ...ABOUT_CODE, topic: LIMITED.code }];
 }

@@ -2,10 +2,10 @@
 
 import { matchesLimit } from "../../components/fleet/limit";
 import { type CommandScope } from "../../components/fleet/next/commandLine";
-import { type NextStep } from "../../components/fleet/next/nextStep";
 import { isSet, SWITCHES } from "../../components/fleet/overrides";
 import { type PlanEntry } from "../../components/fleet/plan/types";
 import { type HostCommit, type RunRecap } from "../../components/fleet/report/commits";
+import { type RecapStep } from "../../components/fleet/report/steps";
 import { type MacResult } from "../mac/turn";
 import { type TargetCommit } from "./repository";
 
@@ -46,7 +46,7 @@ export interface Deployed {
   /** The hosts that run the commit in the end. It is undefined if there was no run. */
   readonly updated?: readonly string[];
   /** What is left to do. The caller prints it last. @default nothing */
-  readonly steps?: readonly NextStep[];
+  readonly steps?: readonly RecapStep[];
   /** Set if the commit has had no trial, because the hosts that seemed free have failed, and these were busy. */
   readonly stillBusy?: { readonly commit: string; readonly hosts: readonly string[] };
   /** True if `keepsSettings` has prevented the run. */

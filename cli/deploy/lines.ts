@@ -1,28 +1,38 @@
 /** Renders the names of commits, and the problems of a run, for `fleet deploy`. */
 
 import { IN_ORDER, reasonOf } from "../../components/fleet/plan/outlook";
-import { type Recap } from "../../components/fleet/report/report";
-import { groupBy } from "../../components/shared/groupBy";
+import { type RunRecap } from "../../components/fleet/report/commits";
+import { foldRecap } from "../../components/fleet/report/foldRecap";
+import { clipMiddle } from "../../components/shared/columns";
 import { hostList } from "../../components/shared/hostList";
 import { singleLine } from "../../components/shared/untrusted";
 import { type TargetCommit } from "./repository";
+
+const SHOWN_HOSTS = 6;
+const SHOWN_REASONS = 3;
+/** A host's error loses its middle beyond this many characters. */
+const SHOWN_ERROR = 400;
 
 export const short = (commit: string): string => commit.slice(0, 7);
 
 export const titleOf = ({ commit, name }: TargetCommit): string =>
   name === null ? short(commit) : `${name} (${short(commit)})`;
 
-/** Returns one line for each outcome that is not in order, worst first, with the reason of its first hosts. */
-export function problemsOf({ groups }: Recap): string[] {
-  return groupBy(
-    groups.filter(({ kind }) => !IN_ORDER.includes(kind)),
-    ({ kind }) => kind,
-    ([first], alike) => {
-      const others = alike.slice(1).flatMap((group) => group.hosts).length;
-      const more = others > 0 ? ` (and ${others} for other reasons)` : "";
-      return `${first.kind} ${hostList(first.hosts, 3)}${more}: ${singleLine(reasonOf(first))}`;
-    },
-  );
+/** Returns a row for each group of hosts that needs attention, worst first. A note names those that switch by themselves. */
+export function problemsOf(recap: RunRecap): string[] {
+  const groups = recap.groups
+    .map((group) => ({
+      ...group,
+      hosts: group.hosts.filter(
+        (host) => group.kind !== "deferred" || !recap.pendingHosts?.includes(host),
+      ),
+    }))
+    .filter(({ kind, hosts }) => hosts.length > 0 && !IN_ORDER.includes(kind));
+  return foldRecap({ ...recap, groups }, SHOWN_REASONS).groups.map((group) => {
+    const reason = singleLine(reasonOf(group));
+    const said = group.kind === "failed" ? clipMiddle(reason, SHOWN_ERROR) : reason;
+    return `${group.kind} ${hostList(group.hosts, SHOWN_HOSTS)}: ${said}`;
+  });
 }
 
 /** Prints a line of progress on standard error. */

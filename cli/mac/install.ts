@@ -128,7 +128,7 @@ async function send(target: Target, options: InstallOptions): Promise<Ending> {
     const behind = hostsLeftBehind(evidence).filter((one) => one !== name);
     if (behind.length === 0) return ending;
     const note = `${hostList(behind, 6)}: runs other code, and will not switch by itself.`;
-    return { ...ending, note, steps: [trial ?? updateOthers(behind, commit, around)] };
+    return { ...ending, note, steps: trial ? [trial] : updateOthers(behind, commit, around) };
   }
   const [mac] = selection.chosen;
   const before = factsOf(probes.get(name)) ?? lockedFacts(probes.get(name));
@@ -169,7 +169,12 @@ async function runWith(
   const flags = Object.entries(given).flatMap(([flag, isSet]) => (isSet ? [`--${flag}`] : []));
   const code = await sendFolder(asRoot, target, folder, flags);
   const what = check ? "check" : uninstall ? "uninstall" : "installation";
-  if (code === 0) return { code, verdict: `The ${what} of ${name} has succeeded.` };
+  const commit = check || uninstall ? null : commitIn(folder);
+  const done =
+    commit === null
+      ? `The ${what} of ${name} has succeeded.`
+      : `${name} runs commit ${shortCommit(commit)} now.`;
+  if (code === 0) return { code, verdict: done };
   const verdict = `The ${what} of ${name} has not finished; see the error above.`;
   if (code === NO_LOGIN) {
     const command = commandLine({ stack, file }, "why", name);

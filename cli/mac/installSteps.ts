@@ -5,6 +5,7 @@ import { idAfter } from "../../components/fleet/deploys/hostRecord";
 import { commandLine, type CommandScope } from "../../components/fleet/next/commandLine";
 import { type NextStep } from "../../components/fleet/next/nextStep";
 import { shortCommit } from "../../components/fleet/report/versions";
+import { type Facts } from "../../components/host/facts";
 import { isCommitId } from "../../components/host/facts/deploys";
 import { hostList } from "../../components/shared/hostList";
 import { type ReleaseMove } from "../operate/rollbackPlan";
@@ -50,19 +51,33 @@ export function replaceFolder(name: string, commit: string | null, around: Surro
   return { advice: "Choose a commit that works, and ship it", command, ...BY_HAND, or };
 }
 
-/** Returns the step for the hosts that have other code than the Mac has just got. */
+/** Returns whether the commit has failed on a host, or its daemon is down. A run may only fail there again. */
+const hasFailed = (facts: Facts | undefined, commit: string | null): boolean =>
+  facts?.service?.state !== "running" ||
+  (facts.release.failed ?? []).some((one) => one.commit === commit);
+
+/** Returns the steps for the hosts that have other code than the Mac has just got. */
 export function updateOthers(
   hosts: readonly string[],
   commit: string | null,
   around: Surroundings,
-): NextStep {
-  const { scope, pinned } = around;
-  const [names, command] = [hostList(hosts, SHOWN_HOSTS), commandLine(scope, "up")];
-  // With another pin, a run would take the Mac's commit back everywhere.
+): NextStep[] {
+  const { scope, pinned, deploys } = around;
+  const failed = hosts.filter((name) => hasFailed(deploys.evidence.hosts.get(name), commit));
+  const looks = failed.slice(0, 1).map((name): NextStep => ({
+    advice: `To see what is wrong with ${name}`,
+    command: commandLine(scope, "why", name),
+    effect: "looks",
+    urgency: "host",
+  }));
+  const others = hosts.filter((name) => !failed.includes(name));
+  if (others.length === 0) return looks;
+  const [names, command] = [hostList(others, SHOWN_HOSTS), commandLine(scope, "up")];
   if (commit === null || pinned === undefined || pinned === commit)
-    return { advice: `To update ${names}`, command, ...ABOUT_CODE };
+    return [{ advice: `To update ${names}`, command, ...ABOUT_CODE }, ...looks];
+  // With another pin, a run would take the Mac's commit back everywhere.
   const advice = `This checkout pins ${shortCommit(pinned)}, and not ${shortCommit(commit)}. Pull, and then update ${names}`;
-  return { advice, command, ...BY_HAND };
+  return [{ advice, command, ...BY_HAND }, ...looks];
 }
 
 /**

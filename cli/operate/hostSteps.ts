@@ -33,12 +33,13 @@ export function nameHosts(names: readonly string[], leader: string | null | unde
 
 /** Returns the end of a verdict, such as `3 of 5 hosts, but not on the leader h1`. */
 export function whereFinished(results: readonly HostResult[], leader: string | null): string {
-  const open = results.filter((one) => !isFinished(one)).map(({ host }) => host);
-  const [all, count] = [results.length, results.length - open.length];
+  const [all, count] = [results.length, results.filter(isFinished).length];
+  const open = results.flatMap((one) => (isFinished(one) || one.isArmed ? [] : one.host));
   if (count === 0) return "no host";
   if (count === all)
     return all === 1 ? nameHosts([results[0]?.host ?? ""], leader) : `all ${all} hosts`;
-  return `${count} of ${counted(all, "host")}, but not on ${nameHosts(open, leader)}`;
+  const rest = open.length > 0 ? `, but not on ${nameHosts(open, leader)}` : "";
+  return `${count} of ${counted(all, "host")}${rest}`;
 }
 
 /** @param results of the hosts that neither are done, nor change by themselves */

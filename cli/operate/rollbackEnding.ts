@@ -1,11 +1,13 @@
 /** Ends a rollback: prints its results, offers the old pin and the run that is left, and prints the next steps. */
 
+import { LIMITED } from "../../components/fleet/conditions/probe";
+import { TOPICS } from "../../components/fleet/conditions/step";
 import { commandLine } from "../../components/fleet/next/commandLine";
 import { type NextStep } from "../../components/fleet/next/nextStep";
 import { isCommitId } from "../../components/host/facts/deploys";
 import { canAsk } from "../confirm";
 import { type HostSelection, type Probes, type Reached } from "./hostSelection";
-import { type Operation, whereFinished } from "./hostSteps";
+import { nameHosts, type Operation, whereFinished } from "./hostSteps";
 import { offerPin } from "./offerPin";
 import { type RollbackOptions } from "./options";
 import { adviceOnSettings } from "./pinAdvice";
@@ -119,7 +121,13 @@ function verdictOn(
   if (!confirmed) return "Nothing was rolled back.";
   const way = rollback && deploys.fleet.changesCode(rollback) ? ` to ${nameOf(rollback.to)}` : "";
   const state = interrupted ? "was interrupted. It is finished" : "is finished";
-  return `The rollback${way} ${state} on ${whereFinished(hosts, leader)}.`;
+  const armed = hosts.flatMap(({ host, isArmed }) => (isArmed ? host : [])).sort();
+  const follow =
+    armed.length === 1
+      ? "follows by itself after its job"
+      : "follow by themselves after their jobs";
+  const rest = armed.length > 0 ? ` ${nameHosts(armed, leader)} ${follow}.` : "";
+  return `The rollback${way} ${state} on ${whereFinished(hosts, leader)}.${rest}`;
 }
 
 /** The probe after the question may find a host without its switch, or not at all. */
@@ -185,7 +193,9 @@ async function runFor(
     return { ...one, outcome: updated.includes(one.host) ? "done" : "deferred" };
   });
   process.exitCode = code || exitCodeOf({ hosts: outcomes, interrupted: false });
-  if (code === 0 || updated !== undefined || steps.length > 0) return steps;
+  // The rollback has its own steps for the other hosts, and for repair.
+  const own = steps.filter(({ topic }) => topic !== LIMITED.code && topic !== TOPICS.repair);
+  if (code === 0 || updated !== undefined || steps.length > 0) return own;
   const rest = hasOtherSettings ? { ...after, commit: undefined } : after;
   return adviceForRun(FINISH, names, rest).flatMap((one) => one.steps);
 }

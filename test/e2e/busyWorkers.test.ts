@@ -79,7 +79,8 @@ onLab("p2p:busyWorkers: drain", () => {
     const asRoot = (script: string) => fleet.lab.inside(MAC, ["sh", "-c", script]);
     const sudoers = (rule: string) => `echo 'team ALL=(ALL) ${rule}' > /etc/sudoers.d/90-team`;
     const follow = async (said: string, lead: string): Promise<void> => {
-      const [, words = "none"] = new RegExp(`${lead} ${MAC}: npx fleet (.*? lab)`).exec(said) ?? [];
+      const [, words = "none"] =
+        new RegExp(`${lead} the leader ${MAC}, [^:]*: npx fleet (.*? lab)`).exec(said) ?? [];
       expect(await fleet.commandWith("sesame\n", ...words.split(" "))).toMatchObject({ code: 0 });
     };
     await asRoot(`echo team:sesame | chpasswd; ${sudoers("ALL")}`);
@@ -93,7 +94,7 @@ onLab("p2p:busyWorkers: drain", () => {
     await follow(deployed, "To install");
 
     const back = await run("rollback --yes --write");
-    expect(back).toMatch(/^3: .*c2 deferred .*goes back by itself after its job/);
+    expect(back).toMatch(/^3: .*c2(, h4)? deferred .*goes back by itself after its job/);
     await follow(back, "To roll back");
     expect(await Promise.all(BUSY.map(jobs.after))).toEqual(["Second", "Second"]);
     expect(await run("status --history")).toMatch(/^0: .* rollback .* wanted .* up .* withdrawn/);

@@ -87,7 +87,7 @@ onLab("a Mac with a password that leads", () => {
     return pattern.exec(said)?.[1] ?? "";
   }
   const follow = (said: string, lead: string) =>
-    run(printed(said, new RegExp(`${lead}: npx fleet (.*)`)));
+    run(printed(said, new RegExp(`${lead}, .*:\\s+npx fleet (.*)`)));
 
   function commit(subject: string, edit = (text: string) => `${text}# ${subject}\n`): string {
     const file = join(repository.folder, "ai-service/scripts/p2p/work_queue.py");
@@ -197,17 +197,17 @@ onLab("a Mac with a password that leads", () => {
     const said = await run(`deploy ${commit("Next")} --yes`);
     expect(said).toMatch(/^0: .*to 1 of 2 hosts/s);
     expect(await run("install h1 --folder 0123456789abcdef")).toMatch(/^1: .*another folder/s);
-    const refusal = await follow(said, "To install h1");
+    const refusal = await follow(said, "To install the leader h1");
     expect(refusal).toMatch(/^1: .*nothing was stopped.*loop watchdog/s);
     expect([await heads(), await loops()]).toEqual([["Good", "Next"], before]);
     await asRoot(printed(refusal, /On the host, run: (.*)/));
-    expect(await follow(said, "To install h1")).toMatch(/^0: /);
+    expect(await follow(said, "To install the leader h1")).toMatch(/^0: /);
   });
 
   it("is rolled back by the printed command, and does not get that commit again", async () => {
     const said = await run("rollback --yes --write");
     expect([said.slice(0, 2), await heads()]).toEqual(["3:", ["Next", "Good"]]);
-    expect(await follow(said, "To roll back h1")).toMatch(/^0: /);
+    expect(await follow(said, "To roll back the leader h1")).toMatch(/^0: /);
     expect(await run("install h1")).toMatch(/^1: .*rolled back/s);
     expect(await heads()).toEqual(["Good", "Good"]);
     await eventually(isInOrder);
@@ -222,7 +222,9 @@ onLab("a Mac with a password that leads", () => {
     const refuses = /the leader h1 refuses every claim/;
     await eventually(async () => refuses.test(flat(await run("status --strict"))));
     expect(flat(await run("why h1"))).toMatch(refuses);
-    expect(await onTerminal(printed(said, /To go back: npx fleet (.*)/), PASSWORD)).toMatch(/^0: /);
+    expect(await onTerminal(printed(said, /To go back:\s+npx fleet (.*)/), PASSWORD)).toMatch(
+      /^0: /,
+    );
     expect(await heads()).toEqual(["Good", "Good"]);
     await eventually(isInOrder);
     expect(await up()).toMatch(/^0: .*Fleet: green/);

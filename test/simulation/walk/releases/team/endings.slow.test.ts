@@ -59,7 +59,7 @@ describe("a rollback", () => {
     operator.fleet.hosts.faults.set("w3", "off");
     const { text, steps } = await run("rollback --yes --write");
     expect(text).toMatch(
-      /The rollback to commit 1aaaaaa is finished on 2 of 6 hosts, but not on h1 \(the leader\), w1, w2, w3\. HOST RESULT.* h2, h3 done .* w1, w2 deferred .*goes back by itself/,
+      /The rollback to commit 1aaaaaa is finished on 2 of 6 hosts, but not on h1 \(the leader\), w3\. w1, w2 follow by themselves after their jobs\. HOST RESULT.* h2, h3 done .* w1, w2 deferred .*goes back by itself/,
     );
     expect(steps).toMatchObject([
       {
