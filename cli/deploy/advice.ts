@@ -155,7 +155,7 @@ function forMac(
 function pushNewPin(deployment: Deployment): RecapStep[] {
   if (!hasNewCommit(deployment)) return [];
   const advice = `Commit and push ${deployment.file}. Until then, other checkouts still pin ${short(deployment.pinned)}, and an up from there ships it again`;
-  return [{ advice, effect: "manual", urgency: "code", isAlwaysShown: true }];
+  return [{ advice, effect: "manual", urgency: "later", isAlwaysShown: true }];
 }
 
 /** A held Mac gets no `fleet install`, which would pass over the hold. The wait for a canary ends with its turn. */

@@ -2,7 +2,7 @@
 
 import { withFlags } from "../../components/fleet/overrides";
 import { counted } from "../../components/fleet/report/amounts";
-import { awaitedJobLines } from "../../components/fleet/report/awaitedJobs";
+import { awaitedJobs } from "../../components/fleet/report/awaitedJobs";
 import { type RunRecap } from "../../components/fleet/report/commits";
 import { describeTimes } from "../../components/fleet/report/progress";
 import { lightOf } from "../../components/fleet/report/report";
@@ -24,6 +24,7 @@ export function renderEnding(
   const rows = [
     ...(ending.pin === "new" ? macs.flatMap(macRow) : []),
     ...(recap ? problemsOf(recap) : []),
+    ...(recap ? awaitedJobs(recap).map(([text]) => text) : []),
   ];
   const notes = (recap?.releaseNotices ?? []).filter(
     (text) => ending.pin === "new" || !recap?.noticesForPin?.includes(text),
@@ -37,7 +38,6 @@ export function renderEnding(
       ...(recap?.times && recap.light === "green" ? [`Time: ${describeTimes(recap.times)}`] : []),
     ]),
     ...wrapped(rows, "  "),
-    ...(recap ? awaitedJobLines(recap, width, "  ") : []),
     ...wrapped([...notes.map((text) => `Note: ${text}`), ...aboutPin(deployment, ending)]),
   ];
   return `${lines.join("\n")}\n`;

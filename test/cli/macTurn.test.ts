@@ -19,6 +19,9 @@ const recapWith = (more: object = {}) =>
     light: "yellow",
     reasons: ["install h1"],
     groups: [{ kind: "changed", hosts: ["h2"] }],
+    debts: [],
+    paid: [],
+    notes: [],
     wanted: NEW,
     commits: [{ host: "h2", commit: NEW }],
     members: { h1: { isCurrent: false, advice: "install h1", needsPassword: true } },
@@ -83,7 +86,7 @@ it.each([
     { outcome: "deferred", command: "npx x" },
     /1 of 2.*1\. To install h1, .*:\s+npx x/s,
   ],
-  ["held", { outcome: "held" }, /1 of 2.*other hosts:\s+npx fleet deploy bbbbbbb/s],
+  ["held", { outcome: "held" }, /1 of 2.*what holds h1.*:\s+npx fleet deploy b{40} --for/s],
   ["that refuses work", { outcome: "failed", hasSwitched: true }, /red.*npx fleet rollback$/s],
 ])("a deploy ends truthfully with a Mac %s", (_, turn, expected) => {
   const macs = turn ? [{ host: "h1", detail: "why", ...turn } as MacResult] : [];

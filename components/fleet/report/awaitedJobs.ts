@@ -21,7 +21,7 @@ export function awaitedJobs({
     .sort((a, b) => isIdle(b) - isIdle(a) || (b.jobSeconds ?? 0) - (a.jobSeconds ?? 0))
     .map(({ host, jobs, idleJobCommand: command }): [string, string?] => {
       const text = `${host} waits for ${jobs}`;
-      return command === undefined ? [text] : [`${text}; ${IDLE_GPU}`, command];
+      return command === undefined ? [text] : [`${text}; its GPU is idle`, command];
     });
   const more = all.length - SHOWN_HOSTS;
   return more > 1 ? [...all.slice(0, SHOWN_HOSTS), [`${more} more hosts wait for jobs`]] : all;
@@ -47,6 +47,11 @@ export function hangingJobSteps({ groups, commits = [] }: RunRecap): StoredStep[
 /** Renders them. A command has its own line, because one that is wrapped is not safe to paste. */
 export const awaitedJobLines = (recap: RunRecap, width: number, indent: string): string[] =>
   awaitedJobs(recap).flatMap(([text, command]) => [
-    ...wrap(text, width, indent, `${indent}  `),
+    ...wrap(
+      command === undefined ? text : `${text}; if the job hangs, end it:`,
+      width,
+      indent,
+      `${indent}  `,
+    ),
     ...(command === undefined ? [] : [`${indent}  ${command}`]),
   ]);

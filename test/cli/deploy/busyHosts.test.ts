@@ -30,7 +30,7 @@ it.each([
   const result = JSON.parse(readFileSync(file, "utf8")) as RunRecap;
   const text = endingAfter({ target, pinned }, result);
   expect(text).toContain("switches by itself");
-  expect(text.includes("To update the other hosts")).toBe(isAdvised);
+  expect(text.includes("npx fleet up")).toBe(isAdvised);
 });
 
 it.each(["drain", "defer"])("shows a training that hangs with busyWorkers: %s", async (mode) => {

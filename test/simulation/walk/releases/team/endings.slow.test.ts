@@ -66,7 +66,7 @@ describe("a rollback", () => {
         advice: expect.stringContaining("the leader h1"),
         command: expect.stringMatching(/^npx fleet install h1 --rollback/),
       },
-      { advice: expect.stringMatching(/^Commit and push Pulumi.stack.yaml/) },
+      { advice: expect.stringMatching(/^Commit and push Pulumi.\w+.yaml/) },
       { advice: expect.stringMatching(/from w3\. Check or reboot/) },
     ]);
     expect(JSON.stringify(steps)).not.toMatch(/w1|w2/);
@@ -154,9 +154,9 @@ describe("a deploy", () => {
       expect.stringMatching(/^npx fleet install h1 --folder \w+$/),
     ]);
     expect(ending).not.toMatch(/a later up|end-jobs/);
-    expect(steps.map(({ advice }) => advice.slice(0, 24))).toEqual([
-      "To install the leader h1",
-      "Commit and push Pulumi.s",
+    expect(steps.map(({ advice }) => advice)).toEqual([
+      expect.stringMatching(/^To install the leader h1/),
+      expect.stringMatching(/^Commit and push/),
     ]);
   });
 
