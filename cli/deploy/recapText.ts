@@ -130,9 +130,7 @@ function aboutPin(deployment: Deployment, ending: Ending): string[] {
     return [
       ...(ending.result.isRejected ? [`${file} pins rejected code.`] : []),
       ...(hasOtherStacks ? ["The fleet's other stacks get the commit with their next up."] : []),
-      ...(isNew
-        ? suspended(limit ? fullRun : "the machine that runs them has fetched the new pin")
-        : []),
+      ...(isNew ? suspended(limit ? fullRun : "their own machine has fetched the new pin") : []),
     ];
   const { unconfirmed, result } = ending;
   const back = `${file} pins ${short(pinned)} again`;

@@ -139,7 +139,10 @@ async function isApproved(
     ? `Wait for the first free one, and deploy ${commit}?`
     : `Deploy ${commit}?`;
   if (asks ? await confirm(question) : hasYes && !lacksWait) return true;
-  tell(`fleet: nothing was changed${asks || lacksWait ? "" : "; --yes carries out the plan"}`);
+  const why = lacksWait
+    ? ", because no host is free to be the canary"
+    : "; --yes carries out the plan";
+  tell(`fleet: nothing was changed${asks ? "" : why}`);
   return false;
 }
 

@@ -4,7 +4,6 @@ import { idAfter } from "../../components/fleet/deploys/hostRecord";
 import { commandLine } from "../../components/fleet/next/commandLine";
 import { type NextStep } from "../../components/fleet/next/nextStep";
 import { flagOf, WAIT_FOR_JOBS } from "../../components/fleet/overrides";
-import { IDLE_GPU } from "../../components/fleet/report/awaitedJobs";
 import { wrap } from "../../components/shared/columns";
 import { hostList } from "../../components/shared/hostList";
 import { singleLine } from "../../components/shared/untrusted";
@@ -12,6 +11,7 @@ import { type Deployment, scopeOf } from "./deployment";
 import { short } from "./lines";
 
 const SHOWN_HOSTS = 12;
+const IDLE_GPU = "its GPU is idle; if the job hangs, end it:";
 
 /** Lists the busy hosts with the ages of their jobs, and says what the wait means. */
 export function busyLines(

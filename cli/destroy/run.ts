@@ -37,7 +37,7 @@ import { type DestroyPlan, installedMacs, isNothingLeft, planDestroy, trainersIn
 import { cleanMacs, describeOrphans, type SearchScope } from "./search";
 import {
   forLeftovers,
-  type Invocation,
+  type DestroyCall,
   keepFleet,
   pastObstacles,
   pushAbsent,
@@ -254,7 +254,7 @@ class Destruction {
     return foreground([command, ...words, "--suppress-outputs"], { env, stdout: 2 });
   }
 
-  private get invocation(): Invocation {
+  private get invocation(): DestroyCall {
     const overrides = DESTROY_OVERRIDES.filter(isSet);
     return { stack: this.options.stack, pulumiStack: shortName(this.stack), overrides };
   }

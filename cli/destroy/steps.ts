@@ -9,7 +9,7 @@ import { type DestroyPlan, trainersIn } from "./plan";
 
 const SHOWN_HOSTS = 6;
 
-export interface Invocation {
+export interface DestroyCall {
   /** As given with `--stack`. */
   readonly stack: string | undefined;
   /** The name by which Pulumi knows the stack. */
@@ -19,16 +19,16 @@ export interface Invocation {
 }
 
 /** Returns the same command again. @param forJobs replaces the way in which it has dealt with jobs */
-function again({ stack, overrides }: Invocation, forJobs?: string): string {
+function again({ stack, overrides }: DestroyCall, forJobs?: string): string {
   const variables = overrides.filter((one) => !forJobs || ![WAIT_FOR_JOBS, END_JOBS].includes(one));
   const scope = { stack, overrides: { variables, limit: [] } };
   return commandLine(scope, "destroy", ...(forJobs ? [flagOf(forJobs)] : []));
 }
 
-const restore = ({ stack, pulumiStack }: Invocation): string =>
+const restore = ({ stack, pulumiStack }: DestroyCall): string =>
   `pulumi config set p2p:state present --stack ${shellWord(pulumiStack)} && ${commandLine({ stack }, "up")}`;
 
-const endJobs = (invocation: Invocation): Action => ({
+const endJobs = (invocation: DestroyCall): Action => ({
   advice: "to end the jobs, which are then lost",
   command: again(invocation, END_JOBS),
 });
@@ -38,7 +38,7 @@ const endJobs = (invocation: Invocation): Action => ({
  * @param drained the hosts that it may have drained
  */
 export function keepFleet(
-  invocation: Invocation,
+  invocation: DestroyCall,
   drained: readonly string[],
   isAbsent: boolean,
 ): Action[] {
@@ -55,7 +55,7 @@ export function keepFleet(
 /** Returns the step past what keeps the command from going on. A wait alone would be refused while more is in the way. */
 export function pastObstacles(
   plan: DestroyPlan,
-  invocation: Invocation,
+  invocation: DestroyCall,
   keep: readonly Action[],
 ): NextStep {
   const hasJobs = trainersIn(plan).length > 0;
@@ -82,7 +82,7 @@ export function pastObstacles(
 }
 
 /** Returns the step after the wait for jobs was interrupted, or has reached its limit. */
-export function waitAgain(invocation: Invocation, keep: readonly Action[]): NextStep {
+export function waitAgain(invocation: DestroyCall, keep: readonly Action[]): NextStep {
   const or = [endJobs(invocation), ...keep];
   return {
     advice: "To wait again",
@@ -96,7 +96,7 @@ export function waitAgain(invocation: Invocation, keep: readonly Action[]): Next
 /** Returns the steps for what stays. No later command reminds anybody of it, so they always show. */
 export function forLeftovers(
   { untouched, stays }: DestroyPlan,
-  invocation: Invocation,
+  invocation: DestroyCall,
 ): NextStep[] {
   const step = { effect: "manual", urgency: "host", isAlwaysShown: true } as const;
   const hosts = hostList(
@@ -118,7 +118,7 @@ export function forLeftovers(
   ];
 }
 
-export function pushAbsent(file: string, invocation: Invocation): NextStep {
+export function pushAbsent(file: string, invocation: DestroyCall): NextStep {
   return {
     advice: `Commit and push ${file}. Until then, an up from another checkout installs the fleet again`,
     effect: "manual",

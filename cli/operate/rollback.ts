@@ -2,12 +2,11 @@
 
 import { factsOf } from "../../components/fleet/commandDecision";
 import { type Deploys } from "../../components/fleet/deploys/deploys";
+import { commandLine } from "../../components/fleet/next/commandLine";
 import { type Deploy } from "../../components/host/facts/deploys";
 import { trainingOf } from "../../components/host/facts/jobs";
 import { withSsh } from "../../components/host/sshConnector";
-import { shellWord } from "../../hosts/shellWord";
 import { lockedMacs, planForMac, withMacsRolledBack } from "../mac/rollback";
-import { stackFlagOf } from "../stack/flag";
 import { deploysIn, refuseIfOvertaken } from "./fleetDeploys";
 import { HostSelection, partition, type Probes, type Reached } from "./hostSelection";
 import { type RollbackOptions } from "./options";
@@ -31,7 +30,7 @@ export async function rollback(
   options: RollbackOptions,
 ): Promise<void> {
   const asCommit = (word: string) =>
-    `to go back to a commit: npx fleet deploy ${shellWord(word)}${stackFlagOf(options)}`;
+    `to go back to a commit: ${commandLine({ stack: options.stack }, "deploy", word)}`;
   const selection = HostSelection.open(patterns, options, WAVE_SETTINGS, { otherHint: asCommit });
   if (!selection) return;
   const isNamed = patterns.length > 0;

@@ -113,8 +113,12 @@ export function adviceForOpenHosts(after: Aftermath): Advice {
   const unfinished = results.filter((one) => !isOnItsWay(one) && !isFinished(one));
   const open = unfinished.filter(({ host }) => !lacking.includes(host));
   const crashed = unfinished.filter(({ wasTried }) => wasTried);
-  const names = open.map(({ host }) => host).sort();
-  const again = commandLine(scopeOf(after, limit), "rollback");
+  const names = open
+    .flatMap(({ host, cause }) => (plan.rollback || cause === "switched" ? host : []))
+    .sort();
+  const again = plan.rollback
+    ? commandLine(scopeOf(after, limit), "rollback")
+    : operation.again(names);
   return {
     steps: [
       ...results.flatMap((one) => macStep("roll back", one, operation.leader)),
@@ -125,9 +129,7 @@ export function adviceForOpenHosts(after: Aftermath): Advice {
       ),
     ],
     entries:
-      plan.rollback && names.length > 0
-        ? [`To try again later on ${hostList(names, SHOWN_HOSTS)}: ${again}`]
-        : [],
+      names.length > 0 ? [`To try again later on ${hostList(names, SHOWN_HOSTS)}: ${again}`] : [],
   };
 }
 

@@ -1,7 +1,6 @@
 /** Describes a host's way back. Pure. */
 
 import { type HostRecord } from "../../components/fleet/deploys/hostRecord";
-import { commandLine } from "../../components/fleet/next/commandLine";
 import { shortCommit } from "../../components/fleet/report/versions";
 import { isCommitId } from "../../components/host/facts/deploys";
 
@@ -45,15 +44,4 @@ export const changesCommit = ({ from, to }: ReleaseMove): boolean =>
 export function commitAfter(moves: readonly ReleaseMove[]): string | undefined {
   const [commit, ...others] = new Set(moves.filter(changesCommit).map(({ to }) => to.commit));
   return others.length === 0 ? (commit ?? undefined) : undefined;
-}
-
-interface Place {
-  readonly stack?: string;
-  readonly file?: string;
-  readonly limit?: readonly string[];
-}
-
-/** Returns a rollback for later, which refuses after a deploy that is later than the one with this ID. */
-export function rollbackCommandLine(hosts: readonly string[], id: string, place: Place): string {
-  return commandLine({ ...place, deployId: id }, "rollback", ...hosts);
 }

@@ -18,7 +18,7 @@ import {
 } from "./hostSelection";
 import { type RestartPlan, restartRequest } from "./restart";
 import { type HostResult, resultOf, tell } from "./results";
-import { type ReleaseMove, rollbackCommandLine } from "./rollbackPlan";
+import { type ReleaseMove } from "./rollbackPlan";
 import { keepsSwitch, nameOf, type RollbackPlan, type RollbackStep } from "./rollbackSteps";
 
 const DRAINED = `for at most ${PENDING_HOURS} hours`;
@@ -162,13 +162,12 @@ export class RollbackSwitches {
       return { ...ended, detail: `${switchOf(one)} could not be cancelled: ${ended.detail}` };
     // During a switch, `current` is the new release already.
     if (result.verdict.release === facts.release.good) return ended;
-    const again = rollbackCommandLine([host.name], this.plan.id, { stack: this.selection.stack });
     const isDrained = await this.drainAfterSwitch(one, result.verdict.release ?? null, connector);
     const drain = isDrained ? `, and claims nothing new, ${DRAINED}` : "";
     return {
       ...ended,
       outcome: "failed",
-      detail: `it has switched meanwhile${drain}; run ${again}`,
+      detail: `it has switched meanwhile${drain}`,
       cause: "switched",
     };
   }
@@ -238,8 +237,11 @@ export class RollbackSwitches {
   }
 }
 
-const switchOf = ({ facts: { pendingSwitch } }: Reached): string =>
-  `its pending switch${pendingSwitch ? ` to ${targetOf(pendingSwitch)}` : ""}`;
+function switchOf({ facts: { pendingSwitch, release } }: Reached): string {
+  if (!pendingSwitch) return "its pending switch";
+  const keepsCommit = pendingSwitch.commit !== null && pendingSwitch.commit === release.goodCommit;
+  return `its pending switch to ${keepsCommit ? "other settings" : targetOf(pendingSwitch)}`;
+}
 
 const worksOn = (step: RollbackStep | undefined): string =>
   step?.kind === "stay" && step.isBehind ? "; it works on with an older release until a run" : "";

@@ -7,8 +7,6 @@ import { type HostCommit, type RunRecap } from "./commits";
 
 const SHOWN_HOSTS = 6;
 
-export const IDLE_GPU = "its GPU is idle; if the job hangs, end it:";
-
 /** Lists the deferred hosts' jobs. Those with an idle GPU come first, and then the oldest. */
 export function awaitedJobs({
   groups,
