@@ -99,9 +99,11 @@ export function adviceForRun(words: string, names: readonly string[], after: Aft
   }
   const command = commandLine(scopeOf(after, names), "deploy", commit);
   const step = { advice: `${words} ${shown}`, command, effect: "changes", urgency } as const;
-  // Where the old code has run and failed, its error comes first, because a run may fail alike.
   const hasCrashed = results.some(({ host, wasTried }) => wasTried && names.includes(host));
-  return [asked(hasCrashed ? { ...step, urgency: "absent" } : step, `${words} ${stored}`)];
+  // The old code has run and failed there, so a run fails too until somebody has removed the cause.
+  const advice = `Once the earlier release can run, finish the rollback on ${shown}`;
+  const afterCause = { advice, command, effect: "manual", urgency: "host" } as const;
+  return [asked(hasCrashed ? afterCause : step, `${words} ${stored}`)];
 }
 
 /** Advises on the hosts that have not gone back, and need no run for that. */
@@ -111,8 +113,12 @@ export function adviceForOpenHosts(after: Aftermath): Advice {
   const unfinished = results.filter((one) => !isOnItsWay(one) && !isFinished(one));
   const open = unfinished.filter(({ host }) => !lacking.includes(host));
   const crashed = unfinished.filter(({ wasTried }) => wasTried);
-  const names = open.map(({ host }) => host).sort();
-  const again = commandLine(scopeOf(after, limit), "rollback");
+  const names = open
+    .flatMap(({ host, cause }) => (plan.rollback || cause === "switched" ? host : []))
+    .sort();
+  const again = plan.rollback
+    ? commandLine(scopeOf(after, limit), "rollback")
+    : operation.again(names);
   return {
     steps: [
       ...results.flatMap((one) => macStep("roll back", one, operation.leader)),
@@ -123,9 +129,7 @@ export function adviceForOpenHosts(after: Aftermath): Advice {
       ),
     ],
     entries:
-      plan.rollback && names.length > 0
-        ? [`To try again later on ${hostList(names, SHOWN_HOSTS)}: ${again}`]
-        : [],
+      names.length > 0 ? [`To try again later on ${hostList(names, SHOWN_HOSTS)}: ${again}`] : [],
   };
 }
 
