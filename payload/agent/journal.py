@@ -172,7 +172,7 @@ def one_line(value):
     return json.dumps(value, separators=(",", ":"))
 
 
-# What a reader takes for granted: payload/verdict.ts.
+# What a reader takes for granted: components/host/verdict.ts.
 ASSUMED = [("outcome", "ok"), ("outcome", "failed"), ("notes", [])]
 
 

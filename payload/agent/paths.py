@@ -1,4 +1,4 @@
-"""Paths on the host; payload/names.ts has the same ones."""
+"""Paths on the host; components/host/names.ts has the same ones."""
 BASE = "/opt/ringrift-p2p"
 LOG_DIR = "/var/log/ringrift-p2p"
 AGENT_LOG = LOG_DIR + "/agent.log"

@@ -5,7 +5,7 @@ stack sends over SSH; what they are told stands there for a machine without a na
 import base64, hashlib, json, os, subprocess, sys, time, zlib
 
 LARGEST_NUMBER = (1 << 22) - 2
-# As in components/logins/part.ts.
+# As in components/features/credentials/urlCredentials/part.ts.
 LOGINS = "/etc/ringrift/address-logins"
 # The boot scripts of Vast.ai's own images run beside this program. They fill /workspace, and then start a supervisord.
 IMAGE_BOOT = ("/opt/instance-tools/bin/entrypoint.sh", "/opt/instance-tools/bin/boot_")

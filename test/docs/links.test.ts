@@ -122,7 +122,9 @@ describe("messages, comments and templates", () => {
     const tracked = git("ls-files", "--", ".", ":!test/compat/fixtures").trimEnd().split("\n");
     // A released join client never changes, because start scripts pin its digest.
     const isFrozen = (file: string) => /^payload\/start\/join_client_\d+\.py$/.test(file);
-    const except = new Set([...exemptFiles(), "test/docs/links.test.ts"]);
+    // The comments of `payload/` lead to the other side of a shared value, so they are checked in all files.
+    const exempt = [...exemptFiles()].filter((file) => !file.startsWith("payload/"));
+    const except = new Set([...exempt, "test/docs/links.test.ts"]);
     const sources = tracked.filter(
       (file) =>
         /\.(ts|m?js|py|sh|ya?ml|go)$/.test(file) &&

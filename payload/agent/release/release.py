@@ -133,7 +133,7 @@ def runs(digest, pid):
 def start_of(release):
     """
     What has to be the same for a running daemon to keep running: not the files for other programs, the team's services, or what matters to a
-    start alone. payload/restart.ts has the same rule.
+    start alone. components/host/restart.ts has the same rule.
     """
     argv = [word for word in release["launch"]["argv"] if word != NEWER_FLAG]
     rest = {key: value for key, value in release.items() if key != "services"}

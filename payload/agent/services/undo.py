@@ -3,7 +3,7 @@ import os
 from agent.paths import BIN, STATE, SUPPORT
 from agent.system import files
 
-# Longer than the controller tries to connect again (components/disarm.ts).
+# Longer than the controller tries to connect again (components/fleet/rollout/disarm.ts).
 SECONDS = 120
 
 

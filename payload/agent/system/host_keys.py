@@ -38,7 +38,7 @@ RESTORE = "\n".join(FORMAT_1.split("\n")[:4] + [
     '  rm -f "$mine.p2p-new"',
     '  (umask 077; cat "$key" > "$mine.p2p-new") && chmod $mode "$mine.p2p-new" && mv "$mine.p2p-new" "$mine" && changed=1',
 ] + FORMAT_1.split("\n")[8:])
-# components/host/volumeWarnings.ts has the same text.
+# components/host/notes/volume.ts has the same text.
 EXPOSED = (
     "its volume ignores file modes, so others who share the volume can read the SSH host keys and tailnet state in %s: "
     "share it only with machines that you trust"
