@@ -1,88 +1,81 @@
-/** Compares the constants that exist in both Python and TypeScript. agentUnits.test.ts has the paths on a host. */
+/** Compares the values that exist in both Python and TypeScript, and finds comments that mark one which is not compared. */
 
 import { execFileSync } from "node:child_process";
-import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { CATEGORY_NAMES } from "../../components/features/copies/standbyCopy";
-import { NOTES_FOLDER } from "../../components/features/repair/notes";
-import { AWS_FOLDERS } from "../../components/host/facts/programs";
-import { NO_TORCH } from "../../components/host/notes/jobs";
-import { CAP_PERCENT, CLEAN_UP_PERCENT } from "../../components/ringrift/cleanUp";
-import { PROVIDER_COMMANDS, PROVIDER_KEYS } from "../../components/ringrift/providers";
-
-const root = join(__dirname, "../..");
-
-/** Returns a value that its module does not export: the pattern's group in the source. */
-function textIn(file: string, pattern: RegExp): string {
-  const found = pattern.exec(readFileSync(join(root, "components", file), "utf8"))?.[1];
-  if (found === undefined) throw new Error(`${file} does not match ${pattern}`);
-  return found;
-}
-
-const jsonIn = (file: string, pattern: RegExp): unknown =>
-  JSON.parse(textIn(file, pattern).replace(/(?<=\d)_/g, ""));
-
-/** Maps a Python module, and an expression in it, to the value in TypeScript. */
-const SHARED: Record<string, Record<string, unknown>> = {
-  "agent.facts.programs": {
-    AWS_FOLDERS,
-    "{'aws': None, **PROVIDER_KEYS}": PROVIDER_COMMANDS,
-    "':'.join(STAND_IN_FOLDERS).replace('~', '$HOME')": textIn(
-      "features/credentials/providerAccess/standIn.sh",
-      /folders=\$PATH:(.*):/,
-    ),
-  },
-  "agent.facts.standby_coverage": { NAMES: CATEGORY_NAMES },
-  "agent.phases.activate": { COMMAND_SECONDS: jsonIn("host/shell.ts", /COMMAND_SECONDS = (.*);/) },
-  "agent.python.runtime": { NO_TORCH: NO_TORCH.text },
-  "agent.release.provider_access": { API_KEYS: PROVIDER_KEYS },
-  "agent.services.oom": {
-    SERVICES: jsonIn("host/renderService.ts", /PROTECTED = (.*);/),
-    "UNIT_LINE.strip()": jsonIn("host/renderService.ts", /PROTECTION = (.*);/),
-  },
-  "agent.system.host_keys": {
-    EXPOSED: textIn("host/notes/volume.ts", /text: `(.*)`/).replace(/\$\{.*\}/, "%s"),
-  },
-  "agent.system.mounts": { EXEMPT: textIn("host/facts/storage.ts", /as a line to (\S+)/) },
-  "agent.takeover.old_loops": { LOOP: textIn("host/notes/loop.ts", /LOOP = \/(.*)\/;/) },
-  "copies.copy_space": { CAP_PERCENT, CLEAN_UP_PERCENT },
-  "exporter.alert_endings": {
-    GROUP_BY: jsonIn("features/monitoring/alertmanager.ts", /group_by: (.*),/),
-    LATE_LABEL: { ending: jsonIn("features/monitoring/alertmanager.ts", /'ending!=(.*)'/) },
-  },
-  "exporter.repair_watch": { "NOTE.rpartition('/')[0]": NOTES_FOLDER },
-  "forwarder.transfers.fatal_words": {
-    "WORDS.pattern": textIn("ringrift/fatalWords.ts", /WORDS = \/(.*)\/g;/),
-  },
-  "forwarder.transfers.standby_report": {
-    MAX_LENGTH: jsonIn("host/facts/network.ts", /copy: text\((\w+)\)/),
-  },
-  "forwarder.transfers.transfer_listing": {
-    MAX_PATTERNS: jsonIn("fleet/settings/features/copies.ts", /MAX_PATTERNS = (.*);/),
-    MAX_STARS: jsonIn("fleet/settings/features/copies.ts", /MAX_STARS = (.*);/),
-  },
-};
+import { filesIn, pathsInComments, read, ROOT } from "../docs/pages";
+import { COMPARED_ELSEWHERE, SHARED, SHARED_TEXTS } from "./sharedValues";
 
 const EVALUATE = `
 import importlib, json, sys
+# The modules of the installer import each other without the name of their folder.
+import install
+sys.path.append("install")
 print(json.dumps({
     module: {one: eval(one, vars(importlib.import_module(module))) for one in expressions}
     for module, expressions in json.load(sys.stdin).items()
 }))`;
 
 it("has the same values in Python as in TypeScript", () => {
-  const options = { cwd: join(root, "payload"), input: JSON.stringify(SHARED) };
+  const options = { cwd: join(ROOT, "payload"), input: JSON.stringify(SHARED) };
   expect(JSON.parse(execFileSync("python3", ["-Bc", EVALUATE], options).toString())).toEqual(
     SHARED,
   );
 });
 
-it.each([
-  ["start/become.py", textIn("features/rentals/startScript.ts", /^boot=(.*)/m)],
-  [
-    "agent/phases/activate.py",
-    textIn("fleet/report/warnings.ts", /"not started at boot: (there .*)"/),
-  ],
-])("%s has the text %s", (file, text) => {
-  expect(readFileSync(join(root, "payload", file), "utf8")).toContain(`"${text}"`);
+const fileOf = (module: string) => `payload/${module.replaceAll(".", "/")}.py`;
+const moduleOf = (file: string) => file.replace(/^payload\/|\.py$/g, "").replaceAll("/", ".");
+
+it.each(Object.entries(SHARED_TEXTS))("%s has the text %s", (module, text) => {
+  expect(read(fileOf(module))).toContain(`"${text}"`);
+});
+
+it.each(Object.entries(COMPARED_ELSEWHERE))("%s is run by %s", (module, test) => {
+  expect(read(test)).toContain(module.split(".").at(-1));
+});
+
+/** Matches a comment, and the name of the constant that follows it. */
+const COMMENT =
+  /(\/\*\*[^]*?\*\/|"""[^]*?"""|(?:^ *(?:\/\/|#) .*\n)+)(?:\s*^(?:export const |const )?([A-Z][A-Z_]+)\b)?/gm;
+const SAYS_EQUAL =
+  /\b(the same|in sync|as in|like|exact|equals?|mirrors|must match|recognizes th)/i;
+
+/** Returns the comments of a source that say that the other language has the same, and that nothing here compares. */
+function uncompared(file: string, source: string): string[] {
+  const isPython = file.endsWith(".py");
+  return [...source.matchAll(COMMENT)].flatMap(([, comment = "", constant]) => {
+    const named = SAYS_EQUAL.test(comment) ? pathsInComments(comment) : [];
+    const others = named.filter((path) =>
+      (isPython ? /^(components|hosts|cli)\/|\.ts$/ : /^payload\/.*\.py$/).test(path),
+    );
+    const isCompared = (module: string): boolean => {
+      if (!constant || comment.startsWith('"""'))
+        return [SHARED, SHARED_TEXTS, COMPARED_ELSEWHERE].some((table) => module in table);
+      const table = isPython ? Object.keys(SHARED[module] ?? {}).join() : TABLE;
+      return (
+        (module in SHARED || module in SHARED_TEXTS) && new RegExp(`\\b${constant}\\b`).test(table)
+      );
+    };
+    return others
+      .filter((other) => !isCompared(moduleOf(isPython ? file : other)))
+      .map((other) => `${file}: ${constant ?? "a comment"} has to agree with ${other}`);
+  });
+}
+
+const TABLE = read("test/payload/sharedValues.ts");
+
+describe("a comment that the other language has the same", () => {
+  it.each([
+    ["payload/agent/paths.py", "# Keep this in sync\n# with hosts/logins.ts.\nNEW_VALUE = 1"],
+    ["payload/agent/state.py", 'def f():\n    """As in hosts/logins.ts."""'],
+    ["hosts/logins.ts", "/** payload/agent/paths.py has the same. */\nconst NEW_VALUE = 1;"],
+  ])("is found in %s", (file, source) => {
+    expect(uncompared(file, source)).toHaveLength(1);
+  });
+
+  it("has its comparison in sharedValues.ts", () => {
+    const sources = ["cli", "components", "hosts", "payload"].flatMap((folder) =>
+      [".ts", ".py"].flatMap((ending) => filesIn(folder, ending)),
+    );
+    expect(sources.flatMap((file) => uncompared(file, read(file)))).toEqual([]);
+  });
 });
