@@ -12,23 +12,26 @@ export interface Concern {
   readonly next: NextStep | undefined;
 }
 
-/** Says what is wrong with a host, and so which step it needs. */
-export type Topic =
+/** Lists what can be wrong with a host, besides the kinds of problem. */
+export const TOPICS = [
   /** Its daemon is not healthy, or the host does not answer. */
-  | "state"
+  "state",
   /** Its disk is full, or over the daemon's limit. */
-  | "disk"
+  "disk",
   /** Its memory, its GPU or its paths keep work away. */
-  | "obstacle"
+  "obstacle",
   /** It has a training, and its GPU is idle. */
-  | "training"
+  "training",
   /** It lacks the wanted commit, and will not get it by itself. */
-  | "code"
+  "code",
   /** Something of ours is missing or was changed there, which a run restores. */
-  | "upkeep"
+  "upkeep",
   /** Its sudo needs a password, so no run can change it. */
-  | "sudo"
+  "sudo",
   /** It leads, and its queue refuses some nodes. */
-  | "queue"
-  | "stale-keys"
-  | Problem;
+  "queue",
+  "stale-keys",
+] as const;
+
+/** Says what is wrong with a host, and so which step it needs. */
+export type Topic = (typeof TOPICS)[number] | Problem;

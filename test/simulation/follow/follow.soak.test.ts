@@ -91,7 +91,7 @@ withSharedLab("following the screen", { hosts: ["h1", WORKER], voters: ["h1"] },
     const scenario: Scenario<World> = {
       title: fault,
       ...(cause && { cause }),
-      ...(asked && { byHand: { asked, remedy } }),
+      ...(asked && { first: asked, byHand: { asked, remedy } }),
       ...(noSymptom && { asksNothing: true }),
     };
     expect(await daemonAnswers()).toBe(true);

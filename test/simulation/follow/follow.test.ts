@@ -1,36 +1,36 @@
 /** Checks that every kind of trouble has an entry, that the follower finds bad advice, and follows a few screens. */
 
 import "./standIns";
-import * as ofCopies from "../../../components/features/copies/conditions";
+import { TOPICS } from "../../../cli/status/concern";
+import { REMEDIES } from "../../../cli/status/problems";
 import { STATES } from "../../../components/fleet/conditions/states";
-import { STORAGE_FAILS } from "../../../components/fleet/conditions/storage";
-import * as ofWork from "../../../components/fleet/work/conditions";
 import { OBSTACLES } from "../../../components/fleet/work/obstacles";
 import { FAULT_SUMMARIES } from "../../../lab/hosts/faults/summaries";
 import { expectHelp } from "./follower";
-import { SCENARIOS } from "./scenarios";
+import { BY_TOPIC, SCENARIOS } from "./scenarios";
 import { HOST_OBSTACLES, HOST_STATES } from "./scenarios/hosts";
 import { LAB_FAULTS } from "./scenarios/labFaults";
-import { deployedToAll, typeAll } from "./scenarios/parts";
+import { deployedToAll, pinned, typeAll } from "./scenarios/parts";
 import { PROBLEMS } from "./scenarios/problems";
 import { simulate } from "./simulate";
 import { type SimulatedScenario, SimulatedWorld } from "./world";
 
-const problems = [...Object.values(ofCopies), ...Object.values(ofWork), STORAGE_FAILS];
-
 it.each([
   ["fault of fleet lab break", Object.keys(FAULT_SUMMARIES), LAB_FAULTS],
-  ["kind of problem", problems.map(({ code }) => code), PROBLEMS],
+  ["kind of problem", Object.keys(REMEDIES), PROBLEMS],
   ["state of a host", Object.keys(STATES), HOST_STATES],
   ["reason for which a host gets no work", Object.keys(OBSTACLES), HOST_OBSTACLES],
+  ["topic of status", TOPICS, BY_TOPIC],
 ])("has an entry for every %s", (_, kinds, table) => {
   expect(Object.keys(table).sort()).toEqual([...kinds].sort());
   expect(Object.values(table)).not.toContainEqual([]);
 });
 
-it("runs the scenarios that stand for faults of the lab", () => {
+it("runs the scenarios that those entries refer to", () => {
   for (const entry of Object.values(LAB_FAULTS))
     if ("simulated" in entry) expect(SCENARIOS).toContain(entry.simulated);
+  const titles = [...SCENARIOS.map(({ title }) => title), ...Object.keys(LAB_FAULTS)];
+  expect(titles).toEqual(expect.arrayContaining(Object.values(BY_TOPIC)));
 });
 
 it.each(SCENARIOS.filter(({ isQuick }) => isQuick).map((one) => [one.title, one] as const))(
@@ -59,6 +59,10 @@ it("finds advice that is useless or does harm", async () => {
       "no screen names",
     );
     expect(byHand.remedy).not.toHaveBeenCalled();
+    const { pin } = world.project;
+    await typeAll(world, pinned(world, "good"));
+    expect(await findingsOf("Install it", "install h1")).toContain("h1 gets untried code");
+    world.project.pin = pin;
     await deployedToAll(world);
     await typeAll(world, "rollback", "install h1 --rollback");
     world.rest("w3");

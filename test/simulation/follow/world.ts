@@ -44,8 +44,6 @@ export interface SimulatedScenario extends Scenario<SimulatedWorld> {
   readonly host?: string;
   /** A Linux voter leads, whose facts a probe can read. @default the Mac */
   readonly leader?: "h2";
-  /** The stack's further settings. */
-  readonly settings?: Readonly<Record<string, unknown>>;
   /** Nothing is installed yet. */
   readonly isNew?: true;
   /** The number of the commit that has to be pinned in the end. */
@@ -74,7 +72,6 @@ export class SimulatedWorld implements World {
     const { fleet } = this;
     const { hosts } = fleet;
     fleet.leader = scenario.leader ?? fleet.leader;
-    this.configure(scenario.settings ?? {});
     const probe = hosts.probe.bind(hosts);
     hosts.probe = async (targets, options?: ProbeOptions) => {
       const results = await probe(targets);

@@ -1,13 +1,9 @@
 /** Has scenarios for the endings of the commands in the team's walk. */
 
-import { type SimulatedScenario, type SimulatedWorld } from "../world";
+import { type SimulatedScenario } from "../world";
 import { CHECKS_MACHINE } from "./hosts";
-import { deployed, deployedToAll, deployOf, healed, mended, typeAll } from "./parts";
-
-function pinned(world: SimulatedWorld, kind: "good" | "crashing" | "idle"): string {
-  world.project.pin = { ...world.project.pin, commit: world.fleet.push(kind) };
-  return "up";
-}
+import { deployed, deployedToAll, deployOf, healed, mended, pinned, typeAll } from "./parts";
+import { ROLLBACKS } from "./rollbacks";
 
 /** The operator reverts the bad commit in the daemon's repository, and pins the result in place of a bad pin. */
 const FIXED: SimulatedScenario["byHand"] = {
@@ -65,6 +61,11 @@ const DEPLOYS: readonly SimulatedScenario[] = [
     title: "a deploy ends one worker's training on purpose",
     arrange: (world) => `${deployOf(world)} --limit w3 --end-jobs`,
     endsOn: 2,
+  },
+  {
+    title: "a deploy returns to an earlier commit",
+    arrange: (world) => deployed(world).then(() => "deploy 1aaaaaa"),
+    endsOn: 1,
   },
   {
     title: "a deploy misses a dead rental",
@@ -138,6 +139,11 @@ const UPS: readonly SimulatedScenario[] = [
     asksNothing: true,
   },
   {
+    title: "an up is limited to one worker",
+    arrange: (world) => (world.rest("w3"), `${pinned(world, "good")} --limit w3`),
+    endsOn: 2,
+  },
+  {
     title: "an up adds a rental",
     arrange: (world) => (world.fleet.edit("w4", {}), "up"),
   },
@@ -181,88 +187,6 @@ const UPS: readonly SimulatedScenario[] = [
     cause: /No space left/,
     byHand: mended(/\b(free|delete|make room|remove)\b/i, "w1"),
     endsOn: 2,
-  },
-];
-
-const ROLLBACKS: readonly SimulatedScenario[] = [
-  {
-    title: "a rollback leaves the Mac and a dead rental",
-    async arrange(world) {
-      await deployedToAll(world);
-      world.fleet.hosts.faults.set("w2", "off");
-      return "rollback";
-    },
-    lost: "w2",
-    first: /leader.*install h1 --rollback/,
-    endsOn: 1,
-    isQuick: true,
-  },
-  {
-    title: "a rollback cancels the trainers' switches",
-    arrange: (world) => deployed(world).then(() => "rollback"),
-    first: /install h1 --rollback/,
-    endsOn: 1,
-  },
-  {
-    title: "a rollback returns to a commit that the trainers have skipped",
-    async arrange(world) {
-      await deployed(world);
-      await deployed(world);
-      return "rollback";
-    },
-    endsOn: 2,
-  },
-  {
-    title: "a rollback takes back a trial on one worker",
-    async arrange(world) {
-      world.rest("w3");
-      await typeAll(world, `${deployOf(world)} --limit w3`);
-      return "rollback";
-    },
-    endsOn: 1,
-  },
-  {
-    title: "a rollback is repeated",
-    async arrange(world) {
-      await deployedToAll(world);
-      await typeAll(world, "rollback", "install h1 --rollback");
-      return "rollback";
-    },
-    endsOn: 1,
-  },
-  {
-    title: "a rollback is repeated in a checkout that has not pulled",
-    async arrange(world) {
-      await deployedToAll(world);
-      const { pin } = world.project;
-      await typeAll(world, "rollback", "install h1 --rollback");
-      world.project.pin = pin;
-      return "rollback";
-    },
-    endsOn: 1,
-  },
-  {
-    title: "a rollback finds a merged commit that no host has",
-    async arrange(world) {
-      await deployedToAll(world);
-      await typeAll(world, pinned(world, "good"));
-      return "rollback";
-    },
-  },
-  {
-    title: "a rollback takes back a setting",
-    async arrange(world) {
-      const { project } = world;
-      world.rest("w3");
-      project.pin = { ...project.pin, step: "1" };
-      await typeAll(world, "up", "install h1");
-      return "rollback";
-    },
-    cause: /setting/,
-    byHand: {
-      asked: /setting/,
-      remedy: ({ project }) => (project.pin = { ...project.pin, step: "0" }),
-    },
   },
 ];
 

@@ -180,7 +180,6 @@ export const OF_FLEET: readonly SimulatedScenario[] = [
   },
   {
     title: "peers refuse a worker's tournament matches",
-    settings: { identitySecret: "e".repeat(40) },
     arrange: (world) =>
       world.suffer({ on: ["h2", "w2"], facts: refusing("/tournament/match"), isHarmless: true }),
     cause: /w1.*tournament|tournament.*w1/,

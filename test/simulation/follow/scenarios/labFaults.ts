@@ -26,7 +26,7 @@ export const LAB_FAULTS: Readonly<Record<FaultName, Entry>> = {
   "port-taken": { simulated: PORT_TAKEN },
   "daemon-missing-module": { onLab: { cause: /No module named 'psutil'/ } },
   "unit-edited": { onLab: { cause: /changed by hand/ } },
-  "stalled-sshd": { onLab: { cause: /never speaks SSH/, asked: /sshd|reboot/ } },
+  "stalled-sshd": { onLab: { cause: /never speaks SSH/, asked: /^(?!log in).*(sshd|reboot)/i } },
   "sudo-password": { onLab: { cause: /passwordless sudo/, asked: /sudo/ } },
   "wrong-user": { onLab: { cause: /login as the user "ubuntu"/, asked: /ssh_user/ } },
   "login-waits": { onLab: { cause: /terms of use/, asked: /log in|answer/i } },

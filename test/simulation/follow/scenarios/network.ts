@@ -42,6 +42,14 @@ export const OF_NETWORK: readonly SimulatedScenario[] = [
     byHand: healed(/network/i),
   },
   {
+    title: "this machine has lost its network",
+    arrange({ fleet }) {
+      for (const name of ALL) fleet.hosts.withoutSsh.add(name);
+    },
+    cause: /this machine/,
+    byHand: { asked: /network|VPN/, remedy: ({ fleet }) => fleet.hosts.withoutSsh.clear() },
+  },
+  {
     title: "one worker has no path to the leader",
     host: "w1",
     arrange: showing("w1", missing("h1")),

@@ -54,3 +54,9 @@ export async function deployedToAll(world: SimulatedWorld): Promise<void> {
   for (const name of ["w1", "w2"]) world.fleet.endJob(name);
   world.fleet.wait(10);
 }
+
+/** Pushes a commit and pins it, as a merged pull request does. It returns the command that ships it. */
+export function pinned(world: SimulatedWorld, kind: "good" | "crashing" | "idle"): string {
+  world.project.pin = { ...world.project.pin, commit: world.fleet.push(kind) };
+  return "up";
+}
