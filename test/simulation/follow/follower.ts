@@ -70,7 +70,10 @@ const CONSENT: Readonly<Record<string, readonly string[]>> = {
 
 export function withConsent(words: readonly string[]): string[] {
   const consent = CONSENT[words[0] ?? ""] ?? [];
-  return [...words, ...consent.filter((word) => !words.includes(word))];
+  // An operator who rolls back single hosts leaves the fleet's pin alone.
+  const namesHosts = /^[^-]/.test(words[1] ?? "");
+  const missing = consent.filter((word) => !words.includes(word));
+  return [...words, ...missing.filter((word) => word !== "--write" || !namesHosts)];
 }
 
 class Follower<In extends World> {

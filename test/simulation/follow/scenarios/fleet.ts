@@ -1,6 +1,5 @@
 /** Has scenarios for what status says of the fleet as a whole, and for troubles that have no code. */
 
-import { type Facts } from "../../../../components/host/facts";
 import { type Stall } from "../../../../components/host/facts/observed";
 import { TRAINING } from "../../../../lab/simulation/host";
 import { inPaths, inWork } from "../workFacts";
@@ -22,11 +21,14 @@ function stallIn(name: string): Stall {
   };
 }
 
-const refusing = (path: string) => (facts: Facts) => {
-  const refusals = [{ node: "w1", role: "worker", method: "POST", path, count: 25 }];
-  const identity = facts.paths?.identity;
-  return inPaths({ identity: identity && { ...identity, refusals } })(facts);
-};
+const refusingMatches = inPaths({
+  identity: {
+    ...{ mode: "required", ready: true, problem: null, fingerprint: null, serial: 1, plain: [] },
+    refusals: [
+      { node: "w1", role: "worker", method: "POST", path: "/tournament/match", count: 25 },
+    ],
+  },
+});
 
 export const OF_FLEET: readonly SimulatedScenario[] = [
   {
@@ -181,7 +183,7 @@ export const OF_FLEET: readonly SimulatedScenario[] = [
   {
     title: "peers refuse a worker's tournament matches",
     arrange: (world) =>
-      world.suffer({ on: ["h2", "w2"], facts: refusing("/tournament/match"), isHarmless: true }),
+      world.suffer({ on: ["h2", "w2"], facts: refusingMatches, isHarmless: true }),
     cause: /w1.*tournament|tournament.*w1/,
     untrue: /refused POST/,
     asksNothing: true,
