@@ -126,7 +126,9 @@ class Follower<In extends World> {
     const effects = commands.map(effectOf);
     // The test runs no command that it does not know, and needs none to confirm a remedy.
     if (commands.length === 0 || effects.includes(undefined)) {
-      if (!hasActed && !PUSH.test(advice)) findings.add(`this does not help: ${text}`);
+      // A push changes nothing here, because no other checkout acts.
+      const onlyPushes = PUSH.test(advice) && !/ (npx|pulumi) /.test(text);
+      if (!hasActed && !onlyPushes) findings.add(`this does not help: ${text}`);
       return undefined;
     }
     if (commands.flat().some((word) => LIFTS_A_CHECK.test(word))) {
