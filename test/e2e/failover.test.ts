@@ -59,7 +59,9 @@ onLab("failover", () => {
   it("is not undone by an ordinary up, which names the edit", async () => {
     const started = await lab.fleet.startedAt("h2");
     const { stdout, stderr } = await lab.fleet.up();
-    expect((stdout + stderr).replace(/[\s│]+/g, " ")).toContain("fleet leader h2 --write");
+    expect((stdout + stderr).replace(/[\s│]+/g, " ")).toMatch(
+      /fleet leader --stack \S+ h2 --write/,
+    );
     expect(await leader()).toMatchObject({ node: "h2", term: 2, failover: { from: "h1" } });
     expect(await lab.fleet.startedAt("h2")).toBe(started);
   });

@@ -51,9 +51,8 @@ describe("a run", () => {
     report(loss, copy);
     for (const { recap, said } of [await stack.preview(), await stack.up()]) {
       expect(recap.light).toBe("red");
-      expect(said).toContain(
-        `the leader h1 has lost data, and gives out no copies: ${GONE}; bring`,
-      );
+      expect(said).toContain(`the leader h1 has lost data, and gives out no copies: ${GONE})`);
+      expect(said).toMatch(/Next: 1\. Bring the leader's data back.* --accept-loss/);
     }
     stack.leader = "h2";
     expect((await stack.up()).recap.light).toBe("green");
