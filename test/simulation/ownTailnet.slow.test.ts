@@ -640,7 +640,9 @@ it("names a host that times out because its Tailscale blocks incoming connection
   tailnet.stack.hosts.faults.set("h1", "no SSH");
   const run = await tailnet.up();
   expect(codes(run)).toContain("device-blocks-incoming");
-  expect(run.said).toMatch(/ h1: its Tailscale blocks incoming connections.*--shields-up=false/);
+  expect(run.said).toContain("(h1: its Tailscale blocks incoming connections");
+  expect(run.said).toMatch(/Next: (1\. )?For h1, tick "Allow incoming connections"/);
+  expect(run.said).not.toContain("reboot");
   block("h1", false);
   expect(codes(await tailnet.up())).not.toContain("device-blocks-incoming");
 });

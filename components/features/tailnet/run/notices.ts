@@ -159,13 +159,11 @@ export function teamDeviceNotices(
       !mayBePersonal(host, task, start) &&
       !peer.addresses.some((address) => team.controllerAddresses.includes(address)),
   );
-  const blocking = deployedHosts(plan).filter(({ name }) => team.hosts.get(name)?.blocksIncoming);
+  const blocking = deployedHosts(plan)
+    .map(({ name }) => name)
+    .filter((name) => team.hosts.get(name)?.blocksIncoming);
   return [
-    ...noticeForHosts(
-      BLOCKS_INCOMING,
-      blocking.map(({ name }) => name),
-      "its Tailscale blocks incoming connections, so they time out",
-    ).map((one): Notice => ({ ...one, isForOperator: true })),
+    ...(blocking.length === 0 ? [] : [blockingNotice(blocking, tasks)]),
     ...noticeForHosts(
       DEVICE_UNLISTED,
       unlisted.map(({ host, peer }) => `${host.name} (${peer.addresses[0]})`),
@@ -173,6 +171,17 @@ export function teamDeviceNotices(
     ),
     ...(untagged.length === 0 ? [] : [untaggedNotice(untagged, start, team, stack)]),
   ];
+}
+
+/** Its step replaces the advice to reboot those hosts that have not answered. */
+function blockingNotice(names: readonly string[], tasks: RunEnd["tasks"]): Notice {
+  const [hosts, { remedy }] = [hostList(names, SHOWN_HOSTS), BLOCKS_INCOMING];
+  const reason = `${hosts}: its Tailscale blocks incoming connections, so they time out`;
+  return withAdvice({ ...notice(BLOCKS_INCOMING, reason), isForOperator: true }, `; ${remedy}`, {
+    ...fixThenUp(`For ${hosts}, ${remedy}`),
+    urgency: "host",
+    covers: { hosts: names.filter((name) => !tasks.get(name)?.facts) },
+  });
 }
 
 /** Returns whether this may be somebody's personal machine. Tagging it would remove its owner's access rights. */

@@ -73,6 +73,12 @@ describe("a pass", () => {
     expect(await pass()).toEqual(["h4"]);
   });
 
+  it("repairs the deleted logs of a host that trains, and restarts nothing", async () => {
+    hosts.faults.set("h4", "training");
+    hosts.host("h4").hasDeletedLogs = true;
+    expect([await pass(), hosts.host("h4").hasDeletedLogs]).toEqual([[], false]);
+  });
+
   it("starts a daemon although other repairs have reached the limit", async () => {
     moreFacts["h4"] = () => ({ isCopy: true });
     for (const detail of ["files", "files", "2 repairs in 24 hours"]) {
