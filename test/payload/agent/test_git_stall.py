@@ -3,6 +3,7 @@
 import contextlib
 import os
 import pwd
+import shutil
 import socket
 import subprocess
 import tempfile
@@ -60,11 +61,12 @@ class Fetch(unittest.TestCase):
         git_remote.fetch(self.repository, f"{scheme}://{self.address}/d.git", self.commit, ())
 
     def test_fails_at_a_silent_server_without_a_second_try_and_leaves_no_helper(self):
-        for scheme in ("http", "git"):
+        schemes = ["http", "git"] + ["ssh"] * bool(shutil.which("ssh"))
+        for scheme in schemes:
             with self.subTest(scheme), self.assertRaisesRegex(journal.Failed, STALLED):
                 self.fetch(scheme)
         self.listener.setblocking(False)
-        for _ in range(2):
+        for _ in schemes:
             self.listener.accept()[0].close()
         self.assertRaises(BlockingIOError, self.listener.accept)
         left = [argv for _, argv in inspection.processes() if self.address in " ".join(argv)]
