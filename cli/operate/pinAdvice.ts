@@ -1,5 +1,6 @@
 /** Says how the stack's settings have to change, so that the next `up` keeps a rollback. Pure. */
 
+import { commandLine } from "../../components/fleet/next/commandLine";
 import { type NextStep } from "../../components/fleet/next/nextStep";
 import { shortCommit } from "../../components/fleet/report/versions";
 import { hostList } from "../../components/shared/hostList";
@@ -20,6 +21,8 @@ export interface StackPin {
   readonly target?: string;
   /** True if the deploy has left the daemon's code as it was. @default false */
   readonly isOfSettings?: boolean;
+  /** The voters' deploy, if they keep it while named workers have left it. */
+  readonly keptDeploy?: string;
 }
 
 const SHOWN_HOSTS = 6;
@@ -29,7 +32,7 @@ const pinCommand = (commit: string, stack: string | undefined): string =>
   `pulumi config set --path p2p:source.commit ${commit}${stackFlagOf({ stack })}`;
 
 /** Returns the step after which every checkout pins the commit to which hosts have gone back. */
-function pinStep(target: string, { stack, commit, writtenTo }: StackPin): NextStep {
+function pinStep(target: string, { stack, commit, writtenTo, keptDeploy }: StackPin): NextStep {
   const [pin, command] = [shortCommit(target), pinCommand(target, stack)];
   const undoes = "an up from another checkout undoes the rollback";
   const settings = "If that deploy has changed settings too, revert them";
@@ -37,6 +40,14 @@ function pinStep(target: string, { stack, commit, writtenTo }: StackPin): NextSt
     const advice = `Commit and push ${writtenTo}, which pins ${pin} again. Until then, ${undoes}. ${settings}`;
     return { advice, ...BY_HAND };
   }
+  if (keptDeploy !== undefined)
+    return {
+      advice:
+        "The other hosts keep the last deploy, and the next up ships it here again. If its code is at fault, take it back everywhere",
+      command: commandLine({ stack, deployId: keptDeploy }, "rollback"),
+      or: [{ advice: `pin ${pin}, so that the next up takes every host there`, command }],
+      ...BY_HAND,
+    };
   const advice =
     commit === target
       ? `This checkout pins ${pin}, but may be out of date. Pull. If the stack's file then has the withdrawn commit, put ${pin} back, and push that, or ${undoes}`

@@ -80,7 +80,11 @@ export async function endRollback(
   const hasPlan = results.some(({ outcome }) => outcome === "planned");
   const isIdle = !report.confirmed && !hasPlan && !written && lacking.length === 0;
   const idle = isIdle && ended.hosts.length > 0 ? [adviceWithoutMove(ended.hosts, after)] : [];
-  const onSettings = adviceOnSettings(moves, { ...pin, hasRequirementsFile });
+  const onSettings = adviceOnSettings(moves, {
+    ...pin,
+    hasRequirementsFile,
+    keptDeploy: keptByVoters(ended, moves, target),
+  });
   const run = runs ? [] : adviceForRun(FINISH, lacking, after);
   const rest = [
     ...(isFinal ? [adviceForOpenHosts(after), ...adviceForFleet(after)] : []),
@@ -154,6 +158,19 @@ function movesMade(
       return step?.kind === "return" && isMade ? [[one.host, step.move] as const] : [];
     }),
   );
+}
+
+/** Returns the ID of the voters' deploy if only named workers have gone back from it. */
+function keptByVoters(
+  { plan, selection }: Ended,
+  moves: ReadonlyMap<string, ReleaseMove>,
+  target: string | undefined,
+): string | undefined {
+  const { fleet, ofMostVoters } = plan.deploys;
+  const hasVoter = selection.plan.voters.declared.some((name) => moves.has(name));
+  const isKept =
+    !plan.rollback && !hasVoter && !fleet.isSameCode(ofMostVoters.commit, target ?? null);
+  return isKept ? fleet.lastOfVoters?.id : undefined;
 }
 
 /** Returns the commit that the voters name as the way back, if this rollback is a reason to pin it. */

@@ -103,6 +103,13 @@ describe("a rollback", () => {
     });
   });
 
+  it("offers the whole fleet's rollback, and not the pin, after that of one named worker", async () => {
+    const { steps } = await run("rollback w3 --yes");
+    expect(steps).toMatchObject([{ advice: expect.stringMatching(/^The other hosts keep/) }]);
+    await run(`${typed(steps[0]?.command)} --yes --write`);
+    expect(runs("h2", "h3", "w3")).toEqual([1, 1, 1]);
+  });
+
   it("always shows the pin and suspended repair", async () => {
     const { fleet, project } = operator;
     fleet.settings["repair"] = "on";
