@@ -3,11 +3,9 @@
 import { isDeepStrictEqual } from "node:util";
 import { parse } from "yaml";
 import { type PlainMapping } from "../../../hosts/mapping";
-import { shownValue } from "../../fleet/plan/hideSecrets";
+import { keyChanges } from "../../fleet/plan/keyChanges";
 import { type Change, type PlanEntry } from "../../fleet/plan/types";
-import { differences } from "../../fleet/plan/values";
 import { entries } from "./entries";
-import { textOf } from "./properties";
 import { type Declaration } from "./types";
 
 /** We write these keys into the entry of every deployed host, so they come and go with its status. */
@@ -66,41 +64,4 @@ export function inventoryEntries(
     ...entries("inventory", undefined, keyChanges(oldRest, newRest, "")),
     ...Object.keys({ ...old, ...now }).flatMap((host) => entries("inventory", host, ofHost(host))),
   ];
-}
-
-const isCollection = (value: unknown): value is object =>
-  typeof value === "object" && value !== null && !(value instanceof Date);
-
-const isPlainList = (value: unknown): value is unknown[] =>
-  Array.isArray(value) && !value.some(isCollection);
-
-function keyChanges(old: unknown, now: unknown, name: string): Change[] {
-  if (isDeepStrictEqual(old, now)) return [];
-  if (isPlainList(old) && isPlainList(now)) return [{ name, text: listChange(old, now, name) }];
-  const [oldParts, newParts] = [partsOf(old, name), partsOf(now, name)];
-  const inside = Object.keys({ ...oldParts, ...newParts }).flatMap((key) =>
-    keyChanges(oldParts?.[key], newParts?.[key], key),
-  );
-  const [was, is] = [oldParts ? undefined : old, newParts ? undefined : now];
-  // Quotes are all that tells the text "70" from the number.
-  const show = textOf(was) === textOf(is) ? (value: unknown) => JSON.stringify(value) : textOf;
-  return [...differences({ [name]: show(was) }, { [name]: show(is) }), ...inside];
-}
-
-/** Returns the values inside a mapping, or a list of mappings, by their whole names. Other values have no parts. */
-function partsOf(value: unknown, name: string): PlainMapping | undefined {
-  if (!isCollection(value) || isPlainList(value) || Object.keys(value).length === 0)
-    return undefined;
-  const nameOf = (key: string) =>
-    Array.isArray(value) ? `${name}[${key}]` : name ? `${name}.${key}` : key;
-  return Object.fromEntries(Object.entries(value).map(([key, item]) => [nameOf(key), item]));
-}
-
-function listChange(old: readonly unknown[], now: readonly unknown[], name: string): string {
-  const only = (sign: string, items: readonly unknown[], others: readonly unknown[]) =>
-    items
-      .filter((item) => !others.some((other) => isDeepStrictEqual(item, other)))
-      .map((item) => sign + shownValue(name, textOf(item)));
-  const changed = [...only("-", old, now), ...only("+", now, old)];
-  return changed.join(" ") || [old, now].map((list) => shownValue(name, textOf(list))).join(" → ");
 }

@@ -1,6 +1,7 @@
 /** Compares named values, lists and texts. Pure. */
 
 import { shownLine, shownValue } from "../../fleet/plan/hideSecrets";
+import { textOf } from "../../fleet/plan/keyChanges";
 import { type Change } from "../../fleet/plan/types";
 import { differences } from "../../fleet/plan/values";
 import { lineDiff } from "../../shared/diff";
@@ -26,9 +27,6 @@ function listChange(name: string, before: readonly string[], after: readonly str
   const changed = [...only("-", before, after), ...only("+", after, before)];
   return changed.length === 0 ? [] : [{ name, text: changed.join(" ") }];
 }
-
-export const textOf = (value: unknown): string =>
-  typeof value === "string" ? value : JSON.stringify(value);
 
 /** Flattens a value into properties with dotted names. */
 export function flatten(value: unknown, name: string): Properties {

@@ -12,7 +12,8 @@ export const REMOVED = "leaves the fleet; its daemon and our files are removed";
 export function mergeEntries(entries: readonly PlanEntry[]): PlanEntry[] {
   return groupBy(
     entries.map(publishable),
-    ({ section, name, text, lines }) => JSON.stringify([section, name, text, lines]),
+    ({ section, name, text, lines, isDetail, short }) =>
+      JSON.stringify([section, name, text, lines, isDetail, short]),
     ([first], alike) => ({
       ...first,
       hosts: [...new Set(alike.flatMap(({ hosts }) => hosts))].sort(),

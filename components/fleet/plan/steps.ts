@@ -53,8 +53,11 @@ export function stepEntries({ op, urn, before = {}, after = {} }: PlannedStep): 
 export function withOtherSteps(plan: ChangePlan, steps: readonly PlannedStep[]): ChangePlan {
   const listed = new Set<string | undefined>(plan.coveredSteps);
   const others = steps.flatMap(stepEntries).filter(({ name }) => !listed.has(name));
-  return { ...plan, entries: [...plan.entries, ...others] };
+  return { ...plan, entries: [...plan.entries, ...others.map(amongResources)] };
 }
+
+const amongResources = (entry: PlanEntry): PlanEntry =>
+  entry.section === "outside" ? { ...entry, shownIn: "resources" } : entry;
 
 function changedInputs(before: Inputs, after: Inputs): string[] {
   const keys = Object.keys({ ...before, ...after }).filter((key) => !key.startsWith("__"));

@@ -1,11 +1,12 @@
-/** Renders the plan. A preview, `fleet deploy` and a pull request's comment all show these lines. Pure. */
+/** Renders the plan. A preview, `fleet diff`, `fleet deploy` and a pull request's comment all show these lines. Pure. */
 
 import { clip, columnsOf, wrap } from "../../shared/columns";
 import { groupBy } from "../../shared/groupBy";
 import { hostList } from "../../shared/hostList";
 import { singleLine } from "../../shared/untrusted";
 import { counted } from "../report/amounts";
-import { type ChangePlan, type SharedChange, type Section, SECTIONS } from "./types";
+import { mergeEntries } from "./entries";
+import { type ChangePlan, type Heading, HEADINGS, type PlanEntry, type SharedChange } from "./types";
 
 const SHOWN_HOSTS = 6;
 /** Without `--details`, a change has at most this many further lines, and a line at most this many columns. */
@@ -14,16 +15,25 @@ const SHOWN_COLUMNS = 400;
 /** A value that changes in more ways than this is shown for its first hosts only. */
 const SHOWN_VARIANTS = 3;
 
-/** These sections name every host, however many there are. */
-const NEVER_SHORTENED: readonly Section[] = ["irreversible", "installs", "restarts", "off"];
+/** These headings name every host, however many there are. */
+const NEVER_SHORTENED: readonly Heading[] = [
+  "members",
+  "irreversible",
+  "installs",
+  "restarts",
+  "inventory",
+  "off",
+];
 
-/** Returns the hosts that have an entry in one of these sections. */
-function hostsIn({ entries }: ChangePlan, ...sections: Section[]): string[] {
-  const found = entries.filter(({ section }) => sections.includes(section));
+const headingOf = ({ shownIn, section }: PlanEntry): Heading => shownIn ?? section;
+
+/** Returns the hosts that have an entry in one of these sections, or below one of these headings. */
+function hostsIn({ entries }: ChangePlan, ...wanted: Heading[]): string[] {
+  const found = entries.filter((one) => wanted.includes(one.section) || wanted.includes(headingOf(one)));
   return [...new Set(found.flatMap(({ hosts }) => hosts))];
 }
 
-/** Returns a text such as `3 hosts to change, 1 to leave`, or undefined if nothing changes. */
+/** Returns a text such as `3 hosts to change, 1 host to leave`, or undefined if nothing changes. */
 export function summarizePlan(plan: ChangePlan): string | undefined {
   const { entries, leaving } = plan;
   const changing = hostsIn(
@@ -35,53 +45,107 @@ export function summarizePlan(plan: ChangePlan): string | undefined {
     "inPlace",
     "values",
   ).filter((host) => !leaving.includes(host));
-  const countIn = (wanted: Section) => entries.filter(({ section }) => section === wanted).length;
+  const countIn = (wanted: Heading) => entries.filter((one) => headingOf(one) === wanted).length;
   // These are not counted, because only a preview sees the keys and rules that a change needs, and `fleet diff` does not.
-  const hasOutside = entries.some(
-    ({ section, hosts }) => section === "outside" || (section === "irreversible" && !hosts.length),
-  );
+  const changesNetwork = entries.some((one) => one.section === "outside" && !one.shownIn);
+  const deletes = entries.some(({ section, hosts }) => section === "irreversible" && !hosts.length);
   const parts = [
     changing.length > 0 && `${counted(changing.length, "host")} to change`,
     leaving.length > 0 && `${counted(leaving.length, "host")} to leave`,
-    hasOutside && "changes outside the hosts",
-    countIn("settings") > 0 && counted(countIn("settings"), "other setting"),
-    countIn("leftOut") > 0 && `${counted(countIn("leftOut"), "part")} not checked`,
-  ];
-  return parts.filter(Boolean).join(", ") || undefined;
+    changesNetwork && "network access to change",
+    (countIn("resources") > 0 || (deletes && !changesNetwork && leaving.length === 0)) &&
+      "other resources to change",
+  ].filter(Boolean);
+  const settings = entries.filter(({ section }) => section === "settings").length;
+  return (
+    [
+      ...(parts.length === 0 && settings > 0 ? [counted(settings, "changed setting")] : parts),
+      ...(countIn("leftOut") > 0 ? [`${counted(countIn("leftOut"), "part")} not checked`] : []),
+    ].join(", ") || undefined
+  );
 }
 
 /**
- * Returns the plan's lines. Statements about hosts are wrapped, but values are not, so that they can be searched and copied.
- * @param details shows every value and every changed line
+ * Returns the plan's lines, from its total to its warnings.
+ * @param details shows every entry, every value and every changed line
+ * @param oldNotes the number of the recap's notes that the last `up` had too
  */
-export function planLines(plan: ChangePlan, width: number, details = false): string[] {
-  const sections = (Object.keys(SECTIONS) as Section[]).flatMap((section) => {
-    const all = plan.entries.filter((entry) => entry.section === section);
-    if (all.length === 0) return [];
-    const isWhole = details || NEVER_SHORTENED.includes(section);
-    const blocks = groupBy(
-      isWhole ? all : foldVariants(all),
-      ({ hosts }) => hosts.join(),
-      ([{ hosts }], entries) =>
-        block(
-          nameHosts(hosts, plan.hosts, isWhole || section === "inventory"),
-          changeLines(entries, width, details),
-          width,
-        ),
-    );
-    return [`${SECTIONS[section]}:`, ...blocks.flat()];
-  });
+export function planLines(plan: ChangePlan, width: number, details = false, oldNotes = 0): string[] {
+  const { errors = [], warnings = [], standing } = plan;
   const unprobed = hostsIn(plan, "unprobed").length;
   const none =
     unprobed === 0
       ? "no changes to the fleet"
       : `no changes, but ${counted(unprobed, "host")} could not be probed`;
-  return [`Plan: ${summarizePlan(plan) ?? none}.`, ...sections];
+  return [
+    `Plan: ${summarizePlan(plan) ?? none}.`,
+    ...listed("Errors in the inventory", errors),
+    ...changeLines(plan, width, details),
+    ...listed("Warnings", details ? [...warnings, ...(standing?.lines ?? [])] : warnings),
+    ...(details ? [] : standingLine(plan, oldNotes)),
+  ];
+}
+
+/** A finding is not wrapped, so that a terminal can open its place in the file. */
+const listed = (title: string, texts: readonly string[]): string[] =>
+  texts.length === 0
+    ? []
+    : [`${title}:`, ...texts.flatMap((text) => text.split("\n")).map((line) => `  ${line}`)];
+
+function standingLine({ standing }: ChangePlan, notes: number): string[] {
+  const ofNotes = notes > 0 && `${counted(notes, "note")} (--details shows all)`;
+  const ofInventory = standing && `${counted(standing.count, "warning")} (${standing.command})`;
+  const parts = [ofNotes, ofInventory].filter(Boolean).join(" and ");
+  return parts === "" ? [] : [`Unchanged since ${standing?.since ?? "the last up"}: ${parts}`];
+}
+
+/** Returns the changes below their headings. Statements are wrapped, but values are not, so that they can be searched and copied. */
+export function changeLines(plan: ChangePlan, width: number, details: boolean): string[] {
+  const shown = shownEntries(plan, details);
+  const sections = (Object.keys(HEADINGS) as Heading[]).flatMap((heading) => {
+    const all = shown.filter((entry) => headingOf(entry) === heading);
+    if (all.length === 0) return [];
+    const isWhole = details || NEVER_SHORTENED.includes(heading);
+    // A list of rules or of lost connections is not cut, because a reviewer approves each of them.
+    const mostLines = details || heading === "outside" ? Infinity : SHOWN_LINES;
+    const blocks = groupBy(
+      isWhole || heading === "outside" ? all : foldVariants(all),
+      ({ hosts }) => hosts.join(),
+      ([{ hosts }], entries) =>
+        block(
+          nameHosts(hosts, plan.hosts, isWhole || entries.some(({ isEdit }) => isEdit)),
+          entries
+            .flatMap((entry) => entryLines(entry, width, mostLines))
+            .map((line) => (details ? singleLine(line) : clip(singleLine(line), SHOWN_COLUMNS))),
+          width,
+        ),
+    );
+    return [`${HEADINGS[heading]}:`, ...blocks.flat()];
+  });
+  const hasFolded = !details && plan.entries.some((one) => one.isDetail && !one.isEdit);
+  return [...sections, ...(hasFolded ? [FOLDED] : [])];
+}
+
+const FOLDED = "Not listed: files, variables and rules that follow from this (--details shows all).";
+
+/** Leaves out the detail unless it is asked for, and names the host of each loopback address. */
+function shownEntries({ entries, loopbacks = {} }: ChangePlan, details: boolean): PlanEntry[] {
+  const withNames = (text: string): string =>
+    text.replace(/\b(127(?:\.\d+){3})(:\d+)?/g, (address, ip: string) =>
+      loopbacks[ip] === undefined ? address : `${address} (${loopbacks[ip]})`,
+    );
+  return mergeEntries(
+    entries.flatMap(({ isDetail, short, ...entry }) => {
+      if (isDetail && !details) return [];
+      if (short !== undefined && !details) return { ...entry, name: undefined, text: short };
+      return { ...entry, text: withNames(entry.text), lines: entry.lines?.map(withNames) };
+    }),
+  );
 }
 
 /** Removes the section of values from a text that contains plans. */
 export function withoutValues(text: string): string {
-  return text.replace(new RegExp(`^${SECTIONS.values}:\n(  .*\n)*`, "gm"), "");
+  return text.replace(new RegExp(`^${HEADINGS.values}:\n(  .*\n)*`, "gm"), "");
 }
 
 /** Puts the hosts before their only change if that fits, and otherwise above their changes. */
@@ -96,23 +160,20 @@ function block(hosts: string, lines: readonly string[], width: number): string[]
 function nameHosts(hosts: readonly string[], fleet: readonly string[], isWhole: boolean): string {
   const others = fleet.filter((host) => !hosts.includes(host));
   const isMost = hosts.length + others.length === fleet.length && others.length < hosts.length / 2;
-  const listed = (names: readonly string[]) => hostList(names, isWhole ? Infinity : SHOWN_HOSTS);
-  if (hosts.length <= SHOWN_HOSTS || !isMost) return listed(hosts);
-  return others.length === 0 ? `all ${hosts.length} hosts` : `all hosts except ${listed(others)}`;
+  const named = (names: readonly string[]) => hostList(names, isWhole ? Infinity : SHOWN_HOSTS);
+  if (hosts.length <= SHOWN_HOSTS || !isMost) return named(hosts);
+  return others.length === 0 ? `all ${hosts.length} hosts` : `all hosts except ${named(others)}`;
 }
 
-function changeLines(entries: readonly SharedChange[], width: number, details: boolean): string[] {
-  return entries
-    .flatMap(({ hosts, name, text, lines = [] }) => {
-      if (name === undefined) return hosts.length > 0 ? wrap(text, width - 4, "", "  ") : [text];
-      const more = details ? 0 : lines.length - SHOWN_LINES;
-      const shown =
-        more > 1
-          ? [...lines.slice(0, SHOWN_LINES), `and ${more} more lines: --details shows all`]
-          : lines;
-      return [`${name}: ${text}`, ...shown.map((line) => `  ${line}`)];
-    })
-    .map((line) => (details ? singleLine(line) : clip(singleLine(line), SHOWN_COLUMNS)));
+function entryLines(entry: SharedChange, width: number, mostLines: number): string[] {
+  const { hosts, name, text, lines = [] } = entry;
+  if (name === undefined) return hosts.length > 0 ? wrap(text, width - 4, "", "  ") : [text];
+  const more = lines.length - mostLines;
+  const shown =
+    more > 1
+      ? [...lines.slice(0, mostLines), `and ${more} more lines: --details shows all`]
+      : lines;
+  return [`${name}: ${text}`, ...shown.map((line) => `  ${line}`)];
 }
 
 /** Merges the entries of a value that differs from host to host, such as each host's own address. */
@@ -121,7 +182,8 @@ function foldVariants(entries: readonly SharedChange[]): SharedChange[] {
     entries,
     ({ name, text }) => name ?? text,
     ([first], variants) => {
-      if (variants.length <= SHOWN_VARIANTS || first.hosts.length === 0) return variants;
+      const isWhole = first.isEdit ?? first.hosts.length === 0;
+      if (variants.length <= SHOWN_VARIANTS || isWhole) return variants;
       const hosts = [...new Set(variants.flatMap((variant) => variant.hosts))].sort();
       const text = `${first.text} (on ${first.hosts[0]}; --details shows the others)`;
       return [{ ...first, hosts, text }];

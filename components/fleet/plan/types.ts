@@ -8,6 +8,14 @@ export interface Change {
   readonly text: string;
   /** Has further lines, such as those of a file. */
   readonly lines?: readonly string[];
+  /** It follows from a change that the plan names, so screens show it only with `--details`. */
+  readonly isDetail?: true | undefined;
+  /** Screens show this statement in place of `name` and `text`, except with `--details`. */
+  readonly short?: string | undefined;
+  /** Screens show it below this heading. @default that of its section */
+  readonly shownIn?: Heading | undefined;
+  /** The user has written the value, so every host's own is shown. */
+  readonly isEdit?: true | undefined;
 }
 
 /** Has a change with all hosts that get it. A change that concerns no particular host has none. */
@@ -15,34 +23,56 @@ export interface SharedChange extends Change {
   readonly hosts: readonly string[];
 }
 
-/** Has each section's title, in the order in which they are shown. */
-export const SECTIONS = {
-  irreversible: "Cannot be undone",
+/** Has the headings in the order in which they are shown. `fleet upgrade` of 0.12.0 looks for that of `values`. */
+export const HEADINGS = {
   members: "Hosts, voters and leader",
   installs: "First installations",
+  code: "Code",
+  outside: "Network and access",
+  irreversible: "Cannot be undone",
   restarts: "Restarts",
   inPlace: "Without a restart of the daemon",
   values: "Changed values",
-  inventory: "Changed keys in the daemons' copy of the inventory",
+  inventory: "Changed keys of the inventory",
   off: "Edited, but not deployed",
-  outside: "Outside the hosts",
-  settings: "Other settings",
+  settings: "Changed settings",
+  resources: "Other resources of the stack",
   leftOut: "Left out of this plan",
   unprobed: "Not probed, and judged by the stack's state",
 } as const;
 
-export type Section = keyof typeof SECTIONS;
+export type Heading = keyof typeof HEADINGS;
+
+/** Programs read an entry's section in JSON, so an entry keeps it even if screens show it below another heading. */
+export type Section = Exclude<Heading, "code" | "resources">;
 
 export interface PlanEntry extends SharedChange {
   readonly section: Section;
 }
 
-export interface ChangePlan {
+/** Has the inventory's findings and the run's warnings as lines. */
+export interface PlanRemarks {
+  readonly errors: readonly string[];
+  readonly warnings: readonly string[];
+  /** The inventory had these warnings before. Screens only count them, and name the command that lists them. */
+  readonly standing?: {
+    readonly count: number;
+    readonly lines: readonly string[];
+    readonly since: string;
+    readonly command: string;
+  };
+}
+
+export interface ChangePlan extends Partial<PlanRemarks> {
   /** The hosts that are meant to run a daemon, and that a run may log in to. */
   readonly hosts: readonly string[];
   /** The hosts that leave the fleet. */
   readonly leaving: readonly string[];
   readonly entries: readonly PlanEntry[];
+  /** Says which host has each loopback address. @default none */
+  readonly loopbacks?: Readonly<Record<string, string>>;
+  /** Set if the preview is part of an `up`, which goes on by itself. Only with `p2p:repair` does that confirm a state. */
+  readonly ofUp?: { readonly confirms: boolean } | undefined;
   /** The recap's notes that the entries make unnecessary. */
   readonly coveredNotes: readonly string[];
   /** The names of the resources whose steps the entries describe. @default none */

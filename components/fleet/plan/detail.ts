@@ -1,0 +1,103 @@
+/** Decides which changes on a host only follow from what the plan has named, and so are detail. Pure. */
+
+import { type Edit } from "./edits";
+import { type Change } from "./types";
+
+/** Says what a plan names in its own words. */
+export interface Named {
+  /** These hosts join or leave. */
+  readonly hosts: readonly string[];
+  /** These hosts become voters, or stop being voters. */
+  readonly voters: readonly string[];
+  /** The old and the new leader, if it changes. */
+  readonly leaders: readonly string[];
+  readonly hasCommit: boolean;
+  /** This is undefined if the former inventory and settings are not known. */
+  readonly edits: readonly Edit[] | undefined;
+}
+
+/** `service` stands for a service's presence, and `service files` for its contents. */
+export type Subject = "variable" | "file" | "firewall" | "service" | "service files";
+
+/** Returns whether a change of this thing on one host is explained. */
+export type Explains = (subject: Subject, name?: string) => boolean;
+
+export const EXPLAINS_NOTHING: Explains = () => false;
+
+const MEMBERS = ["hosts", "voters", "leader", "routes"];
+const ANY = "anything";
+
+/** These keys of the inventory decide whether and how nodes reach each other. */
+const ROUTE_KEY =
+  /^(p2p_(?!env)|tailscale_|relay_|(ssh_host|status|role|nat_blocked|force_relay_mode|is_container)$)/;
+
+/**
+ * Lists what can cause a change of each thing. Whatever has no rule is always shown. The causes that begin with `own`
+ * apply only to the hosts whose role changes.
+ */
+const RULES: readonly (readonly [Subject, RegExp, readonly string[]])[] = [
+  ["variable", /(^| )(--peers|--relay-peers|RINGRIFT_P2P_BOOTSTRAP_SEEDS)$/, MEMBERS],
+  ["variable", /(^| )RINGRIFT_(P2P_VOTERS|(P2P_)?VOTER_MIN_QUORUM)$/, ["voters"]],
+  ["variable", /(^| )P2P_FLEET_LEADER$/, ["leader"]],
+  ["variable", /^(command|PATH|RINGRIFT_IS_COORDINATOR|HCLOUD_TOKEN|\w+_API_KEY)$/, ["own lead"]],
+  ["file", /\/distributed_hosts\.yaml$/, [...MEMBERS, "inventory"]],
+  ["file", /\/(nodes\.json|cluster\.yaml|node\.conf|former-leaders)$/, MEMBERS],
+  ["file", /\/paths\/settings\.json$/, [...MEMBERS, "p2p:paths"]],
+  ["file", /\/paths\/copies\.json$/, [...MEMBERS, "p2p:copies", "p2p:standby"]],
+  ["file", /\/monitoring\/[^/]*\.(json|ya?ml)$/, [...MEMBERS, "p2p:monitoring"]],
+  ["file", /\/no-providers\//, ["own lead"]],
+  ["file", /\/service-runner\.py$/, ["own lead", "p2p:services"]],
+  ["file", /(^|\/)entry-token$/, ["own vote"]],
+  ["service", /^entry$/, ["own vote"]],
+  ["service files", /^/, [ANY]],
+  ["firewall", /^/, MEMBERS],
+];
+
+/** No other edit of a setting can be ruled out as the cause of a firewall's new rules, which may then admit strangers. */
+const NOT_FOR_FIREWALL = ["p2p:env", "p2p:source"];
+
+export function explainerFor(host: string, named: Named): Explains {
+  const { edits } = named;
+  const causes = causesFor(host, named);
+  const mayOpenPorts = edits?.some(
+    ({ section, key = "" }) => section === "settings" && !NOT_FOR_FIREWALL.includes(key),
+  );
+  return (subject, name = "") => {
+    // Without the edits, only the variables are safe to fold: a file or a firewall may hold an edit that nothing names.
+    if (!edits && subject !== "variable") return false;
+    if (subject === "firewall" && mayOpenPorts) return false;
+    if (subject === "variable" && isEditedVariable(name, named)) return false;
+    return RULES.some(
+      ([kind, pattern, possible]) =>
+        kind === subject && pattern.test(name) && possible.some((cause) => causes.has(cause)),
+    );
+  };
+}
+
+export const isEditedVariable = (name: string | undefined, { edits = [] }: Named): boolean =>
+  name !== undefined && edits.some(({ variable }) => variable === name);
+
+function causesFor(host: string, named: Named): Set<string> {
+  const { hosts, voters, leaders, hasCommit, edits = [] } = named;
+  const ofInventory = edits.filter(({ section }) => section === "inventory");
+  const found = Object.entries({
+    hosts: hosts.length > 0,
+    voters: voters.length > 0,
+    leader: leaders.length > 0,
+    "own vote": voters.includes(host),
+    "own lead": leaders.includes(host),
+    commit: hasCommit,
+    inventory: ofInventory.length > 0,
+    routes: ofInventory.some(({ key }) => key === undefined || ROUTE_KEY.test(key)),
+  }).flatMap(([cause, applies]) => (applies ? [cause] : []));
+  const settings = edits.flatMap(({ section, key }) => (section === "settings" && key ? key : []));
+  const all = [...found, ...settings];
+  return new Set(all.length > 0 ? [...all, ANY] : []);
+}
+
+export const detailIf = <T extends Change>(isDetail: boolean, change: T): T =>
+  isDetail ? { ...change, isDetail: true } : change;
+
+/** Marks the changes of a daemon's or a service's options and variables. */
+export const markVariables = (changes: readonly Change[], explains: Explains): Change[] =>
+  changes.map((change) => detailIf(explains("variable", change.name), change));

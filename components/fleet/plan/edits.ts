@@ -1,0 +1,91 @@
+/** Finds what the user has edited in the inventory and the settings since the last `up`. Pure. */
+
+import { type Inventory } from "../../../hosts/inventory";
+import { isMapping, type PlainMapping } from "../../../hosts/mapping";
+import { shortDigest } from "../../host/digest";
+import { warningKeys } from "../report/findings";
+import { type FleetConfig } from "../run/fleetConfig";
+import { settingValue } from "../settings/fleetSettings";
+import { SECRETS } from "../settings/secrets";
+import { type LastInputs } from "../state/inputs";
+import { HIDDEN, shownValue, withoutDigests } from "./hideSecrets";
+import { keyChanges } from "./keyChanges";
+import { type PlanEntry } from "./types";
+
+export interface Edit extends PlanEntry {
+  /** The edited key of the inventory or of a host's entry, or the setting, such as `p2p:paths`. A whole entry has none. */
+  readonly key?: string;
+  /** Set if the key holds a variable of the daemon. */
+  readonly variable?: string | undefined;
+}
+
+/** Returns a run's inputs in the form in which the stack stores them. */
+export function inputsOf(
+  { root, findings }: Inventory,
+  { origin, fromVoters }: Pick<FleetConfig, "origin" | "fromVoters">,
+): LastInputs {
+  const isPlain = (name: string): boolean =>
+    !(SECRETS as readonly string[]).includes(name) && !origin.isEncrypted(name);
+  const settings = [fromVoters?.settings, origin].flatMap((source) =>
+    (source?.names ?? []).filter(isPlain).map((name) => [name, settingValue(source?.get(name))]),
+  );
+  // The plan has the commit from the hosts, and the inventory's name says nothing about the fleet.
+  const given = Object.fromEntries(settings) as PlainMapping;
+  const source = isMapping(given["source"]) ? { ...given["source"], commit: undefined } : undefined;
+  return {
+    inventory: masked(root, "", shortDigest) as PlainMapping,
+    // A setting's password is nowhere else in the state, and its digest would let a reader test guesses.
+    settings: masked({ ...given, source, inventory: undefined }, "", () => HIDDEN) as PlainMapping,
+    warnings: warningKeys(findings),
+  };
+}
+
+/** Returns a copy that survives JSON, with a mask in place of each value that may be a secret. */
+function masked(value: unknown, key: string, mask: (secret: string) => string): unknown {
+  if (Array.isArray(value)) return value.map((item) => masked(item, key, mask));
+  if (isMapping(value))
+    return Object.fromEntries(
+      Object.entries(value).flatMap(([name, item]) =>
+        item === undefined ? [] : [[name, masked(item, name, mask)]],
+      ),
+    );
+  if (value === null) return null;
+  const text = typeof value === "string" ? value : JSON.stringify(value);
+  return shownValue(key, text) === HIDDEN ? mask(text) : text;
+}
+
+export function editsBetween(before: LastInputs, after: LastInputs): Edit[] {
+  const { hosts: oldHosts, ...oldRest } = before.inventory;
+  const { hosts: newHosts, ...newRest } = after.inventory;
+  const [old, now] = [Object(oldHosts) as PlainMapping, Object(newHosts) as PlainMapping];
+  const ofHost = (host: string): Edit[] => {
+    const place = { section: "inventory", hosts: [host] } as const;
+    if (!Object.hasOwn(old, host)) return [{ ...place, text: "its entry is added" }];
+    if (!Object.hasOwn(now, host)) return [{ ...place, text: "its entry is removed" }];
+    return editsIn(Object(old[host]) as PlainMapping, Object(now[host]) as PlainMapping, place);
+  };
+  return [
+    ...editsIn(oldRest, newRest, { section: "inventory", hosts: [] }),
+    ...Object.keys({ ...old, ...now }).flatMap(ofHost),
+    ...editsIn(before.settings, after.settings, { section: "settings", hosts: [] }, "p2p:"),
+  ];
+}
+
+function editsIn(
+  before: PlainMapping,
+  after: PlainMapping,
+  place: Pick<PlanEntry, "section" | "hosts">,
+  prefix = "",
+): Edit[] {
+  return Object.keys({ ...before, ...after }).flatMap((own) => {
+    const key = prefix + own;
+    return keyChanges(before[own], after[own], key).map(({ name = key, text }) => ({
+      ...place,
+      key,
+      name,
+      text: withoutDigests(text),
+      isEdit: true as const,
+      variable: key === "p2p:env" || key === "p2p_env" ? name.slice(key.length + 1) : undefined,
+    }));
+  });
+}

@@ -1,0 +1,14 @@
+/** Defines what a stack remembers of the last `up`'s inventory and settings, so that a plan can name the edits since. */
+
+import * as z from "zod";
+import { byName, type Stored, texts } from "./fields";
+
+export const lastInputs = z.object({
+  /** A value that may be a secret is replaced by its digest. */
+  inventory: byName(z.unknown()),
+  /** Secrets and the commit are left out. */
+  settings: byName(z.unknown()),
+  /** Has the code and the key of each warning about the inventory. */
+  warnings: texts,
+});
+export type LastInputs = Stored<typeof lastInputs>;
