@@ -225,7 +225,7 @@ function rowOf(host: HostPlan, { voters }: FleetPlan): string[] {
     isDeployed ? paintExposure(host.exposure) : "-",
     voter,
     // Elsewhere "absent" means uninstalled. The JSON keeps the word, because scripts may compare it.
-    host.reason.replace("status: absent,", "no status,"),
+    host.reason.replace("status: absent, taken as ready", "no status, which counts as ready"),
   ];
 }
 

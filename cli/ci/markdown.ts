@@ -2,9 +2,13 @@
 
 import { withoutDigests } from "../../components/fleet/plan/hideSecrets";
 import { besidePlan, noticeLines, outlookLines } from "../../components/fleet/plan/outlook";
-import { planLines, summarizePlan } from "../../components/fleet/plan/text";
+import { asMarkdown, renderNext } from "../../components/fleet/next/render";
+import { planSteps } from "../../components/fleet/plan/next";
+import { changeLines, planLines, summarizePlan } from "../../components/fleet/plan/text";
+import { type ChangePlan } from "../../components/fleet/plan/types";
+import { withoutStanding } from "../../components/fleet/report/standing";
 import { type RunRecap } from "../../components/fleet/report/commits";
-import { renderText } from "../../components/fleet/report/text";
+import { recapLines } from "../../components/fleet/report/text";
 import { fenced, harmlessLines, inline } from "../../components/shared/markdownText";
 import { hiddenReview } from "./review";
 
@@ -51,9 +55,10 @@ export function headline(result: PreviewResult): string {
   const failed = code !== 0 && code !== 7;
   const change =
     (recap.plan && summarizePlan(recap.plan)) ??
-    (hasChanges(result) ? "changes outside the hosts" : "no changes");
-  if (recap.light === "red") return `red, ${change}`;
-  return failed ? `preview failed, ${change}` : change;
+    (hasChanges(result) ? "other resources to change" : "no changes");
+  const said = recap.plan?.errors?.length ? `errors in the inventory, ${change}` : change;
+  if (recap.light === "red") return `red, ${said}`;
+  return failed ? `preview failed, ${said}` : said;
 }
 
 /** Returns the hidden line by which a later job finds the comment again. */
@@ -70,19 +75,21 @@ export function renderPreview(
   const { stack, recap } = result;
   const output = withoutDigests(result.output);
   const policies = block(output, "Policies");
-  const head = [
+  const start = [
     marker(kind, stack),
     `### Fleet \`${stack}\`: ${headline(result)}`,
     ...(recap === null || kind !== "preview" ? [] : [hiddenReview(recap)]),
     "",
     ...(since === undefined ? [] : renderSince(since)),
     ...(recap === null ? [] : [...fenced(shortened(openLines(recap).join("\n"), IN_PREVIEW)), ""]),
+    ...(recap === null ? [] : nextLines(kind, recap, stack)),
     ...(policies.length === 0 ? [] : ["**Policies**", "", ...fenced(policies.join("\n")), ""]),
     ...(recap === null ? [] : foldedRecap(recap)),
   ].join("\n");
   // At the end of a line: half a code span would be markup again.
-  if (head.length > MAX_COMMENT_LENGTH)
-    return `${head.slice(0, head.lastIndexOf("\n", MAX_COMMENT_LENGTH))}\n\n(cut: the job's log has all of it)\n`;
+  if (start.length > MAX_COMMENT_LENGTH)
+    return `${start.slice(0, start.lastIndexOf("\n", MAX_COMMENT_LENGTH))}\n\n(cut: the job's log has all of it)\n`;
+  const head = start + foldedDetails(recap?.plan, MAX_COMMENT_LENGTH - start.length - 500);
   const room = MAX_COMMENT_LENGTH - head.length - 200;
   // Before the cut: making text harmless makes it longer.
   const text = harmlessLines(output).trim();
@@ -101,17 +108,37 @@ export function renderPreview(
 
 /** Returns the plan and what needs attention. If hosts leave, the notices say what that costs. */
 function openLines(recap: RunRecap): string[] {
-  const { plan } = recap;
+  const { plan, standing = [] } = recap;
+  const shown = plan && { ...plan, warnings: plan.warnings?.map(withoutDigests) };
   return [
-    ...(plan ? planLines(plan, WIDTH) : []),
+    ...(shown ? planLines(shown, WIDTH, false, standing.length) : []),
     ...outlookLines(recap, WIDTH).map(withoutDigests),
-    ...(plan?.leaving.length ? noticeLines(recap, WIDTH) : []),
-  ];
+    ...(plan?.leaving.length ? noticeLines(withoutStanding(recap), WIDTH) : []),
+  ].map((line) => line.replace(/\(--details shows all\)/, "(in the folded parts below)"));
+}
+
+function nextLines(kind: "preview" | "drift", recap: RunRecap, stack: string): string[] {
+  const advice =
+    kind === "drift"
+      ? "Bring the hosts back to what the inventory says"
+      : "After the merge, approve the workflow's job up, or apply the plan yourself";
+  const lines = renderNext(planSteps(recap, { by: "fleet", stack }, advice), asMarkdown);
+  return lines.length === 0 ? [] : [...lines.map(withoutDigests), ""];
 }
 
 function foldedRecap(recap: RunRecap): string[] {
-  const text = shortened(withoutDigests(renderText(besidePlan(recap), WIDTH)), IN_PREVIEW);
+  const lines = recapLines({ ...besidePlan(recap), standing: [] }, WIDTH);
+  const text = shortened(withoutDigests(lines.join("\n")), IN_PREVIEW);
   return ["<details><summary>Recap and notes</summary>", "", ...fenced(text), "</details>", ""];
+}
+
+/** Returns the block with every file, variable and rule, unless the open plan has them all. */
+function foldedDetails(plan: ChangePlan | undefined, room: number): string {
+  if (!plan || room < 1000) return "";
+  const whole = changeLines(plan, WIDTH, true).join("\n");
+  if (whole === changeLines(plan, WIDTH, false).join("\n")) return "";
+  const text = shortened(harmlessLines(whole), `${IN_PREVIEW}, with --details`, room);
+  return ["", "<details><summary>The plan in detail</summary>", "", ...fenced(text), "</details>", ""].join("\n");
 }
 
 function renderSince({ summary, differences }: Since): string[] {

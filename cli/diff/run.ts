@@ -4,6 +4,11 @@ import { readFileSync } from "node:fs";
 import { relative } from "node:path";
 import { comparePlans } from "../../components/features/declared/compare";
 import { programFiles } from "../../components/features/repair/programDigest";
+import { commandLine } from "../../components/fleet/next/commandLine";
+import { type NextStep } from "../../components/fleet/next/nextStep";
+import { asText, renderNext } from "../../components/fleet/next/render";
+import { errorSteps, hasChanges } from "../../components/fleet/plan/next";
+import { findingRemarks } from "../../components/fleet/report/findings";
 import { planLines } from "../../components/fleet/plan/text";
 import { type ChangePlan } from "../../components/fleet/plan/types";
 import { counted } from "../../components/fleet/report/amounts";
@@ -27,7 +32,8 @@ export interface DiffOptions {
 interface Difference {
   readonly commit: Commit;
   readonly plan: ChangePlan;
-  /** These come before the plan, because they change how it has to be read. */
+  readonly stack: string;
+  /** These come before the plan's own, because they change how it has to be read. */
   readonly warnings: readonly string[];
   readonly notes: readonly string[];
 }
@@ -48,6 +54,8 @@ export async function runDiff(ref: string, options: DiffOptions): Promise<number
         hosts,
         leaving,
         entries,
+        errors: plan.errors,
+        warnings: plan.warnings,
         notes: [...warnings, ...notes],
       });
     else process.stdout.write(differenceText(difference, options.details));
@@ -60,14 +68,27 @@ export async function runDiff(ref: string, options: DiffOptions): Promise<number
 }
 
 export function differenceText(
-  { commit, plan, warnings, notes }: Difference,
+  { commit, stack, plan, warnings, notes }: Difference,
   details = false,
 ): string {
+  const width = tableWidth();
+  const shown = {
+    ...plan,
+    errors: plan.errors?.map(safeLine),
+    warnings: [...warnings, ...(plan.warnings ?? [])].map(safeLine),
+  };
+  const preview: NextStep = {
+    advice: "See what the hosts would really do, with their drift and their jobs",
+    command: commandLine({ stack }, "preview"),
+    effect: "looks",
+    urgency: "later",
+  };
+  const steps = errorSteps(plan, stack);
   const lines = [
+    ...planLines(shown, width, details),
     `This assumes that the fleet is converged at ${commit.title}; no host was asked.`,
-    ...warnings.map((warning) => `Warning: ${safeLine(warning)}`),
-    ...planLines(plan, tableWidth(), details),
     ...notes.map((note) => `Note: ${safeLine(note)}`),
+    ...renderNext(steps.length === 0 && hasChanges(plan) ? [preview] : steps, asText(width)),
   ];
   return `${lines.join("\n")}\n`;
 }
@@ -118,10 +139,17 @@ export async function compareWith(
     after.declared.settings.shard !== null &&
       "the hosts of the fleet's other stacks are shown with their --stack.",
   ];
+  const { inventory, settings } = after.declared;
+  const findings = findingRemarks(inventory.findings, settings.inventory, {
+    keys: before?.declared.inputs.warnings ?? [],
+    since: base,
+    command: commandLine({ stack }, "check"),
+  });
   return {
     commit,
+    stack,
     warnings: warningsIfBehind(commit),
-    plan: { ...plan, entries },
+    plan: { ...plan, ...findings, entries },
     notes: notes.filter((note) => note !== false),
   };
 }

@@ -30,6 +30,8 @@ export interface EngineCommand {
   readonly refreshes?: true;
   /** The engine prints each resource's diff, and neither a policy pack nor a saved plan reads the inputs. */
   readonly printsDiff?: true;
+  /** The command is `up`, so its preview is followed by the update or by a question. */
+  readonly isUp?: true;
   /** Set if the engine leaves resources out. */
   readonly selection?: Selection;
 }
@@ -77,6 +79,7 @@ export function readEngineCommand(
     usesPlan,
     ...(isOn("refresh") && { refreshes: true }),
     ...(printsDiff && { printsDiff }),
+    ...((verb === "up" || verb === "update") && { isUp: true }),
     ...(selects && { selection: { targets, excluded, isExact } }),
   };
 }

@@ -328,7 +328,8 @@ function compareFile(
   const drift: Drift[] = [];
   if (found.digest !== file.digest) {
     const { is, ...edited } = difference(file, found);
-    drift.push({ ...differs(subject, what, file.digest.slice(0, 12), is), ...edited });
+    const content = { ...subject, isOfContent: true } as const;
+    drift.push({ ...differs(content, what, file.digest.slice(0, 12), is), ...edited });
   }
   const [want, is] = [`${file.mode} ${file.owner}`, `${found.mode} ${found.owner}`];
   if (want !== is) drift.push(differs(subject, `${what} mode`, want, is));

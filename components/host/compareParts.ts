@@ -69,7 +69,7 @@ export function compareInstalled(
 ): Drift[] {
   const drift: Drift[] = [];
   if (found.digest !== null && found.digest !== service.digest)
-    drift.push(differs(subject, what, service.digest, found.digest));
+    drift.push(differs({ ...subject, isOfContent: true }, what, service.digest, found.digest));
   // Edited files that the host can name follow below, with their lines.
   if (found.digest === null && found.alterations.length === 0)
     drift.push(damaged(subject, what, service.digest, "edited"));

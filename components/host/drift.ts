@@ -42,6 +42,8 @@ export interface DriftSubject {
   readonly presence?: "missing" | "unwanted";
   /** Set if it was right once, and somebody or something has changed it. */
   readonly isDamage?: boolean;
+  /** Set if its content differs, and not its mode or its state. */
+  readonly isOfContent?: true;
   readonly files?: number;
 }
 

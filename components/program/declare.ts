@@ -21,6 +21,7 @@ import { declaredTailnet, tailnetObjects } from "../features/tailnet/resources/d
 import { deployedHosts } from "../features/tailnet/tags";
 import { tunnelsFeature } from "../features/tunnels/feature";
 import { declaredTunnels, tunnelObjects } from "../features/tunnels/resources/declared";
+import { inputsOf } from "../fleet/plan/edits";
 import { readConfig } from "../fleet/resources/config";
 import { goalOptions } from "../fleet/resources/converge";
 import { planInventory } from "../fleet/resources/inventory";
@@ -99,6 +100,7 @@ async function declarationOf(
     settings: config,
     plan,
     inventory,
+    inputs: inputsOf(inventory, config),
     copy: options.inventory,
     hasVoters: !sources.votersStack,
     paused,

@@ -114,6 +114,29 @@ export async function lacksCommit(url: string, commit: string, login?: UrlLogin)
   }
 }
 
+/**
+ * Returns those of the candidates that the commit `to` contains and `from` does not, or undefined if this machine cannot
+ * read the repository without a question.
+ */
+export async function commitsGained(
+  url: string,
+  { from, to }: { readonly from: string; readonly to: string },
+  candidates: readonly string[],
+  login?: UrlLogin,
+): Promise<string[] | undefined> {
+  const clone = new Clone(url, login, unattendedGit(AbortSignal.timeout(CHECK_SECONDS * 1000)));
+  const contains = async (commit: string, other: string) => (await clone.log(commit, other))?.length === 0;
+  try {
+    if ((await clone.create()) !== undefined || (await clone.commitOf(to)) === undefined) return undefined;
+    const gained: string[] = [];
+    for (const one of candidates)
+      if ((await contains(to, one)) && !(await contains(from, one))) gained.push(one);
+    return gained;
+  } finally {
+    clone.remove();
+  }
+}
+
 /** Returns the commit's `git ls-tree`, or undefined if this machine cannot read it without a question. */
 export function listFiles(
   url: string,

@@ -2,6 +2,10 @@
 
 import { restartsForNewHosts } from "../../fleet/leader/newHosts";
 import { matchesLimit } from "../../fleet/limit";
+import { detailIf, type Explains, explainerFor, markEdit, type Named } from "../../fleet/plan/detail";
+import { editsBetween } from "../../fleet/plan/edits";
+import { loopbacksOf, numbersOf } from "../../fleet/plan/loopbacks";
+import { roleChanges, roleOf, type Roles } from "../../fleet/plan/roles";
 import { mergeEntries } from "../../fleet/plan/entries";
 import { installationChanges } from "../../fleet/plan/installation";
 import { type Change, type ChangePlan, type PlanEntry, type Section } from "../../fleet/plan/types";
@@ -17,29 +21,49 @@ import { type Declaration, type DeclaredHost, type Properties } from "./types";
 export function comparePlans(before: Declaration | undefined, after: Declaration): ChangePlan {
   const idle = before && idleHosts(before, after);
   const leaving = idle?.leaving ?? [];
+  const roles = roleChanges(before ? rolesOf(before) : { voters: [], leader: null }, rolesOf(after));
+  const named: Named = {
+    hosts: [...leaving, ...[...after.hosts.keys()].filter((name) => !before?.hosts.has(name))],
+    voters: roles.movedVoters,
+    leaders: roles.movedLeaders,
+    hasCommit: before?.settings.source?.commit !== after.settings.source?.commit,
+    // The edits of the inventory are named by way of the daemons' copy.
+    edits: before && after.copy !== null ? editsBetween(before.inputs, after.inputs) : undefined,
+  };
+  const ofHosts = [...after.hosts.values()]
+    .flatMap((host) => hostEntries(host, before, after, explainerFor(host.plan.name, named)))
+    .map((entry) => markEdit(entry, named));
+  const ofQuorum = propertyChanges(before ? quorumOf(before) : {}, quorumOf(after)).map((change) =>
+    detailIf(change.name !== CANNOT_VOTE && roles.voters !== undefined, change),
+  );
+  const ofKeys = (before ? inventoryEntries(before, after, leaving) : []).map((entry) =>
+    entry.name === "p2p_voters" && roles.voters ? { ...entry, isDetail: true as const } : entry,
+  );
   return {
     hosts: [...after.hosts.keys()],
     leaving,
     entries: mergeEntries([
-      ...entries(
-        "members",
-        undefined,
-        propertyChanges(before ? rolesOf(before) : {}, rolesOf(after)),
-      ),
+      ...entries("members", undefined, [roles.leader, roles.voters, ...ofQuorum]),
       ...(idle?.entries ?? []),
-      ...[...after.hosts.values()].flatMap((host) => hostEntries(host, before, after)),
-      ...(before ? inventoryEntries(before, after, leaving) : []),
+      ...ofHosts,
+      ...ofKeys,
       ...entries("outside", undefined, teamPolicyChanges(before, after)),
       ...objectEntries(before, after),
     ]),
+    loopbacks: loopbacksOf(after.plan, before && numbersOf(before.plan)),
     coveredNotes: [],
   };
 }
 
-const rolesOf = ({ plan: { voters, coordinator }, peers }: Declaration): Properties => ({
-  leader: coordinator ?? undefined,
-  voters: voters.declared,
-  "voters that cannot vote": voters.rejected.map(({ node }) => node),
+const CANNOT_VOTE = "voters that cannot vote";
+
+const rolesOf = ({ plan }: Declaration): Roles => ({
+  leader: plan.coordinator,
+  voters: plan.voters.declared,
+});
+
+const quorumOf = ({ plan: { voters }, peers }: Declaration): Properties => ({
+  [CANNOT_VOTE]: voters.rejected.map(({ node }) => node),
   quorum: String(voters.quorum),
   "output peers": peers,
 });
@@ -48,6 +72,7 @@ function hostEntries(
   host: DeclaredHost,
   before: Declaration | undefined,
   after: Declaration,
+  explains: Explains,
 ): PlanEntry[] {
   const { name, connection, selfManaged } = host.plan;
   const old = before?.hosts.get(name);
@@ -61,7 +86,7 @@ function hostEntries(
       ...deviceEntries(host, before, after),
     ];
   const changes = Object.entries(
-    hostDiff(old, host, host.plan.coordinator ? whyLeaderRestarts(before, after) : undefined),
+    hostDiff(old, host, explains, host.plan.coordinator ? whyLeaderRestarts(before, after) : undefined),
   );
   const isRevoked = old.fingerprint && host.fingerprint && old.fingerprint !== host.fingerprint;
   return [
@@ -78,7 +103,7 @@ function arrival(
   after: Declaration,
 ): Change[] {
   const { plan, prepare, activate } = host;
-  const role = plan.coordinator ? "the leader" : plan.voter ? "a voter" : "a worker";
+  const role = roleOf(plan);
   if (before?.paused.has(plan.name))
     return [
       {

@@ -2,6 +2,7 @@
 
 import { basename } from "node:path";
 import { isDeepStrictEqual } from "node:util";
+import { detailIf, type Explains, markVariables } from "../../fleet/plan/detail";
 import { type Change, type Section } from "../../fleet/plan/types";
 import { daemonChanges, serviceChanges } from "../../fleet/plan/values";
 import { installedFrom } from "../../host/facts/installed";
@@ -27,32 +28,43 @@ export const servicesOf = (host: DeclaredHost): RenderedService[] => [
 ];
 
 /** @param whyRestart a reason for restarting the daemon that the host's own specification does not show */
-export function hostDiff(before: DeclaredHost, after: DeclaredHost, whyRestart?: string): Changes {
+export function hostDiff(before: DeclaredHost, after: DeclaredHost, explains: Explains, whyRestart?: string): Changes {
   const files = changedFiles(before, after);
   const [oldServices, newServices] = [servicesOf(before), servicesOf(after)];
   const old = installedFrom(before.prepare, before.activate.release);
   const now = installedFrom(after.prepare, after.activate.release);
   const [oldSecrets, newSecrets] = [secretsOf(before), secretsOf(after)];
+  const listed = (name: string, items: readonly string[], isExplained: (item: string) => boolean, shown = (item: string) => item): Change[] => {
+    const text = [...new Set(items.map(shown))].sort().join(", ");
+    return text === "" ? [] : [detailIf(items.every(isExplained), { name, text })];
+  };
+  const isService = (name: string): boolean => explains("service", name);
+  const isSecret = (name: string): boolean =>
+    oldSecrets.has(name) !== newSecrets.has(name) && explains("new file", name);
   const values = [
-    ...propertyChanges(propertiesOf(before), propertiesOf(after)),
-    ...daemonChanges(old, now),
-    ...serviceChanges(old, now, namesOf(newServices)),
-    ...listed("new services", lacking(namesOf(newServices), namesOf(oldServices)).map(shownName)),
+    ...propertyChanges(propertiesOf(before), propertiesOf(after)).map((change) =>
+      markProperty(change, explains),
+    ),
+    ...markVariables(
+      [...daemonChanges(old, now), ...serviceChanges(old, now, namesOf(newServices))],
+      explains,
+    ),
+    ...listed("new services", lacking(namesOf(newServices), namesOf(oldServices)), isService, shownName),
     ...listed(
       "files",
-      files.map(({ path }) => path.split("/").slice(-2).join("/")),
+      files.map(({ path }) => path),
+      (path) => explains("file", path) || explains("new file", path),
+      (path) => path.split("/").slice(-2).join("/"),
     ),
     ...listed(
       "secret files",
       [...newSecrets].flatMap(([name, digest]) => (oldSecrets.get(name) === digest ? [] : name)),
+      isSecret,
     ),
   ];
   const irreversible = [
-    ...listed(
-      "removed services",
-      lacking(namesOf(oldServices), namesOf(newServices)).map(shownName),
-    ),
-    ...listed("removed secret files", lacking([...oldSecrets.keys()], [...newSecrets.keys()])),
+    ...listed("removed services", lacking(namesOf(oldServices), namesOf(newServices)), isService, shownName),
+    ...listed("removed secret files", lacking([...oldSecrets.keys()], [...newSecrets.keys()]), isSecret),
   ];
   const restarts = restartsOf(before, after, files, whyRestart);
   const isOutdated = after.plan.selfManaged && [...values, ...irreversible, ...restarts].length > 0;
@@ -74,8 +86,14 @@ const namesOf = (services: readonly RenderedService[]): string[] =>
 const lacking = (items: readonly string[], others: readonly string[]): string[] =>
   items.filter((item) => !others.includes(item));
 
-const listed = (name: string, items: readonly string[]): Change[] =>
-  items.length === 0 ? [] : [{ name, text: [...new Set(items)].sort().join(", ") }];
+/** Puts a change of `propertiesOf` below its heading. */
+function markProperty(change: Change, explains: Explains): Change {
+  const { name = "" } = change;
+  if (name === "commit" || name === "repository") return { ...change, shownIn: "code" };
+  if (name === "tags") return { ...change, shownIn: "outside" };
+  if (!name.startsWith("firewall ")) return change;
+  return detailIf(explains("firewall"), { ...change, shownIn: "outside" });
+}
 
 function restartsOf(
   before: DeclaredHost,

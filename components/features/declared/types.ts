@@ -3,6 +3,7 @@
 import { type Inventory } from "../../../hosts/inventory";
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
 import { type FleetSettings } from "../../fleet/settings/fleetSettings";
+import { type LastInputs } from "../../fleet/state/inputs";
 import { type JoinSpec } from "../../host/join";
 import { type ActivatePresent, type PreparePresent, type SecretFile } from "../../host/spec";
 
@@ -57,6 +58,8 @@ export interface Declaration {
   /** Has the hosts that are off but have not left, as they were last deployed. */
   readonly paused: ReadonlyMap<string, DeclaredHost>;
   readonly inventory: Inventory;
+  /** The inventory and the settings as a stack would store them. */
+  readonly inputs: LastInputs;
   /** The text of the daemons' copy of the inventory, or null if they get none. */
   readonly copy: string | null;
   /** This is false in a shard that leaves the policy and the keys to the stack with the voters. */

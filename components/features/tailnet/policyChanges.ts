@@ -1,9 +1,10 @@
 /** Lists for the plan what writing a policy changes in the one that is in force. Pure. */
 
+import { isMapping } from "../../../hosts/mapping";
+import { textOf } from "../../fleet/plan/keyChanges";
 import { shownLine } from "../../fleet/plan/hideSecrets";
 import { TAILNET_POLICY } from "../../fleet/plan/networkSteps";
 import { type Change } from "../../fleet/plan/types";
-import { lineDiff } from "../../shared/diff";
 import { hostList } from "../../shared/hostList";
 import { fieldsOf, readRules, type Rule } from "./access/rules";
 import { portsText } from "./access/text";
@@ -48,9 +49,31 @@ export function policyChanges(live: string, wanted: string): Change[] {
   ];
 }
 
+/** Returns a line for each item of a section that goes or comes, such as `+ groups: group:ops: ann@example.com`. */
 function sectionDiff(key: string, before: unknown, after: unknown): string[] {
-  const textOf = (section: unknown): string => `${JSON.stringify(section ?? null, null, 1)}\n`;
-  return [`${key}:`, ...lineDiff(textOf(before), textOf(after)).split("\n").map(shownLine)];
+  const [was, is] = [itemsOf(before), itemsOf(after)];
+  const only = (sign: string, items: readonly string[], others: readonly string[]): string[] =>
+    items.filter((item) => !others.includes(item)).map((item) => shownLine(`${sign} ${key}: ${item}`));
+  return [...only("-", was, is), ...only("+", is, was)];
+}
+
+/** Splits a section into the items of its lists, each after the keys that lead to it. */
+function itemsOf(value: unknown): string[] {
+  if (value === undefined || value === null) return [];
+  if (Array.isArray(value)) return value.map(inWords);
+  if (!isMapping(value)) return [inWords(value)];
+  return Object.entries(value).flatMap(([key, inner]) => {
+    const items = itemsOf(inner);
+    return (items.length > 0 ? items : ["none"]).map((item) => `${key}: ${item}`);
+  });
+}
+
+function inWords(value: unknown): string {
+  if (Array.isArray(value)) return value.map(inWords).join(", ");
+  if (!isMapping(value)) return textOf(value);
+  return Object.entries(value)
+    .map(([key, inner]) => `${key} ${inWords(inner)}`)
+    .join("; ");
 }
 
 /** Returns those of the rules that the others lack. A rule's place and its comments do not count. */

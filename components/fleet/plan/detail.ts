@@ -16,8 +16,8 @@ export interface Named {
   readonly edits: readonly Edit[] | undefined;
 }
 
-/** `service` stands for a service's presence, and `service files` for its contents. */
-export type Subject = "variable" | "file" | "firewall" | "service" | "service files";
+/** `new file` and `service` stand for something that comes or goes, and `file` and `service files` for new contents. */
+export type Subject = "variable" | "file" | "new file" | "firewall" | "service" | "service files";
 
 /** Returns whether a change of this thing on one host is explained. */
 export type Explains = (subject: Subject, name?: string) => boolean;
@@ -45,9 +45,9 @@ const RULES: readonly (readonly [Subject, RegExp, readonly string[]])[] = [
   ["file", /\/paths\/settings\.json$/, [...MEMBERS, "p2p:paths"]],
   ["file", /\/paths\/copies\.json$/, [...MEMBERS, "p2p:copies", "p2p:standby"]],
   ["file", /\/monitoring\/[^/]*\.(json|ya?ml)$/, [...MEMBERS, "p2p:monitoring"]],
-  ["file", /\/no-providers\//, ["own lead"]],
-  ["file", /\/service-runner\.py$/, ["own lead", "p2p:services"]],
-  ["file", /(^|\/)entry-token$/, ["own vote"]],
+  ["new file", /\/(no-providers\/[^/]*|former-leaders)$/, ["own lead"]],
+  ["new file", /\/service-runner\.py$/, ["own lead", "p2p:services"]],
+  ["new file", /(^|\/)entry-token$/, ["own vote"]],
   ["service", /^entry$/, ["own vote"]],
   ["service files", /^/, [ANY]],
   ["firewall", /^/, MEMBERS],
@@ -74,8 +74,12 @@ export function explainerFor(host: string, named: Named): Explains {
   };
 }
 
-export const isEditedVariable = (name: string | undefined, { edits = [] }: Named): boolean =>
+const isEditedVariable = (name: string | undefined, { edits = [] }: Named): boolean =>
   name !== undefined && edits.some(({ variable }) => variable === name);
+
+/** Marks the change of a variable that the user has edited. */
+export const markEdit = <T extends Change>(change: T, named: Named): T =>
+  isEditedVariable(change.name, named) ? { ...change, isEdit: true } : change;
 
 function causesFor(host: string, named: Named): Set<string> {
   const { hosts, voters, leaders, hasCommit, edits = [] } = named;

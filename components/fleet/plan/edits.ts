@@ -5,6 +5,9 @@ import { isMapping, type PlainMapping } from "../../../hosts/mapping";
 import { shortDigest } from "../../host/digest";
 import { warningKeys } from "../report/findings";
 import { type FleetConfig } from "../run/fleetConfig";
+import { type Outcome } from "../report/outcome";
+import { type RunStart } from "../run/hooks";
+import { readState } from "../state/read";
 import { settingValue } from "../settings/fleetSettings";
 import { SECRETS } from "../settings/secrets";
 import { type LastInputs } from "../state/inputs";
@@ -38,6 +41,17 @@ export function inputsOf(
     settings: masked({ ...given, source, inventory: undefined }, "", () => HIDDEN) as PlainMapping,
     warnings: warningKeys(findings),
   };
+}
+
+/** Returns the inputs that a run leaves for the next. Edits that no host has got stay edits. */
+export function inputsAfter(
+  { inventory, config }: RunStart,
+  outcomes: readonly Pick<Outcome, "kind">[],
+): LastInputs {
+  const now = inputsOf(inventory, config);
+  const { inputs: last } = readState(config.scope.lastOutputs, "inputs");
+  const hasArrived = outcomes.some(({ kind }) => ["healthy", "changed", "deferred"].includes(kind));
+  return last && !hasArrived ? { ...last, warnings: now.warnings } : now;
 }
 
 /** Returns a copy that survives JSON, with a mask in place of each value that may be a secret. */

@@ -4,11 +4,10 @@ import { type FleetPlan } from "../../../hosts/plan/types";
 import { isInstalledAs } from "../../host/compareParts";
 import { type Drift } from "../../host/drift";
 import { type Facts } from "../../host/facts";
-import { installedFrom } from "../../host/facts/installed";
 import { describeJobs, interruptedJobs } from "../../host/facts/jobs";
 import { needsKey } from "../../host/join";
 import { CLUSTER_TOKEN, SECRET_ENV } from "../../host/names";
-import { bringsNewCode, commitOf } from "../../host/restart";
+import { bringsNewCode } from "../../host/restart";
 import { shownName, teamName } from "../../host/serviceNames";
 import { type RenderedService } from "../../host/spec";
 import { hold } from "../conditions/hold";
@@ -16,21 +15,17 @@ import { holdTask } from "../conditions/holdTask";
 import { LIMITED } from "../conditions/probe";
 import { summarizeChange } from "../report/changes";
 import { isPlanned } from "../rollout/forecast";
-import { changeOf, withoutPaths } from "../run/outcomes";
+import { changeOf } from "../run/outcomes";
 import { type PlannedCommand, restarts, type Task, type TaskResult } from "../run/task";
 import { isReplaced } from "../takeover/succession";
+import { detailIf } from "./detail";
+import { changedValues, driftOf, isDeletion, isExplained, isNeeded, type Reading, servicesOf } from "./hostValues";
 import { REMOVED } from "./entries";
 import { installationChanges } from "./installation";
 import { type Change, type Section } from "./types";
-import { daemonChanges, driftChange, serviceChanges } from "./values";
+import { driftChange } from "./values";
 
 export type HostChanges = Partial<Record<Section, readonly Change[]>>;
-
-const isNeeded = (step: PlannedCommand<unknown> | undefined): boolean =>
-  step?.decision.kind === "needed";
-
-export const driftOf = (...steps: (PlannedCommand<unknown> | undefined)[]): Drift[] =>
-  steps.flatMap((step) => (step?.decision.kind === "needed" ? step.decision.drift : []));
 
 /** Returns the task with only the commands that `up` would run. In a preview, those have the result "not run". */
 export function plannedPart(task: Task, result: TaskResult): Task {
@@ -54,7 +49,7 @@ export const isRemoved = ({ activate }: Task): boolean =>
   activate.spec.state === "absent" && isNeeded(activate);
 
 /** Returns a host's changes, sorted into the plan's sections. `task` has to come from `plannedPart`. */
-export function hostChanges(task: Task, facts: Facts): HostChanges {
+export function hostChanges(task: Task, facts: Facts, reading: Reading): HostChanges {
   const { prepare, secrets, join, activate } = task;
   const jobs = restarts(task) ? endedJobs(facts) : [];
   if (isRemoved(task))
@@ -64,16 +59,18 @@ export function hostChanges(task: Task, facts: Facts): HostChanges {
   if (activate.spec.state === "absent" || ![prepare, secrets, join, activate].some(isNeeded))
     return {};
   const summaryIn = (section: Section): Change[] =>
-    section === sectionOf(task) ? [{ text: summaryOf(task) }] : [];
+    section === sectionOf(task) ? [{ text: summaryOf(task), short: shortSummary(task, reading) }] : [];
   const deleted = driftOf(prepare, secrets, activate)
     .filter((drift) => isDeletion(drift) && !hasSuccessor(drift, task))
-    .map(driftChange);
+    .map((drift) =>
+      detailIf(isExplained(drift, facts, reading), { ...driftChange(drift), text: "removed" }),
+    );
   return {
-    irreversible: [...deleted.map((change) => ({ ...change, text: "removed" })), ...jobs],
+    irreversible: [...deleted, ...jobs],
     installs: summaryIn("installs"),
     restarts: [...summaryIn("restarts"), ...serviceRestarts(task, facts)],
     inPlace: summaryIn("inPlace"),
-    values: changedValues(task, facts),
+    values: changedValues(task, facts, reading),
     outside: tailnetLogin(task, facts),
   };
 }
@@ -95,28 +92,28 @@ export function sectionOf(task: Task): Section {
 
 function tailnetLogin({ join }: Task, facts: Facts): Change[] {
   if (!join || !isNeeded(join) || !needsKey(join.spec, facts)) return [];
-  return [{ text: `joins the tailnet as ${join.spec.tags.join(", ")}` }];
+  // A device that only gets other tags has a line with the old and the new ones.
+  const isRetagged = facts.tailnet?.backend === "Running" && driftOf(join).length > 0;
+  return [detailIf(isRetagged, { text: `joins the tailnet as ${join.spec.tags.join(", ")}` })];
 }
 
 /**
  * Returns the changes of a host whose restart waits for a job. Each change that depends on the job's end says so.
  * @param certain the changes that the host gets in any case
  */
-export function afterTraining(task: Task, facts: Facts, certain: HostChanges): HostChanges {
+export function afterTraining(task: Task, facts: Facts, certain: HostChanges, reading: Reading): HostChanges {
   const awaited = task.finishesJobs ? ["training", "evaluation"] : ["training"];
   const runningJobs = facts.runningJobs?.filter(({ kind }) => !awaited.includes(kind));
   const when = task.finishesJobs ? "once its job has ended" : "if its training ends in time";
-  const all = hostChanges(task, { ...facts, runningJobs });
+  const all = hostChanges(task, { ...facts, runningJobs }, reading);
   const marked = (section: Section): Change[] =>
     (all[section] ?? []).map((change) =>
       certain[section]?.some(({ name, text }) => name === change.name && text === change.text)
         ? change
-        : { ...change, text: `${change.text}, ${when}` },
+        : { ...change, text: `${change.text}, ${when}`, short: change.short && `${change.short}, ${when}` },
     );
   return { ...all, irreversible: marked("irreversible"), restarts: marked("restarts") };
 }
-
-const isDeletion = ({ presence }: Drift): boolean => presence === "unwanted";
 
 /** Returns whether a secret's file is deleted only because its new value gets a file with another name. */
 function hasSuccessor({ name = "" }: Drift, { secrets }: Task): boolean {
@@ -131,6 +128,12 @@ function summaryOf(task: Task): string {
   return summarizeChange(changeOf(task, restarts(task)), "planned");
 }
 
+function shortSummary(task: Task, { isOfMembers }: Reading): string | undefined {
+  const { scope, daemon, formerName, drift } = changeOf(task, restarts(task));
+  const isPlain = scope === "update" && formerName === undefined && !drift.some(({ files }) => files);
+  return isOfMembers && isPlain && daemon !== null ? `${daemon} the daemon` : undefined;
+}
+
 /** Lists the jobs that a restart ends. Only training is described in full, so that other hosts can share one entry. */
 function endedJobs(facts: Facts): Change[] {
   const jobs = interruptedJobs(facts).map((job) => {
@@ -139,15 +142,6 @@ function endedJobs(facts: Facts): Change[] {
   });
   if (jobs.length === 0) return [];
   return [{ text: `these jobs end: ${[...new Set(jobs)].sort().join(", ")}` }];
-}
-
-/** Returns the support services and the team's services whose commands `up` would run. */
-function servicesOf({ prepare, activate }: Task) {
-  const support =
-    isNeeded(prepare) && prepare.spec.state === "present" ? prepare.spec.services : [];
-  const team =
-    isNeeded(activate) && activate.spec.state === "present" ? activate.spec.release.services : [];
-  return { support, team: team ?? [] };
 }
 
 function serviceRestarts(task: Task, facts: Facts): Change[] {
@@ -168,60 +162,4 @@ function serviceRestarts(task: Task, facts: Facts): Change[] {
   return [...support.filter(supportRestarts), ...team.filter(teamRestarts)].map(({ name }) => ({
     text: `restart the service ${shownName(name)}`,
   }));
-}
-
-function changedValues(task: Task, facts: Facts): Change[] {
-  const { prepare, secrets, join, activate } = task;
-  const opensPort = ({ kind }: Drift): boolean =>
-    kind === "firewall" && prepare.spec.state === "present" && !!prepare.spec.firewall?.openPort;
-  const isPartOfInstallation = (drift: Drift): boolean =>
-    (drift.presence === "missing" && !opensPort(drift)) ||
-    (drift.kind === "tailnet" && !facts.tailnet);
-  const isSaidElsewhere = (drift: Drift): boolean =>
-    isDeletion(drift) ||
-    drift.kind === "restart" ||
-    drift.kind === "commit" ||
-    (drift.kind === "release" && !drift.isDamage) ||
-    (facts.release.current === null && isPartOfInstallation(drift));
-  const shown = (...steps: (PlannedCommand<unknown> | undefined)[]): Drift[] =>
-    driftOf(...steps)
-      .filter((drift) => !isSaidElsewhere(drift))
-      .map((drift) => ({ ...drift, what: withoutPaths(drift.what, task) }));
-  return [
-    ...commitChange(task, facts),
-    ...commandChanges(task, facts),
-    ...shown(prepare, join, activate).map(driftChange),
-    // The drift of a secret file has only its condition, which needs no hiding.
-    ...shown(secrets).map(({ what, is, want }) => ({ name: what, text: `${is} → ${want}` })),
-  ];
-}
-
-function commitChange({ prepare, activate }: Task, { release, source }: Facts): Change[] {
-  const wanted = activate.spec.state === "present" ? commitOf(activate.spec.release) : null;
-  // Somebody may have pulled since the last release.
-  const present = [release.goodCommit, source?.commit].flatMap((commit) => commit ?? []);
-  const replaced = present.length === 0 ? "none" : present.find((commit) => commit !== wanted);
-  if (!isNeeded(activate) || wanted === null || replaced === undefined) return [];
-  const lines = driftOf(prepare)
-    .find(({ kind }) => kind === "commit")
-    ?.detail?.split("\n");
-  return [{ name: "commit", text: `${replaced.slice(0, 7)} → ${wanted.slice(0, 7)}`, lines }];
-}
-
-function commandChanges(task: Task, { installed, release }: Facts): Change[] {
-  const { prepare, activate } = task;
-  if (prepare.spec.state === "absent" || activate.spec.state === "absent") return [];
-  if (!installed)
-    return isNeeded(activate) &&
-      release.current !== null &&
-      release.current !== activate.spec.digest
-      ? [{ name: "release", text: "replaced; the host has not reported its present values" }]
-      : [];
-  const wanted = installedFrom(prepare.spec, activate.spec.release);
-  const { support, team } = servicesOf(task);
-  const names = [...support, ...team].map(({ name }) => name);
-  return [
-    ...(isNeeded(activate) ? daemonChanges(installed, wanted) : []),
-    ...serviceChanges(installed, wanted, names),
-  ];
 }

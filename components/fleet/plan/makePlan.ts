@@ -16,6 +16,10 @@ import {
   afterTraining,
   sectionOf,
 } from "./hostChanges";
+import { markEdit } from "./detail";
+import { type Reading } from "./hostValues";
+import { loopbacksOf } from "./loopbacks";
+import { editEntries, nameChanges } from "./named";
 import { folderChanges } from "./installation";
 import { type ChangePlan, type PlanEntry, type Section } from "./types";
 import { unshownInputs } from "./unshownInputs";
@@ -42,19 +46,27 @@ export function makePlan(
     (name) => !(name in outputs.hosts) && !tasks.some(({ formerName }) => formerName === name),
   );
   const isGeneral = ({ section, hosts }: PlanEntry) => section === "outside" && hosts.length === 0;
+  const draining = [...end.tasks.values()].filter(({ name }) => waitsForTraining(name, end));
+  const leaving = [...dropped, ...namesOf([...tasks, ...draining].filter(isRemoved))];
+  const { named, members, readingOf } = nameChanges(start, tasks, leaving, outputs);
+  const ofHosts = tasks
+    .flatMap((task) => taskEntries(task, start, end, readingOf(task)))
+    .map((one) => markEdit(one, named));
   const entries = [
+    ...members,
     ...outside.filter(isGeneral),
     ...dropped.map((host) => entry("irreversible", host, DROPPED)),
-    ...tasks.flatMap((task) => taskEntries(task, start, end)),
+    ...ofHosts,
     ...revocations(start, outputs),
     ...newFolders(start, outputs),
     ...outside.filter((one) => !isGeneral(one)),
+    ...editEntries(named, ofHosts),
   ];
-  const draining = [...end.tasks.values()].filter(({ name }) => waitsForTraining(name, end));
   return {
     hosts: namesOf(tasks.filter(({ activate }) => activate.spec.state === "present")),
-    leaving: [...dropped, ...namesOf([...tasks, ...draining].filter(isRemoved))],
+    leaving,
     entries: mergeEntries(entries),
+    loopbacks: loopbacksOf(plan, previous.numbers),
     unshown: unshownInputs(start, tasks, entries, outputs),
     coveredNotes: [...new Set(tasks.flatMap(({ plannedNotes = [] }) => plannedNotes))],
   };
@@ -71,13 +83,13 @@ function waitsForTraining(host: string, { results }: RunEnd): boolean {
   return result?.kind === "verdict" && result.verdict.outcome === "deferred";
 }
 
-function taskEntries(task: Task, { config, previous, plan }: RunStart, end: RunEnd): PlanEntry[] {
+function taskEntries(task: Task, { config, previous, plan }: RunStart, end: RunEnd, reading: Reading): PlanEntry[] {
   const { name, facts, plannedNotes = [] } = task;
   if (!facts) return [entry("unprobed", name, storedState(task, previous.hosts[name]))];
   const awaitsTraining = waitsForTraining(name, end);
   const whole = end.tasks.get(name) ?? task;
-  const certain = hostChanges(task, facts);
-  const changes = awaitsTraining ? afterTraining(whole, facts, certain) : certain;
+  const certain = hostChanges(task, facts, reading);
+  const changes = awaitsTraining ? afterTraining(whole, facts, certain, reading) : certain;
   const ofJobs = jobNotes(whole, config.rollout);
   const remarks =
     awaitsTraining || task.activate.decision.kind === "needed"
@@ -132,6 +144,6 @@ function newFolders({ config, plan, previous }: RunStart, { hosts }: CommonOutpu
     return [
       { text: "the stack gets a new folder to install there" },
       ...(isFirst ? folderChanges(host, config.services) : []),
-    ].map((change): PlanEntry => ({ ...change, section: "outside", hosts: [name] }));
+    ].map((change): PlanEntry => ({ ...change, section: "outside", shownIn: "members", hosts: [name] }));
   });
 }

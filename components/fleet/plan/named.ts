@@ -1,6 +1,5 @@
 /** Finds what a preview names before any file or variable: hosts, voters, the leader, and the user's edits. Pure. */
 
-import { loopbackAddress } from "../../../hosts/plan/number";
 import { type Facts } from "../../host/facts";
 import { isSameList } from "../membership/lease";
 import { type CommonOutputs, type RunStart } from "../run/hooks";
@@ -10,6 +9,8 @@ import { readState } from "../state/read";
 import { detailIf, type Explains, EXPLAINS_NOTHING, explainerFor, type Named } from "./detail";
 import { type Edit, editsBetween, inputsOf } from "./edits";
 import { sectionOf } from "./hostChanges";
+import { type Reading } from "./hostValues";
+import { sha256 } from "../../host/digest";
 import { roleChanges, roleOf, type Roles } from "./roles";
 import { type Change, type PlanEntry } from "./types";
 
@@ -17,7 +18,7 @@ export interface Naming {
   readonly named: Named;
   /** These entries say who joins, votes and leads. */
   readonly members: readonly PlanEntry[];
-  readonly explainerOf: (task: Task) => Explains;
+  readonly readingOf: (task: Task) => Reading;
 }
 
 const variableOn = (facts: Facts | undefined, name: string): string | undefined =>
@@ -72,7 +73,13 @@ export function nameChanges(
       return explains(subject, what);
     };
   };
-  return { named, members, explainerOf };
+  const isOfMembers = [named.hosts, named.voters, named.leaders].some(({ length }) => length > 0);
+  const readingOf = (task: Task): Reading => {
+    const text = previous.voterOutputs?.nodeConf[task.name];
+    const lastNodeConf = text === undefined ? undefined : sha256(text);
+    return { explains: explainerOf(task), lastNodeConf, isOfMembers };
+  };
+  return { named, members, readingOf };
 }
 
 function ofFleet(change: Change | undefined, isFinished: boolean): PlanEntry[] {
@@ -113,15 +120,4 @@ export function editEntries(named: Named, others: readonly PlanEntry[]): PlanEnt
     const shownIn = key === "p2p:firewall" ? "outside" : undefined;
     return detailIf<PlanEntry>(isSaid(edit), { section, hosts, name, text, isEdit, shownIn });
   });
-}
-
-/** Says which host has each loopback address, now or in the last run. */
-export function loopbacksOf({ plan, previous }: Pick<RunStart, "plan" | "previous">): Record<string, string> {
-  const numbers = [
-    ...Object.entries(previous.numbers),
-    ...[...plan.hosts.values()].map(({ name, number }) => [name, number] as const),
-  ];
-  return Object.fromEntries(
-    numbers.flatMap(([name, number]) => (number === null ? [] : [[loopbackAddress(number), name]])),
-  );
 }

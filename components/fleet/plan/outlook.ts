@@ -12,10 +12,12 @@ import { type Outcome, type OutcomeKind, allReasons } from "../report/outcome";
 import { type FleetPolicy, judge } from "../report/policy";
 import { withDetailsVariable } from "../report/recapFile";
 import { lightOf, type Recap } from "../report/report";
-import { foldStanding } from "../report/standing";
+import { foldStanding, withoutStanding } from "../report/standing";
 import { type Caller, PULUMI } from "../report/steps";
-import { renderText } from "../report/text";
-import { planLines } from "./text";
+import { asText, renderNext } from "../next/render";
+import { recapLines, renderText } from "../report/text";
+import { planSteps } from "./next";
+import { planLines, remarkLines, summarizePlan } from "./text";
 import { type ChangePlan } from "./types";
 
 /** Hosts with these outcomes need nobody's attention. */
@@ -53,9 +55,25 @@ export function renderRun(
     caller.by === "pulumi" ? withDetailsVariable(text) : text;
   if (recap.plan?.awaitsTrust && !details)
     return forCommand(`${beforeTrust(recap, recap.plan, width, caller).join("\n")}\n`);
-  const plan = recap.plan ? [...planLines(recap.plan, width, details), AFTER_UP] : [];
-  const rest = renderText(details ? recap : besidePlan(recap), width, caller, details);
-  return forCommand([...plan, rest].join("\n"));
+  const { plan, standing = [] } = recap;
+  if (!plan) return forCommand(renderText(recap, width, caller, details));
+  const lines = [
+    ...planLines(plan, width, details, standing.length),
+    AFTER_UP,
+    ...recapLines(details ? recap : withoutStanding(besidePlan(recap)), width, caller, details),
+    ...idleUpLines(plan, width),
+    ...renderNext(planSteps(recap, caller), asText(width), details ? Infinity : undefined),
+  ];
+  return forCommand(`${lines.join("\n")}\n`);
+}
+
+/** Says what the question of an `up` is for if its plan is empty. */
+function idleUpLines(plan: ChangePlan, width: number): string[] {
+  if (!plan.ofUp || summarizePlan(plan) !== undefined) return [];
+  const effect = plan.ofUp.confirms
+    ? "confirms this state as the one that fleet repair restores"
+    : "records this state in the stack; fleet repair, which restores a confirmed state, is off";
+  return wrap(`The fleet needs no change. A yes only ${effect}.`, width, "", "  ");
 }
 
 /** Returns whether a run is red only because no host has a recorded SSH key. Its other remarks can wait until they have. */
@@ -82,7 +100,7 @@ function beforeTrust(
   const entries = plan.entries.filter(({ section }) => section !== "unprobed");
   const count = groups.flatMap(({ kind, hosts }) => (kind === "untrusted" ? hosts : [])).length;
   return [
-    ...(entries.length > 0 ? planLines({ ...plan, entries }, width) : []),
+    ...(entries.length > 0 ? planLines({ ...plan, entries }, width) : remarkLines(plan)),
     `Fleet: ${light} (${counted(count, "untrusted host")}). To record the SSH keys: ${trust}`,
   ];
 }
@@ -116,11 +134,8 @@ export function outlookLines(recap: Recap, width: number): string[] {
   ];
 }
 
-/**
- * Returns the remarks about the whole fleet.
- * @param outputs the command that prints this stack's outputs
- */
-export function noticeLines(recap: RunRecap, width: number, outputs?: string): string[] {
-  const { notices = [] } = foldStanding(recap, outputs);
+/** Returns the remarks about the whole fleet. */
+export function noticeLines(recap: RunRecap, width: number, caller?: Caller): string[] {
+  const { notices = [] } = foldStanding(recap, caller);
   return notices.flatMap((notice) => wrap(`Note: ${notice}`, width, "", "  "));
 }

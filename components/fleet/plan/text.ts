@@ -6,6 +6,7 @@ import { hostList } from "../../shared/hostList";
 import { singleLine } from "../../shared/untrusted";
 import { counted } from "../report/amounts";
 import { mergeEntries } from "./entries";
+import { withHostNames } from "./loopbacks";
 import { type ChangePlan, type Heading, HEADINGS, type PlanEntry, type SharedChange } from "./types";
 
 const SHOWN_HOSTS = 6;
@@ -79,12 +80,20 @@ export function planLines(plan: ChangePlan, width: number, details = false, oldN
       : `no changes, but ${counted(unprobed, "host")} could not be probed`;
   return [
     `Plan: ${summarizePlan(plan) ?? none}.`,
-    ...listed("Errors in the inventory", errors),
+    ...listed(ERRORS, errors),
     ...changeLines(plan, width, details),
     ...listed("Warnings", details ? [...warnings, ...(standing?.lines ?? [])] : warnings),
     ...(details ? [] : standingLine(plan, oldNotes)),
   ];
 }
+
+/** Returns only the errors and the warnings, for a screen that has no plan. */
+export const remarkLines = ({ errors = [], warnings = [] }: ChangePlan): string[] => [
+  ...listed(ERRORS, errors),
+  ...listed("Warnings", warnings),
+];
+
+const ERRORS = "Errors in the inventory";
 
 /** A finding is not wrapped, so that a terminal can open its place in the file. */
 const listed = (title: string, texts: readonly string[]): string[] =>
@@ -95,7 +104,7 @@ const listed = (title: string, texts: readonly string[]): string[] =>
 function standingLine({ standing }: ChangePlan, notes: number): string[] {
   const ofNotes = notes > 0 && `${counted(notes, "note")} (--details shows all)`;
   const ofInventory = standing && `${counted(standing.count, "warning")} (${standing.command})`;
-  const parts = [ofNotes, ofInventory].filter(Boolean).join(" and ");
+  const parts = [ofInventory, ofNotes].filter(Boolean).join(" and ");
   return parts === "" ? [] : [`Unchanged since ${standing?.since ?? "the last up"}: ${parts}`];
 }
 
@@ -130,10 +139,7 @@ const FOLDED = "Not listed: files, variables and rules that follow from this (--
 
 /** Leaves out the detail unless it is asked for, and names the host of each loopback address. */
 function shownEntries({ entries, loopbacks = {} }: ChangePlan, details: boolean): PlanEntry[] {
-  const withNames = (text: string): string =>
-    text.replace(/\b(127(?:\.\d+){3})(:\d+)?/g, (address, ip: string) =>
-      loopbacks[ip] === undefined ? address : `${address} (${loopbacks[ip]})`,
-    );
+  const withNames = (text: string): string => withHostNames(text, loopbacks);
   return mergeEntries(
     entries.flatMap(({ isDetail, short, ...entry }) => {
       if (isDetail && !details) return [];

@@ -71,6 +71,8 @@ export interface ChangePlan extends Partial<PlanRemarks> {
   readonly entries: readonly PlanEntry[];
   /** Says which host has each loopback address. @default none */
   readonly loopbacks?: Readonly<Record<string, string>>;
+  /** Says which `up` applies the plan. It is undefined if that needs Pulumi's targets. */
+  readonly run?: { readonly stack: string; readonly limit: readonly string[] } | undefined;
   /** Set if the preview is part of an `up`, which goes on by itself. Only with `p2p:repair` does that confirm a state. */
   readonly ofUp?: { readonly confirms: boolean } | undefined;
   /** The recap's notes that the entries make unnecessary. */

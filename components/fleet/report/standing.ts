@@ -4,6 +4,8 @@ import { type Note } from "../../host/notes/note";
 import { type RunRecap } from "./commits";
 import { type Notice } from "./notice";
 import { type Recap } from "./report";
+import { type Caller } from "./steps";
+import { commandLine } from "../next/commandLine";
 
 type Notes = Pick<Recap, "notes" | "notices">;
 
@@ -29,24 +31,25 @@ export function findStanding(
   ].filter((text) => background.has(text));
 }
 
-/**
- * Replaces the standing notes with one notice that says where to read them.
- * @param outputs the command that prints this stack's outputs; null in a lab, which has none
- */
-export function foldStanding(
-  recap: RunRecap,
-  outputs: string | null = "npx fleet outputs",
-): RunRecap {
+export function withoutStanding(recap: RunRecap): RunRecap {
   const { standing = [], notes, notices = [] } = recap;
-  if (standing.length === 0) return recap;
-  const count = standing.length === 1 ? "1 note is" : `${standing.length} notes are`;
-  const where = outputs === null ? "run with P2P_DETAILS=1" : `${outputs} --format report`;
   return {
     ...recap,
     notes: notes.filter(({ note }) => !standing.includes(note)),
-    notices: [
-      ...notices.filter((text) => !standing.includes(text)),
-      `${count} unchanged since the last up: ${where}`,
-    ],
+    notices: notices.filter((text) => !standing.includes(text)),
+    standing: [],
   };
+}
+
+/** Replaces the standing notes with one notice that says where to read them. */
+export function foldStanding(recap: RunRecap, caller?: Caller): RunRecap {
+  const { length } = recap.standing ?? [];
+  if (length === 0) return recap;
+  const count = length === 1 ? "1 note is" : `${length} notes are`;
+  const where =
+    caller?.by === "lab"
+      ? "run with P2P_DETAILS=1"
+      : commandLine(caller?.by === "fleet" ? caller : {}, "preview", "--details");
+  const rest = withoutStanding(recap);
+  return { ...rest, notices: [...(rest.notices ?? []), `${count} unchanged since the last up: ${where}`] };
 }

@@ -6,8 +6,8 @@ import { type FleetPlan } from "../../../hosts/plan/types";
 import { type Connector } from "../../host/connector";
 import { withLockedMacs } from "../../host/sudoPassword";
 import { guardNetwork } from "../network/resources";
-import { warn } from "../plan/resources/previewLog";
-import { summarizeFindings } from "../report/findings";
+import { logFindings, warn } from "../plan/resources/previewLog";
+import { findingRemarks } from "../report/findings";
 import { type FleetConfig } from "../run/fleetConfig";
 import { type RunStart } from "../run/hooks";
 import { type PartialRun } from "../run/leftOut";
@@ -74,8 +74,7 @@ const WHOLE_COPY =
 
 /** Logs the inventory's errors and warnings, equal ones only once. `fleet check` shows all findings. */
 function reportFindings({ findings }: Inventory, config: FleetConfig, plan: FleetPlan): void {
-  const serious = findings.filter(({ severity }) => severity !== "info");
-  for (const line of summarizeFindings(serious, config.inventory)) warn(line);
+  logFindings(findingRemarks(findings, config.inventory));
   const { mistakes, matchesNone } = strayNames(config, plan);
   if (matchesNone) throw new InventoryRunError(mistakes.join("\n"));
   for (const line of mistakes) warn(line);

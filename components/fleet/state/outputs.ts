@@ -9,6 +9,7 @@ import { byName, number, type Stored, text, textOrNull, texts } from "./fields";
 import { guestsOutput } from "./guests";
 import { debt, discoveryNode, hostOutput, leftNumber } from "./hosts";
 import { identityState } from "./identity";
+import { lastInputs } from "./inputs";
 import { leaderState } from "./leader";
 import { networkState } from "./network";
 import { recap } from "./recap";
@@ -122,6 +123,8 @@ const OPTIONAL = {
     "packed",
     "expendable",
   ),
+  /** Only the fleet's record has it. */
+  inputs: output("The last run's inventory and settings.", lastInputs, "packed", "expendable"),
 };
 
 export const plainOutputs = z.object({ ...ALWAYS, ...z.object(OPTIONAL).partial().shape });

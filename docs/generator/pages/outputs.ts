@@ -4,7 +4,7 @@ import * as z from "zod";
 import { hasTrait, plainOutputs, SECRET_OUTPUTS } from "../../../components/fleet/state/outputs";
 
 const $comment = "npm run docs generates this file from components/fleet/state/outputs.ts.";
-const visible = plainOutputs.omit({ deployment: true });
+const visible = plainOutputs.omit({ deployment: true, inputs: true });
 
 export const STACK_OUTPUTS = Object.keys({ ...visible.shape, ...SECRET_OUTPUTS });
 

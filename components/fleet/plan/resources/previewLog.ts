@@ -1,6 +1,6 @@
 /**
- * Collects a preview's warnings, and what `up` would do at an API. Without a terminal, Pulumi prints the first line of
- * every message twice, so a preview logs all its warnings as one message.
+ * Collects a preview's warnings, and what `up` would do at an API, for its plan. A preview that ends without a plan logs
+ * its warnings as one message, because Pulumi prints the first line of every message twice if it has no terminal.
  */
 
 import { AsyncLocalStorage } from "node:async_hooks";
@@ -12,14 +12,22 @@ import { withFlags } from "../../overrides";
 import { counted } from "../../report/amounts";
 import { type Outcome, type OutcomeKind } from "../../report/outcome";
 import { isRunByFleet } from "../../report/recapFile";
-import { type Change, type PlanEntry } from "../types";
+import { logError } from "../../resources/stackRun";
+import { type Change, type PlanEntry, type PlanRemarks } from "../types";
 
 interface Warning {
   readonly text: string;
   readonly host?: string | undefined;
 }
 
-const logs = new AsyncLocalStorage<{ warnings: Warning[]; entries: PlanEntry[] }>();
+interface PreviewLog {
+  readonly warnings: Warning[];
+  readonly entries: PlanEntry[];
+  /** Has the inventory's findings until a plan takes them over. */
+  findings?: PlanRemarks | undefined;
+}
+
+const logs = new AsyncLocalStorage<PreviewLog>();
 
 const SHOWN_HOSTS = 12;
 
@@ -28,10 +36,31 @@ const NOT_REACHED: readonly OutcomeKind[] = ["unreachable", "unchecked", "untrus
 
 const forUser = (text: string): string => (isRunByFleet() ? withFlags(text) : text);
 
-/** Runs one fleet's work. In a preview, its warnings are logged at the end, also if it fails. */
+/** Runs one fleet's work. In a preview, the warnings that no plan has taken are logged at the end. */
 export function withPreviewLog<T>(work: () => Promise<T>): Promise<T> {
   if (!pulumi.runtime.isDryRun()) return work();
-  return logs.run({ warnings: [], entries: [] }, () => work().finally(() => logWarnings()));
+  return logs.run({ warnings: [], entries: [] }, () => work().finally(logRest));
+}
+
+function logRest(): void {
+  const { errors = [], warnings = [] } = logs.getStore()?.findings ?? {};
+  logErrors(errors);
+  const lines = [...warnings, ...takeWarnings()];
+  if (lines.length > 0)
+    void pulumi.log.warn([`this preview has ${counted(lines.length, "warning")}`, ...lines].join("\n  "));
+}
+
+/** The text itself says that they are errors, because an inline program has to log them as warnings. */
+function logErrors(errors: readonly string[]): void {
+  if (errors.length > 0) logError(["errors in the inventory:", ...errors].join("\n  "));
+}
+
+/** Logs the inventory's findings, or keeps them for the end of a preview. */
+export function logFindings(findings: PlanRemarks): void {
+  const log = logs.getStore();
+  if (log) return void (log.findings = findings);
+  logErrors(findings.errors);
+  for (const line of findings.warnings) warn(line);
 }
 
 /** Logs a warning, or keeps it for the end of a preview. */
@@ -75,29 +104,28 @@ export function announcedChanges(): readonly PlanEntry[] {
 }
 
 /**
- * Logs the kept warnings, except those that the plan or the recap has.
+ * Hands the kept warnings over, except those that the plan or the recap has, and the inventory's findings.
  * @param covered texts that the plan has
  */
-export function logWarnings(
+export function takeWarnings(
   outcomes: readonly Outcome[] = [],
   covered: readonly string[] = [],
-): void {
+): string[] {
+  const log = logs.getStore();
+  if (!log) return [];
+  log.findings = undefined;
   const isRepeated = ({ text, host }: Warning): boolean => {
     const outcome = outcomes.find((one) => one.host === host);
     if (!outcome) return false;
     const isReason = NOT_REACHED.includes(outcome.kind) && text.startsWith(outcome.detail);
     return isReason || outcome.notes.includes(text) || covered.includes(text);
   };
-  const lines = groupBy(
-    (logs.getStore()?.warnings.splice(0) ?? []).filter((warning) => !isRepeated(warning)),
+  return groupBy(
+    log.warnings.splice(0).filter((warning) => !isRepeated(warning)),
     ({ text }) => text,
     ([{ text }], alike) => {
       const hosts = [...new Set(alike.flatMap(({ host }) => host ?? []))].sort();
       return hosts.length === 0 ? text : `${hostList(hosts, SHOWN_HOSTS)}: ${text}`;
     },
-  );
-  if (lines.length > 0)
-    void pulumi.log.warn(
-      [`this preview has ${counted(lines.length, "warning")}`, ...lines.map(forUser)].join("\n  "),
-    );
+  ).map(forUser);
 }

@@ -69,7 +69,7 @@ export function shows(screen: string, [section, host, text]: Effect): boolean {
   return body.split(/^ {2}(?! )/m).some((entry) => {
     const hosts = entry.slice(0, entry.indexOf(":")).split(", ");
     // An empty text stands for the daemon's start, which a service's restart must not satisfy.
-    const says = text === "" ? /(start|install)$/m.test(entry) : entry.includes(text);
+    const says = text === "" ? /(start( the daemon)?|install)$/m.test(entry) : entry.includes(text);
     return hosts.includes(host) && says;
   });
 }

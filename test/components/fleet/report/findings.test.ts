@@ -3,7 +3,7 @@ import { type Finding } from "../../../../hosts/finding";
 
 const finding = (path: string, message: string, changes: Partial<Finding> = {}): Finding => ({
   severity: "warning",
-  code: "no-address",
+  code: "dead-note",
   path,
   file: "f.yaml",
   line: 7,
@@ -29,7 +29,7 @@ describe("summarizeFindings", () => {
       "f.yaml:7:3 hosts.h1: is 1",
       "f.yaml:7:3 hosts.h2: is 2",
       "f.yaml:7:3 hosts.h3: is 3",
-      "f.yaml: 2 more like these (no-address): npx fleet check f.yaml",
+      "f.yaml: 2 more like these (dead-note): npx fleet check f.yaml",
     ]);
   });
 

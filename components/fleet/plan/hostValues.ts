@@ -1,0 +1,131 @@
+/** Lists the values that `up` would change on one probed host, and marks those that are detail. Pure. */
+
+import { type Drift, type DriftKind } from "../../host/drift";
+import { type Facts } from "../../host/facts";
+import { installedFrom } from "../../host/facts/installed";
+import { NODE_CONF } from "../../host/names";
+import { commitOf } from "../../host/restart";
+import { withoutPaths } from "../run/outcomes";
+import { type PlannedCommand, type Task } from "../run/task";
+import { detailIf, type Explains, markVariables } from "./detail";
+import { type Change } from "./types";
+import { daemonChanges, driftChange, serviceChanges } from "./values";
+
+/** Says how a host's changes are read beside what the plan has named. */
+export interface Reading {
+  readonly explains: Explains;
+  /** The digest of the node.conf that the last run had for the host. */
+  readonly lastNodeConf: string | undefined;
+  /** True if a change of the members is the reason for the restarts, so that their parts need not be listed. */
+  readonly isOfMembers: boolean;
+}
+
+const ABOUT_ACCESS: readonly DriftKind[] = ["firewall", "tailnet", "transfers"];
+
+export const isNeeded = (step: PlannedCommand<unknown> | undefined): boolean =>
+  step?.decision.kind === "needed";
+
+export const driftOf = (...steps: (PlannedCommand<unknown> | undefined)[]): Drift[] =>
+  steps.flatMap((step) => (step?.decision.kind === "needed" ? step.decision.drift : []));
+
+export const isDeletion = ({ presence }: Drift): boolean => presence === "unwanted";
+
+/** Returns the support services and the team's services whose commands `up` would run. */
+function servicesOf({ prepare, activate }: Task) {
+  const support =
+    isNeeded(prepare) && prepare.spec.state === "present" ? prepare.spec.services : [];
+  const team =
+    isNeeded(activate) && activate.spec.state === "present" ? activate.spec.release.services : [];
+  return { support, team: team ?? [] };
+}
+
+/** Returns whether a difference only follows from a named change. One that somebody has made on the host never does. */
+export function isExplained(drift: Drift, facts: Facts, reading: Reading): boolean {
+  const { kind, name = "", presence, isDamage } = drift;
+  const { explains } = reading;
+  if (isDamage) return false;
+  switch (kind) {
+    case "file": {
+      const found = facts.files[name];
+      // A file that is missing was deleted, unless it comes with a role that the host gets now.
+      if (!found) return presence === "missing" && explains("new file", name);
+      // The agent does not remember what it has made node.conf from.
+      const written = name === NODE_CONF ? reading.lastNodeConf : found.madeFrom;
+      return drift.isOfContent === true && found.digest === written && explains("file", name);
+    }
+    case "secret":
+      return presence !== undefined && explains("new file", name);
+    case "firewall":
+      return facts.firewall?.state === "intact" && explains("firewall");
+    case "support-service":
+    case "team-service":
+      if (presence !== undefined) return kind === "support-service" && explains("service", name);
+      return drift.isOfContent === true && explains("service files");
+    default:
+      return false;
+  }
+}
+
+export function changedValues(task: Task, facts: Facts, reading: Reading): Change[] {
+  const { prepare, secrets, join, activate } = task;
+  const opensPort = ({ kind }: Drift): boolean =>
+    kind === "firewall" && prepare.spec.state === "present" && !!prepare.spec.firewall?.openPort;
+  const isPartOfInstallation = (drift: Drift): boolean =>
+    (drift.presence === "missing" && !opensPort(drift)) ||
+    (drift.kind === "tailnet" && !facts.tailnet);
+  const isSaidElsewhere = (drift: Drift): boolean =>
+    isDeletion(drift) ||
+    drift.kind === "restart" ||
+    drift.kind === "commit" ||
+    (drift.kind === "release" && !drift.isDamage) ||
+    (facts.release.current === null && isPartOfInstallation(drift));
+  const shown = (...steps: (PlannedCommand<unknown> | undefined)[]): Drift[] =>
+    driftOf(...steps)
+      .filter((drift) => !isSaidElsewhere(drift))
+      .map((drift) => ({ ...drift, what: withoutPaths(drift.what, task) }));
+  const marked = (drift: Drift, change: Change): Change =>
+    detailIf(isExplained(drift, facts, reading), {
+      ...change,
+      ...(ABOUT_ACCESS.includes(drift.kind) && { shownIn: "outside" }),
+    });
+  return [
+    ...commitChange(task, facts),
+    ...markVariables(commandChanges(task, facts), reading.explains),
+    ...shown(prepare, join, activate).map((drift) => marked(drift, driftChange(drift))),
+    // The drift of a secret file has only its condition, which needs no hiding.
+    ...shown(secrets).map((drift) =>
+      marked(drift, { name: drift.what, text: `${drift.is} → ${drift.want}` }),
+    ),
+  ];
+}
+
+function commitChange({ prepare, activate }: Task, { release, source }: Facts): Change[] {
+  const wanted = activate.spec.state === "present" ? commitOf(activate.spec.release) : null;
+  // Somebody may have pulled since the last release.
+  const present = [release.goodCommit, source?.commit].flatMap((commit) => commit ?? []);
+  const replaced = present.length === 0 ? "none" : present.find((commit) => commit !== wanted);
+  if (!isNeeded(activate) || wanted === null || replaced === undefined) return [];
+  const lines = driftOf(prepare)
+    .find(({ kind }) => kind === "commit")
+    ?.detail?.split("\n");
+  const text = `${replaced.slice(0, 7)} → ${wanted.slice(0, 7)}`;
+  return [{ name: "commit", text, lines, shownIn: "code" }];
+}
+
+function commandChanges(task: Task, { installed, release }: Facts): Change[] {
+  const { prepare, activate } = task;
+  if (prepare.spec.state === "absent" || activate.spec.state === "absent") return [];
+  if (!installed)
+    return isNeeded(activate) &&
+      release.current !== null &&
+      release.current !== activate.spec.digest
+      ? [{ name: "release", text: "replaced; the host has not reported its present values" }]
+      : [];
+  const wanted = installedFrom(prepare.spec, activate.spec.release);
+  const { support, team } = servicesOf(task);
+  const names = [...support, ...team].map(({ name }) => name);
+  return [
+    ...(isNeeded(activate) ? daemonChanges(installed, wanted) : []),
+    ...serviceChanges(installed, wanted, names),
+  ];
+}

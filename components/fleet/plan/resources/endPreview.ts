@@ -1,0 +1,54 @@
+/** Completes a preview's plan with the engine's steps, the inventory's findings and the run's warnings. */
+
+import { commandLine } from "../../next/commandLine";
+import { NO_HOST } from "../../partialRun";
+import { findingRemarks } from "../../report/findings";
+import { type Notice } from "../../report/notice";
+import { type FleetEnd } from "../../resources/endOfRun";
+import { engineCommand, stackName } from "../../resources/stackRun";
+import { type CommonOutputs, type RunStart } from "../../run/hooks";
+import { readState } from "../../state/read";
+import { makePlan } from "../makePlan";
+import { networkEntries, TAILNET_POLICY } from "../networkSteps";
+import { awaitsTrust } from "../outlook";
+import { stepEntries } from "../steps";
+import { type ChangePlan } from "../types";
+import { announcedChanges, leaveOut, takeWarnings } from "./previewLog";
+import { withdrawnCodeWarnings } from "./withdrawnCode";
+
+export async function endPreview(
+  start: RunStart,
+  end: FleetEnd,
+  outputs: CommonOutputs,
+  notices: readonly Notice[],
+): Promise<ChangePlan> {
+  const { config, inventory } = start;
+  const steps = (await config.scope.plannedSteps?.()) ?? [];
+  if (!config.probe)
+    leaveOut("the hosts", "p2p:probe is off; fleet diff shows what a commit changes there");
+  const announced = announcedChanges();
+  const hasPolicy = announced.some(({ name }) => name === TAILNET_POLICY);
+  const plan = makePlan(start, end, outputs, [...announced, ...networkEntries(steps, hasPolicy)]);
+  const values = plan.entries.flatMap(({ name, text }) => (name ? `${name}: ${text}` : []));
+  const stack = stackName();
+  const findings = findingRemarks(inventory.findings, config.inventory, {
+    keys: readState(config.scope.lastOutputs, "inputs").inputs?.warnings ?? [],
+    since: "the last up",
+    command: commandLine({ stack }, "check"),
+  });
+  const { isUp, selection } = engineCommand();
+  const limit = config.limit.filter((pattern) => pattern !== NO_HOST);
+  return {
+    ...plan,
+    ...findings,
+    warnings: [
+      ...(await withdrawnCodeWarnings(start, end)),
+      ...findings.warnings,
+      ...takeWarnings(end.outcomes, [...plan.coveredNotes, ...values]),
+    ],
+    run: selection ? undefined : { stack, limit },
+    ofUp: isUp && { confirms: Boolean(config.repair) },
+    coveredSteps: steps.flatMap(stepEntries).flatMap(({ name }) => name ?? []),
+    awaitsTrust: awaitsTrust(end.outcomes, config.policy, notices),
+  };
+}

@@ -1,0 +1,169 @@
+/** A plan says what a change means, in one order, and folds what follows from that. */
+
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { renderPreview } from "../../../../cli/ci/markdown";
+import { startApis } from "../../../../cli/lab/tour/apis";
+import { ARGUMENTS_VARIABLE } from "../../../../components/fleet/engineCommand";
+import { renderRun } from "../../../../components/fleet/plan/outlook";
+import { commitsGained } from "../../../../components/shared/gitClone";
+import { Repository } from "../../../cli/deploy/repository";
+import { SimulatedStack, sourceAt, withoutWaiting } from "../../../simulation/stack";
+import { recapOf, screensOf } from "./screens";
+
+withoutWaiting();
+
+const terminal = async (stack: SimulatedStack, variables = {}) =>
+  screensOf(await recapOf(stack, "preview", variables)).terminal;
+const linesOf = (text: string): string[] => text.trimEnd().split("\n");
+
+async function installed(count: number, edit?: (stack: SimulatedStack) => unknown) {
+  const stack = new SimulatedStack(Array.from({ length: count }, (_, index) => `h${index + 1}`));
+  stack.settings = { source: sourceAt(1), paths: { enabled: true }, identitySecret: "i".repeat(40) };
+  await edit?.(stack);
+  await stack.up();
+  return stack;
+}
+
+describe("a replaced voter on four hosts with a tailnet and tunnels", () => {
+  let stack: SimulatedStack;
+  beforeEach(async () => {
+    stack = await installed(4, async ({ settings, hosts }) => {
+      hosts.redeem = () => Promise.resolve(undefined);
+      const apis = await startApis();
+      const cloudflare = { ...(apis["p2p:cloudflare"] as object), access: false };
+      const more = { cloudflareSecret: "c".repeat(40), ringrift: true };
+      Object.assign(settings, apis, { "p2p:cloudflare": cloudflare }, more);
+    });
+    stack.voters = ["h1", "h2", "h4"];
+  });
+
+  it("takes at most 25 lines, and names both hosts in the first three", async () => {
+    const screen = await terminal(stack);
+    expect(linesOf(screen).length).toBeLessThanOrEqual(25);
+    expect(linesOf(screen).slice(0, 3)).toContain("  h4 replaces h3 as a voter");
+    expect(screen).toContain("Restarts:\n  h1, h2, h3, h4: restart the daemon\n");
+    expect(screen).not.toMatch(/127\.|Cannot be undone|\.json|firewall/);
+    expect(screen).toMatch(/\nNext:\n.*\n +pulumi up --stack test\n$/);
+  });
+
+  it("keeps the rest for --details, the JSON and the comment's folded part", async () => {
+    const recap = await recapOf(stack, "preview");
+    const peers = /--peers: -127[\d.]+:8770 \(h3\) \+127[\d.]+:8770 \(h4\)/;
+    expect(renderRun(recap, 96, undefined, true)).toMatch(peers);
+    expect(recap.plan?.entries).toContainEqual(
+      expect.objectContaining({ section: "irreversible", name: "service entry", hosts: ["h3"] }),
+    );
+    const comment = renderPreview("preview", { stack: "prod", code: 0, recap, output: "" });
+    const [open, folded] = comment.split("<details><summary>The plan in detail");
+    expect([peers.test(open!), peers.test(folded!)]).toEqual([false, true]);
+  });
+
+  it("folds no file if the stack does not know its last inventory", async () => {
+    delete stack.outputs["inputs"];
+    const screen = await terminal(stack);
+    expect(screen).toContain("h4 replaces h3 as a voter");
+    expect(screen).toContain("distributed_hosts.yaml: new content");
+  });
+});
+
+it("shows what no named change explains, such as the files of a host that has missed a run", async () => {
+  const stack = await installed(5);
+  stack.hosts.faults.set("h5", "off");
+  stack.voters = ["h1", "h2", "h4"];
+  await stack.up();
+  stack.hosts.faults.clear();
+  stack.edit("h6", {});
+  const screen = await terminal(stack);
+  expect(screen).toMatch(/Changed values:\n {2}h5:\n[^]*RINGRIFT_P2P_VOTERS: -h3 \+h4/);
+  expect(screen).not.toContain("replaces");
+});
+
+it("has its parts in one order", async () => {
+  const stack = await installed(6);
+  stack.voters = ["h1", "h2", "h4"];
+  stack.edit("h5", { ssh_port: "none" });
+  stack.edit("h6", { status: "retired" });
+  stack.edit("h2", { ssh_prot: 22 });
+  const source = { ...sourceAt(1), commit: "b".repeat(40) };
+  Object.assign(stack.settings, { source, env: { A: "1" }, firewall: { allow: ["192.0.2.0/24"] } });
+  for (const screen of Object.values(screensOf(await recapOf(stack, "preview")))) {
+    expect(screen.match(/^(Plan(?=:)|\**[A-Z][a-z, ]+(?=:\**$))/gm)?.join("; ")).toMatch(
+      /^Plan; Errors in the inventory; Hosts, voters and leader; Code; Network and access; Cannot be undone; Restarts; Changed values; Changed keys of the inventory; Warnings; Expected after up; (Notes; )?\**Next$/,
+    );
+    expect(screen).toMatch(/Errors in the inventory:\n {2}\S+:\d+:\d+ hosts\.h5\.ssh_port: /);
+    expect(screen).not.toContain("Apply this plan");
+  }
+});
+
+it("calls an error of the inventory an error in up too, and ends as before", async () => {
+  const stack = await installed(4);
+  stack.edit("h4", { ssh_port: "none" });
+  const { said, recap } = await stack.up();
+  expect(said).toMatch(/error: \[runtime\] errors in the inventory: \S+ hosts\.h4\.ssh_port/);
+  expect(recap.light).toBe("green");
+});
+
+describe("an idle preview", () => {
+  const TYPOS = ["ssh_prot", "ssh_usr", "p2p_prot", "gpu_vrm", "provder", "ssh_jmp", "nat_blockd"];
+  const withTypos = (stack: SimulatedStack) =>
+    TYPOS.map((key, index) => stack.edit(`h${index + 4}`, { [key]: 1 }));
+
+  it("takes at most 18 lines with 42 hosts and seven standing warnings", async () => {
+    const stack = await installed(42, withTypos);
+    stack.hosts.faults.set("h42", "off");
+    await stack.up();
+    const screen = await terminal(stack);
+    expect(linesOf(screen).length).toBeLessThanOrEqual(18);
+    expect(screen).toContain("last up: 7 warnings (npx fleet check --stack test)");
+    expect(screen).not.toContain("ssh_prot");
+  });
+
+  it("shows a warning that is new, also with an old code, and those about access", async () => {
+    const stack = await installed(5, (one) => {
+      one.edit("h4", { ssh_prot: 1 });
+      one.edit("h5", { password: "hunter2-hunter2" });
+    });
+    stack.edit("h3", { ssh_prot: 1 });
+    const screen = await terminal(stack);
+    expect(screen).toMatch(/Warnings:\n.*hosts\.h3\.ssh_prot.*\n.*hosts\.h5\.password/);
+    expect(screen).not.toContain("hosts.h4");
+    expect(JSON.stringify(stack.outputs["inputs"])).not.toContain("hunter2");
+    expect(renderRun(await recapOf(stack, "preview"), 96, undefined, true)).toContain("hosts.h4");
+  });
+
+  it("says what a yes does if it is the preview of an up", async () => {
+    const stack = await installed(3, ({ settings }) => (settings["repair"] = "on"));
+    const ofUp = { [ARGUMENTS_VARIABLE]: '["up"]' };
+    expect(await terminal(stack, ofUp)).toContain("A yes only confirms this state");
+    expect(await terminal(stack)).not.toContain("A yes");
+    stack.settings["env"] = { A: "1" };
+    expect(await terminal(stack, ofUp)).not.toMatch(/A yes|Next:/);
+  });
+});
+
+it("says after up whether peers or voters have changed", async () => {
+  const stack = await installed(4);
+  const idle = (await stack.up()).said;
+  expect(idle).toContain("voters (unchanged): h1, h2, h3");
+  expect(idle).toMatch(/peers \(unchanged\): 127[\d.]+:8770 \(h1\)/);
+  expect(idle).toContain("~ NAME (hidden)");
+  stack.voters = ["h1", "h2", "h4"];
+  expect((await stack.up()).said).toMatch(/voters \(changed\): h1, h2, h4 peers \(changed\)/);
+});
+
+it("finds a withdrawn commit below a new one, unless the running one has it too", async () => {
+  const folder = mkdtempSync(join(tmpdir(), "plan-source-"));
+  try {
+    const repository = new Repository(join(folder, "r"));
+    const [good, bad, top, later] = ["1", "2", "3", "4"].map((name) => repository.commit(name));
+    const gained = (from = "", to = "", url = repository.folder) =>
+      commitsGained(url, { from, to }, [bad!]);
+    expect(await gained(good, top)).toEqual([bad]);
+    expect(await gained(top, later)).toEqual([]);
+    expect(await gained(good, top, join(folder, "none"))).toBeUndefined();
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
+});
