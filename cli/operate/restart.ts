@@ -13,6 +13,7 @@ import {
   describeJobs,
   evaluationsOf,
   interruptedJobs,
+  type RunningJob,
   trainingOf,
 } from "../../components/host/facts/jobs";
 import { reachableFromItself } from "../../components/host/render";
@@ -25,11 +26,12 @@ import { NETWORK } from "../stack/mistakes";
 import { approve, interruptibly } from "./approval";
 import { HostSelection, partition, type Probes, type Reached, runAgent } from "./hostSelection";
 import { type RestartOptions } from "./options";
+import { endRestart, operationOn } from "./restartEnding";
 import { restartService } from "./restartService";
 import {
+  hasEnded,
   type HostResult,
   INTERRUPT_NOTICE,
-  printReport,
   type OperationReport,
   resultOf,
   tell,
@@ -72,13 +74,20 @@ export const WAVE_SETTINGS = [
 export async function restart(patterns: readonly string[], options: RestartOptions): Promise<void> {
   const selection = HostSelection.open(patterns, options, WAVE_SETTINGS);
   if (!selection) return;
-  if (options.service !== undefined)
-    return printReport(await restartService(selection, options.service, options), options);
+  if (options.service !== undefined) {
+    const report = await restartService(selection, options.service, options);
+    return endRestart(report, operationOn(selection, new Map(), options), options);
+  }
   const probes = await surveyWithVoters(selection);
   const { reached, unusable } = partition(selection.chosen, probes);
   const old = reached.filter(({ facts }) => facts.oldDaemon);
   const detail = "an old daemon runs here, which only `up` with p2p:takeover replaces";
-  const held = old.map(({ host }): HostResult => ({ host: host.name, outcome: "held", detail }));
+  const held = old.map(({ host }): HostResult => ({
+    host: host.name,
+    outcome: "held",
+    detail,
+    cause: "old-daemon",
+  }));
   const hosts = reached.filter((one) => !old.includes(one));
   const change: RestartPlan = {
     phase: "restart",
@@ -86,7 +95,8 @@ export async function restart(patterns: readonly string[], options: RestartOptio
     others: [...held, ...unusable],
     describe: () => "",
   };
-  printReport(await applyChange(selection, probes, change, options), options);
+  const report = await applyChange(selection, probes, change, options);
+  endRestart(report, operationOn(selection, probes, options), options);
 }
 
 /** Probes the hosts, and all voters if one of them is among those. */
@@ -110,8 +120,10 @@ export async function applyChange(
   options: RestartOptions,
 ): Promise<OperationReport> {
   const plan = [...planOf(selection, surveyed, shown, options), ...shown.others];
-  if (!(await approve(WORDS[shown.phase].verb, plan, options)))
-    return { confirmed: false, interrupted: false, hosts: plan, advice: [] };
+  const unconfirmed = { confirmed: false, interrupted: false, hosts: plan, advice: [] };
+  // Without anything to do, the ending has the only table.
+  if (hasEnded(unconfirmed, options) || !(await approve(WORDS[shown.phase].verb, plan, options)))
+    return unconfirmed;
   // The question may have been open for long, and a voter that was down may be up again.
   const latest = options.yes || shown.revise ? surveyed : await surveyWithVoters(selection);
   if (shown.phase === "rollback" && selection.settings.repair) await pauseForRollback(selection);
@@ -162,18 +174,20 @@ function planOf(
     const { name } = host;
     const refusal = voter.includes(name) ? whyNotDown(name, votes) : undefined;
     const role = voters.declared.includes(name) ? "voter" : "worker";
+    const kept = keptJobs(facts, endJobs, waitsForEvaluation(name, phase, plan));
+    const jobsText = describeJobs(kept.length > 0 ? kept : interruptedJobs(facts));
     const remarks = [
       leads(name, facts) ? "leader" : role,
       starting.includes(name) ? "its daemon is down" : "",
       describe({ host, facts }),
-      jobsRemark(facts, endJobs, waitsForEvaluation(name, phase, plan)),
+      jobsText && `${kept.length > 0 ? "will be deferred:" : "ends"} ${jobsText}`,
       refusal === undefined
         ? ""
         : settings.allowQuorumLoss
           ? "breaks the quorum"
           : `will be held: ${refusal}`,
     ];
-    return { host: name, outcome: "planned", detail: remarks.filter(Boolean).join("; ") };
+    return { host: name, outcome: "planned", detail: remarks.filter(Boolean).join("; "), jobsText };
   });
 }
 
@@ -186,11 +200,9 @@ function waitsForEvaluation(
   return phase === "restart" && !plan.voters.declared.includes(name);
 }
 
-function jobsRemark(facts: Facts, endJobs: boolean, keepsClaims: boolean): string {
-  const kept = [...trainingOf(facts), ...(keepsClaims ? evaluationsOf(facts) : [])];
-  if (kept.length > 0 && !endJobs) return `will be deferred: ${describeJobs(kept)}`;
-  const ended = interruptedJobs(facts);
-  return ended.length > 0 ? `ends ${describeJobs(ended)}` : "";
+/** Returns the jobs that defer a host. */
+function keptJobs(facts: Facts, endJobs: boolean, keepsClaims: boolean): RunningJob[] {
+  return endJobs ? [] : [...trainingOf(facts), ...(keepsClaims ? evaluationsOf(facts) : [])];
 }
 
 async function restartAll(
