@@ -1,13 +1,13 @@
 /** Renders the result of a preview, also of a failed one, as Markdown for a comment or an issue. */
 
-import { withoutDigests } from "../../components/fleet/plan/hideSecrets";
-import { besidePlan, noticeLines, outlookLines } from "../../components/fleet/plan/outlook";
 import { asMarkdown, renderNext } from "../../components/fleet/next/render";
+import { withoutDigests } from "../../components/fleet/plan/hideSecrets";
 import { planSteps } from "../../components/fleet/plan/next";
+import { besidePlan, noticeLines, outlookLines } from "../../components/fleet/plan/outlook";
 import { changeLines, planLines, summarizePlan } from "../../components/fleet/plan/text";
 import { type ChangePlan } from "../../components/fleet/plan/types";
-import { withoutStanding } from "../../components/fleet/report/standing";
 import { type RunRecap } from "../../components/fleet/report/commits";
+import { withoutStanding } from "../../components/fleet/report/standing";
 import { recapLines } from "../../components/fleet/report/text";
 import { fenced, harmlessLines, inline } from "../../components/shared/markdownText";
 import { hiddenReview } from "./review";
@@ -138,7 +138,14 @@ function foldedDetails(plan: ChangePlan | undefined, room: number): string {
   const whole = changeLines(plan, WIDTH, true).join("\n");
   if (whole === changeLines(plan, WIDTH, false).join("\n")) return "";
   const text = shortened(harmlessLines(whole), `${IN_PREVIEW}, with --details`, room);
-  return ["", "<details><summary>The plan in detail</summary>", "", ...fenced(text), "</details>", ""].join("\n");
+  return [
+    "",
+    "<details><summary>The plan in detail</summary>",
+    "",
+    ...fenced(text),
+    "</details>",
+    "",
+  ].join("\n");
 }
 
 function renderSince({ summary, differences }: Since): string[] {

@@ -116,7 +116,7 @@ function planText(
       (name) => `${name} is installed last, which needs the password of its sudo.`,
     ),
     ...outlookLines(recap, width),
-    ...noticeLines(recap, width, commandLine({ stack }, "outputs")),
+    ...noticeLines(recap, width, { by: "fleet", stack }),
     ...(hasRepair && limit
       ? ["With a limit, a new pin suspends fleet repair and failover until a run on all hosts."]
       : []),

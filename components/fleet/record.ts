@@ -27,9 +27,13 @@ export type FleetRecord = Readonly<z.infer<typeof schema>>;
 /** Under this key, the record has a digest of the last `up` that a person has started. It is no output of the stack. */
 export const DEPLOYMENT = "deployment";
 
+const ONLY_IN_RECORD = [DEPLOYMENT, "inputs"];
+
 /** Returns the outputs that users see. */
 export const publicOutputs = <Given extends object>(outputs: Given): Given =>
-  Object.fromEntries(Object.entries(outputs).filter(([key]) => key !== DEPLOYMENT)) as Given;
+  Object.fromEntries(
+    Object.entries(outputs).filter(([key]) => !ONLY_IN_RECORD.includes(key)),
+  ) as Given;
 
 /** Returns the component's outputs: the short ones as they are, and everything else packed in `record`. */
 export function packRecord(record: FleetRecord): Outputs {

@@ -125,9 +125,11 @@ export async function commitsGained(
   login?: UrlLogin,
 ): Promise<string[] | undefined> {
   const clone = new Clone(url, login, unattendedGit(AbortSignal.timeout(CHECK_SECONDS * 1000)));
-  const contains = async (commit: string, other: string) => (await clone.log(commit, other))?.length === 0;
+  const contains = async (commit: string, other: string) =>
+    (await clone.log(commit, other))?.length === 0;
   try {
-    if ((await clone.create()) !== undefined || (await clone.commitOf(to)) === undefined) return undefined;
+    if ((await clone.create()) !== undefined || (await clone.commitOf(to)) === undefined)
+      return undefined;
     const gained: string[] = [];
     for (const one of candidates)
       if ((await contains(to, one)) && !(await contains(from, one))) gained.push(one);

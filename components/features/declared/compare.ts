@@ -2,12 +2,18 @@
 
 import { restartsForNewHosts } from "../../fleet/leader/newHosts";
 import { matchesLimit } from "../../fleet/limit";
-import { detailIf, type Explains, explainerFor, markEdit, type Named } from "../../fleet/plan/detail";
+import {
+  detailIf,
+  type Explains,
+  explainerFor,
+  markEdit,
+  type Named,
+} from "../../fleet/plan/detail";
 import { editsBetween } from "../../fleet/plan/edits";
-import { loopbacksOf, numbersOf } from "../../fleet/plan/loopbacks";
-import { roleChanges, roleOf, type Roles } from "../../fleet/plan/roles";
 import { mergeEntries } from "../../fleet/plan/entries";
 import { installationChanges } from "../../fleet/plan/installation";
+import { loopbacksOf, numbersOf } from "../../fleet/plan/loopbacks";
+import { roleChanges, roleOf, type Roles } from "../../fleet/plan/roles";
 import { type Change, type ChangePlan, type PlanEntry, type Section } from "../../fleet/plan/types";
 import { entries } from "./entries";
 import { hostDiff } from "./hostDiff";
@@ -21,7 +27,10 @@ import { type Declaration, type DeclaredHost, type Properties } from "./types";
 export function comparePlans(before: Declaration | undefined, after: Declaration): ChangePlan {
   const idle = before && idleHosts(before, after);
   const leaving = idle?.leaving ?? [];
-  const roles = roleChanges(before ? rolesOf(before) : { voters: [], leader: null }, rolesOf(after));
+  const roles = roleChanges(
+    before ? rolesOf(before) : { voters: [], leader: null },
+    rolesOf(after),
+  );
   const named: Named = {
     hosts: [...leaving, ...[...after.hosts.keys()].filter((name) => !before?.hosts.has(name))],
     voters: roles.movedVoters,
@@ -86,7 +95,12 @@ function hostEntries(
       ...deviceEntries(host, before, after),
     ];
   const changes = Object.entries(
-    hostDiff(old, host, explains, host.plan.coordinator ? whyLeaderRestarts(before, after) : undefined),
+    hostDiff(
+      old,
+      host,
+      explains,
+      host.plan.coordinator ? whyLeaderRestarts(before, after) : undefined,
+    ),
   );
   const isRevoked = old.fingerprint && host.fingerprint && old.fingerprint !== host.fingerprint;
   return [
@@ -146,7 +160,13 @@ function deviceEntries(
         "tailnet: if its device is your own, it gets the fleet's tags in place of its owner",
     ]),
     ...entries("outside", plan.name, [
-      logsIn && `tailnet: logs in with an auth key for ${join.tags.join(", ")}${unlessOwn}`,
+      logsIn && {
+        text: `tailnet: logs in with an auth key for ${join.tags.join(", ")}${unlessOwn}`,
+        // The old and the new tags have a line of their own.
+        short:
+          old &&
+          `logs in to the tailnet again${mayKeepLogin ? ", unless you have joined it yourself" : ""}`,
+      },
     ]),
   ];
 }

@@ -28,13 +28,23 @@ export const servicesOf = (host: DeclaredHost): RenderedService[] => [
 ];
 
 /** @param whyRestart a reason for restarting the daemon that the host's own specification does not show */
-export function hostDiff(before: DeclaredHost, after: DeclaredHost, explains: Explains, whyRestart?: string): Changes {
+export function hostDiff(
+  before: DeclaredHost,
+  after: DeclaredHost,
+  explains: Explains,
+  whyRestart?: string,
+): Changes {
   const files = changedFiles(before, after);
   const [oldServices, newServices] = [servicesOf(before), servicesOf(after)];
   const old = installedFrom(before.prepare, before.activate.release);
   const now = installedFrom(after.prepare, after.activate.release);
   const [oldSecrets, newSecrets] = [secretsOf(before), secretsOf(after)];
-  const listed = (name: string, items: readonly string[], isExplained: (item: string) => boolean, shown = (item: string) => item): Change[] => {
+  const listed = (
+    name: string,
+    items: readonly string[],
+    isExplained: (item: string) => boolean,
+    shown = (item: string) => item,
+  ): Change[] => {
     const text = [...new Set(items.map(shown))].sort().join(", ");
     return text === "" ? [] : [detailIf(items.every(isExplained), { name, text })];
   };
@@ -49,7 +59,12 @@ export function hostDiff(before: DeclaredHost, after: DeclaredHost, explains: Ex
       [...daemonChanges(old, now), ...serviceChanges(old, now, namesOf(newServices))],
       explains,
     ),
-    ...listed("new services", lacking(namesOf(newServices), namesOf(oldServices)), isService, shownName),
+    ...listed(
+      "new services",
+      lacking(namesOf(newServices), namesOf(oldServices)),
+      isService,
+      shownName,
+    ),
     ...listed(
       "files",
       files.map(({ path }) => path),
@@ -63,8 +78,17 @@ export function hostDiff(before: DeclaredHost, after: DeclaredHost, explains: Ex
     ),
   ];
   const irreversible = [
-    ...listed("removed services", lacking(namesOf(oldServices), namesOf(newServices)), isService, shownName),
-    ...listed("removed secret files", lacking([...oldSecrets.keys()], [...newSecrets.keys()]), isSecret),
+    ...listed(
+      "removed services",
+      lacking(namesOf(oldServices), namesOf(newServices)),
+      isService,
+      shownName,
+    ),
+    ...listed(
+      "removed secret files",
+      lacking([...oldSecrets.keys()], [...newSecrets.keys()]),
+      isSecret,
+    ),
   ];
   const restarts = restartsOf(before, after, files, whyRestart);
   const isOutdated = after.plan.selfManaged && [...values, ...irreversible, ...restarts].length > 0;

@@ -4,7 +4,10 @@ import * as pulumi from "@pulumi/pulumi";
 import { type Host } from "../../../hosts/checkedInventory";
 import { aiServicePathOf } from "../../../hosts/plan/paths";
 import { shellWord } from "../../../hosts/shellWord";
+import { type RunStep } from "../../fleet/conditions/step";
+import { commandLine } from "../../fleet/next/commandLine";
 import { type Notice } from "../../fleet/report/notice";
+import { stackName } from "../../fleet/resources/stackRun";
 import { type Feature, type FeatureRun, type RunStart } from "../../fleet/run/hooks";
 import { type Task } from "../../fleet/run/task";
 import { carriesTransfers } from "../../fleet/settings/transfersMode";
@@ -27,9 +30,11 @@ export const drainFeature: Feature = (start): Promise<FeatureRun> => {
       for (const [name, data] of await findUniqueData(leaving, plan, connector)) {
         if (isAllCopied(data)) continue;
         const reason = `${retirementWarning(name, data)} ${collectingAdvice(name, start)}`;
-        void pulumi.log.warn(reason);
+        const isPreview = pulumi.runtime.isDryRun();
+        if (!isPreview) void pulumi.log.warn(reason);
+        const step = isPreview && carriesTransfers(config) ? collectingStep(name) : undefined;
         // Retiring deletes no data, so the run is still green.
-        notices.push({ light: "green", reason });
+        notices.push({ light: "green", reason, step });
       }
       return tasks;
     },
@@ -48,6 +53,13 @@ function retirementWarning(name: string, data: UniqueData): string {
   const examples = files.length > 0 ? ` Files: ${files.join(", ")}.` : "";
   return `${name} is retired, and ${summarizeData(data)}.${examples} Its data stays on its disk: copy it before you give the machine back.`;
 }
+
+const collectingStep = (name: string): RunStep => ({
+  advice: `Before up, copy the games and models of ${name} to the leader`,
+  command: commandLine({ stack: stackName() }, "drain", name, "--collect"),
+  effect: "changes",
+  urgency: "fleet",
+});
 
 /** Names the command that fetches the data. The leader can do that only while the host is still in the fleet. */
 function collectingAdvice(name: string, { config, inventory }: RunStart): string {

@@ -1,8 +1,8 @@
 /** Lists for the plan what writing a policy changes in the one that is in force. Pure. */
 
 import { isMapping } from "../../../hosts/mapping";
-import { textOf } from "../../fleet/plan/keyChanges";
 import { shownLine } from "../../fleet/plan/hideSecrets";
+import { textOf } from "../../fleet/plan/keyChanges";
 import { TAILNET_POLICY } from "../../fleet/plan/networkSteps";
 import { type Change } from "../../fleet/plan/types";
 import { hostList } from "../../shared/hostList";
@@ -53,7 +53,9 @@ export function policyChanges(live: string, wanted: string): Change[] {
 function sectionDiff(key: string, before: unknown, after: unknown): string[] {
   const [was, is] = [itemsOf(before), itemsOf(after)];
   const only = (sign: string, items: readonly string[], others: readonly string[]): string[] =>
-    items.filter((item) => !others.includes(item)).map((item) => shownLine(`${sign} ${key}: ${item}`));
+    items
+      .filter((item) => !others.includes(item))
+      .map((item) => shownLine(`${sign} ${key}: ${item}`));
   return [...only("-", was, is), ...only("+", is, was)];
 }
 

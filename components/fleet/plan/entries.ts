@@ -16,6 +16,7 @@ export function mergeEntries(entries: readonly PlanEntry[]): PlanEntry[] {
       JSON.stringify([section, name, text, lines, isDetail, short]),
     ([first], alike) => ({
       ...first,
+      ...(alike.some(({ isEdit }) => isEdit) && { isEdit: true as const }),
       hosts: [...new Set(alike.flatMap(({ hosts }) => hosts))].sort(),
     }),
   );

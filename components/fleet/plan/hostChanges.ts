@@ -19,8 +19,16 @@ import { changeOf } from "../run/outcomes";
 import { type PlannedCommand, restarts, type Task, type TaskResult } from "../run/task";
 import { isReplaced } from "../takeover/succession";
 import { detailIf } from "./detail";
-import { changedValues, driftOf, isDeletion, isExplained, isNeeded, type Reading, servicesOf } from "./hostValues";
 import { REMOVED } from "./entries";
+import {
+  changedValues,
+  driftOf,
+  isDeletion,
+  isExplained,
+  isNeeded,
+  type Reading,
+  servicesOf,
+} from "./hostValues";
 import { installationChanges } from "./installation";
 import { type Change, type Section } from "./types";
 import { driftChange } from "./values";
@@ -59,7 +67,9 @@ export function hostChanges(task: Task, facts: Facts, reading: Reading): HostCha
   if (activate.spec.state === "absent" || ![prepare, secrets, join, activate].some(isNeeded))
     return {};
   const summaryIn = (section: Section): Change[] =>
-    section === sectionOf(task) ? [{ text: summaryOf(task), short: shortSummary(task, reading) }] : [];
+    section === sectionOf(task)
+      ? [{ text: summaryOf(task), short: shortSummary(task, reading) }]
+      : [];
   const deleted = driftOf(prepare, secrets, activate)
     .filter((drift) => isDeletion(drift) && !hasSuccessor(drift, task))
     .map((drift) =>
@@ -101,7 +111,12 @@ function tailnetLogin({ join }: Task, facts: Facts): Change[] {
  * Returns the changes of a host whose restart waits for a job. Each change that depends on the job's end says so.
  * @param certain the changes that the host gets in any case
  */
-export function afterTraining(task: Task, facts: Facts, certain: HostChanges, reading: Reading): HostChanges {
+export function afterTraining(
+  task: Task,
+  facts: Facts,
+  certain: HostChanges,
+  reading: Reading,
+): HostChanges {
   const awaited = task.finishesJobs ? ["training", "evaluation"] : ["training"];
   const runningJobs = facts.runningJobs?.filter(({ kind }) => !awaited.includes(kind));
   const when = task.finishesJobs ? "once its job has ended" : "if its training ends in time";
@@ -110,7 +125,11 @@ export function afterTraining(task: Task, facts: Facts, certain: HostChanges, re
     (all[section] ?? []).map((change) =>
       certain[section]?.some(({ name, text }) => name === change.name && text === change.text)
         ? change
-        : { ...change, text: `${change.text}, ${when}`, short: change.short && `${change.short}, ${when}` },
+        : {
+            ...change,
+            text: `${change.text}, ${when}`,
+            short: change.short && `${change.short}, ${when}`,
+          },
     );
   return { ...all, irreversible: marked("irreversible"), restarts: marked("restarts") };
 }
@@ -130,7 +149,8 @@ function summaryOf(task: Task): string {
 
 function shortSummary(task: Task, { isOfMembers }: Reading): string | undefined {
   const { scope, daemon, formerName, drift } = changeOf(task, restarts(task));
-  const isPlain = scope === "update" && formerName === undefined && !drift.some(({ files }) => files);
+  const isPlain =
+    scope === "update" && formerName === undefined && !drift.some(({ files }) => files);
   return isOfMembers && isPlain && daemon !== null ? `${daemon} the daemon` : undefined;
 }
 

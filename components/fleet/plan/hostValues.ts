@@ -31,7 +31,7 @@ export const driftOf = (...steps: (PlannedCommand<unknown> | undefined)[]): Drif
 export const isDeletion = ({ presence }: Drift): boolean => presence === "unwanted";
 
 /** Returns the support services and the team's services whose commands `up` would run. */
-function servicesOf({ prepare, activate }: Task) {
+export function servicesOf({ prepare, activate }: Task) {
   const support =
     isNeeded(prepare) && prepare.spec.state === "present" ? prepare.spec.services : [];
   const team =
@@ -39,31 +39,35 @@ function servicesOf({ prepare, activate }: Task) {
   return { support, team: team ?? [] };
 }
 
-/** Returns whether a difference only follows from a named change. One that somebody has made on the host never does. */
+/** Returns whether somebody or something has changed the thing on the host since a run wrote it. */
+function isMadeOnHost(
+  { kind, name = "", isDamage }: Drift,
+  facts: Facts,
+  reading: Reading,
+): boolean {
+  if (isDamage) return true;
+  if (kind === "firewall") return facts.firewall?.state === "edited";
+  const found = kind === "file" ? facts.files[name] : undefined;
+  // The agent does not remember what it has made node.conf from.
+  return !!found && found.digest !== (name === NODE_CONF ? reading.lastNodeConf : found.madeFrom);
+}
+
+/** Returns whether a difference only follows from a named change. */
 export function isExplained(drift: Drift, facts: Facts, reading: Reading): boolean {
-  const { kind, name = "", presence, isDamage } = drift;
+  const { kind, name = "", presence, isOfContent = false } = drift;
   const { explains } = reading;
-  if (isDamage) return false;
-  switch (kind) {
-    case "file": {
-      const found = facts.files[name];
-      // A file that is missing was deleted, unless it comes with a role that the host gets now.
-      if (!found) return presence === "missing" && explains("new file", name);
-      // The agent does not remember what it has made node.conf from.
-      const written = name === NODE_CONF ? reading.lastNodeConf : found.madeFrom;
-      return drift.isOfContent === true && found.digest === written && explains("file", name);
-    }
-    case "secret":
-      return presence !== undefined && explains("new file", name);
-    case "firewall":
-      return facts.firewall?.state === "intact" && explains("firewall");
-    case "support-service":
-    case "team-service":
-      if (presence !== undefined) return kind === "support-service" && explains("service", name);
-      return drift.isOfContent === true && explains("service files");
-    default:
-      return false;
-  }
+  if (isMadeOnHost(drift, facts, reading)) return false;
+  if (kind === "firewall")
+    return facts.firewall?.state === "intact" && facts.firewall.boot && explains("firewall");
+  // What is missing was deleted, unless it comes with a role that the host gets now.
+  if (kind === "file" || kind === "secret")
+    return presence ? explains("new file", name) : isOfContent && explains("file", name);
+  if (kind === "support-service" && presence) return explains("service", name);
+  return (
+    (kind === "support-service" || kind === "team-service") &&
+    isOfContent &&
+    explains("service files")
+  );
 }
 
 export function changedValues(task: Task, facts: Facts, reading: Reading): Change[] {
@@ -86,6 +90,7 @@ export function changedValues(task: Task, facts: Facts, reading: Reading): Chang
   const marked = (drift: Drift, change: Change): Change =>
     detailIf(isExplained(drift, facts, reading), {
       ...change,
+      ...(isMadeOnHost(drift, facts, reading) && { isEdit: true }),
       ...(ABOUT_ACCESS.includes(drift.kind) && { shownIn: "outside" }),
     });
   return [

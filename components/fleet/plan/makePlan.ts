@@ -7,6 +7,7 @@ import { jobNotes } from "../rollout/runningWork";
 import { type CommonOutputs, type RunEnd, type RunStart } from "../run/hooks";
 import { type HostOutput } from "../run/outputs";
 import { type Task } from "../run/task";
+import { markEdit } from "./detail";
 import { DROPPED, mergeEntries } from "./entries";
 import {
   firstChanges,
@@ -16,12 +17,11 @@ import {
   afterTraining,
   sectionOf,
 } from "./hostChanges";
-import { markEdit } from "./detail";
 import { type Reading } from "./hostValues";
+import { folderChanges } from "./installation";
 import { loopbacksOf } from "./loopbacks";
 import { editEntries, nameChanges } from "./named";
-import { folderChanges } from "./installation";
-import { type ChangePlan, type PlanEntry, type Section } from "./types";
+import { type Change, type ChangePlan, type PlanEntry, type Section } from "./types";
 import { unshownInputs } from "./unshownInputs";
 
 /**
@@ -83,9 +83,15 @@ function waitsForTraining(host: string, { results }: RunEnd): boolean {
   return result?.kind === "verdict" && result.verdict.outcome === "deferred";
 }
 
-function taskEntries(task: Task, { config, previous, plan }: RunStart, end: RunEnd, reading: Reading): PlanEntry[] {
+function taskEntries(
+  task: Task,
+  { config, previous, plan }: RunStart,
+  end: RunEnd,
+  reading: Reading,
+): PlanEntry[] {
   const { name, facts, plannedNotes = [] } = task;
-  if (!facts) return [entry("unprobed", name, storedState(task, previous.hosts[name]))];
+  if (!facts)
+    return [{ ...storedState(task, previous.hosts[name]), section: "unprobed", hosts: [name] }];
   const awaitsTraining = waitsForTraining(name, end);
   const whole = end.tasks.get(name) ?? task;
   const certain = hostChanges(task, facts, reading);
@@ -106,13 +112,16 @@ function taskEntries(task: Task, { config, previous, plan }: RunStart, end: RunE
 }
 
 /** Says what the state knows of a host that could not be probed. `up` leaves such a host unchanged. */
-function storedState({ activate: { spec } }: Task, last: HostOutput | undefined): string {
-  if (spec.state === "absent") return "its removal waits";
+function storedState({ activate: { spec } }: Task, last: HostOutput | undefined): Change {
+  if (spec.state === "absent") return { text: "its removal waits" };
   const wanted = commitOf(spec.release);
   if (last?.commit && wanted !== null && last.commit !== wanted)
-    return `commit ${last.commit.slice(0, 7)} → ${wanted.slice(0, 7)} waits`;
-  if (!last?.release) return "its release is not known";
-  return last.release === spec.digest ? "has the wanted release" : "a new release waits";
+    return { text: `commit ${last.commit.slice(0, 7)} → ${wanted.slice(0, 7)} waits` };
+  if (!last?.release) return { text: "its release is not known" };
+  // The recap names the host too.
+  return last.release === spec.digest
+    ? { text: "has the wanted release", isDetail: true }
+    : { text: "a new release waits" };
 }
 
 /** Finds the certificates that the list of nodes admits now, and will not admit after the run. */
@@ -144,6 +153,11 @@ function newFolders({ config, plan, previous }: RunStart, { hosts }: CommonOutpu
     return [
       { text: "the stack gets a new folder to install there" },
       ...(isFirst ? folderChanges(host, config.services) : []),
-    ].map((change): PlanEntry => ({ ...change, section: "outside", shownIn: "members", hosts: [name] }));
+    ].map((change): PlanEntry => ({
+      ...change,
+      section: "outside",
+      shownIn: "members",
+      hosts: [name],
+    }));
   });
 }

@@ -1,6 +1,8 @@
 /** Finds what a preview names before any file or variable: hosts, voters, the leader, and the user's edits. Pure. */
 
+import { sha256 } from "../../host/digest";
 import { type Facts } from "../../host/facts";
+import { MANAGED } from "../../host/names";
 import { isSameList } from "../membership/lease";
 import { type CommonOutputs, type RunStart } from "../run/hooks";
 import { changeOf } from "../run/outcomes";
@@ -10,7 +12,6 @@ import { detailIf, type Explains, EXPLAINS_NOTHING, explainerFor, type Named } f
 import { type Edit, editsBetween, inputsOf } from "./edits";
 import { sectionOf } from "./hostChanges";
 import { type Reading } from "./hostValues";
-import { sha256 } from "../../host/digest";
 import { roleChanges, roleOf, type Roles } from "./roles";
 import { type Change, type PlanEntry } from "./types";
 
@@ -76,7 +77,7 @@ export function nameChanges(
   const isOfMembers = [named.hosts, named.voters, named.leaders].some(({ length }) => length > 0);
   const readingOf = (task: Task): Reading => {
     const text = previous.voterOutputs?.nodeConf[task.name];
-    const lastNodeConf = text === undefined ? undefined : sha256(text);
+    const lastNodeConf = text === undefined ? undefined : sha256(`${MANAGED}\n${text}`);
     return { explains: explainerOf(task), lastNodeConf, isOfMembers };
   };
   return { named, members, readingOf };
@@ -92,7 +93,11 @@ function ofFleet(change: Change | undefined, isFinished: boolean): PlanEntry[] {
  * Returns who votes and leads now. The hosts' word comes before the state's, which may be outdated or lost. What neither
  * knows counts as unchanged, as in a first installation, whose hosts join in their roles.
  */
-function presentRoles({ previous, config }: RunStart, tasks: readonly Task[], wanted: Roles): Roles {
+function presentRoles(
+  { previous, config }: RunStart,
+  tasks: readonly Task[],
+  wanted: Roles,
+): Roles {
   const flagOn = (facts: Facts | undefined) => variableOn(facts, "RINGRIFT_IS_COORDINATOR");
   const flagged = tasks.filter(({ facts }) => flagOn(facts) === "true").map(({ name }) => name);
   const recorded = previous.leader ? previous.leader.node : wanted.leader;

@@ -169,7 +169,6 @@ function keyEntries(step: PlannedStep): PlanEntry[] | undefined {
     return isNew(step) ? [{ section: "outside", hosts: [], name, text }] : undefined;
   }
   // Replacing a host's key loses nothing, because the former one is used up or was meant for an earlier run.
-  // The key follows from the login that the plan names.
   const text = `a new single-use auth key, valid for ${counted(Math.round(key.expiry / 60), "minute")}`;
-  return [{ section: "outside", hosts: [ownerOf(step)], text, isDetail: true }];
+  return [{ section: "outside", hosts: [ownerOf(step)], text }];
 }

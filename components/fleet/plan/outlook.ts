@@ -3,6 +3,7 @@
 import { wrap } from "../../shared/columns";
 import { hostList } from "../../shared/hostList";
 import { commandLine } from "../next/commandLine";
+import { asText, renderNext } from "../next/render";
 import { counted } from "../report/amounts";
 import { awaitedJobLines } from "../report/awaitedJobs";
 import { type RunRecap } from "../report/commits";
@@ -14,7 +15,6 @@ import { withDetailsVariable } from "../report/recapFile";
 import { lightOf, type Recap } from "../report/report";
 import { foldStanding, withoutStanding } from "../report/standing";
 import { type Caller, PULUMI } from "../report/steps";
-import { asText, renderNext } from "../next/render";
 import { recapLines, renderText } from "../report/text";
 import { planSteps } from "./next";
 import { planLines, remarkLines, summarizePlan } from "./text";
@@ -60,12 +60,18 @@ export function renderRun(
   const lines = [
     ...planLines(plan, width, details, standing.length),
     AFTER_UP,
-    ...recapLines(details ? recap : withoutStanding(besidePlan(recap)), width, caller, details),
+    ...recapLines(details ? recap : forecastOf(recap), width, caller, details),
     ...idleUpLines(plan, width),
     ...renderNext(planSteps(recap, caller), asText(width), details ? Infinity : undefined),
   ];
   return forCommand(`${lines.join("\n")}\n`);
 }
+
+/** Leaves out what is about the past: the old notes, which the plan counts, and since when hosts wait. */
+const forecastOf = (recap: RunRecap): RunRecap => ({
+  ...withoutStanding(besidePlan(recap)),
+  debts: [],
+});
 
 /** Says what the question of an `up` is for if its plan is empty. */
 function idleUpLines(plan: ChangePlan, width: number): string[] {

@@ -49,7 +49,8 @@ function votersSentence(gone: readonly string[], added: readonly string[]): stri
   const [from, to] = [gone.join(", "), added.join(", ")];
   if (added.length === 0)
     return `${from} ${gone.length === 1 ? "is no longer a voter" : "are no longer voters"}`;
-  if (gone.length === 0)
-    return `${to} ${added.length === 1 ? "becomes a voter" : "become voters"}`;
-  return added.length === 1 ? `${to} replaces ${from} as a voter` : `${to} replace ${from} as voters`;
+  if (gone.length === 0) return `${to} ${added.length === 1 ? "becomes a voter" : "become voters"}`;
+  return added.length === 1
+    ? `${to} replaces ${from} as a voter`
+    : `${to} replace ${from} as voters`;
 }

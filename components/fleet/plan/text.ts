@@ -7,7 +7,13 @@ import { singleLine } from "../../shared/untrusted";
 import { counted } from "../report/amounts";
 import { mergeEntries } from "./entries";
 import { withHostNames } from "./loopbacks";
-import { type ChangePlan, type Heading, HEADINGS, type PlanEntry, type SharedChange } from "./types";
+import {
+  type ChangePlan,
+  type Heading,
+  HEADINGS,
+  type PlanEntry,
+  type SharedChange,
+} from "./types";
 
 const SHOWN_HOSTS = 6;
 /** Without `--details`, a change has at most this many further lines, and a line at most this many columns. */
@@ -30,7 +36,9 @@ const headingOf = ({ shownIn, section }: PlanEntry): Heading => shownIn ?? secti
 
 /** Returns the hosts that have an entry in one of these sections, or below one of these headings. */
 function hostsIn({ entries }: ChangePlan, ...wanted: Heading[]): string[] {
-  const found = entries.filter((one) => wanted.includes(one.section) || wanted.includes(headingOf(one)));
+  const found = entries.filter(
+    (one) => wanted.includes(one.section) || wanted.includes(headingOf(one)),
+  );
   return [...new Set(found.flatMap(({ hosts }) => hosts))];
 }
 
@@ -48,7 +56,7 @@ export function summarizePlan(plan: ChangePlan): string | undefined {
   ).filter((host) => !leaving.includes(host));
   const countIn = (wanted: Heading) => entries.filter((one) => headingOf(one) === wanted).length;
   // These are not counted, because only a preview sees the keys and rules that a change needs, and `fleet diff` does not.
-  const changesNetwork = entries.some((one) => one.section === "outside" && !one.shownIn);
+  const changesNetwork = entries.some((one) => headingOf(one) === "outside" && !one.isDetail);
   const deletes = entries.some(({ section, hosts }) => section === "irreversible" && !hosts.length);
   const parts = [
     changing.length > 0 && `${counted(changing.length, "host")} to change`,
@@ -71,7 +79,12 @@ export function summarizePlan(plan: ChangePlan): string | undefined {
  * @param details shows every entry, every value and every changed line
  * @param oldNotes the number of the recap's notes that the last `up` had too
  */
-export function planLines(plan: ChangePlan, width: number, details = false, oldNotes = 0): string[] {
+export function planLines(
+  plan: ChangePlan,
+  width: number,
+  details = false,
+  oldNotes = 0,
+): string[] {
   const { errors = [], warnings = [], standing } = plan;
   const unprobed = hostsIn(plan, "unprobed").length;
   const none =
@@ -118,7 +131,7 @@ export function changeLines(plan: ChangePlan, width: number, details: boolean): 
     // A list of rules or of lost connections is not cut, because a reviewer approves each of them.
     const mostLines = details || heading === "outside" ? Infinity : SHOWN_LINES;
     const blocks = groupBy(
-      isWhole || heading === "outside" ? all : foldVariants(all),
+      isWhole ? all : foldVariants(all, heading),
       ({ hosts }) => hosts.join(),
       ([{ hosts }], entries) =>
         block(
@@ -131,11 +144,16 @@ export function changeLines(plan: ChangePlan, width: number, details: boolean): 
     );
     return [`${HEADINGS[heading]}:`, ...blocks.flat()];
   });
-  const hasFolded = !details && plan.entries.some((one) => one.isDetail && !one.isEdit);
+  const hasFolded = !details && plan.entries.some(isConsequence);
   return [...sections, ...(hasFolded ? [FOLDED] : [])];
 }
 
-const FOLDED = "Not listed: files, variables and rules that follow from this (--details shows all).";
+/** Other detail only repeats what the screen says elsewhere. */
+const isConsequence = ({ isDetail, isEdit, section }: PlanEntry): boolean =>
+  isDetail === true && !isEdit && section !== "unprobed";
+
+const FOLDED =
+  "Not listed: files, variables and rules that follow from this (--details shows all).";
 
 /** Leaves out the detail unless it is asked for, and names the host of each loopback address. */
 function shownEntries({ entries, loopbacks = {} }: ChangePlan, details: boolean): PlanEntry[] {
@@ -183,12 +201,14 @@ function entryLines(entry: SharedChange, width: number, mostLines: number): stri
 }
 
 /** Merges the entries of a value that differs from host to host, such as each host's own address. */
-function foldVariants(entries: readonly SharedChange[]): SharedChange[] {
+function foldVariants(entries: readonly SharedChange[], heading: Heading): SharedChange[] {
   return groupBy(
     entries,
-    ({ name, text }) => name ?? text,
+    ({ name, text, isEdit }) => `${isEdit} ${name ?? text}`,
     ([first], variants) => {
-      const isWhole = first.isEdit ?? first.hosts.length === 0;
+      // Firewalls differ only in their hosts' own addresses, but other access is approved host by host.
+      const isAccess = heading === "outside" && !first.name?.startsWith("firewall");
+      const isWhole = first.isEdit ?? (isAccess || first.hosts.length === 0);
       if (variants.length <= SHOWN_VARIANTS || isWhole) return variants;
       const hosts = [...new Set(variants.flatMap((variant) => variant.hosts))].sort();
       const text = `${first.text} (on ${first.hosts[0]}; --details shows the others)`;

@@ -14,7 +14,7 @@ export interface Change {
   readonly short?: string | undefined;
   /** Screens show it below this heading. @default that of its section */
   readonly shownIn?: Heading | undefined;
-  /** The user has written the value, so every host's own is shown. */
+  /** A person has made it, in the inventory, the settings or on the host. So every host's own is shown. */
   readonly isEdit?: true | undefined;
 }
 
@@ -71,7 +71,7 @@ export interface ChangePlan extends Partial<PlanRemarks> {
   readonly entries: readonly PlanEntry[];
   /** Says which host has each loopback address. @default none */
   readonly loopbacks?: Readonly<Record<string, string>>;
-  /** Says which `up` applies the plan. It is undefined if that needs Pulumi's targets. */
+  /** Says which `up` applies the plan. It is undefined if that needs Pulumi's targets, or may undo a rollback. */
   readonly run?: { readonly stack: string; readonly limit: readonly string[] } | undefined;
   /** Set if the preview is part of an `up`, which goes on by itself. Only with `p2p:repair` does that confirm a state. */
   readonly ofUp?: { readonly confirms: boolean } | undefined;

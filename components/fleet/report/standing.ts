@@ -1,11 +1,11 @@
 /** A standing note asks for no action, and the last `up` has shown it already. Screens only count such notes. Pure. */
 
 import { type Note } from "../../host/notes/note";
+import { commandLine } from "../next/commandLine";
 import { type RunRecap } from "./commits";
 import { type Notice } from "./notice";
 import { type Recap } from "./report";
 import { type Caller } from "./steps";
-import { commandLine } from "../next/commandLine";
 
 type Notes = Pick<Recap, "notes" | "notices">;
 
@@ -51,5 +51,8 @@ export function foldStanding(recap: RunRecap, caller?: Caller): RunRecap {
       ? "run with P2P_DETAILS=1"
       : commandLine(caller?.by === "fleet" ? caller : {}, "preview", "--details");
   const rest = withoutStanding(recap);
-  return { ...rest, notices: [...(rest.notices ?? []), `${count} unchanged since the last up: ${where}`] };
+  return {
+    ...rest,
+    notices: [...(rest.notices ?? []), `${count} unchanged since the last up: ${where}`],
+  };
 }

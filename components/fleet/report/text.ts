@@ -5,7 +5,6 @@ import { groupBy } from "../../shared/groupBy";
 import { hostList } from "../../shared/hostList";
 import { singleLine } from "../../shared/untrusted";
 import { describeCheck } from "../checks/text";
-import { commandLine } from "../next/commandLine";
 import { asText, renderNext } from "../next/render";
 import { awaitedJobs } from "./awaitedJobs";
 import { type RunRecap } from "./commits";
@@ -49,10 +48,6 @@ export const nextLines = (
   details = false,
 ): string[] => renderNext(stepsOf(recap, caller), asText(width), details ? Infinity : undefined);
 
-/** Returns the command that prints the stack's outputs, or null in a lab, which has none. */
-const outputsCommand = (caller: Caller): string | null =>
-  caller.by === "lab" ? null : commandLine(caller.by === "fleet" ? caller : {}, "outputs");
-
 /** Renders the recap without its steps. */
 export function recapLines(
   whole: RunRecap,
@@ -60,7 +55,7 @@ export function recapLines(
   caller: Caller = PULUMI,
   details = false,
 ): string[] {
-  const shown = details ? whole : brief(foldStanding(whole, outputsCommand(caller)));
+  const shown = details ? whole : brief(foldStanding(whole, caller));
   const recap = foldRecap(shown, SHOWN_GROUPS);
   const indent = 2 + Math.max(0, ...recap.groups.map(({ kind }) => kind.length));
   return [

@@ -15,13 +15,9 @@ import { judgeLeader, type LeaderVerdict } from "../leader/resources/recap";
 import { VOTERS_UNSAFE } from "../membership/messages";
 import { hasOverrides } from "../overrides";
 import { NO_HOST } from "../partialRun";
-import { makePlan } from "../plan/makePlan";
-import { networkEntries, TAILNET_POLICY } from "../plan/networkSteps";
-import { awaitsTrust } from "../plan/outlook";
+import { inputsAfter } from "../plan/edits";
+import { endPreview } from "../plan/resources/endPreview";
 import { missingCommitNotices } from "../plan/resources/missingCommit";
-import { announcedChanges, leaveOut, logWarnings } from "../plan/resources/previewLog";
-import { stepEntries } from "../plan/steps";
-import { type ChangePlan } from "../plan/types";
 import { findBadCommit, type CommitAttempt } from "../report/badCommit";
 import { type HostCommit } from "../report/commits";
 import { fatalCommandWarnings } from "../report/fatalCommands";
@@ -135,6 +131,7 @@ export async function report(
     plannedVoters: { declared: plan.voters.declared, effective: plan.voters.effective },
     ...(previous.stateFormat === 2 ? { stateFormat: 2 } : {}),
     writtenBy: THIS_VERSION,
+    inputs: inputsAfter(start, outcomes),
     hosts: hostOutputs(plan, outcomes, tasks, previous, commits),
     debt,
     recap,
@@ -147,7 +144,7 @@ export async function report(
   const standing = findStanding(recap, notesAndNotices, last);
   const whole = { ...recap, ...planned, wanted, commits, standing, ...(hasChanged && { times }) };
   const leftovers = recap.isUninstall ? notices.filter(({ leftover }) => leftover) : undefined;
-  writeRecap({ ...whole, ...forDeploy(end, notices, wanted), leftovers }, outputs, config.scope);
+  writeRecap({ ...whole, ...forDeploy(end, notices, wanted), leftovers }, outputs, start);
   return outputs;
 }
 
@@ -161,28 +158,6 @@ async function leaderAfter(
     return (pulumi.runtime.isDryRun() ? predictLeader : judgeLeader)(start, end);
   const planned = start.plan.coordinator;
   return { leader: { state: "unknown", planned, leaders: [], text: NOBODY_ASKED } };
-}
-
-/** Makes a preview's plan, and logs the warnings that neither the plan nor the recap has. */
-async function endPreview(
-  start: RunStart,
-  end: FleetEnd,
-  outputs: CommonOutputs,
-  notices: readonly Notice[],
-): Promise<ChangePlan> {
-  const steps = (await start.config.scope.plannedSteps?.()) ?? [];
-  if (!start.config.probe)
-    leaveOut("the hosts", "p2p:probe is off; fleet diff shows what a commit changes there");
-  const announced = announcedChanges();
-  const hasPolicy = announced.some(({ name }) => name === TAILNET_POLICY);
-  const plan = makePlan(start, end, outputs, [...announced, ...networkEntries(steps, hasPolicy)]);
-  const values = plan.entries.flatMap(({ name, text }) => (name ? `${name}: ${text}` : []));
-  logWarnings(end.outcomes, [...plan.coveredNotes, ...values]);
-  return {
-    ...plan,
-    coveredSteps: steps.flatMap(stepEntries).flatMap(({ name }) => name ?? []),
-    awaitsTrust: awaitsTrust(end.outcomes, start.config.policy, notices),
-  };
 }
 
 function commitAttemptsOf({ tasks, results }: RunEnd): CommitAttempt[] {

@@ -2,7 +2,7 @@
 
 import * as z from "zod";
 
-type DeepReadonly<T> = { readonly [Key in keyof T]: DeepReadonly<T[Key]> };
+type DeepReadonly<T> = unknown extends T ? T : { readonly [Key in keyof T]: DeepReadonly<T[Key]> };
 
 /** This is the type of the values that a schema describes. */
 export type Stored<Schema extends z.ZodType> = DeepReadonly<z.output<Schema>>;

@@ -1,5 +1,6 @@
 /** Completes a preview's plan with the engine's steps, the inventory's findings and the run's warnings. */
 
+import { undoesRollback } from "../../../host/restart";
 import { commandLine } from "../../next/commandLine";
 import { NO_HOST } from "../../partialRun";
 import { findingRemarks } from "../../report/findings";
@@ -38,15 +39,19 @@ export async function endPreview(
   });
   const { isUp, selection } = engineCommand();
   const limit = config.limit.filter((pattern) => pattern !== NO_HOST);
+  const withdrawn = await withdrawnCodeWarnings(start, end);
+  const undoes = [...end.tasks.values()].some(
+    ({ activate, facts }) => facts && undoesRollback(activate.spec, facts),
+  );
   return {
     ...plan,
     ...findings,
     warnings: [
-      ...(await withdrawnCodeWarnings(start, end)),
+      ...withdrawn,
       ...findings.warnings,
       ...takeWarnings(end.outcomes, [...plan.coveredNotes, ...values]),
     ],
-    run: selection ? undefined : { stack, limit },
+    run: selection || undoes || withdrawn.length > 0 ? undefined : { stack, limit },
     ofUp: isUp && { confirms: Boolean(config.repair) },
     coveredSteps: steps.flatMap(stepEntries).flatMap(({ name }) => name ?? []),
     awaitsTrust: awaitsTrust(end.outcomes, config.policy, notices),

@@ -47,7 +47,9 @@ function logRest(): void {
   logErrors(errors);
   const lines = [...warnings, ...takeWarnings()];
   if (lines.length > 0)
-    void pulumi.log.warn([`this preview has ${counted(lines.length, "warning")}`, ...lines].join("\n  "));
+    void pulumi.log.warn(
+      [`this preview has ${counted(lines.length, "warning")}`, ...lines].join("\n  "),
+    );
 }
 
 /** The text itself says that they are errors, because an inline program has to log them as warnings. */

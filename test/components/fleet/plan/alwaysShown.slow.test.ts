@@ -48,18 +48,30 @@ const EDITS: Record<string, Change<Edit>> = {
   "a relay": [entry("w3", { relay_capable: true }), ["w3", "relay_capable: (not set) → true"]],
   "a paused host": [entry("w5", { status: "offline" }), ["w5", "its entry is added"]],
   "each host's variable": [
-    (stack) => HOSTS.slice(1).map((name) => stack.entries[name] && stack.edit(name, { p2p_env: { OWN: name } })),
+    (stack) =>
+      HOSTS.slice(1).map(
+        (name) => stack.entries[name] && stack.edit(name, { p2p_env: { OWN: name } }),
+      ),
     ["w4", "OWN: (not set) → w4"],
     ["h3", "OWN: (not set) → h3"],
   ],
   "a variable that we also set": [set("env", { VAST_API_KEY: "off" }), ["w2", "VAST_API_KEY"]],
-  "a commit": [set("source", { ...sourceAt(1), commit: "b".repeat(40) }), ["w2", "aaaaaaa → bbbbbbb"]],
+  "a commit": [
+    set("source", { ...sourceAt(1), commit: "b".repeat(40) }),
+    ["w2", "aaaaaaa → bbbbbbb"],
+  ],
   "a secret": [set("secretEnv", { w3: { API_KEY: "one" } }), ["w3", "secret-env-*"]],
   "a limit": [set("limits", { memory: "8G" }), ["", "p2p:limits.memory: (not set) → 8G"]],
-  "a service's command": [set("services", { sync: { ...SYNC, command: "sync2" } }), ["", "sync → sync2"]],
+  "a service's command": [
+    set("services", { sync: { ...SYNC, command: "sync2" } }),
+    ["", "sync → sync2"],
+  ],
   "a wider firewall": [set("firewall", { allow: ["203.0.113.0/24"] }), ["", "203.0.113.0/24"]],
   "an open relay": [set("relay", "open"), ["", "p2p:relay: (not set) → open"]],
-  "the forwarders": [set("paths", { probeSeconds: 7 }), ["", "p2p:paths.probeSeconds: (not set) → 7"]],
+  "the forwarders": [
+    set("paths", { probeSeconds: 7 }),
+    ["", "p2p:paths.probeSeconds: (not set) → 7"],
+  ],
 };
 
 type Drift = (facts: Facts) => Partial<Facts>;
@@ -68,7 +80,11 @@ const file =
   ({ files }) => ({
     files: Object.fromEntries(
       Object.entries(files).flatMap(([path, found]) =>
-        path.endsWith(ending) ? (changes ? [[path, { ...found, ...changes }]] : []) : [[path, found]],
+        path.endsWith(ending)
+          ? changes
+            ? [[path, { ...found, ...changes }]]
+            : []
+          : [[path, found]],
       ),
     ),
   });
@@ -82,7 +98,9 @@ const DRIFT: Record<string, Change<Drift>> = {
   "a deleted file": [file("paths/nodes.json", undefined), ["h2", "nodes.json: absent → present"]],
   "a file's mode": [file("paths/nodes.json", { mode: "0666" }), ["h2", "mode: 0666"]],
   "an edited firewall": [
-    ({ firewall }) => ({ firewall: firewall && { ...firewall, state: "edited", edits: "-accept" } }),
+    ({ firewall }) => ({
+      firewall: firewall && { ...firewall, state: "edited", edits: "-accept" },
+    }),
     ["h2", "-accept"],
   ],
   "a missing service": [

@@ -20,7 +20,11 @@ const linesOf = (text: string): string[] => text.trimEnd().split("\n");
 
 async function installed(count: number, edit?: (stack: SimulatedStack) => unknown) {
   const stack = new SimulatedStack(Array.from({ length: count }, (_, index) => `h${index + 1}`));
-  stack.settings = { source: sourceAt(1), paths: { enabled: true }, identitySecret: "i".repeat(40) };
+  stack.settings = {
+    source: sourceAt(1),
+    paths: { enabled: true },
+    identitySecret: "i".repeat(40),
+  };
   await edit?.(stack);
   await stack.up();
   return stack;
@@ -41,7 +45,7 @@ describe("a replaced voter on four hosts with a tailnet and tunnels", () => {
 
   it("takes at most 25 lines, and names both hosts in the first three", async () => {
     const screen = await terminal(stack);
-    expect(linesOf(screen).length).toBeLessThanOrEqual(25);
+    expect(linesOf(screen).length > 25 && screen).toBe(false);
     expect(linesOf(screen).slice(0, 3)).toContain("  h4 replaces h3 as a voter");
     expect(screen).toContain("Restarts:\n  h1, h2, h3, h4: restart the daemon\n");
     expect(screen).not.toMatch(/127\.|Cannot be undone|\.json|firewall/);
@@ -61,7 +65,7 @@ describe("a replaced voter on four hosts with a tailnet and tunnels", () => {
   });
 
   it("folds no file if the stack does not know its last inventory", async () => {
-    delete stack.outputs["inputs"];
+    stack.outputs = { ...stack.outputs, inputs: undefined };
     const screen = await terminal(stack);
     expect(screen).toContain("h4 replaces h3 as a voter");
     expect(screen).toContain("distributed_hosts.yaml: new content");
@@ -93,7 +97,7 @@ it("has its parts in one order", async () => {
       /^Plan; Errors in the inventory; Hosts, voters and leader; Code; Network and access; Cannot be undone; Restarts; Changed values; Changed keys of the inventory; Warnings; Expected after up; (Notes; )?\**Next$/,
     );
     expect(screen).toMatch(/Errors in the inventory:\n {2}\S+:\d+:\d+ hosts\.h5\.ssh_port: /);
-    expect(screen).not.toContain("Apply this plan");
+    expect(screen).not.toContain(" up --stack");
   }
 });
 
@@ -106,16 +110,17 @@ it("calls an error of the inventory an error in up too, and ends as before", asy
 });
 
 describe("an idle preview", () => {
-  const TYPOS = ["ssh_prot", "ssh_usr", "p2p_prot", "gpu_vrm", "provder", "ssh_jmp", "nat_blockd"];
+  const TYPOS = ["ssh_prot", "ssh_usr", "p2p_prot", "ssh_ky", "provder", "ssh_jmp", "nat_blockd"];
   const withTypos = (stack: SimulatedStack) =>
     TYPOS.map((key, index) => stack.edit(`h${index + 4}`, { [key]: 1 }));
 
   it("takes at most 18 lines with 42 hosts and seven standing warnings", async () => {
     const stack = await installed(42, withTypos);
+    for (let index = 1; index <= 15; index++) stack.edit(`w${index}`, { status: "offline" });
     stack.hosts.faults.set("h42", "off");
     await stack.up();
     const screen = await terminal(stack);
-    expect(linesOf(screen).length).toBeLessThanOrEqual(18);
+    expect(linesOf(screen).length > 18 && screen).toBe(false);
     expect(screen).toContain("last up: 7 warnings (npx fleet check --stack test)");
     expect(screen).not.toContain("ssh_prot");
   });
