@@ -30,8 +30,6 @@ export interface EngineCommand {
   readonly refreshes?: true;
   /** The engine prints each resource's diff, and neither a policy pack nor a saved plan reads the inputs. */
   readonly printsDiff?: true;
-  /** The command is `up`, so its preview is followed by the update or by a question. */
-  readonly isUp?: true;
   /** Set if the engine leaves resources out. */
   readonly selection?: Selection;
 }
@@ -46,6 +44,16 @@ const NOT_UPDATING = ["refresh", "destroy", "down", "dn"];
 /** The language host is looked for among this many ancestors: it is the program's parent, unless there is a wrapper. */
 const GENERATIONS = 3;
 
+function verbOf(words: readonly string[]): string | undefined {
+  return parseArguments(words)
+    .flatMap((argument) => (argument.names.length === 0 ? argument.words : []))
+    .find((word) => [...UPDATING, ...NOT_UPDATING].includes(word));
+}
+
+/** Returns whether the command is `up`, whose preview is followed by the update or by a question. */
+export const isUpCommand = (words: readonly string[]): boolean =>
+  ["up", "update"].includes(verbOf(words) ?? "");
+
 /**
  * Parses the engine's command line.
  * @param environment the engine's, where `PULUMI_OPTION_*` stands for an option
@@ -55,9 +63,7 @@ export function readEngineCommand(
   environment: NodeJS.ProcessEnv,
 ): EngineCommand {
   const given = parseArguments(words);
-  const verb = given
-    .flatMap((argument) => (argument.names.length === 0 ? argument.words : []))
-    .find((word) => [...UPDATING, ...NOT_UPDATING].includes(word));
+  const verb = verbOf(words);
   if (verb !== undefined && NOT_UPDATING.includes(verb))
     return { skipsUpdates: true, usesPlan: false };
   const variable = (name: string): string => environment[`PULUMI_OPTION_${name}`] ?? "";
@@ -79,7 +85,6 @@ export function readEngineCommand(
     usesPlan,
     ...(isOn("refresh") && { refreshes: true }),
     ...(printsDiff && { printsDiff }),
-    ...((verb === "up" || verb === "update") && { isUp: true }),
     ...(selects && { selection: { targets, excluded, isExact } }),
   };
 }

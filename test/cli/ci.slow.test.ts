@@ -67,7 +67,7 @@ const result = (change: Partial<PreviewResult>): PreviewResult => ({
 describe("the text for a pull request", () => {
   it.each([
     ["no changes", {}],
-    ["changes outside the hosts", { output: CHANGED }],
+    ["other resources to change", { output: CHANGED }],
     ["1 host to change", { recap: DRIFT, output: CHANGED }],
     ["red, no changes", { recap: DEAD, code: 1 }],
     ["preview failed, 1 host to change", { recap: DRIFT, code: 1, output: POLICIES + CHANGED }],

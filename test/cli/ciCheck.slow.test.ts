@@ -119,7 +119,7 @@ it("says that a branch is behind", async () => {
   const diff = async (ref: string) => (await fleet(["diff", ref], "", project)).stdout;
   expect(await diff("start")).not.toContain("behind");
   git("reset", "--hard", "start");
-  expect(await diff("newer")).toContain("Warning: this branch is 1 commit behind newer");
+  expect(await diff("newer")).toContain("Warnings:\n  this branch is 1 commit behind newer");
 });
 
 it("follows a project that has moved", async () => {
@@ -128,8 +128,8 @@ it("follows a project that has moved", async () => {
   git("mv", "deploy/fleet", "infra");
   const { stdout } = await fleet(["diff"], "", join(root, "infra"));
   expect(stdout.split("\n").slice(1, -1)).toEqual([
-    "Plan: 1 other setting.",
-    "Other settings:",
+    "Plan: 1 changed setting.",
+    "Changed settings:",
     "  p2p:maxParallel: (not set) → 2",
     "Note: the project has moved here from deploy/fleet; check the paths in your workflow.",
   ]);

@@ -127,7 +127,7 @@ it.each(["vast", "runpod"])("shows a new rental at %s beside 45 hosts in 25 line
 it("does not call another DNS name irreversible", () => {
   writeSettings({ "p2p:cloudflare": { ...SETTINGS["p2p:cloudflare"], zone: "example.org" } });
   const text = diff().join("\n");
-  expect(text).toMatch(/Outside the hosts:.*DNS name .*example\.org/s);
+  expect(text).toMatch(/Network and access:.*DNS name .*example\.org/s);
   expect(text).not.toContain("Cannot be undone");
 });
 

@@ -19,10 +19,10 @@ describe("a fleet without a network service", () => {
     stack.settings = { source: sourceAt(1) };
   });
 
-  it("gets one line with one command while no host is trusted", async () => {
+  it("gets its warnings and one line with one command while no host is trusted", async () => {
     for (const name of ["h1", "w1", "w2"]) stack.edit(name, { ssh_host_key: undefined });
-    expect(await screenOf(stack)).toBe(
-      "Fleet: red (3 untrusted hosts). To record the SSH keys: npx fleet trust --all\n",
+    expect(await screenOf(stack)).toMatch(
+      /^Warnings:\n.*p2p_voters.*\nFleet: red \(3 untrusted hosts\)\. To record the SSH keys: npx fleet trust --all\n$/,
     );
   });
 

@@ -67,11 +67,11 @@ export function renderRun(
   return forCommand(`${lines.join("\n")}\n`);
 }
 
-/** Leaves out what is about the past: the old notes, which the plan counts, and since when hosts wait. */
-const forecastOf = (recap: RunRecap): RunRecap => ({
-  ...withoutStanding(besidePlan(recap)),
-  debts: [],
-});
+/** Leaves out the hosts that the plan lists, the old notes that it counts, and since when hosts wait. */
+function forecastOf(recap: RunRecap): RunRecap {
+  const rest = withoutStanding(besidePlan(recap));
+  return { ...rest, groups: rest.groups.filter(({ kind }) => kind !== "planned"), debts: [] };
+}
 
 /** Says what the question of an `up` is for if its plan is empty. */
 function idleUpLines(plan: ChangePlan, width: number): string[] {

@@ -109,7 +109,7 @@ export function engineCommand(): EngineCommand {
 }
 
 /** Returns the command lines of the engines that may be running this program. */
-function engineLines(): (readonly string[])[] {
+export function engineLines(): (readonly string[])[] {
   if (isInline()) return enginesBelow(process.pid, pulumi.getStack(), runningProcesses());
   const given = process.env[ARGUMENTS_VARIABLE];
   return given ? [JSON.parse(given) as string[]] : engineAbove(process.pid, ownLineage());

@@ -1,12 +1,13 @@
 /** Completes a preview's plan with the engine's steps, the inventory's findings and the run's warnings. */
 
 import { undoesRollback } from "../../../host/restart";
+import { isUpCommand } from "../../engineCommand";
 import { commandLine } from "../../next/commandLine";
 import { NO_HOST } from "../../partialRun";
 import { findingRemarks } from "../../report/findings";
 import { type Notice } from "../../report/notice";
 import { type FleetEnd } from "../../resources/endOfRun";
-import { engineCommand, stackName } from "../../resources/stackRun";
+import { engineCommand, engineLines, stackName } from "../../resources/stackRun";
 import { type CommonOutputs, type RunStart } from "../../run/hooks";
 import { readState } from "../../state/read";
 import { makePlan } from "../makePlan";
@@ -37,7 +38,7 @@ export async function endPreview(
     since: "the last up",
     command: commandLine({ stack }, "check"),
   });
-  const { isUp, selection } = engineCommand();
+  const { selection } = engineCommand();
   const limit = config.limit.filter((pattern) => pattern !== NO_HOST);
   const withdrawn = await withdrawnCodeWarnings(start, end);
   const undoes = [...end.tasks.values()].some(
@@ -52,7 +53,7 @@ export async function endPreview(
       ...takeWarnings(end.outcomes, [...plan.coveredNotes, ...values]),
     ],
     run: selection || undoes || withdrawn.length > 0 ? undefined : { stack, limit },
-    ofUp: isUp && { confirms: Boolean(config.repair) },
+    ofUp: engineLines().some(isUpCommand) ? { confirms: Boolean(config.repair) } : undefined,
     coveredSteps: steps.flatMap(stepEntries).flatMap(({ name }) => name ?? []),
     awaitsTrust: awaitsTrust(end.outcomes, config.policy, notices),
   };

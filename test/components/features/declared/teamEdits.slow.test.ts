@@ -47,7 +47,7 @@ Without a restart of the daemon:
   w1: the daemon keeps the old value of its selfplay_enabled until it restarts
 Changed values:
   h1, w1: files: config/distributed_hosts.yaml
-Changed keys in the daemons' copy of the inventory:
+Changed keys of the inventory:
   w1: selfplay_enabled: (not set) → false`);
 });
 

@@ -40,7 +40,9 @@ it("names services, ports and packages once for alike hosts, also in the comment
     ].join(" "),
   );
   await stack.up();
-  expect(await screen()).toMatch(/^Plan: no changes to the fleet\. Expected after up:/);
+  expect(await screen()).toMatch(
+    /^Plan: no changes to the fleet\. Unchanged since the last up: 1 note/,
+  );
   stack.settings["env"] = { THREADS: "2" };
   expect(await screen()).not.toContain("system packages");
 });
@@ -92,7 +94,7 @@ it("names every package that the agent can install", async () => {
 it("advises variables under plain Pulumi, and flags under fleet", async () => {
   const recap = await recapOf(stack, "preview");
   const lines = Array.from({ length: 20 }, String);
-  const entries = [{ section: "outside", hosts: [], name: "file", text: "new", lines }] as const;
+  const entries = [{ section: "values", hosts: [], name: "file", text: "new", lines }] as const;
   const long = { ...recap, plan: recap.plan && { ...recap.plan, entries } };
   expect(renderRun(long, 96)).toContain("P2P_DETAILS=1 shows all");
   expect(renderRun(long, 96, { by: "fleet" })).toContain("--details shows all");

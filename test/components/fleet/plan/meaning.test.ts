@@ -1,15 +1,18 @@
 /** A plan says what a change means, in one order, and folds what follows from that. */
 
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { renderPreview } from "../../../../cli/ci/markdown";
-import { startApis } from "../../../../cli/lab/tour/apis";
 import { ARGUMENTS_VARIABLE } from "../../../../components/fleet/engineCommand";
 import { renderRun } from "../../../../components/fleet/plan/outlook";
+import { type RunRecap } from "../../../../components/fleet/report/commits";
+import { recapVariable } from "../../../../components/fleet/report/recapFile";
 import { commitsGained } from "../../../../components/shared/gitClone";
 import { Repository } from "../../../cli/deploy/repository";
 import { SimulatedStack, sourceAt, withoutWaiting } from "../../../simulation/stack";
+import { runCommand } from "../../../simulation/walk/commands";
+import { World } from "../../../simulation/walk/world";
 import { recapOf, screensOf } from "./screens";
 
 withoutWaiting();
@@ -25,35 +28,43 @@ async function installed(count: number, edit?: (stack: SimulatedStack) => unknow
     paths: { enabled: true },
     identitySecret: "i".repeat(40),
   };
-  await edit?.(stack);
+  edit?.(stack);
   await stack.up();
   return stack;
 }
 
 describe("a replaced voter on four hosts with a tailnet and tunnels", () => {
-  let stack: SimulatedStack;
-  beforeEach(async () => {
-    stack = await installed(4, async ({ settings, hosts }) => {
-      hosts.redeem = () => Promise.resolve(undefined);
-      const apis = await startApis();
-      const cloudflare = { ...(apis["p2p:cloudflare"] as object), access: false };
-      const more = { cloudflareSecret: "c".repeat(40), ringrift: true };
-      Object.assign(settings, apis, { "p2p:cloudflare": cloudflare }, more);
-    });
-    stack.voters = ["h1", "h2", "h4"];
+  let world: World;
+  const preview = async (): Promise<RunRecap> => {
+    const file = join(world.folder, "recap.json");
+    const variables = { [recapVariable("preview")]: file };
+    await runCommand(world, { verb: "preview", stack: "prod", variables });
+    return JSON.parse(readFileSync(file, "utf8")) as RunRecap;
+  };
+  beforeAll(async () => {
+    world = new World(["tailnet", "tunnels"]);
+    await world.start();
+    const fleet = world.addFleet("prod", "h1");
+    for (const name of ["h1", "h2", "h3", "h4"]) world.addHost(fleet, name, {});
+    fleet.voters = ["h1", "h2", "h3"];
+    world.turnServicesOn(fleet);
+    Object.assign(fleet.settings, { source: sourceAt(1), ringrift: true });
+    await runCommand(world, { verb: "up", stack: "prod" });
+    fleet.voters = ["h1", "h2", "h4"];
   });
+  afterAll(() => world.close());
 
   it("takes at most 25 lines, and names both hosts in the first three", async () => {
-    const screen = await terminal(stack);
+    const screen = screensOf(await preview()).terminal;
     expect(linesOf(screen).length > 25 && screen).toBe(false);
     expect(linesOf(screen).slice(0, 3)).toContain("  h4 replaces h3 as a voter");
     expect(screen).toContain("Restarts:\n  h1, h2, h3, h4: restart the daemon\n");
     expect(screen).not.toMatch(/127\.|Cannot be undone|\.json|firewall/);
-    expect(screen).toMatch(/\nNext:\n.*\n +pulumi up --stack test\n$/);
+    expect(screen).toMatch(/\nNext:\n.*\n +pulumi up --stack prod\n$/);
   });
 
   it("keeps the rest for --details, the JSON and the comment's folded part", async () => {
-    const recap = await recapOf(stack, "preview");
+    const recap = await preview();
     const peers = /--peers: -127[\d.]+:8770 \(h3\) \+127[\d.]+:8770 \(h4\)/;
     expect(renderRun(recap, 96, undefined, true)).toMatch(peers);
     expect(recap.plan?.entries).toContainEqual(
@@ -63,13 +74,15 @@ describe("a replaced voter on four hosts with a tailnet and tunnels", () => {
     const [open, folded] = comment.split("<details><summary>The plan in detail");
     expect([peers.test(open!), peers.test(folded!)]).toEqual([false, true]);
   });
+});
 
-  it("folds no file if the stack does not know its last inventory", async () => {
-    stack.outputs = { ...stack.outputs, inputs: undefined };
-    const screen = await terminal(stack);
-    expect(screen).toContain("h4 replaces h3 as a voter");
-    expect(screen).toContain("distributed_hosts.yaml: new content");
-  });
+it("folds no file if the stack does not know its last inventory", async () => {
+  const stack = await installed(4);
+  stack.voters = ["h1", "h2", "h4"];
+  stack.outputs = { ...stack.outputs, inputs: undefined };
+  const screen = await terminal(stack);
+  expect(screen).toContain("h4 replaces h3 as a voter");
+  expect(screen).toContain("distributed_hosts.yaml: new content");
 });
 
 it("shows what no named change explains, such as the files of a host that has missed a run", async () => {

@@ -35,7 +35,7 @@ const HOSTS = Array.from({ length: 45 }, (_, index) => `h${index}`);
 const PLAN = { hosts: HOSTS, leaving: [], coveredNotes: [] };
 const shown = (steps: PlannedStep[]) =>
   planLines({ ...PLAN, entries: networkEntries(steps) }, 200).slice(1);
-const OUTSIDE = "Outside the hosts:";
+const OUTSIDE = "Network and access:";
 
 it.each<[string, PlannedStep[], string[]]>([
   [
@@ -92,11 +92,11 @@ it.each<[string, PlannedStep[], string[]]>([
       key("replace", "h1-join-key", { reusable: false, expiry: 1800 }),
     ],
     [
-      "Cannot be undone:",
-      "  auth key vast-1: revoked",
       OUTSIDE,
       "  auth key vast-2: new and reusable, for tag:vast, valid for 7 days",
       "  h1: a new single-use auth key, valid for 30 minutes",
+      "Cannot be undone:",
+      "  auth key vast-1: revoked",
     ],
   ],
 ])("words %s", (_, steps, lines) => expect(shown(steps)).toEqual(lines));
@@ -111,7 +111,7 @@ it("compares policies by their meaning, and names the other sections that change
   const kept = '{"src": ["a", "b"], "dst": ["c"], "ip": ["22"]}';
   const live = `{"grants": [${kept}], "ACLs": [{"action": "accept", "src": ["*"], "dst": ["c:80"]}]}`;
   const ssh = '{"action": "check", "src": ["a"], "dst": ["c"], "users": ["root"]}';
-  const wanted = `{"groups": {}, "ssh": [${ssh}], // comment
+  const wanted = `{"groups": {"group:ops": ["ann@example.com"]}, "ssh": [${ssh}], // comment
     "grants": [${kept.replace('"a", "b"', '"b", "a"')}], "tagOwners": {"tag:x": []}}`;
   expect(policyChanges(live, wanted)).toEqual([
     {
@@ -120,9 +120,7 @@ it("compares policies by their meaning, and names the other sections that change
       lines: [
         "- everybody → c: tcp:80, udp:80",
         "+ a → c: Tailscale SSH as root (check)",
-        "groups:",
-        "-null",
-        "+{}",
+        "+ groups: group:ops: ann@example.com",
       ],
     },
     { name: "new tailnet tags", text: "tag:x" },

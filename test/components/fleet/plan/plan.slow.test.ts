@@ -43,12 +43,14 @@ it("has at most 15 lines for a commit or a variable on 45 hosts that play games"
     stack.settings = { ...SETTINGS, ...change };
     for (const [medium, text] of Object.entries(await screens(stack))) {
       expectGolden(`${name}-${medium}.txt`, text, __dirname);
-      expect(text.trimEnd().split("\n").length).toBeLessThanOrEqual(15);
+      // A comment's step is Markdown, whose blank lines and fences a reader does not see.
+      const seen = text.split("\n").filter((line) => !/^\s*(```\w*)?$/.test(line));
+      expect(seen.length).toBeLessThanOrEqual(15);
     }
   }
 });
 
-it("begins with what cannot be undone, and marks the hosts that were not probed", async () => {
+it("has what cannot be undone before the restarts, and marks the hosts that were not probed", async () => {
   const stack = await installed(9, { firewall: false });
   Object.assign(stack.settings, { source: NEXT, rollout: { endJobs: true } });
   delete stack.entries["h9"];
@@ -82,11 +84,16 @@ it("shows a value as it was written, on one line", async () => {
     expect(comment).toContain(`\n    ${line}\n`);
 });
 
-it("shows a value that differs on every host once", async () => {
+it("shows each host's own edit, but a value that only follows from a setting once", async () => {
   const stack = await installed(8);
-  for (const name of Object.keys(stack.entries)) stack.edit(name, { p2p_env: { OWN: name } });
-  expect((await terminal(stack)).match(/OWN: .*/g)).toEqual([
-    "OWN: (not set) → h1 (on h1; P2P_DETAILS=1 shows the others)",
+  const names = Object.keys(stack.entries);
+  for (const name of names) stack.edit(name, { p2p_env: { OWN: name } });
+  stack.settings["paths"] = { enabled: false };
+  delete stack.settings["identitySecret"];
+  const screen = await terminal(stack);
+  expect(screen.match(/OWN: .*/g)).toEqual(names.map((name) => `OWN: (not set) → ${name}`));
+  expect(screen.match(/RINGRIFT_P2P_ADVERTISE_HOST: .*/g)).toEqual([
+    expect.stringMatching(/ \(h1\) → 198\.51\.100\.1 \(on h1; P2P_DETAILS=1 shows the others\)$/),
   ]);
 });
 
