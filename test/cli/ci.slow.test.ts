@@ -164,7 +164,9 @@ describe("fleet ci", () => {
     expect(readFileSync(join(folder, "args"), "utf8")).toMatch(
       /^preview --suppress-outputs --non-interactive --color never --stack prod --event-log \S+ --policy-pack p\n$/,
     );
-    expect(readFileSync(join(folder, "summary.md"), "utf8")).toContain("red, changes outside");
+    expect(readFileSync(join(folder, "summary.md"), "utf8")).toContain(
+      "red, other resources to change",
+    );
   });
 
   it("after the merge, lists the differences from the reviewed preview", async () => {

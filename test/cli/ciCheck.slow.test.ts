@@ -127,10 +127,14 @@ it("follows a project that has moved", async () => {
   process.chdir(root);
   git("mv", "deploy/fleet", "infra");
   const { stdout } = await fleet(["diff"], "", join(root, "infra"));
-  expect(stdout.split("\n").slice(1, -1)).toEqual([
+  expect(stdout.split("\n").slice(0, -4)).toEqual([
     "Plan: 1 changed setting.",
     "Changed settings:",
     "  p2p:maxParallel: (not set) → 2",
+    expect.stringMatching(
+      /^Unchanged since HEAD \(\w+\): 1 warning \(npx fleet check --stack prod\)$/,
+    ),
+    expect.stringMatching(/^This assumes that the fleet is converged at HEAD/),
     "Note: the project has moved here from deploy/fleet; check the paths in your workflow.",
   ]);
 });

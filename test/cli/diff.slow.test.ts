@@ -124,6 +124,14 @@ it.each(["vast", "runpod"])("shows a new rental at %s beside 45 hosts in 25 line
   for (const text of expected) expect(lines.join("\n")).toContain(text);
 });
 
+it("calls an error an error, shows a new warning, and ends with the step", () => {
+  writeHosts([...HOSTS, ["gpu-98", { ...rental("gpu-98")[1], ssh_port: "none", ssh_usr: "a" }]]);
+  const text = diff().join("\n");
+  expect(text).toMatch(/^Plan: .*\nErrors in the inventory:\n.*hosts\.gpu-98\.ssh_port/);
+  expect(text).toMatch(/\nWarnings:\n(.*\n)?.*hosts\.gpu-98\.ssh_usr/);
+  expect(text).toMatch(/\nNext:\n.*Correct the errors.*\n +npx fleet check --stack prod$/);
+});
+
 it("does not call another DNS name irreversible", () => {
   writeSettings({ "p2p:cloudflare": { ...SETTINGS["p2p:cloudflare"], zone: "example.org" } });
   const text = diff().join("\n");
@@ -138,15 +146,18 @@ it("shows nothing for comments, order and a default that is spelled out", () => 
     "policy.hujson",
     '// A comment.\n{"grants": [{"ip": ["5432"], "src": ["group:a"], "dst": ["tag:db"]},]}',
   );
-  expect(diff().slice(1)).toEqual(["Plan: no changes to the fleet."]);
+  expect(diff()).toEqual([
+    "Plan: no changes to the fleet.",
+    expect.stringMatching(/^This assumes/),
+  ]);
 });
 
-it("begins with what cannot be undone, and reads the files that the settings name", () => {
+it("names what cannot be undone, and reads the files that the settings name", () => {
   writeHosts(HOSTS.slice(0, -1));
   write("policy.hujson", '{"grants": [{"src": ["group:b"], "dst": ["tag:db"], "ip": ["5432"]}]}');
   write("index.js", "// Another program.\n");
-  const text = diff().slice(2).join("\n");
-  expect(text).toMatch(/^Cannot be undone:\n {2}vast-42:\n(  .*\n)* {2}tunnel vast-42: deleted/);
+  const text = diff().join("\n");
+  expect(text).toMatch(/^Cannot be undone:\n {2}vast-42:\n(  .*\n)* {2}tunnel vast-42: deleted/m);
   expect(text).toMatch(/-.*group:a.*\n.*\+.*group:b/);
   expect(text).toContain("differs in index.js");
   expect(existsSync(join(project, "ran"))).toBe(false);
@@ -208,7 +219,7 @@ it("explains an unknown commit and an invalid inventory", () => {
 });
 
 it.each([
-  [2, /^.*\n### .*\n\n```.*\nThis assumes[^]*A: 1 → 3/],
+  [2, /^.*\n### .*\n\n```.*\nPlan: [^]*A: 1 → 3\nThis assumes/],
   [1, /has not fetched the base/],
 ])("passes as the check of a pull request that is cloned with the depth %d", (depth, expected) => {
   writeSettings({ "p2p:env": { A: "3", B: "2" } });

@@ -73,7 +73,7 @@ onLab("commands as steps", () => {
     const skipped = /limited +2 c1, h1\n\s+skipped: left out by --target or --exclude/;
     const { stdout } = await fleet.command("preview", "--stack", "lab", ...target);
     expect(stdout).toMatch(skipped);
-    expect(stdout).toMatch(/planned +1 c2\n/);
+    expect(stdout).toMatch(/^Plan: 1 host to change\.\nRestarts:\n {2}c2: /m);
     const result = await lab.up(...target);
     expect(result).toEqual(ended(0, skipped));
     expect(result.said).toMatch(/Fleet: green.*changed +1 c2\n/s);

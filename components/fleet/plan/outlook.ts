@@ -70,12 +70,15 @@ export function renderRun(
 /** Leaves out the hosts that the plan lists, the old notes that it counts, and since when hosts wait. */
 function forecastOf(recap: RunRecap): RunRecap {
   const rest = withoutStanding(besidePlan(recap));
-  return { ...rest, groups: rest.groups.filter(({ kind }) => kind !== "planned"), debts: [] };
+  const groups = rest.groups.filter(({ kind }) => kind !== "planned");
+  return { ...rest, groups, debts: [] };
 }
+
+const isIdle = (plan: ChangePlan): boolean => summarizePlan(plan) === undefined;
 
 /** Says what the question of an `up` is for if its plan is empty. */
 function idleUpLines(plan: ChangePlan, width: number): string[] {
-  if (!plan.ofUp || summarizePlan(plan) !== undefined) return [];
+  if (!plan.ofUp || !isIdle(plan)) return [];
   const effect = plan.ofUp.confirms
     ? "confirms this state as the one that fleet repair restores"
     : "records this state in the stack; fleet repair, which restores a confirmed state, is off";
@@ -116,7 +119,8 @@ export function besidePlan(recap: RunRecap): RunRecap {
   const { plan, groups, notes } = recap;
   if (!plan) return recap;
   const reasons = groups.filter(({ kind }) => kind === "skipped").length;
-  const isMerged = (kind: OutcomeKind) => kind === "planned" || (kind === "skipped" && reasons > 2);
+  const isMerged = (kind: OutcomeKind) =>
+    kind === "planned" || (kind === "skipped" && (reasons > 2 || isIdle(plan)));
   return {
     ...recap,
     groups: groups.map((group) => (isMerged(group.kind) ? { ...group, summary: "" } : group)),

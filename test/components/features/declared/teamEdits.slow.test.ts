@@ -45,10 +45,9 @@ it("names a host's key, and the daemons that keep its old value", async () => {
 Without a restart of the daemon:
   h1: the daemon keeps the old value of hosts.w1.selfplay_enabled until it restarts
   w1: the daemon keeps the old value of its selfplay_enabled until it restarts
-Changed values:
-  h1, w1: files: config/distributed_hosts.yaml
 Changed keys of the inventory:
-  w1: selfplay_enabled: (not set) → false`);
+  w1: selfplay_enabled: (not set) → false
+Not listed: files, variables and rules that follow from this (--details shows all).`);
 });
 
 it.each([
@@ -62,7 +61,7 @@ it.each([
   ["[{webhook: one}]", "[{webhook: two}]", "s[0].webhook: (hidden) → (hidden)"],
 ])("shows a section that goes from %s to %s", async (old, now, line) => {
   const text = await diff({ top: `s: ${old}` }, { top: `s: ${now}` });
-  expect(text.split("of the inventory:\n  ")[1]).toBe(line);
+  expect(text.split("of the inventory:\n  ")[1]?.split("\nNot listed")[0]).toBe(line);
 });
 
 const off = (status: string): Entry => ({ status, p2p_enabled: false });

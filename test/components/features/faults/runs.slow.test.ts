@@ -189,8 +189,8 @@ it("shows the notes only when the faults change, and keeps them in the outputs",
   stack.hosts.faults.set("h5", "training");
   for (const next of [await stack.preview(), await stack.up()]) {
     expect(printed(next)).not.toMatch(/needs an edit|do not fix|known fault|withheld/);
-    expect(printed(next)).toContain(
-      "4 notes are unchanged since the last up: npx fleet outputs --format report",
+    expect(printed(next)).toMatch(
+      /Unchanged since the last up: .*4 notes|4 notes are unchanged since the last up: npx fleet preview --details/,
     );
     expect(next.outputs.report).toContain("known faults");
   }

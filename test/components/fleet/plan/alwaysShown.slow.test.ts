@@ -4,7 +4,7 @@ import fc from "fast-check";
 import { startApis } from "../../../../cli/lab/tour/apis";
 import { type Facts } from "../../../../components/host/facts";
 import { SimulatedStack, sourceAt, withoutWaiting } from "../../../simulation/stack";
-import { effectsSince, shows, snapshot } from "./effects";
+import { effectsSince, isAbout, shows, snapshot } from "./effects";
 import { recapOf, screensOf } from "./screens";
 
 withoutWaiting();
@@ -121,13 +121,8 @@ const cases = Array.from({ length: CASES }, (_, at) => [members![at]!, edits![at
 /** Returns whether one block of the plan has the text, below or behind the host's name. */
 function says(screen: string, [host, text]: readonly [string, string]): boolean {
   const [plan = ""] = screen.split("Expected after up:");
-  return plan.split(/^ {2}(?! )/m).some((block) => {
-    const hosts = block.slice(0, block.indexOf(":"));
-    const isNamed = hosts.startsWith("all hosts except")
-      ? !hosts.includes(host)
-      : hosts.startsWith("all ") || hosts.includes(host);
-    return block.includes(text) && (host === "" || isNamed);
-  });
+  const blocks = plan.split(/^ {2}(?! )/m);
+  return blocks.some((block) => block.includes(text) && (host === "" || isAbout(block, host)));
 }
 
 it.each(cases)("names %s, %s and %s", async (member, edit, damage) => {

@@ -64,12 +64,18 @@ export function effectsSince(before: ReturnType<typeof snapshot>, stack: Simulat
   return effects;
 }
 
+/** Returns whether a block of the plan is about the host. */
+export function isAbout(block: string, host: string): boolean {
+  const hosts = block.slice(0, block.indexOf(":"));
+  const isListed = hosts.replace("all hosts except ", "").split(/,\s+/).includes(host);
+  return hosts.startsWith("all ") ? !isListed : isListed;
+}
+
 export function shows(screen: string, [section, host, text]: Effect): boolean {
   const [, body = ""] = new RegExp(`^${section}:\\n((?: .*\\n)+)`, "m").exec(screen) ?? [];
   return body.split(/^ {2}(?! )/m).some((entry) => {
-    const hosts = entry.slice(0, entry.indexOf(":")).split(", ");
     // An empty text stands for the daemon's start, which a service's restart must not satisfy.
     const says = text === "" ? /(start( the daemon)?|install)$/m.test(entry) : entry.includes(text);
-    return hosts.includes(host) && says;
+    return isAbout(entry, host) && says;
   });
 }

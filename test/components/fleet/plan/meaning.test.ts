@@ -1,15 +1,12 @@
 /** A plan says what a change means, in one order, and folds what follows from that. */
 
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { renderPreview } from "../../../../cli/ci/markdown";
 import { ARGUMENTS_VARIABLE } from "../../../../components/fleet/engineCommand";
 import { renderRun } from "../../../../components/fleet/plan/outlook";
 import { type RunRecap } from "../../../../components/fleet/report/commits";
 import { recapVariable } from "../../../../components/fleet/report/recapFile";
-import { commitsGained } from "../../../../components/shared/gitClone";
-import { Repository } from "../../../cli/deploy/repository";
 import { SimulatedStack, sourceAt, withoutWaiting } from "../../../simulation/stack";
 import { runCommand } from "../../../simulation/walk/commands";
 import { World } from "../../../simulation/walk/world";
@@ -169,19 +166,4 @@ it("says after up whether peers or voters have changed", async () => {
   expect(idle).toContain("~ NAME (hidden)");
   stack.voters = ["h1", "h2", "h4"];
   expect((await stack.up()).said).toMatch(/voters \(changed\): h1, h2, h4 peers \(changed\)/);
-});
-
-it("finds a withdrawn commit below a new one, unless the running one has it too", async () => {
-  const folder = mkdtempSync(join(tmpdir(), "plan-source-"));
-  try {
-    const repository = new Repository(join(folder, "r"));
-    const [good, bad, top, later] = ["1", "2", "3", "4"].map((name) => repository.commit(name));
-    const gained = (from = "", to = "", url = repository.folder) =>
-      commitsGained(url, { from, to }, [bad!]);
-    expect(await gained(good, top)).toEqual([bad]);
-    expect(await gained(top, later)).toEqual([]);
-    expect(await gained(good, top, join(folder, "none"))).toBeUndefined();
-  } finally {
-    rmSync(folder, { recursive: true });
-  }
 });

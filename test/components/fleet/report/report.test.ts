@@ -141,7 +141,7 @@ Voters: 1 of 2 can vote, but the quorum needs 2.
 
 describe("the recap on a terminal", () => {
   it.each<[Caller, string]>([
-    [{ by: "fleet", stack: "staging" }, "npx fleet outputs --stack staging --format report"],
+    [{ by: "fleet", stack: "staging" }, "npx fleet preview --stack staging --details"],
     [{ by: "lab", id: "x" }, "run with P2P_DETAILS=1"],
   ])("says where to read this stack's standing notes: %j", (caller, where) => {
     const recap = { ...makeRecap(input), notices: ["a diagnosis"], standing: ["a diagnosis"] };
