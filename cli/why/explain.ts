@@ -98,6 +98,8 @@ export interface Explanation {
   readonly leader: LeaderStatus | null;
   /** Is set if the leader is self-managed, so that no command reads its log. */
   readonly leaderIsSelfManaged?: true;
+  /** Is set if too few voters are alive. */
+  readonly noQuorum?: HostsStatus["voters"];
   /** The leader that its daemon names. */
   readonly follows: string | null;
   /** What the other nodes that were asked know about it. */
@@ -140,7 +142,7 @@ export function explain(
   const others = new Map([...observation.facts].filter(([other]) => other !== name));
   const { state, witnesses } = sightingOf(name, others);
   const obstacles = status ? obstaclesOf(status, observation) : [];
-  const { queue, problems = [] } = observation.status;
+  const { queue, voters, problems = [] } = observation.status;
   const isDeployed = host.action === "deploy";
   const claims = queue?.error === null && status?.work?.idle ? queue.claims : [];
   const lostClaims = [
@@ -173,8 +175,9 @@ export function explain(
     failedChecks: (observation.status.failedChecks ?? [])
       .filter(({ hosts }) => hosts.includes(name))
       .map((check) => ({ ...check, hosts: [name] })),
-    release: releaseOf(facts, pin),
+    release: releaseOf(facts ?? (status?.selfManaged && lockedFacts(probe)), pin),
     leader: observation.status.leader ?? null,
+    ...(voters.alive < voters.quorum && !voters.noContact && { noQuorum: voters }),
     follows: facts?.health?.leaderId ?? null,
     mesh: { state, witnesses },
     jobs: facts?.runningJobs ?? null,
@@ -233,7 +236,7 @@ function failingServices(facts: Facts | undefined): Record<string, string> {
 function releaseOf(facts: Facts | undefined, pin: string | undefined): Explanation["release"] {
   if (!facts) return null;
   const { release, source, history } = facts;
-  const [commit, last] = [source?.commit ?? null, history?.[0] ?? null];
+  const [commit, last] = [source?.commit ?? release.goodCommit ?? null, history?.[0] ?? null];
   const isOther = pin !== undefined && commit !== null && commit !== pin;
   return { current: release.current, commit, last, ...(isOther && { pinned: pin }) };
 }

@@ -20,7 +20,7 @@ Voters: 1 of 1 can vote, and none may fail
 failed  1 a
           prepare: no room
 Next:
-  1. Remove the causes that are listed above. Then repeat the run:
+  1. Remove the causes that are listed above. Then run:
        npx fleet up`;
 
 describe("fleet preview and fleet up", () => {
@@ -43,7 +43,7 @@ describe("fleet preview and fleet up", () => {
   it("pass on their arguments, suppress the outputs, and end with the recap", async () => {
     expect(await fleet("P2P_UP_RECAP", "up", "-s", "prod", "--yes", "--target", "x")).toEqual({
       code: 3,
-      stdout: `up --suppress-outputs -s prod --yes --target x\n${SHOWN} -s prod --limit a\n`,
+      stdout: `up --suppress-outputs -s prod --yes --target x\n${SHOWN} --stack prod --limit a\n`,
       stderr: "",
     });
     expect((await fleet("P2P_PREVIEW_RECAP", "preview", "--diff")).stdout).toBe(

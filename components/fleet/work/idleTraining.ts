@@ -2,6 +2,7 @@
 
 import { type RunningJob } from "../../host/facts/jobs";
 import { GPU_STALLED_PERCENT } from "./judge";
+import { type WorkStatus } from "./types";
 
 /** A training may load its data for this long before it uses the GPU. */
 const LOADING_SECONDS = 300;
@@ -15,6 +16,20 @@ export function idleTraining(
   // A training that a person has started is not ended along with the daemon's.
   const daemons = old.filter(({ endsWithDaemon }) => endsWithDaemon);
   return daemons.length > 0 ? daemons : old;
+}
+
+/** A training that makes progress saves a candidate within this time. */
+const SAVING_SECONDS = 1800;
+
+/** Returns the idle trainings if the host has also saved no candidate for long, which one reading of the GPU cannot show. */
+export function hungTraining(
+  jobs: readonly RunningJob[],
+  work: Pick<WorkStatus, "gpuPercent" | "candidateAgeSeconds"> | undefined,
+): RunningJob[] {
+  if ((work?.candidateAgeSeconds ?? Infinity) <= SAVING_SECONDS) return [];
+  return idleTraining(jobs, work?.gpuPercent).filter(
+    ({ ageSeconds }) => ageSeconds > SAVING_SECONDS,
+  );
 }
 
 /**
