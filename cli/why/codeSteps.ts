@@ -3,7 +3,8 @@
 import { commandLine } from "../../components/fleet/next/commandLine";
 import { shortCommit } from "../../components/fleet/report/versions";
 import { stepByName } from "../operate/rollbackSteps";
-import { type FleetCode } from "../status/code";
+import { differsFromVoters, type FleetCode } from "../status/code";
+import { lastFailureOn } from "../status/hostNeeds";
 import {
   areAllTraining,
   byHand,
@@ -13,7 +14,7 @@ import {
   namesIn,
   onFleet,
   onHost,
-  type Remedy,
+  type DraftStep,
   runCommand,
   scopeOfDeploy,
   type StepContext,
@@ -23,7 +24,7 @@ const deployOf = (context: StepContext, commit: string, ...flags: string[]): str
   commandLine(scopeOfDeploy(context), "deploy", commit, ...flags);
 
 /** Returns the step for a pin that the voters do not run, or undefined if they do. */
-export function pinStep(given: StepContext): Remedy | undefined {
+export function pinStep(given: StepContext): DraftStep | undefined {
   const context = { ...given, hosts: [] };
   const { pin, pinState, commit } = codeIn(context) ?? {};
   if (!pin || !commit || pinState === "current") return undefined;
@@ -47,7 +48,7 @@ export function pinStep(given: StepContext): Remedy | undefined {
 }
 
 /** Returns the step for hosts that lack the wanted commit, and will not get it by themselves. */
-export function catchUpStep(context: StepContext): Remedy {
+export function catchUpStep(context: StepContext): DraftStep {
   const code = codeIn(context);
   const names = namesIn(context);
   const ofPin = pinStep(context);
@@ -65,9 +66,10 @@ export function catchUpStep(context: StepContext): Remedy {
       ),
       urgency: "later",
     };
-  if (facts?.pendingSwitch?.error || failed.some(({ commit }) => commit === code.commit))
+  const hasFailed = failed.some(({ commit }) => commit === code.commit) || lastFailureOn(facts);
+  if (facts?.pendingSwitch ? facts.pendingSwitch.error : hasFailed)
     return byHand(
-      `remove the cause of the failed switch on ${names}, and then try again`,
+      `remove the cause of the failure on ${names}, which is named above, and then try again`,
       runCommand(context),
     );
   // Without p2p:busyWorkers: drain, a run leaves a host that trains as it is.
@@ -83,7 +85,7 @@ export function catchUpStep(context: StepContext): Remedy {
 }
 
 /** Returns the step for hosts that a rollback has left on withdrawn code. */
-export function withdrawnStep(context: StepContext, isLockedMac: boolean): Remedy {
+export function withdrawnStep(context: StepContext, isLockedMac: boolean): DraftStep {
   const code = codeIn(context);
   const [names, [host = ""]] = [namesIn(context), context.hosts];
   if (!code?.commit) return catchUpStep(context);
@@ -114,14 +116,23 @@ function canReturn({ deploys, commit }: FleetCode, host: string): boolean {
  */
 export function macCommand(context: StepContext): string {
   const code = codeIn(context);
-  const isRolledBack = code?.deploys.fleet.lastOfVoters?.action === "rollback";
-  return code?.commit && (code.pinState !== "current" || isRolledBack)
+  if (!code?.commit) return onHost(context, "install");
+  const isRolledBack = code.deploys.fleet.lastOfVoters?.action === "rollback";
+  return code.pinState !== "current" || isRolledBack || hasLaterRun(code)
     ? deployOf(context, code.commit)
     : onHost(context, "install");
 }
 
+/** Returns whether a host with the voters' code has another commit ready, which a run from another checkout has left. */
+function hasLaterRun(code: FleetCode): boolean {
+  return [...code.deploys.evidence.hosts].some(
+    ([name, { prepared }]) =>
+      prepared?.hasCommit && !differsFromVoters(code, code.deploys.releaseOn(name).commit ?? ""),
+  );
+}
+
 /** Returns the step for a Mac that has other code than the voters. */
-export function macStep(context: StepContext): Remedy {
+export function macStep(context: StepContext): DraftStep {
   const advice = `install the voters' commit on ${namesIn(context)}; this asks for its sudo password`;
   return pinStep(context) ?? { ...change(advice, macCommand(context)), urgency: "later" };
 }

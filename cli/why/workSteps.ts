@@ -7,6 +7,7 @@ import { type Problem } from "../../components/fleet/work/types";
 import { GPU_REMEDY } from "../../components/host/facts/gpu";
 import { type StorageProblem } from "../../components/host/facts/storage";
 import { CAP_PERCENT, CLEAN_UP_PERCENT } from "../../components/ringrift/cleanUp";
+import { lacksSpace } from "../status/hostNeeds";
 import { REMEDIES } from "../status/problems";
 import { withdrawnStep } from "./codeSteps";
 import { type Explanation, type WorkObstacle } from "./explain";
@@ -20,7 +21,7 @@ import {
   onFleet,
   onHost,
   optional,
-  type Remedy,
+  type DraftStep,
   restartStep,
   runCommand,
   type StepContext,
@@ -36,15 +37,18 @@ const STORAGE_REMEDIES: Readonly<Record<StorageProblem["cause"], string>> = {
 };
 
 /** Returns the step for a disk that takes no files, or is over the daemon's limit. */
-export function diskStep({ status }: Explanation, context: StepContext): Remedy {
+export function diskStep(
+  { status }: Explanation,
+  context: StepContext,
+  faults = status?.storage ?? [],
+): DraftStep {
   const names = namesIn(context);
-  const [fault] = status?.storage ?? [];
+  const [fault] = faults;
   const df = onHost(context, "ssh", "df", fault?.cause === "no-inodes" ? "-i" : "-h");
   const how = "for example by deleting old games and checkpoints; this shows the disks";
   if (fault) {
     const advice = `${STORAGE_REMEDIES[fault.cause]} the disk at ${fault.mount} of ${names}`;
-    if (["full", "over-quota", "no-inodes"].includes(fault.cause))
-      return byHand(`${advice}, ${how}`, df);
+    if (lacksSpace(fault)) return byHand(`${advice}, ${how}`, df);
     // `df` would hang on a hung mount.
     return byHand(
       `${advice} (docs/runbook.md#storagefails); then check again`,
@@ -63,7 +67,7 @@ export function diskStep({ status }: Explanation, context: StepContext): Remedy 
 export function trainingStep(
   { host, jobs, status }: Explanation,
   context: StepContext,
-): Remedy | undefined {
+): DraftStep | undefined {
   const idle = idleTraining(jobs ?? [], status?.work?.gpuPercent);
   if (idle.length === 0) return undefined;
   const kill = onHost(context, "exec", "--", ...killCommand(idle).split(" "));
@@ -84,7 +88,7 @@ export function obstacleStep(
   { kind }: WorkObstacle,
   explanation: Explanation,
   context: StepContext,
-): Remedy {
+): DraftStep {
   const { host, leader, service } = explanation;
   const names = namesIn(context);
   switch (kind) {
@@ -115,7 +119,7 @@ export function obstacleStep(
         urgency: "later",
       };
     case "disk":
-      return diskStep(explanation, context);
+      return diskStep(explanation, context, explanation.status?.storage?.filter(lacksSpace));
     case "memory":
       return byHand(
         `end what holds the memory of ${names}; this shows the largest processes`,
@@ -136,7 +140,7 @@ export function obstacleStep(
 }
 
 /** Returns the step for a leader whose queue refuses the nodes that were not in its inventory when it started. */
-export function refusedWorkStep(leader: string, context: StepContext): Remedy {
+export function refusedWorkStep(leader: string, context: StepContext): DraftStep {
   const { facts, status } = context.observation;
   const ofLeader = { ...inVotersStack(context), hosts: [leader], limit: leader };
   const restart = restartStep(ofLeader, "so that its queue knows all hosts");
@@ -149,7 +153,7 @@ export function refusedWorkStep(leader: string, context: StepContext): Remedy {
 }
 
 /** Returns the step for a host that reaches too few voters, or not the leader. */
-export function cutOffStep(context: StepContext): Remedy {
+export function cutOffStep(context: StepContext): DraftStep {
   const { lostContact } = context.observation.status;
   const [host = ""] = context.hosts;
   if (!lostContact || !isAffected(host, lostContact))
@@ -177,7 +181,7 @@ export const MOVE_LEADER = {
 };
 
 /** Returns the step for a fleet without a leader, or with several. */
-export function leaderlessStep(context: StepContext): Remedy {
+export function leaderlessStep(context: StepContext): DraftStep {
   const { hosts, leader } = context.observation.status;
   const ofVoters = inVotersStack(context);
   const planned = hosts.find(({ host }) => host === leader?.planned);
@@ -203,11 +207,11 @@ export function problemStep(
   problem: Problem,
   explanation: Explanation,
   context: StepContext,
-): Remedy {
+): DraftStep {
   const { kind, service: named } = problem;
   const { host, status } = explanation;
   const names = namesIn(context);
-  const logs = (advice: string): Remedy =>
+  const logs = (advice: string): DraftStep =>
     status?.selfManaged
       ? byHand(`${advice} on that machine; then check again`, onFleet(context, "status", "--full"))
       : look(advice, onHost(context, "logs"));
