@@ -6,7 +6,7 @@ import { relayReason } from "../../../hosts/plan/addresses";
 import { type Failover, type FleetPlan } from "../../../hosts/plan/types";
 import { findNearIn } from "../../../hosts/suggestions";
 
-export interface LeaderChange {
+export interface LeaderEdit {
   /** The leader that the stack has recorded. */
   readonly leader: string;
   /** The failover that has made it the leader, if one has. */
@@ -17,12 +17,12 @@ export interface LeaderChange {
 }
 
 /** A mistake is a finding of `fleet check`, or a line that is wrong only because of who leads now. */
-export type Mistake = Finding | Report;
+export type LeaderMistake = Finding | Report;
 
 const isNear = (word: string, to: string): boolean => findNearIn([to])(word) === to;
 
 /** Returns the mistakes, or none if the leader stays, or the inventory replaces it on purpose. */
-export function leaderMistakes(change: LeaderChange): Mistake[] {
+export function leaderMistakes(change: LeaderEdit): LeaderMistake[] {
   const { leader, fleet, plan } = change;
   if (plan.coordinator === leader || isTakenOut(change) || namesSuccessor(change)) return [];
   const host = fleet.hosts.get(leader);
@@ -41,20 +41,20 @@ export function leaderMistakes(change: LeaderChange): Mistake[] {
 }
 
 /** Returns whether the leader's entry is deleted, renamed or switched off, even if it has an error too. */
-function isTakenOut({ leader, fleet, plan }: LeaderChange): boolean {
+function isTakenOut({ leader, fleet, plan }: LeaderEdit): boolean {
   const [planned, host] = [plan.hosts.get(leader), fleet.hosts.get(leader)];
   if (!planned) return true;
   if (planned.action === "skip") return planned.skipKind !== "proxy";
   return host?.status.kind === "inactive" || host?.p2pEnabled === false;
 }
 
-function namesSuccessor({ fleet, plan, failover }: LeaderChange): boolean {
+function namesSuccessor({ fleet, plan, failover }: LeaderEdit): boolean {
   const isUndone = failover !== undefined && fleet.undoFailover === failover.at;
   return plan.coordinator !== null && (plan.coordinator === fleet.preferredLeader || isUndone);
 }
 
 /** Returns whether a voter with the role would lead, and nothing in the file still asks for the old leader. */
-function hasHeir({ leader, fleet, plan }: LeaderChange): boolean {
+function hasHeir({ leader, fleet, plan }: LeaderEdit): boolean {
   return plan.voters.declared.includes(plan.coordinator ?? "") && fleet.preferredLeader !== leader;
 }
 
@@ -77,7 +77,7 @@ function findingsAbout(parent: Path, key: string, findings: readonly Finding[]):
 }
 
 /** Any word is a role for the daemon, so only its likeness to `coordinator` shows that one is a typo. */
-function misspeltRole({ name, role }: Host, { findings }: LeaderChange): Mistake[] {
+function misspeltRole({ name, role }: Host, { findings }: LeaderEdit): LeaderMistake[] {
   if (role === "") return findingsAbout(["hosts", name], "role", findings);
   if (!isNear(role, "coordinator")) return [];
   return [
@@ -90,7 +90,7 @@ function misspeltRole({ name, role }: Host, { findings }: LeaderChange): Mistake
   ];
 }
 
-function lostRole(host: Host, { fleet }: LeaderChange): Report {
+function lostRole(host: Host, { fleet }: LeaderEdit): Report {
   const { name, role } = host;
   const relayed = relayReason(host);
   const lack =
@@ -110,7 +110,7 @@ function lostRole(host: Host, { fleet }: LeaderChange): Report {
 }
 
 /** A voter with the role is preferred, so a typo in the leader's line of `p2p_voters` can move the lead too. */
-function misspeltVoter({ leader, plan, findings }: LeaderChange): Finding[] {
+function misspeltVoter({ leader, plan, findings }: LeaderEdit): Finding[] {
   const { declared } = plan.voters;
   const isMisspelt =
     !declared.includes(leader) &&
@@ -119,7 +119,7 @@ function misspeltVoter({ leader, plan, findings }: LeaderChange): Finding[] {
 }
 
 /** Finds the typo by which the file no longer chooses the leader among several hosts with the role. */
-function misspeltChoice({ leader, fleet, plan, findings, failover }: LeaderChange): Mistake[] {
+function misspeltChoice({ leader, fleet, plan, findings, failover }: LeaderEdit): LeaderMistake[] {
   const { preferredLeader: preferred, eloCoordinator: elo } = fleet;
   // After a failover, the file goes on naming the host that has failed.
   const meant = failover?.from ?? leader;

@@ -1,6 +1,6 @@
 /** Decides which changes on a host only follow from what the plan has named, and so are detail. Pure. */
 
-import { type Edit } from "./edits";
+import { type InputEdit } from "./edits";
 import { type Change } from "./types";
 
 /** Says what a plan names in its own words. */
@@ -13,14 +13,14 @@ export interface Named {
   readonly leaders: readonly string[];
   readonly hasCommit: boolean;
   /** This is undefined if the former inventory and settings are not known. */
-  readonly edits: readonly Edit[] | undefined;
+  readonly edits: readonly InputEdit[] | undefined;
 }
 
 /** `new file` and `service` stand for something that comes or goes, and `file` and `service files` for new contents. */
-export type Subject = "variable" | "file" | "new file" | "firewall" | "service" | "service files";
+export type HostThing = "variable" | "file" | "new file" | "firewall" | "service" | "service files";
 
 /** Returns whether a change of this thing on one host is explained. */
-export type Explains = (subject: Subject, name?: string) => boolean;
+export type Explains = (subject: HostThing, name?: string) => boolean;
 
 export const EXPLAINS_NOTHING: Explains = () => false;
 
@@ -35,7 +35,7 @@ const ROUTE_KEY =
  * Lists what can cause a change of each thing. Whatever has no rule is always shown. The causes that begin with `own`
  * apply only to the hosts whose role changes.
  */
-const RULES: readonly (readonly [Subject, RegExp, readonly string[]])[] = [
+const RULES: readonly (readonly [HostThing, RegExp, readonly string[]])[] = [
   ["variable", /(^| )(--peers|--relay-peers|RINGRIFT_P2P_BOOTSTRAP_SEEDS)$/, MEMBERS],
   ["variable", /(^| )RINGRIFT_(P2P_VOTERS|(P2P_)?VOTER_MIN_QUORUM)$/, ["voters"]],
   ["variable", /(^| )P2P_FLEET_LEADER$/, ["leader"]],

@@ -15,7 +15,7 @@ import { HIDDEN, shownValue, withoutDigests } from "./hideSecrets";
 import { keyChanges } from "./keyChanges";
 import { type PlanEntry } from "./types";
 
-export interface Edit extends PlanEntry {
+export interface InputEdit extends PlanEntry {
   /** The edited key of the inventory or of a host's entry, or the setting, such as `p2p:paths`. A whole entry has none. */
   readonly key?: string;
   /** Set if the key holds a variable of the daemon. */
@@ -68,11 +68,11 @@ function masked(value: unknown, key: string, mask: (secret: string) => string): 
   return shownValue(key, text) === HIDDEN ? mask(text) : text;
 }
 
-export function editsBetween(before: LastInputs, after: LastInputs): Edit[] {
+export function editsBetween(before: LastInputs, after: LastInputs): InputEdit[] {
   const { hosts: oldHosts, ...oldRest } = before.inventory;
   const { hosts: newHosts, ...newRest } = after.inventory;
   const [old, now] = [Object(oldHosts) as PlainMapping, Object(newHosts) as PlainMapping];
-  const ofHost = (host: string): Edit[] => {
+  const ofHost = (host: string): InputEdit[] => {
     const place = { section: "inventory", hosts: [host] } as const;
     if (!Object.hasOwn(old, host)) return [{ ...place, text: "its entry is added" }];
     if (!Object.hasOwn(now, host)) return [{ ...place, text: "its entry is removed" }];
@@ -90,7 +90,7 @@ function editsIn(
   after: PlainMapping,
   place: Pick<PlanEntry, "section" | "hosts">,
   prefix = "",
-): Edit[] {
+): InputEdit[] {
   return Object.keys({ ...before, ...after }).flatMap((own) => {
     const key = prefix + own;
     return keyChanges(before[own], after[own], key).map(({ name = key, text }) => ({

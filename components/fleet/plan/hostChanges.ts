@@ -26,7 +26,7 @@ import {
   isDeletion,
   isExplained,
   isNeeded,
-  type Reading,
+  type HostReading,
   servicesOf,
 } from "./hostValues";
 import { installationChanges } from "./installation";
@@ -57,7 +57,7 @@ export const isRemoved = ({ activate }: Task): boolean =>
   activate.spec.state === "absent" && isNeeded(activate);
 
 /** Returns a host's changes, sorted into the plan's sections. `task` has to come from `plannedPart`. */
-export function hostChanges(task: Task, facts: Facts, reading: Reading): HostChanges {
+export function hostChanges(task: Task, facts: Facts, reading: HostReading): HostChanges {
   const { prepare, secrets, join, activate } = task;
   const jobs = restarts(task) ? endedJobs(facts) : [];
   if (isRemoved(task))
@@ -115,7 +115,7 @@ export function afterTraining(
   task: Task,
   facts: Facts,
   certain: HostChanges,
-  reading: Reading,
+  reading: HostReading,
 ): HostChanges {
   const awaited = task.finishesJobs ? ["training", "evaluation"] : ["training"];
   const runningJobs = facts.runningJobs?.filter(({ kind }) => !awaited.includes(kind));
@@ -147,7 +147,7 @@ function summaryOf(task: Task): string {
   return summarizeChange(changeOf(task, restarts(task)), "planned");
 }
 
-function shortSummary(task: Task, { isOfMembers }: Reading): string | undefined {
+function shortSummary(task: Task, { isOfMembers }: HostReading): string | undefined {
   const { scope, daemon, formerName, drift } = changeOf(task, restarts(task));
   const isPlain =
     scope === "update" && formerName === undefined && !drift.some(({ files }) => files);

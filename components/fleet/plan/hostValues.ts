@@ -12,7 +12,7 @@ import { type Change } from "./types";
 import { daemonChanges, driftChange, serviceChanges } from "./values";
 
 /** Says how a host's changes are read beside what the plan has named. */
-export interface Reading {
+export interface HostReading {
   readonly explains: Explains;
   /** The digest of the node.conf that the last run had for the host. */
   readonly lastNodeConf: string | undefined;
@@ -43,7 +43,7 @@ export function servicesOf({ prepare, activate }: Task) {
 function isMadeOnHost(
   { kind, name = "", isDamage }: Drift,
   facts: Facts,
-  reading: Reading,
+  reading: HostReading,
 ): boolean {
   if (isDamage) return true;
   if (kind === "firewall") return facts.firewall?.state === "edited";
@@ -53,7 +53,7 @@ function isMadeOnHost(
 }
 
 /** Returns whether a difference only follows from a named change. */
-export function isExplained(drift: Drift, facts: Facts, reading: Reading): boolean {
+export function isExplained(drift: Drift, facts: Facts, reading: HostReading): boolean {
   const { kind, name = "", presence, isOfContent = false } = drift;
   const { explains } = reading;
   if (isMadeOnHost(drift, facts, reading)) return false;
@@ -70,7 +70,7 @@ export function isExplained(drift: Drift, facts: Facts, reading: Reading): boole
   );
 }
 
-export function changedValues(task: Task, facts: Facts, reading: Reading): Change[] {
+export function changedValues(task: Task, facts: Facts, reading: HostReading): Change[] {
   const { prepare, secrets, join, activate } = task;
   const opensPort = ({ kind }: Drift): boolean =>
     kind === "firewall" && prepare.spec.state === "present" && !!prepare.spec.firewall?.openPort;

@@ -17,7 +17,7 @@ import {
   afterTraining,
   sectionOf,
 } from "./hostChanges";
-import { type Reading } from "./hostValues";
+import { type HostReading } from "./hostValues";
 import { folderChanges } from "./installation";
 import { loopbacksOf } from "./loopbacks";
 import { editEntries, nameChanges } from "./named";
@@ -87,7 +87,7 @@ function taskEntries(
   task: Task,
   { config, previous, plan }: RunStart,
   end: RunEnd,
-  reading: Reading,
+  reading: HostReading,
 ): PlanEntry[] {
   const { name, facts, plannedNotes = [] } = task;
   if (!facts)

@@ -9,9 +9,9 @@ import { changeOf } from "../run/outcomes";
 import { restarts, type Task } from "../run/task";
 import { readState } from "../state/read";
 import { detailIf, type Explains, EXPLAINS_NOTHING, explainerFor, type Named } from "./detail";
-import { type Edit, editsBetween, inputsOf } from "./edits";
+import { type InputEdit, editsBetween, inputsOf } from "./edits";
 import { sectionOf } from "./hostChanges";
-import { type Reading } from "./hostValues";
+import { type HostReading } from "./hostValues";
 import { roleChanges, roleOf, type Roles } from "./roles";
 import { type Change, type PlanEntry } from "./types";
 
@@ -19,7 +19,7 @@ export interface Naming {
   readonly named: Named;
   /** These entries say who joins, votes and leads. */
   readonly members: readonly PlanEntry[];
-  readonly readingOf: (task: Task) => Reading;
+  readonly readingOf: (task: Task) => HostReading;
 }
 
 const variableOn = (facts: Facts | undefined, name: string): string | undefined =>
@@ -75,7 +75,7 @@ export function nameChanges(
     };
   };
   const isOfMembers = [named.hosts, named.voters, named.leaders].some(({ length }) => length > 0);
-  const readingOf = (task: Task): Reading => {
+  const readingOf = (task: Task): HostReading => {
     const text = previous.voterOutputs?.nodeConf[task.name];
     const lastNodeConf = text === undefined ? undefined : sha256(`${MANAGED}\n${text}`);
     return { explains: explainerOf(task), lastNodeConf, isOfMembers };
@@ -114,7 +114,7 @@ function presentRoles(
  * @param others the plan's entries about hosts
  */
 export function editEntries(named: Named, others: readonly PlanEntry[]): PlanEntry[] {
-  const isSaid = ({ key, variable, hosts }: Edit): boolean => {
+  const isSaid = ({ key, variable, hosts }: InputEdit): boolean => {
     if (key === undefined) return hosts.every((host) => named.hosts.includes(host));
     if (key === "p2p_voters") return named.voters.length > 0;
     const isOnHosts = (one: PlanEntry) => hosts.every((host) => one.hosts.includes(host));

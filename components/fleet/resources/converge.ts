@@ -186,7 +186,14 @@ async function probeFleetForGoals(start: RunStart, features: Features): Promise<
   const revised = isRevised ? rebuildGoals(goals, plan, probes, finalOptions) : goals;
   const settled = settleToken(revised, probes, plan, finalOptions);
   const seconds = ((Date.now() - began) / 1000).toFixed(1);
-  void pulumi.log.info(`probed ${probes.size} hosts in ${seconds} s`);
+  // A preview shows this only as progress, so that its plan is the first of the messages at the end.
+  const isEphemeral = pulumi.runtime.isDryRun();
+  void pulumi.log.info(
+    `probed ${probes.size} hosts in ${seconds} s`,
+    undefined,
+    undefined,
+    isEphemeral,
+  );
   return { ...settled, probes: pulumi.runtime.isDryRun() ? withFreeCanary(probes) : probes };
 }
 
