@@ -122,7 +122,9 @@ function filesOf(host: SimulatedHost, request: FactsRequest): object {
     if (!file) return [];
     const { digest, mode, owner } = file;
     const text = digest !== wanted && "text" in file ? { text: file.text } : {};
-    return [[path, { kind: "file", digest, madeFrom: digest, mode, owner, ...text }]];
+    // The agent keeps only staged contents, so it cannot say what another file was made from.
+    const origin = "staged" in file ? { madeFrom: digest } : {};
+    return [[path, { kind: "file", digest, mode, owner, ...origin, ...text }]];
   });
   return Object.fromEntries([
     ...files,

@@ -7,6 +7,7 @@ import { warningKeys } from "../report/findings";
 import { type Outcome } from "../report/outcome";
 import { type FleetConfig } from "../run/fleetConfig";
 import { type RunStart } from "../run/hooks";
+import { type Task } from "../run/task";
 import { settingValue } from "../settings/fleetSettings";
 import { SECRETS } from "../settings/secrets";
 import { type LastInputs } from "../state/inputs";
@@ -47,11 +48,39 @@ export function inputsOf(
 export function inputsAfter(
   { inventory, config }: RunStart,
   outcomes: readonly Pick<Outcome, "kind">[],
+  tasks: ReadonlyMap<string, Task>,
 ): LastInputs {
   const now = inputsOf(inventory, config);
   const { inputs: last } = readState(config.scope.lastOutputs, "inputs");
   const hasArrived = outcomes.some(({ kind }) => ["healthy", "changed", "deferred"].includes(kind));
-  return last && !hasArrived ? { ...last, warnings: now.warnings } : now;
+  const files = [...tasks].map(
+    ([name, task]) => [name, renderedOn(task, last?.files?.[name] ?? [])] as const,
+  );
+  return {
+    ...(last && !hasArrived ? last : now),
+    warnings: now.warnings,
+    files: Object.fromEntries(files),
+  };
+}
+
+export const fileMark = (digest: string): string => digest.slice(0, 8);
+
+/**
+ * Returns the marks of the settings files that runs have rendered for a host. The agent remembers only what it has made
+ * staged files from. A release that has to wait leaves the former files in place, so their marks stay.
+ */
+function renderedOn(
+  { prepare, activate, facts }: Task,
+  last: readonly string[],
+): readonly string[] {
+  if (!facts) return last;
+  if (prepare.spec.state === "absent" || activate.spec.state === "absent") return [];
+  const files = [...prepare.spec.files, ...activate.spec.release.files].filter(
+    (file) => "text" in file && /\.(json|ya?ml|conf)$/.test(file.path),
+  );
+  const found = files.map(({ path }) => fileMark(facts.files[path]?.digest ?? ""));
+  const wanted = files.map(({ digest }) => fileMark(digest));
+  return [...new Set([...wanted, ...last.filter((mark) => found.includes(mark))])];
 }
 
 /** Returns a copy that survives JSON, with a mask in place of each value that may be a secret. */

@@ -3,19 +3,19 @@
 import { type Drift, type DriftKind } from "../../host/drift";
 import { type Facts } from "../../host/facts";
 import { installedFrom } from "../../host/facts/installed";
-import { NODE_CONF } from "../../host/names";
 import { commitOf } from "../../host/restart";
 import { withoutPaths } from "../run/outcomes";
 import { type PlannedCommand, type Task } from "../run/task";
 import { detailIf, type Explains, markVariables } from "./detail";
+import { fileMark } from "./edits";
 import { type Change } from "./types";
 import { daemonChanges, driftChange, serviceChanges } from "./values";
 
 /** Says how a host's changes are read beside what the plan has named. */
 export interface HostReading {
   readonly explains: Explains;
-  /** The digest of the node.conf that the last run had for the host. */
-  readonly lastNodeConf: string | undefined;
+  /** The marks of the files that earlier runs have rendered for the host. */
+  readonly rendered: readonly string[];
   /** True if a change of the members is the reason for the restarts, so that their parts need not be listed. */
   readonly isOfMembers: boolean;
 }
@@ -48,8 +48,9 @@ function isMadeOnHost(
   if (isDamage) return true;
   if (kind === "firewall") return facts.firewall?.state === "edited";
   const found = kind === "file" ? facts.files[name] : undefined;
-  // The agent does not remember what it has made node.conf from.
-  return !!found && found.digest !== (name === NODE_CONF ? reading.lastNodeConf : found.madeFrom);
+  if (!found) return false;
+  const { digest, madeFrom } = found;
+  return digest === null || (digest !== madeFrom && !reading.rendered.includes(fileMark(digest)));
 }
 
 /** Returns whether a difference only follows from a named change. */

@@ -1,8 +1,6 @@
 /** Finds what a preview names before any file or variable: hosts, voters, the leader, and the user's edits. Pure. */
 
-import { sha256 } from "../../host/digest";
 import { type Facts } from "../../host/facts";
-import { MANAGED } from "../../host/names";
 import { isSameList } from "../membership/lease";
 import { type CommonOutputs, type RunStart } from "../run/hooks";
 import { changeOf } from "../run/outcomes";
@@ -75,11 +73,11 @@ export function nameChanges(
     };
   };
   const isOfMembers = [named.hosts, named.voters, named.leaders].some(({ length }) => length > 0);
-  const readingOf = (task: Task): HostReading => {
-    const text = previous.voterOutputs?.nodeConf[task.name];
-    const lastNodeConf = text === undefined ? undefined : sha256(`${MANAGED}\n${text}`);
-    return { explains: explainerOf(task), lastNodeConf, isOfMembers };
-  };
+  const readingOf = (task: Task): HostReading => ({
+    explains: explainerOf(task),
+    rendered: last?.files?.[task.name] ?? [],
+    isOfMembers,
+  });
   return { named, members, readingOf };
 }
 

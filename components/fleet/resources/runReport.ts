@@ -131,7 +131,7 @@ export async function report(
     plannedVoters: { declared: plan.voters.declared, effective: plan.voters.effective },
     ...(previous.stateFormat === 2 ? { stateFormat: 2 } : {}),
     writtenBy: THIS_VERSION,
-    inputs: inputsAfter(start, outcomes),
+    inputs: inputsAfter(start, outcomes, tasks),
     hosts: hostOutputs(plan, outcomes, tasks, previous, commits),
     debt,
     recap,

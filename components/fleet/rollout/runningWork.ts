@@ -62,7 +62,7 @@ export function keepRunningWork(tasks: readonly Task[], settings: RolloutSetting
     const why = isTraining || !joint ? TRAINING : joint.why;
     const jobs = isTraining ? [`running: ${describeJobs(interruptedJobs(task.facts))}`] : [];
     const warnings = [...task.warnings, DEFERRED + why, ...jobs, ...rollbackNotes(task)];
-    return { ...holdTask(task, hold(TRAINS, why)), warnings };
+    return { ...holdTask(task, hold(TRAINS, why)), plannedNotes: jobs, warnings };
   });
 }
 

@@ -10,5 +10,7 @@ export const lastInputs = z.object({
   settings: byName(z.unknown()),
   /** Has the code and the key of each warning about the inventory. */
   warnings: texts,
+  /** Has the first digits of the digests of each host's rendered files, by which a later edit there is recognized. */
+  files: byName(texts).optional(),
 });
 export type LastInputs = Stored<typeof lastInputs>;

@@ -296,7 +296,7 @@ it("does not refuse for a branch that only the file, or a host that is off, has"
 it("names a host that the inventory lacks, in the plan and in the verdict", async () => {
   delete stack.entries["h5"];
   const { plan, recap } = await run();
-  expect(plan).toContain("1 host to leave.\nCannot be undone:\n  h5: leaves the fleet");
+  expect(plan).toMatch(/1 host to leave\.\n[^]*\nCannot be undone:\n {2}h5: leaves the fleet/);
   expect(recap).toContain("Left the fleet: h5.");
 });
 

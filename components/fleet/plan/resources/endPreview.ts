@@ -15,8 +15,8 @@ import { networkEntries, TAILNET_POLICY } from "../networkSteps";
 import { awaitsTrust } from "../outlook";
 import { stepEntries } from "../steps";
 import { type ChangePlan } from "../types";
+import { withdrawnCodeWarnings } from "../withdrawnCode";
 import { announcedChanges, leaveOut, takeWarnings } from "./previewLog";
-import { withdrawnCodeWarnings } from "./withdrawnCode";
 
 export async function endPreview(
   start: RunStart,

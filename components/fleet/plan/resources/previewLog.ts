@@ -10,9 +10,8 @@ import { hostList } from "../../../shared/hostList";
 import { singleLine } from "../../../shared/untrusted";
 import { withFlags } from "../../overrides";
 import { counted } from "../../report/amounts";
-import { type Outcome, type OutcomeKind } from "../../report/outcome";
+import { type Outcome } from "../../report/outcome";
 import { isRunByFleet } from "../../report/recapFile";
-import { logError } from "../../resources/stackRun";
 import { type Change, type PlanEntry, type PlanRemarks } from "../types";
 
 interface Warning {
@@ -30,9 +29,6 @@ interface PreviewLog {
 const logs = new AsyncLocalStorage<PreviewLog>();
 
 const SHOWN_HOSTS = 12;
-
-/** The recap says all that there is to say about hosts with these outcomes. */
-const NOT_REACHED: readonly OutcomeKind[] = ["unreachable", "unchecked", "untrusted", "limited"];
 
 const forUser = (text: string): string => (isRunByFleet() ? withFlags(text) : text);
 
@@ -52,9 +48,9 @@ function logRest(): void {
     );
 }
 
-/** The text itself says that they are errors, because an inline program has to log them as warnings. */
+/** With the severity of an error, Pulumi would call the run failed, although it goes on and exits with 0. */
 function logErrors(errors: readonly string[]): void {
-  if (errors.length > 0) logError(["errors in the inventory:", ...errors].join("\n  "));
+  if (errors.length > 0) void pulumi.log.info(["Errors in the inventory:", ...errors].join("\n  "));
 }
 
 /** Logs the inventory's findings, or keeps them for the end of a preview. */
@@ -119,7 +115,7 @@ export function takeWarnings(
   const isRepeated = ({ text, host }: Warning): boolean => {
     const outcome = outcomes.find((one) => one.host === host);
     if (!outcome) return false;
-    const isReason = NOT_REACHED.includes(outcome.kind) && text.startsWith(outcome.detail);
+    const isReason = outcome.code !== undefined && text.startsWith(outcome.detail);
     return isReason || outcome.notes.includes(text) || covered.includes(text);
   };
   return groupBy(

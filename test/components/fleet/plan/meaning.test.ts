@@ -94,6 +94,17 @@ it("shows what no named change explains, such as the files of a host that has mi
   expect(screen).not.toContain("replaces");
 });
 
+it("names a host that trains once, in the forecast, and folds its files also in a later plan", async () => {
+  const stack = await installed(5);
+  stack.hosts.faults.set("h5", "training");
+  stack.settings["env"] = { A: "1" };
+  await stack.up();
+  stack.edit("h6", {});
+  const screen = await terminal(stack);
+  expect(screen).toMatch(/^deferred +1 h5$/m);
+  expect(screen).not.toMatch(/Warnings:|\.json|\.yaml/);
+});
+
 it("has its parts in one order", async () => {
   const stack = await installed(6);
   stack.voters = ["h1", "h2", "h4"];
@@ -115,7 +126,7 @@ it("calls an error of the inventory an error in up too, and ends as before", asy
   const stack = await installed(4);
   stack.edit("h4", { ssh_port: "none" });
   const { said, recap } = await stack.up();
-  expect(said).toMatch(/error: \[runtime\] errors in the inventory: \S+ hosts\.h4\.ssh_port/);
+  expect(said).toMatch(/info: \[runtime\] Errors in the inventory: \S+ hosts\.h4\.ssh_port/);
   expect(recap.light).toBe("green");
 });
 

@@ -1,8 +1,8 @@
 /** Warns in a preview of a commit that builds on one which a rollback has taken back. */
 
-import { commitsGained, FULL_ID } from "../../../shared/gitClone";
-import { type RunEnd, type RunStart } from "../../run/hooks";
-import { isUnattended } from "../../unattended";
+import { commitsGained, FULL_ID } from "../../shared/gitClone";
+import { type RunEnd, type RunStart } from "../run/hooks";
+import { isUnattended } from "../unattended";
 
 const short = (commit: string): string => commit.slice(0, 7);
 
