@@ -57,7 +57,7 @@ export function inputsAfter(
     ([name, task]) => [name, renderedOn(task, last?.files?.[name] ?? [])] as const,
   );
   return {
-    ...(last && !hasArrived ? last : now),
+    ...(last && !hasArrived && tasks.size > 0 ? last : now),
     warnings: now.warnings,
     files: Object.fromEntries(files),
   };
