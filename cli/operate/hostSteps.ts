@@ -27,17 +27,19 @@ export const isFinished = ({ outcome }: HostResult): boolean =>
 export function nameHosts(names: readonly string[], leader: string | null | undefined): string {
   const others = names.filter((name) => name !== leader).sort();
   if (others.length === names.length) return hostList(others, SHOWN_HOSTS);
-  return `the leader ${leader}${others.length > 0 ? ` and ${hostList(others, SHOWN_HOSTS)}` : ""}`;
+  if (others.length === 0) return `the leader ${leader}`;
+  return `${leader} (the leader), ${hostList(others, SHOWN_HOSTS)}`;
 }
 
 /** Returns the end of a verdict, such as `3 of 5 hosts, but not on the leader h1`. */
 export function whereFinished(results: readonly HostResult[], leader: string | null): string {
-  const open = results.filter((one) => !isFinished(one)).map(({ host }) => host);
-  const [all, count] = [results.length, results.length - open.length];
+  const [all, count] = [results.length, results.filter(isFinished).length];
+  const open = results.flatMap((one) => (isFinished(one) || one.isArmed ? [] : one.host));
   if (count === 0) return "no host";
   if (count === all)
     return all === 1 ? nameHosts([results[0]?.host ?? ""], leader) : `all ${all} hosts`;
-  return `${count} of ${counted(all, "host")}, but not on ${nameHosts(open, leader)}`;
+  const rest = open.length > 0 ? `, but not on ${nameHosts(open, leader)}` : "";
+  return `${count} of ${counted(all, "host")}${rest}`;
 }
 
 /** @param results of the hosts that neither are done, nor change by themselves */
