@@ -7,6 +7,7 @@ import { jobNotes } from "../rollout/runningWork";
 import { type CommonOutputs, type RunEnd, type RunStart } from "../run/hooks";
 import { type HostOutput } from "../run/outputs";
 import { type Task } from "../run/task";
+import { markEdit } from "./detail";
 import { DROPPED, mergeEntries } from "./entries";
 import {
   firstChanges,
@@ -16,8 +17,11 @@ import {
   afterTraining,
   sectionOf,
 } from "./hostChanges";
+import { type HostReading } from "./hostValues";
 import { folderChanges } from "./installation";
-import { type ChangePlan, type PlanEntry, type Section } from "./types";
+import { loopbacksOf } from "./loopbacks";
+import { editEntries, nameChanges } from "./named";
+import { type Change, type ChangePlan, type PlanEntry, type Section } from "./types";
 import { unshownInputs } from "./unshownInputs";
 
 /**
@@ -42,19 +46,27 @@ export function makePlan(
     (name) => !(name in outputs.hosts) && !tasks.some(({ formerName }) => formerName === name),
   );
   const isGeneral = ({ section, hosts }: PlanEntry) => section === "outside" && hosts.length === 0;
+  const draining = [...end.tasks.values()].filter(({ name }) => waitsForTraining(name, end));
+  const leaving = [...dropped, ...namesOf([...tasks, ...draining].filter(isRemoved))];
+  const { named, members, readingOf } = nameChanges(start, tasks, leaving, outputs);
+  const ofHosts = tasks
+    .flatMap((task) => taskEntries(task, start, end, readingOf(task)))
+    .map((one) => markEdit(one, named));
   const entries = [
+    ...members,
     ...outside.filter(isGeneral),
     ...dropped.map((host) => entry("irreversible", host, DROPPED)),
-    ...tasks.flatMap((task) => taskEntries(task, start, end)),
+    ...ofHosts,
     ...revocations(start, outputs),
     ...newFolders(start, outputs),
     ...outside.filter((one) => !isGeneral(one)),
+    ...editEntries(named, ofHosts),
   ];
-  const draining = [...end.tasks.values()].filter(({ name }) => waitsForTraining(name, end));
   return {
     hosts: namesOf(tasks.filter(({ activate }) => activate.spec.state === "present")),
-    leaving: [...dropped, ...namesOf([...tasks, ...draining].filter(isRemoved))],
+    leaving,
     entries: mergeEntries(entries),
+    loopbacks: loopbacksOf(plan, previous.numbers),
     unshown: unshownInputs(start, tasks, entries, outputs),
     coveredNotes: [...new Set(tasks.flatMap(({ plannedNotes = [] }) => plannedNotes))],
   };
@@ -71,13 +83,19 @@ function waitsForTraining(host: string, { results }: RunEnd): boolean {
   return result?.kind === "verdict" && result.verdict.outcome === "deferred";
 }
 
-function taskEntries(task: Task, { config, previous, plan }: RunStart, end: RunEnd): PlanEntry[] {
+function taskEntries(
+  task: Task,
+  { config, previous, plan }: RunStart,
+  end: RunEnd,
+  reading: HostReading,
+): PlanEntry[] {
   const { name, facts, plannedNotes = [] } = task;
-  if (!facts) return [entry("unprobed", name, storedState(task, previous.hosts[name]))];
+  if (!facts)
+    return [{ ...storedState(task, previous.hosts[name]), section: "unprobed", hosts: [name] }];
   const awaitsTraining = waitsForTraining(name, end);
   const whole = end.tasks.get(name) ?? task;
-  const certain = hostChanges(task, facts);
-  const changes = awaitsTraining ? afterTraining(whole, facts, certain) : certain;
+  const certain = hostChanges(task, facts, reading);
+  const changes = awaitsTraining ? afterTraining(whole, facts, certain, reading) : certain;
   const ofJobs = jobNotes(whole, config.rollout);
   const remarks =
     awaitsTraining || task.activate.decision.kind === "needed"
@@ -94,13 +112,16 @@ function taskEntries(task: Task, { config, previous, plan }: RunStart, end: RunE
 }
 
 /** Says what the state knows of a host that could not be probed. `up` leaves such a host unchanged. */
-function storedState({ activate: { spec } }: Task, last: HostOutput | undefined): string {
-  if (spec.state === "absent") return "its removal waits";
+function storedState({ activate: { spec } }: Task, last: HostOutput | undefined): Change {
+  if (spec.state === "absent") return { text: "its removal waits" };
   const wanted = commitOf(spec.release);
   if (last?.commit && wanted !== null && last.commit !== wanted)
-    return `commit ${last.commit.slice(0, 7)} → ${wanted.slice(0, 7)} waits`;
-  if (!last?.release) return "its release is not known";
-  return last.release === spec.digest ? "has the wanted release" : "a new release waits";
+    return { text: `commit ${last.commit.slice(0, 7)} → ${wanted.slice(0, 7)} waits` };
+  if (!last?.release) return { text: "its release is not known" };
+  // The recap names the host too.
+  return last.release === spec.digest
+    ? { text: "has the wanted release", isDetail: true }
+    : { text: "a new release waits" };
 }
 
 /** Finds the certificates that the list of nodes admits now, and will not admit after the run. */
@@ -132,6 +153,11 @@ function newFolders({ config, plan, previous }: RunStart, { hosts }: CommonOutpu
     return [
       { text: "the stack gets a new folder to install there" },
       ...(isFirst ? folderChanges(host, config.services) : []),
-    ].map((change): PlanEntry => ({ ...change, section: "outside", hosts: [name] }));
+    ].map((change): PlanEntry => ({
+      ...change,
+      section: "outside",
+      shownIn: "members",
+      hosts: [name],
+    }));
   });
 }
