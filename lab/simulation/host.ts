@@ -94,6 +94,8 @@ export const leads = (host: SimulatedHost): boolean =>
 
 export class SimulatedHost {
   agent: string | null = null;
+  /** The digest of the agent that commands start, if the program is of another version. */
+  expectedAgent: string | undefined;
   /** True for a venv of 0.5.0, until the agent is staged or `prepare` begins. */
   lacksDataGuard = false;
   /** True for a container whose /var/log was emptied, until `prepare` runs. */
@@ -246,7 +248,8 @@ export class SimulatedHost {
   }
 
   async run(phase: Phase, request: Request): Promise<Answer> {
-    if (this.agent !== packAgent().digest) return failed("the agent was not staged");
+    if (this.agent !== (this.expectedAgent ?? packAgent().digest))
+      return failed("the agent was not staged");
     if (this.fault === "full disk") return failed(NO_SPACE);
     if (phase === "pending") return this.setPending(request as unknown as PendingRequest);
     if (request.enclosed) this.receive(request.enclosed);

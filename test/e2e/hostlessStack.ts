@@ -87,6 +87,15 @@ export abstract class HostlessStack {
     writeFileSync(manifest, JSON.stringify({ ...own, main: "lab/simulation/main.js" }));
   }
 
+  /** Links a version's folders and its list of settings into the project. */
+  useVersion(source: string): void {
+    for (const entry of readdirSync(source, { withFileTypes: true })) {
+      if (entry.isDirectory() ? entry.name.startsWith(".") : entry.name !== "Pulumi.yaml") continue;
+      rmSync(join(this.folder, "project", entry.name), { force: true });
+      symlinkSync(join(source, entry.name), join(this.folder, "project", entry.name));
+    }
+  }
+
   close(): Promise<void> {
     this.#bridge?.close();
     rmSync(this.folder, { recursive: true, force: true });

@@ -3,6 +3,13 @@
 import { API_KEY, TailnetLoopback } from "../lab/tailnet/loopback";
 import { HostlessStack } from "./hostlessStack";
 
+/** Returns the keys of a stack that uses this tailnet. */
+export const tailnetConfig = ({ url }: TailnetLoopback, settings: object) => ({
+  "tailscale:baseUrl": url,
+  "tailscale:apiKey": API_KEY,
+  "p2p:tailnet": { version: "1.102.2", sha256: { x86_64: "0".repeat(64) }, ...settings },
+});
+
 export class TailnetStack extends HostlessStack {
   /** `p2p:tailnet`, without the settings that are always present. */
   settings: Record<string, unknown> = {};
@@ -27,14 +34,6 @@ export class TailnetStack extends HostlessStack {
   }
 
   protected base(): Record<string, unknown> {
-    return {
-      "tailscale:baseUrl": this.tailnet.url,
-      "tailscale:apiKey": API_KEY,
-      "p2p:tailnet": {
-        version: "1.102.2",
-        sha256: { x86_64: "0".repeat(64) },
-        ...this.settings,
-      },
-    };
+    return tailnetConfig(this.tailnet, this.settings);
   }
 }

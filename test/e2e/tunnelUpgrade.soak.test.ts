@@ -1,6 +1,5 @@
 /** A stack with tunnels that 0.8.0 has made, on the real CLI. No host is logged in to. */
 
-import { readdirSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { projectRoot } from "../../components/shared/projectRoot";
 import { hasCommit, unpackCommit } from "../history";
@@ -14,15 +13,6 @@ const RELEASE = "88389df7";
 let stack: CloudflareStack | undefined;
 afterAll(() => stack?.close());
 
-/** Links a version's folders and its list of settings into the stack's project. */
-function install(source: string, { folder }: CloudflareStack): void {
-  for (const entry of readdirSync(source, { withFileTypes: true })) {
-    if (entry.isDirectory() ? entry.name.startsWith(".") : entry.name !== "Pulumi.yaml") continue;
-    rmSync(join(folder, "project", entry.name), { force: true });
-    symlinkSync(join(source, entry.name), join(folder, "project", entry.name));
-  }
-}
-
 itUnless(!hasCommit(RELEASE) && "needs the released commit")(
   "changes nothing at Cloudflare in the upgrade, or on the way back",
   async () => {
@@ -32,17 +22,17 @@ itUnless(!hasCommit(RELEASE) && "needs the released commit")(
     const [release, saved] = [join(stack.folder, "release"), join(stack.folder, "saved.json")];
     await unpackCommit(RELEASE, release);
     for (const name of ["g2", "g3", "g4"]) stack.hosts[name] = {};
-    install(release, stack);
+    stack.useVersion(release);
     expect(await stack.mustUp()).toContain("p2p-fleet 0.8.0");
     await stack.pulumi("stack", "export", "--file", saved);
     const [before, { tunnels }] = [writes(), await stack.outputs()];
     expect((await stack.names()).records).toHaveLength(7);
 
-    install(projectRoot(), stack);
+    stack.useVersion(projectRoot());
     await stack.mustUp();
     expect([writes(), (await stack.outputs())["tunnels"]]).toEqual([before, tunnels]);
 
-    install(release, stack);
+    stack.useVersion(release);
     await expect(stack.mustUp()).rejects.toThrow("knows formats up to 6");
     await stack.pulumi("stack", "import", "--file", saved);
     await stack.mustUp();
