@@ -86,6 +86,7 @@ onLab("a stack of the last release with a tailnet and tunnels", () => {
 
       stack.useVersion(release);
       await stack.pulumi("stack", "import", "--file", saved);
+      stack.environment["P2P_ALLOW_DOWNGRADE"] = "true";
       expect(await up(RELEASE.version)).toEqual({ started: [], joined: [] });
       expect(await observe()).toEqual(before);
     },
