@@ -13,7 +13,7 @@ import { alike, type AlikeFindings, type HostFinding } from "./alike";
 import { codeConcerns } from "./codeConcerns";
 import { type Concern } from "./concern";
 import { type FleetStatus, type HostStatus } from "./fleetStatus";
-import { needsUpkeep } from "./hostNeeds";
+import { isNewFleet, needsUpkeep } from "./hostNeeds";
 import { describeRepair, isRepairing, remedyFor, type RepairStatus } from "./lastPass";
 import { NetworkConcerns } from "./networkConcerns";
 import { type FleetTrouble, troublesOf } from "./troubles";
@@ -98,8 +98,10 @@ function causeConcerns(status: FleetStatus, adviser: Adviser, network: NetworkCo
   // One restart applies an edit on the leader and on the others.
   const isEdit = ({ topic }: Pick<FleetTrouble, "topic">): boolean => topic === "stale-keys";
   const [edits, others] = [ofHosts.filter(isEdit), ofHosts.filter((one) => !isEdit(one))];
+  // The first installation is one step for all hosts.
+  const marked = isNewFleet(adviser.context.observation.facts) ? undefined : leader?.planned;
   const place = (one: FleetTrouble & HostFinding): number => placeOf(one, byName.get(one.host));
-  const groups = [...alike(others, leader?.planned), ...alike(edits)].sort(
+  const groups = [...alike(others, marked), ...alike(edits)].sort(
     (a, b) => place(a.first) - place(b.first),
   );
   const withState = new Set(ofHosts.flatMap(({ host, topic }) => (topic === "state" ? host : [])));

@@ -57,3 +57,7 @@ export function hasOwnDaemon(probe: ProbeResult | undefined): boolean {
 /** Returns whether deleting files on a disk that the daemon uses would mend the fault. */
 export const lacksSpace = ({ cause, isArchive }: StorageProblem): boolean =>
   !isArchive && ["full", "over-quota", "no-inodes"].includes(cause);
+
+/** Returns whether no host that has answered has a release of ours. */
+export const isNewFleet = (facts: ReadonlyMap<string, Facts | undefined>): boolean =>
+  [...facts.values()].every((found) => !found?.release.current);

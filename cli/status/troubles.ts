@@ -165,11 +165,16 @@ class Causes {
   private readonly byHost = new Map<string | null, FleetTrouble[]>();
   private readonly hosts: ReadonlyMap<string | null, HostStatus>;
   private readonly leader: string | undefined;
+  /** If no daemon runs, none can hear a self-managed host. This is then the trouble of the first of them. */
+  private readonly missingWitness: FleetTrouble | undefined;
 
   constructor(all: readonly FleetTrouble[], { hosts, leader }: HostsStatus) {
     for (const one of all) this.byHost.set(one.host, [...(this.byHost.get(one.host) ?? []), one]);
     this.hosts = new Map(hosts.map((one) => [one.host, one]));
     this.leader = leader?.leaders[0] ?? leader?.planned ?? undefined;
+    const managed = hosts.filter(({ selfManaged }) => !selfManaged);
+    const areAllDown = managed.every(({ state }) => state !== "HEALTHY" && state !== "ISOLATED");
+    this.missingWitness = areAllDown ? this.find(managed[0]?.host, "state") : undefined;
   }
 
   rootOf(trouble: FleetTrouble): FleetTrouble {
@@ -181,6 +186,7 @@ class Causes {
     const { host, topic } = trouble;
     if (typeof topic !== "string" && LOSSES.includes(topic.kind)) return this.firstAlike(trouble);
     if (topic === "obstacle") return this.voterBehind(trouble);
+    if (topic === "state" && this.hosts.get(host)?.selfManaged) return this.missingWitness;
     const disk = this.find(host ?? this.leader, "disk");
     if (disk && this.followsFromDisk(trouble)) return disk;
     return typeof topic === "string"

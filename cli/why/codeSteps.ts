@@ -14,6 +14,7 @@ import {
   namesIn,
   onFleet,
   onHost,
+  optional,
   type DraftStep,
   runCommand,
   scopeOfDeploy,
@@ -134,5 +135,16 @@ function hasLaterRun(code: FleetCode): boolean {
 /** Returns the step for a Mac that has other code than the voters. */
 export function macStep(context: StepContext): DraftStep {
   const advice = `install the voters' commit on ${namesIn(context)}; this asks for its sudo password`;
-  return pinStep(context) ?? { ...change(advice, macCommand(context)), urgency: "later" };
+  const step: DraftStep = { ...change(advice, macCommand(context)), urgency: "later" };
+  return pinStep(context) ?? (isSuspect(context) ? optional(step) : step);
+}
+
+/** Returns whether the voters' commit has failed, or the fleet shows a fault for which another step takes it back. */
+function isSuspect({ observation, code }: StepContext): boolean {
+  const { leader, problems = [] } = observation.status;
+  return (
+    leader?.state === "several" ||
+    problems.some(({ kind }) => kind === "claims-refused" || kind === "job-starts-fail") ||
+    !!code?.deploys.fleet.isRejected(code.commit)
+  );
 }

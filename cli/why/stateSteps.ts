@@ -4,7 +4,7 @@ import { type NodeState } from "../../components/fleet/report/state";
 import { lacksStartFiles } from "../../components/host/notes/start";
 import { lockedFacts } from "../../components/host/sudoPassword";
 import { type KeyFault } from "../../components/ssh/failure";
-import { hasOwnDaemon, lastFailureOn } from "../status/hostNeeds";
+import { hasOwnDaemon, isNewFleet, lastFailureOn } from "../status/hostNeeds";
 import { LIST_APIS } from "../sync/fetchPages";
 import { macCommand } from "./codeSteps";
 import { type Explanation, mayHaveStopped } from "./explain";
@@ -100,7 +100,9 @@ export function unhealthyStep(
       return lockedFacts(context.observation.probes.get(host))
         ? sudoStep(context)
         : byHand(
-            `log in to ${host}, and remove the cause that is named above`,
+            facts
+              ? `log in to ${host}, and remove the cause that is named above`
+              : `log in to ${host}, and remove the cause that is named above; if that is the wrong user, correct ssh_user in the inventory instead`,
             onHost(context, "ssh"),
           );
     case "BLOCKED":
@@ -119,7 +121,7 @@ export function unhealthyStep(
           `remove the cause of the failed run on ${names}, which is named above, and then try again`,
           run,
         );
-      return isNewFleet(context)
+      return isNewFleet(context.observation.facts)
         ? change("install the fleet", runCommand({ ...context, hosts: [] }))
         : change(
             `${facts?.service && facts.service.state !== "absent" ? "start" : "install"} the daemon on ${names}`,
@@ -128,7 +130,7 @@ export function unhealthyStep(
     case "CRASHED":
       return lastError?.includes("ModuleNotFoundError")
         ? change(
-            `install the missing module on ${names}; if it is one of your own choice, add it to p2p:requirements first`,
+            `reinstall the daemon's packages on ${names} (a module that your code has added goes into p2p:requirements first)`,
             run,
           )
         : look(`read why the daemon on ${host} keeps exiting`, onHost(context, "logs"));
@@ -140,9 +142,6 @@ export function unhealthyStep(
       return restartStep(context, "because it hangs");
   }
 }
-
-const isNewFleet = ({ observation }: StepContext): boolean =>
-  [...observation.facts.values()].every((facts) => !facts?.release.current);
 
 function unreachableStep(explanation: Explanation, context: StepContext): DraftStep {
   const { host, provider, login, mesh } = explanation;
@@ -165,7 +164,7 @@ function unreachableStep(explanation: Explanation, context: StepContext): DraftS
   const ssh = onHost(context, "ssh");
   if (login?.result === "stalled")
     return byHand(
-      `log in to ${host}, and answer what its login asks; if sshd does not answer at all, restart it or reboot the machine`,
+      `restart sshd on ${names} from the machine's console, or reboot it; then try the login`,
       ssh,
     );
   const isRented = provider !== "local" && provider !== "unknown";

@@ -174,3 +174,10 @@ it("makes one problem of an edit that the leader and a worker have not read", ()
   const { next } = look({ names, changes: each(["hetzner-1", "vast-1"], { staleKeys }) });
   expect(next).toMatch(/^1\. [^:]*: npx fleet restart hetzner-1,vast-1$/);
 });
+
+it("makes one problem of a fleet that is not installed yet", () => {
+  const release = { ...healthy("").release, current: null };
+  const absent = { release, service: null, port: [], health: null, status: null };
+  const { said, next } = look({ names, changes: each(names, absent) });
+  expect([said.slice(0, 9), next]).toEqual(["1 problem", "1. Install the fleet: npx fleet up"]);
+});
