@@ -90,7 +90,9 @@ export class TeamFleet extends ReleasingFleet {
   awaitedOn(name: string): string | undefined {
     const host = this.hosts.all().find((one) => one.name === name);
     const { state = "expired", commit } = host?.pending.facts().pendingSwitch ?? {};
-    return ["expired", "outdated", "failed"].includes(state) ? undefined : (commit ?? undefined);
+    return ["expired", "outdated", "failed", "run-awaited"].includes(state)
+      ? undefined
+      : (commit ?? undefined);
   }
 
   /** The daemon asks for its next job before the agent looks at the switch again. */

@@ -163,7 +163,10 @@ export class Operator {
     // From now on, an earlier rollback of the Mac is run only as one of the printed commands.
     if (!oracle.wishes.isSame(wanted, oracle.wishes.wanted) && this.forMac?.includes("--rollback"))
       this.forMac = undefined;
-    const printed = commandsIn(ended.text);
+    // The operator does not force an installation that has just been refused.
+    const printed = commandsIn(ended.text).filter(
+      (one) => words[0] !== "install" || !one.includes("--force"),
+    );
     if (includes(words, MAC))
       this.forMac = printed.filter(([verb]) => verb === "install").at(-1) ?? this.forMac;
     this.keepForLater(ended.code === 2 ? [] : printed.filter(isForOneDeploy));

@@ -174,11 +174,11 @@ export class Oracle {
 
   /** A rollback's own run leaves no worker without a way off withdrawn code, unless the settings are not yet restored. */
   private judgeFinish(reached: readonly string[], pin: Version): string[] {
-    const { fleet, wishes, promises } = this;
+    const { fleet, wishes } = this;
     if (pin.step !== wishes.wanted.step || fleet.broken.size > 0) return [];
     return fleet.workers.flatMap((host) => {
       const runs = fleet.versionOn(host);
-      const isStuck = runs && wishes.isWithdrawn(runs) && !promises.willSwitch(host);
+      const isStuck = runs && wishes.isWithdrawn(runs) && !fleet.awaitedOn(host);
       return isStuck && reached.includes(host)
         ? `a rollback's run leaves a worker out: ${host}`
         : [];
