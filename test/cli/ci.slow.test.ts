@@ -67,7 +67,7 @@ const result = (change: Partial<PreviewResult>): PreviewResult => ({
 describe("the text for a pull request", () => {
   it.each([
     ["no changes", {}],
-    ["changes outside the hosts", { output: CHANGED }],
+    ["other resources to change", { output: CHANGED }],
     ["1 host to change", { recap: DRIFT, output: CHANGED }],
     ["red, no changes", { recap: DEAD, code: 1 }],
     ["preview failed, 1 host to change", { recap: DRIFT, code: 1, output: POLICIES + CHANGED }],
@@ -164,7 +164,9 @@ describe("fleet ci", () => {
     expect(readFileSync(join(folder, "args"), "utf8")).toMatch(
       /^preview --suppress-outputs --non-interactive --color never --stack prod --event-log \S+ --policy-pack p\n$/,
     );
-    expect(readFileSync(join(folder, "summary.md"), "utf8")).toContain("red, changes outside");
+    expect(readFileSync(join(folder, "summary.md"), "utf8")).toContain(
+      "red, other resources to change",
+    );
   });
 
   it("after the merge, lists the differences from the reviewed preview", async () => {

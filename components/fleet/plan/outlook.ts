@@ -3,6 +3,7 @@
 import { wrap } from "../../shared/columns";
 import { hostList } from "../../shared/hostList";
 import { commandLine } from "../next/commandLine";
+import { asText, renderNext } from "../next/render";
 import { counted } from "../report/amounts";
 import { awaitedJobLines } from "../report/awaitedJobs";
 import { type RunRecap } from "../report/commits";
@@ -12,10 +13,11 @@ import { type Outcome, type OutcomeKind, allReasons } from "../report/outcome";
 import { type FleetPolicy, judge } from "../report/policy";
 import { withDetailsVariable } from "../report/recapFile";
 import { lightOf, type Recap } from "../report/report";
-import { foldStanding } from "../report/standing";
+import { foldStanding, withoutStanding } from "../report/standing";
 import { type Caller, PULUMI } from "../report/steps";
-import { renderText } from "../report/text";
-import { planLines } from "./text";
+import { recapLines, renderText } from "../report/text";
+import { planSteps } from "./next";
+import { planLines, remarkLines, summarizePlan } from "./text";
 import { type ChangePlan } from "./types";
 
 /** Hosts with these outcomes need nobody's attention. */
@@ -53,9 +55,34 @@ export function renderRun(
     caller.by === "pulumi" ? withDetailsVariable(text) : text;
   if (recap.plan?.awaitsTrust && !details)
     return forCommand(`${beforeTrust(recap, recap.plan, width, caller).join("\n")}\n`);
-  const plan = recap.plan ? [...planLines(recap.plan, width, details), AFTER_UP] : [];
-  const rest = renderText(details ? recap : besidePlan(recap), width, caller, details);
-  return forCommand([...plan, rest].join("\n"));
+  const { plan, standing = [] } = recap;
+  if (!plan) return forCommand(renderText(recap, width, caller, details));
+  const lines = [
+    ...planLines(plan, width, details, standing.length),
+    AFTER_UP,
+    ...recapLines(details ? recap : forecastOf(recap), width, caller, details),
+    ...idleUpLines(plan, width),
+    ...renderNext(planSteps(recap, caller), asText(width), details ? Infinity : undefined),
+  ];
+  return forCommand(`${lines.join("\n")}\n`);
+}
+
+/** Leaves out the hosts that the plan lists, the old notes that it counts, and since when hosts wait. */
+function forecastOf(recap: RunRecap): RunRecap {
+  const rest = withoutStanding(besidePlan(recap));
+  const groups = rest.groups.filter(({ kind }) => kind !== "planned");
+  return { ...rest, groups, debts: [] };
+}
+
+const isIdle = (plan: ChangePlan): boolean => summarizePlan(plan) === undefined;
+
+/** Says what the question of an `up` is for if its plan is empty. */
+function idleUpLines(plan: ChangePlan, width: number): string[] {
+  if (!plan.ofUp || !isIdle(plan)) return [];
+  const effect = plan.ofUp.confirms
+    ? "confirms this state as the one that fleet repair restores"
+    : "records this state in the stack; fleet repair, which restores a confirmed state, is off";
+  return wrap(`The fleet needs no change. A yes only ${effect}.`, width, "", "  ");
 }
 
 /** Returns whether a run is red only because no host has a recorded SSH key. Its other remarks can wait until they have. */
@@ -82,7 +109,7 @@ function beforeTrust(
   const entries = plan.entries.filter(({ section }) => section !== "unprobed");
   const count = groups.flatMap(({ kind, hosts }) => (kind === "untrusted" ? hosts : [])).length;
   return [
-    ...(entries.length > 0 ? planLines({ ...plan, entries }, width) : []),
+    ...(entries.length > 0 ? planLines({ ...plan, entries }, width) : remarkLines(plan)),
     `Fleet: ${light} (${counted(count, "untrusted host")}). To record the SSH keys: ${trust}`,
   ];
 }
@@ -92,7 +119,8 @@ export function besidePlan(recap: RunRecap): RunRecap {
   const { plan, groups, notes } = recap;
   if (!plan) return recap;
   const reasons = groups.filter(({ kind }) => kind === "skipped").length;
-  const isMerged = (kind: OutcomeKind) => kind === "planned" || (kind === "skipped" && reasons > 2);
+  const isMerged = (kind: OutcomeKind) =>
+    kind === "planned" || (kind === "skipped" && (reasons > 2 || isIdle(plan)));
   return {
     ...recap,
     groups: groups.map((group) => (isMerged(group.kind) ? { ...group, summary: "" } : group)),
@@ -116,11 +144,8 @@ export function outlookLines(recap: Recap, width: number): string[] {
   ];
 }
 
-/**
- * Returns the remarks about the whole fleet.
- * @param outputs the command that prints this stack's outputs
- */
-export function noticeLines(recap: RunRecap, width: number, outputs?: string): string[] {
-  const { notices = [] } = foldStanding(recap, outputs);
+/** Returns the remarks about the whole fleet. */
+export function noticeLines(recap: RunRecap, width: number, caller?: Caller): string[] {
+  const { notices = [] } = foldStanding(recap, caller);
   return notices.flatMap((notice) => wrap(`Note: ${notice}`, width, "", "  "));
 }
