@@ -23,7 +23,12 @@ function stallIn(name: string): Stall {
 
 const refusingMatches = inPaths({
   identity: {
-    ...{ mode: "required", ready: true, problem: null, fingerprint: null, serial: 1, plain: [] },
+    mode: "required",
+    ready: true,
+    problem: null,
+    fingerprint: null,
+    serial: 1,
+    plain: [],
     refusals: [
       { node: "w1", role: "worker", method: "POST", path: "/tournament/match", count: 25 },
     ],

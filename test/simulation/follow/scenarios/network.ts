@@ -73,7 +73,11 @@ export const OF_NETWORK: readonly SimulatedScenario[] = [
     arrange: showing("w1", () => ({
       checks: {
         forwarder: {
-          ...{ peers: null, hasAddress: true, working: { direct: 5 }, problems: [], isCut: false },
+          peers: null,
+          hasAddress: true,
+          working: { direct: 5 },
+          problems: [],
+          isCut: false,
           relays: { h2: "port 8779: connection refused" },
         },
         monitor: null,

@@ -164,7 +164,11 @@ export const PROBLEMS: Table<Problem["kind"]> = {
         inQueue({
           nodes: [
             {
-              ...{ node: "w1", type: "training", running: 0, completed: 0, failed: 4 },
+              node: "w1",
+              type: "training",
+              running: 0,
+              completed: 0,
+              failed: 4,
               ownFailures: 4,
               lastError: "RuntimeError: CUDA error: uncorrectable ECC error encountered",
             },
