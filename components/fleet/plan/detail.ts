@@ -39,7 +39,8 @@ const RULES: readonly (readonly [HostThing, RegExp, readonly string[]])[] = [
   ["variable", /(^| )(--peers|--relay-peers|RINGRIFT_P2P_BOOTSTRAP_SEEDS)$/, MEMBERS],
   ["variable", /(^| )RINGRIFT_(P2P_VOTERS|(P2P_)?VOTER_MIN_QUORUM)$/, ["voters"]],
   ["variable", /(^| )P2P_FLEET_LEADER$/, ["leader"]],
-  ["variable", /^(command|PATH|RINGRIFT_IS_COORDINATOR|HCLOUD_TOKEN|\w+_API_KEY)$/, ["own lead"]],
+  ["variable", /^(command|PATH|RINGRIFT_IS_COORDINATOR)$/, ["own lead"]],
+  ["variable", /(^| )(HCLOUD_TOKEN|(LAMBDA|RUNPOD|VAST|VULTR)_API_KEY)$/, ["own lead"]],
   ["file", /\/distributed_hosts\.yaml$/, [...MEMBERS, "inventory"]],
   ["file", /\/(nodes\.json|cluster\.yaml|node\.conf|former-leaders)$/, MEMBERS],
   ["file", /\/paths\/settings\.json$/, [...MEMBERS, "p2p:paths"]],
@@ -53,14 +54,15 @@ const RULES: readonly (readonly [HostThing, RegExp, readonly string[]])[] = [
   ["firewall", /^/, MEMBERS],
 ];
 
-/** No other edit of a setting can be ruled out as the cause of a firewall's new rules, which may then admit strangers. */
-const NOT_FOR_FIREWALL = ["p2p:env", "p2p:source"];
+/** These settings change no firewall. Any other may be the cause of new rules, which may then admit strangers. */
+const NOT_FOR_FIREWALL =
+  /^p2p:((env|source|limits|rollout|policy|maxParallel|requirements|watchdog)\b|services\.[^.]+\.(?!ports|hosts))/;
 
 export function explainerFor(host: string, named: Named): Explains {
   const { edits } = named;
   const causes = causesFor(host, named);
   const mayOpenPorts = edits?.some(
-    ({ section, key = "" }) => section === "settings" && !NOT_FOR_FIREWALL.includes(key),
+    ({ section, name = "" }) => section === "settings" && !NOT_FOR_FIREWALL.test(name),
   );
   return (subject, name = "") => {
     // Without the edits, only the variables are safe to fold: a file or a firewall may hold an edit that nothing names.

@@ -54,13 +54,13 @@ export function makePlan(
     .map((one) => markEdit(one, named));
   const entries = [
     ...members,
+    ...editEntries(named, ofHosts),
     ...outside.filter(isGeneral),
     ...dropped.map((host) => entry("irreversible", host, DROPPED)),
     ...ofHosts,
     ...revocations(start, outputs),
     ...newFolders(start, outputs),
     ...outside.filter((one) => !isGeneral(one)),
-    ...editEntries(named, ofHosts),
   ];
   return {
     hosts: namesOf(tasks.filter(({ activate }) => activate.spec.state === "present")),
