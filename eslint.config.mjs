@@ -165,8 +165,9 @@ export default tseslint.config(
     ignores: [
       "components/**/{feature,resources}.ts",
       "components/**/resources/**",
+      "components/fleet/converge/**",
       "components/program/**",
-      "components/fleet/pulumiTypes.ts",
+      "components/fleet/common/pulumiTypes.ts",
     ],
   },
   only(["hosts/**"], NO_PULUMI, NOTHING_ELSE),

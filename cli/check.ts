@@ -1,15 +1,15 @@
 /** `fleet check` prints every finding of the inventory. */
 
 import { Command } from "commander";
-import { counted } from "../components/fleet/report/amounts";
+import { counted } from "../components/fleet/common/amounts";
 import { type Finding, type Severity } from "../hosts/finding";
 import { type Inventory, loadInventory } from "../hosts/inventory";
 import { shownAction } from "../hosts/plan/selfManaged";
-import { renderFindings } from "./checkReport";
-import { notes } from "./helpText";
-import { DEFAULT_INVENTORY, INVENTORY_ARGUMENT, readInventory } from "./inventoryFile";
+import { notes } from "./common/helpText";
+import { DEFAULT_INVENTORY, INVENTORY_ARGUMENT, readInventory } from "./common/inventoryFile";
+import { printJson, tableWidth } from "./common/terminal";
+import { renderFindings } from "./inventory/checkReport";
 import { stackOption, loadStackContext } from "./stack/settings";
-import { printJson, tableWidth } from "./terminal";
 
 export interface CheckSummary {
   readonly hosts: number;

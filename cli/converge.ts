@@ -2,10 +2,10 @@
 
 import { Command, Option } from "commander";
 import { withShownInputs } from "../components/features/confirmation/shownInputs";
-import { hasSwitch, parseArguments } from "../components/fleet/pulumiArguments";
+import { hasSwitch, parseArguments } from "../components/fleet/common/pulumiArguments";
 import { SAVE_ONCE_HOSTS } from "../components/fleet/report/stateSaves";
-import { notes } from "./helpText";
-import { applyLimit, limitOption, type LimitOptions } from "./limitOption";
+import { notes } from "./common/helpText";
+import { applyLimit, limitOption, type LimitOptions } from "./common/limitOption";
 
 const COMMANDS = {
   preview: "Show what `up` would change, and what has drifted.",
@@ -47,7 +47,7 @@ export function convergeCommand(name: keyof typeof COMMANDS): Command {
       )
       .action(async (args: string[], { details, limit, message, cwd, dryRun }: Options) => {
         applyLimit({ limit });
-        const { launchProgram } = await import("./runProgram");
+        const { launchProgram } = await import("./engine/runProgram");
         const isDry = dryRun ?? hasSwitch(parseArguments(args), "n");
         const words = [
           ...(isDry ? forPreview(args) : args),

@@ -1,10 +1,10 @@
 /** `fleet exec` runs one command on many hosts at once. */
 
 import { Command } from "commander";
-import { splitPatterns } from "../components/fleet/limit";
+import { splitPatterns } from "../components/fleet/common/limit";
 import { DEFAULT_POLICY } from "../components/fleet/settings/policy";
-import { notes } from "./helpText";
-import { positive } from "./positive";
+import { notes } from "./common/helpText";
+import { positive } from "./common/positive";
 import { type InventoryOptions } from "./remote/target";
 import { inventoryOption, stackOption } from "./stack/settings";
 

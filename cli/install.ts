@@ -1,11 +1,11 @@
 /** `fleet install` runs the installer on a Mac, and asks for the password that its sudo needs. */
 
 import { Command, Option } from "commander";
-import { forOption } from "./forOption";
-import { notes } from "./helpText";
+import { forOption } from "./common/forOption";
+import { notes } from "./common/helpText";
+import { UsageError } from "./common/usageError";
 import { type InstallOptions } from "./mac/install";
 import { inventoryOption, stackOption } from "./stack/settings";
-import { UsageError } from "./usageError";
 
 export function installCommand(): Command {
   return new Command("install")

@@ -1,13 +1,13 @@
 /** `fleet logs` prints the logs of hosts' daemons. */
 
 import { Command } from "commander";
-import { splitPatterns } from "../components/fleet/limit";
+import { splitPatterns } from "../components/fleet/common/limit";
 import { isServiceName, NAME_RULE } from "../components/host/serviceNames";
-import { notes } from "./helpText";
-import { positive } from "./positive";
+import { notes } from "./common/helpText";
+import { positive } from "./common/positive";
+import { UsageError } from "./common/usageError";
 import { type InventoryOptions } from "./remote/target";
 import { inventoryOption, stackOption } from "./stack/settings";
-import { UsageError } from "./usageError";
 
 interface LogsOptions extends InventoryOptions {
   readonly lines: string;

@@ -1,11 +1,15 @@
 /** Defines the `fleet` command. Subcommands load their modules only when they run, so that `check` starts fast. */
 
 import { Command, CommanderError } from "commander";
-import { DamagedState } from "../components/fleet/record";
+import { DamagedState } from "../components/fleet/common/record";
 import { whyUnreadable } from "../hosts/unreadable";
 import { version } from "../package.json";
 import { checkCommand } from "./check";
 import { ciCommand } from "./ci/command";
+import { notes } from "./common/helpText";
+import { withOverrideOptions } from "./common/overrideOptions";
+import { withProgressLines } from "./common/progress";
+import { UsageError } from "./common/usageError";
 import { completeCommand, completionCommand } from "./completion/command";
 import { convergeCommand } from "./converge";
 import { deployCommand } from "./deploy/command";
@@ -14,7 +18,6 @@ import { diffCommand } from "./diff/command";
 import { doctorCommand } from "./doctor/command";
 import { enableCommand } from "./enable/command";
 import { execCommand } from "./exec";
-import { notes } from "./helpText";
 import { importCommand } from "./import/command";
 import { initCommand } from "./init/command";
 import { installCommand } from "./install";
@@ -24,10 +27,8 @@ import { logsCommand } from "./logs";
 import { drainCommand, restartCommand, rollbackCommand } from "./operate/command";
 import { orphansCommand } from "./orphans/command";
 import { outputsCommand } from "./outputs";
-import { withOverrideOptions } from "./overrideOptions";
 import { pinCommand } from "./pin/command";
 import { planCommand } from "./plan";
-import { withProgressLines } from "./progress";
 import { pruneCommand } from "./prune/command";
 import { repairCommand } from "./repair/command";
 import { secretsCommand } from "./secrets/command";
@@ -38,7 +39,6 @@ import { statusCommand } from "./status/command";
 import { syncCommand } from "./sync/command";
 import { trustCommand } from "./trust/command";
 import { upgradeCommand } from "./upgrade/command";
-import { UsageError } from "./usageError";
 import { whyCommand } from "./why/command";
 
 const WRONG_USAGE = 2;

@@ -2,17 +2,17 @@
 
 import { Command, Option } from "commander";
 import { START_PROVIDERS, type StartProvider } from "../components/features/rentals/startScript";
-import { wantsDetails } from "../components/fleet/report/recapFile";
+import { wantsDetails } from "../components/fleet/common/recapFile";
 import { type Recap } from "../components/fleet/report/report";
 import { renderText } from "../components/fleet/report/text";
 import { renderNodeConf } from "../hosts/plan/nodeConf";
 import { toYaml } from "../hosts/yamlText";
-import { notes } from "./helpText";
-import { startScript, startVariables } from "./onstart";
+import { notes } from "./common/helpText";
+import { tableWidth } from "./common/terminal";
+import { UsageError } from "./common/usageError";
 import { stackForPulumi } from "./stack/choice";
+import { startScript, startVariables } from "./stack/onstart";
 import { type StackOutputs } from "./stack/outputs";
-import { tableWidth } from "./terminal";
-import { UsageError } from "./usageError";
 
 export const FORMATS = [
   "json",
@@ -73,7 +73,7 @@ export function outputsCommand(): Command {
     .action(async (given: OutputsOptions) => {
       // These are imported late, because building the outputs' schema would slow every command's start.
       const { readOutputs } = await import("./stack/outputs");
-      const { writeNodeFolder } = await import("./nodeFolder");
+      const { writeNodeFolder } = await import("./stack/nodeFolder");
       const needsStack = given.stack === undefined && given.from === undefined;
       const options = needsStack ? { ...given, stack: stackForPulumi().option } : given;
       const { format, host } = options;

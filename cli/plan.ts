@@ -1,7 +1,7 @@
 /** `fleet plan` shows what will be done with every host, and why. */
 
 import { Command } from "commander";
-import { type Division } from "../components/fleet/shard/parts";
+import { type Division } from "../components/fleet/run/shard/parts";
 import { groupBy } from "../components/shared/groupBy";
 import { formatFinding } from "../hosts/finding";
 import { loadInventory } from "../hosts/inventory";
@@ -13,14 +13,14 @@ import {
   type FleetPlan,
   type HostPlan,
 } from "../hosts/plan/types";
-import { notes } from "./helpText";
-import { INVENTORY_ARGUMENT, readInventory, printErrors } from "./inventoryFile";
-import { planJson, shardJson } from "./planJson";
-import { presetJson, renderPreset } from "./planPreset";
+import { notes } from "./common/helpText";
+import { INVENTORY_ARGUMENT, readInventory, printErrors } from "./common/inventoryFile";
+import { foldColumns, renderList, renderTable } from "./common/table";
+import { colour, printJson, tableWidth } from "./common/terminal";
+import { planJson, shardJson } from "./inventory/planJson";
+import { presetJson, renderPreset } from "./inventory/planPreset";
 import { NETWORK } from "./stack/mistakes";
 import { stackOption, loadStackContext } from "./stack/settings";
-import { foldColumns, renderList, renderTable } from "./table";
-import { colour, printJson, tableWidth } from "./terminal";
 
 interface PlanCommandOptions {
   readonly json?: boolean;

@@ -1,7 +1,7 @@
 /** `fleet ssh` logs in to a host with the settings of its inventory entry. */
 
 import { Command } from "commander";
-import { notes } from "./helpText";
+import { notes } from "./common/helpText";
 import { type InventoryOptions } from "./remote/target";
 import { inventoryOption, stackOption } from "./stack/settings";
 

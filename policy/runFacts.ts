@@ -4,7 +4,7 @@
  */
 
 import { type PolicyResource } from "@pulumi/policy";
-import { FLEET_TYPE } from "../components/fleet/record";
+import { FLEET_TYPE } from "../components/fleet/common/record";
 import { type FleetOutputs } from "../components/fleet/run/outputs";
 
 export type RunFacts = Required<Pick<FleetOutputs, "exposed" | "plannedVoters">>;

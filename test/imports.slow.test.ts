@@ -35,6 +35,18 @@ function projectImports(): Map<string, string[]> {
   );
 }
 
+/** The imports between folders. The pattern's first group is the folder of a file. */
+function folderImports(pattern: RegExp): Map<string, string[]> {
+  const folderOf = (file: string) => pattern.exec(file)?.slice(1) ?? [];
+  const folders = new Map<string, string[]>();
+  for (const [file, imported] of projectImports())
+    for (const own of folderOf(file)) {
+      const others = imported.flatMap(folderOf).filter((other) => other !== own);
+      folders.set(own, [...new Set([...(folders.get(own) ?? []), ...others])]);
+    }
+  return folders;
+}
+
 /** A circular import, with its first file repeated at the end; undefined if there is none. */
 function findCircle(imports: ReadonlyMap<string, readonly string[]>): string[] | undefined {
   const done = new Set<string>();
@@ -104,16 +116,39 @@ describe("imports", () => {
   });
 
   it("has no cycle between layers, or between features", () => {
-    const folderOf = (file: string) =>
-      /^components\/((?:features\/)?[^/]+)/.exec(file)?.slice(1) ?? [];
-    const folders = new Map<string, string[]>();
-    for (const [file, imported] of projectImports())
-      for (const own of folderOf(file)) {
-        const others = imported.flatMap(folderOf).filter((other) => other !== own);
-        folders.set(own, [...(folders.get(own) ?? []), ...others]);
-      }
+    const folders = folderImports(/^components\/((?:features\/)?[^/]+)/);
     expect(folders.get("fleet")).toContain("host");
     expect(findCircle(folders)).toBeUndefined();
+  });
+
+  it("keeps the order of the core's folders that ARCHITECTURE.md lists", () => {
+    const page = readFileSync(join(ROOT, "ARCHITECTURE.md"), "utf8");
+    const [table = ""] = /^\| folder in `components\/fleet\/`.*?\n\n/ms.exec(page) ?? [];
+    const fromTop = [...table.matchAll(/^\| `(\w+)\/`/gm)].map(([, folder]) => folder);
+    const entries = readdirSync(join(ROOT, "components/fleet"));
+    expect([...entries].sort()).toEqual(["README.md", ...fromTop].sort());
+    expect(entries.length).toBeLessThanOrEqual(20);
+
+    const folders = folderImports(/^components\/fleet\/([^/]+)/);
+    expect(folders.get("converge")).toContain("rollout");
+    const upward = [...folders].flatMap(([own, imported]) =>
+      imported
+        .filter((other) => fromTop.indexOf(other) < fromTop.indexOf(own))
+        .map((other) => `${own} imports ${other}`),
+    );
+    expect(upward).toEqual([]);
+  });
+
+  it("has no cycle between the folders of cli/, at whose top are only commands", () => {
+    const folders = folderImports(/^cli\/([^/]+)/);
+    expect(folders.get("deploy")).toContain("common");
+    expect(findCircle(folders)).toBeUndefined();
+
+    const importers = (file: string) =>
+      [...folders].filter(([, imported]) => imported.includes(file)).map(([own]) => own);
+    const commands = [...folders.keys()].filter((one) => one.endsWith(".ts") && one !== "main.ts");
+    expect(commands).toContain("logs.ts");
+    expect(commands.filter((file) => !importers(file).includes("main.ts"))).toEqual([]);
   });
 });
 
@@ -124,7 +159,7 @@ describe("folders", () => {
     expect(readdirSync(join(ROOT, "components/features")).length).toBeLessThanOrEqual(24);
   });
 
-  it("named resources hold only what needs Pulumi, itself or through its imports", () => {
+  it("named resources or converge hold only what needs Pulumi, itself or through its imports", () => {
     const imports = projectImports();
     const usesSdk = (file: string) =>
       /(from|import\() ?"@pulumi\//.test(readFileSync(join(ROOT, file), "utf8"));
@@ -132,7 +167,9 @@ describe("folders", () => {
     const needing = new Set(found);
     for (const one of needing)
       for (const [file, imported] of imports) if (imported.includes(one)) needing.add(file);
-    const inside = [...imports.keys()].filter((file) => /^components.*\/resources\b/.test(file));
+    const inside = [...imports.keys()].filter((file) =>
+      /^components.*\/(resources|converge)\b/.test(file),
+    );
     expect(inside.length).toBeGreaterThan(50);
     expect(inside.filter((file) => !needing.has(file))).toEqual([]);
   });

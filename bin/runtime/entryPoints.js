@@ -3,7 +3,7 @@ exports.ENTRY_POINTS = {
   // The program has to use the same copy of the SDK as its runner.
   "index.ts": ["@pulumi/*", "ssh2", "undici"],
   "components/program/declare.ts": ["@pulumi/*", "ssh2", "undici"],
-  "components/fleet/previewReader.ts": [],
+  "components/fleet/common/previewReader.ts": [],
   // undici is large, and loaded only behind a proxy.
   "cli/main.ts": ["ssh2", "undici"],
   "lab/engine/launch/launcher.ts": [],

@@ -27,7 +27,7 @@ function isPreviewForPerson() {
   if (!isPreview()) return false;
   try {
     const { bundle } = require("./bundle.js");
-    return require(bundle("components/fleet/previewReader.ts")).isForPerson();
+    return require(bundle("components/fleet/common/previewReader.ts")).isForPerson();
   } catch {
     return false;
   }

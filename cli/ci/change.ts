@@ -4,13 +4,13 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { programFiles } from "../../components/features/repair/programDigest";
 import { projectRoot } from "../../components/shared/projectRoot";
+import { readInventory } from "../common/inventoryFile";
+import { UsageError } from "../common/usageError";
 import { projectFolder } from "../diff/commit";
 import { compareWith, differenceText } from "../diff/run";
 import { withoutPlaceholders } from "../diff/secrets";
 import { Sides, UnplannedError, WORKING_TREE } from "../diff/sides";
 import { sourcesOf } from "../diff/sources";
-import { readInventory } from "../inventoryFile";
-import { UsageError } from "../usageError";
 
 export interface CheckedChange {
   readonly text: string;

@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { UsageError } from "../usageError";
+import { UsageError } from "../common/usageError";
 import { type Api, ask, type CiJob, findFirst, type Forge } from "./forge";
 import { gitHubDeployment, type Sender } from "./githubDeployment";
 

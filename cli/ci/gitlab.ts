@@ -1,5 +1,5 @@
 import * as z from "zod";
-import { UsageError } from "../usageError";
+import { UsageError } from "../common/usageError";
 import { type Api, ask, askFor, type CiJob, findFirst, type Forge } from "./forge";
 
 interface Note {

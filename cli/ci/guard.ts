@@ -2,7 +2,7 @@
 
 import { appendFileSync } from "node:fs";
 import { inline } from "../../components/shared/markdownText";
-import { UsageError } from "../usageError";
+import { UsageError } from "../common/usageError";
 import { type CiJob, ForgeError } from "./forge";
 import { forgeOf } from "./forgeOf";
 

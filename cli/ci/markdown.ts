@@ -1,11 +1,11 @@
 /** Renders the result of a preview, also of a failed one, as Markdown for a comment or an issue. */
 
+import { type ChangePlan } from "../../components/fleet/common/planTypes";
 import { asMarkdown, renderNext } from "../../components/fleet/next/render";
 import { withoutDigests } from "../../components/fleet/plan/hideSecrets";
 import { planSteps } from "../../components/fleet/plan/next";
 import { besidePlan, noticeLines, outlookLines } from "../../components/fleet/plan/outlook";
 import { changeLines, planLines, summarizePlan } from "../../components/fleet/plan/text";
-import { type ChangePlan } from "../../components/fleet/plan/types";
 import { type RunRecap } from "../../components/fleet/report/commits";
 import { withoutStanding } from "../../components/fleet/report/standing";
 import { recapLines } from "../../components/fleet/report/text";

@@ -2,10 +2,10 @@
 
 import { deflateRawSync, inflateRawSync } from "node:zlib";
 import * as z from "zod";
+import { type ChangePlan } from "../../components/fleet/common/planTypes";
+import { type OutcomeKind } from "../../components/fleet/conditions/outcome";
 import { withoutDigests } from "../../components/fleet/plan/hideSecrets";
-import { type ChangePlan } from "../../components/fleet/plan/types";
 import { type RunRecap } from "../../components/fleet/report/commits";
-import { type OutcomeKind } from "../../components/fleet/report/outcome";
 import { shortDigest, slowDigest } from "../../components/host/digest";
 import { groupBy } from "../../components/shared/groupBy";
 import { hostList } from "../../components/shared/hostList";

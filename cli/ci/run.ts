@@ -7,17 +7,17 @@ import {
   previewedState,
   withShownInputs,
 } from "../../components/features/confirmation/shownInputs";
-import { engineEnvironment } from "../../components/fleet/engineCommand";
+import { engineEnvironment } from "../../components/fleet/common/engineCommand";
 import { withOtherSteps } from "../../components/fleet/plan/steps";
 import { inline } from "../../components/shared/markdownText";
 import { projectRoot } from "../../components/shared/projectRoot";
-import { foreground } from "../foreground";
+import { foreground } from "../common/foreground";
+import { UsageError } from "../common/usageError";
+import { recapOf } from "../engine/recapLast";
 import { tellOfPreview } from "../monitors/tellPreview";
-import { recapOf } from "../recapLast";
 import { ESC_OPTIONAL } from "../stack/mistakes";
 import { choosePulumi, runPulumi } from "../stack/pulumi";
 import { withCurrentUrns } from "../targets/arguments";
-import { UsageError } from "../usageError";
 import { baseOfRequest } from "./base";
 import { checkChange } from "./change";
 import { readSteps, recordTo } from "./events";

@@ -4,10 +4,10 @@ import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { loadInventory } from "../../hosts/inventory";
-import { DEFAULT_INVENTORY, readInventory } from "../inventoryFile";
+import { DEFAULT_INVENTORY, readInventory } from "../common/inventoryFile";
+import { UsageError } from "../common/usageError";
 import { chosenStack } from "../stack/choice";
 import { readOwnFiles } from "../stack/files";
-import { UsageError } from "../usageError";
 
 /** Only such names are offered: bash inserts a candidate without quotes, so Enter would run a name like `$(command)`. */
 const PLAIN_NAME = /^\w[\w.-]*$/;

@@ -1,18 +1,18 @@
 /** Chooses the steps that are left after `fleet deploy`. They depend first of all on which commit is pinned in the end. */
 
+import { matchesLimit } from "../../components/fleet/common/limit";
+import { flagOf } from "../../components/fleet/common/overrides";
 import { LIMITED } from "../../components/fleet/conditions/probe";
+import { NO_CANARY } from "../../components/fleet/conditions/rolloutHolds";
 import { TOPICS } from "../../components/fleet/conditions/step";
 import { idAfter } from "../../components/fleet/deploys/hostRecord";
-import { matchesLimit } from "../../components/fleet/limit";
 import { commandLine } from "../../components/fleet/next/commandLine";
 import { type Action } from "../../components/fleet/next/nextStep";
-import { flagOf } from "../../components/fleet/overrides";
 import { type RunRecap } from "../../components/fleet/report/commits";
 import { type RecapStep, type Repetition, stepsOf } from "../../components/fleet/report/steps";
-import { NO_CANARY } from "../../components/fleet/rollout/holds";
 import { isCommitId } from "../../components/host/facts/deploys";
+import { nameHosts } from "../control/hostSteps";
 import { type MacResult, macStep } from "../mac/turn";
-import { nameHosts } from "../operate/hostSteps";
 import { busyCanaries, type Deployment, type Ending, scopeOf } from "./deployment";
 import { short } from "./lines";
 import { waitStepFromNow } from "./waitText";

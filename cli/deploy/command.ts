@@ -1,9 +1,9 @@
 /** `fleet deploy` ships a branch, a tag or a commit. */
 
 import { Command } from "commander";
-import { forOption } from "../forOption";
-import { notes } from "../helpText";
-import { limitOption } from "../limitOption";
+import { forOption } from "../common/forOption";
+import { notes } from "../common/helpText";
+import { limitOption } from "../common/limitOption";
 import { type DeployOptions } from "./run";
 
 export function deployCommand(): Command {

@@ -1,9 +1,9 @@
 /** Describes what `fleet deploy` is about to do and how it has ended, and makes the decisions between the two. Pure. */
 
-import { matchesLimit } from "../../components/fleet/limit";
+import { matchesLimit } from "../../components/fleet/common/limit";
+import { isSet, SWITCHES } from "../../components/fleet/common/overrides";
+import { type PlanEntry } from "../../components/fleet/common/planTypes";
 import { type CommandScope } from "../../components/fleet/next/commandLine";
-import { isSet, SWITCHES } from "../../components/fleet/overrides";
-import { type PlanEntry } from "../../components/fleet/plan/types";
 import { type HostCommit, type RunRecap } from "../../components/fleet/report/commits";
 import { type RecapStep } from "../../components/fleet/report/steps";
 import { type MacResult } from "../mac/turn";

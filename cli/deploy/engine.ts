@@ -6,11 +6,11 @@ import { basename, join } from "node:path";
 import { readRefusal } from "../../components/features/confirmation/shownInputs";
 import { withOtherSteps } from "../../components/fleet/plan/steps";
 import { type RunRecap } from "../../components/fleet/report/commits";
-import { parsePreview } from "../previewJson";
-import { type ProgramRun } from "../recapLast";
-import { launchProgram } from "../runProgram";
+import { UsageError } from "../common/usageError";
+import { parsePreview } from "../engine/previewJson";
+import { type ProgramRun } from "../engine/recapLast";
+import { launchProgram } from "../engine/runProgram";
 import { askIfLocked } from "../secrets/session";
-import { UsageError } from "../usageError";
 
 export interface Previewed extends RunRecap {
   /** Has Pulumi's warnings as it would print them. */

@@ -1,10 +1,10 @@
 /** Applies the `--for` of `fleet deploy`. */
 
 import { hostList } from "../../components/shared/hostList";
-import { deploysIn, refuseIfOvertaken } from "../operate/fleetDeploys";
-import { HostSelection } from "../operate/hostSelection";
+import { UsageError } from "../common/usageError";
+import { deploysIn, refuseIfOvertaken } from "../control/fleetDeploys";
+import { HostSelection } from "../control/hostSelection";
 import { NETWORK } from "../stack/mistakes";
-import { UsageError } from "../usageError";
 import { tell } from "./lines";
 
 /**

@@ -1,7 +1,7 @@
 /** Compares the commit of `fleet deploy` with those that the hosts run. Pure. */
 
-import { matchesLimit } from "../../components/fleet/limit";
-import { counted } from "../../components/fleet/report/amounts";
+import { counted } from "../../components/fleet/common/amounts";
+import { matchesLimit } from "../../components/fleet/common/limit";
 import { type RunRecap } from "../../components/fleet/report/commits";
 import { clip } from "../../components/shared/columns";
 import { groupBy } from "../../components/shared/groupBy";

@@ -1,18 +1,18 @@
 /** Previews a deployment, and prints its plan. */
 
-import { matchesLimit, uselessPatterns } from "../../components/fleet/limit";
+import { matchesLimit, uselessPatterns } from "../../components/fleet/common/limit";
+import { wantsDetails } from "../../components/fleet/common/recapFile";
 import { commandLine } from "../../components/fleet/next/commandLine";
 import { noticeLines, outlookLines } from "../../components/fleet/plan/outlook";
 import { planLines } from "../../components/fleet/plan/text";
 import { type RunRecap } from "../../components/fleet/report/commits";
-import { wantsDetails } from "../../components/fleet/report/recapFile";
 import { FREE_CANARY_VARIABLE } from "../../components/fleet/rollout/freeCanary";
 import { suggestFrom } from "../../hosts/suggestions";
+import { tableWidth } from "../common/terminal";
+import { UsageError } from "../common/usageError";
 import { hostNames } from "../completion/hostNames";
-import { interruptibly } from "../operate/approval";
-import { INTERRUPTED } from "../operate/results";
-import { tableWidth } from "../terminal";
-import { UsageError } from "../usageError";
+import { interruptibly } from "../control/approval";
+import { INTERRUPTED } from "../control/results";
 import { busyCanaries, type Deployment, scopeOf } from "./deployment";
 import { preview } from "./engine";
 import { historyLines, mayTakeBack, type Replaced, runningCommits } from "./history";

@@ -1,11 +1,11 @@
 /** Renders how `fleet deploy` has ended: the verdict, the problems and the notes. The steps follow this. Pure. */
 
-import { withFlags } from "../../components/fleet/overrides";
-import { counted } from "../../components/fleet/report/amounts";
+import { counted } from "../../components/fleet/common/amounts";
+import { withFlags } from "../../components/fleet/common/overrides";
 import { awaitedJobs } from "../../components/fleet/report/awaitedJobs";
 import { type RunRecap } from "../../components/fleet/report/commits";
-import { describeTimes } from "../../components/fleet/report/progress";
 import { lightOf } from "../../components/fleet/report/report";
+import { describeTimes } from "../../components/fleet/run/progress";
 import { wrap } from "../../components/shared/columns";
 import { hostList } from "../../components/shared/hostList";
 import { type MacResult } from "../mac/turn";

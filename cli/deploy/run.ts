@@ -1,15 +1,15 @@
 /** Runs `fleet deploy`: finds the commit, previews it, asks, waits for a canary if it has to, and ships it. */
 
 import { withShownInputs } from "../../components/features/confirmation/shownInputs";
-import { splitPatterns } from "../../components/fleet/limit";
-import { DETAILS_VARIABLE } from "../../components/fleet/report/recapFile";
-import { canAsk, confirm } from "../confirm";
-import { type ForOptions } from "../forOption";
-import { applyLimit, type LimitOptions } from "../limitOption";
-import { printNext } from "../operate/printNext";
+import { splitPatterns } from "../../components/fleet/common/limit";
+import { DETAILS_VARIABLE } from "../../components/fleet/common/recapFile";
+import { canAsk, confirm } from "../common/confirm";
+import { type ForOptions } from "../common/forOption";
+import { applyLimit, type LimitOptions } from "../common/limitOption";
+import { UsageError } from "../common/usageError";
+import { printNext } from "../control/printNext";
 import { stackForPulumi } from "../stack/choice";
 import { loadStackContext } from "../stack/settings";
-import { UsageError } from "../usageError";
 import { type Deployed, type Deployment } from "./deployment";
 import { watchFiles, watchPreviews } from "./edits";
 import { limitFor } from "./forDeploy";

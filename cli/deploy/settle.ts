@@ -1,7 +1,7 @@
 /** Decides which commit stays pinned after the run of `fleet deploy`, and confirms the old one if that changes nothing. */
 
 import { type RunRecap } from "../../components/fleet/report/commits";
-import { type ProgramRun } from "../recapLast";
+import { type ProgramRun } from "../engine/recapLast";
 import { type Deployment, type Ending, hasArrived, hostsOn, unaskedChanges } from "./deployment";
 import { type Edits } from "./edits";
 import { preview, up } from "./engine";

@@ -3,11 +3,11 @@
 import { readRefusal, refusalText } from "../../components/features/confirmation/shownInputs";
 import { SECRET_SETTINGS } from "../../components/features/repair/programDigest";
 import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
+import { tableWidth } from "../common/terminal";
+import { interruptibly } from "../control/approval";
+import { type OperateOptions } from "../control/options";
+import { INTERRUPTED } from "../control/results";
 import { deployToMacs } from "../mac/deploy";
-import { interruptibly } from "../operate/approval";
-import { type OperateOptions } from "../operate/options";
-import { INTERRUPTED } from "../operate/results";
-import { tableWidth } from "../terminal";
 import { stepsAfter } from "./advice";
 import {
   busyCanaries,

@@ -3,13 +3,13 @@
 import { readFileSync } from "node:fs";
 import { parseJson } from "../../components/shared/json";
 import { isRecord } from "../../components/shared/pulumiFiles/projectFile";
+import { UsageError } from "../common/usageError";
 import { ownSetting, writeSetting } from "../pin/edit";
 import { askIfLocked } from "../secrets/session";
 import { readStackConfig } from "../stack/config";
 import { requireEnvironment } from "../stack/files";
 import { siblingOf } from "../stack/name";
 import { replaceFile } from "../trust/replaceFile";
-import { UsageError } from "../usageError";
 
 export interface SourcePin {
   readonly file: string;

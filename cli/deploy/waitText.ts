@@ -1,9 +1,9 @@
 /** Words what `fleet deploy` says while every host that could be the canary is busy. */
 
+import { flagOf, WAIT_FOR_JOBS } from "../../components/fleet/common/overrides";
 import { idAfter } from "../../components/fleet/deploys/hostRecord";
 import { commandLine } from "../../components/fleet/next/commandLine";
 import { type NextStep } from "../../components/fleet/next/nextStep";
-import { flagOf, WAIT_FOR_JOBS } from "../../components/fleet/overrides";
 import { wrap } from "../../components/shared/columns";
 import { hostList } from "../../components/shared/hostList";
 import { singleLine } from "../../components/shared/untrusted";

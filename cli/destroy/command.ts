@@ -1,9 +1,9 @@
 /** `fleet destroy` uninstalls every host, and then deletes the stack's resources. */
 
 import { Command } from "commander";
-import { DESTROY_OVERRIDES } from "../../components/fleet/overrides";
-import { notes } from "../helpText";
-import { withOverrideOptions } from "../overrideOptions";
+import { DESTROY_OVERRIDES } from "../../components/fleet/common/overrides";
+import { notes } from "../common/helpText";
+import { withOverrideOptions } from "../common/overrideOptions";
 import { type DestroyOptions } from "./run";
 
 export function destroyCommand(): Command {

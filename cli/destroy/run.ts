@@ -3,25 +3,27 @@
 import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { readRefusal, withShownInputs } from "../../components/features/confirmation/shownInputs";
-import { wasDeployed } from "../../components/fleet/membership/dropped";
-import { type NextStep } from "../../components/fleet/next/nextStep";
 import {
   DESTROY_OVERRIDES,
   END_JOBS,
   isSet,
   WAIT_FOR_JOBS,
-} from "../../components/fleet/overrides";
+} from "../../components/fleet/common/overrides";
+import { type NextStep } from "../../components/fleet/next/nextStep";
 import { type RunRecap } from "../../components/fleet/report/commits";
+import { wasDeployed } from "../../components/fleet/run/dropped";
+import { type Division } from "../../components/fleet/run/shard/parts";
 import { MAX_DRAIN } from "../../components/fleet/settings/rollout";
-import { type Division } from "../../components/fleet/shard/parts";
 import { readState } from "../../components/fleet/state/read";
 import { projectRoot } from "../../components/shared/projectRoot";
 import { escapeControls } from "../../hosts/finding";
-import { canAsk, confirm } from "../confirm";
+import { canAsk, confirm } from "../common/confirm";
+import { foreground } from "../common/foreground";
+import { planOrErrors, readInventory } from "../common/inventoryFile";
+import { printJson } from "../common/terminal";
+import { UsageError } from "../common/usageError";
+import { printNext } from "../control/printNext";
 import { preview, up } from "../deploy/engine";
-import { foreground } from "../foreground";
-import { planOrErrors, readInventory } from "../inventoryFile";
-import { printNext } from "../operate/printNext";
 import { writeSetting } from "../pin/edit";
 import { stackForDeleting } from "../stack/choice";
 import { requireEnvironment } from "../stack/files";
@@ -30,9 +32,7 @@ import { shortName, siblingOf } from "../stack/name";
 import { choosePulumi } from "../stack/pulumi";
 import { loadStackContext, type StackContext } from "../stack/settings";
 import { exportState, type StackState } from "../stack/state";
-import { printJson } from "../terminal";
 import { replaceFile } from "../trust/replaceFile";
-import { UsageError } from "../usageError";
 import { type DestroyPlan, installedMacs, isNothingLeft, planDestroy, trainersIn } from "./plan";
 import { cleanMacs, describeOrphans, type SearchScope } from "./search";
 import {

@@ -1,8 +1,8 @@
 /** Chooses the steps with which `fleet destroy` ends. Pure. */
 
+import { END_JOBS, flagOf, WAIT_FOR_JOBS } from "../../components/fleet/common/overrides";
 import { commandLine } from "../../components/fleet/next/commandLine";
 import { type Action, type NextStep } from "../../components/fleet/next/nextStep";
-import { END_JOBS, flagOf, WAIT_FOR_JOBS } from "../../components/fleet/overrides";
 import { hostList } from "../../components/shared/hostList";
 import { shellWord } from "../../hosts/shellWord";
 import { type DestroyPlan, trainersIn } from "./plan";

@@ -1,7 +1,7 @@
 /** Renders the screens of `fleet destroy`. Pure. */
 
-import { type PlanEntry } from "../../components/fleet/plan/types";
-import { plural } from "../../components/fleet/report/amounts";
+import { plural } from "../../components/fleet/common/amounts";
+import { type PlanEntry } from "../../components/fleet/common/planTypes";
 import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
 import { hostList } from "../../components/shared/hostList";
 import { type DestroyPlan } from "./plan";

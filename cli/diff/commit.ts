@@ -5,7 +5,7 @@ import { existsSync, realpathSync } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import { findProjectFile } from "../../components/shared/pulumiFiles/projectFile";
 import { decodeInventory } from "../../hosts/encoding";
-import { UsageError } from "../usageError";
+import { UsageError } from "../common/usageError";
 
 /** Returns git's output, or undefined if it fails. */
 function gitBytes(args: readonly string[], input?: string): Buffer | undefined {

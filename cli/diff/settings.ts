@@ -3,7 +3,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { flatten, propertyChanges } from "../../components/features/declared/properties";
 import { type Declaration, type Properties } from "../../components/features/declared/types";
-import { type Change, type PlanEntry } from "../../components/fleet/plan/types";
+import { type Change, type PlanEntry } from "../../components/fleet/common/planTypes";
 import { settingValue } from "../../components/fleet/settings/fleetSettings";
 import { SECRETS } from "../../components/fleet/settings/secrets";
 import { type StackSources } from "./sources";

@@ -2,8 +2,8 @@
 
 import { basename, isAbsolute, join } from "node:path";
 import { type Sources } from "../../components/features/declared/types";
+import { isShared } from "../../components/fleet/run/shard/sharedSettings";
 import { readSettings, settingValue } from "../../components/fleet/settings/fleetSettings";
-import { isShared } from "../../components/fleet/shard/sharedSettings";
 import { canonicalJson } from "../../components/host/digest";
 import { readSealedFiles } from "../stack/files";
 import { withAssumedSecrets } from "../stack/settings";

@@ -1,7 +1,7 @@
 /** What is known of the stack's last runs. */
 
 import { lastSignOfLife, readNotes } from "../../components/features/repair/notes";
-import { type Outputs } from "../../components/fleet/record";
+import { type Outputs } from "../../components/fleet/common/record";
 import { type Connector } from "../../components/host/connector";
 import { type DeployHostPlan } from "../../hosts/plan/types";
 import { chooseFleet } from "../stack/fleetOutputs";

@@ -17,7 +17,7 @@ import { type CheckedInventory } from "../../hosts/checkedInventory";
 import { type Finding } from "../../hosts/finding";
 import { loadInventory } from "../../hosts/inventory";
 import { type FleetPlan } from "../../hosts/plan/types";
-import { readInventory } from "../inventoryFile";
+import { readInventory } from "../common/inventoryFile";
 import { currentPin, isComplete, isInUse, programsInUse, type SettingTexts } from "../pin/pins";
 import { needsOf } from "../secrets/needs";
 import { readStackFiles } from "../stack/files";

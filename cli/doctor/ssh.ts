@@ -1,6 +1,6 @@
 /** Checks the keys with which a run would log in to the hosts. No host is contacted. */
 
-import { counted } from "../../components/fleet/report/amounts";
+import { counted } from "../../components/fleet/common/amounts";
 import { hostList } from "../../components/shared/hostList";
 import { findExecutable } from "../../components/shared/pulumiFiles/executables";
 import { whyInvalid } from "../../components/ssh/certificate";

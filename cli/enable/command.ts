@@ -1,7 +1,7 @@
 /** `fleet enable` switches on hosts that `sync` or `import` added, and pins their keys. */
 
 import { Command } from "commander";
-import { notes } from "../helpText";
+import { notes } from "../common/helpText";
 import { inventoryOption, stackOption } from "../stack/settings";
 import { type EnableOptions } from "./run";
 

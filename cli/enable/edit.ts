@@ -4,7 +4,7 @@ import { type CheckedInventory, type Host } from "../../hosts/checkedInventory";
 import { type Inventory, loadInventory } from "../../hosts/inventory";
 import { isPrivate } from "../../hosts/plan/addresses";
 import { type PlanOptions } from "../../hosts/plan/planFleet";
-import { editHosts } from "../hostField";
+import { editHosts } from "../yamlEdit/hostField";
 import { type HostField } from "../yamlEdit/setKey";
 import { firstVoters, withVoters } from "./voters";
 

@@ -3,8 +3,8 @@
 import { type Inventory } from "../../hosts/inventory";
 import { type FleetPlan } from "../../hosts/plan/types";
 import { shellWord } from "../../hosts/shellWord";
+import { chooseHosts } from "../remote/choose";
 import { type InventoryOptions } from "../remote/target";
-import { chooseHosts } from "../trust/choose";
 import { type Pinned, type KeyPinOptions } from "../trust/run";
 
 /** Returns the hosts, and their jump hosts, that a run logs in to and that have no pinned key. */

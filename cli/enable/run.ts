@@ -1,17 +1,17 @@
 /** Chooses the hosts, edits the inventory, and continues as `fleet trust` does. */
 
-import { matchesLimit, uselessPatterns, splitPatterns } from "../../components/fleet/limit";
+import { matchesLimit, uselessPatterns, splitPatterns } from "../../components/fleet/common/limit";
 import { type CheckedInventory } from "../../hosts/checkedInventory";
 import { escapeControls, formatFinding } from "../../hosts/finding";
 import { loadInventory } from "../../hosts/inventory";
 import { suggestFrom } from "../../hosts/suggestions";
-import { planOrErrors, readInventory } from "../inventoryFile";
+import { planOrErrors, readInventory } from "../common/inventoryFile";
+import { printJson } from "../common/terminal";
+import { UsageError } from "../common/usageError";
 import { type InventoryOptions } from "../remote/target";
 import { NETWORK } from "../stack/mistakes";
 import { loadStackContext } from "../stack/settings";
-import { printJson } from "../terminal";
 import { replaceFile } from "../trust/replaceFile";
-import { UsageError } from "../usageError";
 import { enableHosts, FORGE_USER } from "./edit";
 import { nextCommand, pinMissing, withoutKey } from "./pin";
 

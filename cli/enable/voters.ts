@@ -3,8 +3,8 @@
 import { isDeepStrictEqual } from "node:util";
 import { type Inventory } from "../../hosts/inventory";
 import { isRelayed } from "../../hosts/plan/addresses";
-import { pairOf, readInventoryText, startOf } from "../inventoryText";
 import { eolAt } from "../yamlEdit/change";
+import { pairOf, readInventoryText, startOf } from "../yamlEdit/inventoryText";
 
 /**
  * Returns three of the hosts if that many can vote, and otherwise one: two voters survive no more failures than one.

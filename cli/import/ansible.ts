@@ -3,7 +3,7 @@
  */
 
 import { dirname, extname, resolve } from "node:path";
-import { readForeignText } from "../inventoryFile";
+import { readForeignText } from "../common/inventoryFile";
 import { loginSettingsIn, sourcesIn, VarsFolder } from "./ansibleFiles";
 import { readIni } from "./ansibleIni";
 import { AnsibleInventory, type Variables } from "./ansibleInventory";

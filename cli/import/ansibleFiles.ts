@@ -2,7 +2,7 @@
 
 import { existsSync, readdirSync } from "node:fs";
 import { extname, join } from "node:path";
-import { readForeignText } from "../inventoryFile";
+import { readForeignText } from "../common/inventoryFile";
 import { type Variables } from "./ansibleInventory";
 import { isVault } from "./ansibleValues";
 import { asMapping, parseYaml } from "./ansibleYaml";

@@ -4,7 +4,7 @@ import { existsSync, readdirSync } from "node:fs";
 import { homedir } from "node:os";
 import { join, resolve } from "node:path";
 import { quote } from "../../hosts/finding";
-import { readForeignText } from "../inventoryFile";
+import { readForeignText } from "../common/inventoryFile";
 import { isFolder } from "./isFolder";
 import { parseOption, type SshOption } from "./sshOptions";
 

@@ -5,10 +5,10 @@ import { basename, dirname } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { atomicWrite } from "../../components/shared/atomicWrite";
 import { isRecord, parseYaml } from "../../components/shared/pulumiFiles/projectFile";
+import { UsageError } from "../common/usageError";
 import { ownSetting } from "../pin/edit";
 import { PulumiSession } from "../secrets/session";
 import { namesakesOf } from "../stack/name";
-import { UsageError } from "../usageError";
 import { type GivenSettings, newStackSettings } from "./stackFile";
 
 /** Pulumi writes one of these keys when it creates a stack, unless Pulumi Cloud keeps the stack's key. */

@@ -1,12 +1,12 @@
 /** Writes the first inventory of a new project. */
 
-import { matchesLimit, uselessPatterns, splitPatterns } from "../../components/fleet/limit";
+import { matchesLimit, uselessPatterns, splitPatterns } from "../../components/fleet/common/limit";
 import { loadInventory } from "../../hosts/inventory";
 import { suggestFrom } from "../../hosts/suggestions";
 import { toYaml } from "../../hosts/yamlText";
+import { UsageError } from "../common/usageError";
 import { type Enabled, enableHosts, FORGE_USER } from "../enable/edit";
 import { type ImportedHost } from "../import/importedHost";
-import { UsageError } from "../usageError";
 
 const EXAMPLE: readonly ImportedHost[] = [{ name: "node-1", ssh_host: "192.0.2.1" }];
 

@@ -1,7 +1,7 @@
 /** Renders the files of a new project. */
 
 import { basename } from "node:path";
-import { DEFAULT_INVENTORY } from "../inventoryFile";
+import { DEFAULT_INVENTORY } from "../common/inventoryFile";
 import { type NewFleet } from "./newFleet";
 import { type Source } from "./source";
 import { renderStackFile } from "./stackFile";

@@ -2,7 +2,7 @@
 
 import { DAEMON_PATHS } from "../../components/ringrift/daemon";
 import { toYaml } from "../../hosts/yamlText";
-import { DEFAULT_INVENTORY } from "../inventoryFile";
+import { DEFAULT_INVENTORY } from "../common/inventoryFile";
 
 const MEANINGS = {
   fleetId: "Keeps this fleet's hosts, tags and DNS names apart from those of your other stacks.",

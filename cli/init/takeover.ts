@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
 import { atomicWrite } from "../../components/shared/atomicWrite";
 import { parseYaml } from "../../components/shared/pulumiFiles/projectFile";
-import { UsageError } from "../usageError";
+import { UsageError } from "../common/usageError";
 import { withValue } from "../yamlEdit/change";
 import { setPath } from "../yamlEdit/setPath";
 

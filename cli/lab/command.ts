@@ -1,5 +1,5 @@
 import { Command } from "commander";
-import { withOverrideOptions } from "../overrideOptions";
+import { withOverrideOptions } from "../common/overrideOptions";
 import { downCommand } from "./down";
 import { execCommand } from "./exec";
 import { breakCommand, healCommand, restartCommand } from "./faults";

@@ -1,9 +1,9 @@
-import { PARALLELISM } from "../../components/fleet/report/stepNotes";
+import { PARALLELISM } from "../../components/fleet/run/stepNotes";
 import { type Lab } from "../../lab/fleet/lab";
 import { run, runChecked } from "../../lab/fleet/run";
-import { foreground } from "../foreground";
-import { clearPendingCreates } from "../pendingCreates";
-import { type ProgramRun, recapLast } from "../recapLast";
+import { foreground } from "../common/foreground";
+import { clearPendingCreates } from "../engine/pendingCreates";
+import { type ProgramRun, recapLast } from "../engine/recapLast";
 import { withCurrentUrns } from "../targets/arguments";
 
 /**

@@ -1,6 +1,6 @@
 import { type Command } from "commander";
-import { foreground } from "../foreground";
-import { notes } from "../helpText";
+import { foreground } from "../common/foreground";
+import { notes } from "../common/helpText";
 import { guarded, labSubcommand } from "./action";
 
 export function execCommand(): Command {

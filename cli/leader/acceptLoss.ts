@@ -6,10 +6,10 @@ import { VENV_PYTHON } from "../../components/host/names";
 import { sshConnector } from "../../components/host/sshConnector";
 import { singleLine } from "../../components/shared/untrusted";
 import { type FleetPlan } from "../../hosts/plan/types";
-import { planOrErrors, readInventory } from "../inventoryFile";
+import { planOrErrors, readInventory } from "../common/inventoryFile";
+import { UsageError } from "../common/usageError";
 import { NETWORK } from "../stack/mistakes";
 import { loadStackContext } from "../stack/settings";
-import { UsageError } from "../usageError";
 import { type LeaderOptions } from "./options";
 
 const ACCEPT = `${VENV_PYTHON} -IB ${COPIER} accept`;

@@ -3,7 +3,7 @@
 import { DATA, leftBehind } from "../../components/features/copies/leftBehind";
 import { gamesWarning } from "../../components/features/copies/notices";
 import { describeCoverage, findCopy } from "../../components/features/copies/standbyCopy";
-import { factsOf } from "../../components/fleet/commandDecision";
+import { factsOf } from "../../components/fleet/conditions/commandDecision";
 import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
 import { type Facts } from "../../components/host/facts";
 import { type StandbyCopy } from "../../components/host/facts/transfers";
@@ -51,8 +51,8 @@ async function probe(
       !selfManaged && (names.includes(name) || (voter && asksVoters)),
   );
   if (hosts.length === 0) return new Map();
-  const { probeHosts } = await import("../probeHosts");
-  const { requestOf } = await import("../statusRequest");
+  const { probeHosts } = await import("../common/probeHosts");
+  const { requestOf } = await import("../common/statusRequest");
   const { probes } = await probeHosts(hosts, requestOf, { longest: PROBE_SECONDS * 1000 });
   return new Map([...probes].map(([name, one]) => [name, factsOf(one)]));
 }

@@ -2,7 +2,7 @@
 
 import { type CheckedInventory } from "../../hosts/checkedInventory";
 import { type Failover } from "../../hosts/plan/types";
-import { editHosts } from "../hostField";
+import { editHosts } from "../yamlEdit/hostField";
 import { type HostField, setKey } from "../yamlEdit/setKey";
 
 export interface LeaderChange {

@@ -1,16 +1,16 @@
 /** `fleet leader` without a name: who leads, and who follows whom. */
 
 import { NO_JOBS } from "../../components/fleet/leader/followers";
-import { isBroken, judgeLeadership } from "../../components/fleet/leader/leadership";
 import { sortSteps } from "../../components/fleet/next/nextStep";
+import { isBroken, judgeLeadership } from "../../components/fleet/voters/leadership";
+import { renderTable } from "../common/table";
+import { colour, printJson, tableWidth } from "../common/terminal";
+import { type HostStatus, type LeaderStatus } from "../health/fleetStatus";
+import { standbyLine } from "../health/round";
+import { joinBlocks, nextLines } from "../health/verdict";
 import { attentionOf } from "../status/attention";
-import { type HostStatus, type LeaderStatus } from "../status/fleetStatus";
 import { loadStatus } from "../status/load";
-import { standbyLine } from "../status/round";
 import { leaderLines } from "../status/text";
-import { joinBlocks, nextLines } from "../status/verdict";
-import { renderTable } from "../table";
-import { colour, printJson, tableWidth } from "../terminal";
 import { type LeaderOptions } from "./options";
 
 export async function showLeader(options: LeaderOptions): Promise<void> {

@@ -2,11 +2,11 @@
 
 import { MANIFEST, type NodeFolder } from "../../components/features/selfManaged/packedFolder";
 import { Deploys } from "../../components/fleet/deploys/deploys";
-import { leads } from "../../components/fleet/leader/leadership";
-import { FleetEvidence } from "../../components/fleet/membership/fleetEvidence";
-import { codeOf, doubted, verdictOn } from "../../components/fleet/rollout/verdicts";
-import { collectVerdicts, failuresOnWorkers } from "../../components/fleet/rollout/verdictSources";
+import { codeOf, doubted, verdictOn } from "../../components/fleet/deploys/verdicts";
+import { collectVerdicts, failuresOnWorkers } from "../../components/fleet/run/verdictSources";
 import { readState } from "../../components/fleet/state/read";
+import { FleetEvidence } from "../../components/fleet/voters/fleetEvidence";
+import { leads } from "../../components/fleet/voters/leadership";
 import { type Deploy } from "../../components/host/facts/deploys";
 import { awaitsRun, isArmed } from "../../components/host/facts/pending";
 import { type CodeVerdict } from "../../components/host/facts/verdicts";

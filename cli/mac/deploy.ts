@@ -3,12 +3,12 @@
 import { commandLine } from "../../components/fleet/next/commandLine";
 import { type RunRecap } from "../../components/fleet/report/commits";
 import { type Connector } from "../../components/host/connector";
-import { readFolder } from "../nodeFolder";
-import { HostSelection } from "../operate/hostSelection";
-import { type OperateOptions } from "../operate/options";
-import { WAVE_SETTINGS } from "../operate/restart";
+import { UsageError } from "../common/usageError";
+import { HostSelection } from "../control/hostSelection";
+import { type OperateOptions } from "../control/options";
+import { WAVE_SETTINGS } from "../control/restart";
+import { readFolder } from "../stack/nodeFolder";
 import { readOutputs } from "../stack/outputs";
-import { UsageError } from "../usageError";
 import { whyUnproven } from "./code";
 import { disarmWorkers } from "./disarm";
 import { type FleetFacts, whyRunHolds } from "./holds";

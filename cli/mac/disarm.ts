@@ -2,13 +2,13 @@
 
 import { awaitRun, PENDING_HOURS } from "../../components/features/busy/request";
 import { type NodeFolder } from "../../components/features/selfManaged/packedFolder";
-import { factsIn } from "../../components/fleet/commandDecision";
+import { factsIn } from "../../components/fleet/conditions/commandDecision";
 import { isArmed } from "../../components/host/facts/pending";
 import { withSsh } from "../../components/host/sshConnector";
 import { hostList } from "../../components/shared/hostList";
-import { deploysIn } from "../operate/fleetDeploys";
-import { type HostSelection, partition, type Reached, runAgent } from "../operate/hostSelection";
-import { tell } from "../operate/results";
+import { deploysIn } from "../control/fleetDeploys";
+import { type HostSelection, partition, type Reached, runAgent } from "../control/hostSelection";
+import { tell } from "../control/results";
 import { commitIn, doubtsOf } from "./code";
 import { surveyAll } from "./turn";
 

@@ -1,8 +1,8 @@
 /** Decides whether a Mac whose sudo needs a password may change now. No run has a task for it. Pure. */
 
-import { matchesLimit } from "../../components/fleet/limit";
-import { misnamedAmong, votesOf, whyNotDown } from "../../components/fleet/quorum";
+import { matchesLimit } from "../../components/fleet/common/limit";
 import { type RunRecap } from "../../components/fleet/report/commits";
+import { misnamedAmong, votesOf, whyNotDown } from "../../components/fleet/voters/quorum";
 import { type Facts } from "../../components/host/facts";
 import { selfManagedVoters } from "../../hosts/plan/selfManaged";
 import { type FleetPlan } from "../../hosts/plan/types";

@@ -4,12 +4,12 @@ import { type Deploys } from "../../components/fleet/deploys/deploys";
 import { idAfter } from "../../components/fleet/deploys/hostRecord";
 import { commandLine, type CommandScope } from "../../components/fleet/next/commandLine";
 import { type NextStep } from "../../components/fleet/next/nextStep";
-import { shortCommit } from "../../components/fleet/report/versions";
+import { shortCommit } from "../../components/fleet/run/versions";
 import { type Facts } from "../../components/host/facts";
 import { isCommitId } from "../../components/host/facts/deploys";
 import { hostList } from "../../components/shared/hostList";
-import { type ReleaseMove } from "../operate/rollbackPlan";
-import { stepInRollback } from "../operate/rollbackSteps";
+import { type ReleaseMove } from "../control/rollbackPlan";
+import { stepInRollback } from "../control/rollbackSteps";
 
 const SHOWN_HOSTS = 6;
 const ABOUT_CODE = { effect: "changes", urgency: "code" } as const;

@@ -4,12 +4,12 @@ import { commandLine } from "../../components/fleet/next/commandLine";
 import { type Connector } from "../../components/host/connector";
 import { type Deploy } from "../../components/host/facts/deploys";
 import { lockedFacts } from "../../components/host/sudoPassword";
-import { type HostSelection, type Probes, type Reached, runAgent } from "../operate/hostSelection";
-import { type RestartOptions } from "../operate/options";
-import { restartRequest } from "../operate/restart";
-import { type HostResult, type OperationReport, resultOf, tell } from "../operate/results";
-import { describeMove } from "../operate/rollbackPlan";
-import { type RollbackPlan, type RollbackStep } from "../operate/rollbackSteps";
+import { type HostSelection, type Probes, type Reached, runAgent } from "../control/hostSelection";
+import { type RestartOptions } from "../control/options";
+import { restartRequest } from "../control/restart";
+import { type HostResult, type OperationReport, resultOf, tell } from "../control/results";
+import { describeMove } from "../control/rollbackPlan";
+import { type RollbackPlan, type RollbackStep } from "../control/rollbackSteps";
 import { NEEDS_PASSWORD, releaseOn, takeTurn, type MacResult } from "./turn";
 
 /** Returns the chosen Macs that need a password and have a release, with the facts that a probe gets without root. */

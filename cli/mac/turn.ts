@@ -1,19 +1,19 @@
 /** Takes a Mac whose sudo needs a password through its turn in a deploy or a rollback. */
 
-import { factsIn, factsOf } from "../../components/fleet/commandDecision";
+import { factsIn, factsOf } from "../../components/fleet/conditions/commandDecision";
 import { type NextStep } from "../../components/fleet/next/nextStep";
 import { type Connector } from "../../components/host/connector";
 import { type Facts } from "../../components/host/facts";
 import { withSsh } from "../../components/host/sshConnector";
 import { lockedFacts } from "../../components/host/sudoPassword";
 import { type DeployHostPlan } from "../../hosts/plan/types";
-import { canAsk } from "../confirm";
-import { type HostSelection, type Probes } from "../operate/hostSelection";
-import { nameHosts } from "../operate/hostSteps";
-import { type OperateOptions } from "../operate/options";
-import { type HostResult } from "../operate/results";
-import { probeHosts } from "../probeHosts";
-import { requestOf } from "../statusRequest";
+import { canAsk } from "../common/confirm";
+import { probeHosts } from "../common/probeHosts";
+import { requestOf } from "../common/statusRequest";
+import { type HostSelection, type Probes } from "../control/hostSelection";
+import { nameHosts } from "../control/hostSteps";
+import { type OperateOptions } from "../control/options";
+import { type HostResult } from "../control/results";
 import { type FleetFacts, whyVoteIsNeeded } from "./holds";
 import { NOT_UNLOCKED, unlock } from "./unlock";
 

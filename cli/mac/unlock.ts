@@ -4,8 +4,8 @@ import { type Connector, MAX_COMMAND_MS, phaseResultOf } from "../../components/
 import { phaseText } from "../../components/host/remoteText";
 import { needsPassword, SUDO_REFUSED, withPassword } from "../../components/host/sudoPassword";
 import { type Connection } from "../../hosts/plan/types";
-import { askPassword, canAsk } from "../confirm";
-import { tell } from "../operate/results";
+import { askPassword, canAsk } from "../common/confirm";
+import { tell } from "../control/results";
 
 const ATTEMPTS = 3;
 const CHECK = { command: "true", stdin: "", deadline: 60_000 };

@@ -1,11 +1,11 @@
 /** Finds the fleet's monitors for a command. */
 
-import { chooseMonitors, type Monitors } from "../../components/fleet/monitors";
+import { chooseMonitors, type Monitors } from "../../components/fleet/common/monitors";
 import { type FleetPlan } from "../../hosts/plan/types";
-import { planOrErrors, readInventory } from "../inventoryFile";
+import { planOrErrors, readInventory } from "../common/inventoryFile";
+import { UsageError } from "../common/usageError";
 import { type InventoryOptions } from "../remote/target";
 import { loadStackContext } from "../stack/settings";
-import { UsageError } from "../usageError";
 
 export interface MonitoredFleet {
   readonly plan: FleetPlan;

@@ -3,15 +3,15 @@
 import { type Collected, collectAt, notCollected } from "../../components/features/drain/collect";
 import { oneLine } from "../../components/features/drain/text";
 import { type DataHost, findUniquePaths } from "../../components/features/drain/uniqueData";
-import { factsOf } from "../../components/fleet/commandDecision";
-import { plural, size } from "../../components/fleet/report/amounts";
+import { plural, size } from "../../components/fleet/common/amounts";
+import { factsOf } from "../../components/fleet/conditions/commandDecision";
 import { carriesTransfers, stepsToTransfers } from "../../components/fleet/settings/transfersMode";
 import { sshConnector } from "../../components/host/sshConnector";
 import { whyTooNew } from "../../components/shared/version";
 import { type DeployHostPlan } from "../../hosts/plan/types";
-import { UsageError } from "../usageError";
-import { type HostSelection } from "./hostSelection";
-import { tell } from "./results";
+import { UsageError } from "../common/usageError";
+import { type HostSelection } from "../control/hostSelection";
+import { tell } from "../control/results";
 
 /**
  * Returns the leader that collects the files.

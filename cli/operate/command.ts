@@ -1,13 +1,13 @@
 /** `fleet restart`, `fleet rollback` and `fleet drain` make changes on hosts that need no Pulumi run. */
 
 import { Command, Option } from "commander";
-import { splitPatterns } from "../../components/fleet/limit";
-import { forOption } from "../forOption";
-import { notes } from "../helpText";
-import { applyLimit, limitOption } from "../limitOption";
+import { splitPatterns } from "../../components/fleet/common/limit";
+import { forOption } from "../common/forOption";
+import { notes } from "../common/helpText";
+import { applyLimit, limitOption } from "../common/limitOption";
+import { UsageError } from "../common/usageError";
+import { type OperateOptions, type RestartOptions, type RollbackOptions } from "../control/options";
 import { inventoryOption, stackOption } from "../stack/settings";
-import { UsageError } from "../usageError";
-import { type OperateOptions, type RestartOptions, type RollbackOptions } from "./options";
 
 const HOSTS = "host names and patterns with * and ?, separated by commas or spaces";
 const END_JOBS = "also where a training job runs, which is then lost";
@@ -35,7 +35,7 @@ export function restartCommand(): Command {
     .option("--service <name>", "restart this service of p2p:services instead; no daemon restarts")
     .addHelpText("after", notes(WAVES, EXIT_CODES, "Example: fleet restart 'vast-*' --stack prod"))
     .action(async (hosts: string[], options: RestartOptions) => {
-      const { restart } = await import("./restart");
+      const { restart } = await import("../control/restart");
       await withOpenLogins(() => restart(namedHosts(hosts, options), options));
     });
 }

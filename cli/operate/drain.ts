@@ -9,18 +9,18 @@ import {
   whyNotEnforced,
 } from "../../components/features/drain/text";
 import { findUniqueData, type UniqueData } from "../../components/features/drain/uniqueData";
-import { operatorName } from "../../components/fleet/operator";
+import { operatorName } from "../../components/fleet/settings/operator";
 import { type Facts } from "../../components/host/facts";
 import { type DrainFact } from "../../components/host/facts/drain";
 import { describeJobs } from "../../components/host/facts/jobs";
 import { sshConnector, withSsh } from "../../components/host/sshConnector";
 import { type DeployHostPlan } from "../../hosts/plan/types";
+import { approve, interruptibly } from "../control/approval";
+import { HostSelection, partition, type Reached, runAgent } from "../control/hostSelection";
+import { type OperateOptions } from "../control/options";
+import { type HostResult, printReport, type OperationReport, tell } from "../control/results";
 import { NETWORK } from "../stack/mistakes";
-import { approve, interruptibly } from "./approval";
 import { collect, collectingLeader, describeCollected } from "./collect";
-import { HostSelection, partition, type Reached, runAgent } from "./hostSelection";
-import { type OperateOptions } from "./options";
-import { type HostResult, printReport, type OperationReport, tell } from "./results";
 import { type Waited, waitForJobs } from "./waitForJobs";
 
 interface DrainResult extends HostResult {

@@ -1,11 +1,11 @@
 /** After a rollback, puts the old commit back into the stack's file if the user agrees. */
 
-import { canAsk, confirm } from "../confirm";
+import { canAsk, confirm } from "../common/confirm";
+import { UsageError } from "../common/usageError";
+import { type HostSelection } from "../control/hostSelection";
+import { type RollbackOptions } from "../control/options";
 import { readPin, withCommit, writeCommit } from "../deploy/sourcePin";
 import { stackFlagOf } from "../stack/flag";
-import { UsageError } from "../usageError";
-import { type HostSelection } from "./hostSelection";
-import { type RollbackOptions } from "./options";
 
 interface WrittenPin {
   readonly commit: string;

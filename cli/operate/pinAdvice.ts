@@ -2,11 +2,11 @@
 
 import { commandLine } from "../../components/fleet/next/commandLine";
 import { type NextStep } from "../../components/fleet/next/nextStep";
-import { shortCommit } from "../../components/fleet/report/versions";
+import { shortCommit } from "../../components/fleet/run/versions";
 import { hostList } from "../../components/shared/hostList";
+import { changesCommit, commitAfter, type ReleaseMove } from "../control/rollbackPlan";
 import { stackFlagOf } from "../stack/flag";
 import { type Advice } from "./rollbackAdvice";
-import { changesCommit, commitAfter, type ReleaseMove } from "./rollbackPlan";
 
 export interface StackPin {
   /** As given with `--stack`. */

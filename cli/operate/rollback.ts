@@ -1,17 +1,19 @@
 /** `fleet rollback` takes the fleet's last deploy back, or returns named hosts to their previous release. */
 
-import { factsOf } from "../../components/fleet/commandDecision";
+import { factsOf } from "../../components/fleet/conditions/commandDecision";
 import { type Deploys } from "../../components/fleet/deploys/deploys";
 import { commandLine } from "../../components/fleet/next/commandLine";
 import { type Deploy } from "../../components/host/facts/deploys";
 import { trainingOf } from "../../components/host/facts/jobs";
 import { withSsh } from "../../components/host/sshConnector";
+import { deploysIn, refuseIfOvertaken } from "../control/fleetDeploys";
+import { HostSelection, partition, type Probes, type Reached } from "../control/hostSelection";
+import { type RollbackOptions } from "../control/options";
+import { applyChange, type RestartPlan, surveyWithVoters, WAVE_SETTINGS } from "../control/restart";
+import { type HostResult } from "../control/results";
+import { describeMove, moveOf } from "../control/rollbackPlan";
+import { describeRollback, planRollback, type RollbackStep } from "../control/rollbackSteps";
 import { lockedMacs, planForMac, withMacsRolledBack } from "../mac/rollback";
-import { deploysIn, refuseIfOvertaken } from "./fleetDeploys";
-import { HostSelection, partition, type Probes, type Reached } from "./hostSelection";
-import { type RollbackOptions } from "./options";
-import { applyChange, type RestartPlan, surveyWithVoters, WAVE_SETTINGS } from "./restart";
-import { type HostResult } from "./results";
 import {
   afterSwitches,
   describeStop,
@@ -20,9 +22,7 @@ import {
   WAY_BACK,
 } from "./rollbackDuringRun";
 import { endRollback } from "./rollbackEnding";
-import { describeMove, moveOf } from "./rollbackPlan";
 import { refuseIfUnclear } from "./rollbackRefusals";
-import { describeRollback, planRollback, type RollbackStep } from "./rollbackSteps";
 import { RollbackSwitches, unseenSwitches } from "./rollbackSwitches";
 
 export async function rollback(

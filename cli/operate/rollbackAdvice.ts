@@ -5,11 +5,11 @@ import { type NextStep } from "../../components/fleet/next/nextStep";
 import { minute } from "../../components/fleet/report/text";
 import { groupBy } from "../../components/shared/groupBy";
 import { hostList } from "../../components/shared/hostList";
+import { type Reached } from "../control/hostSelection";
+import { hostSteps, isFinished, nameHosts, type Operation } from "../control/hostSteps";
+import { changesCommit, describeMove, moveOf } from "../control/rollbackPlan";
+import { type RollbackPlan } from "../control/rollbackSteps";
 import { type MacResult, macStep } from "../mac/turn";
-import { type Reached } from "./hostSelection";
-import { hostSteps, isFinished, nameHosts, type Operation } from "./hostSteps";
-import { changesCommit, describeMove, moveOf } from "./rollbackPlan";
-import { type RollbackPlan } from "./rollbackSteps";
 
 const SHOWN_HOSTS = 6;
 

@@ -1,11 +1,11 @@
 /** Lets a rollback wait for the hosts that a run is switching, such as a canary in its soak. They accept no request meanwhile. */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { factsOf } from "../../components/fleet/commandDecision";
+import { factsOf } from "../../components/fleet/conditions/commandDecision";
 import { afterSwitch, switchOfRun } from "../../components/fleet/deploys/switchUnderWay";
 import { hostList } from "../../components/shared/hostList";
-import { type HostSelection, type Probes } from "./hostSelection";
-import { tell } from "./results";
+import { type HostSelection, type Probes } from "../control/hostSelection";
+import { tell } from "../control/results";
 
 /** A rollback asks for these facts too. */
 export const WAY_BACK = { wayBack: true } as const;

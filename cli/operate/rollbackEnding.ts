@@ -5,14 +5,12 @@ import { TOPICS } from "../../components/fleet/conditions/step";
 import { commandLine } from "../../components/fleet/next/commandLine";
 import { type NextStep } from "../../components/fleet/next/nextStep";
 import { isCommitId } from "../../components/host/facts/deploys";
-import { canAsk } from "../confirm";
-import { type HostSelection, type Probes, type Reached } from "./hostSelection";
-import { nameHosts, type Operation, whereFinished } from "./hostSteps";
-import { offerPin } from "./offerPin";
-import { type RollbackOptions } from "./options";
-import { adviceOnSettings } from "./pinAdvice";
-import { printNext } from "./printNext";
-import { operationOn } from "./restartEnding";
+import { canAsk } from "../common/confirm";
+import { type HostSelection, type Probes, type Reached } from "../control/hostSelection";
+import { nameHosts, type Operation, whereFinished } from "../control/hostSteps";
+import { type RollbackOptions } from "../control/options";
+import { printNext } from "../control/printNext";
+import { operationOn } from "../control/restartEnding";
 import {
   exitCodeOf,
   hasEnded,
@@ -20,7 +18,11 @@ import {
   type OperationReport,
   printEnding,
   printReport,
-} from "./results";
+} from "../control/results";
+import { commitAfter, type ReleaseMove } from "../control/rollbackPlan";
+import { nameOf, type RollbackPlan, takesCodeBack } from "../control/rollbackSteps";
+import { offerPin } from "./offerPin";
+import { adviceOnSettings } from "./pinAdvice";
 import {
   adviceForFleet,
   adviceForOpenHosts,
@@ -31,8 +33,6 @@ import {
   hostsForRun,
   isOnItsWay,
 } from "./rollbackAdvice";
-import { commitAfter, type ReleaseMove } from "./rollbackPlan";
-import { nameOf, type RollbackPlan, takesCodeBack } from "./rollbackSteps";
 
 export interface Ended {
   readonly selection: HostSelection;

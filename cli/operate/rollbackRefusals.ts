@@ -14,12 +14,12 @@ import { minute } from "../../components/fleet/report/text";
 import { type Deploy, isCommitId } from "../../components/host/facts/deploys";
 import { wrap } from "../../components/shared/columns";
 import { hostList } from "../../components/shared/hostList";
+import { tableWidth } from "../common/terminal";
+import { UsageError } from "../common/usageError";
+import { deploysIn } from "../control/fleetDeploys";
+import { type HostSelection, type Probes } from "../control/hostSelection";
+import { type RollbackOptions } from "../control/options";
 import { stackFlagOf } from "../stack/flag";
-import { tableWidth } from "../terminal";
-import { UsageError } from "../usageError";
-import { deploysIn } from "./fleetDeploys";
-import { type HostSelection, type Probes } from "./hostSelection";
-import { type RollbackOptions } from "./options";
 import { afterSwitches } from "./rollbackDuringRun";
 
 const REMARKS = [

@@ -15,11 +15,16 @@ import {
   type Probes,
   type Reached,
   runAgent,
-} from "./hostSelection";
-import { type RestartPlan, restartRequest } from "./restart";
-import { type HostResult, resultOf, tell } from "./results";
-import { type ReleaseMove } from "./rollbackPlan";
-import { keepsSwitch, nameOf, type RollbackPlan, type RollbackStep } from "./rollbackSteps";
+} from "../control/hostSelection";
+import { type RestartPlan, restartRequest } from "../control/restart";
+import { type HostResult, resultOf, tell } from "../control/results";
+import { type ReleaseMove } from "../control/rollbackPlan";
+import {
+  keepsSwitch,
+  nameOf,
+  type RollbackPlan,
+  type RollbackStep,
+} from "../control/rollbackSteps";
 
 const DRAINED = `for at most ${PENDING_HOURS} hours`;
 

@@ -1,7 +1,7 @@
 /** Waits until the jobs of drained hosts have ended. */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { factsOf } from "../../components/fleet/commandDecision";
+import { factsOf } from "../../components/fleet/conditions/commandDecision";
 import { type Facts } from "../../components/host/facts";
 import { describeJobs, type RunningJob } from "../../components/host/facts/jobs";
 import { type ProbeResult } from "../../components/host/probe/types";

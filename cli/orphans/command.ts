@@ -1,7 +1,7 @@
 /** `fleet orphans` lists objects at Cloudflare and Tailscale that no host uses. */
 
 import { Command } from "commander";
-import { notes } from "../helpText";
+import { notes } from "../common/helpText";
 import { stackForDeleting, stackForPulumi } from "../stack/choice";
 import { MIN_AGE } from "./orphan";
 import { type OrphansOptions } from "./run";

@@ -1,12 +1,12 @@
 /** Finds objects that no host uses, and removes ours. */
 
 import { planOptionsOf } from "../../components/fleet/settings/planOptions";
-import { planOrErrors, readInventory } from "../inventoryFile";
+import { planOrErrors, readInventory } from "../common/inventoryFile";
+import { renderTable } from "../common/table";
+import { printJson, tableWidth } from "../common/terminal";
+import { UsageError } from "../common/usageError";
 import { settingsIn } from "../stack/config";
 import { NETWORK } from "../stack/mistakes";
-import { renderTable } from "../table";
-import { printJson, tableWidth } from "../terminal";
-import { UsageError } from "../usageError";
 import { type Orphan } from "./orphan";
 import { type OrphanService, orphanServices } from "./services";
 import { readStack } from "./stack";

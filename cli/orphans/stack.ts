@@ -1,6 +1,6 @@
 /** Reads a stack from Pulumi: its settings with secrets, and the resources in its state. */
 
-import { type Outputs, whyStackTooNew } from "../../components/fleet/record";
+import { type Outputs, whyStackTooNew } from "../../components/fleet/common/record";
 import { plainOutputs } from "../../components/fleet/state/outputs";
 import { readStackConfig, type StackConfig } from "../stack/config";
 import { recordedOutputs } from "../stack/fleetOutputs";

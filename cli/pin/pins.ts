@@ -13,7 +13,7 @@ import {
 import { parseJson } from "../../components/shared/json";
 import { isRecord } from "../../components/shared/pulumiFiles/projectFile";
 import { suggestFrom } from "../../hosts/suggestions";
-import { UsageError } from "../usageError";
+import { UsageError } from "../common/usageError";
 import { isChecksum, isVersion } from "./releases";
 import { PinError } from "./site";
 import { type Checksums } from "./source";

@@ -4,9 +4,9 @@ import { readFileSync } from "node:fs";
 import { MACHINE_TYPES, type ProgramName } from "../../components/host/pinnedPrograms";
 import { textDiff } from "../../components/shared/diff";
 import { singleLine } from "../../components/shared/untrusted";
-import { printJson } from "../terminal";
+import { printJson } from "../common/terminal";
+import { UsageError } from "../common/usageError";
 import { replaceFile } from "../trust/replaceFile";
-import { UsageError } from "../usageError";
 import { writePin } from "./edit";
 import {
   currentPin,

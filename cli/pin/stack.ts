@@ -5,12 +5,12 @@ import { isEmpty } from "../../components/fleet/settings/kinds";
 import { type ProgramName, programPinnedBy, PROGRAMS } from "../../components/host/pinnedPrograms";
 import { parseJson } from "../../components/shared/json";
 import { configText, isRecord } from "../../components/shared/pulumiFiles/projectFile";
+import { UsageError } from "../common/usageError";
 import { stackForInventory } from "../stack/choice";
 import { readStackConfig } from "../stack/config";
 import { readStackFiles } from "../stack/files";
 import { goOnWithout } from "../stack/mistakes";
 import { siblingOf } from "../stack/name";
-import { UsageError } from "../usageError";
 import { ownSetting } from "./edit";
 import { type SettingTexts } from "./pins";
 

@@ -1,8 +1,8 @@
 /** Decides whether runs still need the entry of a host that has left. Pure. */
 
 import { mayDelete } from "../../components/features/tailnet/ownership/owner";
-import { wasDeployed } from "../../components/fleet/membership/dropped";
-import { isUninstalled, uninstallAddress } from "../../components/fleet/membership/uninstalled";
+import { wasDeployed } from "../../components/fleet/run/dropped";
+import { isUninstalled, uninstallAddress } from "../../components/fleet/run/uninstalled";
 import { type PlainOutputs } from "../../components/fleet/state/outputs";
 import { type HostPlan } from "../../hosts/plan/types";
 

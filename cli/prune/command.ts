@@ -1,7 +1,7 @@
 /** `fleet prune` deletes the inventory's entries of machines that are gone. */
 
 import { Command } from "commander";
-import { notes } from "../helpText";
+import { notes } from "../common/helpText";
 import { inventoryOption, stackOption } from "../stack/settings";
 import { type PruneOptions } from "./run";
 

@@ -2,8 +2,14 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { isPair, type Pair, visit } from "yaml";
-import { type InventoryText, nameOf, rangeOf, readInventoryText, startOf } from "../inventoryText";
 import { applyChanges, type TextEdit, eolOf } from "../yamlEdit/change";
+import {
+  type InventoryText,
+  nameOf,
+  rangeOf,
+  readInventoryText,
+  startOf,
+} from "../yamlEdit/inventoryText";
 
 export interface Deletion {
   readonly text: string;

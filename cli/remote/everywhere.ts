@@ -2,15 +2,15 @@
 
 import { constants } from "node:os";
 import pLimit from "p-limit";
-import { type Outcome } from "../../components/fleet/report/outcome";
-import { judge, type Judgement } from "../../components/fleet/report/policy";
+import { type Outcome } from "../../components/fleet/conditions/outcome";
+import { judge, type Judgement } from "../../components/fleet/conditions/policy";
 import { type RemoteExit, type Stream } from "../../components/host/connector";
 import { sshConnector } from "../../components/host/sshConnector";
 import { columnsOf, pad } from "../../components/shared/columns";
 import { groupBy } from "../../components/shared/groupBy";
 import { hostList } from "../../components/shared/hostList";
-import { probeProgress } from "../progress";
-import { colour, printJson } from "../terminal";
+import { probeProgress } from "../common/progress";
+import { colour, printJson } from "../common/terminal";
 import { RemoteOutput, isDataOutput } from "./hostOutput";
 import { type Target, type Targets } from "./target";
 

@@ -1,16 +1,16 @@
 /** Selects hosts of the inventory, with their connection settings. */
 
-import { matchesLimit, uselessPatterns } from "../../components/fleet/limit";
+import { matchesLimit, uselessPatterns } from "../../components/fleet/common/limit";
 import { Untrusted } from "../../components/ssh/failure";
 import { pinnedJumpKey, pinnedKey } from "../../components/ssh/pins";
 import { isSelfManaged } from "../../hosts/plan/selfManaged";
 import { type Connection } from "../../hosts/plan/types";
 import { suggestFrom } from "../../hosts/suggestions";
-import { planOrErrors, readInventory } from "../inventoryFile";
-import { refuseSelfManaged, tellLeftOut } from "../selfManaged";
+import { planOrErrors, readInventory } from "../common/inventoryFile";
+import { refuseSelfManaged, tellLeftOut } from "../common/selfManaged";
+import { UsageError } from "../common/usageError";
 import { type StackContext, loadStackContext } from "../stack/settings";
-import { chooseHosts } from "../trust/choose";
-import { UsageError } from "../usageError";
+import { chooseHosts } from "./choose";
 
 export interface Target {
   readonly name: string;

@@ -6,7 +6,7 @@ import { dirname, join } from "node:path";
 import { fileDigest } from "../../components/features/repair/programDigest";
 import { atomicWrite } from "../../components/shared/atomicWrite";
 import { singleLine } from "../../components/shared/untrusted";
-import { UsageError } from "../usageError";
+import { UsageError } from "../common/usageError";
 
 const DEADLINE_SECONDS = 60;
 /** This many of a file's newest versions are searched. Changes may have been merged, but not yet deployed. */

@@ -1,9 +1,9 @@
 /** `fleet repair`: one unattended pass. */
 
 import { Command, Option } from "commander";
-import { notes } from "../helpText";
+import { notes } from "../common/helpText";
+import { type RepairOptions } from "../control/repairOptions";
 import { stackOption } from "../stack/settings";
-import { type RepairOptions } from "./options";
 
 export function repairCommand(): Command {
   return new Command("repair")
@@ -44,7 +44,7 @@ export function repairCommand(): Command {
       const { withConnectionPool } = await import("../../components/host/sshConnector");
       const run =
         options.pause || options.resume
-          ? (await import("./pause")).setPause
+          ? (await import("../control/repairPause")).setPause
           : (await import("./pass")).runPass;
       await withConnectionPool(() => run(options));
     });

@@ -4,16 +4,16 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type PassResult } from "../../components/features/repair/state";
-import { engineEnvironment } from "../../components/fleet/engineCommand";
+import { engineEnvironment } from "../../components/fleet/common/engineCommand";
 import { type Recap } from "../../components/fleet/report/report";
-import { LOCK_TEST_VARIABLE, REPAIR_VARIABLE } from "../../components/fleet/unattended";
-import { engineSettings } from "../engineSettings";
-import { foreground } from "../foreground";
-import { recapOf } from "../recapLast";
+import { LOCK_TEST_VARIABLE, REPAIR_VARIABLE } from "../../components/fleet/settings/unattended";
+import { foreground } from "../common/foreground";
+import { PASS_MESSAGE } from "../control/repairOptions";
+import { engineSettings } from "../engine/engineSettings";
+import { recapOf } from "../engine/recapLast";
+import { upEnvironment } from "../engine/upEnvironment";
 import { choosePulumi } from "../stack/pulumi";
-import { upEnvironment } from "../upEnvironment";
 import { lockIn } from "./lock";
-import { PASS_MESSAGE } from "./options";
 
 /** The team's own resources do not wait for the fleet's check of the inputs, so they are no targets. */
 const FLEET_ONLY = ["--target", "**p2p:components:**"];

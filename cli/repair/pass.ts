@@ -20,20 +20,20 @@ import { type RepairSettings } from "../../components/fleet/settings/features/re
 import { readState } from "../../components/fleet/state/read";
 import { isStale } from "../../components/shared/pulumiFiles/locks";
 import { findProjectFile } from "../../components/shared/pulumiFiles/projectFile";
+import { UsageError } from "../common/usageError";
+import { interruptibly } from "../control/approval";
+import { HostSelection } from "../control/hostSelection";
+import { type RepairOptions } from "../control/repairOptions";
+import { keepersIn } from "../control/repairPause";
 import { tellMonitors } from "../monitors/tell";
-import { interruptibly } from "../operate/approval";
-import { HostSelection } from "../operate/hostSelection";
 import { readStackConfig } from "../stack/config";
 import { recordedOutputs } from "../stack/fleetOutputs";
 import { loadStackContext } from "../stack/settings";
 import { exportState } from "../stack/state";
-import { UsageError } from "../usageError";
 import { pingWatchdog, tellInParts } from "./chat";
 import { type EngineRun, runIfNeeded, runUnattended } from "./engine";
 import { takeConfirmedFiles } from "./fetch";
 import { lockedSince, lockIn } from "./lock";
-import { type RepairOptions } from "./options";
-import { keepersIn } from "./pause";
 import {
   couldAct,
   exitCodeOf,

@@ -6,10 +6,10 @@ import { dirname, join, resolve } from "node:path";
 import { projectRoot } from "../../components/shared/projectRoot";
 import { findExecutable } from "../../components/shared/pulumiFiles/executables";
 import { findProjectFile } from "../../components/shared/pulumiFiles/projectFile";
+import { UsageError } from "../common/usageError";
+import { type RepairOptions } from "../control/repairOptions";
 import { choosePulumi } from "../stack/pulumi";
 import { loadStackContext } from "../stack/settings";
-import { UsageError } from "../usageError";
-import { type RepairOptions } from "./options";
 import { renderUnits } from "./units";
 
 export function printUnits(options: RepairOptions): void {

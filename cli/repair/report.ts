@@ -2,8 +2,8 @@
 
 import { type Hindrance } from "../../components/features/repair/notes";
 import { type FinishedPass } from "../../components/features/repair/state";
+import { type OutcomeKind, allReasons } from "../../components/fleet/conditions/outcome";
 import { HOST_KEY_CHANGED } from "../../components/fleet/conditions/probe";
-import { type OutcomeKind, allReasons } from "../../components/fleet/report/outcome";
 import { type Recap } from "../../components/fleet/report/report";
 import { shortDigest } from "../../components/host/digest";
 import { hostList } from "../../components/shared/hostList";

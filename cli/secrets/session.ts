@@ -4,10 +4,10 @@ import { spawnSync } from "node:child_process";
 import { createInterface } from "node:readline/promises";
 import { Writable } from "node:stream";
 import * as z from "zod";
-import { canAsk } from "../confirm";
+import { canAsk } from "../common/confirm";
+import { UsageError } from "../common/usageError";
 import { listArguments } from "../stack/name";
 import { choosePulumi, parsePulumi } from "../stack/pulumi";
-import { UsageError } from "../usageError";
 
 const stackList = z.array(z.object({ name: z.string(), resourceCount: z.number().default(0) }));
 

@@ -1,9 +1,9 @@
 /** `fleet silence` mutes the alerts of a host or a provider for some time. */
 
 import { Command } from "commander";
-import { notes } from "../helpText";
+import { notes } from "../common/helpText";
+import { UsageError } from "../common/usageError";
 import { inventoryOption, stackOption } from "../stack/settings";
-import { UsageError } from "../usageError";
 import { type SilenceOptions } from "./run";
 
 export function silenceCommand(): Command {

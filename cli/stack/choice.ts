@@ -9,8 +9,8 @@ import {
   readSettingsBlock,
 } from "../../components/shared/pulumiFiles/projectFile";
 import { escapeControls } from "../../hosts/finding";
-import { DEFAULT_INVENTORY } from "../inventoryFile";
-import { UsageError } from "../usageError";
+import { DEFAULT_INVENTORY } from "../common/inventoryFile";
+import { UsageError } from "../common/usageError";
 import { commandCache } from "./commandCache";
 import { peekStackFiles } from "./files";
 import { shortName } from "./name";

@@ -2,7 +2,7 @@
 
 import * as z from "zod";
 import { type FleetSettings, readSettings } from "../../components/fleet/settings/fleetSettings";
-import { UsageError } from "../usageError";
+import { UsageError } from "../common/usageError";
 import { chosenStack } from "./choice";
 import { hasEnvironment, importCredentials, requireEnvironment } from "./files";
 import { mistakeOf, type NeededSettings, refuseOrWarn } from "./mistakes";

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import * as z from "zod";
 import { SECRETS } from "../../components/fleet/settings/secrets";
 import { isRecord } from "../../components/shared/pulumiFiles/projectFile";
-import { UsageError } from "../usageError";
+import { UsageError } from "../common/usageError";
 import { parsePulumi, runPulumi } from "./pulumi";
 
 export interface OpenEnvironment {

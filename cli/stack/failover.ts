@@ -1,10 +1,10 @@
 /** Reads the failover that a stack remembers, so that commands see the same leader as `up`. */
 
-import { DamagedState } from "../../components/fleet/record";
+import { DamagedState } from "../../components/fleet/common/record";
 import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
 import { readState } from "../../components/fleet/state/read";
 import { type Failover } from "../../hosts/plan/types";
-import { UsageError } from "../usageError";
+import { UsageError } from "../common/usageError";
 import { chooseFleet } from "./fleetOutputs";
 import { siblingOf } from "./name";
 import { exportState } from "./state";

@@ -13,7 +13,7 @@ import {
   StackFileError,
 } from "../../components/shared/pulumiFiles/projectFile";
 import { whyUnreadable } from "../../hosts/unreadable";
-import { UsageError } from "../usageError";
+import { UsageError } from "../common/usageError";
 import { commandCache } from "./commandCache";
 import {
   importsEnvironment,

@@ -7,8 +7,8 @@ import {
   type Outputs,
   publicOutputs,
   recordIn,
-} from "../../components/fleet/record";
-import { UsageError } from "../usageError";
+} from "../../components/fleet/common/record";
+import { UsageError } from "../common/usageError";
 import { runPulumi } from "./pulumi";
 import { exportState, type StackState } from "./state";
 

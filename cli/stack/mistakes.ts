@@ -3,7 +3,7 @@
 import { isPresetSetting } from "../../components/fleet/settings/preset";
 import { SETTINGS } from "../../components/fleet/settings/schema";
 import { findNearIn } from "../../hosts/suggestions";
-import { UsageError } from "../usageError";
+import { UsageError } from "../common/usageError";
 import { commandCache } from "./commandCache";
 
 export type Setting = keyof typeof SETTINGS.shape;

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import * as z from "zod";
 import { type Recap } from "../../components/fleet/report/report";
 import { plainOutputs } from "../../components/fleet/state/outputs";
-import { UsageError } from "../usageError";
+import { UsageError } from "../common/usageError";
 import { parseOutputs, readFleetOutputs } from "./fleetOutputs";
 
 const { peers, seeds, voters, quorum, nodeConf, p2pDiscovery } = plainOutputs.shape;

@@ -4,7 +4,7 @@ import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { projectRoot } from "../../components/shared/projectRoot";
 import { findPulumiCli, withoutLabFolders } from "../../components/shared/pulumiFiles/executables";
-import { UsageError } from "../usageError";
+import { UsageError } from "../common/usageError";
 
 export interface PulumiCommand {
   readonly command: string;

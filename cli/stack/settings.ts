@@ -4,7 +4,9 @@ import { basename, isAbsolute, join } from "node:path";
 import { Option } from "commander";
 import { checkSecretEnv } from "../../components/features/jobs/secretEnv";
 import { planTunnels } from "../../components/features/tunnels/plan";
-import { type FleetPolicy } from "../../components/fleet/report/policy";
+import { type FleetPolicy } from "../../components/fleet/conditions/policy";
+import { type Division, divisionOf, shardFaults } from "../../components/fleet/run/shard/parts";
+import { readShardSettings } from "../../components/fleet/run/shard/sharedSettings";
 import {
   type FleetSettings,
   type ReadSettings,
@@ -16,15 +18,13 @@ import { planOptionsOf } from "../../components/fleet/settings/planOptions";
 import { presetVariables } from "../../components/fleet/settings/preset";
 import { SECRETS, secretsInClear } from "../../components/fleet/settings/secrets";
 import { strayNames } from "../../components/fleet/settings/strayNames";
-import { type Division, divisionOf, shardFaults } from "../../components/fleet/shard/parts";
-import { readShardSettings } from "../../components/fleet/shard/sharedSettings";
 import { loginsInClear } from "../../components/host/urlCredentials";
 import { type Refuse } from "../../components/shared/pulumiFiles/openConfig";
 import { type Finding, formatFinding } from "../../hosts/finding";
 import { type PlanOptions } from "../../hosts/plan/planFleet";
 import { type FleetPlan } from "../../hosts/plan/types";
-import { DEFAULT_INVENTORY } from "../inventoryFile";
-import { UsageError } from "../usageError";
+import { DEFAULT_INVENTORY } from "../common/inventoryFile";
+import { UsageError } from "../common/usageError";
 import { stackForInventory } from "./choice";
 import { rememberedFailover } from "./failover";
 import { readStackFiles, type StackFiles, type Unopened } from "./files";

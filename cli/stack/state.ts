@@ -1,7 +1,7 @@
 /** Exports a stack's state, and describes the parts of it that commands read. */
 
 import * as z from "zod";
-import { UsageError } from "../usageError";
+import { UsageError } from "../common/usageError";
 import { parsePulumi, runPulumi } from "./pulumi";
 
 const EXPORT = ["stack", "export"];

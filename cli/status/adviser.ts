@@ -4,7 +4,10 @@ import { commandLine, type CommandName } from "../../components/fleet/next/comma
 import { type NextStep } from "../../components/fleet/next/nextStep";
 import { limitFor } from "../../components/fleet/report/retry";
 import { type HostPlan } from "../../hosts/plan/types";
-import { explain, type FleetObservation } from "../why/explain";
+import { type FleetCode } from "../health/code";
+import { type Topic } from "../health/concern";
+import { explain, type FleetObservation } from "../health/explain";
+import { type HostsStatus } from "../health/fleetStatus";
 import { fleetStep } from "../why/fleetSteps";
 import { nextStep } from "../why/next";
 import {
@@ -14,9 +17,6 @@ import {
   type RankedStep,
   type StepContext,
 } from "../why/stepContext";
-import { type FleetCode } from "./code";
-import { type Topic } from "./concern";
-import { type HostsStatus } from "./fleetStatus";
 
 /** Knows the steps and the commands for the user's inventory and stack. */
 export interface Adviser {

@@ -1,23 +1,23 @@
 /** Decides what needs attention in a fleet: one concern for each cause, with its step. Every form of the status has these. Pure. */
 
+import { describeNoContact, NO_CONTACT } from "../../components/fleet/conditions/noContact";
 import { stragglers } from "../../components/fleet/leader/followers";
-import { isBroken } from "../../components/fleet/leader/leadership";
 import { describeLeadership } from "../../components/fleet/leader/leadershipText";
 import { type NextStep, URGENCIES } from "../../components/fleet/next/nextStep";
-import { describeNoContact, NO_CONTACT } from "../../components/fleet/report/noContact";
+import { isBroken } from "../../components/fleet/voters/leadership";
 import { hostList } from "../../components/shared/hostList";
+import { alike, type AlikeFindings, type HostFinding } from "../health/alike";
+import { type Concern } from "../health/concern";
+import { type FleetStatus, type HostStatus } from "../health/fleetStatus";
+import { isNewFleet, needsUpkeep } from "../health/hostNeeds";
+import { describeRepair, isRepairing, remedyFor, type RepairStatus } from "../health/lastPass";
+import { type FleetTrouble, troublesOf } from "../health/troubles";
+import { describeNoQuorum } from "../health/verdict";
 import { byHand, change, look, restartStep, runCommand } from "../why/stepContext";
 import { leaderlessStep } from "../why/workSteps";
 import { type Adviser } from "./adviser";
-import { alike, type AlikeFindings, type HostFinding } from "./alike";
 import { codeConcerns } from "./codeConcerns";
-import { type Concern } from "./concern";
-import { type FleetStatus, type HostStatus } from "./fleetStatus";
-import { isNewFleet, needsUpkeep } from "./hostNeeds";
-import { describeRepair, isRepairing, remedyFor, type RepairStatus } from "./lastPass";
 import { NetworkConcerns } from "./networkConcerns";
-import { type FleetTrouble, troublesOf } from "./troubles";
-import { describeNoQuorum } from "./verdict";
 
 const SHOWN_HOSTS = 3;
 

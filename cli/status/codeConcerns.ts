@@ -1,18 +1,18 @@
 /** Words which hosts lack the wanted commit, and whether they get it by themselves. Pure. */
 
 import { type NextStep } from "../../components/fleet/next/nextStep";
-import { shortCommit } from "../../components/fleet/report/versions";
+import { shortCommit } from "../../components/fleet/run/versions";
 import { hungTraining } from "../../components/fleet/work/idleTraining";
 import { awaitsRun, describePending, isArmed } from "../../components/host/facts/pending";
+import { alike } from "../health/alike";
+import { type FleetCode, type PinState } from "../health/code";
+import { type Concern } from "../health/concern";
+import { type FleetStatus, type HostStatus } from "../health/fleetStatus";
+import { codeNeedOf, lastFailureOn, switchesByItself } from "../health/hostNeeds";
+import { describeRollout } from "../health/rollout";
 import { pinStep } from "../why/codeSteps";
 import { look } from "../why/stepContext";
 import { type Adviser } from "./adviser";
-import { alike } from "./alike";
-import { type FleetCode, type PinState } from "./code";
-import { type Concern } from "./concern";
-import { type FleetStatus, type HostStatus } from "./fleetStatus";
-import { codeNeedOf, lastFailureOn, switchesByItself } from "./hostNeeds";
-import { describeRollout } from "./rollout";
 
 const PIN_TEXTS: Readonly<Record<Exclude<PinState, "current">, string>> = {
   new: "which has not been deployed yet",

@@ -1,12 +1,12 @@
 /** `fleet status` probes every deployed host and shows its state. It changes nothing. */
 
 import { Command } from "commander";
-import { notes } from "../helpText";
-import { INVENTORY_ARGUMENT } from "../inventoryFile";
-import { limitOption } from "../limitOption";
-import { positive } from "../positive";
+import { notes } from "../common/helpText";
+import { INVENTORY_ARGUMENT } from "../common/inventoryFile";
+import { limitOption } from "../common/limitOption";
+import { positive } from "../common/positive";
+import { UsageError } from "../common/usageError";
 import { stackOption, probeSecondsOption } from "../stack/settings";
-import { UsageError } from "../usageError";
 import { type StatusOptions } from "./run";
 
 interface Options extends StatusOptions {

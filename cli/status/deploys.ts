@@ -1,20 +1,20 @@
 /** `fleet status --history` without a host lists the fleet's deploys, which the hosts have recorded. */
 
 import { oneLine } from "../../components/features/drain/text";
-import { factsOf } from "../../components/fleet/commandDecision";
+import { factsOf } from "../../components/fleet/conditions/commandDecision";
 import { type History } from "../../components/fleet/deploys/history";
 import { deploysOfWorkers } from "../../components/fleet/deploys/wayBack";
 import { minute } from "../../components/fleet/report/text";
-import { shortCommit } from "../../components/fleet/report/versions";
+import { shortCommit } from "../../components/fleet/run/versions";
 import { type Deploy, KEPT_DEPLOYS, type WantedRelease } from "../../components/host/facts/deploys";
 import { lockedFacts } from "../../components/host/sudoPassword";
 import { hostList } from "../../components/shared/hostList";
-import { deploysIn } from "../operate/fleetDeploys";
-import { HostSelection } from "../operate/hostSelection";
-import { type OperateOptions } from "../operate/options";
+import { renderTable } from "../common/table";
+import { colour, printJson, tableWidth } from "../common/terminal";
+import { deploysIn } from "../control/fleetDeploys";
+import { HostSelection } from "../control/hostSelection";
+import { type OperateOptions } from "../control/options";
 import { NETWORK } from "../stack/mistakes";
-import { renderTable } from "../table";
-import { colour, printJson, tableWidth } from "../terminal";
 
 export async function showDeploys(options: OperateOptions): Promise<void> {
   const selection = HostSelection.open([], options, NETWORK);

@@ -4,18 +4,18 @@ import * as z from "zod";
 import { oneLine } from "../../components/features/drain/text";
 import { PROMETHEUS_PORT } from "../../components/features/monitoring/prometheus";
 import { type AskMonitor, withMonitor } from "../../components/features/monitoring/request";
-import { chooseMonitors, type Monitors } from "../../components/fleet/monitors";
+import { chooseMonitors, type Monitors } from "../../components/fleet/common/monitors";
 import { minute } from "../../components/fleet/report/text";
 import { type HistoryEntry } from "../../components/host/facts/history";
 import { withSsh } from "../../components/host/sshConnector";
 import { clean, record, text } from "../../components/shared/untrusted";
-import { planOrErrors, readInventory } from "../inventoryFile";
+import { planOrErrors, readInventory } from "../common/inventoryFile";
+import { selfManagedError } from "../common/selfManaged";
+import { renderTable } from "../common/table";
+import { colour, printJson, tableWidth } from "../common/terminal";
+import { UsageError } from "../common/usageError";
 import { type InventoryOptions } from "../remote/target";
-import { selfManagedError } from "../selfManaged";
 import { loadStackContext } from "../stack/settings";
-import { renderTable } from "../table";
-import { colour, printJson, tableWidth } from "../terminal";
-import { UsageError } from "../usageError";
 import { readReleases, type Releases, renderReleases } from "./releases";
 
 /** Prometheus returns at most 11,000 points; this leaves room. */

@@ -5,19 +5,19 @@ import { findOpenNames } from "../../components/features/tunnels/openNames";
 import { type Connector } from "../../components/host/connector";
 import { loadInventory } from "../../hosts/inventory";
 import { type FleetPlan } from "../../hosts/plan/types";
-import { printErrors, readInventory } from "../inventoryFile";
-import { positive } from "../positive";
+import { printErrors, readInventory } from "../common/inventoryFile";
+import { positive } from "../common/positive";
+import { UsageError } from "../common/usageError";
+import { judgeCode } from "../health/code";
+import { type FleetObservation } from "../health/explain";
+import { type FleetStatus } from "../health/fleetStatus";
+import { repairStatus, type RepairStatus } from "../health/lastPass";
+import { observeFleet } from "../health/probeFleet";
+import { rolloutOf } from "../health/rollout";
+import { recall, remember, stateFile, withSince } from "../health/since";
 import { loadStackContext, type StackContext } from "../stack/settings";
-import { UsageError } from "../usageError";
-import { type FleetObservation } from "../why/explain";
 import { invocationsIn } from "../why/invocations";
 import { type Adviser, adviserFor } from "./adviser";
-import { judgeCode } from "./code";
-import { type FleetStatus } from "./fleetStatus";
-import { repairStatus, type RepairStatus } from "./lastPass";
-import { observeFleet } from "./probeFleet";
-import { rolloutOf } from "./rollout";
-import { recall, remember, stateFile, withSince } from "./since";
 
 /** Options of the probe, which `fleet leader` shares. */
 export interface LoadStatusOptions {

@@ -8,11 +8,11 @@ import {
   summarizeChecks,
 } from "../../components/fleet/checks/text";
 import { groupBy } from "../../components/shared/groupBy";
+import { type Concern } from "../health/concern";
+import { type FleetStatus } from "../health/fleetStatus";
 import { checkStep } from "../why/fleetSteps";
 import { cutOffStep } from "../why/workSteps";
 import { type Adviser } from "./adviser";
-import { type Concern } from "./concern";
-import { type FleetStatus } from "./fleetStatus";
 
 const SHOWN_HOSTS = 3;
 

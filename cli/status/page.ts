@@ -8,12 +8,12 @@ import {
   unusedSums,
 } from "../../components/features/monitoring/cost/text";
 import { describeCheck } from "../../components/fleet/checks/text";
-import { isBroken } from "../../components/fleet/leader/leadership";
+import { counted } from "../../components/fleet/common/amounts";
 import { describeLeadership } from "../../components/fleet/leader/leadershipText";
 import { type NextStep } from "../../components/fleet/next/nextStep";
 import { asHtml, renderNext } from "../../components/fleet/next/render";
-import { counted } from "../../components/fleet/report/amounts";
 import { describeVoters } from "../../components/fleet/report/report";
+import { isBroken } from "../../components/fleet/voters/leadership";
 import { describeLink, linkNotes } from "../../components/fleet/work/links";
 import {
   describeEndedJobs,
@@ -23,18 +23,18 @@ import {
 import { summarizeWork } from "../../components/fleet/work/text";
 import { hostList } from "../../components/shared/hostList";
 import { escapeHtml } from "../../components/shared/html";
+import { type Concern } from "../health/concern";
+import { type FleetStatus, type HostStatus } from "../health/fleetStatus";
+import { describeRepair, isRepairing } from "../health/lastPass";
+import { byProvider, type ProviderStatus, type Trouble } from "../health/providers";
+import { describeCommits, describeRollout } from "../health/rollout";
 import { type Adviser, plainAdviser } from "./adviser";
 import { attentionOf } from "./attention";
 import { macRemarks, pendingLines } from "./codeConcerns";
-import { type Concern } from "./concern";
-import { type FleetStatus, type HostStatus } from "./fleetStatus";
 import { type Column, small, table, time } from "./html";
-import { describeRepair, isRepairing } from "./lastPass";
 import { hostTable } from "./pageHosts";
 import { copyTable, queueTables, serviceTable } from "./pageRound";
 import { STYLE } from "./pageStyle";
-import { byProvider, type ProviderStatus, type Trouble } from "./providers";
-import { describeCommits, describeRollout } from "./rollout";
 import { SHOWN_CONCERNS } from "./section";
 
 /** These limit the names in one line, and the problems of one provider. The table of hosts has all of them. */

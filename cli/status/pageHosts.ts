@@ -3,7 +3,7 @@
 import { unusedKindOf } from "../../components/features/monitoring/cost/cost";
 import { describePrice } from "../../components/features/monitoring/cost/text";
 import { describePaths } from "../../components/features/paths/health";
-import { shortCommit } from "../../components/fleet/report/versions";
+import { shortCommit } from "../../components/fleet/run/versions";
 import {
   describeActivity,
   describeJobCounts,
@@ -12,9 +12,9 @@ import {
 import { type NoWorkCause, type WorkStatus } from "../../components/fleet/work/types";
 import { describeAge } from "../../components/shared/age";
 import { escapeHtml } from "../../components/shared/html";
-import { type HostStatus } from "./fleetStatus";
+import { type HostStatus } from "../health/fleetStatus";
+import { byNumber } from "../health/providers";
 import { type Column, small, table, time } from "./html";
-import { byNumber } from "./providers";
 
 const ofWork =
   (cell: (work: WorkStatus) => string) =>

@@ -4,7 +4,6 @@ import { type Queue, type QueueFact } from "../../components/host/facts/queue";
 import { describeAge } from "../../components/shared/age";
 import { hostList } from "../../components/shared/hostList";
 import { escapeHtml } from "../../components/shared/html";
-import { type Column, small, table } from "./html";
 import {
   type CopyRow,
   copyRows,
@@ -13,7 +12,8 @@ import {
   type ServiceRow,
   serviceRows,
   standbyLine,
-} from "./round";
+} from "../health/round";
+import { type Column, small, table } from "./html";
 import { moreRows, SHOWN_ROWS } from "./section";
 
 const SHOWN_HOSTS = 3;

@@ -1,17 +1,17 @@
 /** Reads and renders a host's own record of its releases, for `fleet status --history`. */
 
 import { oneLine } from "../../components/features/drain/text";
-import { factsOf } from "../../components/fleet/commandDecision";
+import { factsOf } from "../../components/fleet/conditions/commandDecision";
 import { minute } from "../../components/fleet/report/text";
-import { shortCommit } from "../../components/fleet/report/versions";
+import { shortCommit } from "../../components/fleet/run/versions";
 import { actionOf, type HistoryEntry } from "../../components/host/facts/history";
 import { type ProbeResult } from "../../components/host/probe/types";
 import { withSsh } from "../../components/host/sshConnector";
 import { type Parsed } from "../../components/shared/untrusted";
 import { type DeployHostPlan } from "../../hosts/plan/types";
-import { requestOf } from "../statusRequest";
-import { renderTable } from "../table";
-import { colour } from "../terminal";
+import { requestOf } from "../common/statusRequest";
+import { renderTable } from "../common/table";
+import { colour } from "../common/terminal";
 
 /** The newest release comes first. */
 export type Releases = Parsed<readonly HistoryEntry[]>;

@@ -1,11 +1,11 @@
 /** Chooses the notes of `fleet status`: what is worth knowing, but may be intended or pass by itself. Pure. */
 
 import { describeIdentity } from "../../components/features/identity/status";
-import { factsOf } from "../../components/fleet/commandDecision";
+import { factsOf } from "../../components/fleet/conditions/commandDecision";
 import { NO_JOBS } from "../../components/fleet/leader/followers";
-import { isBroken } from "../../components/fleet/leader/leadership";
 import { describeLeadership } from "../../components/fleet/leader/leadershipText";
-import { refusalOf } from "../../components/fleet/report/work";
+import { refusalOf } from "../../components/fleet/run/work";
+import { isBroken } from "../../components/fleet/voters/leadership";
 import { linkNotes } from "../../components/fleet/work/links";
 import { workRemark } from "../../components/fleet/work/text";
 import { describePending, isArmed } from "../../components/host/facts/pending";
@@ -13,11 +13,11 @@ import { describeStorage } from "../../components/host/facts/storage";
 import { type ProbeResult } from "../../components/host/probe/types";
 import { lockedFacts } from "../../components/host/sudoPassword";
 import { hostList } from "../../components/shared/hostList";
-import { type FleetObservation } from "../why/explain";
-import { alike } from "./alike";
-import { type FleetStatus, type HostStatus } from "./fleetStatus";
-import { observedLine } from "./observed";
-import { errorLines } from "./sinceStart";
+import { alike } from "../health/alike";
+import { type FleetObservation } from "../health/explain";
+import { type FleetStatus, type HostStatus } from "../health/fleetStatus";
+import { observedLine } from "../health/observed";
+import { errorLines } from "../health/sinceStart";
 import { tunnelRemarks } from "./tunnelRemarks";
 
 const SHOWN_HOSTS = 3;

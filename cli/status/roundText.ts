@@ -5,8 +5,8 @@ import { describeQueue, describeUnread } from "../../components/fleet/work/queue
 import { type Link } from "../../components/fleet/work/types";
 import { type Queue, type QueueFact } from "../../components/host/facts/queue";
 import { hostList } from "../../components/shared/hostList";
-import { colour } from "../terminal";
-import { copyRows, describeLag, type RoundHost, serviceRows, standbyLine } from "./round";
+import { colour } from "../common/terminal";
+import { copyRows, describeLag, type RoundHost, serviceRows, standbyLine } from "../health/round";
 import { INDENT, indentedTable, labelled, moreRows, SHOWN_ROWS } from "./section";
 
 const SHOWN_HOSTS = 2;

@@ -2,18 +2,18 @@
 
 import { existsSync, statSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { matchesLimit, splitPatterns, uselessPatterns } from "../../components/fleet/limit";
+import { matchesLimit, splitPatterns, uselessPatterns } from "../../components/fleet/common/limit";
 import { atomicWrite } from "../../components/shared/atomicWrite";
 import { suggestFrom } from "../../hosts/suggestions";
-import { type LimitOptions } from "../limitOption";
-import { positive } from "../positive";
-import { printJson, safeJson, tableWidth } from "../terminal";
-import { UsageError } from "../usageError";
+import { type LimitOptions } from "../common/limitOption";
+import { positive } from "../common/positive";
+import { printJson, safeJson, tableWidth } from "../common/terminal";
+import { UsageError } from "../common/usageError";
+import { exitCodeOf, type FleetStatus } from "../health/fleetStatus";
+import { byProvider } from "../health/providers";
 import { loadSubject, runWhy, type Subject } from "../why/run";
-import { exitCodeOf, type FleetStatus } from "./fleetStatus";
 import { loadStatus, type LoadStatusOptions } from "./load";
 import { renderPage } from "./page";
-import { byProvider } from "./providers";
 import { renderScreen } from "./screen";
 import { renderStatus } from "./text";
 

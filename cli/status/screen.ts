@@ -1,26 +1,33 @@
 /** Renders the short form of `fleet status`: the verdict, the problems, one table of hosts, and the next steps. Pure. */
 
 import { describeSum, hasPrices, unusedSums } from "../../components/features/monitoring/cost/text";
-import { plural } from "../../components/fleet/report/amounts";
+import { plural } from "../../components/fleet/common/amounts";
 import { describeVoters } from "../../components/fleet/report/report";
-import { shortCommit } from "../../components/fleet/report/versions";
+import { shortCommit } from "../../components/fleet/run/versions";
 import { jobCount } from "../../components/fleet/work/judge";
 import { describeQueue } from "../../components/fleet/work/queueText";
 import { describeActivity } from "../../components/fleet/work/text";
 import { groupBy } from "../../components/shared/groupBy";
 import { singleLine } from "../../components/shared/untrusted";
-import { foldColumns, renderTable } from "../table";
-import { colour } from "../terminal";
+import { foldColumns, renderTable } from "../common/table";
+import { colour } from "../common/terminal";
+import { type FleetStatus, type HostStatus } from "../health/fleetStatus";
+import { describeRepair, isRepairing } from "../health/lastPass";
+import { byNumber } from "../health/providers";
+import { describeRollout } from "../health/rollout";
+import {
+  concernLines,
+  firstOf,
+  FULL,
+  joinBlocks,
+  nextLines,
+  verdictLines,
+} from "../health/verdict";
 import { type Adviser } from "./adviser";
 import { attentionOf } from "./attention";
 import { macRemarks, pendingLines } from "./codeConcerns";
-import { type FleetStatus, type HostStatus } from "./fleetStatus";
-import { describeRepair, isRepairing } from "./lastPass";
-import { byNumber } from "./providers";
 import { remarksOf } from "./remarks";
-import { describeRollout } from "./rollout";
 import { labelled, SHOWN_CONCERNS, SHOWN_ROWS } from "./section";
-import { concernLines, firstOf, FULL, joinBlocks, nextLines, verdictLines } from "./verdict";
 
 const SHOWN_REMARKS = 4;
 /** The hosts of a row are all named if that takes at most this many columns. */

@@ -6,7 +6,7 @@ import { isTailnetIPv4 } from "../../hosts/fields";
 import { deviceName } from "../../hosts/plan/deviceName";
 import { type FleetId, inFleet } from "../../hosts/plan/fleetId";
 import { type ProviderName, PROVIDERS } from "../../hosts/providers";
-import { type HostEntry } from "../newHosts";
+import { type HostEntry } from "../yamlEdit/newHosts";
 import { type SeenDevice } from "./match";
 
 /**

@@ -2,7 +2,7 @@
 
 import { Command, Option } from "commander";
 import { type ProviderName, PROVIDERS } from "../../hosts/providers";
-import { notes } from "../helpText";
+import { notes } from "../common/helpText";
 import { inventoryOption, stackOption } from "../stack/settings";
 import { type SyncProviderOptions } from "./provider";
 import { type SyncOptions } from "./run";

@@ -6,7 +6,7 @@ import { type CheckedInventory, type Host } from "../../hosts/checkedInventory";
 import { PRICE_KEY } from "../../hosts/price";
 import { type ProviderName, PROVIDERS } from "../../hosts/providers";
 import { type Instance } from "../../hosts/providers/instance";
-import { type HostEntry } from "../newHosts";
+import { type HostEntry } from "../yamlEdit/newHosts";
 import { gpuValues } from "./gpus";
 import { matchInstances } from "./matchInstances";
 import { hasOtherPublicHost, isAt, movedTo, usesPublicAddress } from "./movedTo";

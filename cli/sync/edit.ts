@@ -1,7 +1,7 @@
 /** Changes `tailscale_ip` in the inventory's text. */
 
 import { editDiff } from "../../components/shared/diff";
-import { type EditedHosts, editHosts, type HostEdit } from "../hostField";
+import { type EditedHosts, editHosts, type HostEdit } from "../yamlEdit/hostField";
 import { type HostField } from "../yamlEdit/setKey";
 import { type HostAddress } from "./match";
 

@@ -2,7 +2,7 @@
 
 import { PRICE_KEY } from "../../hosts/price";
 import { INSTANCE_ID_KEYS, SCOPE_KEY } from "../../hosts/providers";
-import { editHosts } from "../hostField";
+import { editHosts } from "../yamlEdit/hostField";
 import { type HostField } from "../yamlEdit/setKey";
 import { type EntryUpdate } from "./decideInstances";
 

@@ -5,7 +5,7 @@ import { serviceReason, whyNoAnswer } from "../../components/shared/httpErrors";
 import { type ProviderName, providerParts, PROVIDERS } from "../../hosts/providers";
 import { isId, textAt } from "../../hosts/providers/instance";
 import { type ListApi } from "../../hosts/providers/types";
-import { UsageError } from "../usageError";
+import { UsageError } from "../common/usageError";
 import { type Paging, pagingOf } from "./paging";
 import { itemsOfPage, withoutKeys } from "./readList";
 

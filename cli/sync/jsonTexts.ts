@@ -1,6 +1,6 @@
 /** Parses several JSON texts in a row, such as pages and regions from one pipe. */
 
-import { UsageError } from "../usageError";
+import { UsageError } from "../common/usageError";
 
 /**
  * Returns the value of each JSON text.

@@ -2,7 +2,7 @@
 
 import { hostList } from "../../components/shared/hostList";
 import { type ProviderName, PROVIDERS, SCOPE_KEY } from "../../hosts/providers";
-import { renderHosts } from "../newHosts";
+import { renderHosts } from "../yamlEdit/newHosts";
 import { type InstanceDecision } from "./decideInstances";
 import { type InstanceList } from "./readList";
 

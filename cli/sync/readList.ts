@@ -3,7 +3,7 @@
 import { reasonIn } from "../../components/shared/httpErrors";
 import { type ProviderName, PROVIDERS } from "../../hosts/providers";
 import { at, type Instance, isId } from "../../hosts/providers/instance";
-import { UsageError } from "../usageError";
+import { UsageError } from "../common/usageError";
 import { listedGpu } from "./gpus";
 import { parseJsonTexts } from "./jsonTexts";
 import { findGaps, type Gap, type Page, pagingOf } from "./paging";

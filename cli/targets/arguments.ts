@@ -5,8 +5,8 @@ import {
   hasSwitch,
   parseArguments,
   valuesOf,
-} from "../../components/fleet/pulumiArguments";
-import { FLEET_TYPE } from "../../components/fleet/record";
+} from "../../components/fleet/common/pulumiArguments";
+import { FLEET_TYPE } from "../../components/fleet/common/record";
 import { exportStateWith, type Pulumi, type StoredResource } from "../stack/state";
 import { ANY_FLEET, dependentsOf, isFormer, spellingsOf } from "./formerUrns";
 

@@ -3,9 +3,9 @@
  * `--target` and its relatives, so these get the URNs that the engine compares. Pure.
  */
 
-import { urnPattern } from "../../components/fleet/engineCommand";
-import { pathInFleet, resourcesOf } from "../../components/fleet/placement";
-import { FLEET_TYPE } from "../../components/fleet/record";
+import { urnPattern } from "../../components/fleet/common/engineCommand";
+import { pathInFleet, resourcesOf } from "../../components/fleet/common/placement";
+import { FLEET_TYPE } from "../../components/fleet/common/record";
 import { type StoredResource } from "../stack/state";
 
 /** Matches the component under any name and parent. It is a pattern, because Pulumi demands that a full URN exists. */

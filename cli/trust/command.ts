@@ -1,9 +1,9 @@
 /** `fleet trust` records the hosts' keys in the inventory, for review with the change that adds them. */
 
 import { Command } from "commander";
-import { notes } from "../helpText";
+import { notes } from "../common/helpText";
+import { UsageError } from "../common/usageError";
 import { inventoryOption, stackOption } from "../stack/settings";
-import { UsageError } from "../usageError";
 import { type TrustOptions } from "./run";
 
 const collect = (name: string, names: readonly string[]): string[] => [...names, name];

@@ -1,6 +1,6 @@
 /** Writes host keys into the inventory's text. */
 
-import { editHosts } from "../hostField";
+import { editHosts } from "../yamlEdit/hostField";
 import { type HostField } from "../yamlEdit/setKey";
 
 export interface KeyToRecord {

@@ -1,7 +1,7 @@
 /** Renders the output of `fleet trust`. */
 
 import { quote } from "../../hosts/finding";
-import { colour } from "../terminal";
+import { colour } from "../common/terminal";
 import { type KeyJudgement, type ShownKey } from "./judge";
 
 const WORD: Readonly<Record<KeyJudgement["outcome"], (text: string) => string>> = {

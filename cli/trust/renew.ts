@@ -9,10 +9,10 @@ import { keepHostKeysText, renewHostKeysText } from "../../components/host/opera
 import { sshConnector } from "../../components/host/sshConnector";
 import { singleLine } from "../../components/shared/untrusted";
 import { fingerprint, parseHostKey } from "../../components/ssh/hostKey";
-import { readInventory } from "../inventoryFile";
+import { readInventory } from "../common/inventoryFile";
+import { UsageError } from "../common/usageError";
 import { findTarget, type InventoryOptions, type Target } from "../remote/target";
 import { loadStackContext } from "../stack/settings";
-import { UsageError } from "../usageError";
 import { recordHostKeys } from "./record";
 import { replaceFile } from "./replaceFile";
 

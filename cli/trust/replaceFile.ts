@@ -14,7 +14,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { UsageError } from "../usageError";
+import { UsageError } from "../common/usageError";
 
 /**
  * Replaces a file's content atomically. Mode and owner stay, and a symbolic link stays one. A read-only file is not

@@ -1,8 +1,8 @@
 /** Runs the preview of the version that was just installed. It may be any version, so only public options are used. */
 
 import { withoutValues } from "../../components/fleet/plan/text";
-import { canAsk } from "../confirm";
-import { foreground } from "../foreground";
+import { canAsk } from "../common/confirm";
+import { foreground } from "../common/foreground";
 import { askForPassphrase } from "../secrets/session";
 import { summarizePreview } from "./summary";
 

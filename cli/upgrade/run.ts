@@ -3,11 +3,11 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { isOlder } from "../../components/shared/version";
-import { foreground } from "../foreground";
+import { foreground } from "../common/foreground";
+import { UsageError } from "../common/usageError";
+import { PULUMI_EXIT_CODE } from "../engine/recapLast";
 import { allowSource, NPMRC } from "../init/npmrc";
-import { PULUMI_EXIT_CODE } from "../recapLast";
 import { stackForPulumi } from "../stack/choice";
-import { UsageError } from "../usageError";
 import { previewBriefly } from "./preview";
 import { saveState } from "./saveState";
 

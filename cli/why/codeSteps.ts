@@ -1,10 +1,10 @@
 /** Chooses the steps that bring hosts, or the stack's pin, to the wanted commit. Pure. */
 
 import { commandLine } from "../../components/fleet/next/commandLine";
-import { shortCommit } from "../../components/fleet/report/versions";
-import { stepByName } from "../operate/rollbackSteps";
-import { differsFromVoters, type FleetCode } from "../status/code";
-import { lastFailureOn } from "../status/hostNeeds";
+import { shortCommit } from "../../components/fleet/run/versions";
+import { stepByName } from "../control/rollbackSteps";
+import { differsFromVoters, type FleetCode } from "../health/code";
+import { lastFailureOn } from "../health/hostNeeds";
 import {
   areAllTraining,
   byHand,

@@ -1,7 +1,7 @@
 /** `fleet why` explains one host on one screen, and names the next command. It changes nothing. */
 
 import { Command } from "commander";
-import { notes } from "../helpText";
+import { notes } from "../common/helpText";
 import { inventoryOption, stackOption, probeSecondsOption } from "../stack/settings";
 import { type WhyOptions } from "./run";
 

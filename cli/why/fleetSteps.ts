@@ -6,7 +6,7 @@ import { minute } from "../../components/fleet/report/text";
 import { type Problem } from "../../components/fleet/work/types";
 import { LOOP_NAME } from "../../components/ringrift/loop";
 import { hostList } from "../../components/shared/hostList";
-import { REMEDIES } from "../status/problems";
+import { REMEDIES } from "../health/problems";
 import {
   byHand,
   change,

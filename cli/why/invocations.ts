@@ -1,6 +1,6 @@
 /** Finds the stack and the inventory with which the steps of `fleet why` and `fleet status` reach a host. */
 
-import { stacksOfHosts } from "../../components/fleet/shard/parts";
+import { stacksOfHosts } from "../../components/fleet/run/shard/parts";
 import { type FleetPlan } from "../../hosts/plan/types";
 import { type InventoryOptions } from "../remote/target";
 import { type StackContext } from "../stack/settings";

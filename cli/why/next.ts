@@ -3,11 +3,11 @@
 import { type Urgency } from "../../components/fleet/next/nextStep";
 import { isArmed } from "../../components/host/facts/pending";
 import { LOOP_NAME } from "../../components/ringrift/loop";
-import { type Topic } from "../status/concern";
-import { codeNeedOf, needsUpkeep } from "../status/hostNeeds";
-import { troublesOf } from "../status/troubles";
+import { type Topic } from "../health/concern";
+import { type Explanation } from "../health/explain";
+import { codeNeedOf, needsUpkeep } from "../health/hostNeeds";
+import { troublesOf } from "../health/troubles";
 import { catchUpStep, macStep } from "./codeSteps";
-import { type Explanation } from "./explain";
 import { checkStep, leaderLogStep } from "./fleetSteps";
 import { silentMemberStep, sudoStep, undeployedStep, unhealthyStep } from "./stateSteps";
 import {

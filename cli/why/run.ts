@@ -1,23 +1,23 @@
 /** Probes what `fleet why` needs, and prints the explanation. */
 
-import { isAlive, isWitnessed } from "../../components/fleet/quorum";
+import { isAlive, isWitnessed } from "../../components/fleet/voters/quorum";
 import { dependsOnAllHosts } from "../../components/fleet/work/problems";
 import { formatFinding, quote } from "../../hosts/finding";
 import { type Inventory, loadInventory } from "../../hosts/inventory";
 import { isSelfManaged } from "../../hosts/plan/selfManaged";
 import { type FleetPlan, type HostPlan } from "../../hosts/plan/types";
 import { suggestFrom } from "../../hosts/suggestions";
-import { readInventory } from "../inventoryFile";
-import { positive } from "../positive";
+import { readInventory } from "../common/inventoryFile";
+import { positive } from "../common/positive";
+import { printJson, tableWidth } from "../common/terminal";
+import { UsageError } from "../common/usageError";
+import { judgeCode } from "../health/code";
+import { explain, type FleetObservation } from "../health/explain";
+import { observeFleet } from "../health/probeFleet";
+import { type JudgeOptions } from "../health/round";
+import { stateFile, recall } from "../health/since";
 import { type InventoryOptions } from "../remote/target";
 import { loadStackContext, type StackContext } from "../stack/settings";
-import { judgeCode } from "../status/code";
-import { observeFleet } from "../status/probeFleet";
-import { type JudgeOptions } from "../status/round";
-import { stateFile, recall } from "../status/since";
-import { printJson, tableWidth } from "../terminal";
-import { UsageError } from "../usageError";
-import { explain, type FleetObservation } from "./explain";
 import { invocationsIn } from "./invocations";
 import { nextStep } from "./next";
 import { renderWhy } from "./text";

@@ -4,10 +4,10 @@ import { type NodeState } from "../../components/fleet/report/state";
 import { lacksStartFiles } from "../../components/host/notes/start";
 import { lockedFacts } from "../../components/host/sudoPassword";
 import { type KeyFault } from "../../components/ssh/failure";
-import { hasOwnDaemon, isNewFleet, lastFailureOn } from "../status/hostNeeds";
+import { type Explanation, mayHaveStopped } from "../health/explain";
+import { hasOwnDaemon, isNewFleet, lastFailureOn } from "../health/hostNeeds";
 import { LIST_APIS } from "../sync/fetchPages";
 import { macCommand } from "./codeSteps";
-import { type Explanation, mayHaveStopped } from "./explain";
 import {
   byHand,
   change,

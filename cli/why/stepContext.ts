@@ -8,8 +8,8 @@ import {
 import { type NextStep, type Urgency } from "../../components/fleet/next/nextStep";
 import { trainingOf } from "../../components/host/facts/jobs";
 import { hostList } from "../../components/shared/hostList";
-import { type FleetCode, isPinUnwanted } from "../status/code";
-import { type FleetObservation } from "./explain";
+import { type FleetCode, isPinUnwanted } from "../health/code";
+import { type FleetObservation } from "../health/explain";
 
 const SHOWN_HOSTS = 3;
 

@@ -3,17 +3,17 @@
 import { describeMissingAws } from "../../components/features/jobs/programs/notes";
 import { describePaths } from "../../components/features/paths/health";
 import { describeCheck } from "../../components/fleet/checks/text";
+import { counted } from "../../components/fleet/common/amounts";
 import { describeStragglers, stragglers } from "../../components/fleet/leader/followers";
 import { describeLeadership } from "../../components/fleet/leader/leadershipText";
 import { type NextStep } from "../../components/fleet/next/nextStep";
-import { counted } from "../../components/fleet/report/amounts";
 import {
   describeShortage,
   describeStall,
   stackLines,
 } from "../../components/fleet/report/observedText";
 import { minute } from "../../components/fleet/report/text";
-import { shortCommit } from "../../components/fleet/report/versions";
+import { shortCommit } from "../../components/fleet/run/versions";
 import { JOB_ABANDONED } from "../../components/fleet/work/conditions";
 import { describeNodeJobs } from "../../components/fleet/work/queueText";
 import { describeActivity, describePercent, describeWork } from "../../components/fleet/work/text";
@@ -22,12 +22,12 @@ import { describeJobs } from "../../components/host/facts/jobs";
 import { clipMiddle, wrap } from "../../components/shared/columns";
 import { hostList } from "../../components/shared/hostList";
 import { singleLine } from "../../components/shared/untrusted";
-import { describeLag, describeService as describeTeamService } from "../status/round";
-import { describeStale, errorLines } from "../status/sinceStart";
-import { describeNoQuorum, joinBlocks, nextLines } from "../status/verdict";
-import { renderTable } from "../table";
-import { colour } from "../terminal";
-import { type Explanation, mayHaveStopped } from "./explain";
+import { renderTable } from "../common/table";
+import { colour } from "../common/terminal";
+import { type Explanation, mayHaveStopped } from "../health/explain";
+import { describeLag, describeService as describeTeamService } from "../health/round";
+import { describeStale, errorLines } from "../health/sinceStart";
+import { describeNoQuorum, joinBlocks, nextLines } from "../health/verdict";
 
 /** Each list shows at most this many entries, so that all fits on a screen. The JSON has everything. */
 const SHOWN = 3;

@@ -7,10 +7,10 @@ import { type Problem } from "../../components/fleet/work/types";
 import { GPU_REMEDY } from "../../components/host/facts/gpu";
 import { type StorageProblem } from "../../components/host/facts/storage";
 import { CAP_PERCENT, CLEAN_UP_PERCENT } from "../../components/ringrift/cleanUp";
-import { lacksSpace } from "../status/hostNeeds";
-import { REMEDIES } from "../status/problems";
+import { type Explanation, type WorkObstacle } from "../health/explain";
+import { lacksSpace } from "../health/hostNeeds";
+import { REMEDIES } from "../health/problems";
 import { withdrawnStep } from "./codeSteps";
-import { type Explanation, type WorkObstacle } from "./explain";
 import { afterDeploy, fleetStep, leaderLogStep, lossStep } from "./fleetSteps";
 import {
   byHand,

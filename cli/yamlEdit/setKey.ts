@@ -3,8 +3,8 @@
 import { isDeepStrictEqual } from "node:util";
 import { isAlias, isMap, isScalar, type Pair, type Scalar } from "yaml";
 import { yamlScalar } from "../../hosts/yamlText";
-import { type Mapping, pairOf, rangeOf, readInventoryText, startOf } from "../inventoryText";
 import { applyChanges, type TextEdit, eolAt, eolOf, withValue } from "./change";
+import { type Mapping, pairOf, rangeOf, readInventoryText, startOf } from "./inventoryText";
 
 /** A key of hosts, such as `tailscale_ip`. */
 export interface HostField {

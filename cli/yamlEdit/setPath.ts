@@ -2,8 +2,8 @@
 
 import { isCollection, isMap, isPair, isScalar, type Pair, parseDocument } from "yaml";
 import { toYaml, yamlScalar } from "../../hosts/yamlText";
-import { type Mapping, pairOf, rangeOf, startOf } from "../inventoryText";
 import { eolOf } from "./change";
+import { type Mapping, pairOf, rangeOf, startOf } from "./inventoryText";
 
 const block = (value: unknown, indent: number): string[] =>
   toYaml(value)

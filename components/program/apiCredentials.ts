@@ -7,8 +7,8 @@
 import * as pulumi from "@pulumi/pulumi";
 import { tailnetApi } from "../features/tailnet/resources/settings";
 import { cloudflareApi } from "../features/tunnels/resources/connections";
-import { resourcesOf } from "../fleet/placement";
-import { nameInUrn } from "../fleet/record";
+import { resourcesOf } from "../fleet/common/placement";
+import { nameInUrn } from "../fleet/common/record";
 import { stackState } from "../fleet/resources/stackRun";
 import { type Feature } from "../fleet/run/hooks";
 

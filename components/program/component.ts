@@ -1,7 +1,7 @@
 /** Defines the component `new Fleet(name, args, opts)`. Its public types are in bin/program.d.ts. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { FleetResource, RUN_FAILED } from "../fleet/resources/fleetResource";
+import { FleetResource, RUN_FAILED } from "../fleet/converge/fleetResource";
 import { isInline, requireSdkMembers, unknownValue } from "../fleet/resources/sdk";
 import {
   type Arguments,

@@ -4,8 +4,8 @@
  */
 
 import * as pulumi from "@pulumi/pulumi";
-import { hasOtherResources } from "../fleet/placement";
-import { type FleetResource, RUN_FAILED } from "../fleet/resources/fleetResource";
+import { hasOtherResources } from "../fleet/common/placement";
+import { type FleetResource, RUN_FAILED } from "../fleet/converge/fleetResource";
 import { childrenOf, isInline, requireSdkMembers } from "../fleet/resources/sdk";
 import { keepHeapSmall } from "../fleet/resources/smallerHeap";
 import { stackSource } from "../fleet/resources/source";

@@ -1,7 +1,7 @@
 /** Runs the package as a whole Pulumi program: one fleet, configured by the stack's `p2p:` settings. */
 
-import { PROGRAM_FLEET } from "../fleet/placement";
-import { FleetResource } from "../fleet/resources/fleetResource";
+import { PROGRAM_FLEET } from "../fleet/common/placement";
+import { FleetResource } from "../fleet/converge/fleetResource";
 import { checkedStackSource } from "../fleet/resources/source";
 import { type CommonOutputs } from "../fleet/run/hooks";
 import { type Connector } from "../host/connector";

@@ -2,14 +2,14 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { accessTokenOf, tunnelsFeature } from "../features/tunnels/feature";
-import { warn } from "../fleet/plan/resources/previewLog";
+import { warn } from "../fleet/resources/previewLog";
 import { textOf } from "../fleet/resources/secretText";
 import { type FleetConfig } from "../fleet/run/fleetConfig";
 import { type CommonOutputs, type Feature, type FeatureRun } from "../fleet/run/hooks";
+import { shardFaults } from "../fleet/run/shard/parts";
+import { type Shared } from "../fleet/run/shard/shared";
+import { isShared, SHARED_SECRETS } from "../fleet/run/shard/sharedSettings";
 import { SETTINGS } from "../fleet/settings/schema";
-import { shardFaults } from "../fleet/shard/parts";
-import { type Shared } from "../fleet/shard/shared";
-import { isShared, SHARED_SECRETS } from "../fleet/shard/sharedSettings";
 
 export const shardFeature: Feature = ({ config, plan, shardPlan }, before = []) => {
   const { shard } = config;

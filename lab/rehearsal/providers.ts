@@ -1,6 +1,6 @@
 /** Gives a lab's hosts mocks of the providers with invented keys, and judges the calls that they noted. Pure. */
 
-import { plural } from "../../components/fleet/report/amounts";
+import { plural } from "../../components/fleet/common/amounts";
 import { notesOf, type Verdict, type Views } from "./links";
 
 /** The folder of rehearsal_notes.py, and the key and addresses of mock_providers.py. */

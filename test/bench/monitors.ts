@@ -29,7 +29,7 @@ import {
 } from "../../components/features/monitoring/alertmanager";
 import { renderPrometheus, renderTargets } from "../../components/features/monitoring/prometheus";
 import { renderRules } from "../../components/features/monitoring/rules";
-import { chooseMonitors } from "../../components/fleet/monitors";
+import { chooseMonitors } from "../../components/fleet/common/monitors";
 import { projectRoot } from "../../components/shared/projectRoot";
 import { loadInventory } from "../../hosts/inventory";
 import { fillMonitoringCache, monitoringArchive } from "../../lab/fleet/monitoringCache";

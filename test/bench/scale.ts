@@ -6,9 +6,9 @@
  */
 
 import { gzipSync } from "node:zlib";
-import { renderNodes } from "../../components/fleet/nodes/list";
 import { planOutputs } from "../../components/fleet/run/outputs";
-import { divisionOf } from "../../components/fleet/shard/parts";
+import { divisionOf } from "../../components/fleet/run/shard/parts";
+import { renderNodes } from "../../components/fleet/state/nodes/list";
 import { loadInventory } from "../../hosts/inventory";
 import { inventoryOf } from "./syntheticInventory";
 

@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { headline, type PreviewResult, renderPreview } from "../../cli/ci/markdown";
-import { type ChangePlan } from "../../components/fleet/plan/types";
+import { type ChangePlan } from "../../components/fleet/common/planTypes";
 import { type RunRecap } from "../../components/fleet/report/commits";
 import { run } from "../../lab/fleet/run";
 import { GitHubServer } from "./githubServer";

@@ -5,11 +5,11 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { foreground } from "../../cli/foreground";
-import { launchProgram } from "../../cli/runProgram";
-import { FLEET_TYPE, packRecord } from "../../components/fleet/record";
+import { foreground } from "../../cli/common/foreground";
+import { launchProgram } from "../../cli/engine/runProgram";
+import { recapVariable } from "../../components/fleet/common/recapFile";
+import { FLEET_TYPE, packRecord } from "../../components/fleet/common/record";
 import { type RunRecap } from "../../components/fleet/report/commits";
-import { recapVariable } from "../../components/fleet/report/recapFile";
 import { withSsh } from "../../components/host/sshConnector";
 import { SUDO_REFUSED } from "../../components/host/sudoPassword";
 import { TRAINING } from "../../lab/simulation/host";
@@ -17,9 +17,9 @@ import { commandsToRun } from "../docs/commandsToRun";
 import { SimulatedStack, withoutWaiting } from "../simulation/stack";
 import { fleet } from "./inProcess";
 
-jest.mock("../../cli/runProgram", () => ({ launchProgram: jest.fn() }));
+jest.mock("../../cli/engine/runProgram", () => ({ launchProgram: jest.fn() }));
 jest.mock("../../components/host/sshConnector");
-jest.mock("../../cli/foreground", () => ({ foreground: jest.fn() }));
+jest.mock("../../cli/common/foreground", () => ({ foreground: jest.fn() }));
 withoutWaiting();
 
 const HOSTS = ["h1", "h2", "h3", "w1"];

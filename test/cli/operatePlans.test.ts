@@ -1,9 +1,9 @@
 /** The decisions of `fleet rollback`, `restart` and `drain`. */
 
+import { type ReleaseMove } from "../../cli/control/rollbackPlan";
+import { runWaves, type WaveOptions } from "../../cli/control/waves";
 import { adviceOnSettings } from "../../cli/operate/pinAdvice";
-import { type ReleaseMove } from "../../cli/operate/rollbackPlan";
 import { waitForJobs } from "../../cli/operate/waitForJobs";
-import { runWaves, type WaveOptions } from "../../cli/operate/waves";
 import { withReleases } from "../../cli/status/history";
 import { type HistoryEntry } from "../../components/host/facts/history";
 import { type RunningJob } from "../../components/host/facts/jobs";

@@ -1,4 +1,4 @@
-import { planJson } from "../../cli/planJson";
+import { planJson } from "../../cli/inventory/planJson";
 import { loadInventory } from "../../hosts/inventory";
 import { type PlanOptions } from "../../hosts/plan/planFleet";
 

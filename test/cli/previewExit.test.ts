@@ -1,6 +1,6 @@
 import { writeFileSync } from "node:fs";
-import { recapLast } from "../../cli/recapLast";
-import { recapVariable } from "../../components/fleet/report/recapFile";
+import { recapLast } from "../../cli/engine/recapLast";
+import { recapVariable } from "../../components/fleet/common/recapFile";
 import { failsPreview } from "../../components/fleet/report/report";
 
 const RECAP = {

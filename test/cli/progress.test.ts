@@ -1,4 +1,4 @@
-import { probeProgress } from "../../cli/progress";
+import { probeProgress } from "../../cli/common/progress";
 
 const WAITED = 2001;
 

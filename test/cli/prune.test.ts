@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { deleteEntries } from "../../cli/prune/edit";
-import { FLEET_TYPE, packRecord } from "../../components/fleet/record";
+import { FLEET_TYPE, packRecord } from "../../components/fleet/common/record";
 import { commandsToRun } from "../docs/commandsToRun";
 import { SimulatedStack, withoutWaiting } from "../simulation/stack";
 import { fleet } from "./inProcess";

@@ -1,6 +1,6 @@
 import { writeFileSync } from "node:fs";
-import { recapLast } from "../../cli/recapLast";
-import { recapVariable } from "../../components/fleet/report/recapFile";
+import { recapLast } from "../../cli/engine/recapLast";
+import { recapVariable } from "../../components/fleet/common/recapFile";
 
 const recap = (light: string, reason: string) => ({
   light,

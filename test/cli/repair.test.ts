@@ -6,7 +6,7 @@ import { tellChat } from "../../cli/repair/chat";
 import { lockedSince, lockIn } from "../../cli/repair/lock";
 import { exitCodeOf, newsOf, type PassReport, withoutRun } from "../../cli/repair/report";
 import { newestNotes, timeAfter } from "../../components/features/repair/notes";
-import { readEngineCommand } from "../../components/fleet/engineCommand";
+import { readEngineCommand } from "../../components/fleet/common/engineCommand";
 import { readSettings } from "../../components/fleet/settings/fleetSettings";
 
 const QUIET: PassReport = { ...withoutRun("done", ""), reasons: [] };

@@ -6,13 +6,13 @@ import { createServer } from "node:http";
 import { type AddressInfo } from "node:net";
 import { hostname } from "node:os";
 import { json } from "node:stream/consumers";
+import { repairStatus } from "../../cli/health/lastPass";
 import { takeConfirmedFiles } from "../../cli/repair/fetch";
 import { runPass } from "../../cli/repair/pass";
-import { repairStatus } from "../../cli/status/lastPass";
 import { newestNotes } from "../../components/features/repair/notes";
 import { PROGRAM } from "../../components/features/repair/programDigest";
-import { recapVariable } from "../../components/fleet/report/recapFile";
-import { LOCK_TEST_VARIABLE, REPAIR_VARIABLE } from "../../components/fleet/unattended";
+import { recapVariable } from "../../components/fleet/common/recapFile";
+import { LOCK_TEST_VARIABLE, REPAIR_VARIABLE } from "../../components/fleet/settings/unattended";
 
 interface Ending {
   readonly code: number;
@@ -32,7 +32,9 @@ let pings: number;
 let quota: number;
 let base: string;
 
-jest.mock("../../cli/foreground", () => ({ foreground: (...given: Call) => pulumi(...given) }));
+jest.mock("../../cli/common/foreground", () => ({
+  foreground: (...given: Call) => pulumi(...given),
+}));
 jest.mock("../../cli/stack/pulumi", () => ({
   choosePulumi: () => ({ command: "pulumi", env: {} }),
   runPulumi: () => "",
@@ -60,7 +62,7 @@ jest.mock("../../cli/stack/config", () => ({
 }));
 jest.mock("../../cli/repair/fetch");
 jest.mock("../../cli/monitors/tell", () => ({ tellMonitors: () => Promise.resolve([]) }));
-jest.mock("../../cli/operate/hostSelection", () => {
+jest.mock("../../cli/control/hostSelection", () => {
   const host = { name: "h1", action: "deploy", voter: true, connection: { host: "192.0.2.1" } };
   const fleet = { shardPlan: { hosts: new Map([["h1", host]]) }, settings: { monitoring: null } };
   return { HostSelection: { open: () => fleet } };

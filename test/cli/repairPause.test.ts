@@ -1,7 +1,7 @@
 /** When `fleet repair --pause` and a rollback report a pause. The voters h1 to h3 and the workers w1 and w2 keep the notes. */
 
-import { type HostSelection } from "../../cli/operate/hostSelection";
-import { pauseForRollback, setPause } from "../../cli/repair/pause";
+import { type HostSelection } from "../../cli/control/hostSelection";
+import { pauseForRollback, setPause } from "../../cli/control/repairPause";
 import { keepersOf, readNotes } from "../../components/features/repair/notes";
 
 const NAMES = ["h1", "h2", "h3", "w1", "w2"];
@@ -15,7 +15,7 @@ let off: readonly string[];
 let full: readonly string[];
 let notes: Record<string, string>;
 
-jest.mock("../../cli/operate/hostSelection", () => ({ HostSelection: { open: () => fleet } }));
+jest.mock("../../cli/control/hostSelection", () => ({ HostSelection: { open: () => fleet } }));
 jest.mock("../../components/host/sshConnector", () => ({
   withSsh: (use: (connector: object) => unknown) => use({ run: onHost }),
 }));

@@ -1,11 +1,11 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { exitCodeOf, type HostStatus } from "../../cli/status/fleetStatus";
+import { exitCodeOf, type HostStatus } from "../../cli/health/fleetStatus";
+import { byProvider } from "../../cli/health/providers";
+import { withSince } from "../../cli/health/since";
 import { renderPage } from "../../cli/status/page";
-import { byProvider } from "../../cli/status/providers";
 import { renderReleases } from "../../cli/status/releases";
-import { withSince } from "../../cli/status/since";
 import { renderStatus } from "../../cli/status/text";
 import { pathsOf } from "../../components/features/paths/health";
 import { type Facts } from "../../components/host/facts";

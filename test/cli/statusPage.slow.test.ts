@@ -1,5 +1,5 @@
+import { rolloutOf } from "../../cli/health/rollout";
 import { renderPage } from "../../cli/status/page";
-import { rolloutOf } from "../../cli/status/rollout";
 import { type PathsStatus } from "../../components/features/paths/health";
 import { describeUnless } from "../skip";
 import { CHROMIUM, measurePage } from "./browser";

@@ -1,8 +1,8 @@
-import { addHosts } from "../../cli/newHosts";
 import { decideInstances } from "../../cli/sync/decideInstances";
 import { editEntries } from "../../cli/sync/editEntries";
 import { listedGpu } from "../../cli/sync/gpus";
 import { readInstances } from "../../cli/sync/readList";
+import { addHosts } from "../../cli/yamlEdit/newHosts";
 import { nvidiaGpus } from "../../hosts/gpus";
 import { loadInventory } from "../../hosts/inventory";
 import { type ProviderName } from "../../hosts/providers";

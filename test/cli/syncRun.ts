@@ -3,8 +3,8 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { UsageError } from "../../cli/common/usageError";
 import { runSyncProvider, type SyncProviderOptions } from "../../cli/sync/provider";
-import { UsageError } from "../../cli/usageError";
 import { type ProviderName } from "../../hosts/providers";
 
 /** @param pages piped in a row; undefined: the API is asked */

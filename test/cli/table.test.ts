@@ -1,4 +1,4 @@
-import { foldColumns, renderTable } from "../../cli/table";
+import { foldColumns, renderTable } from "../../cli/common/table";
 
 const ROWS = [
   ["HOST", "PROVIDER", "ACTION", "LISTENS", "REASON"],

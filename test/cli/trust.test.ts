@@ -9,10 +9,10 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { chooseHosts } from "../../cli/trust/choose";
+import { UsageError } from "../../cli/common/usageError";
+import { chooseHosts } from "../../cli/remote/choose";
 import { trustCommand } from "../../cli/trust/command";
 import { recordHostKeys } from "../../cli/trust/record";
-import { UsageError } from "../../cli/usageError";
 import { fingerprint, parseHostKey } from "../../components/ssh/hostKey";
 import { loadInventory } from "../../hosts/inventory";
 import {

@@ -1,7 +1,7 @@
 import { existsSync, writeFileSync } from "node:fs";
-import { withProgressLines } from "../../cli/progress";
-import { showsProgress, withProgress } from "../../cli/upProgress";
-import { PROGRESS_VARIABLE } from "../../components/fleet/report/progress";
+import { withProgressLines } from "../../cli/common/progress";
+import { showsProgress, withProgress } from "../../cli/engine/upProgress";
+import { PROGRESS_VARIABLE } from "../../components/fleet/run/progress";
 import { eventually } from "../eventually";
 
 it("is shown only where Pulumi draws its table", () => {

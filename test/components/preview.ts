@@ -1,8 +1,8 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
+import { convergeFleet } from "../../components/fleet/converge/converge";
 import { readConfig } from "../../components/fleet/resources/config";
-import { convergeFleet } from "../../components/fleet/resources/converge";
 import { FEATURES } from "../../components/program/features";
 import { startStrictMocks } from "./mocks";
 

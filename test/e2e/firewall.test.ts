@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
-import { notesOf } from "../../components/fleet/report/warnings";
+import { notesOf } from "../../components/fleet/run/warnings";
 import { comparePrepare } from "../../components/host/compare";
 import { textsOf } from "../../components/host/notes/note";
 import { renderAbsent } from "../../components/host/render";

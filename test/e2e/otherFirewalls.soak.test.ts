@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stringify } from "yaml";
-import { notesOf } from "../../components/fleet/report/warnings";
+import { notesOf } from "../../components/fleet/run/warnings";
 import { comparePrepare } from "../../components/host/compare";
 import { textsOf } from "../../components/host/notes/note";
 import { renderAbsent } from "../../components/host/render";

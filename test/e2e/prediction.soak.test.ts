@@ -1,7 +1,7 @@
 /** Random faults and changes on a lab: each preview is compared with the `up` that follows it. */
 
 import { readFileSync, rmSync } from "node:fs";
-import { recapVariable } from "../../components/fleet/report/recapFile";
+import { recapVariable } from "../../components/fleet/common/recapFile";
 import { type Recap } from "../../components/fleet/report/report";
 import { courseOf, Dice, plannedStarts } from "../prediction";
 import { type LabFleet } from "./labFleet";

@@ -1,6 +1,6 @@
 import { countFindings } from "../../cli/check";
+import { planJson } from "../../cli/inventory/planJson";
 import { renderPlan } from "../../cli/plan";
-import { planJson } from "../../cli/planJson";
 import { loadInventory } from "../../hosts/inventory";
 import { type FleetPlan } from "../../hosts/plan/types";
 

@@ -1,9 +1,9 @@
 import { execFileSync } from "node:child_process";
-import { REMEDIES } from "../../cli/status/problems";
+import { REMEDIES } from "../../cli/health/problems";
 import { catalogue } from "../../components/fleet/conditions/catalogue";
 import { renderText } from "../../components/fleet/report/text";
 import "../../components/fleet/work/obstacles";
-import "../../components/fleet/conditions/states";
+import "../../components/fleet/report/states";
 import { read } from "../docs/pages";
 import { SimulatedStack, sourceAt, withoutWaiting } from "./stack";
 

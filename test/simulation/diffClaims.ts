@@ -2,7 +2,7 @@
 
 import { parse } from "jsonc-parser";
 import { type Sources } from "../../components/features/declared/types";
-import { type PlanEntry } from "../../components/fleet/plan/types";
+import { type PlanEntry } from "../../components/fleet/common/planTypes";
 import { SECRETS } from "../../components/fleet/settings/secrets";
 import { type SimulatedRun, type SimulatedStack } from "./stack";
 

@@ -1,6 +1,6 @@
 /** Runs on a tailnet that has the team's hosts and laptop already. */
 
-import { engineEnvironment } from "../../components/fleet/engineCommand";
+import { engineEnvironment } from "../../components/fleet/common/engineCommand";
 import { type RunRecap } from "../../components/fleet/report/commits";
 import { type Facts, type TailnetFact } from "../../components/host/facts";
 import { recapOf } from "../components/fleet/plan/screens";

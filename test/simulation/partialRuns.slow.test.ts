@@ -1,6 +1,6 @@
 /** A run on some hosts takes nothing from the others. test/e2e/partialRuns.test.ts does the same with tunnels. */
 
-import { engineEnvironment } from "../../components/fleet/engineCommand";
+import { engineEnvironment } from "../../components/fleet/common/engineCommand";
 import { FLEET_SECRET, NODES } from "../../components/host/forwarderNames";
 import { fingerprintOf } from "../../lab/simulation/facts";
 import { SimulatedStack, sourceAt, withoutWaiting } from "./stack";

@@ -1,6 +1,6 @@
 /** What a run refuses, holds and repeats, on simulated hosts. */
 
-import { TOKEN_MISSING } from "../../components/fleet/resources/fleetToken";
+import { TOKEN_MISSING } from "../../components/fleet/converge/fleetToken";
 import { clusterTokenPath } from "../../components/host/names";
 import { requiredToken } from "../../components/host/render";
 import { hostKeyOf } from "../../lab/simulation/inventory";

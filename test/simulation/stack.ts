@@ -2,10 +2,10 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { stringify } from "yaml";
+import { convergeFleet } from "../../components/fleet/converge/converge";
 import { type Recap } from "../../components/fleet/report/report";
 import { renderText } from "../../components/fleet/report/text";
 import { readConfig } from "../../components/fleet/resources/config";
-import { convergeFleet } from "../../components/fleet/resources/converge";
 import { stackSource } from "../../components/fleet/resources/source";
 import { type CommonOutputs } from "../../components/fleet/run/hooks";
 import { SECRETS } from "../../components/fleet/settings/secrets";

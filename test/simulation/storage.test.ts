@@ -1,9 +1,9 @@
 /** What runs, repair and status do about a host that cannot store files. */
 
+import { hostRound, judgeRound } from "../../cli/health/round";
 import { reportOf } from "../../cli/repair/report";
-import { hostRound, judgeRound } from "../../cli/status/round";
 import { type FinishedPass } from "../../components/features/repair/state";
-import { factsOf } from "../../components/fleet/commandDecision";
+import { factsOf } from "../../components/fleet/conditions/commandDecision";
 import { type Facts } from "../../components/host/facts";
 import { type StorageProblem } from "../../components/host/facts/storage";
 import { SimulatedStack, sourceAt, withoutWaiting } from "./stack";

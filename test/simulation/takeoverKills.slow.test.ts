@@ -1,6 +1,6 @@
 /** A takeover of hosts whose disks are at 80 %, so that the old leader and the team's own loop kill their daemons. */
 
-import { withFlags } from "../../components/fleet/overrides";
+import { withFlags } from "../../components/fleet/common/overrides";
 import { type Facts } from "../../components/host/facts";
 import { SUDO_REFUSED } from "../../components/host/sudoPassword";
 import { type OldDaemon, withOldDaemons } from "./oldDaemons";

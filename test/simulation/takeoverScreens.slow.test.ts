@@ -1,8 +1,8 @@
 /** What the runs of a takeover say about kills, torch, variables, models and the way back. */
 
-import { engineEnvironment } from "../../components/fleet/engineCommand";
-import { interruptedText } from "../../components/fleet/report/stepNotes";
+import { engineEnvironment } from "../../components/fleet/common/engineCommand";
 import { renderText } from "../../components/fleet/report/text";
+import { interruptedText } from "../../components/fleet/run/stepNotes";
 import { type Facts } from "../../components/host/facts";
 import { NO_OBSTACLE, type OldDaemon, withOldDaemons } from "./oldDaemons";
 import { SimulatedStack, withoutWaiting } from "./stack";

@@ -10,7 +10,7 @@ import { parse, stringify } from "yaml";
 import { projectRoot } from "../../../components/shared/projectRoot";
 import { SOCKET_VARIABLE } from "../../../lab/simulation/bridge";
 import { type Entry, hostKeyOf } from "../../../lab/simulation/inventory";
-import { DEFAULT_INVENTORY } from "../../inventoryFile";
+import { DEFAULT_INVENTORY } from "../../common/inventoryFile";
 import { runPulumi } from "../../stack/pulumi";
 
 export const STACK = "tour";

@@ -7,10 +7,10 @@ import { canCreateNamespaces, machineFacts, whyNoLab } from "../../../lab/fleet/
 import { run } from "../../../lab/fleet/run";
 import { serveConnector } from "../../../lab/simulation/bridge";
 import { SimulatedHosts } from "../../../lab/simulation/hosts";
+import { foreground } from "../../common/foreground";
 import { deploy } from "../../deploy/run";
 import { readPin, writeCommit } from "../../deploy/sourcePin";
-import { foreground } from "../../foreground";
-import { launchProgram } from "../../runProgram";
+import { launchProgram } from "../../engine/runProgram";
 import { runPulumi } from "../../stack/pulumi";
 import { startApis } from "./apis";
 import { networkLines, resourceLines, serviceLines, stackResources } from "./declared";

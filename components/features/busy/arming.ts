@@ -1,9 +1,9 @@
 /** Makes the request that arms a worker's switch to a run's release. Pure. */
 
-import { operatorName } from "../../fleet/operator";
-import { isPlanned } from "../../fleet/rollout/forecast";
+import { isPlanned } from "../../fleet/run/forecast";
 import { type RunEnd, type RunStart } from "../../fleet/run/hooks";
 import { isActivated, type Task } from "../../fleet/run/task";
+import { operatorName } from "../../fleet/settings/operator";
 import { codeDigest } from "../../host/facts/prepared";
 import { commitOf } from "../../host/restart";
 import { type ArmRequest, PENDING_HOURS, withdrawalOn } from "./request";

@@ -1,7 +1,7 @@
 /** Decides which workers are drained during a run, and describes them for `awaitedBy` at its end. Pure. */
 
+import { TRAINS } from "../../fleet/conditions/rolloutHolds";
 import { type Deploys } from "../../fleet/deploys/deploys";
-import { TRAINS } from "../../fleet/rollout/holds";
 import { failureOf } from "../../fleet/run/commandResult";
 import { restarts, type Task, type TaskResult } from "../../fleet/run/task";
 import { isArmed } from "../../host/facts/pending";

@@ -1,15 +1,15 @@
 /** Implements `p2p:busyWorkers`: a busy worker is drained, and switches to the new release once its job has ended. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { isDeployed } from "../../fleet/deploys/runDeploy";
-import { matchesLimit } from "../../fleet/limit";
-import { type Notice } from "../../fleet/report/notice";
+import { matchesLimit } from "../../fleet/common/limit";
+import { type Notice } from "../../fleet/conditions/notice";
 import { noteOwnWork } from "../../fleet/resources/stackRun";
-import { isPlanned } from "../../fleet/rollout/forecast";
 import { failureOf } from "../../fleet/run/commandResult";
+import { isPlanned } from "../../fleet/run/forecast";
 import { type Feature, type FeatureRun, type RunEnd, type RunStart } from "../../fleet/run/hooks";
+import { isDeployed } from "../../fleet/run/runDeploy";
 import { isActivated, type Task, type TaskResult } from "../../fleet/run/task";
-import { isUnattended } from "../../fleet/unattended";
+import { isUnattended } from "../../fleet/settings/unattended";
 import { packAgent } from "../../host/agent";
 import { awaitsRun, isArmed } from "../../host/facts/pending";
 import { stageScript } from "../../host/remoteText";

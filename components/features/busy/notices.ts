@@ -1,12 +1,12 @@
 /** Words what a run has done about busy hosts, for its plan and its recap. Pure. */
 
 import { shellWord } from "../../../hosts/shellWord";
+import { flagOf, WAIT_FOR_JOBS } from "../../fleet/common/overrides";
 import { condition } from "../../fleet/conditions/catalogue";
+import { type Notice, notice, withAdvice } from "../../fleet/conditions/notice";
+import { EVALUATES, TRAINS } from "../../fleet/conditions/rolloutHolds";
 import { change, look, type RunStep, TOPICS } from "../../fleet/conditions/step";
 import { commandLine } from "../../fleet/next/commandLine";
-import { flagOf, WAIT_FOR_JOBS } from "../../fleet/overrides";
-import { type Notice, notice, withAdvice } from "../../fleet/report/notice";
-import { EVALUATES, TRAINS } from "../../fleet/rollout/holds";
 import { type Facts } from "../../host/facts";
 import { evaluationsOf, trainingOf } from "../../host/facts/jobs";
 import { type PendingSwitch, targetOf } from "../../host/facts/pending";

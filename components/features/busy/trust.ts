@@ -1,12 +1,12 @@
 /** Decides whether a release is safe enough for hosts to take it while nobody watches. Pure. */
 
-import { mayBeWorking } from "../../fleet/quorum";
-import { type Notice } from "../../fleet/report/notice";
+import { type Notice } from "../../fleet/conditions/notice";
 import { blameFor } from "../../fleet/rollout/failures";
-import { isPlanned } from "../../fleet/rollout/forecast";
 import { failureOf } from "../../fleet/run/commandResult";
+import { isPlanned } from "../../fleet/run/forecast";
 import { type RunEnd } from "../../fleet/run/hooks";
 import { isActivated, type Task, type TaskResult } from "../../fleet/run/task";
+import { mayBeWorking } from "../../fleet/voters/quorum";
 import { CLAIMS_REFUSED } from "../../fleet/work/conditions";
 import { bringsNewCode, commitOf, hasFailedBefore } from "../../host/restart";
 

@@ -2,15 +2,15 @@
 
 import { resolve } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
-import { ARGUMENTS_VARIABLE } from "../../fleet/engineCommand";
-import { parseArguments, valuesOf } from "../../fleet/pulumiArguments";
-import { DEPLOYMENT } from "../../fleet/record";
+import { ARGUMENTS_VARIABLE } from "../../fleet/common/engineCommand";
+import { parseArguments, valuesOf } from "../../fleet/common/pulumiArguments";
+import { DEPLOYMENT } from "../../fleet/common/record";
 import { stackSource } from "../../fleet/resources/source";
-import { rollbacksOn } from "../../fleet/rollout/verdictSources";
 import { type Feature, type RunStart } from "../../fleet/run/hooks";
+import { rollbacksOn } from "../../fleet/run/verdictSources";
 import { stackFileOf } from "../../fleet/settings/outsideConfig";
+import { isUnattended } from "../../fleet/settings/unattended";
 import { readState } from "../../fleet/state/read";
-import { isUnattended } from "../../fleet/unattended";
 import { shortDigest } from "../../host/digest";
 import { type Facts } from "../../host/facts";
 import { PROGRAM } from "../repair/programDigest";

@@ -1,10 +1,10 @@
 /** Sets up `p2p:copies` and the standby's replica. Each receiver pulls its files through the transfers. */
 
-import { witnessesAmong } from "../../fleet/membership/witnesses";
-import { type Notice } from "../../fleet/report/notice";
+import { type Notice } from "../../fleet/conditions/notice";
 import { type Feature, type FeatureRun, type RunEnd } from "../../fleet/run/hooks";
 import { carriesTransfers } from "../../fleet/settings/transfersMode";
 import { assignLeader } from "../../fleet/state/leader";
+import { witnessesAmong } from "../../fleet/voters/witnesses";
 import { sha256 } from "../../host/digest";
 import { copiesNotices } from "./notices";
 import { copierProgram, copiesPart } from "./part";

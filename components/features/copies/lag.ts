@@ -1,6 +1,6 @@
 /** Sums up a receiver's replication lag, and the copies that keep failing. Pure. */
 
-import { plural, size } from "../../fleet/report/amounts";
+import { plural, size } from "../../fleet/common/amounts";
 import { type CopiesFact } from "../../host/facts/transfers";
 import { describeAge } from "../../shared/age";
 

@@ -1,7 +1,7 @@
 /** Says what a move of the leader would leave behind, for the plan and for `fleet leader`. Pure. */
 
-import { isWitnessed } from "../../fleet/quorum";
-import { size } from "../../fleet/report/amounts";
+import { size } from "../../fleet/common/amounts";
+import { isWitnessed } from "../../fleet/voters/quorum";
 import { type Facts } from "../../host/facts";
 import { namePaths, type StandbyCopy } from "../../host/facts/transfers";
 import { CAP_PERCENT } from "../../ringrift/cleanUp";

@@ -2,7 +2,7 @@
 
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { type Condition } from "../../fleet/conditions/catalogue";
-import { type Notice, notice, withAdvice } from "../../fleet/report/notice";
+import { type Notice, notice, withAdvice } from "../../fleet/conditions/notice";
 import { type FleetSettings } from "../../fleet/settings/fleetSettings";
 import { carriesTransfers, stepsToTransfers } from "../../fleet/settings/transfersMode";
 import { type Facts } from "../../host/facts";

@@ -2,7 +2,7 @@
 
 import { acceptsTraining } from "../../../hosts/plan/training";
 import { type DeployHostPlan } from "../../../hosts/plan/types";
-import { matchesLimit, uselessPatterns } from "../../fleet/limit";
+import { matchesLimit, uselessPatterns } from "../../fleet/common/limit";
 import { type CopyRule, type CopyRules, MAX_PATTERNS } from "../../fleet/settings/features/copies";
 import { EMPTY_PART, plain, staged } from "../../host/hostPart";
 import { BASE, VENV_PYTHON } from "../../host/names";

@@ -1,6 +1,6 @@
 /** Decides whether the standby's copy of the leader's data is fresh, and describes it. Pure. */
 
-import { plural, size } from "../../fleet/report/amounts";
+import { plural, size } from "../../fleet/common/amounts";
 import { type Facts } from "../../host/facts";
 import {
   type CategoryCoverage,

@@ -1,7 +1,7 @@
 /** Reports in a run the copies that keep failing, and the quotas that are nearly full. Pure. */
 
 import { type FleetPlan } from "../../../hosts/plan/types";
-import { type Notice, notice } from "../../fleet/report/notice";
+import { type Notice, notice } from "../../fleet/conditions/notice";
 import { type CopiesFact } from "../../host/facts/transfers";
 import { describeAge } from "../../shared/age";
 import { groupBy } from "../../shared/groupBy";

@@ -4,8 +4,8 @@ import { posix } from "node:path";
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { storagePathsOf } from "../../../hosts/storagePaths";
 import { condition } from "../../fleet/conditions/catalogue";
+import { type Notice, notice, withAdvice } from "../../fleet/conditions/notice";
 import { byHand } from "../../fleet/conditions/step";
-import { type Notice, notice, withAdvice } from "../../fleet/report/notice";
 import { type FleetSettings } from "../../fleet/settings/fleetSettings";
 import { STANDBY_FILES } from "../../ringrift/copies";
 

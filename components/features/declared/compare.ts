@@ -1,7 +1,13 @@
 /** Turns the difference between two declarations into a plan. Pure. */
 
+import { matchesLimit } from "../../fleet/common/limit";
+import {
+  type Change,
+  type ChangePlan,
+  type PlanEntry,
+  type Section,
+} from "../../fleet/common/planTypes";
 import { restartsForNewHosts } from "../../fleet/leader/newHosts";
-import { matchesLimit } from "../../fleet/limit";
 import {
   detailIf,
   type Explains,
@@ -14,7 +20,6 @@ import { mergeEntries } from "../../fleet/plan/entries";
 import { installationChanges } from "../../fleet/plan/installation";
 import { loopbacksOf, numbersOf } from "../../fleet/plan/loopbacks";
 import { roleChanges, roleOf, type Roles } from "../../fleet/plan/roles";
-import { type Change, type ChangePlan, type PlanEntry, type Section } from "../../fleet/plan/types";
 import { entries } from "./entries";
 import { hostDiff } from "./hostDiff";
 import { DEVICE_DELETED, idleHosts, mayBeInstalled } from "./idleHosts";

@@ -1,6 +1,6 @@
 /** Makes the entries of a declared difference. Pure. */
 
-import { type Change, type PlanEntry, type Section } from "../../fleet/plan/types";
+import { type Change, type PlanEntry, type Section } from "../../fleet/common/planTypes";
 
 /** Returns an entry for each change. A text stands for a whole statement, and an empty value for no change. */
 export const entries = (

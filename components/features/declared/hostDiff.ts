@@ -2,8 +2,8 @@
 
 import { basename } from "node:path";
 import { isDeepStrictEqual } from "node:util";
+import { type Change, type Section } from "../../fleet/common/planTypes";
 import { detailIf, type Explains, markVariables } from "../../fleet/plan/detail";
-import { type Change, type Section } from "../../fleet/plan/types";
 import { daemonChanges, serviceChanges } from "../../fleet/plan/values";
 import { installedFrom } from "../../host/facts/installed";
 import { CLUSTER_TOKEN, SECRET_ENV } from "../../host/names";

@@ -1,8 +1,8 @@
 /** Says what happens to the hosts that a commit does not deploy: they leave, are paused, or stay off. Pure. */
 
 import { isGone } from "../../../hosts/plan/action";
+import { type PlanEntry } from "../../fleet/common/planTypes";
 import { DROPPED, REMOVED } from "../../fleet/plan/entries";
-import { type PlanEntry } from "../../fleet/plan/types";
 import { entries } from "./entries";
 import { isEdited } from "./inventoryKeys";
 import { mayHaveRun } from "./pausedHosts";

@@ -3,8 +3,8 @@
 import { isDeepStrictEqual } from "node:util";
 import { parse } from "yaml";
 import { type PlainMapping } from "../../../hosts/mapping";
+import { type Change, type PlanEntry } from "../../fleet/common/planTypes";
 import { keyChanges } from "../../fleet/plan/keyChanges";
-import { type Change, type PlanEntry } from "../../fleet/plan/types";
 import { entries } from "./entries";
 import { type Declaration } from "./types";
 

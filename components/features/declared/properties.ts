@@ -1,8 +1,8 @@
 /** Compares named values, lists and texts. Pure. */
 
+import { type Change } from "../../fleet/common/planTypes";
 import { shownLine, shownValue } from "../../fleet/plan/hideSecrets";
 import { textOf } from "../../fleet/plan/keyChanges";
-import { type Change } from "../../fleet/plan/types";
 import { differences } from "../../fleet/plan/values";
 import { lineDiff } from "../../shared/diff";
 import { type Properties } from "./types";

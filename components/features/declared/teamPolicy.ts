@@ -1,6 +1,6 @@
 /** Says what happens to the team's own part of the tailnet's policy. Only a preview can read that, so each case is named. Pure. */
 
-import { type Change } from "../../fleet/plan/types";
+import { type Change } from "../../fleet/common/planTypes";
 import { type Declaration } from "./types";
 
 const DEFAULT_RULE =

@@ -1,6 +1,6 @@
 /** Sentences about drains, and about data that only one host has. */
 
-import { plural, size } from "../../fleet/report/amounts";
+import { plural, size } from "../../fleet/common/amounts";
 import { minute } from "../../fleet/report/text";
 import { type DrainFact } from "../../host/facts/drain";
 import { hostList } from "../../shared/hostList";

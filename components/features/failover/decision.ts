@@ -2,9 +2,9 @@
 
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
 import { NOTABLE_SECONDS } from "../../fleet/checks/leaderContact";
-import { GRACE_SECONDS } from "../../fleet/leader/leadership";
-import { CRASH_LOOP, isAlive } from "../../fleet/quorum";
 import { whyNoStandby } from "../../fleet/settings/features/standby";
+import { GRACE_SECONDS } from "../../fleet/voters/leadership";
+import { CRASH_LOOP, isAlive } from "../../fleet/voters/quorum";
 import { type Facts } from "../../host/facts";
 import { findStorageProblem } from "../../host/facts/storage";
 import { describeAge } from "../../shared/age";

@@ -5,18 +5,18 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { type Failover } from "../../../hosts/plan/types";
-import { factsOf } from "../../fleet/commandDecision";
 import { condition } from "../../fleet/conditions/catalogue";
+import { factsOf } from "../../fleet/conditions/commandDecision";
+import { type Notice, notice } from "../../fleet/conditions/notice";
 import { byHand, change } from "../../fleet/conditions/step";
-import { witnessesAmong } from "../../fleet/membership/witnesses";
 import { commandLine } from "../../fleet/next/commandLine";
-import { isWitnessed } from "../../fleet/quorum";
-import { type Notice, notice } from "../../fleet/report/notice";
 import { noteOwnWork, stackName } from "../../fleet/resources/stackRun";
 import { type Feature, type RunEnd, type RunStart } from "../../fleet/run/hooks";
 import { isActivated, type Task } from "../../fleet/run/task";
+import { isUnattended } from "../../fleet/settings/unattended";
 import { assignLeader } from "../../fleet/state/leader";
-import { isUnattended } from "../../fleet/unattended";
+import { isWitnessed } from "../../fleet/voters/quorum";
+import { witnessesAmong } from "../../fleet/voters/witnesses";
 import { type Facts } from "../../host/facts";
 import { withoutGpuCheck } from "../../host/probe/types";
 import { type FailoverDecision, decideFailover, type Treatment, whyNoFailover } from "./decision";

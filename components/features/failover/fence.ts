@@ -1,9 +1,9 @@
 /** `p2p:failover.fence`: what the leader has to know to stop its services in time. Pure. */
 
 import { type FleetPlan } from "../../../hosts/plan/types";
-import { type Fence } from "../../fleet/nodes/list";
 import { type FailoverSettings } from "../../fleet/settings/features/failover";
 import { type FleetSettings } from "../../fleet/settings/fleetSettings";
+import { type Fence } from "../../fleet/state/nodes/list";
 import { whyNoFailover, witnessesOf } from "./decision";
 
 /** How much earlier than a failover the services begin to stop. The limits in their runner add up to 20 s. */

@@ -1,7 +1,7 @@
 /** Which hosts' checkouts have known faults of the team's code, and how a stack remembers them. Pure. */
 
 import * as z from "zod";
-import { type Outputs } from "../../fleet/record";
+import { type Outputs } from "../../fleet/common/record";
 import { type Facts } from "../../host/facts";
 import { codeFaultsFact } from "../../host/facts/codeFaults";
 import { text } from "../../shared/untrusted";

@@ -7,7 +7,7 @@
  */
 
 import { type DeployHostPlan } from "../../../hosts/plan/types";
-import { matchesLimit } from "../../fleet/limit";
+import { matchesLimit } from "../../fleet/common/limit";
 import { type FleetSettings } from "../../fleet/settings/fleetSettings";
 import { type Facts } from "../../host/facts";
 import { trainingOf } from "../../host/facts/jobs";

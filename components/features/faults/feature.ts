@@ -3,7 +3,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
 import { condition } from "../../fleet/conditions/catalogue";
-import { type Notice, notice } from "../../fleet/report/notice";
+import { type Notice, notice } from "../../fleet/conditions/notice";
 import { type Feature, type FeatureRun, type RunStart } from "../../fleet/run/hooks";
 import { readState } from "../../fleet/state/read";
 import { type Facts } from "../../host/facts";

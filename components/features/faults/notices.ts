@@ -1,7 +1,7 @@
 /** What the recap says about the faults of the team's code, and about the loop's evaluations. Pure. */
 
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
-import { type Notice } from "../../fleet/report/notice";
+import { type Notice } from "../../fleet/conditions/notice";
 import { hostsOf } from "../../fleet/settings/features/serviceWarnings";
 import { type FleetSettings } from "../../fleet/settings/fleetSettings";
 import { isLoop } from "../../host/notes/loop";

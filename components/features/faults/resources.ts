@@ -1,8 +1,8 @@
 /** Finds the faults of the commit that a run has just deployed. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { factsOf } from "../../fleet/commandDecision";
-import { isPlanned } from "../../fleet/rollout/forecast";
+import { factsOf } from "../../fleet/conditions/commandDecision";
+import { isPlanned } from "../../fleet/run/forecast";
 import { type RunEnd, type RunStart } from "../../fleet/run/hooks";
 import { isActivated, type Task } from "../../fleet/run/task";
 import { withoutGpuCheck } from "../../host/probe/types";

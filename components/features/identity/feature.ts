@@ -1,7 +1,7 @@
 /** Gives every node a certificate and a role. The paths feature installs them on the hosts. */
 
 import { isChangeHeld, membershipFeature } from "../../fleet/membership/feature";
-import { warn } from "../../fleet/plan/resources/previewLog";
+import { warn } from "../../fleet/resources/previewLog";
 import { type Feature, type FeatureRun, type RunStart } from "../../fleet/run/hooks";
 import { splitWarning } from "./cutOff";
 import { openAuthorities } from "./resources/authorities";

@@ -2,8 +2,8 @@
 
 import { isGone } from "../../../hosts/plan/action";
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
-import { type NodeEntry, type Role } from "../../fleet/nodes/list";
 import { type ActiveMode } from "../../fleet/state/identity";
+import { type NodeEntry, type Role } from "../../fleet/state/nodes/list";
 import { type Facts } from "../../host/facts";
 
 /** The probe's facts by host; undefined if a host could not be probed. */

@@ -2,8 +2,8 @@
 
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { condition } from "../../fleet/conditions/catalogue";
+import { type Notice, notice, withAdvice } from "../../fleet/conditions/notice";
 import { byHand } from "../../fleet/conditions/step";
-import { type Notice, notice, withAdvice } from "../../fleet/report/notice";
 import { type IdentityState } from "../../fleet/state/identity";
 import { hostList } from "../../shared/hostList";
 

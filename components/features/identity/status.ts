@@ -1,6 +1,6 @@
 /** Identities in `fleet status`: who still depends on the fleet's secret, whose list is old, and what was refused. Pure. */
 
-import { plural } from "../../fleet/report/amounts";
+import { plural } from "../../fleet/common/amounts";
 import { type IdentityFact } from "../../host/facts/identity";
 import { hostList } from "../../shared/hostList";
 import { isReady, type SeenForwarders } from "./members";

@@ -1,8 +1,8 @@
 /** Gives daemons and their jobs the variables of `p2p:secretEnv`. A variable whose URL has a login is secret too. */
 
 import { hasLogin } from "../../../hosts/logins";
-import { warn } from "../../fleet/plan/resources/previewLog";
 import { ConfigError } from "../../fleet/resources/config";
+import { warn } from "../../fleet/resources/previewLog";
 import { textOf } from "../../fleet/resources/secretText";
 import { type Feature } from "../../fleet/run/hooks";
 import { presetVariables } from "../../fleet/settings/preset";

@@ -3,7 +3,7 @@
 import { isMapping } from "../../../hosts/mapping";
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
 import { expectedName, expectedValue } from "../../../hosts/variables";
-import { matchesLimit, uselessPatterns } from "../../fleet/limit";
+import { matchesLimit, uselessPatterns } from "../../fleet/common/limit";
 import { parseJson } from "../../shared/json";
 
 export interface SecretVariable {

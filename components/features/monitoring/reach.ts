@@ -4,7 +4,7 @@ import { hostPort } from "../../../hosts/plan/addresses";
 import { sourcesOfHosts } from "../../../hosts/plan/firewall";
 import { hasExporter } from "../../../hosts/plan/selfManaged";
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
-import { type Monitors } from "../../fleet/monitors";
+import { type Monitors } from "../../fleet/common/monitors";
 import { type MonitoringSettings } from "../../fleet/settings/features/monitoring";
 import { type FleetSettings } from "../../fleet/settings/fleetSettings";
 import { type ReservedPort } from "../../host/spec";

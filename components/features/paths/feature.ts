@@ -1,9 +1,9 @@
 /** Installs a path forwarder on every host, and remembers the numbers of nodes that have left. */
 
-import { rememberLeft } from "../../fleet/nodes/numbers";
 import { type Feature } from "../../fleet/run/hooks";
 import { replacesSecret } from "../../fleet/run/leftOut";
 import { type Task } from "../../fleet/run/task";
+import { rememberLeft } from "../../fleet/state/nodes/numbers";
 import { FLEET_SECRET } from "../../host/forwarderNames";
 import { identityOf, identityFeature } from "../identity/feature";
 import { guestsHead } from "../rentals/guestList";

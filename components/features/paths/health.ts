@@ -1,7 +1,7 @@
 /** How a host reaches the voters and relays, and how far it is from reaching too few voters. */
 
 import { quorumOf } from "../../../hosts/plan/voters";
-import { plural } from "../../fleet/report/amounts";
+import { plural } from "../../fleet/common/amounts";
 import { type Facts } from "../../host/facts";
 
 export interface PathsStatus {

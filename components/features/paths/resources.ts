@@ -3,14 +3,14 @@
 import * as pulumi from "@pulumi/pulumi";
 import { type Inventory } from "../../../hosts/inventory";
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
-import { formatNodes, listNodes, withoutUrls } from "../../fleet/nodes/list";
-import { reusedNumbers } from "../../fleet/nodes/numbers";
-import { type KnownAddresses } from "../../fleet/nodes/routes";
 import { keyedSecret } from "../../fleet/resources/secretText";
 import { type FleetConfig } from "../../fleet/run/fleetConfig";
 import { type PreviousRun } from "../../fleet/run/previousRun";
 import { brokerOf } from "../../fleet/settings/features/relay";
 import { assignLeader } from "../../fleet/state/leader";
+import { formatNodes, listNodes, withoutUrls } from "../../fleet/state/nodes/list";
+import { reusedNumbers } from "../../fleet/state/nodes/numbers";
+import { type KnownAddresses } from "../../fleet/state/nodes/routes";
 import { type HostPart } from "../../host/spec";
 import { fenceOf } from "../failover/fence";
 import { type FleetIdentity } from "../identity/resources/fleetIdentity";

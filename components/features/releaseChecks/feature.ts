@@ -2,13 +2,13 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
-import { factsOf } from "../../fleet/commandDecision";
+import { factsOf } from "../../fleet/conditions/commandDecision";
+import { type Notice, notice } from "../../fleet/conditions/notice";
 import { type RunStep } from "../../fleet/conditions/step";
-import { type Notice, notice } from "../../fleet/report/notice";
 import { runProgress } from "../../fleet/resources/progress";
-import { UNSKIPPABLE } from "../../fleet/rollout/trials";
 import { type Feature, type RunEnd, type RunStart } from "../../fleet/run/hooks";
 import { isActivated, restarts, type Task, type TaskResult } from "../../fleet/run/task";
+import { UNSKIPPABLE } from "../../fleet/run/trials";
 import { DEFAULT_SOAK } from "../../fleet/settings/rollout";
 import {
   asksForWork,

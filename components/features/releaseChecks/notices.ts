@@ -1,6 +1,14 @@
 /** Words what the checks of a release have found, and what they could not show. Pure. */
 
 import { shellWord } from "../../../hosts/shellWord";
+import { withOverrides } from "../../fleet/common/overrides";
+import { type Notice, notice, nextNotice } from "../../fleet/conditions/notice";
+import {
+  ROLLED_BACK,
+  SPLITS_FLEET,
+  CODE_REJECTED,
+  RELEASE_FAILED_BEFORE,
+} from "../../fleet/conditions/rolloutHolds";
 import { NO_SINGLE_LEADER } from "../../fleet/conditions/run";
 import {
   ALL_HOSTS,
@@ -10,14 +18,6 @@ import {
   type RunStep,
   TOPICS,
 } from "../../fleet/conditions/step";
-import { withOverrides } from "../../fleet/overrides";
-import { type Notice, notice, nextNotice } from "../../fleet/report/notice";
-import {
-  ROLLED_BACK,
-  SPLITS_FLEET,
-  CODE_REJECTED,
-  RELEASE_FAILED_BEFORE,
-} from "../../fleet/rollout/holds";
 import { CLAIMS_REFUSED } from "../../fleet/work/conditions";
 import { type Facts } from "../../host/facts";
 import { type Deploy, forFlag, isCommitId } from "../../host/facts/deploys";

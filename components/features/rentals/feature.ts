@@ -1,7 +1,7 @@
 /** Lets rented machines join by themselves: makes the bundles that voters serve them, and reports each new node. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { warn } from "../../fleet/plan/resources/previewLog";
+import { warn } from "../../fleet/resources/previewLog";
 import { type Feature } from "../../fleet/run/hooks";
 import { renewalNotices } from "../credentials/renewals/notice";
 import { templateWarning } from "./guestList";

@@ -3,7 +3,7 @@
 import { type CheckedInventory } from "../../../hosts/checkedInventory";
 import { type ProviderName, PROVIDERS } from "../../../hosts/providers";
 import { addressInName } from "../../../hosts/providers/instance";
-import { factsOf } from "../../fleet/commandDecision";
+import { factsOf } from "../../fleet/conditions/commandDecision";
 import { type Facts } from "../../host/facts";
 import { type ProbeResult } from "../../host/probe/types";
 import { newEntry, type ProviderKeys } from "./newEntry";

@@ -4,7 +4,6 @@ import { writeFileSync } from "node:fs";
 import * as pulumi from "@pulumi/pulumi";
 import { type RunStep } from "../../fleet/conditions/step";
 import { isSameList } from "../../fleet/membership/lease";
-import { type StackPlan, voterFactsOf } from "../../fleet/membership/voterFacts";
 import {
   engineCommand,
   failRun,
@@ -21,7 +20,8 @@ import {
   type RunStart,
 } from "../../fleet/run/hooks";
 import { type Task } from "../../fleet/run/task";
-import { isUnattended, LOCK_TEST_VARIABLE, REPAIR_VARIABLE } from "../../fleet/unattended";
+import { isUnattended, LOCK_TEST_VARIABLE, REPAIR_VARIABLE } from "../../fleet/settings/unattended";
+import { type StackPlan, voterFactsOf } from "../../fleet/voters/voterFacts";
 import { type Facts } from "../../host/facts";
 import { allowsDowngrade, DOWNGRADE_VARIABLE } from "../../shared/version";
 import { keepersOf, type Notes, readNotes } from "./notes";

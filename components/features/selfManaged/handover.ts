@@ -1,12 +1,12 @@
 /** A move of the leader from or to a self-managed node, which changes only when its team installs its folder. Pure. */
 
 import { hold } from "../../fleet/conditions/hold";
-import { holdTask } from "../../fleet/conditions/holdTask";
-import { NEW_LEADER_WAITS, OLD_LEADER_WAITS } from "../../fleet/leader/handover";
-import { isWitnessedLeading, leads } from "../../fleet/leader/leadership";
-import { type Member } from "../../fleet/member";
-import { type Witnesses } from "../../fleet/membership/witnesses";
+import { type Member } from "../../fleet/conditions/member";
+import { holdTask } from "../../fleet/run/holdTask";
 import { type Task } from "../../fleet/run/task";
+import { NEW_LEADER_WAITS, OLD_LEADER_WAITS } from "../../fleet/voters/handover";
+import { isWitnessedLeading, leads } from "../../fleet/voters/leadership";
+import { type Witnesses } from "../../fleet/voters/witnesses";
 
 /** @param isForwarded path forwarders make an old leader step down as soon as the new one leads */
 export function awaitingFolders(

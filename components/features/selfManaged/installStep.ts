@@ -1,10 +1,10 @@
 /** Decides what a run asks the team to do about a self-managed node that does not run its folder. Pure. */
 
+import { flagOf, INSTALLED_VARIABLE } from "../../fleet/common/overrides";
+import { type Member } from "../../fleet/conditions/member";
+import { type Notice, notice } from "../../fleet/conditions/notice";
 import { byHand, change, type RunStep, TOPICS } from "../../fleet/conditions/step";
-import { type Member } from "../../fleet/member";
 import { commandLine } from "../../fleet/next/commandLine";
-import { flagOf, INSTALLED_VARIABLE } from "../../fleet/overrides";
-import { type Notice, notice } from "../../fleet/report/notice";
 import { type RunEnd } from "../../fleet/run/hooks";
 import { MEMBER_OUTDATED } from "./member";
 

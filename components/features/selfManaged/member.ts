@@ -1,9 +1,9 @@
 /** A self-managed node in a run: whether it runs its present folder, and what the recap says about it. Pure. */
 
+import { INSTALLED_VARIABLE } from "../../fleet/common/overrides";
 import { condition } from "../../fleet/conditions/catalogue";
+import { type FolderOutput, type Member, type Need } from "../../fleet/conditions/member";
 import { byHand } from "../../fleet/conditions/step";
-import { type FolderOutput, type Member, type Need } from "../../fleet/member";
-import { INSTALLED_VARIABLE } from "../../fleet/overrides";
 import { memberWarnings, SIGHTING_TEXT, type Sighting } from "./sighting";
 
 export const MEMBER_OUTDATED = condition({

@@ -1,7 +1,7 @@
 /** What the other nodes know about a self-managed one: the one judgement behind the recap and `fleet status`. Pure. */
 
-import { witnessed } from "../../fleet/quorum";
 import { type NodeStatus } from "../../fleet/report/state";
+import { witnessed } from "../../fleet/voters/quorum";
 import { type Facts } from "../../host/facts";
 import { diskWarnings } from "../../host/notes/disk";
 import { hostList } from "../../shared/hostList";

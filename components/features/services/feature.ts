@@ -1,8 +1,8 @@
 /** Hosts get the team's services with their release, and the recap says what a host cannot enforce, and what crashes. */
 
-import { type Notice } from "../../fleet/report/notice";
+import { type Notice } from "../../fleet/conditions/notice";
 import { type Feature, type FeatureRun } from "../../fleet/run/hooks";
-import { isUnattended } from "../../fleet/unattended";
+import { isUnattended } from "../../fleet/settings/unattended";
 import { servicesPart } from "./part";
 import { leaveToSupervisors, supervisedNotices } from "./supervised";
 import { unenforcedNotes } from "./warnings";

@@ -1,6 +1,6 @@
 /** Handles the team's services that are down although they are installed correctly. A restart would not help them. Pure. */
 
-import { type Notice, notice } from "../../fleet/report/notice";
+import { type Notice, notice } from "../../fleet/conditions/notice";
 import { type Task } from "../../fleet/run/task";
 import { SERVICE_DOWN } from "../../fleet/work/conditions";
 import { isInstalledAs } from "../../host/compareParts";

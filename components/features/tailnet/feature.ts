@@ -3,8 +3,8 @@
 import { isGone } from "../../../hosts/plan/action";
 import { planFleet } from "../../../hosts/plan/planFleet";
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
+import { type Notice } from "../../fleet/conditions/notice";
 import { isChangeHeld, membershipFeature } from "../../fleet/membership/feature";
-import { type Notice } from "../../fleet/report/notice";
 import { stackName } from "../../fleet/resources/stackRun";
 import { type GoalOptions } from "../../fleet/run/goals";
 import { type Feature, type FeatureRun, type RunEnd, type RunStart } from "../../fleet/run/hooks";

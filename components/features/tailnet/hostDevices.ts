@@ -7,7 +7,7 @@ import { isGone } from "../../../hosts/plan/action";
 import { deviceName } from "../../../hosts/plan/deviceName";
 import { hasFolder } from "../../../hosts/plan/selfManaged";
 import { type HostPlan } from "../../../hosts/plan/types";
-import { counts } from "../../fleet/quorum";
+import { counts } from "../../fleet/voters/quorum";
 import { type Facts } from "../../host/facts";
 import { isNameOf } from "../../host/join";
 import { isForeign, type Machine, machineOf } from "../../host/machine";

@@ -1,10 +1,10 @@
 /** Lists for the plan what writing a policy changes in the one that is in force. Pure. */
 
 import { isMapping } from "../../../hosts/mapping";
+import { type Change } from "../../fleet/common/planTypes";
 import { shownLine } from "../../fleet/plan/hideSecrets";
 import { textOf } from "../../fleet/plan/keyChanges";
 import { TAILNET_POLICY } from "../../fleet/plan/networkSteps";
-import { type Change } from "../../fleet/plan/types";
 import { hostList } from "../../shared/hostList";
 import { fieldsOf, readRules, type Rule } from "./access/rules";
 import { portsText } from "./access/text";

@@ -3,7 +3,7 @@
 import { isChangeHeld, membershipFeature } from "../../fleet/membership/feature";
 import { hasRunFailed } from "../../fleet/resources/stackRun";
 import { type Feature, type FeatureRun, type RunStart } from "../../fleet/run/hooks";
-import { isUnattended } from "../../fleet/unattended";
+import { isUnattended } from "../../fleet/settings/unattended";
 import { renewalNotices } from "../credentials/renewals/notice";
 import { revocationsIn } from "../identity/resources/revoked";
 import { TUNNEL_REFUSED } from "./conditions";

@@ -1,7 +1,7 @@
 /** Defines the arguments of a run's tunnels, and the interface through which the program uses them. */
 
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
-import { type Notice } from "../../fleet/report/notice";
+import { type Notice } from "../../fleet/conditions/notice";
 import { type Scope } from "../../fleet/run/fleetConfig";
 import { type PartialRun } from "../../fleet/run/leftOut";
 import { type CloudflareSettings } from "../../fleet/settings/features/tunnels";

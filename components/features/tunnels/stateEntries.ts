@@ -2,8 +2,8 @@
  * Matches the Cloudflare resources in Pulumi's state to the account's objects, and chooses each resource's name. Pure.
  */
 
-import { pathInFleet } from "../../fleet/placement";
-import { nameInUrn } from "../../fleet/record";
+import { pathInFleet } from "../../fleet/common/placement";
+import { nameInUrn } from "../../fleet/common/record";
 import { ENTRY_KEY, nodeKey, nodeOfKey } from "../../fleet/state/tunnels";
 
 export interface StateEntry {

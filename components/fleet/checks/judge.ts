@@ -2,19 +2,15 @@
 
 import { type Facts } from "../../host/facts";
 import { type Attempt, type ForwarderReport } from "../../host/facts/checks";
+import { type FailedCheck } from "../state/recapWords";
 
 export type CheckedFacts = Pick<Facts, "checks" | "paths">;
 /** Has the facts of this stack's hosts, and undefined for one that could not be probed. */
 export type CheckedHosts = ReadonlyMap<string, CheckedFacts | undefined>;
 
 /** Something that has not carried a request for one host. */
-export interface OpenCheck extends Attempt {
-  readonly kind: "path" | "relay" | "monitor" | "service";
-  /** The path (`direct`, `tailscale`, `cloudflare`), the relay, the monitor's host, or the service. */
-  readonly name: string;
+export interface OpenCheck extends Attempt, Pick<FailedCheck, "kind" | "name" | "direction"> {
   readonly host: string;
-  /** Whether the request goes to the host or comes from it. */
-  readonly direction: "to" | "from";
   /** Hosts that can tell when it works. */
   readonly reporters: readonly string[];
 }

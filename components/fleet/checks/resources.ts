@@ -7,16 +7,16 @@ import { randomUUID } from "node:crypto";
 import { setTimeout } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
 import { withoutGpuCheck } from "../../host/probe/types";
-import { factsOf } from "../commandDecision";
+import { chooseMonitors } from "../common/monitors";
+import { factsOf } from "../conditions/commandDecision";
+import { type Notice, notice, withAdvice } from "../conditions/notice";
+import { type Outcome, type OutcomeKind } from "../conditions/outcome";
 import { NOT_WORKING } from "../conditions/run";
-import { chooseMonitors } from "../monitors";
-import { isWatched } from "../nodes/list";
-import { type Notice, notice, withAdvice } from "../report/notice";
-import { type Outcome, type OutcomeKind } from "../report/outcome";
 import { runProgress } from "../resources/progress";
 import { type RunEnd, type RunStart } from "../run/hooks";
 import { type Task } from "../run/task";
-import { isUnattended } from "../unattended";
+import { isUnattended } from "../settings/unattended";
+import { isWatched } from "../state/nodes/list";
 import { type CheckedFacts, failedChecks, type OpenCheck } from "./judge";
 import {
   conditionOf,

@@ -2,24 +2,10 @@
 
 import { groupBy } from "../../shared/groupBy";
 import { hostList } from "../../shared/hostList";
+import { type Cause, type FailedCheck } from "../state/recapWords";
 import { type OpenCheck } from "./judge";
 
-export type Cause =
-  | "login refused"
-  | "certificate refused"
-  | "name not resolved"
-  | "refused"
-  | "filtered"
-  | "no route"
-  | "timed out"
-  | "not tried"
-  | "failed";
-
-/** One failure with all hosts that have it. */
-export interface FailedCheck extends Pick<OpenCheck, "kind" | "name" | "direction" | "reason"> {
-  readonly cause: Cause;
-  readonly hosts: readonly string[];
-}
+export type { Cause, FailedCheck };
 
 const CAUSES: readonly (readonly [Cause, RegExp])[] = [
   ["certificate refused", /certificate/i],

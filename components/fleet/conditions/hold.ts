@@ -1,7 +1,7 @@
 /** Defines holds, the conditions for which a host's commands wait. `holdTask` applies them. */
 
-import { DEFERRED, type Reason } from "../report/outcome";
 import { type Condition } from "./catalogue";
+import { DEFERRED, type Reason } from "./outcome";
 
 export type WaitingCause =
   "unreachable" | "unchecked" | "untrusted" | "held" | "deferred" | "limited" | "blocked";

@@ -6,12 +6,12 @@ import { type ProbeTarget } from "../../host/probe/types";
 import { type ActivateSpec, type PrepareSpec } from "../../host/spec";
 import { whyNoTool } from "../../host/toolSource";
 import { allowsDowngrade, DOWNGRADE_VARIABLE, whyDowngrade } from "../../shared/version";
-import { successionHolds } from "../takeover/succession";
 import { condition } from "./catalogue";
 import { hold, type Hold, type Waiting } from "./hold";
 import { refusalsOf } from "./refusals";
 import { byHand, fixAsReasonSays, fixThenUp } from "./step";
 import { STORAGE_FAILS, storageHold } from "./storage";
+import { successionHolds } from "./succession";
 
 const NEWER_VERSION = condition({
   code: "newer-version",

@@ -1,6 +1,6 @@
 /** Has the conditions of hosts that a run cannot use, or is not meant to change. */
 
-import { CLAIM_HOSTS } from "../overrides";
+import { CLAIM_HOSTS } from "../common/overrides";
 import { condition } from "./catalogue";
 import { fixThenUp, change, byHand, ALL_HOSTS } from "./step";
 

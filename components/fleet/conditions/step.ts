@@ -2,7 +2,7 @@
 
 import { type CommandName } from "../next/commandLine";
 import { type Action, type NextStep } from "../next/nextStep";
-import { type Outcome } from "../report/outcome";
+import { type Outcome } from "./outcome";
 
 /** Describes a further `up`. It is no finished command, because users of `fleet`, of Pulumi and of a lab each type another. */
 export interface FurtherRun {

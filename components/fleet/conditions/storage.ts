@@ -13,10 +13,10 @@ import { restartsDaemon } from "../../host/restart";
 import { type ActivateSpec } from "../../host/spec";
 import { groupBy } from "../../shared/groupBy";
 import { hostList } from "../../shared/hostList";
-import { isFlagged } from "../leader/handover";
-import { type Notice, notice } from "../report/notice";
+import { isFlagged } from "../state/leader";
 import { hasFlag } from "../state/leader";
 import { condition } from "./catalogue";
+import { type Notice, notice } from "./notice";
 import { fixThenUp } from "./step";
 
 export const STORAGE_FAILS = condition({

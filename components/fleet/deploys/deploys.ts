@@ -9,11 +9,11 @@ import { type Deploy, goesBack, type WantedRelease } from "../../host/facts/depl
 import { type CodeVerdict } from "../../host/facts/verdicts";
 import { groupBy } from "../../shared/groupBy";
 import { compareText } from "../../shared/order";
-import { type FleetEvidence } from "../membership/fleetEvidence";
-import { inForce } from "../rollout/verdicts";
+import { type FleetEvidence } from "../voters/fleetEvidence";
 import { History, type KnownCode } from "./history";
 import { mostCommon, movesWithoutRestart, runningCommit } from "./hostRecord";
 import { type UnrecordedChange, unrecordedChanges, withChange } from "./unrecorded";
+import { inForce } from "./verdicts";
 
 /** A worker's record that is further in the future than this is damaged, and no deploy. */
 const CLOCK_MILLISECONDS = 86_400_000;

@@ -3,8 +3,8 @@
 import { askedAt, type Deploy, goesBack, type WantedRelease } from "../../host/facts/deploys";
 import { type CodeVerdict } from "../../host/facts/verdicts";
 import { compareText } from "../../shared/order";
-import { isDoubted } from "../rollout/verdicts";
 import { equalCommits, idAfter } from "./hostRecord";
+import { isDoubted } from "./verdicts";
 
 /** Says which code has failed, and which commits are the same code for the daemon. */
 export interface KnownCode {

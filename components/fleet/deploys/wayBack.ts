@@ -4,11 +4,11 @@ import { type Facts } from "../../host/facts";
 import { askedAt, type Deploy } from "../../host/facts/deploys";
 import { isArmed } from "../../host/facts/pending";
 import { compareText } from "../../shared/order";
-import { isDoubted } from "../rollout/verdicts";
 import { type Deploys } from "./deploys";
 import { type History } from "./history";
 import { idAfter, runningCommit } from "./hostRecord";
 import { switchOfRun } from "./switchUnderWay";
+import { isDoubted } from "./verdicts";
 
 export interface RollbackRequest {
   readonly now: string;

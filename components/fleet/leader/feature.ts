@@ -8,14 +8,14 @@ import { isGone } from "../../../hosts/plan/action";
 import { sha256 } from "../../host/digest";
 import { condition } from "../conditions/catalogue";
 import { hold } from "../conditions/hold";
-import { holdTask } from "../conditions/holdTask";
+import { type Notice, notice, withAdvice } from "../conditions/notice";
 import { change, ALL_HOSTS } from "../conditions/step";
-import { witnessesAmong } from "../membership/witnesses";
 import { commandLine } from "../next/commandLine";
-import { type Notice, notice, withAdvice } from "../report/notice";
 import { stackName } from "../resources/stackRun";
+import { holdTask } from "../run/holdTask";
 import { type Feature, type RunEnd, type RunStart } from "../run/hooks";
 import { isActivated, type Task } from "../run/task";
+import { isFlagged } from "../state/leader";
 import {
   assignLeader,
   type FormerLeader,
@@ -24,11 +24,11 @@ import {
 } from "../state/leader";
 import {
   type Handover,
-  isFlagged,
   planHandover,
   NEW_LEADER_WAITS,
   OLD_LEADER_WAITS,
-} from "./handover";
+} from "../voters/handover";
+import { witnessesAmong } from "../voters/witnesses";
 import { formerLeaderWarning } from "./leadershipText";
 import { leaderPart, starterProgram } from "./part";
 import { endQueueRestart, planQueueRestart, type QueueRestart } from "./queueRestart";

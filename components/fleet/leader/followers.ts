@@ -3,7 +3,7 @@
 import { type CheckedInventory } from "../../../hosts/checkedInventory";
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { hostList } from "../../shared/hostList";
-import { type Leadership } from "./leadership";
+import { type Leadership } from "../voters/leadership";
 
 const SHOWN_HOSTS = 6;
 

@@ -1,7 +1,7 @@
 /** Puts the judgement of leadership into words. */
 
 import { hostList } from "../../shared/hostList";
-import { type Leadership } from "./leadership";
+import { type Leadership } from "../voters/leadership";
 
 const SHOWN_HOSTS = 6;
 

@@ -2,11 +2,11 @@
 
 import { restartDrift } from "../../host/restart";
 import { hostList } from "../../shared/hostList";
-import { matchesLimit } from "../limit";
-import { isAlive } from "../quorum";
+import { matchesLimit } from "../common/limit";
 import { type RunEnd, type RunStart } from "../run/hooks";
 import { isActivated, restarts, type Task } from "../run/task";
 import { type UnknownHosts } from "../state/leader";
+import { isAlive } from "../voters/quorum";
 import { restartsForNewHosts, inCopySince, unknownHosts } from "./newHosts";
 
 const SHOWN_HOSTS = 6;

@@ -1,7 +1,7 @@
 /** Decides which daemons keep running when the leader moves. Pure. */
 
 import { type DeployHostPlan } from "../../../hosts/plan/types";
-import { matchesLimit } from "../limit";
+import { matchesLimit } from "../common/limit";
 import { type CopyRule, type CopyRules } from "../settings/features/copies";
 import { carriesTransfers } from "../settings/transfersMode";
 

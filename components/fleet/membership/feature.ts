@@ -2,14 +2,15 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { formerAddressRemarks } from "../../../hosts/addressKeys";
+import { matchesLimit } from "../common/limit";
 import { condition } from "../conditions/catalogue";
 import { hold } from "../conditions/hold";
-import { holdTask } from "../conditions/holdTask";
+import { type Notice, notice, withAdvice } from "../conditions/notice";
 import { fixThenUp } from "../conditions/step";
-import { matchesLimit } from "../limit";
-import { type Notice, notice, withAdvice } from "../report/notice";
 import { ConfigError } from "../resources/config";
-import { isPlanned } from "../rollout/forecast";
+import { droppedHosts, droppedNotices, withListed } from "../run/dropped";
+import { isPlanned } from "../run/forecast";
+import { holdTask } from "../run/holdTask";
 import {
   type CommonOutputs,
   type Feature,
@@ -21,7 +22,6 @@ import {
 import { type Task } from "../run/task";
 import { readState } from "../state/read";
 import { type VoterDecision, decideVoters } from "./decision";
-import { droppedHosts, droppedNotices, withListed } from "./dropped";
 import { isSameList, leaderList } from "./lease";
 import { formerName, sharedCheckouts, sharedCheckoutText } from "./machines";
 import { HELD, votersLine, VOTERS_UNFINISHED, VOTERS_UNSAFE } from "./messages";

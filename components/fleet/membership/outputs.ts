@@ -1,10 +1,10 @@
 /** Adapts the stack's outputs to the voters and hosts that really run. */
 
 import { isGone } from "../../../hosts/plan/action";
+import { wasDeployed } from "../run/dropped";
 import { type CommonOutputs, type RunEnd, type RunStart } from "../run/hooks";
 import { type HostOutput, planOutputs, type VoterOutputs } from "../run/outputs";
 import { type TaskResult } from "../run/task";
-import { wasDeployed } from "./dropped";
 import { isSameList } from "./lease";
 import { planWith } from "./tasks";
 

@@ -3,8 +3,8 @@
 import { describeFleet, type FleetId } from "../../../hosts/plan/fleetId";
 import { type ProbeResult } from "../../host/probe/types";
 import { hostList } from "../../shared/hostList";
-import { ALLOW_CUT_OFF, CLAIM_HOSTS } from "../overrides";
-import { type LastHost, wasDeployed } from "./dropped";
+import { ALLOW_CUT_OFF, CLAIM_HOSTS } from "../common/overrides";
+import { type LastHost, wasDeployed } from "../run/dropped";
 
 /**
  * Says whose an object at Tailscale or Cloudflare is. Only `ours` permits a deletion. The shards of a fleet are one

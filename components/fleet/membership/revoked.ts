@@ -2,9 +2,9 @@
 
 import { isGone } from "../../../hosts/plan/action";
 import { type HostPlan } from "../../../hosts/plan/types";
-import { type CommandDecision } from "../commandDecision";
+import { matchesLimit } from "../common/limit";
+import { type CommandDecision } from "../conditions/commandDecision";
 import { OTHER_FLEET } from "../conditions/probe";
-import { matchesLimit } from "../limit";
 
 /** `later` means that this run has to leave the host alone. */
 export type Revocation = "now" | "later" | "no";

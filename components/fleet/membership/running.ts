@@ -5,11 +5,11 @@ import { sha256 } from "../../host/digest";
 import { type Facts } from "../../host/facts";
 import { NODE_CONF } from "../../host/names";
 import { renderVoterFile, voterFilePath } from "../../host/voterFile";
-import { isWitnessedLeading, leads } from "../leader/leadership";
-import { isAlive, isSilent, isWitnessed } from "../quorum";
-import { awaitsTakeover } from "../takeover/succession";
+import { awaitsTakeover } from "../conditions/succession";
+import { isWitnessedLeading, leads } from "../voters/leadership";
+import { isAlive, isSilent, isWitnessed } from "../voters/quorum";
+import { witnessesOf } from "../voters/witnesses";
 import { type Running } from "./voterChange";
-import { witnessesOf } from "./witnesses";
 
 /** A peer counts as heard for four heartbeats. Daemons themselves list a dead one as alive for minutes. */
 const RECENT_SECONDS = 60;

@@ -5,19 +5,19 @@ import { planFleet } from "../../../hosts/plan/planFleet";
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { sha256 } from "../../host/digest";
 import { renderVoterFile, voterFilePath } from "../../host/voterFile";
-import { type CommandDecision } from "../commandDecision";
 import { condition } from "../conditions/catalogue";
+import { type CommandDecision } from "../conditions/commandDecision";
 import { hold } from "../conditions/hold";
-import { holdTask } from "../conditions/holdTask";
 import { OTHER_FLEET } from "../conditions/probe";
 import { fixThenUp, afterOtherHost } from "../conditions/step";
+import { holdTask } from "../run/holdTask";
 import { type RunStart } from "../run/hooks";
 import { type Task } from "../run/task";
+import { isUninstalled } from "../run/uninstalled";
 import { planOptionsOf } from "../settings/planOptions";
 import { isSameList, leaderList } from "./lease";
 import { formerName, machineConflicts } from "./machines";
 import { OVERRIDE, VOTERS_UNFINISHED } from "./messages";
-import { isUninstalled } from "./uninstalled";
 import { type SafeChange } from "./voterChange";
 
 const MACHINE_TAKEN = condition({

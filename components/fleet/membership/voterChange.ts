@@ -1,5 +1,6 @@
 /** Decides whether one run can change the voters while the leader keeps its majority, and in which order. Pure. */
 
+import { type VoterStep } from "../voters/voterStep";
 import {
   type Daemons,
   granting,
@@ -9,7 +10,6 @@ import {
   neededFor,
   restarted,
 } from "./lease";
-import { type VoterStep } from "./voterStep";
 
 /** Describes the fleet before the run. */
 export interface Running extends Daemons {

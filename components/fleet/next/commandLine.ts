@@ -3,8 +3,8 @@
 import { shellWord } from "../../../hosts/shellWord";
 import { isDeployId } from "../../host/facts/deploys";
 import { DOWNGRADE_VARIABLE } from "../../shared/version";
-import { matchesLimit } from "../limit";
-import { DESTROY_OVERRIDES, END_JOBS, flagOf, SWITCHES } from "../overrides";
+import { matchesLimit } from "../common/limit";
+import { DESTROY_OVERRIDES, END_JOBS, flagOf, SWITCHES } from "../common/overrides";
 
 /** Says what a printed command is for. A command gets only the parts that it accepts. */
 export interface CommandScope {

@@ -1,7 +1,7 @@
 /** Decides which changes on a host only follow from what the plan has named, and so are detail. Pure. */
 
+import { type Change } from "../common/planTypes";
 import { type InputEdit } from "./edits";
-import { type Change } from "./types";
 
 /** Says what a plan names in its own words. */
 export interface Named {

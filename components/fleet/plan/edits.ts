@@ -3,8 +3,9 @@
 import { type Inventory } from "../../../hosts/inventory";
 import { isMapping, type PlainMapping } from "../../../hosts/mapping";
 import { shortDigest } from "../../host/digest";
-import { warningKeys } from "../report/findings";
-import { type Outcome } from "../report/outcome";
+import { warningKeys } from "../common/findings";
+import { type PlanEntry } from "../common/planTypes";
+import { type Outcome } from "../conditions/outcome";
 import { type FleetConfig } from "../run/fleetConfig";
 import { type RunStart } from "../run/hooks";
 import { type Task } from "../run/task";
@@ -14,7 +15,6 @@ import { type LastInputs } from "../state/inputs";
 import { readState } from "../state/read";
 import { HIDDEN, shownValue, withoutDigests } from "./hideSecrets";
 import { keyChanges } from "./keyChanges";
-import { type PlanEntry } from "./types";
 
 export interface InputEdit extends PlanEntry {
   /** The edited key of the inventory or of a host's entry, or the setting, such as `p2p:paths`. A whole entry has none. */

@@ -1,8 +1,8 @@
 /** Has what the plans of a preview and of `fleet diff` share. Pure. */
 
 import { groupBy } from "../../shared/groupBy";
+import { type PlanEntry } from "../common/planTypes";
 import { withoutFileDigests } from "./hideSecrets";
-import { type PlanEntry } from "./types";
 
 export const DROPPED =
   "leaves the fleet, because the inventory lacks it; its daemon is not stopped";

@@ -10,14 +10,15 @@ import { CLUSTER_TOKEN, SECRET_ENV } from "../../host/names";
 import { bringsNewCode } from "../../host/restart";
 import { shownName, teamName } from "../../host/serviceNames";
 import { type RenderedService } from "../../host/spec";
+import { type Change, type Section } from "../common/planTypes";
 import { hold } from "../conditions/hold";
-import { holdTask } from "../conditions/holdTask";
 import { LIMITED } from "../conditions/probe";
-import { summarizeChange } from "../report/changes";
-import { isPlanned } from "../rollout/forecast";
+import { isReplaced } from "../conditions/succession";
+import { summarizeChange } from "../run/changes";
+import { isPlanned } from "../run/forecast";
+import { holdTask } from "../run/holdTask";
 import { changeOf } from "../run/outcomes";
 import { type PlannedCommand, restarts, type Task, type TaskResult } from "../run/task";
-import { isReplaced } from "../takeover/succession";
 import { detailIf } from "./detail";
 import { REMOVED } from "./entries";
 import {
@@ -30,7 +31,6 @@ import {
   servicesOf,
 } from "./hostValues";
 import { installationChanges } from "./installation";
-import { type Change, type Section } from "./types";
 import { driftChange } from "./values";
 
 export type HostChanges = Partial<Record<Section, readonly Change[]>>;

@@ -4,11 +4,11 @@ import { type Drift, type DriftKind } from "../../host/drift";
 import { type Facts } from "../../host/facts";
 import { installedFrom } from "../../host/facts/installed";
 import { commitOf } from "../../host/restart";
+import { type Change } from "../common/planTypes";
 import { withoutPaths } from "../run/outcomes";
 import { type PlannedCommand, type Task } from "../run/task";
 import { detailIf, type Explains, markVariables } from "./detail";
 import { fileMark } from "./edits";
-import { type Change } from "./types";
 import { daemonChanges, driftChange, serviceChanges } from "./values";
 
 /** Says how a host's changes are read beside what the plan has named. */

@@ -5,9 +5,9 @@ import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
 import { withDaemonPython } from "../../host/names";
 import { shownName } from "../../host/serviceNames";
 import { type PreparePresent, type Release } from "../../host/spec";
+import { type Change } from "../common/planTypes";
 import { runsOn, type Services } from "../settings/features/services";
 import { shownLine } from "./hideSecrets";
-import { type Change } from "./types";
 
 /** Explains the services whose names say nothing to a newcomer. */
 const EXPLAINED: Readonly<Record<string, string>> = {

@@ -2,8 +2,8 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { type PlainMapping } from "../../../hosts/mapping";
+import { type Change } from "../common/planTypes";
 import { shownValue } from "./hideSecrets";
-import { type Change } from "./types";
 import { differences } from "./values";
 
 export const textOf = (value: unknown): string =>

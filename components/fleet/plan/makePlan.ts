@@ -1,12 +1,13 @@
 /** Makes the plan from the results of a preview. Pure. */
 
 import { commitOf } from "../../host/restart";
-import { droppedHosts, wasDeployed, withListed } from "../membership/dropped";
-import { type NodeEntry } from "../nodes/list";
-import { jobNotes } from "../rollout/runningWork";
+import { type Change, type ChangePlan, type PlanEntry, type Section } from "../common/planTypes";
+import { droppedHosts, wasDeployed, withListed } from "../run/dropped";
 import { type CommonOutputs, type RunEnd, type RunStart } from "../run/hooks";
 import { type HostOutput } from "../run/outputs";
+import { jobNotes } from "../run/runningWork";
 import { type Task } from "../run/task";
+import { type NodeEntry } from "../state/nodes/list";
 import { markEdit } from "./detail";
 import { DROPPED, mergeEntries } from "./entries";
 import {
@@ -21,7 +22,6 @@ import { type HostReading } from "./hostValues";
 import { folderChanges } from "./installation";
 import { loopbacksOf } from "./loopbacks";
 import { editEntries, nameChanges } from "./named";
-import { type Change, type ChangePlan, type PlanEntry, type Section } from "./types";
 import { unshownInputs } from "./unshownInputs";
 
 /**

@@ -1,6 +1,7 @@
 /** Finds what a preview names before any file or variable: hosts, voters, the leader, and the user's edits. Pure. */
 
 import { type Facts } from "../../host/facts";
+import { type Change, type PlanEntry } from "../common/planTypes";
 import { isSameList } from "../membership/lease";
 import { type CommonOutputs, type RunStart } from "../run/hooks";
 import { changeOf } from "../run/outcomes";
@@ -11,7 +12,6 @@ import { type InputEdit, editsBetween, inputsOf } from "./edits";
 import { sectionOf } from "./hostChanges";
 import { type HostReading } from "./hostValues";
 import { roleChanges, roleOf, type Roles } from "./roles";
-import { type Change, type PlanEntry } from "./types";
 
 export interface Naming {
   readonly named: Named;

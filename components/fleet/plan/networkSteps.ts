@@ -4,10 +4,10 @@ import { isDeepStrictEqual } from "node:util";
 import * as z from "zod";
 import { groupBy } from "../../shared/groupBy";
 import { hostList } from "../../shared/hostList";
-import { nameInUrn } from "../record";
-import { counted } from "../report/amounts";
+import { counted } from "../common/amounts";
+import { type PlanEntry } from "../common/planTypes";
+import { nameInUrn } from "../common/record";
 import { type PlannedStep, stepEntries } from "./steps";
-import { type PlanEntry } from "./types";
 
 /** The tailnet's feature announces a change of the policy under this name. */
 export const TAILNET_POLICY = "tailnet policy";

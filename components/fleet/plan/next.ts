@@ -1,11 +1,11 @@
 /** Chooses the steps with which a plan ends. Pure. */
 
+import { type ChangePlan } from "../common/planTypes";
 import { commandLine } from "../next/commandLine";
 import { type NextStep } from "../next/nextStep";
 import { type RunRecap } from "../report/commits";
 import { type Caller, stepsOf } from "../report/steps";
 import { summarizePlan } from "./text";
-import { type ChangePlan } from "./types";
 
 export function errorSteps({ errors = [] }: ChangePlan, stack: string | undefined): NextStep[] {
   if (errors.length === 0) return [];

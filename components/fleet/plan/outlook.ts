@@ -2,23 +2,23 @@
 
 import { wrap } from "../../shared/columns";
 import { hostList } from "../../shared/hostList";
+import { counted } from "../common/amounts";
+import { type ChangePlan } from "../common/planTypes";
+import { withDetailsVariable } from "../common/recapFile";
+import { type Notice } from "../conditions/notice";
+import { type Outcome, type OutcomeKind, allReasons } from "../conditions/outcome";
+import { type FleetPolicy, judge } from "../conditions/policy";
 import { commandLine } from "../next/commandLine";
 import { asText, renderNext } from "../next/render";
-import { counted } from "../report/amounts";
 import { awaitedJobLines } from "../report/awaitedJobs";
 import { type RunRecap } from "../report/commits";
 import { foldRecap } from "../report/foldRecap";
-import { type Notice } from "../report/notice";
-import { type Outcome, type OutcomeKind, allReasons } from "../report/outcome";
-import { type FleetPolicy, judge } from "../report/policy";
-import { withDetailsVariable } from "../report/recapFile";
 import { lightOf, type Recap } from "../report/report";
 import { foldStanding, withoutStanding } from "../report/standing";
 import { type Caller, PULUMI } from "../report/steps";
 import { recapLines, renderText } from "../report/text";
 import { planSteps } from "./next";
 import { planLines, remarkLines, summarizePlan } from "./text";
-import { type ChangePlan } from "./types";
 
 /** Hosts with these outcomes need nobody's attention. */
 export const IN_ORDER: readonly OutcomeKind[] = [

@@ -1,7 +1,7 @@
 /** Says in words who joins, who votes and who leads. Pure. */
 
 import { type DeployHostPlan } from "../../../hosts/plan/types";
-import { type Change } from "./types";
+import { type Change } from "../common/planTypes";
 
 export interface Roles {
   readonly voters: readonly string[];

@@ -1,20 +1,15 @@
 /** Describes the engine's steps for resources other than hosts' commands. Pure. */
 
 import { lineDiff } from "../../shared/diff";
-import { nameInUrn } from "../record";
+import { type PlannedStep } from "../common/planTypes";
+import { type ChangePlan, type PlanEntry } from "../common/planTypes";
+import { nameInUrn } from "../common/record";
 import { shownLine } from "./hideSecrets";
-import { type ChangePlan, type PlanEntry } from "./types";
 import { differences } from "./values";
 
-type Inputs = Readonly<Record<string, unknown>>;
+export type { PlannedStep };
 
-/** Describes what the next `up` does with a resource. */
-export interface PlannedStep {
-  readonly op: string;
-  readonly urn: string;
-  readonly before?: Inputs | undefined;
-  readonly after?: Inputs | undefined;
-}
+type Inputs = Readonly<Record<string, unknown>>;
 
 /** Pulumi marks secrets and other special values in JSON with this key. */
 const SIGNATURE_KEY = "4dabf18193072939515e22adb298388d";

@@ -4,16 +4,16 @@ import { clip, columnsOf, wrap } from "../../shared/columns";
 import { groupBy } from "../../shared/groupBy";
 import { hostList } from "../../shared/hostList";
 import { singleLine } from "../../shared/untrusted";
-import { counted } from "../report/amounts";
-import { mergeEntries } from "./entries";
-import { withHostNames } from "./loopbacks";
+import { counted } from "../common/amounts";
 import {
   type ChangePlan,
   type Heading,
   HEADINGS,
   type PlanEntry,
   type SharedChange,
-} from "./types";
+} from "../common/planTypes";
+import { mergeEntries } from "./entries";
+import { withHostNames } from "./loopbacks";
 
 const SHOWN_HOSTS = 6;
 /** Without `--details`, a change has at most this many further lines, and a line at most this many columns. */

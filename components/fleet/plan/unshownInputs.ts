@@ -4,12 +4,12 @@
  */
 
 import { shortDigest } from "../../host/digest";
+import { type ChangePlan, type PlanEntry } from "../common/planTypes";
 import { type RunStart } from "../run/hooks";
 import { type FleetOutputs } from "../run/outputs";
 import { type Task } from "../run/task";
 import { HIDDEN } from "./hideSecrets";
 import { driftOf } from "./hostValues";
-import { type ChangePlan, type PlanEntry } from "./types";
 
 /** Returns the inputs' digests, or undefined if the entries show every value that changes. */
 export function unshownInputs(

@@ -2,7 +2,7 @@
 
 import { commitsGained, FULL_ID } from "../../shared/gitClone";
 import { type RunEnd, type RunStart } from "../run/hooks";
-import { isUnattended } from "../unattended";
+import { isUnattended } from "../settings/unattended";
 
 const short = (commit: string): string => commit.slice(0, 7);
 

@@ -2,7 +2,10 @@
 
 import { groupBy } from "../../shared/groupBy";
 import { hostList } from "../../shared/hostList";
+import { matchesLimit, splitPatterns } from "../common/limit";
 import { catalogue } from "../conditions/catalogue";
+import { type Notice } from "../conditions/notice";
+import { type Outcome, type OutcomeKind } from "../conditions/outcome";
 import {
   byHand,
   fixThenUp,
@@ -10,12 +13,9 @@ import {
   type RunStep,
   type StepSubject,
 } from "../conditions/step";
-import { matchesLimit, splitPatterns } from "../limit";
 import { commandLine } from "../next/commandLine";
 import { type Urgency } from "../next/nextStep";
 import { type StoredAction, type StoredStep } from "../state/recap";
-import { type Notice } from "./notice";
-import { type Outcome, type OutcomeKind } from "./outcome";
 
 export interface StepSources {
   readonly outcomes: readonly Outcome[];

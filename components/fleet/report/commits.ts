@@ -1,9 +1,9 @@
 /** Describes what a run does about the commit of `p2p:source`. `fleet deploy` reads it from the recap's file. */
 
-import { type Member } from "../member";
-import { type ChangePlan } from "../plan/types";
-import { type Notice } from "./notice";
-import { type StepTimes } from "./progress";
+import { type ChangePlan } from "../common/planTypes";
+import { type Member } from "../conditions/member";
+import { type Notice } from "../conditions/notice";
+import { type StepTimes } from "../run/progress";
 import { type Recap } from "./report";
 
 export interface HostCommit extends HostSwitch, HostJobs {

@@ -4,7 +4,7 @@ import { teamName } from "../../host/serviceNames";
 import { fatalWordIn } from "../../ringrift/fatalWords";
 import { groupBy } from "../../shared/groupBy";
 import { hostList } from "../../shared/hostList";
-import { type HostSpecs } from "./warnings";
+import { type HostSpecs } from "../run/warnings";
 
 const SHOWN_HOSTS = 3;
 

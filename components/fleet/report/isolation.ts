@@ -2,9 +2,9 @@
 
 import { type Facts } from "../../host/facts";
 import { condition } from "../conditions/catalogue";
+import { type Outcome } from "../conditions/outcome";
 import { look } from "../conditions/step";
-import { isAlive } from "../quorum";
-import { type Outcome } from "./outcome";
+import { isAlive } from "../voters/quorum";
 
 export const NO_PEER = condition({
   code: "isolated",

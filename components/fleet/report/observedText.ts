@@ -2,7 +2,7 @@
 
 import { type Frame, type Shortage, type Stall } from "../../host/facts/observed";
 import { describeAge } from "../../shared/age";
-import { size } from "./amounts";
+import { size } from "../common/amounts";
 import { minute } from "./text";
 
 const SHOWN_TREES = 3;

@@ -3,18 +3,18 @@
 import { type VoterPlan } from "../../../hosts/plan/types";
 import { groupBy } from "../../shared/groupBy";
 import { remediesFor } from "../conditions/catalogue";
-import { PROBE_OFF } from "../conditions/probe";
-import { type Recap, type RecapLeader } from "../state/recap";
-import { collectSteps, type StepSources } from "./collectSteps";
 import {
   NO_CONTACT,
   NOBODY_ASKED,
   type NoContact,
   describeNoContact,
   noContactStep,
-} from "./noContact";
-import { type Debt, type Outcome, type OutcomeKind, DEFERRED } from "./outcome";
-import { type Judgement } from "./policy";
+} from "../conditions/noContact";
+import { type Debt, type Outcome, type OutcomeKind, DEFERRED } from "../conditions/outcome";
+import { type Judgement } from "../conditions/policy";
+import { PROBE_OFF } from "../conditions/probe";
+import { type Recap, type RecapLeader } from "../state/recap";
+import { collectSteps, type StepSources } from "./collectSteps";
 import { limitFor } from "./retry";
 
 export type { Recap, RecapLeader };

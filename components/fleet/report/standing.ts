@@ -1,9 +1,9 @@
 /** A standing note asks for no action, and the last `up` has shown it already. Screens only count such notes. Pure. */
 
 import { type Note } from "../../host/notes/note";
+import { type Notice } from "../conditions/notice";
 import { commandLine } from "../next/commandLine";
 import { type RunRecap } from "./commits";
-import { type Notice } from "./notice";
 import { type Recap } from "./report";
 import { type Caller } from "./steps";
 

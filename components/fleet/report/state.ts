@@ -8,11 +8,11 @@ import { type Facts } from "../../host/facts";
 import { jobRemarks } from "../../host/facts/jobs";
 import { pendingRemark } from "../../host/facts/pending";
 import { type ProbeResult } from "../../host/probe/types";
-import { CRASH_LOOP, isAlive, isSilent, listens } from "../quorum";
+import { refusalOf } from "../run/work";
+import { CRASH_LOOP, isAlive, isSilent, listens } from "../voters/quorum";
 import { workRemark } from "../work/text";
 import { type WorkStatus } from "../work/types";
 import { hangRemark } from "./hangRemark";
-import { refusalOf } from "./work";
 
 export type NodeState =
   | "HEALTHY"

@@ -4,7 +4,7 @@
  * (docs/reference/scale.md#size-of-the-state).
  */
 
-import { recapVariable } from "./recapFile";
+import { recapVariable } from "../common/recapFile";
 
 /** With this variable of its own, the CLI saves once, at the end. */
 export const SAVE_ONCE = "PULUMI_SKIP_CHECKPOINTS";

@@ -1,11 +1,11 @@
 /** Gives the steps with which a recap ends, with the commands that its reader types. */
 
 import { shellWord } from "../../../hosts/shellWord";
+import { splitPatterns } from "../common/limit";
+import { flagOf, isSet, SWITCHES } from "../common/overrides";
 import { TOPICS } from "../conditions/step";
-import { splitPatterns } from "../limit";
 import { commandLine, type GivenOverrides, overridesFor } from "../next/commandLine";
 import { type Action, type NextStep } from "../next/nextStep";
-import { flagOf, isSet, SWITCHES } from "../overrides";
 import { type StoredAction, type StoredStep } from "../state/recap";
 import { hangingJobSteps } from "./awaitedJobs";
 import { type RunRecap } from "./commits";

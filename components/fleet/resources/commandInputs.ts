@@ -2,7 +2,7 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { phaseText } from "../../host/remoteText";
-import { type CommandDecision, describeDrift } from "../commandDecision";
+import { type CommandDecision, describeDrift } from "../conditions/commandDecision";
 import { type Runner, type ActivateOptions } from "../run/task";
 import { type Call } from "./hostCommands";
 import { hasStoredInputs } from "./operations";

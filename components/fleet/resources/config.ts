@@ -8,11 +8,11 @@ import {
   type SecretSetting,
   type FleetConfig,
 } from "../run/fleetConfig";
+import { type FromVoters } from "../run/shard/shared";
+import { readShardSettings } from "../run/shard/sharedSettings";
 import { readSettings } from "../settings/fleetSettings";
 import { type SecretName, secretsInClear } from "../settings/secrets";
-import { type FromVoters } from "../shard/shared";
-import { readShardSettings } from "../shard/sharedSettings";
-import { isUnattended, withoutRisks } from "../unattended";
+import { isUnattended, withoutRisks } from "../settings/unattended";
 import { stackSource } from "./source";
 
 const SECRET_IN_CLEAR =

@@ -1,8 +1,8 @@
 /** Adapts inputs and outputs to Pulumi's special operations: saved update plans, `refresh` and `destroy`. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { type CommandDecision } from "../commandDecision";
-import { type Outputs, publicOutputs } from "../record";
+import { type Outputs, publicOutputs } from "../common/record";
+import { type CommandDecision } from "../conditions/commandDecision";
 import { planOutputs } from "../run/outputs";
 import { hasTrait, OUTPUT_NAMES, SECRET_OUTPUTS } from "../state/outputs";
 import { valueOf } from "./engineRecord";

@@ -1,9 +1,9 @@
 /** Finds the hosts that a run leaves out, by `P2P_LIMIT`, `--target` or `--exclude`. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { isLeftOutBy } from "../engineCommand";
-import { type LastHost, wasDeployed } from "../membership/dropped";
-import { NO_HOST, reachOf } from "../partialRun";
+import { isLeftOutBy } from "../common/engineCommand";
+import { NO_HOST, reachOf } from "../common/partialRun";
+import { type LastHost, wasDeployed } from "../run/dropped";
 import { type Scope } from "../run/fleetConfig";
 import { type ResourceTest, PartialRun } from "../run/leftOut";
 import { valueOf } from "./engineRecord";

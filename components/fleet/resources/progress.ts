@@ -8,8 +8,8 @@ import {
   type Progress,
   PROGRESS_VARIABLE,
   type StepTimes,
-} from "../report/progress";
-import { type RunningCommand } from "../report/stepNotes";
+} from "../run/progress";
+import { type RunningCommand } from "../run/stepNotes";
 
 /** The file is written this long after an event, so that the events of many hosts are written together. */
 const WRITE_MILLISECONDS = 100;

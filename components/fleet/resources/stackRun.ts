@@ -13,8 +13,8 @@ import {
   enginesBelow,
   PLAIN_UPDATE,
   readEngineCommand,
-} from "../engineCommand";
-import { type StackResources } from "../placement";
+} from "../common/engineCommand";
+import { type StackResources } from "../common/placement";
 import { isInline } from "./sdk";
 
 interface StackRun {

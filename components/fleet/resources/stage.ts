@@ -10,11 +10,11 @@ import { NO_DATA_GUARD } from "../../host/notes/disk";
 import { withoutGpuCheck } from "../../host/probe/types";
 import { briefStageScript, packContent, type Phase, stageScript } from "../../host/remoteText";
 import { allowsDowngrade, whyDowngrade } from "../../shared/version";
-import { nonceOf, factsOf } from "../commandDecision";
+import { matchesLimit } from "../common/limit";
+import { nonceOf, factsOf } from "../conditions/commandDecision";
 import { hold, withRemedy } from "../conditions/hold";
-import { holdTask } from "../conditions/holdTask";
 import { UNREACHABLE } from "../conditions/probe";
-import { matchesLimit } from "../limit";
+import { holdTask } from "../run/holdTask";
 import { type Task } from "../run/task";
 import { runProgress } from "./progress";
 

@@ -7,14 +7,14 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
-import { PLAIN_UPDATE } from "../engineCommand";
+import { PLAIN_UPDATE } from "../common/engineCommand";
 import { commandLine } from "../next/commandLine";
 import {
   interruptedText,
   type RunningCommand,
   slowedText,
   STEP_INTERRUPTED,
-} from "../report/stepNotes";
+} from "../run/stepNotes";
 import { runProgress } from "./progress";
 import { engineCommand, stackRun } from "./stackRun";
 

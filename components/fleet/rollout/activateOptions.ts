@@ -2,9 +2,9 @@
 
 import { hasSameCode } from "../../host/facts/daemonCode";
 import { type ActivateOptions, type Task } from "../run/task";
+import { type Trial, type Trials } from "../run/trials";
 import { type RolloutOptions } from "./rolloutOptions";
 import { checksOf } from "./soak";
-import { type Trial, type Trials } from "./trials";
 
 interface Turn {
   /** Set if the host is a canary. */

@@ -1,11 +1,11 @@
 import { type ActivatePresent } from "../../host/spec";
-import { type FleetPolicy } from "../report/policy";
+import { type FleetPolicy } from "../conditions/policy";
 import { type Scope } from "../run/fleetConfig";
 import { type StateFormat } from "../run/previousRun";
+import { type ReleaseWatch } from "../run/releaseWatch";
 import { type Runner } from "../run/task";
 import { type RolloutSettings } from "../settings/rollout";
 import { type GroupOptions } from "./groups";
-import { type ReleaseWatch } from "./releaseWatch";
 import { type VoterWatchOptions } from "./voterWatch";
 
 export interface RolloutOptions extends VoterWatchOptions, Runner {

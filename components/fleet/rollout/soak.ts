@@ -12,15 +12,15 @@ import {
   withCommit,
 } from "../../host/restart";
 import { type ActivatePresent } from "../../host/spec";
-import { follows, leads } from "../leader/leadership";
-import { matchesLimit } from "../limit";
-import { listens, mayBeWorking } from "../quorum";
+import { matchesLimit } from "../common/limit";
+import { isDeferredAtOnce } from "../run/runningWork";
 import { type Task } from "../run/task";
+import { type Trials } from "../run/trials";
+import { follows, leads } from "../voters/leadership";
+import { listens, mayBeWorking } from "../voters/quorum";
 import { asksForWork, hasIdleRhythm } from "../work/activity";
 import { type CanaryHost } from "./canary";
 import { type RolloutOptions } from "./rolloutOptions";
-import { isDeferredAtOnce } from "./runningWork";
-import { type Trials } from "./trials";
 import { type Restart } from "./waves";
 
 export function restartOf(task: Task, { declared = [], leader }: RolloutOptions): Restart {

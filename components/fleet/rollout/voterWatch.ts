@@ -2,7 +2,6 @@
 
 import { type Facts } from "../../host/facts";
 import { type ProbeAgain } from "../../host/probe/types";
-import { type VoterStep } from "../membership/voterStep";
 import {
   counts,
   hasMet,
@@ -11,7 +10,8 @@ import {
   misnamedAmong,
   votesOf,
   whyNotDown,
-} from "../quorum";
+} from "../voters/quorum";
+import { type VoterStep } from "../voters/voterStep";
 
 export interface VoterWatchOptions {
   readonly allowQuorumLoss: boolean;

@@ -1,7 +1,7 @@
 /** Says how a command ended, so that the program can decide what to register next. */
 
 import { type PhaseResult } from "../../host/connector";
-import { describeFallback } from "../report/versions";
+import { describeFallback } from "./versions";
 
 export type CommandResult =
   /** Nothing was run: there was no work, it has to wait, the command before it was lost, or this is a preview. */

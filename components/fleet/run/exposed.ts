@@ -2,8 +2,8 @@
 
 import { isLoopback } from "../../../hosts/checkedInventory";
 import { type FleetPlan } from "../../../hosts/plan/types";
-import { listenOf, whyUnguarded } from "../report/warnings";
 import { type Task } from "./task";
+import { listenOf, whyUnguarded } from "./warnings";
 
 const EVERYWHERE: ReadonlySet<string> = new Set(["0.0.0.0/0", "::/0"]);
 

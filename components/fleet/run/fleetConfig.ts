@@ -1,11 +1,11 @@
 /** Defines what a run knows of its fleet's settings, secrets and place in the stack. */
 
-import { type PlannedStep } from "../plan/steps";
-import { type Output, type Resource } from "../pulumiTypes";
-import { type Outputs } from "../record";
+import { type PlannedStep } from "../common/planTypes";
+import { type Output, type Resource } from "../common/pulumiTypes";
+import { type Outputs } from "../common/record";
 import { type SettingsSource, type FleetSettings } from "../settings/fleetSettings";
 import { type SecretName } from "../settings/secrets";
-import { type FromVoters } from "../shard/shared";
+import { type FromVoters } from "./shard/shared";
 
 export interface ConfigSource extends SettingsSource {
   /** True if the setting, or a value in it, is a secret for Pulumi. */

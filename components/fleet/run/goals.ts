@@ -18,10 +18,10 @@ import {
   type SecretsSpec,
 } from "../../host/spec";
 import { renderVoterFile } from "../../host/voterFile";
-import { factsOf } from "../commandDecision";
-import { uninstallAddress } from "../membership/uninstalled";
-import { type Reason } from "../report/outcome";
+import { factsOf } from "../conditions/commandDecision";
+import { type Reason } from "../conditions/outcome";
 import { type FleetConfig } from "./fleetConfig";
+import { uninstallAddress } from "./uninstalled";
 
 /** A host with its wanted state, before it is probed. */
 export interface HostGoal {

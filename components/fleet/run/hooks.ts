@@ -6,19 +6,19 @@ import { type Connector } from "../../host/connector";
 import { type Facts } from "../../host/facts";
 import { type Machine } from "../../host/machine";
 import { type HostPart } from "../../host/spec";
+import { type Member } from "../conditions/member";
+import { type Notice } from "../conditions/notice";
 import { type RunStep } from "../conditions/step";
-import { type RunDeploy } from "../deploys/runDeploy";
-import { type Member } from "../member";
-import { type KnownAddresses } from "../nodes/routes";
-import { type Notice } from "../report/notice";
-import { type ReleaseWatch } from "../rollout/releaseWatch";
-import { type Trials } from "../rollout/trials";
+import { type KnownAddresses } from "../state/nodes/routes";
 import { type FleetConfig } from "./fleetConfig";
 import { type GoalOptions } from "./goals";
 import { type PartialRun } from "./leftOut";
 import { type FleetOutputs } from "./outputs";
 import { type PreviousRun } from "./previousRun";
+import { type ReleaseWatch } from "./releaseWatch";
+import { type RunDeploy } from "./runDeploy";
 import { type Task, type TaskResult } from "./task";
+import { type Trials } from "./trials";
 
 /** Holds what is known before any host is probed. */
 export interface RunStart {

@@ -3,11 +3,11 @@
  * cannot do for some hosts alone, and the recap names it.
  */
 
+import { waitingText } from "../common/partialRun";
 import { condition } from "../conditions/catalogue";
 import { hold } from "../conditions/hold";
-import { holdTask } from "../conditions/holdTask";
 import { change, ALL_HOSTS } from "../conditions/step";
-import { waitingText } from "../partialRun";
+import { holdTask } from "./holdTask";
 import { type Task } from "./task";
 
 export const PARTIAL_RUN = condition({

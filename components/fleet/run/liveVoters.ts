@@ -2,9 +2,9 @@
 
 import { type VoterPlan } from "../../../hosts/plan/types";
 import { SERVICE_RESTART } from "../../host/restart";
-import { isAlive, witnessed } from "../quorum";
-import { type Light } from "../report/notice";
-import { isPlanned } from "../rollout/forecast";
+import { type Light } from "../conditions/notice";
+import { isAlive, witnessed } from "../voters/quorum";
+import { isPlanned } from "./forecast";
 import { type RunEnd } from "./hooks";
 import { isActivated, oldDaemonAnswers, type Task, type TaskResult } from "./task";
 

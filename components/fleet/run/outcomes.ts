@@ -5,20 +5,20 @@ import { compareVenv } from "../../host/compareJobs";
 import { type Note, textsOf } from "../../host/notes/note";
 import { commitOf, SERVICE_RESTART } from "../../host/restart";
 import { type Verdict } from "../../host/verdict";
-import { type CommandDecision } from "../commandDecision";
 import { condition } from "../conditions/catalogue";
+import { type CommandDecision } from "../conditions/commandDecision";
 import { reasonsOf } from "../conditions/hold";
 import { PORT_TAKEN } from "../conditions/hostHolds";
+import { type Member } from "../conditions/member";
+import { type Outcome, type OutcomeKind } from "../conditions/outcome";
 import { UNREACHABLE } from "../conditions/probe";
 import { fixThenUp } from "../conditions/step";
-import { type Member } from "../member";
-import { type HostChange, summarizeChange } from "../report/changes";
-import { type Outcome, type OutcomeKind } from "../report/outcome";
-import { notesOf } from "../report/warnings";
-import { deferralOf } from "../rollout/runningWork";
-import { START_STEP } from "../takeover/succession";
+import { START_STEP } from "../conditions/succession";
+import { type HostChange, summarizeChange } from "./changes";
 import { failureOf } from "./commandResult";
+import { deferralOf } from "./runningWork";
 import { restarts, type Task, type TaskResult } from "./task";
+import { notesOf } from "./warnings";
 
 const STEP_FAILED = condition({
   code: "step-failed",

@@ -5,9 +5,9 @@ import { type Inventory } from "../../../hosts/inventory";
 import { hostPort, peerAddress } from "../../../hosts/plan/addresses";
 import { renderNodeConf } from "../../../hosts/plan/nodeConf";
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
-import { isMapped, type KnownAddresses, routesTo } from "../nodes/routes";
-import { type Output } from "../pulumiTypes";
+import { type Output } from "../common/pulumiTypes";
 import { type DeviceOutput, type DiscoveryNode, type HostOutput } from "../state/hosts";
+import { isMapped, type KnownAddresses, routesTo } from "../state/nodes/routes";
 import { type PlainOutputs, type SECRET_OUTPUTS } from "../state/outputs";
 
 export type { DeviceOutput, HostOutput };

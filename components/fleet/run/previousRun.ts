@@ -1,14 +1,14 @@
 /** Reads what a run needs from the outputs of the last finished one. */
 
 import { type Machine } from "../../host/machine";
-import { type KnownNumbers } from "../nodes/numbers";
-import { type Outputs } from "../record";
-import { type Debt } from "../report/outcome";
+import { type Outputs } from "../common/record";
+import { type Debt } from "../conditions/outcome";
 import { type GuestsOutput } from "../state/guests";
 import { type IdentityState } from "../state/identity";
 import { lastDevices } from "../state/lastDevices";
 import { type LeaderState, leaderStateFromNodeConf } from "../state/leader";
 import { type NetworkState } from "../state/network";
+import { type KnownNumbers } from "../state/nodes/numbers";
 import { type PlainOutputs } from "../state/outputs";
 import { readState } from "../state/read";
 import { type TailnetState } from "../state/tailnet";

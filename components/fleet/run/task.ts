@@ -13,10 +13,10 @@ import {
   type ActivatePresent,
 } from "../../host/spec";
 import { type SettingLogin } from "../../host/urlCredentials";
-import { type CommandDecision } from "../commandDecision";
-import { type VoterStep } from "../membership/voterStep";
-import { type Output } from "../pulumiTypes";
-import { type Reason } from "../report/outcome";
+import { type Output } from "../common/pulumiTypes";
+import { type CommandDecision } from "../conditions/commandDecision";
+import { type Reason } from "../conditions/outcome";
+import { type VoterStep } from "../voters/voterStep";
 import { type CommandResult } from "./commandResult";
 
 /** Holds everything that a run has decided about one host. */

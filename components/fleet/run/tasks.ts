@@ -8,14 +8,14 @@ import { type ProbeResult } from "../../host/probe/types";
 import { requiredToken } from "../../host/render";
 import { restartsDaemon, restartDrift } from "../../host/restart";
 import { type ActivateSpec } from "../../host/spec";
-import { decideWork, factsOf, type CommandDecision } from "../commandDecision";
-import { holdTask } from "../conditions/holdTask";
+import { matchesLimit } from "../common/limit";
+import { decideWork, factsOf, type CommandDecision } from "../conditions/commandDecision";
 import { holdsOf } from "../conditions/hostHolds";
-import { matchesLimit } from "../limit";
-import { joinWarnings, warningsOf } from "../report/warnings";
 import { type FleetConfig } from "./fleetConfig";
 import { type HostGoal } from "./goals";
+import { holdTask } from "./holdTask";
 import { type Task } from "./task";
+import { joinWarnings, warningsOf } from "./warnings";
 
 /**
  * Compares a goal with the probe's result, and decides which commands have to run.

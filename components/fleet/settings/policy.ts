@@ -3,8 +3,31 @@
  */
 
 import * as z from "zod";
-import { type FleetPolicy, parseShare, type Policy, type Share } from "../report/policy";
 import { mapping } from "./kinds";
+
+/** A number of hosts, or a share such as `25%`. */
+export type Share = number | `${number}%`;
+
+export interface Policy {
+  /** Hosts that could not be checked. */
+  readonly maxUnreachable: Share;
+  /** Hosts on which something failed, or that were held. */
+  readonly maxFailed: Share;
+}
+
+export interface FleetPolicy {
+  readonly workers: Policy;
+  readonly voters: Policy;
+}
+
+/** Parses a count or a share, or returns undefined if the value is neither. */
+export function parseShare(value: unknown): Share | undefined {
+  if (typeof value === "number" && Number.isInteger(value) && value >= 0) return value;
+  if (typeof value !== "string") return undefined;
+  if (/^\d{1,6}$/.test(value)) return Number(value);
+  const match = /^(\d{1,3})%$/.exec(value);
+  return match && Number(match[1]) <= 100 ? `${Number(match[1])}%` : undefined;
+}
 
 export const DEFAULT_POLICY: Policy = { maxUnreachable: "34%", maxFailed: 0 };
 

@@ -1,7 +1,7 @@
 /** `p2p:rollout` says how a new release is proven, and what a restart does to running training. */
 
 import * as z from "zod";
-import { WAIT_FOR_JOBS } from "../overrides";
+import { WAIT_FOR_JOBS } from "../common/overrides";
 import { command } from "./features/serviceCommand";
 import { count, flag, mapping, optional, orAbsent } from "./kinds";
 import { type Fail, readSetting } from "./readSetting";

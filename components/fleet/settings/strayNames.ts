@@ -1,6 +1,6 @@
 import { unknownHosts } from "../../../hosts/plan/firewall";
 import { type FleetPlan } from "../../../hosts/plan/types";
-import { uselessPatterns } from "../limit";
+import { uselessPatterns } from "../common/limit";
 import { serviceWarnings } from "./features/serviceWarnings";
 import { whyNoStandby } from "./features/standby";
 import { type FleetSettings } from "./fleetSettings";

@@ -2,6 +2,8 @@
 
 import * as z from "zod";
 import { type Failover } from "../../../hosts/plan/types";
+import { type Facts } from "../../host/facts";
+import { NODE_CONF } from "../../host/names";
 import { byName, number, type Stored, text, textOrNull } from "./fields";
 
 const formerLeader = z.object({
@@ -65,4 +67,14 @@ export function assignLeader(
     pending,
     movedFrom: pending,
   };
+}
+
+/**
+ * Returns whether a host's present release has the coordinator flag, the variable that makes its daemon lead. The
+ * probe returns node.conf only where it differs from the wanted one.
+ * @param wanted whether the host is to have the flag
+ */
+export function isFlagged(facts: Facts, wanted: boolean): boolean {
+  const file = facts.files[NODE_CONF];
+  return file !== undefined && (file.text === undefined ? wanted : hasFlag(file.text));
 }

@@ -1,6 +1,6 @@
 /** Reads stored outputs through their schema. Messages name keys, and never quote a value. Pure. */
 
-import { DamagedState } from "../record";
+import { DamagedState } from "../common/record";
 import { isMapping } from "../settings/kinds";
 import { hasTrait, OUTPUT_NAMES, type PlainOutputs, plainOutputs, SECRET_OUTPUTS } from "./outputs";
 

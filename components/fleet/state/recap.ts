@@ -1,13 +1,15 @@
 /** Defines the output `recap`. An optional key is omitted if it has nothing to say, and by older versions. */
 
 import * as z from "zod";
-import { type FailedCheck } from "../checks/text";
-import { type Leadership } from "../leader/leadership";
 import { type NextStep } from "../next/nextStep";
-import { type NoContact } from "../report/noContact";
-import { type OutcomeKind } from "../report/outcome";
 import { number, type Stored, text, textOrNull, texts, word, trueOrAbsent } from "./fields";
 import { debt } from "./hosts";
+import {
+  type FailedCheck,
+  type LeadershipState,
+  type NoContact,
+  type OutcomeKind,
+} from "./recapWords";
 
 const listOf = <Shape extends z.ZodRawShape>(shape: Shape) => z.array(z.object(shape));
 
@@ -21,7 +23,7 @@ const voters = z.object({
 });
 
 const leader = z.object({
-  state: word<Leadership["state"]>(),
+  state: word<LeadershipState>(),
   planned: textOrNull,
   leaders: texts,
   text: text.describe("The state in words; in a preview, with what `up` would change."),

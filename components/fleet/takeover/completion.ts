@@ -2,8 +2,8 @@
 
 import { shellWord } from "../../../hosts/shellWord";
 import { hostList } from "../../shared/hostList";
+import { type Notice, nextNotice } from "../conditions/notice";
 import { change } from "../conditions/step";
-import { type Notice, nextNotice } from "../report/notice";
 import { type RunEnd, type RunStart } from "../run/hooks";
 import { isActivated } from "../run/task";
 import { type HeardDaemon } from "./heardDaemons";

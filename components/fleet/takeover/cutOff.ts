@@ -1,16 +1,16 @@
 /** Holds the hosts of a run that would end with daemons that cannot reach their live leader. Pure. */
 
 import { hostList } from "../../shared/hostList";
+import { ALLOW_CUT_OFF, CUT_OFF_OVERRIDE, isSet } from "../common/overrides";
 import { condition } from "../conditions/catalogue";
 import { hold, type Waiting } from "../conditions/hold";
-import { holdTask } from "../conditions/holdTask";
 import { fixThenUp } from "../conditions/step";
-import { judgeLeadership, leadsUnseen } from "../leader/leadership";
-import { ALLOW_CUT_OFF, CUT_OFF_OVERRIDE, isSet } from "../overrides";
-import { mayBeWorking } from "../quorum";
-import { keepRunningWork } from "../rollout/runningWork";
+import { holdTask } from "../run/holdTask";
 import { type RunStart } from "../run/hooks";
+import { keepRunningWork } from "../run/runningWork";
 import { type Task } from "../run/task";
+import { judgeLeadership, leadsUnseen } from "../voters/leadership";
+import { mayBeWorking } from "../voters/quorum";
 import { findHeardDaemons, toKeep } from "./heardDaemons";
 import { oldDaemonsOf } from "./heardNotices";
 

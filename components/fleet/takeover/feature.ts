@@ -1,16 +1,16 @@
 /** Guards a fleet that is being taken over, and names the next step after each run. */
 
 import { selfManagedVoters } from "../../../hosts/plan/selfManaged";
+import { matchesLimit } from "../common/limit";
+import { type Notice } from "../conditions/notice";
 import { withForcedRestart } from "../leader/queueRestart";
-import { matchesLimit } from "../limit";
-import { isWitnessed } from "../quorum";
-import { type Notice } from "../report/notice";
 import { stackName } from "../resources/stackRun";
 import { type Feature, type RunEnd, type RunStart } from "../run/hooks";
 import { isActivated, restarts, type Task } from "../run/task";
 import { carriesTransfers } from "../settings/transfersMode";
+import { isUnattended } from "../settings/unattended";
 import { readState } from "../state/read";
-import { isUnattended } from "../unattended";
+import { isWitnessed } from "../voters/quorum";
 import { completionNotices, hostsLeft } from "./completion";
 import { withoutCutOff } from "./cutOff";
 import { findHeardDaemons, NONE_HEARD } from "./heardDaemons";

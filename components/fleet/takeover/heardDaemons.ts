@@ -2,15 +2,15 @@
 
 import { isGone } from "../../../hosts/plan/action";
 import { formerId } from "../../host/oldDaemon";
-import { GRACE_SECONDS } from "../leader/leadership";
-import { splitPatterns } from "../limit";
-import { wasDeployed } from "../membership/dropped";
-import { INSTALLED_VARIABLE } from "../overrides";
-import { witnessed } from "../quorum";
+import { splitPatterns } from "../common/limit";
+import { INSTALLED_VARIABLE } from "../common/overrides";
+import { wasDeployed } from "../run/dropped";
 import { type RunStart } from "../run/hooks";
 import { type Task } from "../run/task";
 import { type PlainOutputs } from "../state/outputs";
 import { readState } from "../state/read";
+import { GRACE_SECONDS } from "../voters/leadership";
+import { witnessed } from "../voters/quorum";
 
 export interface HeardDaemon {
   /** This is its host's name, or else its node ID. */

@@ -2,8 +2,8 @@
 
 import { hostList } from "../../shared/hostList";
 import { condition } from "../conditions/catalogue";
+import { type Notice, notice, withAdvice } from "../conditions/notice";
 import { byHand } from "../conditions/step";
-import { type Notice, notice, withAdvice } from "../report/notice";
 import { type RunStart } from "../run/hooks";
 import { type HeardDaemon } from "./heardDaemons";
 

@@ -4,14 +4,14 @@ import { shellWord } from "../../../hosts/shellWord";
 import { formerId } from "../../host/oldDaemon";
 import { hostList } from "../../shared/hostList";
 import { condition } from "../conditions/catalogue";
+import { type Notice, notice, withAdvice } from "../conditions/notice";
 import { byHand, change, type RunStep } from "../conditions/step";
-import { judgeLeadership, leads } from "../leader/leadership";
 import { commandLine } from "../next/commandLine";
-import { hasDaemon } from "../quorum";
-import { type Notice, notice, withAdvice } from "../report/notice";
-import { isPlanned } from "../rollout/forecast";
+import { isPlanned } from "../run/forecast";
 import { type RunEnd, type RunStart } from "../run/hooks";
 import { isActivated, restarts, type Task } from "../run/task";
+import { judgeLeadership, leads } from "../voters/leadership";
+import { hasDaemon } from "../voters/quorum";
 import { allowsKills } from "./killGuard";
 
 export const DAEMONS_KILLED = condition({

@@ -5,7 +5,7 @@ import { formerId } from "../../host/oldDaemon";
 import { groupBy } from "../../shared/groupBy";
 import { hostList } from "../../shared/hostList";
 import { condition } from "../conditions/catalogue";
-import { type Notice, notice } from "../report/notice";
+import { type Notice, notice } from "../conditions/notice";
 import { type RunEnd } from "../run/hooks";
 import { oldDaemonAnswers, type Task } from "../run/task";
 

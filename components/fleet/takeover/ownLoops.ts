@@ -5,12 +5,12 @@
 
 import { findStorageProblem } from "../../host/facts/storage";
 import { hostList } from "../../shared/hostList";
+import { type Notice, notice, withAdvice } from "../conditions/notice";
 import { byHand } from "../conditions/step";
-import { type Notice, notice, withAdvice } from "../report/notice";
+import { awaitsTakeover } from "../conditions/succession";
 import { type RunEnd } from "../run/hooks";
 import { type Task } from "../run/task";
 import { DAEMONS_KILLED, isAtRisk } from "./kills";
-import { awaitsTakeover } from "./succession";
 
 const SHOWN_HOSTS = 3;
 /** A process's start time moves when the host's clock is corrected. */

@@ -2,7 +2,7 @@
 
 import { type Queue } from "../../host/facts/queue";
 import { describeAge } from "../../shared/age";
-import { plural } from "../report/amounts";
+import { plural } from "../common/amounts";
 import { loopFileAge, type WorkView } from "./problems";
 import { type Link } from "./types";
 

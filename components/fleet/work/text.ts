@@ -2,7 +2,7 @@
 
 import { describeAge } from "../../shared/age";
 import { hostList } from "../../shared/hostList";
-import { counted } from "../report/amounts";
+import { counted } from "../common/amounts";
 import { GPU_STALLED_PERCENT, jobCount } from "./judge";
 import { type WorkStatus } from "./types";
 

@@ -3,7 +3,7 @@
 // Loading these modules fills the catalogue.
 import "../../../components/program/program";
 import "../../../components/fleet/work/obstacles";
-import "../../../components/fleet/conditions/states";
+import "../../../components/fleet/report/states";
 import { catalogue, type Condition } from "../../../components/fleet/conditions/catalogue";
 import { table } from "./markdown";
 

@@ -1,6 +1,6 @@
 """
 Checks in advance that a new daemon can replace the running one, when p2p-fleet first takes over or
-the daemon's user or folder changes. components/fleet/takeover/succession.ts acts on the result. In
+the daemon's user or folder changes. components/fleet/conditions/succession.ts acts on the result. In
 the agent's state, `good` is the digest of the last healthy release, if there is one.
 """
 
@@ -22,7 +22,7 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any
 
-# components/fleet/takeover/succession.ts recognizes the step by this name.
+# components/fleet/conditions/succession.ts recognizes the step by this name.
 START_STEP = "start check"
 # Files with these suffixes hold no data that is worth moving to a new folder.
 NO_DATA = (".lock", ".pid", "-wal", "-shm", ".gitkeep", ".gitignore", ".md")

@@ -18,7 +18,7 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any
 
-# components/fleet/takeover/succession.ts recognizes this name as the target of a rollback.
+# components/fleet/conditions/succession.ts recognizes this name as the target of a rollback.
 OLD_DAEMON = "old daemon"
 # A daemon that listens on a wildcard address is contacted on the loopback address.
 LOOPBACK_FOR = {"0.0.0.0": "127.0.0.1", "::": "::1"}

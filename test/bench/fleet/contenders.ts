@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { stringify } from "yaml";
 import { SAVE_ONCE, SAVE_ONCE_HOSTS } from "../../../components/fleet/report/stateSaves";
-import { PARALLELISM } from "../../../components/fleet/report/stepNotes";
+import { PARALLELISM } from "../../../components/fleet/run/stepNotes";
 import { projectRoot } from "../../../components/shared/projectRoot";
 import { chooseLabEngine } from "../../../lab/fleet/labEngine";
 import { linkProgram, programCommands } from "../../../lab/fleet/program";

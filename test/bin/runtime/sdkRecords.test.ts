@@ -1,6 +1,6 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
-import { recapLast } from "../../../cli/recapLast";
+import { recapLast } from "../../../cli/engine/recapLast";
 
 const root = join(__dirname, "..", "..", "..");
 

@@ -3,9 +3,9 @@
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { recapVariable } from "../../../components/fleet/common/recapFile";
 import { outlookLines } from "../../../components/fleet/plan/outlook";
 import { type RunRecap } from "../../../components/fleet/report/commits";
-import { recapVariable } from "../../../components/fleet/report/recapFile";
 import { renderText } from "../../../components/fleet/report/text";
 import { TRAINING } from "../../../lab/simulation/host";
 import { withoutWaiting } from "../../simulation/stack";

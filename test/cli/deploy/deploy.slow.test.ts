@@ -5,20 +5,20 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { RunError } from "@pulumi/pulumi";
 import { parse } from "yaml";
-import { canAsk, confirm } from "../../../cli/confirm";
+import { canAsk, confirm } from "../../../cli/common/confirm";
 import { deploy, type DeployOptions } from "../../../cli/deploy/run";
-import { launchProgram } from "../../../cli/runProgram";
+import { launchProgram } from "../../../cli/engine/runProgram";
 import { NOTES_FOLDER } from "../../../components/features/repair/notes";
 import { repairStateIn } from "../../../components/features/repair/state";
+import { recapVariable } from "../../../components/fleet/common/recapFile";
 import { type RunRecap } from "../../../components/fleet/report/commits";
-import { recapVariable } from "../../../components/fleet/report/recapFile";
 import { TRAINING } from "../../../lab/simulation/host";
 import { expectGolden } from "../../components/host/golden";
 import { SimulatedStack, withoutWaiting } from "../../simulation/stack";
 import { Repository } from "./repository";
 
-jest.mock("../../../cli/runProgram", () => ({ launchProgram: jest.fn() }));
-jest.mock("../../../cli/confirm", () => ({ canAsk: jest.fn(), confirm: jest.fn() }));
+jest.mock("../../../cli/engine/runProgram", () => ({ launchProgram: jest.fn() }));
+jest.mock("../../../cli/common/confirm", () => ({ canAsk: jest.fn(), confirm: jest.fn() }));
 
 const HOSTS = ["h1", "h2", "h3", "h4", "h5"];
 const FILE = "Pulumi.prod.yaml";

@@ -2,16 +2,16 @@
 
 import { stripVTControlCharacters } from "node:util";
 import { stringify } from "yaml";
+import { judgeCode } from "../../../cli/health/code";
+import { type FleetStatus, judgeFleet } from "../../../cli/health/fleetStatus";
+import { repairStatus } from "../../../cli/health/lastPass";
+import { rolloutOf } from "../../../cli/health/rollout";
 import { adviserFor } from "../../../cli/status/adviser";
-import { judgeCode } from "../../../cli/status/code";
-import { type FleetStatus, judgeFleet } from "../../../cli/status/fleetStatus";
-import { repairStatus } from "../../../cli/status/lastPass";
 import { renderPage } from "../../../cli/status/page";
-import { rolloutOf } from "../../../cli/status/rollout";
 import { renderScreen } from "../../../cli/status/screen";
 import { fleetCost, priceOf } from "../../../components/features/monitoring/cost/cost";
 import { type Notes } from "../../../components/features/repair/notes";
-import { factsOf } from "../../../components/fleet/commandDecision";
+import { factsOf } from "../../../components/fleet/conditions/commandDecision";
 import { type Facts } from "../../../components/host/facts";
 import { type ProbeResult } from "../../../components/host/probe/types";
 import { loadInventory } from "../../../hosts/inventory";

@@ -1,4 +1,8 @@
-import { decideWork, describeDrift, factsOf } from "../../../components/fleet/commandDecision";
+import {
+  decideWork,
+  describeDrift,
+  factsOf,
+} from "../../../components/fleet/conditions/commandDecision";
 import { type Facts } from "../../../components/host/facts";
 import { type ProbeResult } from "../../../components/host/probe/types";
 

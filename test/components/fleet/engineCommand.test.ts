@@ -3,8 +3,8 @@ import {
   enginesBelow,
   isLeftOutBy,
   readEngineCommand,
-} from "../../../components/fleet/engineCommand";
-import { isForPerson } from "../../../components/fleet/previewReader";
+} from "../../../components/fleet/common/engineCommand";
+import { isForPerson } from "../../../components/fleet/common/previewReader";
 
 describe("readEngineCommand", () => {
   it.each([

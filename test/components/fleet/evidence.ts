@@ -1,7 +1,7 @@
 /** Makes the evidence of a stack that has just the given hosts. */
 
-import { FleetEvidence } from "../../../components/fleet/membership/fleetEvidence";
-import { type StackPlan } from "../../../components/fleet/membership/voterFacts";
+import { FleetEvidence } from "../../../components/fleet/voters/fleetEvidence";
+import { type StackPlan } from "../../../components/fleet/voters/voterFacts";
 import { type Facts } from "../../../components/host/facts";
 
 /** @param hosts has undefined for a host that does not answer */

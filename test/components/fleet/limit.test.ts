@@ -1,4 +1,4 @@
-import { matchesLimit, uselessPatterns } from "../../../components/fleet/limit";
+import { matchesLimit, uselessPatterns } from "../../../components/fleet/common/limit";
 
 describe("matchesLimit", () => {
   it.each([

@@ -1,4 +1,4 @@
-import { nextNonce } from "../../../components/fleet/nonce";
+import { nextNonce } from "../../../components/fleet/common/nonce";
 
 const resource = (name: string, outputs: Record<string, unknown>) => ({
   [`urn:pulumi:s::p::t:i:T::${name}`]: { type: "t:i:T", outputs },

@@ -4,8 +4,8 @@ import {
   placeFleet,
   resourcesOf,
   type StackResources,
-} from "../../../components/fleet/placement";
-import { FLEET_TYPE, packRecord } from "../../../components/fleet/record";
+} from "../../../components/fleet/common/placement";
+import { FLEET_TYPE, packRecord } from "../../../components/fleet/common/record";
 
 const SELF = "organization/p2p/prod";
 const COMMAND = "p2p:components:P2pHost$command:remote:Command";

@@ -1,4 +1,4 @@
-import { hasMet, isSilent, votesOf, whyNotDown } from "../../../components/fleet/quorum";
+import { hasMet, isSilent, votesOf, whyNotDown } from "../../../components/fleet/voters/quorum";
 import { type Facts } from "../../../components/host/facts";
 
 const state = (alive: string[], quorum: number) => ({ alive: new Set(alive), quorum });

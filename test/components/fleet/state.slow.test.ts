@@ -1,7 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { FLEET_TYPE, type Outputs, recordIn } from "../../../components/fleet/record";
+import { FLEET_TYPE, type Outputs, recordIn } from "../../../components/fleet/common/record";
 import { readState, unreadableFields } from "../../../components/fleet/state/read";
 import { filesIn, projectsOf, versions } from "../../compat/releases";
 import { restore } from "../../compat/stored";

@@ -1,4 +1,8 @@
-import { decideToken, type TokenDecision, type TokenHolder } from "../../../components/fleet/token";
+import {
+  decideToken,
+  type TokenDecision,
+  type TokenHolder,
+} from "../../../components/fleet/common/token";
 
 const host = (
   name: string,

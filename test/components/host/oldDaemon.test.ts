@@ -1,4 +1,4 @@
-import { notesOf } from "../../../components/fleet/report/warnings";
+import { notesOf } from "../../../components/fleet/run/warnings";
 import { compareActivate } from "../../../components/host/compare";
 import { type Facts, type OldDaemon } from "../../../components/host/facts";
 import { textsOf } from "../../../components/host/notes/note";

@@ -1,5 +1,5 @@
-import { errorLines, sinceStart } from "../../../cli/status/sinceStart";
-import { notesOf } from "../../../components/fleet/report/warnings";
+import { errorLines, sinceStart } from "../../../cli/health/sinceStart";
+import { notesOf } from "../../../components/fleet/run/warnings";
 import { renderActivate, renderPrepare } from "../../../components/host/render";
 import { parseFacts, parseVerdict } from "../../../components/host/verdict";
 import { factsInOrder } from "../../../lab/simulation/factsInOrder";

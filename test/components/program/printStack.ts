@@ -7,7 +7,7 @@ import { createHash } from "node:crypto";
 import { mock } from "node:test";
 import zlib from "node:zlib";
 import * as pulumi from "@pulumi/pulumi";
-import { packRecord } from "../../../components/fleet/record";
+import { packRecord } from "../../../components/fleet/common/record";
 import { packAgent } from "../../../components/host/agent";
 import { SimulatedStack, sourceAt } from "../../simulation/stack";
 

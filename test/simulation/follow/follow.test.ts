@@ -1,9 +1,9 @@
 /** Checks that every kind of trouble has an entry, that the follower finds bad advice, and follows a few screens. */
 
 import "./standIns";
-import { TOPICS } from "../../../cli/status/concern";
-import { REMEDIES } from "../../../cli/status/problems";
-import { STATES } from "../../../components/fleet/conditions/states";
+import { TOPICS } from "../../../cli/health/concern";
+import { REMEDIES } from "../../../cli/health/problems";
+import { STATES } from "../../../components/fleet/report/states";
 import { OBSTACLES } from "../../../components/fleet/work/obstacles";
 import { FAULT_SUMMARIES } from "../../../lab/hosts/faults/summaries";
 import { expectHelp } from "./follower";

@@ -3,19 +3,19 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
-import { foreground } from "../../../cli/foreground";
-import { launchProgram } from "../../../cli/runProgram";
+import { foreground } from "../../../cli/common/foreground";
+import { launchProgram } from "../../../cli/engine/runProgram";
+import { recapVariable } from "../../../components/fleet/common/recapFile";
 import { type RunRecap } from "../../../components/fleet/report/commits";
-import { recapVariable } from "../../../components/fleet/report/recapFile";
 import { withSsh } from "../../../components/host/sshConnector";
 import { fleet } from "../../cli/inProcess";
 import { type Command, runCommand, writePulumi } from "../walk/commands";
 import { type Machine } from "../walk/machine";
 import { World } from "../walk/world";
 
-jest.mock("../../../cli/runProgram", () => ({ launchProgram: jest.fn() }));
+jest.mock("../../../cli/engine/runProgram", () => ({ launchProgram: jest.fn() }));
 jest.mock("../../../components/host/sshConnector");
-jest.mock("../../../cli/foreground", () => ({ foreground: jest.fn() }));
+jest.mock("../../../cli/common/foreground", () => ({ foreground: jest.fn() }));
 
 export type Fault = Pick<Command, "failing" | "killedAfter" | "skipsCheckpoints">;
 /** `search` is the look at the APIs with which the command ends. */

@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
-import { REPAIR_VARIABLE } from "../../../components/fleet/unattended";
+import { REPAIR_VARIABLE } from "../../../components/fleet/settings/unattended";
 import { type Connector } from "../../../components/host/connector";
 import { type Facts } from "../../../components/host/facts";
 import { fleet as runCommand } from "../../cli/inProcess";

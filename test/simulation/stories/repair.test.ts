@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { NOTES_FOLDER } from "../../../components/features/repair/notes";
-import { REPAIR_VARIABLE } from "../../../components/fleet/unattended";
+import { REPAIR_VARIABLE } from "../../../components/fleet/settings/unattended";
 import { withoutWaiting } from "../stack";
 import { ReleasingFleet } from "../walk/releases/fleet";
 import { simulateDate } from "../walk/search";

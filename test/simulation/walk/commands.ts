@@ -3,10 +3,10 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
+import { UsageError } from "../../../cli/common/usageError";
 import { runOrphans } from "../../../cli/orphans/run";
-import { UsageError } from "../../../cli/usageError";
+import { FleetResource } from "../../../components/fleet/converge/fleetResource";
 import { renderText } from "../../../components/fleet/report/text";
-import { FleetResource } from "../../../components/fleet/resources/fleetResource";
 import { resolveInput, stackSource } from "../../../components/fleet/resources/source";
 import { hasRunFailed } from "../../../components/fleet/resources/stackRun";
 import { type CommonOutputs } from "../../../components/fleet/run/hooks";

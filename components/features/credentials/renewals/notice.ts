@@ -1,8 +1,8 @@
 /** Tells of credentials that a person has to renew. Pure. */
 
 import { condition } from "../../../fleet/conditions/catalogue";
+import { type Notice, notice, withAdvice } from "../../../fleet/conditions/notice";
 import { byHand } from "../../../fleet/conditions/step";
-import { type Notice, notice, withAdvice } from "../../../fleet/report/notice";
 
 const SECRET_EXPIRES = condition({
   code: "secret-expires",

@@ -2,10 +2,10 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { shellWord } from "../../../../hosts/shellWord";
+import { type Notice, withAdvice } from "../../../fleet/conditions/notice";
 import { change } from "../../../fleet/conditions/step";
-import { type Notice, withAdvice } from "../../../fleet/report/notice";
 import { limitFor } from "../../../fleet/report/retry";
-import { isPlanned } from "../../../fleet/rollout/forecast";
+import { isPlanned } from "../../../fleet/run/forecast";
 import { type Feature, type RunEnd } from "../../../fleet/run/hooks";
 import { restarts, type Task, type TaskResult } from "../../../fleet/run/task";
 import { canonicalJson, shortDigest } from "../../../host/digest";

@@ -2,9 +2,9 @@
 
 import { isGone } from "../../../../hosts/plan/action";
 import { type FleetPlan } from "../../../../hosts/plan/types";
-import { uninstallAddress } from "../../../fleet/membership/uninstalled";
-import { type Notice } from "../../../fleet/report/notice";
+import { type Notice } from "../../../fleet/conditions/notice";
 import { type Feature, type RunEnd, type RunStart } from "../../../fleet/run/hooks";
+import { uninstallAddress } from "../../../fleet/run/uninstalled";
 import { hostList } from "../../../shared/hostList";
 
 /** RingRift's leader parses its copy of the inventory several times a minute, and answers no request meanwhile. */

@@ -1,10 +1,10 @@
 /** Decides a run's mode of `p2p:identity`, and derives its root certificates from `p2p:identitySecret`. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { wasDeployed } from "../../../fleet/membership/dropped";
-import { warn } from "../../../fleet/plan/resources/previewLog";
 import { ConfigError } from "../../../fleet/resources/config";
+import { warn } from "../../../fleet/resources/previewLog";
 import { textOf } from "../../../fleet/resources/secretText";
+import { wasDeployed } from "../../../fleet/run/dropped";
 import { type RunStart } from "../../../fleet/run/hooks";
 import { type ActiveMode } from "../../../fleet/state/identity";
 import { type Authority, authorityOf } from "../certificates";

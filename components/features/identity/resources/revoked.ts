@@ -2,7 +2,7 @@ import { isGone } from "../../../../hosts/plan/action";
 import { isChangeHeld } from "../../../fleet/membership/feature";
 import { type Revocation, revocationOf } from "../../../fleet/membership/revoked";
 import { type FeatureRun, type RunEnd, type RunStart } from "../../../fleet/run/hooks";
-import { isUnattended } from "../../../fleet/unattended";
+import { isUnattended } from "../../../fleet/settings/unattended";
 import { openAuthorities } from "./authorities";
 
 /**

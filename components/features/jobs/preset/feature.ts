@@ -2,9 +2,9 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { condition } from "../../../fleet/conditions/catalogue";
+import { type Notice, notice, nextNotice } from "../../../fleet/conditions/notice";
 import { change, fixThenUp } from "../../../fleet/conditions/step";
 import { commandLine } from "../../../fleet/next/commandLine";
-import { type Notice, notice, nextNotice } from "../../../fleet/report/notice";
 import { type Feature, type FeatureRun } from "../../../fleet/run/hooks";
 import { type HostPart } from "../../../host/spec";
 import { LOOP_NAME } from "../../../ringrift/loop";

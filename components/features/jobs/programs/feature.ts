@@ -1,8 +1,8 @@
 /** Says what the team's programs lose under our set-up. It changes no host, because giving it back can do harm too. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { matchesLimit } from "../../../fleet/limit";
-import { type Notice } from "../../../fleet/report/notice";
+import { matchesLimit } from "../../../fleet/common/limit";
+import { type Notice } from "../../../fleet/conditions/notice";
 import { stackName } from "../../../fleet/resources/stackRun";
 import { type GoalOptions, presentGoal } from "../../../fleet/run/goals";
 import { type Feature, type RunStart } from "../../../fleet/run/hooks";

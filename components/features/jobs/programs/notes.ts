@@ -1,8 +1,8 @@
 /** Names the programs that a daemon does not find on the PATH that we give it, and says how to provide them. Pure. */
 
+import { type Notice, withAdvice } from "../../../fleet/conditions/notice";
 import { change } from "../../../fleet/conditions/step";
 import { type CommandScope, commandLine } from "../../../fleet/next/commandLine";
-import { type Notice, withAdvice } from "../../../fleet/report/notice";
 import { type Facts } from "../../../host/facts";
 import { groupBy } from "../../../shared/groupBy";
 import { hostList } from "../../../shared/hostList";

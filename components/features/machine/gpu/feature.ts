@@ -1,8 +1,8 @@
 /** A run is yellow while a GPU or its torch is not usable. The host is still deployed. */
 
 import { condition } from "../../../fleet/conditions/catalogue";
+import { notice } from "../../../fleet/conditions/notice";
 import { byHand } from "../../../fleet/conditions/step";
-import { notice } from "../../../fleet/report/notice";
 import { type Feature } from "../../../fleet/run/hooks";
 import { type Task, type TaskResult } from "../../../fleet/run/task";
 import { CANNOT_TRAIN } from "../../../fleet/work/conditions";

@@ -2,12 +2,12 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { findLostContact } from "../../../fleet/checks/leaderContact";
-import { wasDeployed } from "../../../fleet/membership/dropped";
+import { type Notice } from "../../../fleet/conditions/notice";
 import { isChangeHeld, membershipFeature } from "../../../fleet/membership/feature";
 import { outsideCallersWarning } from "../../../fleet/network/outsideCallers";
 import { networkStateOf } from "../../../fleet/network/resources";
-import { warn } from "../../../fleet/plan/resources/previewLog";
-import { type Notice } from "../../../fleet/report/notice";
+import { warn } from "../../../fleet/resources/previewLog";
+import { wasDeployed } from "../../../fleet/run/dropped";
 import { type Feature, type RunEnd, type RunStart } from "../../../fleet/run/hooks";
 import { brokerOf } from "../../../fleet/settings/features/relay";
 import { groupBy } from "../../../shared/groupBy";

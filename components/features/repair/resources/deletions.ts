@@ -1,8 +1,8 @@
 /** Finds the fleet's resources that the engine would delete at the end of this run. */
 
 import type * as pulumi from "@pulumi/pulumi";
-import { pathInFleet, resourcesOf } from "../../../fleet/placement";
-import { nameInUrn } from "../../../fleet/record";
+import { pathInFleet, resourcesOf } from "../../../fleet/common/placement";
+import { nameInUrn } from "../../../fleet/common/record";
 import { childrenOf } from "../../../fleet/resources/sdk";
 import { resolveInput } from "../../../fleet/resources/source";
 import { stackState } from "../../../fleet/resources/stackRun";

@@ -2,13 +2,13 @@
 
 import { condition } from "../../../fleet/conditions/catalogue";
 import { hold, type Waiting } from "../../../fleet/conditions/hold";
-import { holdTask } from "../../../fleet/conditions/holdTask";
 import { look, byHand } from "../../../fleet/conditions/step";
-import { isFlagged } from "../../../fleet/leader/handover";
-import { type VoterFacts } from "../../../fleet/membership/voterFacts";
-import { isAlive } from "../../../fleet/quorum";
 import { hasWork } from "../../../fleet/resources/stage";
+import { holdTask } from "../../../fleet/run/holdTask";
 import { type Task } from "../../../fleet/run/task";
+import { isFlagged } from "../../../fleet/state/leader";
+import { isAlive } from "../../../fleet/voters/quorum";
+import { type VoterFacts } from "../../../fleet/voters/voterFacts";
 import { type Facts } from "../../../host/facts";
 import { isLeaving } from "../../../host/join";
 import { NODE_CONF } from "../../../host/names";

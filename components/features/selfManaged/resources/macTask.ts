@@ -3,8 +3,8 @@
 import { type DeployHostPlan } from "../../../../hosts/plan/types";
 import { condition } from "../../../fleet/conditions/catalogue";
 import { hold } from "../../../fleet/conditions/hold";
-import { holdTask } from "../../../fleet/conditions/holdTask";
 import { fixThenUp } from "../../../fleet/conditions/step";
+import { holdTask } from "../../../fleet/run/holdTask";
 import { type RunStart } from "../../../fleet/run/hooks";
 import { type Task } from "../../../fleet/run/task";
 import { phaseResultOf, type PhaseRunner } from "../../../host/connector";

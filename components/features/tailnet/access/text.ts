@@ -1,6 +1,6 @@
 /** Writes the messages about the access that a tailnet change removes, and the connections that it would cut. Pure. */
 
-import { CUT_OFF_OVERRIDE } from "../../../fleet/overrides";
+import { CUT_OFF_OVERRIDE } from "../../../fleet/common/overrides";
 import { hostList } from "../../../shared/hostList";
 import { inlineJson } from "../edit";
 import { type Cut } from "./cutOff";

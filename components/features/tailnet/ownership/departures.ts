@@ -1,9 +1,9 @@
 /** Decides what becomes of the devices that no host of the fleet uses any more. Pure. */
 
 import { isGone } from "../../../../hosts/plan/action";
-import { wasDeployed } from "../../../fleet/membership/dropped";
+import { type Notice } from "../../../fleet/conditions/notice";
 import { type Revocation } from "../../../fleet/membership/revoked";
-import { type Notice } from "../../../fleet/report/notice";
+import { wasDeployed } from "../../../fleet/run/dropped";
 import { type DeviceRecord } from "../../../fleet/state/tailnet";
 import { type Device } from "../api";
 import { selectorsOf } from "../revocation";

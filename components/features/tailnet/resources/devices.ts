@@ -2,10 +2,10 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import pLimit from "p-limit";
+import { type Notice } from "../../../fleet/conditions/notice";
 import { type Revocation } from "../../../fleet/membership/revoked";
 import { isInOtherFleet } from "../../../fleet/membership/tasks";
-import { announce, warn } from "../../../fleet/plan/resources/previewLog";
-import { type Notice } from "../../../fleet/report/notice";
+import { announce, warn } from "../../../fleet/resources/previewLog";
 import { noteOwnWork } from "../../../fleet/resources/stackRun";
 import { type RunEnd, type RunStart } from "../../../fleet/run/hooks";
 import { isActivated, type Task, type TaskResult } from "../../../fleet/run/task";

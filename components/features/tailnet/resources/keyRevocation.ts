@@ -2,12 +2,12 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { condition } from "../../../fleet/conditions/catalogue";
+import { type Notice, notice } from "../../../fleet/conditions/notice";
 import { fixThenUp } from "../../../fleet/conditions/step";
-import { announce } from "../../../fleet/plan/resources/previewLog";
-import { type Notice, notice } from "../../../fleet/report/notice";
+import { announce } from "../../../fleet/resources/previewLog";
 import { type RunStart } from "../../../fleet/run/hooks";
+import { isUnattended } from "../../../fleet/settings/unattended";
 import { type KnownKey } from "../../../fleet/state/tailnet";
-import { isUnattended } from "../../../fleet/unattended";
 import { type TailnetApi } from "../api";
 import { keyName } from "../classKeys";
 import { type PolicyContext } from "../run/policy";

@@ -1,9 +1,9 @@
 /** Keeps a run from writing the policy entries, keys and settings of another stack. */
 
 import * as pulumi from "@pulumi/pulumi";
+import { ALLOW_CUT_OFF, isSet } from "../../../fleet/common/overrides";
 import { copiedSettingsText } from "../../../fleet/membership/owner";
-import { ALLOW_CUT_OFF, isSet } from "../../../fleet/overrides";
-import { warn } from "../../../fleet/plan/resources/previewLog";
+import { warn } from "../../../fleet/resources/previewLog";
 import { type RunStart } from "../../../fleet/run/hooks";
 import { askHosts } from "../../../host/probe/askHosts";
 import { type TailnetChange } from "../access/losses";

@@ -1,8 +1,8 @@
 /** Registers the tailnet's policy, DNS settings and auth keys, and gives the joining hosts their keys. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { warn } from "../../../fleet/plan/resources/previewLog";
 import { valueOf } from "../../../fleet/resources/engineRecord";
+import { warn } from "../../../fleet/resources/previewLog";
 import { logError, engineCommand, noteFailure } from "../../../fleet/resources/stackRun";
 import { type Task } from "../../../fleet/run/task";
 import { type WantedKey } from "../classKeys";

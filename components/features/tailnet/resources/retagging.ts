@@ -4,7 +4,7 @@
  */
 
 import * as pulumi from "@pulumi/pulumi";
-import { announce, warn } from "../../../fleet/plan/resources/previewLog";
+import { announce, warn } from "../../../fleet/resources/previewLog";
 import { type RunEnd } from "../../../fleet/run/hooks";
 import { type Task } from "../../../fleet/run/task";
 import { needsKey } from "../../../host/join";

@@ -2,9 +2,9 @@
 
 import { type FleetId, voterTag } from "../../../../hosts/plan/fleetId";
 import { condition } from "../../../fleet/conditions/catalogue";
+import { type Notice, notice } from "../../../fleet/conditions/notice";
 import { fixThenUp } from "../../../fleet/conditions/step";
-import { announce, announceList, planOutside } from "../../../fleet/plan/resources/previewLog";
-import { type Notice, notice } from "../../../fleet/report/notice";
+import { announce, announceList, planOutside } from "../../../fleet/resources/previewLog";
 import { type RunStart } from "../../../fleet/run/hooks";
 import { type Task } from "../../../fleet/run/task";
 import { findLosses } from "../access/losses";

@@ -6,7 +6,7 @@
 import { isDeepStrictEqual } from "node:util";
 import * as pulumi from "@pulumi/pulumi";
 import { type DeployHostPlan } from "../../../../hosts/plan/types";
-import { type Notice } from "../../../fleet/report/notice";
+import { type Notice } from "../../../fleet/conditions/notice";
 import { type RunEnd, type RunStart } from "../../../fleet/run/hooks";
 import { type Task } from "../../../fleet/run/task";
 import { NO_TAILNET_STATE, type TailnetState } from "../../../fleet/state/tailnet";

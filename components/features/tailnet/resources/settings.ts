@@ -1,7 +1,7 @@
 /** Creates the client for the Tailscale API, and handles a stack whose credentials have been removed. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { resourcesOf } from "../../../fleet/placement";
+import { resourcesOf } from "../../../fleet/common/placement";
 import { providerSettings } from "../../../fleet/resources/scope";
 import { stackState } from "../../../fleet/resources/stackRun";
 import { type FleetConfig } from "../../../fleet/run/fleetConfig";

@@ -1,6 +1,6 @@
 /** Builds the notices that say what an uninstall of the whole fleet leaves in the tailnet, and how to remove it. Pure. */
 
-import { type Notice } from "../../../fleet/report/notice";
+import { type Notice } from "../../../fleet/conditions/notice";
 import { type RunEnd, type RunStart } from "../../../fleet/run/hooks";
 import { listed } from "../access/text";
 import { LIVE, type PolicyDecision } from "../decidePolicy";

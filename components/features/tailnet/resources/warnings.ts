@@ -3,7 +3,7 @@
  */
 
 import { type DeployHostPlan } from "../../../../hosts/plan/types";
-import { leaveOut } from "../../../fleet/plan/resources/previewLog";
+import { leaveOut } from "../../../fleet/resources/previewLog";
 import { type Task } from "../../../fleet/run/task";
 import { type Facts } from "../../../host/facts";
 import { TailnetPolicy } from "../access/policy";

@@ -7,8 +7,8 @@ import {
   type FleetPlan,
   type Jump,
 } from "../../../../hosts/plan/types";
-import { counts } from "../../../fleet/quorum";
 import { type Task } from "../../../fleet/run/task";
+import { counts } from "../../../fleet/voters/quorum";
 import { type Facts } from "../../../host/facts";
 import { isNameOf, looksLikeTailnet } from "../../../host/join";
 import { type NeededConnection } from "../access/cutOff";

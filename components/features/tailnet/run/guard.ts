@@ -3,13 +3,13 @@
  * Pure.
  */
 
+import { ALLOW_CUT_OFF, CUT_OFF_OVERRIDE, isSet } from "../../../fleet/common/overrides";
 import { condition } from "../../../fleet/conditions/catalogue";
 import { hold } from "../../../fleet/conditions/hold";
-import { holdTask } from "../../../fleet/conditions/holdTask";
 import { fixThenUp } from "../../../fleet/conditions/step";
-import { ALLOW_CUT_OFF, CUT_OFF_OVERRIDE, isSet } from "../../../fleet/overrides";
-import { keepRunningWork } from "../../../fleet/rollout/runningWork";
+import { holdTask } from "../../../fleet/run/holdTask";
 import { type RunStart } from "../../../fleet/run/hooks";
+import { keepRunningWork } from "../../../fleet/run/runningWork";
 import { type Task } from "../../../fleet/run/task";
 import { withoutCutOff } from "../../../fleet/takeover/cutOff";
 import { findCuts, holdCuttingDevices } from "../access/cutOff";

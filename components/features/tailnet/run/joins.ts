@@ -1,8 +1,8 @@
 /** Decides which hosts' joins need an auth key, and postpones those that cannot get one. Pure. */
 
 import { hold } from "../../../fleet/conditions/hold";
-import { holdTask } from "../../../fleet/conditions/holdTask";
 import { TAILNET_LOGIN } from "../../../fleet/conditions/hostHolds";
+import { holdTask } from "../../../fleet/run/holdTask";
 import { type Task } from "../../../fleet/run/task";
 import { needsKey } from "../../../host/join";
 

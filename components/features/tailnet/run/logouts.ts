@@ -1,9 +1,9 @@
 /** Holds a run that turns `p2p:tailnet` off while a device that it would log out is still needed. Pure. */
 
 import { type FleetPlan } from "../../../../hosts/plan/types";
+import { ALLOW_CUT_OFF, CUT_OFF_OVERRIDE, isSet } from "../../../fleet/common/overrides";
 import { hold } from "../../../fleet/conditions/hold";
-import { holdTask } from "../../../fleet/conditions/holdTask";
-import { ALLOW_CUT_OFF, CUT_OFF_OVERRIDE, isSet } from "../../../fleet/overrides";
+import { holdTask } from "../../../fleet/run/holdTask";
 import { type Task } from "../../../fleet/run/task";
 import { isLeaving } from "../../../host/join";
 import { listed } from "../access/text";

@@ -3,7 +3,7 @@
 import { isGone } from "../../../../hosts/plan/action";
 import { hasFolder } from "../../../../hosts/plan/selfManaged";
 import { type HostPlan } from "../../../../hosts/plan/types";
-import { type Notice } from "../../../fleet/report/notice";
+import { type Notice } from "../../../fleet/conditions/notice";
 import { type RunEnd, type RunStart } from "../../../fleet/run/hooks";
 import { looksLikeTailnet } from "../../../host/join";
 import { isForeign } from "../../../host/machine";

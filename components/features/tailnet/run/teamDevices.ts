@@ -6,11 +6,11 @@
 import { isGone } from "../../../../hosts/plan/action";
 import { tagOf } from "../../../../hosts/plan/fleetId";
 import { type DeployHostPlan } from "../../../../hosts/plan/types";
-import { matchesLimit } from "../../../fleet/limit";
-import { wasDeployed } from "../../../fleet/membership/dropped";
-import { CLAIM_HOSTS, isSet } from "../../../fleet/overrides";
-import { isDeferredAtOnce } from "../../../fleet/rollout/runningWork";
+import { matchesLimit } from "../../../fleet/common/limit";
+import { CLAIM_HOSTS, isSet } from "../../../fleet/common/overrides";
+import { wasDeployed } from "../../../fleet/run/dropped";
 import { type RunStart } from "../../../fleet/run/hooks";
+import { isDeferredAtOnce } from "../../../fleet/run/runningWork";
 import { type TailnetSettings } from "../../../fleet/settings/features/tailnet";
 import { type TailnetState, type TeamDevice } from "../../../fleet/state/tailnet";
 import { type Facts } from "../../../host/facts";

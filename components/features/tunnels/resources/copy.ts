@@ -2,8 +2,8 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { copiedSettingsText } from "../../../fleet/membership/owner";
-import { warn } from "../../../fleet/plan/resources/previewLog";
 import { ConfigError } from "../../../fleet/resources/config";
+import { warn } from "../../../fleet/resources/previewLog";
 import { type Owners } from "../owner";
 
 /** @throws ConfigError if connected tunnels have the stack's mark, but are not shown to be its own */

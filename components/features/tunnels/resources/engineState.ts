@@ -1,7 +1,7 @@
 /** Reads Cloudflare's resources from Pulumi's state, and removes resources from it without calling the provider. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { resourcesOf } from "../../../fleet/placement";
+import { resourcesOf } from "../../../fleet/common/placement";
 import { isRefreshing, stackState } from "../../../fleet/resources/stackRun";
 import { type Scope, TOP_LEVEL } from "../../../fleet/run/fleetConfig";
 import {

@@ -6,8 +6,8 @@
 import * as pulumi from "@pulumi/pulumi";
 import { isGone } from "../../../../hosts/plan/action";
 import { isInZone } from "../../../../hosts/plan/tunnelNames";
-import { announce } from "../../../fleet/plan/resources/previewLog";
-import { type Notice, notice } from "../../../fleet/report/notice";
+import { type Notice, notice } from "../../../fleet/conditions/notice";
+import { announce } from "../../../fleet/resources/previewLog";
 import { logError, noteOwnWork } from "../../../fleet/resources/stackRun";
 import { type AccessSettings } from "../../../fleet/settings/features/tunnels";
 import { nodeKey, type TunnelState } from "../../../fleet/state/tunnels";

@@ -1,9 +1,9 @@
 /** Holds hosts that would lose a working tunnel or service token because this run could not check it at Cloudflare. */
 
 import * as pulumi from "@pulumi/pulumi";
+import { ALLOW_CUT_OFF, CUT_OFF_OVERRIDE, isSet } from "../../../fleet/common/overrides";
 import { type Hold, hold } from "../../../fleet/conditions/hold";
-import { holdTask } from "../../../fleet/conditions/holdTask";
-import { ALLOW_CUT_OFF, CUT_OFF_OVERRIDE, isSet } from "../../../fleet/overrides";
+import { holdTask } from "../../../fleet/run/holdTask";
 import { type Task } from "../../../fleet/run/task";
 import { TUNNEL_UNCHECKED } from "../conditions";
 import { ACCESS_TOKEN, TUNNEL_TOKEN } from "../part";

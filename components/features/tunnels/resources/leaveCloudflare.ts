@@ -1,7 +1,7 @@
 /** Disconnects the old tunnels after `p2p:cloudflare` is turned off, so that the engine can delete them. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { announce } from "../../../fleet/plan/resources/previewLog";
+import { announce } from "../../../fleet/resources/previewLog";
 import { type Scope } from "../../../fleet/run/fleetConfig";
 import { type TunnelState } from "../../../fleet/state/tunnels";
 import { type CloudflareApi } from "../api";

@@ -2,9 +2,9 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { isGone } from "../../../../hosts/plan/action";
-import { matchesLimit } from "../../../fleet/limit";
-import { announce } from "../../../fleet/plan/resources/previewLog";
-import { type Notice } from "../../../fleet/report/notice";
+import { matchesLimit } from "../../../fleet/common/limit";
+import { type Notice } from "../../../fleet/conditions/notice";
+import { announce } from "../../../fleet/resources/previewLog";
 import { noteOwnWork } from "../../../fleet/resources/stackRun";
 import { nodeOfKey } from "../../../fleet/state/tunnels";
 import { hostList } from "../../../shared/hostList";

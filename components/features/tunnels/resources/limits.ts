@@ -1,7 +1,7 @@
 /** Warns when the fleet comes near Cloudflare's limits. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { warn } from "../../../fleet/plan/resources/previewLog";
+import { warn } from "../../../fleet/resources/previewLog";
 import { engineCommand } from "../../../fleet/resources/stackRun";
 import { applicationsFor, limitWarnings } from "../limits";
 import { type TunnelsArgs } from "../runTypes";

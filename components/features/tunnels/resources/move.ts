@@ -1,8 +1,8 @@
 /** Checks a run that moves the fleet to another zone or account. */
 
 import { isInZone } from "../../../../hosts/plan/tunnelNames";
-import { announce } from "../../../fleet/plan/resources/previewLog";
 import { ConfigError } from "../../../fleet/resources/config";
+import { announce } from "../../../fleet/resources/previewLog";
 import { hostList } from "../../../shared/hostList";
 import { type TunnelsArgs } from "../runTypes";
 import { type TunnelOwnership } from "./ownership";

@@ -2,8 +2,8 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { DEFAULT_PORT } from "../../../../hosts/checkedInventory";
-import { ALLOW_CUT_OFF, isSet } from "../../../fleet/overrides";
-import { warn } from "../../../fleet/plan/resources/previewLog";
+import { ALLOW_CUT_OFF, isSet } from "../../../fleet/common/overrides";
+import { warn } from "../../../fleet/resources/previewLog";
 import { failRun, noteFailure } from "../../../fleet/resources/stackRun";
 import { adoptionOf } from "../../../fleet/settings/features/tunnels";
 import { nodeOfKey, type RememberedTunnel, type TunnelState } from "../../../fleet/state/tunnels";

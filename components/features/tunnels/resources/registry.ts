@@ -1,7 +1,7 @@
 /** Registers a run's tunnels with the engine, and keeps track of those that it has registered or refused. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { announce, warn } from "../../../fleet/plan/resources/previewLog";
+import { announce, warn } from "../../../fleet/resources/previewLog";
 import { noteOwnWork } from "../../../fleet/resources/stackRun";
 import { ENTRY_KEY, type RememberedTunnel, type TunnelState } from "../../../fleet/state/tunnels";
 import { hostList } from "../../../shared/hostList";

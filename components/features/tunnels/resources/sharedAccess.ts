@@ -4,7 +4,7 @@
  */
 
 import * as pulumi from "@pulumi/pulumi";
-import { type Notice, notice } from "../../../fleet/report/notice";
+import { type Notice, notice } from "../../../fleet/conditions/notice";
 import { TUNNEL_OPEN } from "../conditions";
 import { type Secret } from "../part";
 import { type TunnelsArgs } from "../runTypes";

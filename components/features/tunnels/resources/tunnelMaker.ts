@@ -4,8 +4,8 @@
  */
 
 import * as pulumi from "@pulumi/pulumi";
+import { type Notice, notice, withAdvice } from "../../../fleet/conditions/notice";
 import { ALL_HOSTS, fixThenUp } from "../../../fleet/conditions/step";
-import { type Notice, notice, withAdvice } from "../../../fleet/report/notice";
 import { hostList } from "../../../shared/hostList";
 import { type CloudflareApi, type FoundTunnel } from "../api";
 import { TUNNEL_REFRESHED } from "../conditions";

@@ -5,8 +5,8 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { type DeployHostPlan } from "../../../../hosts/plan/types";
-import { leaveOut } from "../../../fleet/plan/resources/previewLog";
-import { type Notice } from "../../../fleet/report/notice";
+import { type Notice } from "../../../fleet/conditions/notice";
+import { leaveOut } from "../../../fleet/resources/previewLog";
 import {
   ENTRY_KEY,
   nodeKey,

@@ -3,17 +3,17 @@
 import * as pulumi from "@pulumi/pulumi";
 import { type Finding } from "../../../../hosts/finding";
 import { locateReport } from "../../../../hosts/inventory";
+import { findingLine } from "../../common/findings";
 import { condition } from "../../conditions/catalogue";
+import { notice } from "../../conditions/notice";
 import { NO_SINGLE_LEADER } from "../../conditions/run";
 import { look } from "../../conditions/step";
-import { wasDeployed } from "../../membership/dropped";
 import { isFirstRun } from "../../membership/owner";
 import { commandLine } from "../../next/commandLine";
 import { type NextStep } from "../../next/nextStep";
 import { asText, renderNext } from "../../next/render";
-import { findingLine } from "../../report/findings";
-import { notice } from "../../report/notice";
 import { InventoryRunError } from "../../resources/inventory";
+import { wasDeployed } from "../../run/dropped";
 import { type Feature, type RunStart } from "../../run/hooks";
 import { leaderMistakes } from "../mistakes";
 

@@ -3,11 +3,11 @@
 import * as pulumi from "@pulumi/pulumi";
 import { type Facts } from "../../../host/facts";
 import { daemonOnly } from "../../../host/probe/types";
-import { factsOf } from "../../commandDecision";
-import { type RecapLeader } from "../../report/report";
+import { factsOf } from "../../conditions/commandDecision";
 import { type RunEnd, type RunStart } from "../../run/hooks";
 import { isActivated, restarts, type Task } from "../../run/task";
-import { isBroken, judgeLeadership, type Leadership, leads } from "../leadership";
+import { type RecapLeader } from "../../state/recap";
+import { isBroken, judgeLeadership, type Leadership, leads } from "../../voters/leadership";
 import { describeLeadership } from "../leadershipText";
 
 /** At most this many restarted followers are asked again. Asking all of a large fleet would repeat the whole probe. */

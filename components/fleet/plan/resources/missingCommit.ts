@@ -1,10 +1,10 @@
 import * as pulumi from "@pulumi/pulumi";
 import { lacksCommit } from "../../../shared/gitClone";
 import { condition } from "../../conditions/catalogue";
+import { type Notice, notice, withAdvice } from "../../conditions/notice";
 import { byHand } from "../../conditions/step";
-import { type Notice, notice, withAdvice } from "../../report/notice";
 import { type RunEnd, type RunStart } from "../../run/hooks";
-import { isUnattended } from "../../unattended";
+import { isUnattended } from "../../settings/unattended";
 
 const COMMIT_MISSING = condition({
   code: "commit-missing",

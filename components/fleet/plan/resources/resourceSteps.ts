@@ -2,8 +2,8 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { compareText } from "../../../shared/order";
-import { isLeftOutBy } from "../../engineCommand";
-import { pathInFleet, type StackResources } from "../../placement";
+import { isLeftOutBy } from "../../common/engineCommand";
+import { pathInFleet, type StackResources } from "../../common/placement";
 import { unknownValue } from "../../resources/sdk";
 import { resolveInput } from "../../resources/source";
 import { engineCommand } from "../../resources/stackRun";

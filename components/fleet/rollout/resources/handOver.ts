@@ -2,15 +2,15 @@
 
 import { trainingOf } from "../../../host/facts/jobs";
 import { hold } from "../../conditions/hold";
+import { runProgress } from "../../resources/progress";
+import { isActivated } from "../../run/task";
 import {
   dataNotCopied,
   newLeaderNotReady,
   oldLeaderStays,
   NEW_LEADER_WAITS,
   OLD_LEADER_WAITS,
-} from "../../leader/handover";
-import { runProgress } from "../../resources/progress";
-import { isActivated } from "../../run/task";
+} from "../../voters/handover";
 import { type RolloutOptions } from "../rolloutOptions";
 import { type HostRun, pendingOf } from "./hostRun";
 import { type Turns } from "./turns";

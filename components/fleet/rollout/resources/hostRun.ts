@@ -1,17 +1,17 @@
 /** Registers one host's commands in a rollout, and keeps their results. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { type CommandDecision } from "../../commandDecision";
+import { type CommandDecision } from "../../conditions/commandDecision";
 import { hold } from "../../conditions/hold";
-import { holdTask } from "../../conditions/holdTask";
 import { LIMITED } from "../../conditions/probe";
-import { warn } from "../../plan/resources/previewLog";
+import { isReplaced } from "../../conditions/succession";
 import { type HostParent, P2pHost } from "../../resources/p2pHost";
+import { warn } from "../../resources/previewLog";
 import { runProgress } from "../../resources/progress";
 import { logError } from "../../resources/stackRun";
 import { type CommandResult, failureOf } from "../../run/commandResult";
+import { holdTask } from "../../run/holdTask";
 import { type Runner, type Task, type TaskResult, type ActivateOptions } from "../../run/task";
-import { isReplaced } from "../../takeover/succession";
 import { confirmReachable, mayCutOff } from "../disarm";
 
 /** A host that the operator has left out gets this decision, which is no failure. */

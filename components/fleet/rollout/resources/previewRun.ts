@@ -1,8 +1,8 @@
 /** Simulates a host in a preview: it registers what `up` would register, and takes the results from the forecast. */
 
 import { type CommandResult } from "../../run/commandResult";
+import { type Forecast, prepareFailure } from "../../run/forecast";
 import { type ActivateOptions, type TaskResult } from "../../run/task";
-import { type Forecast, prepareFailure } from "../forecast";
 import { type RolloutOptions } from "../rolloutOptions";
 import { HostRun } from "./hostRun";
 

@@ -6,14 +6,14 @@ import { daemonCodeOf } from "../../../host/facts/daemonCode";
 import { type ProbeResult } from "../../../host/probe/types";
 import { stageScript } from "../../../host/remoteText";
 import { listFiles } from "../../../shared/gitClone";
-import { factsOf } from "../../commandDecision";
-import { type VoterFacts, voterFactsOf } from "../../membership/voterFacts";
-import { warn } from "../../plan/resources/previewLog";
+import { factsOf } from "../../conditions/commandDecision";
+import { warn } from "../../resources/previewLog";
 import { engineCommand } from "../../resources/stackRun";
 import { STAGE_DEADLINE } from "../../resources/stage";
 import { type RunStart } from "../../run/hooks";
 import { type Task } from "../../run/task";
-import { isUnattended } from "../../unattended";
+import { isUnattended } from "../../settings/unattended";
+import { type VoterFacts, voterFactsOf } from "../../voters/voterFacts";
 
 type Probes = ReadonlyMap<string, ProbeResult>;
 

@@ -2,9 +2,9 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { type ProbeAgain } from "../../../host/probe/types";
-import { isAlive } from "../../quorum";
 import { runProgress } from "../../resources/progress";
 import { type Task } from "../../run/task";
+import { isAlive } from "../../voters/quorum";
 
 const POLL_MS = 2000;
 /** A shorter soak is over before a countdown is of any use. */

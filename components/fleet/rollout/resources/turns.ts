@@ -3,19 +3,25 @@
  */
 
 import { bringsNewCode } from "../../../host/restart";
-import { type CommandDecision } from "../../commandDecision";
+import { type CommandDecision } from "../../conditions/commandDecision";
 import { hold } from "../../conditions/hold";
-import { whyNotStep } from "../../membership/voterStep";
-import { allowed } from "../../report/policy";
+import { allowed } from "../../conditions/policy";
+import {
+  CODE_REJECTED,
+  ROLLED_BACK,
+  ROLLOUT_STOPPED,
+  UNPREPARED,
+  VOTE_NEEDED,
+} from "../../conditions/rolloutHolds";
 import { runProgress } from "../../resources/progress";
 import { type CommandResult, failureOf } from "../../run/commandResult";
 import { isActivated, type Task } from "../../run/task";
+import { type Trials } from "../../run/trials";
+import { whyNotStep } from "../../voters/voterStep";
 import { activateOptions } from "../activateOptions";
 import { type Blame, blameForCanary, blameForTurn, Failures } from "../failures";
-import { CODE_REJECTED, ROLLED_BACK, ROLLOUT_STOPPED, UNPREPARED, VOTE_NEEDED } from "../holds";
 import { type RolloutOptions } from "../rolloutOptions";
 import { canTry, restartOf } from "../soak";
-import { type Trials } from "../trials";
 import { VoterWatch } from "../voterWatch";
 import { type Wave } from "../waves";
 import { type HostRun, LEFT_OUT } from "./hostRun";

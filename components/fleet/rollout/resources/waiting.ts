@@ -1,9 +1,9 @@
 /** Decides whether a host that waits for another is held or deferred. Pure. */
 
 import { type Hold, hold, type Waiting } from "../../conditions/hold";
+import { NO_CANARY } from "../../conditions/rolloutHolds";
 import { type TaskResult } from "../../run/task";
 import { type CanaryChoice } from "../canary";
-import { NO_CANARY } from "../holds";
 import { type HostRun } from "./hostRun";
 
 export function waiting({ cause, why }: Extract<CanaryChoice, { kind: "wait" }>): Waiting {

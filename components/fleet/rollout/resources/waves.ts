@@ -1,19 +1,19 @@
 /** Restarts daemons in waves: a canary first, and the leader as the last voter. */
 
 import { changesServices } from "../../../host/compareServices";
+import { matchesLimit } from "../../common/limit";
 import { hold } from "../../conditions/hold";
-import { matchesLimit } from "../../limit";
-import { isAlive } from "../../quorum";
+import { WAITS_FOR_HOST } from "../../conditions/rolloutHolds";
+import { awaitsTakeover } from "../../conditions/succession";
+import { isEvaluating } from "../../run/runningWork";
 import { isActivated, type Task } from "../../run/task";
-import { awaitsTakeover } from "../../takeover/succession";
+import { type Trials } from "../../run/trials";
+import { isAlive } from "../../voters/quorum";
 import { byPreference, type CanaryChoice, type CanaryHost, chooseCanary } from "../canary";
 import { RestartGroups } from "../groups";
-import { WAITS_FOR_HOST } from "../holds";
 import { type RolloutOptions } from "../rolloutOptions";
-import { isEvaluating } from "../runningWork";
 import { Scheduler } from "../scheduler";
 import { canaryHosts, restartOf } from "../soak";
-import { type Trials } from "../trials";
 import { orderRestarts } from "../waves";
 import { handOver } from "./handOver";
 import { type HostRun, isActing, pendingOf } from "./hostRun";

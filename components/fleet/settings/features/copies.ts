@@ -2,7 +2,7 @@
 
 import * as z from "zod";
 import { CANDIDATES } from "../../../ringrift/copies";
-import { splitPatterns } from "../../limit";
+import { splitPatterns } from "../../common/limit";
 import { count, isOff, mapping, optional, orAbsent, text } from "../kinds";
 
 /** payload/forwarder/transfers/transfer_listing.py has the same limits. */

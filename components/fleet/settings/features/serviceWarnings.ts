@@ -4,7 +4,7 @@ import { type DeployHostPlan, type FleetPlan } from "../../../../hosts/plan/type
 import { isSecret } from "../../../../hosts/rules/secrets";
 import { suggestFrom } from "../../../../hosts/suggestions";
 import { isLoop, loopDanger } from "../../../host/notes/loop";
-import { uselessPatterns } from "../../limit";
+import { uselessPatterns } from "../../common/limit";
 import { runsOn, type Services, type ServiceSettings } from "./services";
 
 export function hostsOf(service: ServiceSettings, plan: FleetPlan): DeployHostPlan[] {

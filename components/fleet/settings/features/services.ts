@@ -3,7 +3,7 @@
 import * as z from "zod";
 import { type DeployHostPlan } from "../../../../hosts/plan/types";
 import { isServiceName, NAME_RULE } from "../../../host/serviceNames";
-import { splitPatterns, matchesLimit } from "../../limit";
+import { splitPatterns, matchesLimit } from "../../common/limit";
 import { count, mapping, optional, orAbsent } from "../kinds";
 import { env } from "./jobs";
 import { memory } from "./limits";

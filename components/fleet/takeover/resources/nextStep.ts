@@ -4,21 +4,21 @@ import * as pulumi from "@pulumi/pulumi";
 import { shellWord } from "../../../../hosts/shellWord";
 import { trainingOf } from "../../../host/facts/jobs";
 import { hostList } from "../../../shared/hostList";
+import { matchesLimit } from "../../common/limit";
+import { CHOWN, INSTALLED_VARIABLE, withOverrides } from "../../common/overrides";
 import { PORT_TAKEN } from "../../conditions/hostHolds";
+import { type Notice, nextNotice } from "../../conditions/notice";
 import { change, type RunStep, TOPICS } from "../../conditions/step";
-import { leads } from "../../leader/leadership";
-import { matchesLimit } from "../../limit";
+import { awaitsTakeover } from "../../conditions/succession";
 import { outsideCallersWarning } from "../../network/outsideCallers";
-import { CHOWN, INSTALLED_VARIABLE, withOverrides } from "../../overrides";
-import { type Notice, nextNotice } from "../../report/notice";
 import { overrideLimit } from "../../resources/partialRun";
 import { failureOf } from "../../run/commandResult";
 import { type RunEnd, type RunStart } from "../../run/hooks";
 import { isActivated, type Task } from "../../run/task";
+import { leads } from "../../voters/leadership";
 import { type HeardDaemon, toKeep } from "../heardDaemons";
 import { oldDaemonsOf } from "../heardNotices";
 import { isAtRisk, oldLeaderFirst, unprobedOldLeader } from "../kills";
-import { awaitsTakeover } from "../succession";
 
 const SHOWN_HOSTS = 4;
 

@@ -1,8 +1,8 @@
 /** `p2p:standby`, and what commands say about its copy. */
 
+import { hostRound, judgeRound } from "../../../../cli/health/round";
 import { describeMove } from "../../../../cli/leader/data";
 import { copyTable } from "../../../../cli/status/pageRound";
-import { hostRound, judgeRound } from "../../../../cli/status/round";
 import { copyLines } from "../../../../cli/status/roundText";
 import { renderRules } from "../../../../components/features/copies/part";
 import { isFresh } from "../../../../components/features/copies/standbyCopy";

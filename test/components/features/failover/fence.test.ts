@@ -1,7 +1,7 @@
 import { failoverSeconds, fenceOf } from "../../../../components/features/failover/fence";
 import { servicesPart } from "../../../../components/features/services/part";
-import { listNodes } from "../../../../components/fleet/nodes/list";
 import { readSettings } from "../../../../components/fleet/settings/fleetSettings";
+import { listNodes } from "../../../../components/fleet/state/nodes/list";
 import { type DeployHostPlan } from "../../../../hosts/plan/types";
 import { FAILOVER, inventoryText, planned } from "./fleet";
 

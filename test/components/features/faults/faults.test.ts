@@ -3,7 +3,7 @@ import { checkCode } from "../../../../cli/doctor/code";
 import { haveFaultsChanged } from "../../../../components/features/faults/checkouts";
 import { daemonUrl } from "../../../../components/features/faults/evaluations";
 import { evaluationNotices, faultNotices } from "../../../../components/features/faults/notices";
-import { FLEET_TYPE, packRecord } from "../../../../components/fleet/record";
+import { FLEET_TYPE, packRecord } from "../../../../components/fleet/common/record";
 import { codeFaultsFact, FAULT_SIGNS } from "../../../../components/host/facts/codeFaults";
 import { FAULTS, OLD_PATCH, RATING_SCAN, WRONG_FILE } from "../../../../components/ringrift/faults";
 import { type DeployHostPlan, type FleetPlan } from "../../../../hosts/plan/types";

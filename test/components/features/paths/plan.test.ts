@@ -6,7 +6,7 @@ import {
 } from "../../../../components/features/paths/part";
 import { policyPart } from "../../../../components/features/tailnet/policy";
 import { planTunnels } from "../../../../components/features/tunnels/plan";
-import { renderNodes } from "../../../../components/fleet/nodes/list";
+import { renderNodes } from "../../../../components/fleet/state/nodes/list";
 import { sha256 } from "../../../../components/host/digest";
 import {
   FLEET_CERTIFICATES,

@@ -6,7 +6,10 @@ import { join } from "node:path";
 import { type Notes, NOTES_FOLDER } from "../../../../components/features/repair/notes";
 import { type FinishedPass, type RepairState } from "../../../../components/features/repair/state";
 import { type Recap } from "../../../../components/fleet/report/report";
-import { LOCK_TEST_VARIABLE, REPAIR_VARIABLE } from "../../../../components/fleet/unattended";
+import {
+  LOCK_TEST_VARIABLE,
+  REPAIR_VARIABLE,
+} from "../../../../components/fleet/settings/unattended";
 import { type Facts } from "../../../../components/host/facts";
 import { type SimulatedHosts } from "../../../../lab/simulation/hosts";
 import { SimulatedStack, withoutWaiting } from "../../../simulation/stack";

@@ -3,11 +3,11 @@
 import { awaitingFolders } from "../../../../components/features/selfManaged/handover";
 import { judgeMember, type MemberInput } from "../../../../components/features/selfManaged/member";
 import { type Sighting, sightingOf } from "../../../../components/features/selfManaged/sighting";
-import { judgeLeadership } from "../../../../components/fleet/leader/leadership";
 import { runningOf } from "../../../../components/fleet/membership/running";
-import { type Witnesses } from "../../../../components/fleet/membership/witnesses";
 import { VoterWatch } from "../../../../components/fleet/rollout/voterWatch";
 import { type Task } from "../../../../components/fleet/run/task";
+import { judgeLeadership } from "../../../../components/fleet/voters/leadership";
+import { type Witnesses } from "../../../../components/fleet/voters/witnesses";
 import { type Facts } from "../../../../components/host/facts";
 import { loadInventory } from "../../../../hosts/inventory";
 import { type FleetPlan } from "../../../../hosts/plan/types";

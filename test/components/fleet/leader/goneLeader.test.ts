@@ -1,4 +1,4 @@
-import { areGone } from "../../../../components/fleet/leader/leadership";
+import { areGone } from "../../../../components/fleet/voters/leadership";
 import { type Facts } from "../../../../components/host/facts";
 import { daemon } from "./daemons";
 

@@ -1,7 +1,7 @@
-import { type CommandDecision } from "../../../../components/fleet/commandDecision";
-import { type HandoverHost, planHandover } from "../../../../components/fleet/leader/handover";
-import { type Witnesses } from "../../../../components/fleet/membership/witnesses";
+import { type CommandDecision } from "../../../../components/fleet/conditions/commandDecision";
 import { assignLeader, leaderStateFromNodeConf } from "../../../../components/fleet/state/leader";
+import { type HandoverHost, planHandover } from "../../../../components/fleet/voters/handover";
+import { type Witnesses } from "../../../../components/fleet/voters/witnesses";
 import { type Facts } from "../../../../components/host/facts";
 import { hold, waiting } from "../decisions";
 import { daemon, stopped } from "./daemons";

@@ -1,6 +1,6 @@
-import { exitCodeOf } from "../../../../cli/status/fleetStatus";
-import { judgeLeadership } from "../../../../components/fleet/leader/leadership";
+import { exitCodeOf } from "../../../../cli/health/fleetStatus";
 import { describeLeadership } from "../../../../components/fleet/leader/leadershipText";
+import { judgeLeadership } from "../../../../components/fleet/voters/leadership";
 import { type Facts } from "../../../../components/host/facts";
 import { daemon, stopped } from "./daemons";
 

@@ -1,4 +1,4 @@
-import { type CommandDecision } from "../../../../components/fleet/commandDecision";
+import { type CommandDecision } from "../../../../components/fleet/conditions/commandDecision";
 import {
   endQueueRestart,
   planQueueRestart,

@@ -1,10 +1,10 @@
 import * as pulumi from "@pulumi/pulumi";
 import { isChangeHeld, membershipFeature } from "../../../../components/fleet/membership/feature";
-import { whyNotStep } from "../../../../components/fleet/membership/voterStep";
 import { type RunEnd, type RunStart } from "../../../../components/fleet/run/hooks";
 import { PartialRun } from "../../../../components/fleet/run/leftOut";
 import { planOutputs } from "../../../../components/fleet/run/outputs";
 import { type Task } from "../../../../components/fleet/run/task";
+import { whyNotStep } from "../../../../components/fleet/voters/voterStep";
 import { type Facts } from "../../../../components/host/facts";
 import { loadInventory } from "../../../../hosts/inventory";
 import { daemon } from "../leader/daemons";

@@ -1,4 +1,4 @@
-import { type CommandDecision } from "../../../../components/fleet/commandDecision";
+import { type CommandDecision } from "../../../../components/fleet/conditions/commandDecision";
 import { revocationOf } from "../../../../components/fleet/membership/revoked";
 import { planOf } from "../../features/identity/fleet";
 import { defer, waiting } from "../decisions";

@@ -2,7 +2,7 @@ import {
   type KnownNumbers,
   rememberLeft,
   reusedNumbers,
-} from "../../../../components/fleet/nodes/numbers";
+} from "../../../../components/fleet/state/nodes/numbers";
 import { loadInventory } from "../../../../hosts/inventory";
 import { type FleetPlan } from "../../../../hosts/plan/types";
 

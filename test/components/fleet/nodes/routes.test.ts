@@ -1,5 +1,5 @@
-import { renderNodes } from "../../../../components/fleet/nodes/list";
 import { planOutputs } from "../../../../components/fleet/run/outputs";
+import { renderNodes } from "../../../../components/fleet/state/nodes/list";
 import { loadInventory } from "../../../../hosts/inventory";
 import { type PlanOptions } from "../../../../hosts/plan/planFleet";
 import { type DeployHostPlan } from "../../../../hosts/plan/types";

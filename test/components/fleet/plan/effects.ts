@@ -2,7 +2,7 @@
 
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
-import { type NodeList } from "../../../../components/fleet/nodes/list";
+import { type NodeList } from "../../../../components/fleet/state/nodes/list";
 import { NODES } from "../../../../components/host/forwarderNames";
 import { type ActivatePresent } from "../../../../components/host/spec";
 import { type SimulatedStack } from "../../../simulation/stack";

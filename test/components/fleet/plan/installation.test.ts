@@ -2,7 +2,7 @@
 
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { withVariables } from "../../../../components/fleet/overrides";
+import { withVariables } from "../../../../components/fleet/common/overrides";
 import { renderRun } from "../../../../components/fleet/plan/outlook";
 import { projectRoot } from "../../../../components/shared/projectRoot";
 import { SimulatedStack, sourceAt, withoutWaiting } from "../../../simulation/stack";

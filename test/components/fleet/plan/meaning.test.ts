@@ -3,10 +3,10 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { renderPreview } from "../../../../cli/ci/markdown";
-import { ARGUMENTS_VARIABLE } from "../../../../components/fleet/engineCommand";
+import { ARGUMENTS_VARIABLE } from "../../../../components/fleet/common/engineCommand";
+import { recapVariable } from "../../../../components/fleet/common/recapFile";
 import { renderRun } from "../../../../components/fleet/plan/outlook";
 import { type RunRecap } from "../../../../components/fleet/report/commits";
-import { recapVariable } from "../../../../components/fleet/report/recapFile";
 import { SimulatedStack, sourceAt, withoutWaiting } from "../../../simulation/stack";
 import { runCommand } from "../../../simulation/walk/commands";
 import { World } from "../../../simulation/walk/world";

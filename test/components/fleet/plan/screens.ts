@@ -4,9 +4,9 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { renderPreview } from "../../../../cli/ci/markdown";
+import { recapVariable } from "../../../../components/fleet/common/recapFile";
 import { renderRun } from "../../../../components/fleet/plan/outlook";
 import { type RunRecap } from "../../../../components/fleet/report/commits";
-import { recapVariable } from "../../../../components/fleet/report/recapFile";
 import { type SimulatedStack } from "../../../simulation/stack";
 
 /** Makes a run, and returns what the program writes for the `fleet` command. */

@@ -1,7 +1,7 @@
-import { type HostChange, summarizeChange } from "../../../../components/fleet/report/changes";
-import { describeTimes, progressLine } from "../../../../components/fleet/report/progress";
 import { type Recap } from "../../../../components/fleet/report/report";
 import { renderText } from "../../../../components/fleet/report/text";
+import { type HostChange, summarizeChange } from "../../../../components/fleet/run/changes";
+import { describeTimes, progressLine } from "../../../../components/fleet/run/progress";
 import { type DriftKind } from "../../../../components/host/drift";
 import { NO_TORCH } from "../../../../components/host/notes/jobs";
 

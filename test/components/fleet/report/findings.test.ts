@@ -1,4 +1,4 @@
-import { summarizeFindings } from "../../../../components/fleet/report/findings";
+import { summarizeFindings } from "../../../../components/fleet/common/findings";
 import { type Finding } from "../../../../hosts/finding";
 
 const finding = (path: string, message: string, changes: Partial<Finding> = {}): Finding => ({

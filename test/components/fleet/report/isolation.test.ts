@@ -1,6 +1,6 @@
+import { type Outcome } from "../../../../components/fleet/conditions/outcome";
+import { judge } from "../../../../components/fleet/conditions/policy";
 import { isolatedNodes, withIsolated } from "../../../../components/fleet/report/isolation";
-import { type Outcome } from "../../../../components/fleet/report/outcome";
-import { judge } from "../../../../components/fleet/report/policy";
 import { type Facts } from "../../../../components/host/facts";
 
 /** Facts of a running daemon. */

@@ -1,5 +1,6 @@
-import { type Outcome, type OutcomeKind } from "../../../../components/fleet/report/outcome";
-import { allowed, judge, parseShare } from "../../../../components/fleet/report/policy";
+import { type Outcome, type OutcomeKind } from "../../../../components/fleet/conditions/outcome";
+import { allowed, judge } from "../../../../components/fleet/conditions/policy";
+import { parseShare } from "../../../../components/fleet/settings/policy";
 
 const outcome = (role: Outcome["role"], kind: OutcomeKind, index = 0): Outcome => ({
   host: `${role}-${kind}-${index}`,

@@ -1,10 +1,10 @@
 import { PORT_TAKEN } from "../../../../components/fleet/conditions/hostHolds";
-import { renderMarkdown } from "../../../../components/fleet/report/markdown";
 import {
   debtsOf,
   type Outcome,
   type OutcomeKind,
-} from "../../../../components/fleet/report/outcome";
+} from "../../../../components/fleet/conditions/outcome";
+import { renderMarkdown } from "../../../../components/fleet/report/markdown";
 import { makeRecap, type RecapInput } from "../../../../components/fleet/report/report";
 import { type Caller, stepsOf } from "../../../../components/fleet/report/steps";
 import { renderText } from "../../../../components/fleet/report/text";

@@ -1,4 +1,4 @@
-import { matchesLimit } from "../../../../components/fleet/limit";
+import { matchesLimit } from "../../../../components/fleet/common/limit";
 import { type Recap } from "../../../../components/fleet/report/report";
 import { limitFor } from "../../../../components/fleet/report/retry";
 import { stepsOf } from "../../../../components/fleet/report/steps";

@@ -1,4 +1,4 @@
-import { versionNotes } from "../../../../components/fleet/report/versions";
+import { versionNotes } from "../../../../components/fleet/run/versions";
 
 const at = (digit: string, dirty = false) => ({ commit: digit.repeat(40), dirty });
 

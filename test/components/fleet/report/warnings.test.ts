@@ -1,4 +1,4 @@
-import { joinWarnings, notesOf } from "../../../../components/fleet/report/warnings";
+import { joinWarnings, notesOf } from "../../../../components/fleet/run/warnings";
 import { type Facts } from "../../../../components/host/facts";
 import { textsOf } from "../../../../components/host/notes/note";
 import { renderActivate, renderPrepare } from "../../../../components/host/render";

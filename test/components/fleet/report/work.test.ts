@@ -1,4 +1,4 @@
-import { refusalOf } from "../../../../components/fleet/report/work";
+import { refusalOf } from "../../../../components/fleet/run/work";
 
 describe("refusalOf", () => {
   it("names nodes that get no work from the leader, and what to do", () => {

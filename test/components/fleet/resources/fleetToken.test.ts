@@ -1,12 +1,12 @@
 import * as pulumi from "@pulumi/pulumi";
+import { decideToken } from "../../../../components/fleet/common/token";
 import {
   whyTokenInvalid,
   tokenHolders,
   tokenNotes,
   tokenOf,
-} from "../../../../components/fleet/resources/fleetToken";
+} from "../../../../components/fleet/converge/fleetToken";
 import { type HostGoal } from "../../../../components/fleet/run/goals";
-import { decideToken } from "../../../../components/fleet/token";
 import { type Facts } from "../../../../components/host/facts";
 import { clusterTokenPath } from "../../../../components/host/names";
 import { type ProbeResult } from "../../../../components/host/probe/types";

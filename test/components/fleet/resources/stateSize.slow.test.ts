@@ -7,7 +7,7 @@ import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 import { tailnetPart } from "../../../../components/features/tailnet/part";
 import { tunnelPart } from "../../../../components/features/tunnels/part";
-import { type CommandDecision } from "../../../../components/fleet/commandDecision";
+import { type CommandDecision } from "../../../../components/fleet/conditions/commandDecision";
 import { readConfig } from "../../../../components/fleet/resources/config";
 import { makeGoals, type HostGoal } from "../../../../components/fleet/run/goals";
 import { planOutputs } from "../../../../components/fleet/run/outputs";

@@ -1,5 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
-import { withPython } from "../../../../components/fleet/resources/withoutPython";
+import { withPython } from "../../../../components/fleet/converge/withoutPython";
 import { type HostGoal } from "../../../../components/fleet/run/goals";
 import { type RunStart } from "../../../../components/fleet/run/hooks";
 import { type ProbeResult } from "../../../../components/host/probe/types";

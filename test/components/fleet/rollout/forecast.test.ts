@@ -1,6 +1,6 @@
-import { retryNotices } from "../../../../components/fleet/resources/predictedEnd";
-import { prepareFailure, verdictOf } from "../../../../components/fleet/rollout/forecast";
+import { retryNotices } from "../../../../components/fleet/converge/predictedEnd";
 import { type CommandResult } from "../../../../components/fleet/run/commandResult";
+import { prepareFailure, verdictOf } from "../../../../components/fleet/run/forecast";
 import { votersAlive } from "../../../../components/fleet/run/liveVoters";
 import { type Task } from "../../../../components/fleet/run/task";
 import { type Facts } from "../../../../components/host/facts";

@@ -1,4 +1,4 @@
-import { LateEvidence } from "../../../../components/fleet/rollout/lateEvidence";
+import { LateEvidence } from "../../../../components/fleet/run/lateEvidence";
 import { type Facts } from "../../../../components/host/facts";
 import { daemon } from "../leader/daemons";
 

@@ -2,8 +2,8 @@
 
 import { rollOut as run } from "../../../../components/fleet/rollout/resources/rollout";
 import { type RolloutOptions } from "../../../../components/fleet/rollout/rolloutOptions";
-import { Trials } from "../../../../components/fleet/rollout/trials";
 import { type Task } from "../../../../components/fleet/run/task";
+import { Trials } from "../../../../components/fleet/run/trials";
 import { evidenceOf } from "../evidence";
 
 export function rollOut(tasks: readonly Task[], options: RolloutOptions): ReturnType<typeof run> {

@@ -1,5 +1,5 @@
-import { operatorName } from "../../../../components/fleet/operator";
 import { readSettings } from "../../../../components/fleet/settings/fleetSettings";
+import { operatorName } from "../../../../components/fleet/settings/operator";
 
 function read(values: Record<string, unknown>) {
   const get = (name: string) => (name in values ? JSON.stringify(values[name]) : undefined);

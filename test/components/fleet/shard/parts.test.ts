@@ -1,10 +1,10 @@
-import { type ShardSettings } from "../../../../components/fleet/settings/features/shard";
 import {
   divisionOf,
   shardPlanOf,
   shardFaults,
   stacksOfHosts,
-} from "../../../../components/fleet/shard/parts";
+} from "../../../../components/fleet/run/shard/parts";
+import { type ShardSettings } from "../../../../components/fleet/settings/features/shard";
 import { type FleetPlan } from "../../../../hosts/plan/types";
 import { planOf } from "../../host/plans";
 

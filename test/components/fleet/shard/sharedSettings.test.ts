@@ -1,8 +1,8 @@
+import { readShardSettings } from "../../../../components/fleet/run/shard/sharedSettings";
 import {
   readSettings,
   type SettingsSource,
 } from "../../../../components/fleet/settings/fleetSettings";
-import { readShardSettings } from "../../../../components/fleet/shard/sharedSettings";
 
 const source = (values: Readonly<Record<string, unknown>>): SettingsSource => ({
   names: Object.keys(values),

@@ -3,7 +3,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type OperationReport } from "../../../../cli/operate/results";
+import { type OperationReport } from "../../../../cli/control/results";
 import { rollback } from "../../../../cli/operate/rollback";
 import { type Recap } from "../../../../components/fleet/report/report";
 import { renderText } from "../../../../components/fleet/report/text";

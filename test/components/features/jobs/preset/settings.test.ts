@@ -1,11 +1,11 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { presetJson, renderPreset } from "../../../../../cli/planPreset";
+import { presetJson, renderPreset } from "../../../../../cli/inventory/planPreset";
 import { mistakeOf, refuseOrWarn } from "../../../../../cli/stack/mistakes";
 import { conflictsIn } from "../../../../../components/features/jobs/secretEnv";
+import { readShardSettings } from "../../../../../components/fleet/run/shard/sharedSettings";
 import { presetVariables, uselessRemovals } from "../../../../../components/fleet/settings/preset";
-import { readShardSettings } from "../../../../../components/fleet/shard/sharedSettings";
 import { RINGRIFT_COPIES } from "../../../../../components/ringrift/copies";
 import { RINGRIFT_ENV } from "../../../../../components/ringrift/daemon";
 import { RINGRIFT_SERVICES } from "../../../../../components/ringrift/loop";

@@ -1,4 +1,4 @@
-import { type CommandDecision } from "../../../../../components/fleet/commandDecision";
+import { type CommandDecision } from "../../../../../components/fleet/conditions/commandDecision";
 import { type Task } from "../../../../../components/fleet/run/task";
 import { type Facts, NOTHING_FOUND } from "../../../../../components/host/facts";
 import { CONNECTION, dialled, ON_MOCKS, quietly, startMocks } from "../../../mocks";

@@ -1,8 +1,8 @@
-import { type CommandDecision } from "../../../../../components/fleet/commandDecision";
-import { type Outcome, debtsOf } from "../../../../../components/fleet/report/outcome";
-import { judge } from "../../../../../components/fleet/report/policy";
+import { type CommandDecision } from "../../../../../components/fleet/conditions/commandDecision";
+import { type Outcome, debtsOf } from "../../../../../components/fleet/conditions/outcome";
+import { judge } from "../../../../../components/fleet/conditions/policy";
 import { type RolloutOptions } from "../../../../../components/fleet/rollout/rolloutOptions";
-import { keepRunningWork } from "../../../../../components/fleet/rollout/runningWork";
+import { keepRunningWork } from "../../../../../components/fleet/run/runningWork";
 import { type Task } from "../../../../../components/fleet/run/task";
 import { type Facts, NOTHING_FOUND } from "../../../../../components/host/facts";
 import { type RunningJob } from "../../../../../components/host/facts/jobs";

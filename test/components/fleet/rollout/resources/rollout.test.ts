@@ -1,5 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
-import { type CommandDecision } from "../../../../../components/fleet/commandDecision";
+import { type CommandDecision } from "../../../../../components/fleet/conditions/commandDecision";
 import { missingContents } from "../../../../../components/fleet/resources/stage";
 import { Steps } from "../../../../../components/fleet/resources/steps";
 import { type RolloutOptions } from "../../../../../components/fleet/rollout/rolloutOptions";

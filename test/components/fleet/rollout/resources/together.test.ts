@@ -1,5 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
-import { type CommandDecision } from "../../../../../components/fleet/commandDecision";
+import { type CommandDecision } from "../../../../../components/fleet/conditions/commandDecision";
 import { type RolloutOptions } from "../../../../../components/fleet/rollout/rolloutOptions";
 import { type Task } from "../../../../../components/fleet/run/task";
 import { type Facts, NOTHING_FOUND } from "../../../../../components/host/facts";

@@ -5,7 +5,7 @@
 
 import { type TimerOptions } from "node:timers";
 import type * as timers from "node:timers/promises";
-import { type launchProgram } from "../../../../../cli/runProgram";
+import { type launchProgram } from "../../../../../cli/engine/runProgram";
 import { type Connector } from "../../../../../components/host/connector";
 import { type Commits } from "./commits";
 
@@ -31,7 +31,7 @@ jest.mock("../../../../../components/host/sshConnector", () => ({
   reportWaitsTo: () => undefined,
 }));
 
-jest.mock("../../../../../cli/runProgram", () => ({
+jest.mock("../../../../../cli/engine/runProgram", () => ({
   launchProgram: (...given: Parameters<typeof launchProgram>) => outside.launchProgram(...given),
 }));
 
@@ -40,8 +40,8 @@ jest.mock("../../../../../cli/stack/pulumi", () => ({
   runPulumi: (args: readonly string[]) => outside.runPulumi(args),
 }));
 
-jest.mock("../../../../../cli/confirm", () => ({
-  ...jest.requireActual<object>("../../../../../cli/confirm"),
+jest.mock("../../../../../cli/common/confirm", () => ({
+  ...jest.requireActual<object>("../../../../../cli/common/confirm"),
   askPassword: () => Promise.resolve(outside.password),
 }));
 

@@ -1,0 +1,47 @@
+/** Reads the fleet's deploys from a command's probes, and checks a command's `--for` against them. */
+
+import { factsOf } from "../../components/fleet/conditions/commandDecision";
+import { Deploys } from "../../components/fleet/deploys/deploys";
+import { overtakenBy } from "../../components/fleet/deploys/wayBack";
+import { minute } from "../../components/fleet/report/text";
+import { FleetEvidence } from "../../components/fleet/voters/fleetEvidence";
+import { type StackPlan } from "../../components/fleet/voters/voterFacts";
+import { askedAt } from "../../components/host/facts/deploys";
+import { lockedFacts } from "../../components/host/sudoPassword";
+import { singleLine } from "../../components/shared/untrusted";
+import { UsageError } from "../common/usageError";
+import { stackFlagOf } from "../stack/flag";
+import { type Probes } from "./hostSelection";
+
+/** Each stack has deploys of its own. A Mac shows its record without the password. */
+export function deploysIn(
+  { shardPlan }: { readonly shardPlan: StackPlan },
+  probes: Probes,
+): Deploys {
+  const installed = [...probes].flatMap(([name, probe]) => {
+    const facts = factsOf(probe) ?? lockedFacts(probe);
+    return facts?.release.current && shardPlan.hosts.has(name) ? [[name, facts] as const] : [];
+  });
+  return new Deploys(new FleetEvidence(shardPlan, new Map(installed)));
+}
+
+/**
+ * Refuses a command whose `--for` is older than the voters' last deploy or rollback.
+ * @param isRollback true for a command that may finish the rollback of that very deploy
+ * @throws UsageError
+ */
+export function refuseIfOvertaken(
+  deploys: Deploys,
+  options: { readonly for?: string; readonly stack?: string },
+  isRollback: boolean,
+): void {
+  const later = options.for === undefined ? undefined : overtakenBy(deploys, options.for);
+  if (!later || (isRollback && later.action === "rollback" && later.from.id === options.for))
+    return;
+  const what = later.action === "up" ? "deploy" : "rollback";
+  const who = later.operator ? ` by ${singleLine(later.operator)}` : "";
+  throw new UsageError(
+    `this command is out of date, because there has been a ${what}${who} at ${minute(askedAt(later))}; nothing was changed`,
+    `to see what has happened: npx fleet status --history${stackFlagOf(options)}`,
+  );
+}

@@ -1,0 +1,46 @@
+/** Pauses the passes of all machines, by a note on the hosts. */
+
+import { keepersOf, readNotes, timeAfter, writeNote } from "../../components/features/repair/notes";
+import { operatorName } from "../../components/fleet/settings/operator";
+import { NETWORK } from "../stack/mistakes";
+import { HostSelection } from "./hostSelection";
+import { type RepairOptions } from "./repairOptions";
+
+export const keepersIn = ({ shardPlan, settings }: HostSelection) =>
+  keepersOf(shardPlan, settings.monitoring?.hosts);
+
+export async function setPause({ stack, json, pause = false }: RepairOptions): Promise<void> {
+  const fleet = HostSelection.open([], { stack }, NETWORK);
+  if (!fleet) return;
+  const keepers = keepersIn(fleet);
+  const former = (await readNotes(keepers))?.pause;
+  const note = { at: timeAfter(former), operator: operatorName(), isPaused: pause };
+  const { hosts, missed, isRecorded } = await writeNote(keepers, { kind: "pause", ...note });
+  const paused = isRecorded ? pause : !pause && former?.isPaused === true;
+  const done = pause
+    ? "Repair is paused; a pass that has begun finishes. To go on: npx fleet repair --resume"
+    : "The pause is over. A pause by fleet rollback lasts until the next confirmed up.";
+  if (json) process.stdout.write(`${JSON.stringify({ paused, hosts, missed }, null, 2)}\n`);
+  else if (isRecorded) process.stdout.write(`${done}\n`);
+  if (isRecorded) return;
+  process.stderr.write(
+    `fleet: a pass may not learn of this, because it ${unrecordedOn(missed)}\n  try again${pause ? ", or stop the timer" : ""}\n`,
+  );
+  process.exitCode = 1;
+}
+
+/** Pauses repair before the first host is rolled back, so that no pass works against it. A failure stops no rollback. */
+export async function pauseForRollback(fleet: HostSelection): Promise<void> {
+  const keepers = keepersIn(fleet);
+  const at = timeAfter((await readNotes(keepers))?.rollback);
+  const note = { kind: "rollback", at, operator: operatorName() } as const;
+  const { missed, isRecorded } = await writeNote(keepers, note);
+  process.stderr.write(
+    isRecorded
+      ? "fleet repair is paused until the next confirmed up\n"
+      : `warning: fleet repair could not be paused, because the pause ${unrecordedOn(missed)}. The rollback goes on without the pause. A pass pauses once it reaches a voter that was rolled back; to be sure, stop its timer\n`,
+  );
+}
+
+const unrecordedOn = (missed: readonly string[]): string =>
+  `could not be recorded on ${missed.join(", ") || "any host"}`;

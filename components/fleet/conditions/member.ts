@@ -1,0 +1,32 @@
+/** Describes a self-managed node in a run. */
+
+import { type FolderOutput } from "../state/hosts";
+import { type Outcome } from "./outcome";
+
+export type { FolderOutput };
+
+export type Need = "first installation" | "update" | "run";
+
+export interface Member {
+  readonly folder: FolderOutput;
+  /**
+   * True if the node runs with the present folder. Without forwarders that is assumed unless the folder is new in this
+   * run.
+   */
+  readonly isCurrent: boolean;
+  readonly outcome: Pick<Outcome, "kind" | "detail" | "summary" | "remedy" | "notes">;
+  /** What the team has to do; undefined if nothing. */
+  readonly advice: string | undefined;
+  /** Has the parts of that advice, from which its step is made. */
+  readonly lag?: {
+    /** Says what is wrong, without the remedy. */
+    readonly fact: string;
+    readonly need: Need;
+    /** The stack gets the folder only with the `up` that this preview plans. */
+    readonly isUnmade: boolean;
+  };
+  /** It is a Mac that a run would install if its sudo needed no password. */
+  readonly needsPassword?: true;
+  /** Names a part that its folder still waits for. */
+  readonly lacks?: string;
+}

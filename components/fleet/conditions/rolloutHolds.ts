@@ -1,0 +1,122 @@
+/** Defines the conditions for which a rollout holds a host back. */
+
+import { condition } from "./catalogue";
+import { fixThenUp, type StepRule, TOPICS, afterOtherHost, look, change, byHand } from "./step";
+
+const afterJobs: StepRule = ({ names }) => ({
+  ...fixThenUp(`Let the job on ${names} finish`),
+  urgency: "code",
+  topic: TOPICS.wait,
+});
+
+export const TRAINS = condition({
+  code: "training",
+  light: "yellow",
+  scope: "restart",
+  cause: "deferred",
+  text: "A restart would end a training job.",
+  remedy: "run up later, or end the job with --end-jobs",
+  step: afterJobs,
+});
+
+export const EVALUATES = condition({
+  code: "evaluation",
+  light: "yellow",
+  scope: "restart",
+  cause: "deferred",
+  text: "A restart would end an evaluation.",
+  remedy: "let the job finish, or end it with --end-jobs",
+  step: afterJobs,
+});
+
+export const NO_CANARY = condition({
+  code: "no-canary",
+  light: "policy",
+  scope: "restart",
+  text: "No worker could try the new code first.",
+  remedy: "make a worker available, and include it in the run",
+  step: afterOtherHost,
+});
+
+export const CODE_REJECTED = condition({
+  code: "code-rejected",
+  light: "policy",
+  scope: "restart",
+  text: "A canary has rejected the code.",
+  remedy: "fix or revert it, let an idle worker pass the failed check, or use --skip-checks",
+  step: afterOtherHost,
+});
+
+export const WAITS_FOR_HOST = condition({
+  code: "waits-for-host",
+  light: "policy",
+  scope: "restart",
+  text: "Another host has to change first.",
+  remedy: "fix the host that the reason names, and run up again",
+  step: afterOtherHost,
+});
+
+export const ROLLOUT_STOPPED = condition({
+  code: "rollout-stopped",
+  light: "policy",
+  scope: "restart",
+  text: "Another host's failure stopped the rollout.",
+  remedy: "read that host's error, and fix or revert the change",
+  step: afterOtherHost,
+});
+
+export const UNPREPARED = condition({
+  code: "unprepared",
+  light: "policy",
+  scope: "restart",
+  text: "The host's files or packages could not be installed.",
+  remedy: "read its error, and run up again",
+  step: afterOtherHost,
+});
+
+export const VOTE_NEEDED = condition({
+  code: "vote-needed",
+  light: "policy",
+  scope: "restart",
+  alert: "QuorumMarginZero",
+  text: "Restarting this voter would break the quorum.",
+  remedy:
+    "bring back or replace the voter that is down, or accept the interruption with --allow-quorum-loss",
+  step: ({ hosts, names }) => ({
+    ...fixThenUp(
+      `Bring back or replace the voter that is down, because the quorum needs the vote of ${names} until then`,
+    ),
+    or: [
+      {
+        advice: "accept that the quorum is lost during the restart",
+        up: { limit: hosts, variables: ["P2P_ALLOW_QUORUM_LOSS"] },
+      },
+    ],
+    isConsequence: true,
+  }),
+});
+
+export const ROLLED_BACK = condition({
+  code: "rolled-back-meanwhile",
+  light: "red",
+  scope: "restart",
+  text: "Somebody has run fleet rollback during this run.",
+  remedy: "run fleet rollback again, for the hosts that this run has changed since",
+  step: ({ command }) => look("See who has rolled back", command("status", "--history")),
+});
+
+export const SPLITS_FLEET = condition({
+  code: "splits-fleet",
+  light: "red",
+  text: "A host that followed the leader has got new code, and leads too.",
+  remedy: "go back with fleet rollback",
+  step: ({ command }) => change("The release splits the fleet. To go back", command("rollback")),
+});
+
+export const RELEASE_FAILED_BEFORE = condition({
+  code: "release-failed-before",
+  light: "yellow",
+  text: "The wanted release has failed on a host before.",
+  remedy: "fix or revert it before you run up",
+  step: () => byHand("Fix or revert the change that has failed, before you apply this plan"),
+});

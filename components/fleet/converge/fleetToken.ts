@@ -1,0 +1,141 @@
+/** Decides which cluster token each daemon has to require in a run, and warns of what a change means. */
+
+import { isLoopback } from "../../../hosts/checkedInventory";
+import { type FleetPlan } from "../../../hosts/plan/types";
+import { type Facts } from "../../host/facts";
+import { clusterTokenPath } from "../../host/names";
+import { type ProbeResult } from "../../host/probe/types";
+import { type ActivateSpec } from "../../host/spec";
+import { matchesLimit } from "../common/limit";
+import { decideToken, type TokenDecision, type TokenHolder } from "../common/token";
+import { factsOf } from "../conditions/commandDecision";
+import { ConfigError } from "../resources/config";
+import { warn } from "../resources/previewLog";
+import { keyedSecret } from "../resources/secretText";
+import { type FleetConfig } from "../run/fleetConfig";
+import { type HostGoal, type GoalOptions, rebuildGoals } from "../run/goals";
+import { listenOf } from "../run/warnings";
+import { voterFactsOf } from "../voters/voterFacts";
+
+/**
+ * Returns the fleet's cluster token with its digest, or null if none is set.
+ * @throws ConfigError if it cannot be sent in a header; the message does not contain the token
+ */
+export async function tokenOf({ clusterToken }: Pick<FleetConfig, "clusterToken">) {
+  if (!clusterToken) return null;
+  const token = await keyedSecret(clusterToken, "p2p cluster token");
+  const mistake = whyTokenInvalid(token.text);
+  if (mistake === undefined) return token;
+  throw new ConfigError(`p2p:clusterToken: ${mistake}. Make one with openssl rand -hex 32`);
+}
+
+/** Shorter tokens are easily guessed, and longer ones do not fit into the headers. */
+const [MIN_LENGTH, MAX_LENGTH] = [8, 4096];
+
+/** Returns why a token cannot be used. It travels as a header's value, which has no leading or trailing blanks. */
+export function whyTokenInvalid(token: string): string | undefined {
+  if (token.trim() === "") return "it is blank";
+  if (/^\s|\s$/.test(token)) return "it has a blank or a line break before or after it";
+  if (!/^[\x21-\x7e]+$/.test(token))
+    return "only visible ASCII characters without blanks can be sent";
+  if (token.length < MIN_LENGTH)
+    return `it has fewer than ${MIN_LENGTH} characters, and can be guessed`;
+  return token.length > MAX_LENGTH ? `it has more than ${MAX_LENGTH} characters` : undefined;
+}
+
+export interface SettledToken {
+  readonly goals: readonly HostGoal[];
+  /** Whether daemons that will require another token restart together. */
+  readonly atOnce: boolean;
+  /** These hosts lack the token, so no daemon may require it yet. */
+  readonly missing: readonly string[];
+}
+
+/** The report has this note for each host in `missing`. */
+export const TOKEN_MISSING =
+  "this host does not have the cluster token yet, so p2p:requireAuth waits for it";
+
+/** Adds the wanted token to every host's goal, if the whole fleet can have it. */
+export function settleToken(
+  goals: readonly HostGoal[],
+  probes: ReadonlyMap<string, ProbeResult>,
+  plan: FleetPlan,
+  options: GoalOptions,
+): SettledToken {
+  const { token, config } = options;
+  const wanted = config.requireAuth ? (token?.digest ?? null) : null;
+  const voters = voterFactsOf(
+    plan,
+    new Map([...probes].map(([name, one]) => [name, factsOf(one)])),
+  );
+  const holders = tokenHolders(goals, probes, token?.digest ?? "", config);
+  const decision = decideToken(
+    wanted,
+    holders.map((holder) => ({ ...holder, isWorker: !voters.has(holder.name) })),
+  );
+  for (const note of tokenNotes(decision, config)) warn(note);
+  const atOnce = decision.change === "at once";
+  const { required, missing } = decision;
+  if ([...required.values()].every((digest) => digest === wanted))
+    return { goals, atOnce, missing };
+  const requiredToken = (node: string) => required.get(node) ?? null;
+  return {
+    goals: rebuildGoals(goals, plan, probes, { ...options, requiredToken }),
+    atOnce,
+    missing,
+  };
+}
+
+/** Returns the warnings about a change of the token: who delays it, and why daemons restart together. */
+export function tokenNotes(
+  { change, missing, withoutForwarder }: TokenDecision,
+  { paths }: Pick<FleetConfig, "paths">,
+): string[] {
+  const waits =
+    missing.length === 0
+      ? []
+      : [`p2p:requireAuth waits for hosts that do not have the token yet: ${missing.join(", ")}`];
+  if (change !== "at once") return waits;
+  const [why, instead] =
+    paths === null
+      ? [
+          "p2p:paths is off",
+          ": to avoid it, set p2p:fleetSecret and p2p:paths.enabled and run up first",
+        ]
+      : [`there is no path forwarder on ${withoutForwarder.join(", ")}`, ""];
+  return [
+    ...waits,
+    `the cluster token is switched by all daemons at once, since ${why}: during that restart there is no quorum for some ` +
+      `seconds; with a forwarder on every host the daemons restart in waves, without an interruption${instead}`,
+  ];
+}
+
+/** Returns for every deployed host whether it can have the fleet's token, and which token it requires now. */
+export function tokenHolders(
+  goals: readonly HostGoal[],
+  probes: ReadonlyMap<string, ProbeResult>,
+  digest: string,
+  { limit }: Pick<FleetConfig, "limit">,
+): TokenHolder[] {
+  return goals
+    .filter((goal) => goal.activate.state === "present")
+    .map(({ name, activate }) => {
+      const probe = probes.get(name);
+      const facts = factsOf(probe);
+      const found = facts?.secrets[clusterTokenPath(digest)];
+      const isRunning = facts !== undefined && facts.release.current !== null;
+      return {
+        name,
+        canHave: facts !== undefined && (found?.digest === digest || matchesLimit(name, limit)),
+        requires: isRunning ? facts.release.requires : undefined,
+        addsToken: facts !== undefined && addsToken(activate, facts),
+      };
+    });
+}
+
+/** Returns whether the daemon is reached only through a forwarder that adds the token, before and after the run. */
+function addsToken(spec: ActivateSpec, { paths, listening }: Facts): boolean {
+  if (spec.state !== "present" || paths?.lendsToken !== true) return false;
+  const open = listening.filter(({ port }) => port === spec.health.port);
+  return isLoopback(listenOf(spec)) && open.every(({ address }) => isLoopback(address));
+}

@@ -1,0 +1,83 @@
+/** Collects what a run starts from: the plan, the last outputs, and the hosts that it leaves out. */
+
+import * as pulumi from "@pulumi/pulumi";
+import { type Inventory } from "../../../hosts/inventory";
+import { type FleetPlan } from "../../../hosts/plan/types";
+import { type Connector } from "../../host/connector";
+import { withLockedMacs } from "../../host/sudoPassword";
+import { findingRemarks } from "../common/findings";
+import { guardNetwork } from "../network/resources";
+import { InventoryRunError, type Planned, withFailover } from "../resources/inventory";
+import { findPartialRun } from "../resources/partialRun";
+import { logFindings, warn } from "../resources/previewLog";
+import { type FleetConfig } from "../run/fleetConfig";
+import { type RunStart } from "../run/hooks";
+import { type PartialRun } from "../run/leftOut";
+import { type PreviousRun, previousRun } from "../run/previousRun";
+import { shardPlanOf } from "../run/shard/parts";
+import { strayNames } from "../settings/strayNames";
+
+/** Reports the inventory's findings, reads the last run's outputs, and finds the hosts that the run leaves out. */
+export async function beginRun(
+  baseConfig: FleetConfig,
+  planned: Planned,
+  connector: Connector,
+): Promise<RunStart> {
+  const previous = {
+    ...previousRun(baseConfig.scope.lastOutputs),
+    ...baseConfig.fromVoters?.numbers,
+  };
+  const failover = previous.leader?.failover;
+  const { text, inventory, plan: wanted } = withFailover(planned, baseConfig, failover);
+  const plans = await plansOf(wanted, baseConfig, connector);
+  reportFindings(inventory, baseConfig, plans.plan);
+  const hosts = { planned: [...plans.shardPlan.hosts.keys()], last: previous.hosts };
+  const { partial, limit } = await findPartialRun(baseConfig, hosts);
+  const firewall = baseConfig.firewall && {
+    ...baseConfig.firewall,
+    kept: addressesOfLeftOutHosts(partial, previous),
+  };
+  const config = { ...baseConfig, limit, firewall };
+  const now = new Date().toISOString();
+  const start = { ...plans, text, config, connector, inventory, previous, partial, now };
+  // The run keeps the last relays and firewall if the new ones would cut nodes off.
+  const { kept, notice: cutOff } = (await guardNetwork(start)) ?? {};
+  const keptPlans = kept && (await plansOf(kept.plan, kept.config, connector));
+  return { ...start, ...kept, ...keptPlans, cutOff };
+}
+
+/** Fits the inventory's plan to the Macs that need a password, and picks this stack's hosts from it. */
+async function plansOf(wanted: FleetPlan, config: FleetConfig, connector: Connector) {
+  const plan = config.probe ? await withLockedMacs(wanted, connector) : wanted;
+  return { plan, shardPlan: shardPlanOf(plan, config, pulumi.getStack()) };
+}
+
+/** Returns the addresses that the hosts outside this run had in the last one, except shared SSH gateways. */
+function addressesOfLeftOutHosts(
+  { leftOut }: PartialRun,
+  { sshHosts = {}, identity }: PreviousRun,
+) {
+  const sshAddresses = Object.values(sshHosts);
+  const isUnshared = (address = ""): boolean =>
+    sshAddresses.indexOf(address) === sshAddresses.lastIndexOf(address);
+  return new Map(
+    leftOut.map((name) => {
+      const direct = identity?.nodes[name]?.direct?.replace(/^\[(.*)\].*$|^([^:]*):\d+$/, "$1$2");
+      return [name, [direct ?? null, isUnshared(sshHosts[name]) ? (sshHosts[name] ?? null) : null]];
+    }),
+  );
+}
+
+const WHOLE_COPY =
+  "p2p:inventoryCopy: with whole, the daemon that leads can log in to every host, and every five minutes it replaces " +
+  "daemons that report themselves unhealthy (a disk that is 70 % full is enough) with its own copy; without-ssh prevents that";
+
+/** Logs the inventory's errors and warnings, equal ones only once. `fleet check` shows all findings. */
+function reportFindings({ findings }: Inventory, config: FleetConfig, plan: FleetPlan): void {
+  logFindings(findingRemarks(findings, config.inventory));
+  const { mistakes, matchesNone } = strayNames(config, plan);
+  if (matchesNone) throw new InventoryRunError(mistakes.join("\n"));
+  for (const line of mistakes) warn(line);
+  if (config.inventoryCopy === "whole" && !config.takeover) warn(WHOLE_COPY);
+  if (!config.probe) warn("p2p:probe is off: hosts are not probed, and drift is not detected");
+}

@@ -1,0 +1,122 @@
+/** Works out what `fleet deploy` reads in the recap, such as the commit that each host runs. Pure. */
+
+import { type Facts } from "../../host/facts";
+import { describeJobs, evaluationsOf, trainingOf } from "../../host/facts/jobs";
+import { isArmed } from "../../host/facts/pending";
+import { commitOf } from "../../host/restart";
+import { type Notice } from "../conditions/notice";
+import { type Outcome } from "../conditions/outcome";
+import { LIMITED } from "../conditions/probe";
+import { TRAINS } from "../conditions/rolloutHolds";
+import { commandLine } from "../next/commandLine";
+import { type RunEnd } from "../run/hooks";
+import { type PreviousRun } from "../run/previousRun";
+import { isActivated, restarts } from "../run/task";
+import { idleTraining, killCommand } from "../work/idleTraining";
+import { type HostCommit, type HostJobs, type HostSwitch, type RunRecap } from "./commits";
+
+/**
+ * Describes each host that is meant to run a daemon: its commit after the run, and what keeps it from the wanted one.
+ * @param previousHosts the hosts in the last run's outputs
+ */
+export function hostCommits(
+  end: RunEnd,
+  outcomes: readonly Outcome[],
+  previousHosts: PreviousRun["hosts"],
+  stack: string,
+): HostCommit[] {
+  const canaries = busyCanaries(end, outcomes);
+  return outcomes.flatMap(({ host, kind }): HostCommit | [] => {
+    const task = end.tasks.get(host);
+    if (!task || task.skipped !== undefined || task.activate.spec.state === "absent") return [];
+    const { facts } = task;
+    // A host that was not probed has only the commit that the last run has stored.
+    if (!facts)
+      return { host, commit: null, daemon: null, stored: previousHosts[host]?.commit ?? undefined };
+
+    const wantedCommit = commitOf(task.activate.spec.release);
+    const wasActivated = isActivated(end.results.get(host));
+    if (wasActivated && wantedCommit !== null) return { host, commit: wantedCommit, daemon: null };
+
+    // The run has not switched this host to a commit, so the probe's facts say where it stands.
+    const commit = wasActivated ? null : (facts.release.goodCommit ?? null);
+    const daemonAction = facts.service?.state === "running" ? "restart" : "start";
+    return {
+      host,
+      commit,
+      daemon: kind === "planned" && restarts(task) ? daemonAction : null,
+      ...switchInProgress(facts, commit),
+      release: task.activate.spec.digest,
+      ...deferringJobs(facts, host, stack),
+      ...(canaries.includes(host) && { isBusyCanary: true }),
+    };
+  });
+}
+
+/** Returns the signs that a host is on its way from `commit` to another release. */
+function switchInProgress(
+  { source, release, pendingSwitch }: Facts,
+  commit: string | null,
+): HostSwitch {
+  return {
+    ...(source && source.commit !== commit && { checkout: source.commit }),
+    ...(release.unfinished && { isSwitching: true }),
+    ...(isArmed(pendingSwitch) && { awaits: pendingSwitch?.digest }),
+  };
+}
+
+/** Describes the jobs that defer a host's restart. If its GPU is idle, it adds the command that ends the training. */
+function deferringJobs(facts: Facts, host: string, stack: string): HostJobs {
+  const jobs = [...trainingOf(facts), ...evaluationsOf(facts)];
+  if (jobs.length === 0) return {};
+  const idle = idleTraining(jobs, facts.gpuPercent);
+  return {
+    jobs: describeJobs(jobs),
+    jobSeconds: Math.max(...jobs.map(({ ageSeconds }) => ageSeconds)),
+    ...(idle.length > 0 && {
+      idleJobCommand: `${commandLine({ stack }, "exec", host)} -- ${killCommand(idle)}`,
+      whyCommand: commandLine({ stack }, "why", host),
+    }),
+  };
+}
+
+/** Returns the hosts that could have been the canary, but for their jobs. Voters count only if no worker could. */
+function busyCanaries({ tasks, results, trials }: RunEnd, outcomes: readonly Outcome[]): string[] {
+  const hasCanaryFailed = [...results.values()].some(
+    ({ activate }) => activate.kind === "verdict" && activate.verdict.failedChecks,
+  );
+  if (hasCanaryFailed) return [];
+  const untried = outcomes.filter(
+    ({ host, code }) => code !== LIMITED.code && trials?.needsCanary(host),
+  );
+  const workers = untried.filter(({ host }) => !tasks.get(host)?.isVoter);
+  const candidates = workers.length > 0 ? workers : untried;
+  return candidates.flatMap(({ host, kind, code }) => {
+    const isTraining = code === TRAINS.code || trainingOf(tasks.get(host)?.facts).length > 0;
+    return kind === "deferred" && isTraining ? host : [];
+  });
+}
+
+/** Returns what `fleet deploy` needs to know about the run's commit and the self-managed hosts. */
+export function forDeploy(
+  { members, trials, wish, watch }: RunEnd,
+  notices: readonly Notice[],
+  commit: string | null,
+): Partial<RunRecap> {
+  const shown = notices
+    .filter(({ isAboutRelease }) => isAboutRelease)
+    .map((one) => ({ ...one, reason: one.short ?? one.reason }));
+  const isWithdrawn = wish?.earlier.fleet.isWithdrawnCode(commit);
+  return {
+    members: members?.size ? Object.fromEntries(members) : undefined,
+    releaseNotices: shown.map(({ reason }) => reason),
+    switchNotices: shown.flatMap(({ reason, isAboutSwitch }) => (isAboutSwitch ? reason : [])),
+    noticesForPin: shown.flatMap(({ reason, needsPin }) => (needsPin ? reason : [])),
+    pendingHosts: notices.find((one) => one.pendingHosts)?.pendingHosts,
+    isRejected: trials?.rejection() !== undefined,
+    hasOtherSettings: wish?.hasOtherSettings || undefined,
+    withdrawnFor: (isWithdrawn && wish?.earlier.fleet.last?.to.commit) || undefined,
+    deployId: wish?.deploy?.id,
+    isRolledBack: watch?.rolledBackOn !== undefined,
+  };
+}

@@ -1,0 +1,162 @@
+/** Decides which deploy a run belongs to: a new one, or an earlier one, which it brings to more hosts. Pure. */
+
+import { changesServices } from "../../host/compareServices";
+import { shortDigest } from "../../host/digest";
+import { type Deploy, type WantedRelease } from "../../host/facts/deploys";
+import { codeDigest } from "../../host/facts/prepared";
+import { serviceDigest } from "../../host/renderTeamServices";
+import { bringsNewCode, startsOtherwise } from "../../host/restart";
+import { type Release } from "../../host/spec";
+import { LIMITED } from "../conditions/probe";
+import { type Deploys } from "../deploys/deploys";
+import { idAfter } from "../deploys/hostRecord";
+import { isPlanned } from "./forecast";
+import { isActivated, restarts, type Task, type TaskResult } from "./task";
+
+export interface RunOfDeploy {
+  readonly commit: string | null;
+  readonly now: string;
+  readonly operator: string | null;
+  /** True for a pass of `fleet repair`, which only restores what was confirmed. */
+  readonly isRepair: boolean;
+  /** Says whether the last run has left a host without its release. */
+  readonly wasLeftBehind: (name: string) => boolean;
+  /** A host's release may still name one of these hosts as the leader. */
+  readonly formerLeaders: readonly string[];
+}
+
+export interface RunDeploy {
+  /** The deploys as the run has found them. */
+  readonly earlier: Deploys;
+  /** The run belongs to this deploy. It is undefined if no host has ever had another release. */
+  readonly deploy: Deploy | undefined;
+  readonly isNew: boolean;
+  /** Returns the deploy that a host records with the run's release. New settings of a few workers are no deploy for the rest. */
+  readonly deployOn: (name: string) => Deploy | undefined;
+  /** True if the run finishes a rollback, although hosts outside its limit have gone back to other settings. */
+  readonly hasOtherSettings?: boolean;
+}
+
+export function deployOf(tasks: readonly Task[], earlier: Deploys, run: RunOfDeploy): RunDeploy {
+  const { fleet, evidence, ofMostVoters } = earlier;
+  const { last } = fleet;
+  const wanted = last?.to ?? ofMostVoters;
+  const digest = shortDigest(tasks.map(releaseOf));
+  const hasNewCode = !fleet.isSameCode(run.commit, wanted.commit);
+  const mayHaveNewSettings = digest !== last?.digest && !run.isRepair;
+  const changing = tasks.filter(
+    (task) => mayHaveNewSettings && getsNewSettings(task, earlier, wanted, run),
+  );
+  const finishesRollback = last?.action === "rollback" && changing.every(isOutsideLimit);
+  const continued = last && withCommit(last, run.commit);
+  if (!hasNewCode && (changing.length === 0 || finishesRollback)) {
+    const hasOtherSettings = changing.length > 0;
+    return {
+      earlier,
+      isNew: false,
+      deploy: continued,
+      deployOn: () => continued,
+      hasOtherSettings,
+    };
+  }
+
+  const { id, resumedAt } = idOf(earlier, digest, run.now);
+  const undoesTrial =
+    last?.action === "up" &&
+    hasNewCode &&
+    fleet.isSameCode(run.commit, ofMostVoters.commit) &&
+    !tasks.some((task) => getsNewSettings(task, earlier, ofMostVoters, run));
+  const leavesVoterOut = tasks.some((task) => task.isVoter && isOutsideLimit(task));
+  const isTrial = (leavesVoterOut && !undoesTrial) || undefined;
+  const way = undoesTrial
+    ? { from: last.to, to: { id: ofMostVoters.id, commit: run.commit } }
+    : { from: ofMostVoters, to: { id, commit: run.commit } };
+  const about = { operator: run.operator, revision: 0, digest, isTrial, resumedAt };
+  const deploy: Deploy = { id, action: "up", ...way, ...about };
+  const names = changing.map(({ name }) => name);
+  const isOfFleet =
+    hasNewCode || evidence.onMost((_, name) => names.includes(name) || undefined).length > 0;
+  const deployOn = (name: string) => (isOfFleet || names.includes(name) ? deploy : continued);
+  return { earlier, isNew: resumedAt === undefined, deploy, deployOn };
+}
+
+/**
+ * Returns the ID of a deploy that the voters do not have. If a run with a limit has begun it, it keeps its ID, so that the
+ * switches which that run has armed stay wanted. A worker can supply nothing but a time since the voters' last deploy.
+ */
+function idOf({ fleet, evidence }: Deploys, digest: string, now: string) {
+  const recorded = [...evidence.hosts.values()].flatMap(({ release }) => release.deploys ?? []);
+  let unused = idAfter(fleet.lastAskedAt, now);
+  // With a clock that is behind, a trial on a worker may have got this ID already.
+  while (recorded.some(({ id }) => id === unused)) unused = idAfter(unused, now);
+  const isOpen = ({ id }: Deploy): boolean => (fleet.last?.id ?? "") < id && id < unused;
+  const begun = recorded.find((one) => one.action === "up" && one.digest === digest && isOpen(one));
+  return { id: begun?.id ?? unused, resumedAt: begun && unused };
+}
+
+const isOutsideLimit = ({ activate: { decision } }: Task): boolean =>
+  decision.kind === "waiting" && decision.code === LIMITED.code;
+
+function releaseOf({ name, prepare, activate }: Task): unknown[] {
+  if (prepare.spec.state === "absent" || activate.spec.state === "absent") return [];
+  return [name, activate.spec.digest, codeDigest(prepare.spec)];
+}
+
+/** Returns whether a host that has the wanted release would get another. A move of the leader is no release. */
+function getsNewSettings(task: Task, deploys: Deploys, wanted: WantedRelease, run: RunOfDeploy) {
+  const { name, facts, activate, handover } = task;
+  if (!facts || !deploys.evidence.hosts.has(name) || activate.spec.state === "absent" || handover)
+    return false;
+  const [history, running] = [deploys.on(name), deploys.releaseOn(name)];
+  // A rollback returns a host to what it had before, with or without the settings that it had missed then.
+  const hasGoneBack = deploys.fleet.last?.action === "rollback" && !!facts.release.rolledBackFrom;
+  const catchesUp =
+    !history.isSameCode(running.commit, wanted.commit) ||
+    deploys.hasMissed(name, wanted) ||
+    history.isWithdrawn(running) ||
+    ((hasGoneBack || run.wasLeftBehind(name)) && history.mayLackSettings(running, wanted));
+  const isRepaired = facts.jobs.changes.some(({ fault }) => fault === "damaged");
+  if (catchesUp) return false;
+  const { spec } = activate;
+  const differs = (release: Release): boolean =>
+    startsOtherwise(release, facts) || changesServices({ ...spec, release }, facts);
+  const hasOtherSettings =
+    facts.release.good !== spec.digest &&
+    differs(spec.release) &&
+    [...run.formerLeaders, undefined].every((one) => differs(withLeaderName(spec.release, one)));
+  return hasOtherSettings || (bringsNewCode(spec, facts) && !isRepaired);
+}
+
+/** Returns a follower's release as it would be under another leader, or without the leader's name (../leader/part.ts). */
+function withLeaderName(release: Release, leader: string | undefined): Release {
+  const environment = { ...release.launch.environment };
+  if (leader === undefined) delete environment["P2P_FLEET_LEADER"];
+  else environment["P2P_FLEET_LEADER"] = leader;
+  const renamed = { ...release, launch: { ...release.launch, environment } };
+  const services = release.services?.map((one) => ({
+    ...one,
+    digest: serviceDigest(one.program, renamed),
+  }));
+  return { ...renamed, services };
+}
+
+/** A commit that leaves the daemon's code as it is belongs to the deploy before it. */
+function withCommit(deploy: Deploy, commit: string | null): Deploy {
+  if (commit === null || commit === deploy.to.commit) return deploy;
+  return { ...deploy, to: { ...deploy.to, commit }, revision: deploy.revision + 1 };
+}
+
+/** Returns whether the fleet wants the run's release after it. An attempt that no host has taken is no deploy. */
+export function isDeployed(
+  { isNew }: RunDeploy,
+  tasks: Iterable<Task>,
+  results: ReadonlyMap<string, TaskResult>,
+): boolean {
+  const hasTaken = (task: Task): boolean => {
+    const result = results.get(task.name);
+    const changes = restarts(task) || changesServices(task.activate.spec, task.facts);
+    const stays = task.activate.spec.state === "present" && !!task.facts?.release.good;
+    return stays && changes && (isActivated(result) || isPlanned(result));
+  };
+  return !isNew || [...tasks].some(hasTaken);
+}

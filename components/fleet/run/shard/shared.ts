@@ -1,0 +1,26 @@
+/** Defines what the stack with the voters gives the others. */
+
+import { type Output } from "../../common/pulumiTypes";
+import { type SettingsSource } from "../../settings/fleetSettings";
+import { type SecretName } from "../../settings/secrets";
+import { type VerdictsState } from "../../state/verdicts";
+import { type FleetState } from "../previousRun";
+
+/** The secret output `shared` of the stack with the voters. */
+export interface Shared {
+  /** Has each setting's text, as Pulumi gives it to the program. */
+  readonly settings: Readonly<Record<string, string>>;
+  readonly secrets: Readonly<Partial<Record<SecretName, string>>>;
+  /** The service token that opens every tunnel's name, or null if there is none. */
+  readonly accessToken: string | null;
+}
+
+export interface FromVoters {
+  /** Name of the stack. */
+  readonly stack: string;
+  readonly settings: SettingsSource;
+  readonly secrets: Readonly<Partial<Record<SecretName, Output<string>>>>;
+  readonly accessToken: string | null;
+  readonly numbers: FleetState;
+  readonly verdicts?: VerdictsState;
+}

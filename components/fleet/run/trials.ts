@@ -1,0 +1,233 @@
+/** Keeps the verdicts on code during one run: who waits for a canary, what that has to show, and what it has shown. */
+
+import { canonicalJson } from "../../host/digest";
+import { type CanaryCheck, type CodeVerdict } from "../../host/facts/verdicts";
+import { bringsNewCode } from "../../host/restart";
+import { type Verdict } from "../../host/verdict";
+import {
+  type Code,
+  codeOf,
+  doubted,
+  inForce,
+  isDoubted,
+  nextSerial,
+  verdictOn,
+} from "../deploys/verdicts";
+import { type VerdictsState } from "../state/verdicts";
+import { type FleetEvidence } from "../voters/fleetEvidence";
+import { isAlive } from "../voters/quorum";
+import { type Task } from "./task";
+import {
+  collectVerdicts,
+  failuresOnWorkers,
+  runtimesOf,
+  withEqualCommits,
+  type Witness,
+} from "./verdictSources";
+
+/** A host keeps this many verdicts. */
+const ON_HOSTS = 8;
+/** A canary makes these checks even if the checks are skipped. */
+export const UNSKIPPABLE: readonly CanaryCheck[] = ["health", "services"];
+
+export interface TrialOptions {
+  readonly stored?: VerdictsState;
+  /** The verdicts of the stack with the voters. Its rejections hold here too, but each stack has its own canary. */
+  readonly ofVoters?: VerdictsState;
+  /** The digest of `p2p:daemonPaths` in the run's commit, if it is known. */
+  readonly content?: string;
+  readonly skipChecks?: boolean;
+}
+
+export type Trial = Omit<CodeVerdict, "state">;
+
+interface Host extends Witness {
+  /** A first installation replaces no code, so it cannot be a canary. */
+  readonly gets: "new code" | "first code" | undefined;
+}
+
+function hostOf({ name, facts, prepare, activate }: Task): Host {
+  if (prepare.spec.state === "absent") return { name, facts, code: undefined, gets: undefined };
+  const host = { name, facts, code: codeOf(prepare.spec, facts) };
+  if (!facts || activate.decision.kind === "in-order") return { ...host, gets: undefined };
+  if (facts.release.good === null) return { ...host, gets: "first code" };
+  return { ...host, gets: bringsNewCode(activate.spec, facts) ? "new code" : undefined };
+}
+
+const servicesOf = ({ activate: { spec } }: Task): string[] =>
+  spec.state === "present" ? (spec.release.services ?? []).map(({ name }) => name) : [];
+
+export class Trials {
+  /** The verdicts as the run has found them. */
+  readonly atStart: VerdictsState;
+  /** An earlier failure of the run's code that only a worker has recorded. The code then needs a new canary. */
+  readonly failureOnWorker: CodeVerdict | undefined;
+  private own: readonly CodeVerdict[];
+  private readonly inherited: readonly CodeVerdict[];
+  /** Only workers remember these failures. They count until this run has made its own trial, and are never stored. */
+  private ofWorkers: readonly CodeVerdict[];
+  private readonly hosts: ReadonlyMap<string, Host>;
+  private readonly saved: ReadonlySet<string>;
+  /** Has the names of the team's services that each host is to run. */
+  private readonly services: ReadonlyMap<string, readonly string[]>;
+  /** These hosts were expected to get new code, and have found none. */
+  private readonly unchanged = new Set<string>();
+
+  constructor(
+    tasks: readonly Task[],
+    evidence: FleetEvidence,
+    private readonly options: TrialOptions = {},
+  ) {
+    const { stored, ofVoters, content } = options;
+    const hosts = tasks.map(hostOf);
+    this.hosts = new Map(hosts.map((host) => [host.name, host]));
+    this.services = new Map(tasks.map((task) => [task.name, servicesOf(task)]));
+    const sources = { hosts, evidence, content };
+    this.atStart = collectVerdicts(stored, sources);
+    this.own = this.atStart.code;
+    this.ofWorkers = failuresOnWorkers(this.own, sources);
+    this.inherited = withEqualCommits(ofVoters?.code ?? [], sources).filter(
+      ({ state }) => state === "rejected",
+    );
+    this.failureOnWorker = hosts.flatMap(
+      ({ code, gets }) => (gets && code && verdictOn(code, this.ofWorkers)) ?? [],
+    )[0];
+    this.saved = new Set(stored?.code.map(canonicalJson));
+  }
+
+  /** The verdicts as they are now. */
+  get state(): VerdictsState {
+    return { ...this.atStart, code: this.own };
+  }
+
+  /**
+   * Returns the verdicts that a host records: those that the stack would lack if the run were killed now, late failures,
+   * to which no rollback may return, and whatever has replaced a failure that the host remembers.
+   */
+  toRecordOn(name: string): CodeVerdict[] {
+    const remembered = inForce(this.hosts.get(name)?.facts?.release.verdicts ?? []);
+    const clearsFailure = ({ commit, serial }: CodeVerdict): boolean =>
+      remembered.some(
+        (one) => one.commit === commit && one.state !== "proven" && one.serial < serial,
+      );
+    const isNeeded = (one: CodeVerdict): boolean =>
+      isDoubted(one) || !this.saved.has(canonicalJson(one)) || clearsFailure(one);
+    return this.own.filter(isNeeded).slice(0, ON_HOSTS);
+  }
+
+  /** Returns the verdict on the code that this host is to run. */
+  verdictFor(name: string, own = this.own): CodeVerdict | undefined {
+    const code = this.hosts.get(name)?.code;
+    if (!code) return undefined;
+    return verdictOn(code, this.ofWorkers) ?? verdictOn(code, [...own, ...this.inherited]);
+  }
+
+  /** Returns the rejection of code that some host would get, if there is one. */
+  rejection(own = this.own): CodeVerdict | undefined {
+    return [...this.hosts.values()]
+      .map(({ name, gets }) => gets && this.verdictFor(name, own))
+      .find((verdict) => verdict?.state === "rejected");
+  }
+
+  /** Returns whether the run's code would replace other code on the host. */
+  getsNewCode(name: string): boolean {
+    return this.hosts.get(name)?.gets === "new code" && !this.unchanged.has(name);
+  }
+
+  /** Returns whether the host may get its code only as or after a canary. */
+  needsCanary(name: string): boolean {
+    const gets = this.hosts.get(name)?.gets;
+    if (!gets || this.unchanged.has(name) || this.verdictFor(name)?.state === "proven")
+      return false;
+    return gets === "new code" || (!this.options.skipChecks && this.rejection() !== undefined);
+  }
+
+  /** Returns whether most hosts run this host's code already. A daemon that does not start with it is then no evidence. */
+  isLatecomer(name: string): boolean {
+    const { runtime } = this.hosts.get(name)?.code ?? {};
+    const installed = [...this.hosts.values()].filter(
+      ({ code, facts }) => code && facts?.release.good,
+    );
+    const running = installed.filter(
+      ({ name: other, code, facts, gets }) =>
+        !gets && code?.runtime === runtime && isAlive(other, facts),
+    );
+    return running.length * 2 > installed.length;
+  }
+
+  /** Returns the checks that have failed for this host's code, and that this run has to see passing. */
+  checksToPass(name: string): CanaryCheck[] {
+    const { checks = [] } = this.verdictFor(name) ?? {};
+    return checks.filter((check) => !this.options.skipChecks || UNSKIPPABLE.includes(check));
+  }
+
+  /** Returns whether the host has the services of the last canary that rejected its code, or any if that one is gone. */
+  canRetryServices(name: string): boolean {
+    const own = this.services.get(name) ?? [];
+    const failed = this.services.get(this.verdictFor(name)?.hosts?.[0] ?? "") ?? [];
+    return own.length > 0 && failed.every((one) => own.includes(one));
+  }
+
+  /**
+   * Returns what a canary is to record. It stands for all hosts whose code is untried, whatever their interpreter, or
+   * for all whose code was rejected together with its own.
+   * @param seconds the length of a soak. Rejected code soaks at least as long as it did then.
+   */
+  trialOn(name: string, seconds: number): Trial {
+    const standing = (host: string): CodeVerdict | undefined => {
+      const verdict = this.verdictFor(host);
+      return verdict?.state === "untried" ? undefined : verdict;
+    };
+    const last = standing(name);
+    const { commit } = this.hosts.get(name)?.code as Code;
+    const alike = [...this.hosts.values()].filter((host) => standing(host.name) === last);
+    const { content } = this.options;
+    return {
+      commit,
+      ...(content && { content }),
+      runtimes: runtimesOf(alike),
+      serial: nextSerial([...this.own, ...this.inherited]),
+      checks: last?.checks ?? [],
+      hosts: [...new Set([name, ...(last?.hosts ?? [])])].slice(0, ON_HOSTS),
+      soakSeconds: Math.max(seconds, this.options.skipChecks ? 0 : (last?.soakSeconds ?? 0)),
+    };
+  }
+
+  /** Records a canary's result. No verdict changes if the host itself was at fault, or a second trial was inconclusive. */
+  conclude(name: string, trial: Trial, { outcome, switched, soaked, failedChecks }: Verdict): void {
+    const { commit, content, runtimes, serial, soakSeconds } = trial;
+    if (failedChecks) return this.add({ ...trial, state: "rejected", checks: failedChecks });
+    if (outcome !== "ok" && !switched) return;
+    if (soaked === undefined && soakSeconds !== 0) this.unchanged.add(name);
+    else this.add({ commit, ...(content && { content }), runtimes, serial, state: "proven" });
+  }
+
+  /** Makes the code that this host has got untried again, for every interpreter that its verdict covers. */
+  doubt(name: string): void {
+    const verdict = this.verdictFor(name);
+    if (verdict?.state === "proven")
+      this.add(doubted(verdict, name, [...this.own, ...this.inherited]));
+  }
+
+  /** Returns the hosts that still run code which has failed on them after its canary, if this run would spread it. */
+  get doubters(): string[] {
+    const names = [...this.hosts.keys()].filter((name) => this.needsCanary(name));
+    const verdicts = names.flatMap((name) => this.verdictFor(name) ?? []).filter(isDoubted);
+    const hosts = new Set(verdicts.flatMap(({ hosts = [] }) => hosts));
+    return [...hosts].filter((name) => !this.hosts.get(name)?.gets);
+  }
+
+  /** Records a new fleet's first code as proven once a host runs it: it is the way back from all later code. */
+  noteStart(name: string): void {
+    const code = this.hosts.get(name)?.code;
+    if (!code || this.own.length > 0) return;
+    const hosts = [...this.hosts.values()];
+    if (hosts.some(({ facts }) => facts?.release.good)) return;
+    this.add({ commit: code.commit, runtimes: runtimesOf(hosts), serial: 1, state: "proven" });
+  }
+
+  private add(verdict: CodeVerdict): void {
+    this.own = inForce([...this.own, verdict]);
+    this.ofWorkers = [];
+  }
+}
