@@ -96,11 +96,12 @@ async function declarationOf(
     ([, { host = "" }]) => config.cloudflare && config.state === "present" && paused.has(host),
   );
   const installed = [...deployed, ...[...paused.values()].map((host) => host.plan)];
+  const inputs = inputsOf(inventory, config);
   return {
     settings: config,
     plan,
     inventory,
-    inputs: inputsOf(inventory, config),
+    inputs,
     copy: options.inventory,
     hasVoters: !sources.votersStack,
     paused,
@@ -119,6 +120,7 @@ async function declarationOf(
     outputs: {
       ...outputs,
       identity,
+      inputs,
       hosts: Object.fromEntries(installed.map(converged)),
       leader: {
         ...assignLeader(plan.coordinator, previous.leader),

@@ -103,6 +103,17 @@ it("guards a leader that does not answer, and goes on once the line is corrected
   expect([(await stack.up()).recap.light, stack.hosts.started]).toEqual(["green", []]);
 });
 
+it("lets a host that is no voter lead only if it has just been given the role", async () => {
+  const giveRole = entry("w1", { role: "coordinator" });
+  const stack = await installed(false, giveRole);
+  stack.edit("h2", { role: "backbone" });
+  await expectRefusal(stack, "backbone", "name a successor");
+
+  const other = await installed(false);
+  other.leader = "w1";
+  expect((await other.preview()).recap.leader?.planned).toBe("w1");
+});
+
 const BROKEN = entry("h2", { ssh_port: "none" });
 
 it.each<[string, Edit[]]>([

@@ -2,6 +2,7 @@
 
 import { type CheckedInventory, type Host } from "../../../hosts/checkedInventory";
 import { type Finding, formatPath, type Path, quote, type Report } from "../../../hosts/finding";
+import { type PlainMapping } from "../../../hosts/mapping";
 import { relayReason } from "../../../hosts/plan/addresses";
 import { type Failover, type FleetPlan } from "../../../hosts/plan/types";
 import { findNearIn } from "../../../hosts/suggestions";
@@ -11,6 +12,8 @@ export interface LeaderEdit {
   readonly leader: string;
   /** The failover that has made it the leader, if one has. */
   readonly failover: Failover | undefined;
+  /** The inventory of the last `up`, if the stack has it. */
+  readonly lastInventory: PlainMapping | undefined;
   readonly fleet: CheckedInventory;
   readonly plan: FleetPlan;
   readonly findings: readonly Finding[];
@@ -48,9 +51,16 @@ function isTakenOut({ leader, fleet, plan }: LeaderEdit): boolean {
   return host?.status.kind === "inactive" || host?.p2pEnabled === false;
 }
 
-function namesSuccessor({ fleet, plan, failover }: LeaderEdit): boolean {
-  const isUndone = failover !== undefined && fleet.undoFailover === failover.at;
-  return plan.coordinator !== null && (plan.coordinator === fleet.preferredLeader || isUndone);
+function namesSuccessor({ fleet, plan, failover, lastInventory }: LeaderEdit): boolean {
+  const { coordinator } = plan;
+  if (coordinator === null) return false;
+  if (failover !== undefined && fleet.undoFailover === failover.at) return true;
+  if (fleet.preferredLeader !== undefined) return fleet.preferredLeader === coordinator;
+  // Giving the role to a host that did not have it names that host too.
+  const hosts = Object(lastInventory?.["hosts"]) as Record<string, { role?: unknown } | null>;
+  const lastRole = hosts[coordinator]?.role;
+  const hadRole = typeof lastRole === "string" && lastRole.trim().toLowerCase() === "coordinator";
+  return lastInventory !== undefined && !hadRole;
 }
 
 /** Returns whether a voter with the role would lead, and nothing in the file still asks for the old leader. */
@@ -105,7 +115,7 @@ function lostRole(host: Host, { fleet }: LeaderEdit): Report {
     code: "coordinator-missing",
     path: ["hosts", name, "role"],
     message: `the leader ${lack}, but ${conflict}`,
-    hint: relayed === null ? "set role: coordinator" : "turn its relay mode off",
+    hint: `${relayed === null ? "set role: coordinator" : "turn its relay mode off"}, or name a successor with fleet leader NAME --write`,
   };
 }
 

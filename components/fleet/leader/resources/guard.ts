@@ -15,6 +15,7 @@ import { findingLine } from "../../report/findings";
 import { notice } from "../../report/notice";
 import { InventoryRunError } from "../../resources/inventory";
 import { type Feature, type RunStart } from "../../run/hooks";
+import { readState } from "../../state/read";
 import { leaderMistakes } from "../mistakes";
 
 const NO_LEADER_NAMED = condition({
@@ -60,7 +61,8 @@ function mistakesAgainst(leader: string, start: RunStart): Finding[] {
   const { fleet, findings } = start.inventory;
   if (!fleet) return [];
   const failover = previous.leader?.failover;
-  return leaderMistakes({ leader, failover, fleet, plan, findings }).map((one) =>
+  const lastInventory = readState(config.scope.lastOutputs, "inputs").inputs?.inventory;
+  return leaderMistakes({ leader, failover, lastInventory, fleet, plan, findings }).map((one) =>
     "line" in one ? one : locateReport(one, text, config.inventory),
   );
 }
