@@ -1,5 +1,6 @@
 /** Chooses the steps with which a plan ends. Pure. */
 
+import { TOPICS } from "../conditions/step";
 import { commandLine } from "../next/commandLine";
 import { type NextStep } from "../next/nextStep";
 import { type RunRecap } from "../report/commits";
@@ -28,21 +29,28 @@ export function planSteps(
   if (!plan) return stepsOf(recap, caller);
   const { stack, limit = [] } = plan.run ?? {};
   const ofErrors = caller.by === "lab" ? [] : errorSteps(plan, stack);
-  // The step of a hold or of a takeover has the run that fits it, and a plan with an error is not to be applied.
-  const isOpen =
-    ofErrors.length === 0 && !steps.some(({ up, urgency }) => up && urgency !== "absent");
-  const canApply =
-    plan.run &&
-    !plan.ofUp &&
-    isOpen &&
-    recap.light !== "red" &&
-    !recap.isRejected &&
-    hasChanges(plan);
-  const apply = { advice, up: { stack, limit }, effect: "changes", urgency: "host" } as const;
-  return [
-    ...ofErrors,
-    ...stepsOf(canApply ? { ...recap, steps: [...steps, apply] } : recap, caller),
-  ];
+  if (!plan.run || plan.ofUp || ofErrors.length > 0 || !hasChanges(plan) || !isReady(recap))
+    return [...ofErrors, ...stepsOf(recap, caller)];
+  const apply = { advice, up: { stack, limit }, effect: "changes", urgency: "code" } as const;
+  // What the hosts that have to wait need afterwards, the recap of that `up` says.
+  const others = steps.filter(({ up }) => !up);
+  return stepsOf({ ...recap, steps: [...others, apply] }, caller);
+}
+
+/** These steps have the run that fits them, or say why none does. */
+const OWN_RUN: readonly string[] = [TOPICS.takeover, TOPICS.wayBack, TOPICS.rejected, TOPICS.wait];
+
+/** Returns whether nothing speaks against `up`. Hosts that are busy or away do not, because it leaves them for later. */
+function isReady({ light, conditions = [], groups, steps = [], isRejected }: RunRecap): boolean {
+  const waiting = groups.filter(({ kind }) =>
+    ["deferred", "unreachable", "untrusted"].includes(kind),
+  );
+  return (
+    light !== "red" &&
+    !isRejected &&
+    conditions.every(({ code }) => waiting.some((group) => group.code === code)) &&
+    !steps.some(({ topic = "" }) => OWN_RUN.includes(topic))
+  );
 }
 
 export const hasChanges = (plan: ChangePlan): boolean =>

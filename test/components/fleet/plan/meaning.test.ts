@@ -105,6 +105,13 @@ it("names a host that trains once, in the forecast, and folds its files also in 
   expect(screen).not.toMatch(/Warnings:|\.json|\.yaml/);
 });
 
+it("ends with the up of the whole plan, although one host trains and one is away", async () => {
+  const stack = await installed(8);
+  stack.hosts.faults.set("h5", "training").set("h6", "off");
+  stack.settings["env"] = { A: "1" };
+  expect(await terminal(stack)).toMatch(/\nNext:\n.*apply it:\n +pulumi up --stack test\n$/);
+});
+
 it("has its parts in one order", async () => {
   const stack = await installed(6);
   stack.voters = ["h1", "h2", "h4"];
