@@ -130,7 +130,7 @@ config:
   aptMirror:
     type: string
     default: ""
-    description: Base URL of a Debian mirror for missing system packages.
+    description: Base URL of a Debian or Ubuntu mirror for missing system packages.
   inventoryCopy:
     type: string
     default: without-ssh

@@ -87,7 +87,7 @@ export interface Settings {
   readonly daemonPaths?: Input<readonly Input<string>[]>;
   /** URL of a Python package index, or the absolute path of a wheelhouse on the hosts. */
   readonly packageIndex?: Input<string>;
-  /** Base URL of a Debian mirror for missing system packages. */
+  /** Base URL of a Debian or Ubuntu mirror for missing system packages. */
   readonly aptMirror?: Input<string>;
   /** The daemon's copy of the inventory: `without-ssh`, `whole` or `none`. */
   readonly inventoryCopy?: Input<"without-ssh" | "whole" | "none">;

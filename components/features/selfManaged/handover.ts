@@ -2,9 +2,9 @@
 
 import { hold } from "../../fleet/conditions/hold";
 import { type Member } from "../../fleet/conditions/member";
+import { NEW_LEADER_WAITS, OLD_LEADER_WAITS } from "../../fleet/conditions/rolloutHolds";
 import { holdTask } from "../../fleet/run/holdTask";
 import { type Task } from "../../fleet/run/task";
-import { NEW_LEADER_WAITS, OLD_LEADER_WAITS } from "../../fleet/voters/handover";
 import { isWitnessedLeading, leads } from "../../fleet/voters/leadership";
 import { type Witnesses } from "../../fleet/voters/witnesses";
 

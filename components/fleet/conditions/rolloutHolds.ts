@@ -120,3 +120,23 @@ export const RELEASE_FAILED_BEFORE = condition({
   remedy: "fix or revert it before you run up",
   step: () => byHand("Fix or revert the change that has failed, before you apply this plan"),
 });
+
+export const OLD_LEADER_WAITS = condition({
+  code: "old-leader-waits",
+  light: "policy",
+  scope: "restart",
+  text: "The old leader stays until the new one is ready.",
+  remedy:
+    "fix the new leader's error, or run its installer if it is self-managed; then run up again",
+  step: afterOtherHost,
+});
+
+export const NEW_LEADER_WAITS = condition({
+  code: "new-leader-waits",
+  light: "policy",
+  scope: "lead",
+  text: "The new leader waits for the old one to stop, or for its data.",
+  remedy:
+    "fix the old leader's error, or run its installer if it is self-managed; then run up again",
+  step: afterOtherHost,
+});

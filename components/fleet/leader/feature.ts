@@ -9,6 +9,7 @@ import { sha256 } from "../../host/digest";
 import { condition } from "../conditions/catalogue";
 import { hold } from "../conditions/hold";
 import { type Notice, notice, withAdvice } from "../conditions/notice";
+import { NEW_LEADER_WAITS, OLD_LEADER_WAITS } from "../conditions/rolloutHolds";
 import { change, ALL_HOSTS } from "../conditions/step";
 import { commandLine } from "../next/commandLine";
 import { stackName } from "../resources/stackRun";
@@ -22,12 +23,7 @@ import {
   type LeaderState,
   type UnknownHosts,
 } from "../state/leader";
-import {
-  type Handover,
-  planHandover,
-  NEW_LEADER_WAITS,
-  OLD_LEADER_WAITS,
-} from "../voters/handover";
+import { type Handover, planHandover } from "../voters/handover";
 import { witnessesAmong } from "../voters/witnesses";
 import { formerLeaderWarning } from "./leadershipText";
 import { leaderPart, starterProgram } from "./part";

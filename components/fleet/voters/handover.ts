@@ -2,33 +2,11 @@
 
 import { type Facts } from "../../host/facts";
 import { NODE_CONF } from "../../host/names";
-import { condition } from "../conditions/catalogue";
 import { type CommandDecision } from "../conditions/commandDecision";
-import { afterOtherHost } from "../conditions/step";
 import { isFlagged } from "../state/leader";
 import { isWitnessedLeading, leads } from "./leadership";
 import { mayBeWorking } from "./quorum";
 import { type Witnesses } from "./witnesses";
-
-export const OLD_LEADER_WAITS = condition({
-  code: "old-leader-waits",
-  light: "policy",
-  scope: "restart",
-  text: "The old leader stays until the new one is ready.",
-  remedy:
-    "fix the new leader's error, or run its installer if it is self-managed; then run up again",
-  step: afterOtherHost,
-});
-
-export const NEW_LEADER_WAITS = condition({
-  code: "new-leader-waits",
-  light: "policy",
-  scope: "lead",
-  text: "The new leader waits for the old one to stop, or for its data.",
-  remedy:
-    "fix the old leader's error, or run its installer if it is self-managed; then run up again",
-  step: afterOtherHost,
-});
 
 export interface HandoverHost {
   readonly name: string;

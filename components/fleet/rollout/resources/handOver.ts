@@ -2,15 +2,10 @@
 
 import { trainingOf } from "../../../host/facts/jobs";
 import { hold } from "../../conditions/hold";
+import { NEW_LEADER_WAITS, OLD_LEADER_WAITS } from "../../conditions/rolloutHolds";
 import { runProgress } from "../../resources/progress";
 import { isActivated } from "../../run/task";
-import {
-  dataNotCopied,
-  newLeaderNotReady,
-  oldLeaderStays,
-  NEW_LEADER_WAITS,
-  OLD_LEADER_WAITS,
-} from "../../voters/handover";
+import { dataNotCopied, newLeaderNotReady, oldLeaderStays } from "../../voters/handover";
 import { type RolloutOptions } from "../rolloutOptions";
 import { type HostRun, pendingOf } from "./hostRun";
 import { type Turns } from "./turns";
