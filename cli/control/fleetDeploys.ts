@@ -4,7 +4,7 @@ import { factsOf } from "../../components/fleet/conditions/commandDecision";
 import { Deploys } from "../../components/fleet/deploys/deploys";
 import { overtakenBy } from "../../components/fleet/deploys/wayBack";
 import { minute } from "../../components/fleet/report/text";
-import { FleetEvidence } from "../../components/fleet/voters/fleetEvidence";
+import { HostReports } from "../../components/fleet/voters/hostReports";
 import { type StackPlan } from "../../components/fleet/voters/voterFacts";
 import { askedAt } from "../../components/host/facts/deploys";
 import { lockedFacts } from "../../components/host/sudoPassword";
@@ -22,7 +22,7 @@ export function deploysIn(
     const facts = factsOf(probe) ?? lockedFacts(probe);
     return facts?.release.current && shardPlan.hosts.has(name) ? [[name, facts] as const] : [];
   });
-  return new Deploys(new FleetEvidence(shardPlan, new Map(installed)));
+  return new Deploys(new HostReports(shardPlan, new Map(installed)));
 }
 
 /**

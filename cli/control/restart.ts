@@ -2,7 +2,7 @@
 
 import { factsIn, factsOf } from "../../components/fleet/conditions/commandDecision";
 import { type Blame, blameFor } from "../../components/fleet/rollout/failures";
-import { VoterWatch } from "../../components/fleet/rollout/voterWatch";
+import { QuorumGuard } from "../../components/fleet/rollout/quorumGuard";
 import { operatorName } from "../../components/fleet/settings/operator";
 import { leads } from "../../components/fleet/voters/leadership";
 import { misnamedAmong, votesOf, whyNotDown } from "../../components/fleet/voters/quorum";
@@ -232,7 +232,7 @@ async function restartAll(
     if (ended.outcome !== "failed") return ended;
     return { ...ended, blame: blameOf(result, phase, plan.voters.declared.includes(name)) };
   };
-  const watch = new VoterWatch(
+  const quorumGuard = new QuorumGuard(
     plan.voters.effective.map((name) => ({ name, facts: factsOf(probes.get(name)) })),
     {
       allowQuorumLoss: settings.allowQuorumLoss,
@@ -247,10 +247,12 @@ async function restartAll(
   );
   const results = await runWaves(orderOf(reached, plan.voters), {
     act,
-    watch,
+    quorumGuard,
     effective: plan.voters.effective,
     grouping:
-      settings.voterRestarts === "groups" ? groupingOf(plan, factsIn(probes), watch) : undefined,
+      settings.voterRestarts === "groups"
+        ? groupingOf(plan, factsIn(probes), quorumGuard)
+        : undefined,
     maxParallel: settings.maxParallel,
     allowQuorumLoss: settings.allowQuorumLoss,
     signal,

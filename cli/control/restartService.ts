@@ -19,7 +19,7 @@ import { runWaves } from "./waves";
 
 const NO_VOTES = {
   whyRefused: () => Promise.resolve(undefined),
-  isCounted: () => Promise.resolve(true),
+  waitUntilCounted: () => Promise.resolve(true),
 };
 
 function planFor(service: string, { host: { name: host }, facts }: Reached): HostResult {
@@ -64,7 +64,15 @@ export async function restartService(
     const { maxParallel } = selection.settings;
     const results = await runWaves(
       { starting: [], running: [], voter: [], worker },
-      { act, watch: NO_VOTES, effective: [], maxParallel, allowQuorumLoss: false, signal, tell },
+      {
+        act,
+        quorumGuard: NO_VOTES,
+        effective: [],
+        maxParallel,
+        allowQuorumLoss: false,
+        signal,
+        tell,
+      },
     );
     await connector.close();
     const hosts = [...results, ...plan.filter(({ outcome }) => outcome !== "planned")];

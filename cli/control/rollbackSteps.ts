@@ -162,7 +162,8 @@ function stepWithoutDeploy(
   return { kind: "refuse", why };
 }
 
-const hasNoRecord = ({ evidence, fleet }: Deploys): boolean => !evidence.hasVoters && !fleet.last;
+const hasNoRecord = ({ hostReports, fleet }: Deploys): boolean =>
+  !hostReports.hasVoters && !fleet.last;
 
 /**
  * Returns whether a host's armed switch stays. One that an older version has armed cannot learn of the rollback.
@@ -178,7 +179,7 @@ export const nameOf = ({ commit }: WantedRelease): string =>
 
 /** Returns whether the rollback takes other code back from any host, and not only settings. */
 export function takesCodeBack({ deploys, rollback }: RollbackPlan): boolean {
-  const views = [...deploys.evidence.hosts.keys()].map((name) => deploys.on(name));
+  const views = [...deploys.hostReports.hosts.keys()].map((name) => deploys.on(name));
   return [deploys.fleet, ...(rollback?.ofWorkers ? views : [])].some((history) => {
     const own = rollback && history.find(rollback.id);
     return own !== undefined && history.changesCode(own);

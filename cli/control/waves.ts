@@ -2,8 +2,8 @@
 
 import { type Blame, Failures } from "../../components/fleet/rollout/failures";
 import { relaySetsOf, RestartGroups } from "../../components/fleet/rollout/groups";
+import { type QuorumGuard } from "../../components/fleet/rollout/quorumGuard";
 import { Scheduler } from "../../components/fleet/rollout/scheduler";
-import { type VoterWatch } from "../../components/fleet/rollout/voterWatch";
 import { orderRestarts, type Restarts, type Wave } from "../../components/fleet/rollout/waves";
 import { leads } from "../../components/fleet/voters/leadership";
 import { isAlive, mayBeWorking } from "../../components/fleet/voters/quorum";
@@ -28,11 +28,11 @@ export function orderOf(hosts: readonly Reached[], voters: VoterPlan): Restarts 
 export function groupingOf(
   plan: FleetPlan,
   facts: ReadonlyMap<string, Facts>,
-  watch: VoterWatch,
+  quorumGuard: QuorumGuard,
 ): WaveOptions["grouping"] {
   const isRunning = (name: string) => isAlive(name, facts.get(name));
   return {
-    groups: new RestartGroups({ watch, relaySets: relaySetsOf(plan), isRunning }),
+    groups: new RestartGroups({ quorumGuard, relaySets: relaySetsOf(plan), isRunning }),
     isSerial: (name) => leads(name, facts.get(name)),
   };
 }
@@ -47,7 +47,7 @@ type Hold = Pick<HostResult, "detail" | "cause">;
 export interface WaveOptions {
   /** Restarts one host. */
   readonly act: (name: string) => Promise<TurnResult>;
-  readonly watch: Pick<VoterWatch, "whyRefused" | "isCounted">;
+  readonly quorumGuard: Pick<QuorumGuard, "whyRefused" | "waitUntilCounted">;
   /** Voters that the others can reach, and so count. */
   readonly effective: readonly string[];
   /** With this, the voters that `isSerial` does not name restart in groups. @default one at a time */
@@ -57,14 +57,14 @@ export interface WaveOptions {
   };
   readonly maxParallel: number;
   readonly allowQuorumLoss: boolean;
-  /** Once it is aborted, no further host begins. The watch may then reject. */
+  /** Once it is aborted, no further host begins. `quorumGuard` may then reject. */
   readonly signal: AbortSignal;
   readonly tell: (host: string, text: string) => void;
 }
 
 /** Restarts the hosts wave by wave, and returns a result for each. */
 export async function runWaves(restarts: Restarts, options: WaveOptions): Promise<HostResult[]> {
-  const { act, watch, signal, tell, grouping } = options;
+  const { act, quorumGuard, signal, tell, grouping } = options;
   const results: HostResult[] = [];
   const failures = new Failures();
   const whyStopped = (): Hold | undefined => {
@@ -80,7 +80,7 @@ export async function runWaves(restarts: Restarts, options: WaveOptions): Promis
 
   const whyHeld = async (host: string, wave: Wave): Promise<Hold | undefined> => {
     if (wave !== "voter" || whyStopped() !== undefined) return whyStopped();
-    const refusal = await unlessInterrupted(watch.whyRefused(host));
+    const refusal = await unlessInterrupted(quorumGuard.whyRefused(host));
     if (refusal === undefined || whyStopped() !== undefined) return whyStopped();
     if (!options.allowQuorumLoss) return { detail: refusal, cause: "vote-needed" };
     tell(host, `allowed by p2p:allowQuorumLoss: ${refusal}`);
@@ -94,7 +94,7 @@ export async function runWaves(restarts: Restarts, options: WaveOptions): Promis
     const hasRestarted = result.outcome === "done" || result.blame === "probably host";
     if (!hasRestarted || wave !== "voter" || !options.effective.includes(host)) return result;
     tell(host, "waiting until the other voters count it again");
-    if ((await unlessInterrupted(watch.isCounted(host))) !== false) return result;
+    if ((await unlessInterrupted(quorumGuard.waitUntilCounted(host))) !== false) return result;
     const detail = `${result.detail}, but the other voters do not count it again (p2p:voterReturnSeconds)`;
     return { host, outcome: "failed", detail };
   };

@@ -38,8 +38,8 @@ export function judgeCode(shardPlan: StackPlan, probes: Probes, pin?: string): F
 }
 
 function stateOfOther(pin: string, deploys: Deploys): PinState {
-  const { fleet, evidence } = deploys;
-  const names = [...evidence.hosts.keys()];
+  const { fleet, hostReports } = deploys;
+  const names = [...hostReports.hosts.keys()];
   // Only the workers know of a trial that has failed, or that was taken back before the voters got it.
   const runsNowhere = names.every((name) => deploys.releaseOn(name).commit !== pin);
   const views = [fleet, ...(runsNowhere ? names.map((name) => deploys.on(name)) : [])];
@@ -63,7 +63,7 @@ export function withdrawnProblems(
   probes: Probes,
 ): Problem[] {
   const deploys = deploysIn({ shardPlan: plan }, probes);
-  return [...deploys.evidence.hosts].flatMap(([host, facts]): Problem[] => {
+  return [...deploys.hostReports.hosts].flatMap(([host, facts]): Problem[] => {
     const planned = plan.hosts.get(host);
     const isMac = planned?.action === "deploy" && planned.byInstaller;
     const counts = (isMac || host === plan.coordinator) && !isArmed(facts.pendingSwitch);

@@ -36,7 +36,7 @@ import {
   judgeLeadership,
   type Leadership,
 } from "../../components/fleet/voters/leadership";
-import { isAlive, isWitnessed } from "../../components/fleet/voters/quorum";
+import { isAlive, isSeenAlive } from "../../components/fleet/voters/quorum";
 import { judgeWork, leaderLimits } from "../../components/fleet/work/judge";
 import { type WorkStatus } from "../../components/fleet/work/types";
 import { type Facts } from "../../components/host/facts";
@@ -194,7 +194,7 @@ export function judgeFleet(
   });
   const unprobed = selfManagedVoters(plan);
   const alive = voters.effective.filter((name) =>
-    unprobed.includes(name) ? isWitnessed(name, seen) : isAlive(name, seen.get(name)),
+    unprobed.includes(name) ? isSeenAlive(name, seen) : isAlive(name, seen.get(name)),
   ).length;
   const { declared, quorum } = voters;
   const noContact = findNoContact(probes.values());
@@ -268,7 +268,7 @@ function probedStatus(
     ...(work ? { work } : {}),
     ...(facts ? { ...hostRelease(facts), ...hostRound(facts), ...sinceStart(facts) } : {}),
     ...(facts && hostObserved(facts)),
-    ...(!facts && isWitnessed(name, seen) ? { inMesh: true as const } : {}),
+    ...(!facts && isSeenAlive(name, seen) ? { inMesh: true as const } : {}),
   };
 }
 

@@ -2,10 +2,10 @@
 
 import { MANIFEST, type NodeFolder } from "../../components/features/selfManaged/packedFolder";
 import { Deploys } from "../../components/fleet/deploys/deploys";
-import { codeOf, doubted, verdictOn } from "../../components/fleet/deploys/verdicts";
+import { codeOf, afterLateFailure, verdictOn } from "../../components/fleet/deploys/verdicts";
 import { collectVerdicts, failuresOnWorkers } from "../../components/fleet/run/verdictSources";
 import { readState } from "../../components/fleet/state/read";
-import { FleetEvidence } from "../../components/fleet/voters/fleetEvidence";
+import { HostReports } from "../../components/fleet/voters/hostReports";
 import { leads } from "../../components/fleet/voters/leadership";
 import { type Deploy } from "../../components/host/facts/deploys";
 import { awaitsRun, isArmed } from "../../components/host/facts/pending";
@@ -37,7 +37,7 @@ function verdictsOf({ folder, outputs, plan, facts }: FolderEvidence) {
       code: codeOf({ ...spec, python }, undefined),
     };
   });
-  const sources = { hosts: witnesses, evidence: evidenceOf({ plan, facts }) };
+  const sources = { hosts: witnesses, hostReports: evidenceOf({ plan, facts }) };
   const known = collectVerdicts(readState(outputs, "verdicts").verdicts, sources).code;
   const among = (verdicts: readonly CodeVerdict[]) =>
     verdictOn(
@@ -50,7 +50,7 @@ function verdictsOf({ folder, outputs, plan, facts }: FolderEvidence) {
 /** Returns the verdict that makes the folder's code untried after it has failed on this Mac, if it was proven. */
 export function doubtsOf(evidence: FolderEvidence, name: string): CodeVerdict[] {
   const { known, own } = verdictsOf(evidence);
-  return own?.state === "proven" ? [doubted(own, name, known)] : [];
+  return own?.state === "proven" ? [afterLateFailure(own, name, known)] : [];
 }
 
 export const commitIn = (folder: NodeFolder): string | null =>
@@ -75,8 +75,8 @@ export function whyTakenBack(evidence: FolderEvidence): string | undefined {
     : undefined;
 }
 
-const evidenceOf = ({ plan, facts }: Pick<FolderEvidence, "plan" | "facts">): FleetEvidence =>
-  new FleetEvidence(plan, new Map([...facts].filter(([, { release }]) => release.good)));
+const evidenceOf = ({ plan, facts }: Pick<FolderEvidence, "plan" | "facts">): HostReports =>
+  new HostReports(plan, new Map([...facts].filter(([, { release }]) => release.good)));
 
 const deploysOf = (evidence: FolderEvidence): Deploys => new Deploys(evidenceOf(evidence));
 

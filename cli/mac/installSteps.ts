@@ -63,7 +63,7 @@ export function updateOthers(
   around: Surroundings,
 ): NextStep[] {
   const { scope, pinned, deploys } = around;
-  const failed = hosts.filter((name) => hasFailed(deploys.evidence.hosts.get(name), commit));
+  const failed = hosts.filter((name) => hasFailed(deploys.hostReports.hosts.get(name), commit));
   const looks = failed.slice(0, 1).map((name): NextStep => ({
     advice: `To see what is wrong with ${name}`,
     command: commandLine(scope, "why", name),
@@ -113,7 +113,7 @@ export function afterMacRollback(
     const command = commandLine({ ...scope, deployId: last.id }, "deploy", commit);
     return [{ advice, command, ...ABOUT_CODE, isAlwaysShown: true }];
   }
-  const behind = [...deploys.evidence.hosts].flatMap(([host, facts]) => {
+  const behind = [...deploys.hostReports.hosts].flatMap(([host, facts]) => {
     const step = stepInRollback(host, facts, deploys, last);
     const needsRun = step.kind === "run" || (step.kind === "stay" && step.isBehind);
     return needsRun && host !== name ? host : [];

@@ -68,7 +68,7 @@ export function refuseIfUnclear(
 
 /** Returns whether a run is trying code on a host that no deploy has brought anywhere yet. */
 function hasCanary(deploys: Deploys): boolean {
-  return [...deploys.evidence.hosts.values()].some((facts) => {
+  return [...deploys.hostReports.hosts.values()].some((facts) => {
     const commit = switchOfRun(facts)?.commit;
     return commit && !wasDeployed(deploys, commit);
   });
@@ -104,9 +104,9 @@ function choiceOf(
 }
 
 /** Returns the hosts that do not answer, and those that have left the inventory since the voters' last run. */
-function missingHosts({ plan }: HostSelection, probes: Probes, { evidence }: Deploys): string[] {
+function missingHosts({ plan }: HostSelection, probes: Probes, { hostReports }: Deploys): string[] {
   const silent = [...probes].flatMap(([name, probe]) => ("facts" in probe ? [] : name));
-  const listed = evidence.agreed(({ listedNodes = [] }) => listedNodes);
+  const listed = hostReports.agreed(({ listedNodes = [] }) => listedNodes);
   // Only a forwarder has a list of nodes.
   const left =
     listed.length > 0

@@ -108,13 +108,13 @@ export class RollbackSwitches {
   async record(connector: Connector): Promise<boolean> {
     const { rollback: deploy, deploys } = this.plan;
     if (!deploy) return true;
-    const { voters, hosts, hasVoters } = deploys.evidence;
-    const keepers = [...this.selection.shardPlan.hosts.values()].flatMap((host) => {
+    const { voters, hosts, hasVoters } = deploys.hostReports;
+    const recipients = [...this.selection.shardPlan.hosts.values()].flatMap((host) => {
       const known = (hasVoters ? voters : hosts).get(host.name)?.release;
       const lacksIt = known && !known.deploys?.some(({ id }) => id === deploy.id);
       return host.action === "deploy" && lacksIt ? host : [];
     });
-    const sent = partition(keepers, this.surveyed).reached.map(async (one) => {
+    const sent = partition(recipients, this.surveyed).reached.map(async (one) => {
       const { outcome, detail } = await send(one, { action: "record", deploy }, connector);
       if (outcome !== "done") tell(one.host.name, `the rollback could not be recorded: ${detail}`);
       return outcome === "done";
@@ -265,7 +265,7 @@ export function unseenSwitches(
   { deploys, steps }: RollbackPlan,
   unusable: readonly HostResult[],
 ): string[] {
-  const answering = [...deploys.evidence.hosts];
+  const answering = [...deploys.hostReports.hosts];
   if (settings.busyWorkers !== "drain" && !answering.some(([, one]) => one.tracksJobs)) return [];
   const silent = unusable.flatMap(({ host, outcome }) =>
     outcome === "unreachable" && !plan.voters.declared.includes(host) ? host : [],

@@ -34,7 +34,7 @@ function lackingHosts(
       one.state === "HEALTHY" &&
       !withdrawn.has(one.host) &&
       // A voter of another stack has that stack's deploys.
-      (isArmed(one.pendingSwitch) || code?.deploys.evidence.hosts.has(one.host)) &&
+      (isArmed(one.pendingSwitch) || code?.deploys.hostReports.hosts.has(one.host)) &&
       codeNeedOf(one, code) === "step",
   );
 }

@@ -106,7 +106,7 @@ export function withdrawnStep(context: StepContext, isLockedMac: boolean): Draft
 
 /** Returns whether the host's previous release has the voters' code. */
 function canReturn({ deploys, commit }: FleetCode, host: string): boolean {
-  const facts = deploys.evidence.hosts.get(host);
+  const facts = deploys.hostReports.hosts.get(host);
   const step = facts && !facts.pendingSwitch ? stepByName(facts, deploys.on(host)) : undefined;
   return step?.kind === "return" && deploys.fleet.isSameCode(step.move.to.commit, commit);
 }
@@ -126,7 +126,7 @@ export function macCommand(context: StepContext): string {
 
 /** Returns whether a host with the voters' code has another commit ready, which a run from another checkout has left. */
 function hasLaterRun(code: FleetCode): boolean {
-  return [...code.deploys.evidence.hosts].some(
+  return [...code.deploys.hostReports.hosts].some(
     ([name, { prepared }]) =>
       prepared?.hasCommit && !differsFromVoters(code, code.deploys.releaseOn(name).commit ?? ""),
   );

@@ -1,6 +1,6 @@
 /** Probes what `fleet why` needs, and prints the explanation. */
 
-import { isAlive, isWitnessed } from "../../components/fleet/voters/quorum";
+import { isAlive, isSeenAlive } from "../../components/fleet/voters/quorum";
 import { dependsOnAllHosts } from "../../components/fleet/work/problems";
 import { formatFinding, quote } from "../../hosts/finding";
 import { type Inventory, loadInventory } from "../../hosts/inventory";
@@ -123,7 +123,7 @@ function isOpen(host: HostPlan, { facts, status }: FleetObservation): boolean {
   if (status.problems?.some(dependsOnAllHosts)) return true;
   // Only the workers know whether a leader that cannot be inspected serves their claims.
   if (status.leader?.planned && !facts.get(status.leader.planned)) return true;
-  if (isSelfManaged(host)) return !isWitnessed(host.name, facts);
+  if (isSelfManaged(host)) return !isSeenAlive(host.name, facts);
   const alive = [...facts].filter(([name, found]) => isAlive(name, found));
   return alive.length === 1 && alive[0]?.[0] === host.name;
 }

@@ -62,9 +62,9 @@ describe("the waves of a command", () => {
       {
         act: (host) =>
           Promise.resolve({ host, outcome: host === "down" ? "failed" : "done", detail: "" }),
-        watch: {
+        quorumGuard: {
           whyRefused: () => Promise.resolve(undefined),
-          isCounted: () => Promise.resolve(true),
+          waitUntilCounted: () => Promise.resolve(true),
         },
         effective: order.voter,
         maxParallel: 8,
@@ -78,11 +78,11 @@ describe("the waves of a command", () => {
   };
 
   it("stop at a voter that the others do not count again", async () => {
-    const watch = {
+    const quorumGuard = {
       whyRefused: () => Promise.resolve(undefined),
-      isCounted: () => Promise.resolve(false),
+      waitUntilCounted: () => Promise.resolve(false),
     };
-    expect(await outcomes({ watch })).toEqual(["v2 failed", "v1 held"]);
+    expect(await outcomes({ quorumGuard })).toEqual(["v2 failed", "v1 held"]);
   });
 
   it("go on after a daemon that was down and stays down", async () => {
@@ -95,8 +95,11 @@ describe("the waves of a command", () => {
       controller.abort();
       return Promise.reject(new Error("aborted"));
     };
-    const watch = { whyRefused, isCounted: () => Promise.resolve(true) };
-    expect(await outcomes({ watch, signal: controller.signal })).toEqual(["v2 held", "v1 held"]);
+    const quorumGuard = { whyRefused, waitUntilCounted: () => Promise.resolve(true) };
+    expect(await outcomes({ quorumGuard, signal: controller.signal })).toEqual([
+      "v2 held",
+      "v1 held",
+    ]);
   });
 });
 

@@ -20,7 +20,7 @@ export function armRequest(
 ): ArmRequest | undefined {
   if (spec.state === "absent" || prepare.spec.state === "absent" || !facts) return undefined;
   const [commit, leader] = [commitOf(spec.release), plan.coordinator ?? ""];
-  const deploy = end.wish?.deployOn(name);
+  const deploy = end.runDeploy?.deployOn(name);
   return {
     action: "arm",
     spec: { ...spec, keepsClaims: true, operator: operatorName(), runStart: now, deploy },
@@ -30,7 +30,7 @@ export function armRequest(
     leader,
     hasOwnLeader: shardPlan.hosts.has(leader),
     isLeaderDone: isLeaderDone(leader, end),
-    withdrawn: end.wish && withdrawalOn(name, end.wish.earlier),
+    withdrawn: end.runDeploy && withdrawalOn(name, end.runDeploy.earlier),
     release: facts.release.current,
     runSeconds: Math.max(0, Date.now() - Date.parse(now)) / 1000,
     seconds: PENDING_HOURS * 3600,

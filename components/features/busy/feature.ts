@@ -77,21 +77,24 @@ class BusyRun implements FeatureRun {
   }
 
   async finish(end: RunEnd): Promise<void> {
-    if (end.watch?.rolledBackOn !== undefined) return this.endOwnDrains(end);
+    if (end.rolloutGuard?.rolledBackOn !== undefined) return this.endOwnDrains(end);
     const checks = this.checks.flatMap((run) => run.notices?.() ?? []);
     const distrust = whyDistrusted(end, checks);
-    const isTaken = !!end.wish && isDeployed(end.wish, end.tasks.values(), end.results);
+    const isTaken = !!end.runDeploy && isDeployed(end.runDeploy, end.tasks.values(), end.results);
     await Promise.all(
       this.tasks.map(async (task) => {
         const result = end.results.get(task.name);
         // Hosts outside the limit are skipped, unless their pending switch leads to code that has proved bad.
-        if (!result || !(this.includes(task) || (end.watch?.finding && hasSameSwitch(task))))
+        if (
+          !result ||
+          !(this.includes(task) || (end.rolloutGuard?.lateFailure && hasSameSwitch(task)))
+        )
           return;
         // A request that failed before the rollout is settled below, unless a restart has replaced the pending switch.
         const isUnsettled = this.failures.delete(task.name);
         if ((isActivated(result) || isPlanned(result)) && !(isUnsettled && task.keepsRunning))
           return;
-        const isTrusted = distrust === undefined && !end.trials?.needsCanary(task.name);
+        const isTrusted = distrust === undefined && !end.codeVerdicts?.needsCanary(task.name);
         const awaited = this.decide(task, result, end, { isTrusted, isTaken });
         await this.apply(task, result, end, awaited, isUnsettled);
         await this.endWithdrawal(task, end);
@@ -118,8 +121,9 @@ class BusyRun implements FeatureRun {
 
   /** Records the deploy on a voter whose withdrawn code is wanted again. It needs no restart, so nothing else would. */
   private async endWithdrawal(task: Task, end: RunEnd): Promise<void> {
-    const { deploy, earlier } = end.wish ?? {};
-    const isAskedAgain = task.activate.decision.kind === "in-order" && !end.trials?.rejection();
+    const { deploy, earlier } = end.runDeploy ?? {};
+    const isAskedAgain =
+      task.activate.decision.kind === "in-order" && !end.codeVerdicts?.rejection();
     if (deploy && isAskedAgain && task.isVoter && earlier?.runsWithdrawnCode(task.name))
       await this.send(task, { action: "record", deploy });
   }
@@ -131,20 +135,20 @@ class BusyRun implements FeatureRun {
   private decide(
     task: Task,
     result: TaskResult,
-    { wish, watch }: RunEnd,
+    { runDeploy, rolloutGuard }: RunEnd,
     { isTrusted, isTaken }: { readonly isTrusted: boolean; readonly isTaken: boolean },
   ): Awaited {
     const { rules } = this;
     if (!maySwitchAlone(task, rules)) return "nothing";
     const isLeft = isLeftByPass(task, rules);
-    const worker = workerAfter(task, result, isTrusted && !isLeft, wish?.earlier);
+    const worker = workerAfter(task, result, isTrusted && !isLeft, runDeploy?.earlier);
     if (isLeft && ((isTrusted && isArmed(worker.pending)) || worker.pending?.isRollback))
       return "earlier switch";
     const commit = this.start.config.source?.commit ?? null;
-    const own = wish?.deployOn(task.name)?.to ?? { id: "", commit };
+    const own = runDeploy?.deployOn(task.name)?.to ?? { id: "", commit };
     // After an attempt that no host has taken, or that has proved bad, the release before is the newest proven one.
-    const unchanged = isTaken ? undefined : wish?.earlier.on(task.name).last?.to;
-    const earlier = watch?.finding ? wish?.deploy?.from : unchanged;
+    const unchanged = isTaken ? undefined : runDeploy?.earlier.on(task.name).last?.to;
+    const earlier = rolloutGuard?.lateFailure ? runDeploy?.deploy?.from : unchanged;
     const wanted = isTrusted && (isTaken || worker.isReady) ? own : earlier;
     // A pass of `fleet repair` begins no drain.
     const runsWithdrawnCode = worker.runsWithdrawnCode && !rules.isPass;
@@ -164,7 +168,9 @@ class BusyRun implements FeatureRun {
     const request =
       awaited === "wanted release"
         ? armRequest(task, this.start, end)
-        : awaited === "run" && end.wish && awaitRun(name, end.wish.earlier, this.start.shardPlan);
+        : awaited === "run" &&
+          end.runDeploy &&
+          awaitRun(name, end.runDeploy.earlier, this.start.shardPlan);
     const isKept = awaited === "earlier switch";
     if (isKept && before === "hold") await this.send(task, { action: "release" });
     if (isKept || (request && (await this.send(task, request))))
@@ -228,7 +234,7 @@ class BusyRun implements FeatureRun {
     // The plugin runs each command once, and so cannot wait.
     const mayWait = config.busyWorkers === "drain" && config.commandRunner === "program";
     // Nobody is to wait for code that has proved bad.
-    const canWait = mayWait && !end.watch?.finding;
+    const canWait = mayWait && !end.rolloutGuard?.lateFailure;
     const waiting = canWait ? deferred.filter((name) => !isSettled(name)).sort() : [];
     const hosts = {
       pending,

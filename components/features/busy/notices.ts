@@ -57,7 +57,7 @@ export function busyNotices(hosts: BusyHosts, stack: string, limit: readonly str
           {
             light: "green",
             reason: `${hostList(names, SHOWN_HOSTS)}: ${text}`,
-            isAboutRelease: true,
+            isShownByDeploy: true,
             isAboutSwitch: true,
           },
         ];

@@ -75,7 +75,7 @@ export function awaitRun(node: string, deploys: Deploys, shardPlan: FleetPlan): 
     leader,
     hasOwnLeader: shardPlan.hosts.has(leader),
     withdrawn: withdrawalOn(node, deploys),
-    release: deploys.evidence.hosts.get(node)?.release.current ?? null,
+    release: deploys.hostReports.hosts.get(node)?.release.current ?? null,
     seconds: PENDING_HOURS * 3600,
   };
 }

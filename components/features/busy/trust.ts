@@ -15,16 +15,16 @@ import { bringsNewCode, commitOf, hasFailedBefore } from "../../host/restart";
  * @param checks what the checks of the release have reported
  */
 export function whyDistrusted(
-  { tasks, results, trials, watch, wish }: RunEnd,
+  { tasks, results, codeVerdicts, rolloutGuard, runDeploy }: RunEnd,
   checks: readonly Notice[],
 ): string | undefined {
   // What only a worker remembers never blocks the way back.
-  const isWayBack = wish?.deploy?.action === "rollback";
+  const isWayBack = runDeploy?.deploy?.action === "rollback";
   const failed = [...tasks.values()].find((task) =>
-    hasFailed(task, results.get(task.name), trials, task.isVoter || !isWayBack),
+    hasFailed(task, results.get(task.name), codeVerdicts, task.isVoter || !isWayBack),
   );
   if (failed) return `the release has failed on ${failed.name}`;
-  if (watch?.finding?.kind === "leads") return "the release splits the fleet";
+  if (rolloutGuard?.lateFailure?.kind === "leads") return "the release splits the fleet";
   const isRefusing = checks.some(({ code }) => code === CLAIMS_REFUSED.code);
   return isRefusing ? "the leader refuses claims" : undefined;
 }
@@ -36,7 +36,7 @@ const getsRelease = (result: TaskResult | undefined): boolean =>
 function hasFailed(
   task: Task,
   result: TaskResult | undefined,
-  trials: RunEnd["trials"],
+  codeVerdicts: RunEnd["codeVerdicts"],
   countsEarlierRuns: boolean,
 ): boolean {
   const { name, facts, activate } = task;
@@ -55,7 +55,7 @@ function hasFailed(
     ({ commit, state, hosts }) =>
       commit === commitOf(spec.release) && state === "rejected" && hosts?.includes(name),
   );
-  const isCleared = wasCanary && trials?.verdictFor(name)?.state === "proven";
+  const isCleared = wasCanary && codeVerdicts?.verdictFor(name)?.state === "proven";
   const failedEarlier = !getsRelease(result) && !isCleared && hasFailedBefore(spec, facts);
   return (isNew && failsNow) || (countsEarlierRuns && failedEarlier);
 }

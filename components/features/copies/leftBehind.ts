@@ -1,7 +1,7 @@
 /** Says what a move of the leader would leave behind, for the plan and for `fleet leader`. Pure. */
 
 import { size } from "../../fleet/common/amounts";
-import { isWitnessed } from "../../fleet/voters/quorum";
+import { isSeenAlive } from "../../fleet/voters/quorum";
 import { type Facts } from "../../host/facts";
 import { namePaths, type StandbyCopy } from "../../host/facts/transfers";
 import { CAP_PERCENT } from "../../ringrift/cleanUp";
@@ -30,7 +30,7 @@ export function leftBehind(
   // The same run may name the next standby, so the new leader may have a copy without being named.
   const own = findCopy(to, facts);
   const hasLoss = (describeLoss(facts, from) ?? copy?.loss) !== undefined;
-  if (hasLoss || !(facts.get(from) ?? isWitnessed(from, facts))) {
+  if (hasLoss || !(facts.get(from) ?? isSeenAlive(from, facts))) {
     const cause = `${from} ${hasLoss ? "has lost data" : "does not answer"}`;
     if (own) return [`${cause}, so ${to} gets only what it has: ${describeCoverage(own)}`];
     return to === standby.host

@@ -56,5 +56,5 @@ function quotaNotices({ name, host, nearQuota = [], problems }: RuleReport): Not
     .filter(({ source }) => !problems.some((one) => one.source === source && one.kind === "quota"))
     .map(({ source, percent }) => `${source} (${percent} %)`);
   const reason = `the quota for ${name} on ${host} is nearly full for ${shares.join(", ")}; raise p2p:copies.${name}.quota, or archive the files and delete them on both hosts`;
-  return shares.length === 0 ? [] : [{ light: "green", reason, isAboutRelease: true }];
+  return shares.length === 0 ? [] : [{ light: "green", reason, isShownByDeploy: true }];
 }

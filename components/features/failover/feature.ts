@@ -15,7 +15,7 @@ import { type Feature, type RunEnd, type RunStart } from "../../fleet/run/hooks"
 import { isActivated, type Task } from "../../fleet/run/task";
 import { isUnattended } from "../../fleet/settings/unattended";
 import { assignLeader } from "../../fleet/state/leader";
-import { isWitnessed } from "../../fleet/voters/quorum";
+import { isSeenAlive } from "../../fleet/voters/quorum";
 import { witnessesAmong } from "../../fleet/voters/witnesses";
 import { type Facts } from "../../host/facts";
 import { withoutGpuCheck } from "../../host/probe/types";
@@ -79,7 +79,7 @@ export const failoverFeature: Feature = (start) => {
 function withCutOff(tasks: readonly Task[], { shardPlan }: RunStart): readonly Task[] {
   const witnesses = witnessesAmong(shardPlan, tasks);
   return tasks.map((task) =>
-    task.handover === "from" && !isWitnessed(task.name, witnesses)
+    task.handover === "from" && !isSeenAlive(task.name, witnesses)
       ? { ...task, isCutOff: true }
       : task,
   );

@@ -61,7 +61,7 @@ export function faultNotices(checkouts: Checkouts, areNew: boolean): Notice[] {
   return lines.map((one) => ({
     ...one,
     wasShown: !areNew,
-    ...(areNew && { isAboutRelease: true }),
+    ...(areNew && { isShownByDeploy: true }),
   }));
 }
 

@@ -8,7 +8,7 @@ import { type RunStep } from "../../fleet/conditions/step";
 import { runProgress } from "../../fleet/resources/progress";
 import { type Feature, type RunEnd, type RunStart } from "../../fleet/run/hooks";
 import { isActivated, restarts, type Task, type TaskResult } from "../../fleet/run/task";
-import { UNSKIPPABLE } from "../../fleet/run/trials";
+import { UNSKIPPABLE } from "../../fleet/run/verdictTracker";
 import { DEFAULT_SOAK } from "../../fleet/settings/rollout";
 import {
   asksForWork,
@@ -48,7 +48,7 @@ export const releaseChecksFeature: Feature = (start) => {
     finish: async (end) => {
       const checked = await check(start, end);
       const late = await lateNotices(end);
-      const rejection = end.trials?.rejection(verdictsAfter(end)?.code);
+      const rejection = end.codeVerdicts?.rejection(verdictsAfter(end)?.code);
       notices = [...late, ...checked, ...rejections(end, rejection)];
       steps = rejection ? [rejectionStep(rejection, rejectingCanaries(end))] : [];
     },
@@ -59,8 +59,8 @@ export const releaseChecksFeature: Feature = (start) => {
 };
 
 /** Returns the verdicts on code after the run. A preview keeps the old ones, because no canary has really run. */
-const verdictsAfter = ({ trials }: RunEnd) =>
-  pulumi.runtime.isDryRun() ? trials?.atStart : trials?.state;
+const verdictsAfter = ({ codeVerdicts }: RunEnd) =>
+  pulumi.runtime.isDryRun() ? codeVerdicts?.atStart : codeVerdicts?.state;
 
 const rejectingCanaries = ({ results }: RunEnd): string[] =>
   [...results].flatMap(([name, { activate }]) =>
@@ -70,7 +70,7 @@ const rejectingCanaries = ({ results }: RunEnd): string[] =>
 /** Reports rejected code if it failed a skippable check. If it did not even run, the host's error says enough. */
 function rejections(end: RunEnd, rejection: CodeVerdict | undefined): Notice[] {
   const isSkippable = rejection?.checks?.some((one) => !UNSKIPPABLE.includes(one));
-  const remembered = end.trials?.failureOnWorker;
+  const remembered = end.codeVerdicts?.failureOnWorker;
   return [
     ...(remembered ? [rememberedNotice(remembered)] : []),
     ...(rejection && isSkippable ? [rejectionNotice(rejection)] : []),
@@ -101,18 +101,24 @@ async function check(start: RunStart, end: RunEnd): Promise<Notice[]> {
 }
 
 /** Probes once more before busy workers may switch by themselves, and reports a rollback or second leader in this run. */
-async function lateNotices({ watch, tasks, wish }: RunEnd): Promise<Notice[]> {
-  if ([...tasks.values()].some(restarts)) await watch?.look({ isLast: true });
-  if (watch?.rolledBackOn) return rolledBackNotices(watch.rolledBackOn, pulumi.getStack());
-  if (watch?.finding?.kind !== "leads") return [];
-  const { host } = watch.finding;
-  const after = (await watch.probe([host])).get(host);
-  return splitNotices(host, wayBackFor(wish?.deploy, after, pulumi.getStack()));
+async function lateNotices({ rolloutGuard, tasks, runDeploy }: RunEnd): Promise<Notice[]> {
+  if ([...tasks.values()].some(restarts)) await rolloutGuard?.checkFleet({ isLast: true });
+  if (rolloutGuard?.rolledBackOn)
+    return rolledBackNotices(rolloutGuard.rolledBackOn, pulumi.getStack());
+  if (rolloutGuard?.lateFailure?.kind !== "leads") return [];
+  const { host } = rolloutGuard.lateFailure;
+  const after = (await rolloutGuard.probe([host])).get(host);
+  return splitNotices(host, wayBackFor(runDeploy?.deploy, after, pulumi.getStack()));
 }
 
 /** Judges a leader that gets no new code, so that repeating a red run does not end green. */
 function unwatchedLeader(name: string, end: RunEnd, hasShipped: boolean): Notice[] {
-  if (end.members?.has(name) && hasShipped && !end.watch?.finding && !end.watch?.rolledBackOn)
+  if (
+    end.members?.has(name) &&
+    hasShipped &&
+    !end.rolloutGuard?.lateFailure &&
+    !end.rolloutGuard?.rolledBackOn
+  )
     return [
       remark(`the leader ${name} gets the release from its installer, which checks it there`),
     ];
@@ -131,12 +137,15 @@ function mayStillAsk({ activate, facts }: Task, result: TaskResult | undefined):
 }
 
 /** Returns whether any host can ask the leader for work now. One that has got a job since the probe cannot. */
-async function canAnyClaim(leader: string, { tasks, results, watch }: RunEnd): Promise<boolean> {
+async function canAnyClaim(
+  leader: string,
+  { tasks, results, rolloutGuard }: RunEnd,
+): Promise<boolean> {
   const askers = [...tasks.values()]
     .filter((task) => task.name !== leader && mayStillAsk(task, results.get(task.name)))
     .map(({ name }) => name);
-  if (!watch || askers.length === 0 || askers.length > FEW_ASKERS) return askers.length > 0;
-  const found = await watch.probe(askers, "daemon");
+  if (!rolloutGuard || askers.length === 0 || askers.length > FEW_ASKERS) return askers.length > 0;
+  const found = await rolloutGuard.probe(askers, "daemon");
   return askers.some((name) => !hasGotJob(found.get(name)));
 }
 
@@ -146,12 +155,12 @@ async function checkLeader(
   { config, connector, plan }: RunStart,
   end: RunEnd,
 ): Promise<{ notices: Notice[]; after?: Facts }> {
-  const { tasks, watch, wish } = end;
+  const { tasks, rolloutGuard, runDeploy } = end;
   if (!before || !target) return { notices: [] };
   const options = { longest: config.probeSeconds * 1000 };
   const probe = async (one: ProbeTarget) => {
     const facts = factsOf((await connector.probe([one], options)).get(name));
-    watch?.observe(new Map([[name, facts]]));
+    rolloutGuard?.observe(new Map([[name, facts]]));
     return facts;
   };
   const hasOtherHosts = [...plan.hosts.values()].some(
@@ -166,15 +175,15 @@ async function checkLeader(
     sleep: (seconds) => sleep(seconds * 1000),
     now: () => performance.now() / 1000,
   });
-  if (result.kind === "refuses") watch?.noteRefusals();
+  if (result.kind === "refuses") rolloutGuard?.recordRefusals();
   runProgress.begin("checks");
   const request = { ...target.request, newErrors: true };
   const after = await probe(withoutGpuCheck({ ...target, request }));
-  const wayBack = wayBackFor(wish?.deploy, after, pulumi.getStack());
-  const isSeen = watch?.finding?.kind === "refuses" && result.kind !== "refuses";
+  const wayBack = wayBackFor(runDeploy?.deploy, after, pulumi.getStack());
+  const isSeen = rolloutGuard?.lateFailure?.kind === "refuses" && result.kind !== "refuses";
   const why = "has refused every claim for work";
   const notices = leaderNotices(name, isSeen ? { kind: "refuses", why } : result, wayBack);
   if (config.paths) return { notices, after };
   // The short ending of `fleet deploy` has the canary's notice about missing forwarders already.
-  return { notices: notices.map((one) => ({ ...one, isAboutRelease: undefined })), after };
+  return { notices: notices.map((one) => ({ ...one, isShownByDeploy: undefined })), after };
 }

@@ -32,7 +32,7 @@ import { type LeaderResult } from "./leaderWatch";
 export const remark = (reason: string): Notice => ({
   light: "green",
   reason,
-  isAboutRelease: true,
+  isShownByDeploy: true,
 });
 
 /** Quotes the hosts' new errors. Hosts that have logged a line equally often share its notice. */

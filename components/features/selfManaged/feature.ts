@@ -95,12 +95,13 @@ export const selfManagedFeature: Feature = (start): Promise<FeatureRun> => {
       ...outdated,
       ...warnings.map((reason) => notice(MEMBER_OUTDATED, reason)),
     ],
-    outputs({ wish, tasks, results }, common) {
+    outputs({ runDeploy, tasks, results }, common) {
       const withFolder = Object.entries(common.hosts).map(([name, host]) => {
         const folder = members.get(name)?.folder;
         return [name, folder ? { ...host, folder } : host] as const;
       });
-      const deploy = wish && isDeployed(wish, tasks.values(), results) ? wish.deploy : undefined;
+      const deploy =
+        runDeploy && isDeployed(runDeploy, tasks.values(), results) ? runDeploy.deploy : undefined;
       const packed = [...folders].map(
         ([name, folder]) => [name, packFolder(withDeploy(folder, deploy))] as const,
       );

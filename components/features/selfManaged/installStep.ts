@@ -23,18 +23,20 @@ export interface InstallContext {
  * @param commit the commit of `p2p:source`
  */
 export function awaitsCanary(
-  { tasks, trials, wish, watch }: RunEnd,
+  { tasks, codeVerdicts, runDeploy, rolloutGuard }: RunEnd,
   commit: string | null,
   isPreview: boolean,
 ): boolean {
-  if (!trials || wish?.deploy?.action === "rollback") return false;
+  if (!codeVerdicts || runDeploy?.deploy?.action === "rollback") return false;
   // A preview expects its canary to pass, but none has run.
-  const known = isPreview ? trials.atStart.code : trials.state.code;
-  if (trials.rejection(known) || watch?.finding || watch?.rolledBackOn) return true;
+  const known = isPreview ? codeVerdicts.atStart.code : codeVerdicts.state.code;
+  if (codeVerdicts.rejection(known) || rolloutGuard?.lateFailure || rolloutGuard?.rolledBackOn)
+    return true;
   const hosts = [...tasks.values()].filter(({ activate }) => activate.spec.state === "present");
-  if (hosts.some(({ name }) => trials.verdictFor(name, known)?.state === "proven")) return false;
+  if (hosts.some(({ name }) => codeVerdicts.verdictFor(name, known)?.state === "proven"))
+    return false;
   const isUnseen = commit !== null && known.length > 0 && hosts.every(({ facts }) => !facts);
-  return hosts.length > 0 && (isUnseen || hosts.some(({ name }) => trials.getsNewCode(name)));
+  return hosts.length > 0 && (isUnseen || hosts.some(({ name }) => codeVerdicts.getsNewCode(name)));
 }
 
 /** Returns the notice of a node that has to be installed, with its step. */

@@ -54,13 +54,13 @@ interface Remark extends Omit<Note, "text"> {
   /** Says whether a background notice is old. @default true if the last `up` had the same text */
   readonly wasShown?: boolean;
   /** `fleet deploy` ends with this green notice too. */
-  readonly isAboutRelease?: true;
+  readonly isShownByDeploy?: true;
   /** The notice says that these hosts switch by themselves, so they need no further run. */
   readonly pendingHosts?: readonly string[];
   /** It says what busy hosts wait for, which a later run decides anew. */
   readonly isAboutSwitch?: true;
   /** Its advice holds only while the stack's file pins the run's commit. */
-  readonly needsPin?: true;
+  readonly needsNewPin?: true;
   /** No run can mend it, so `fleet repair` reports it, also to the chat. */
   readonly isForOperator?: true;
   /** A pass of `fleet repair` reports it also when the run is not red. */

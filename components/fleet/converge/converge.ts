@@ -26,17 +26,17 @@ import { type FleetConfig } from "../run/fleetConfig";
 import { makeGoals, type HostGoal, type GoalOptions, rebuildGoals } from "../run/goals";
 import { type CommonOutputs, type Feature, Features, type RunStart } from "../run/hooks";
 import { type PartialRun } from "../run/leftOut";
-import { ReleaseWatch } from "../run/releaseWatch";
+import { RolloutGuard } from "../run/rolloutGuard";
 import { deployOf, type RunDeploy } from "../run/runDeploy";
 import { keepRunningWork } from "../run/runningWork";
 import { type Task } from "../run/task";
 import { makeTask } from "../run/tasks";
-import { Trials } from "../run/trials";
+import { VerdictTracker } from "../run/verdictTracker";
 import { resultsWithoutProbe } from "../run/withoutProbe";
 import { operatorName } from "../settings/operator";
 import { carriesTransfers } from "../settings/transfersMode";
 import { isUnattended } from "../settings/unattended";
-import { FleetEvidence } from "../voters/fleetEvidence";
+import { HostReports } from "../voters/hostReports";
 import { endOfRun } from "./endOfRun";
 import { settleToken, tokenOf } from "./fleetToken";
 import { checkContact, probeAgain, probeAndCorrectGoals } from "./probe";
@@ -76,48 +76,48 @@ async function converge(start: RunStart, all: readonly Feature[]): Promise<Commo
   const probedFleet = await probeFleetForGoals(start, features);
   const { tasks, codeDigest } = await makeTasks(start, features, probedFleet);
   prepareForLargeRollout(tasks.filter(hasWork).length);
-  const evidence = evidenceOf(start, tasks);
-  const trials = new Trials(tasks, evidence, {
+  const hostReports = hostReportsOf(start, tasks);
+  const codeVerdicts = new VerdictTracker(tasks, hostReports, {
     stored: start.previous.verdicts,
     ofVoters: start.config.fromVoters?.verdicts,
     content: codeDigest,
     skipChecks: start.config.rollout.skipChecks,
   });
   const options = rolloutOptions(start, probedFleet.goals, tasks);
-  const wish = deployOfRun(start, tasks, evidence, trials);
-  const deployOn = options.runStart === undefined ? undefined : wish.deployOn;
-  const watch = watchOf(start, tasks, wish.earlier, trials, options.probe);
-  const probe = watch?.probe ?? options.probe;
-  const results = await rollOut(tasks, { ...options, deployOn, watch, probe }, trials);
+  const runDeploy = deployOfRun(start, tasks, hostReports, codeVerdicts);
+  const deployOn = options.runStart === undefined ? undefined : runDeploy.deployOn;
+  const rolloutGuard = rolloutGuardOf(start, tasks, runDeploy.earlier, codeVerdicts, options.probe);
+  const probe = rolloutGuard?.probe ?? options.probe;
+  const results = await rollOut(tasks, { ...options, deployOn, rolloutGuard, probe }, codeVerdicts);
   const ended = endOfRun(start, tasks, results, probedFleet.missing, features.members);
-  const end = { ...ended, trials, wish, watch };
+  const end = { ...ended, codeVerdicts, runDeploy, rolloutGuard };
   await features.finish(end);
   return report(start, features, end, await checkContact(start, probedFleet, results));
 }
 
 /** Collects the facts of the hosts that have a release of this fleet. What another fleet has recorded does not count. */
-function evidenceOf({ plan, shardPlan }: RunStart, tasks: readonly Task[]): FleetEvidence {
+function hostReportsOf({ plan, shardPlan }: RunStart, tasks: readonly Task[]): HostReports {
   const installed = tasks.flatMap(({ name, facts }) =>
     facts?.release.good && (facts.fleetId ?? plan.fleetId) === plan.fleetId
       ? [[name, facts] as const]
       : [],
   );
-  return new FleetEvidence(shardPlan, new Map(installed));
+  return new HostReports(shardPlan, new Map(installed));
 }
 
 /** Returns the deploy that the run belongs to. */
 function deployOfRun(
   { config, plan, previous, now }: RunStart,
   tasks: readonly Task[],
-  evidence: FleetEvidence,
-  trials: Trials,
+  hostReports: HostReports,
+  codeVerdicts: VerdictTracker,
 ): RunDeploy {
   const commit = config.source?.commit ?? null;
-  const knowledge = { verdicts: trials.atStart.code, commit, stored: previous.hosts };
+  const knowledge = { verdicts: codeVerdicts.atStart.code, commit, stored: previous.hosts };
   const isWriting = !pulumi.runtime.isDryRun() && tasks.some(hasWork);
   const { node = null, movedFrom = [] } = previous.leader ?? {};
   const leaders = [node ?? [], movedFrom.map(({ host }) => host), plan.voters.declared].flat();
-  return deployOf(tasks, new Deploys(evidence, knowledge), {
+  return deployOf(tasks, new Deploys(hostReports, knowledge), {
     commit,
     now,
     operator: isWriting ? operatorName() : null,
@@ -132,16 +132,16 @@ function deployOfRun(
  * leader is planned, so that any host may lead. A preview looks at nothing, and needs a watch only to report the split
  * that has stopped an earlier run.
  */
-function watchOf(
+function rolloutGuardOf(
   { config, plan }: RunStart,
   tasks: readonly Task[],
   deploys: Deploys,
-  trials: Trials,
+  codeVerdicts: VerdictTracker,
   probe: RolloutOptions["probe"],
-): ReleaseWatch | undefined {
+): RolloutGuard | undefined {
   const leader = config.rollout.skipChecks ? undefined : (plan.coordinator ?? undefined);
-  const watch = new ReleaseWatch(tasks, leader, trials, probe, deploys);
-  return pulumi.runtime.isDryRun() && !watch.finding ? undefined : watch;
+  const rolloutGuard = new RolloutGuard(tasks, leader, codeVerdicts, probe, deploys);
+  return pulumi.runtime.isDryRun() && !rolloutGuard.lateFailure ? undefined : rolloutGuard;
 }
 
 /** Collects the options from which the goals of all hosts are made. */

@@ -46,12 +46,12 @@ export async function predictLeader(start: RunStart, end: RunEnd): Promise<Leade
 }
 
 /** Warns if the preview plans a release that has failed before. Only a run can show whether the cause is gone. */
-export function retryNotices({ tasks, results, trials }: RunEnd): Notice[] {
+export function retryNotices({ tasks, results, codeVerdicts }: RunEnd): Notice[] {
   const isRetried = ({ name, activate, facts }: Task): boolean =>
     isPlanned(results.get(name)) && facts !== undefined && hasFailedBefore(activate.spec, facts);
   const retried = [...tasks.values()].filter(isRetried).map(({ name }) => name);
   const rejection = [...results.values()].some(isPlanned)
-    ? trials?.rejection(trials.atStart.code)
+    ? codeVerdicts?.rejection(codeVerdicts.atStart.code)
     : undefined;
   const hosts = [...new Set([...retried, ...(rejection?.hosts ?? [])])];
   if (hosts.length === 0) return [];

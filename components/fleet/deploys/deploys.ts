@@ -9,11 +9,11 @@ import { type Deploy, goesBack, type WantedRelease } from "../../host/facts/depl
 import { type CodeVerdict } from "../../host/facts/verdicts";
 import { groupBy } from "../../shared/groupBy";
 import { compareText } from "../../shared/order";
-import { type FleetEvidence } from "../voters/fleetEvidence";
+import { type HostReports } from "../voters/hostReports";
 import { History, type KnownCode } from "./history";
 import { mostCommon, movesWithoutRestart, runningCommit } from "./hostRecord";
 import { type UnrecordedChange, unrecordedChanges, withChange } from "./unrecorded";
-import { inForce } from "./verdicts";
+import { currentVerdicts } from "./verdicts";
 
 /** A worker's record that is further in the future than this is damaged, and no deploy. */
 const CLOCK_MILLISECONDS = 86_400_000;
@@ -33,18 +33,18 @@ export class Deploys {
   private readonly views = new Map<string, History>();
 
   constructor(
-    readonly evidence: FleetEvidence,
+    readonly hostReports: HostReports,
     private readonly knowledge: Knowledge = {},
     /** A rollback that the hosts have not recorded yet. */
     planned?: Deploy,
   ) {
-    this.changes = unrecordedChanges(new Map([...evidence.voters, ...evidence.hosts]));
+    this.changes = unrecordedChanges(new Map([...hostReports.voters, ...hostReports.hosts]));
     this.fleet = this.fleetHistory().with(planned ? [planned] : []);
   }
 
   /** Returns the deploys as they will be once this rollback has begun. */
   after(rollback: Deploy): Deploys {
-    return new Deploys(this.evidence, this.knowledge, rollback);
+    return new Deploys(this.hostReports, this.knowledge, rollback);
   }
 
   /** Returns the fleet's history with one host's own records. It may decide only about that host. */
@@ -56,7 +56,7 @@ export class Deploys {
 
   /** Returns the release that a host runs. */
   releaseOn(name: string): WantedRelease {
-    const [facts, change] = [this.evidence.hosts.get(name), this.changes.get(name)];
+    const [facts, change] = [this.hostReports.hosts.get(name), this.changes.get(name)];
     const id = facts?.release.deploy ?? (change?.isUndone === false ? change.id : "");
     return { id, commit: facts ? runningCommit(facts) : null };
   }
@@ -67,7 +67,7 @@ export class Deploys {
 
   /** Returns whether a host was told of the release, and has not got it. */
   hasMissed(name: string, { id }: WantedRelease): boolean {
-    const told = this.evidence.hosts.get(name)?.release.deploys ?? [];
+    const told = this.hostReports.hosts.get(name)?.release.deploys ?? [];
     return this.releaseOn(name).id < id && told.some((one) => one.id === id);
   }
 
@@ -76,9 +76,9 @@ export class Deploys {
    * release was withdrawn, it is the one that most voters had last.
    */
   get ofMostVoters(): WantedRelease {
-    const { fleet, evidence } = this;
+    const { fleet, hostReports } = this;
     const { last } = fleet;
-    if (last && !evidence.hasVoters) return last.to;
+    if (last && !hostReports.hasVoters) return last.to;
     const commit = this.commitOfMost();
     if (!last) return { id: "", commit: commit ?? null };
     if (commit === undefined || fleet.isWithdrawnCode(commit))
@@ -92,57 +92,62 @@ export class Deploys {
    * runs it, waits for it, or was rolled back from it by name.
    */
   laterDeployOn(name: string, than: string): Deploy | undefined {
-    const [view, facts] = [this.on(name), this.evidence.hosts.get(name)];
+    const [view, facts] = [this.on(name), this.hostReports.hosts.get(name)];
     const own = view.all.filter(({ id, action }) => action === "up" && !this.fleet.find(id)).at(-1);
     if (!facts || !own || own.id <= than) return undefined;
     const isCatchingUp =
       view.changesCode(own) && view.isSameCode(own.to.commit, this.ofMostVoters.commit);
     const awaited = { id: facts.pendingSwitch?.deploy ?? "", commit: null };
-    const releases = [this.releaseOn(name), awaited, this.leftBy(name)];
-    const hasIt = releases.some((one) => one && (one.id === own.id || view.isConcerned(one, own)));
+    const releases = [this.releaseOn(name), awaited, this.rolledBackFromOn(name)];
+    const hasIt = releases.some((one) => one && (one.id === own.id || view.isAffectedBy(one, own)));
     return hasIt && !isCatchingUp ? own : undefined;
   }
 
   /** Returns whether a host has a later deploy of its own, which nobody has taken back. */
   keepsLaterDeploy(name: string, than: string): boolean {
     const own = this.laterDeployOn(name, than);
-    return !!own && !this.on(name).isWithdrawn(own.to) && this.leftBy(name)?.id !== own.id;
+    return (
+      !!own && !this.on(name).isWithdrawn(own.to) && this.rolledBackFromOn(name)?.id !== own.id
+    );
   }
 
   /** A voter that does not answer counts with its stored commit, or else with that of the last deploy that was no trial. */
   private commitOfMost(): string | null | undefined {
-    const { evidence, fleet } = this;
-    const likely = evidence.hasVoters
+    const { hostReports, fleet } = this;
+    const likely = hostReports.hasVoters
       ? fleet.last?.isTrial
         ? fleet.last.from
         : fleet.last?.to
       : undefined;
-    const stored = evidence.silentVoters.flatMap(
+    const stored = hostReports.silentVoters.flatMap(
       (one) => this.knowledge.stored?.[one]?.commit ?? likely?.commit ?? [],
     );
-    const commits = [...evidence.onMost(runningCommit), ...stored];
+    const commits = [...hostReports.onMost(runningCommit), ...stored];
     const isUsual = (commit: string | null): boolean =>
-      evidence.hasVoters
+      hostReports.hasVoters
         ? commits.filter((one) => fleet.isSameCode(one, commit)).length * 2 > commits.length
-        : evidence.onMost((facts) => runningCommit(facts) === commit || undefined).length > 0;
+        : hostReports.onMost((facts) => runningCommit(facts) === commit || undefined).length > 0;
     return [...new Set(commits)].find(isUsual);
   }
 
   /** Returns the release from which a host was rolled back, if that was its last change. */
-  private leftBy(name: string): WantedRelease | undefined {
-    const left = this.evidence.hosts.get(name)?.release.rolledBackFrom;
+  private rolledBackFromOn(name: string): WantedRelease | undefined {
+    const left = this.hostReports.hosts.get(name)?.release.rolledBackFrom;
     const id = left?.deploy ?? this.changes.get(name)?.id ?? "";
     return left ? { id, commit: left.commit } : undefined;
   }
 
   private fleetHistory(): History {
-    const { evidence, knowledge } = this;
-    const recorded = evidence.agreed(({ release }) => release.deploys ?? []);
+    const { hostReports, knowledge } = this;
+    const recorded = hostReports.agreed(({ release }) => release.deploys ?? []);
     const code = knownCode(
-      [...(knowledge.verdicts ?? []), ...evidence.agreed(({ release }) => release.verdicts ?? [])],
-      evidence.agreed((facts) => this.sameCodeOn(facts)),
+      [
+        ...(knowledge.verdicts ?? []),
+        ...hostReports.agreed(({ release }) => release.verdicts ?? []),
+      ],
+      hostReports.agreed((facts) => this.sameCodeOn(facts)),
     );
-    const changes = evidence
+    const changes = hostReports
       .agreed((_, name) => [this.changes.get(name) ?? []].flat())
       .sort((a, b) => compareText(a.id, b.id));
     return changes.reduce(
@@ -155,9 +160,9 @@ export class Deploys {
   private withoutTrialAsTarget(history: History): History {
     const { lastOfVoters: last, all, code } = history;
     if (last?.action !== "up" || !last.from.id || history.find(last.from.id)) return history;
-    const ranBefore = [...this.evidence.voters].flatMap(([name, { release }]) => {
+    const ranBefore = [...this.hostReports.voters].flatMap(([name, { release }]) => {
       const running = this.releaseOn(name);
-      return (history.isConcerned(running, last) ? release.previous : running)?.commit ?? [];
+      return (history.isAffectedBy(running, last) ? release.previous : running)?.commit ?? [];
     });
     const commit = mostCommon(ranBefore) ?? null;
     if (history.isSameCode(commit, last.from.commit)) return history;
@@ -168,17 +173,17 @@ export class Deploys {
 
   /** Takes the last deploy back if most voters have left it by name, or an older version has rolled the fleet back. */
   private withRollbackByName(history: History): History {
-    const { evidence } = this;
+    const { hostReports } = this;
     const { last } = history;
     if (last?.action !== "up") return history;
     const leaving = ({ release }: Facts, name: string) => {
-      const left = this.leftBy(name);
-      const hasLeft = left && left.id >= last.id && history.isConcerned(left, last);
+      const left = this.rolledBackFromOn(name);
+      const hasLeft = left && left.id >= last.id && history.isAffectedBy(left, last);
       return (hasLeft && release.rolledBackFrom) || undefined;
     };
     const [time] = [
-      ...evidence.agreed((facts, name) => [leaving(facts, name)?.ofFleet ?? []].flat()),
-      ...evidence.onMost((facts, name) => leaving(facts, name)?.at).sort(),
+      ...hostReports.agreed((facts, name) => [leaving(facts, name)?.ofFleet ?? []].flat()),
+      ...hostReports.onMost((facts, name) => leaving(facts, name)?.at).sort(),
     ];
     const rollback = time === undefined ? undefined : history.rollback(time, null);
     return history.with(rollback ? [rollback] : []);
@@ -186,8 +191,8 @@ export class Deploys {
 
   private hostHistory(name: string): History {
     const { fleet } = this;
-    const [facts, change] = [this.evidence.hosts.get(name), this.changes.get(name)];
-    if (!facts || this.evidence.voters.has(name)) return fleet;
+    const [facts, change] = [this.hostReports.hosts.get(name), this.changes.get(name)];
+    if (!facts || this.hostReports.voters.has(name)) return fleet;
     const isPlausible = ({ id }: { readonly id: string }): boolean =>
       Date.parse(id) < Date.now() + CLOCK_MILLISECONDS;
     const code = {
@@ -233,7 +238,7 @@ export class Deploys {
 }
 
 function knownCode(recorded: readonly CodeVerdict[], groups: readonly string[][]): KnownCode {
-  const verdicts = inForce(recorded);
+  const verdicts = currentVerdicts(recorded);
   const byContent = groupBy(
     verdicts.filter(({ content }) => content),
     ({ content = "" }) => content,

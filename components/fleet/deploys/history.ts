@@ -4,7 +4,7 @@ import { askedAt, type Deploy, goesBack, type WantedRelease } from "../../host/f
 import { type CodeVerdict } from "../../host/facts/verdicts";
 import { compareText } from "../../shared/order";
 import { equalCommits, idAfter } from "./hostRecord";
-import { isDoubted } from "./verdicts";
+import { isLateFailure } from "./verdicts";
 
 /** Says which code has failed, and which commits are the same code for the daemon. */
 export interface KnownCode {
@@ -65,7 +65,7 @@ export class History {
   }
 
   /** Returns whether a release has what this deploy has brought, or what this rollback has taken back. */
-  isConcerned({ id, commit }: WantedRelease, deploy: Deploy): boolean {
+  isAffectedBy({ id, commit }: WantedRelease, deploy: Deploy): boolean {
     const brought = deploy.action === "up" ? deploy.to : deploy.from;
     if (!this.changesCode(deploy)) return id !== "" && id === brought.id;
     return commit !== null && this.isSameCode(commit, brought.commit);
@@ -77,7 +77,7 @@ export class History {
     return this.all.some(
       (one, index) =>
         one.action === "rollback" &&
-        this.isConcerned(release, one) &&
+        this.isAffectedBy(release, one) &&
         !(this.changesCode(one) && this.all.slice(index + 1).some(isAskedFor)),
     );
   }
@@ -90,7 +90,7 @@ export class History {
   /** Returns whether the commit has failed on a canary, or after it. One that is proven with some packages has not. */
   isRejected(commit: string | null): boolean {
     const own = this.code.verdicts.filter((one) => commit !== null && one.commit === commit);
-    const hasFailed = own.some((one) => one.state === "rejected" || isDoubted(one));
+    const hasFailed = own.some((one) => one.state === "rejected" || isLateFailure(one));
     return hasFailed && !own.some(({ state }) => state === "proven");
   }
 

@@ -6,7 +6,7 @@ import { type CodeVerdict, verdictState } from "../../host/facts/verdicts";
 import { type PreparePresent } from "../../host/spec";
 
 /** The stack keeps this many verdicts of each state. Older code counts as untried again. */
-const KEPT = 50;
+const MAX_PER_STATE = 50;
 
 export interface Code {
   readonly commit: string | null;
@@ -43,7 +43,7 @@ export const nextSerial = (verdicts: readonly CodeVerdict[]): number =>
   verdicts.reduce((highest, { serial }) => Math.max(highest, serial), 0) + 1;
 
 /** Returns a verdict that makes proven code untried again, because it has failed on this host after its canary. */
-export function doubted(
+export function afterLateFailure(
   proof: CodeVerdict,
   host: string,
   known: readonly CodeVerdict[],
@@ -51,11 +51,11 @@ export function doubted(
   return { ...proof, state: "untried", hosts: [host], serial: nextSerial(known) };
 }
 
-export const isDoubted = ({ state, hosts = [] }: CodeVerdict): boolean =>
+export const isLateFailure = ({ state, hosts = [] }: CodeVerdict): boolean =>
   state === "untried" && hosts.length > 0;
 
 /** Returns the verdicts that no newer one has replaced, the newest first. */
-export function inForce(verdicts: readonly CodeVerdict[]): CodeVerdict[] {
+export function currentVerdicts(verdicts: readonly CodeVerdict[]): CodeVerdict[] {
   const distinct = [...new Map(verdicts.map((one) => [canonicalJson(one), one])).values()];
   const deciding = distinct
     .filter((one) =>
@@ -63,6 +63,6 @@ export function inForce(verdicts: readonly CodeVerdict[]): CodeVerdict[] {
     )
     .sort(newestFirst);
   return verdictState.options
-    .flatMap((state) => deciding.filter((one) => one.state === state).slice(0, KEPT))
+    .flatMap((state) => deciding.filter((one) => one.state === state).slice(0, MAX_PER_STATE))
     .sort(newestFirst);
 }

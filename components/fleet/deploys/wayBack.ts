@@ -8,7 +8,7 @@ import { type Deploys } from "./deploys";
 import { type History } from "./history";
 import { idAfter, runningCommit } from "./hostRecord";
 import { switchOfRun } from "./switchUnderWay";
-import { isDoubted } from "./verdicts";
+import { isLateFailure } from "./verdicts";
 
 export interface RollbackRequest {
   readonly now: string;
@@ -24,9 +24,9 @@ export interface RollbackRequest {
  * @returns undefined if no deploy is known, or no release before it may run
  */
 export function chooseRollback(deploys: Deploys, request: RollbackRequest): Deploy | undefined {
-  const { fleet, evidence } = deploys;
+  const { fleet, hostReports } = deploys;
   const { now, operator, deployId } = request;
-  if (!evidence.hasVoters && !fleet.last) return undefined;
+  if (!hostReports.hasVoters && !fleet.last) return undefined;
   const newest = deploysOfWorkers(deploys, deployId).at(-1);
   if (newest) return narrowedTo(newest, deploys, request);
   const { last, lastOfVoters } = fleet;
@@ -39,7 +39,7 @@ export function chooseRollback(deploys: Deploys, request: RollbackRequest): Depl
 
 /** Returns the deploys that only workers have, from the voters' last record up to the given ID. The oldest comes first. */
 export function deploysOfWorkers(deploys: Deploys, upTo: string | undefined): Deploy[] {
-  return [...deploys.evidence.hosts.keys()]
+  return [...deploys.hostReports.hosts.keys()]
     .flatMap((name) => deploys.laterDeployOn(name, deploys.fleet.lastAskedAt) ?? [])
     .filter(({ id }) => upTo === undefined || id <= upTo)
     .sort((a, b) => compareText(a.id, b.id));
@@ -52,7 +52,7 @@ export function deploysOfWorkers(deploys: Deploys, upTo: string | undefined): De
 function narrowedTo({ to: left }: Deploy, deploys: Deploys, request: RollbackRequest): Deploy {
   const { pin, now, operator } = request;
   const { id, commit } = left;
-  const isTried = [...deploys.evidence.hosts.values()].some(
+  const isTried = [...deploys.hostReports.hosts.values()].some(
     (facts) => switchOfRun(facts)?.commit === commit,
   );
   const isNamed = commit !== null && (commit === pin || isTried) && !deploys.fleet.knows(commit);
@@ -68,8 +68,11 @@ export function overtakenBy({ fleet }: Deploys, deployId: string): Deploy | unde
 }
 
 /** Returns whether this is the ID of a rollback of the voters' last deploy, which only other hosts have recorded. */
-export function isRollbackWithoutVoters({ fleet, evidence }: Deploys, deployId: string): boolean {
-  return [...evidence.hosts.values()]
+export function isRollbackWithoutVoters(
+  { fleet, hostReports }: Deploys,
+  deployId: string,
+): boolean {
+  return [...hostReports.hosts.values()]
     .flatMap(({ release }) => release.deploys ?? [])
     .some(
       ({ id, action, from }) =>
@@ -82,14 +85,14 @@ export function isRollbackWithoutVoters({ fleet, evidence }: Deploys, deployId: 
  * host runs or awaits it. A first installation is no deploy.
  */
 export function wasDeployed(deploys: Deploys, commit: string): boolean {
-  const { fleet, evidence } = deploys;
+  const { fleet, hostReports } = deploys;
   const ofVoters = [
     ...commitsIn(fleet),
-    ...evidence.agreed((facts) => [
+    ...hostReports.agreed((facts) => [
       runningCommit(facts),
       ...(facts.history ?? []).flatMap((one) => (one.outcome === "ok" ? one.commit : [])),
     ]),
-    ...fleet.code.verdicts.filter(isDoubted).map((one) => one.commit),
+    ...fleet.code.verdicts.filter(isLateFailure).map((one) => one.commit),
   ];
   const isAmong = (commits: readonly (string | null | undefined)[], history: History): boolean =>
     commits.some((one) => one && history.isSameCode(commit, one));
@@ -98,7 +101,7 @@ export function wasDeployed(deploys: Deploys, commit: string): boolean {
     const own = [runningCommit(facts), isArmed(pendingSwitch) ? pendingSwitch?.commit : null];
     return isAmong(own, view) && isAmong(commitsIn(view), view);
   };
-  return isAmong(ofVoters, fleet) || [...evidence.hosts].some(isOn);
+  return isAmong(ofVoters, fleet) || [...hostReports.hosts].some(isOn);
 }
 
 const commitsIn = ({ all }: History): (string | null)[] =>

@@ -7,7 +7,7 @@ import { NODE_CONF } from "../../host/names";
 import { renderVoterFile, voterFilePath } from "../../host/voterFile";
 import { awaitsTakeover } from "../conditions/succession";
 import { isWitnessedLeading, leads } from "../voters/leadership";
-import { isAlive, isSilent, isWitnessed } from "../voters/quorum";
+import { isAlive, isSilent, isSeenAlive } from "../voters/quorum";
 import { witnessesOf } from "../voters/witnesses";
 import { type Running } from "./voterChange";
 
@@ -44,7 +44,7 @@ export function runningOf(
     const facts = seen.get(name);
     if (isProbed(name, plan, seen)) {
       if (isUp(name, plan, seen)) lists.set(name, listOf(facts, plan) ?? assumed);
-    } else if (installed.includes(name) && isWitnessed(name, witnessesOf(plan, seen)))
+    } else if (installed.includes(name) && isSeenAlive(name, witnessesOf(plan, seen)))
       lists.set(name, plan.voters.declared);
     else if (own.includes(name) && isHeard(name, plan, seen)) lists.set(name, own);
   }

@@ -9,9 +9,9 @@ const short = (commit: string): string => commit.slice(0, 7);
 /** The withdrawn commit itself gets no warning here, because each host's own note says that. */
 export async function withdrawnCodeWarnings(
   { config: { source, logins, state } }: RunStart,
-  { wish }: RunEnd,
+  { runDeploy }: RunEnd,
 ): Promise<string[]> {
-  const history = wish?.earlier.fleet;
+  const history = runDeploy?.earlier.fleet;
   const running = history?.last?.to.commit;
   if (!source || state === "absent" || isUnattended() || !history || !running) return [];
   const { repository, commit } = source;

@@ -81,13 +81,16 @@ function deferringJobs(facts: Facts, host: string, stack: string): HostJobs {
 }
 
 /** Returns the hosts that could have been the canary, but for their jobs. Voters count only if no worker could. */
-function busyCanaries({ tasks, results, trials }: RunEnd, outcomes: readonly Outcome[]): string[] {
+function busyCanaries(
+  { tasks, results, codeVerdicts }: RunEnd,
+  outcomes: readonly Outcome[],
+): string[] {
   const hasCanaryFailed = [...results.values()].some(
     ({ activate }) => activate.kind === "verdict" && activate.verdict.failedChecks,
   );
   if (hasCanaryFailed) return [];
   const untried = outcomes.filter(
-    ({ host, code }) => code !== LIMITED.code && trials?.needsCanary(host),
+    ({ host, code }) => code !== LIMITED.code && codeVerdicts?.needsCanary(host),
   );
   const workers = untried.filter(({ host }) => !tasks.get(host)?.isVoter);
   const candidates = workers.length > 0 ? workers : untried;
@@ -99,24 +102,24 @@ function busyCanaries({ tasks, results, trials }: RunEnd, outcomes: readonly Out
 
 /** Returns what `fleet deploy` needs to know about the run's commit and the self-managed hosts. */
 export function forDeploy(
-  { members, trials, wish, watch }: RunEnd,
+  { members, codeVerdicts, runDeploy, rolloutGuard }: RunEnd,
   notices: readonly Notice[],
   commit: string | null,
 ): Partial<RunRecap> {
   const shown = notices
-    .filter(({ isAboutRelease }) => isAboutRelease)
+    .filter(({ isShownByDeploy }) => isShownByDeploy)
     .map((one) => ({ ...one, reason: one.short ?? one.reason }));
-  const isWithdrawn = wish?.earlier.fleet.isWithdrawnCode(commit);
+  const isWithdrawn = runDeploy?.earlier.fleet.isWithdrawnCode(commit);
   return {
     members: members?.size ? Object.fromEntries(members) : undefined,
     releaseNotices: shown.map(({ reason }) => reason),
     switchNotices: shown.flatMap(({ reason, isAboutSwitch }) => (isAboutSwitch ? reason : [])),
-    noticesForPin: shown.flatMap(({ reason, needsPin }) => (needsPin ? reason : [])),
+    noticesForPin: shown.flatMap(({ reason, needsNewPin }) => (needsNewPin ? reason : [])),
     pendingHosts: notices.find((one) => one.pendingHosts)?.pendingHosts,
-    isRejected: trials?.rejection() !== undefined,
-    hasOtherSettings: wish?.hasOtherSettings || undefined,
-    withdrawnFor: (isWithdrawn && wish?.earlier.fleet.last?.to.commit) || undefined,
-    deployId: wish?.deploy?.id,
-    isRolledBack: watch?.rolledBackOn !== undefined,
+    isRejected: codeVerdicts?.rejection() !== undefined,
+    hasOtherSettings: runDeploy?.hasOtherSettings || undefined,
+    withdrawnFor: (isWithdrawn && runDeploy?.earlier.fleet.last?.to.commit) || undefined,
+    deployId: runDeploy?.deploy?.id,
+    isRolledBack: rolloutGuard?.rolledBackOn !== undefined,
   };
 }

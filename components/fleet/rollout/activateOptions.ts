@@ -2,7 +2,7 @@
 
 import { hasSameCode } from "../../host/facts/daemonCode";
 import { type ActivateOptions, type Task } from "../run/task";
-import { type Trial, type Trials } from "../run/trials";
+import { type Trial, type VerdictTracker } from "../run/verdictTracker";
 import { type RolloutOptions } from "./rolloutOptions";
 import { checksOf } from "./soak";
 
@@ -18,12 +18,12 @@ export function activateOptions(
   { name, facts, activate, keepsRunning, finishesJobs }: Task,
   { trial, drainSeconds, isLastCanary }: Turn,
   rollout: RolloutOptions,
-  trials: Trials,
+  codeVerdicts: VerdictTracker,
 ): ActivateOptions {
   const { settings, operator, runStart } = rollout;
   const deploy = rollout.deployOn?.(name);
   const isStaying = activate.spec.state === "present";
-  const verdicts = isStaying ? trials.toRecordOn(name) : [];
+  const verdicts = isStaying ? codeVerdicts.toRecordOn(name) : [];
   return {
     soakSeconds: trial?.soakSeconds ?? 0,
     drainSeconds,
@@ -31,7 +31,7 @@ export function activateOptions(
     operator,
     runStart,
     ...(deploy && isStaying && { deploy }),
-    ...(trial && trials.isLatecomer(name) && { isLatecomer: true }),
+    ...(trial && codeVerdicts.isLatecomer(name) && { isLatecomer: true }),
     ...(finishesJobs && { keepsClaims: !isLastCanary }),
     ...(trial && { trial, checks: checksOf(rollout) }),
     ...(keepsRunning && facts && hasSameCode(facts) && { expectsSameCode: true }),

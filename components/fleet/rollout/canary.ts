@@ -27,7 +27,7 @@ export interface CanaryHost {
   /** True if a trial there would cost it a pending switch. @default false */
   readonly hasSwitch?: boolean;
   /** True if a move of the leader or a change of voters fixes the host's place in the run. */
-  readonly isOrdered: boolean;
+  readonly hasFixedPlace: boolean;
   /** Says why the host cannot be restarted in this run. It is undefined if it can. */
   readonly obstacle?: { readonly cause: string; readonly why: string };
 }
@@ -61,7 +61,7 @@ export function chooseCanary(hosts: readonly CanaryHost[], hasOtherWorkers = fal
   const role = ROLES.find((one) => eligible.some((host) => host.role === one));
   const peers = byPreference(eligible.filter((host) => host.role === role));
   const ready = peers.filter(({ obstacle }) => obstacle === undefined);
-  const free = ready.find(({ isOrdered }) => !isOrdered);
+  const free = ready.find(({ hasFixedPlace }) => !hasFixedPlace);
   if (free) return { kind: "host", name: free.name };
   return ready.length > 0 ? { kind: "none" } : waitFor(peers);
 }
@@ -72,7 +72,7 @@ export function chooseCanary(hosts: readonly CanaryHost[], hasOtherWorkers = fal
  * One host's failure may be its own, so the next run takes another. After two, further hosts are spared.
  */
 export function byPreference(hosts: readonly CanaryHost[]): CanaryHost[] {
-  const isConfirmed = hosts.filter(({ hasFailed }) => hasFailed).length > 1;
+  const hasFailedTwice = hosts.filter(({ hasFailed }) => hasFailed).length > 1;
   const drawbacks = (host: CanaryHost) =>
     [
       host.isTraining,
@@ -82,7 +82,7 @@ export function byPreference(hosts: readonly CanaryHost[]): CanaryHost[] {
       !host.followsLeader,
       host.hasSwitch,
       !host.isAlive,
-      host.hasFailed !== isConfirmed,
+      host.hasFailed !== hasFailedTwice,
       !host.hasRhythm,
     ]
       .map((applies) => (applies ? "1" : "0"))

@@ -1,7 +1,7 @@
 /** Restarts voters in groups (`p2p:voterRestarts`). A majority plus one stays up, and so does a relay for every node. */
 
 import { type FleetPlan } from "../../../hosts/plan/types";
-import { type VoterCount, type VoterWatch } from "./voterWatch";
+import { type VoterCount, type QuorumGuard } from "./quorumGuard";
 
 /** Returns the distinct sets of relays that nodes depend on: those of their daemons, and those of their forwarders. */
 export function relaySetsOf({ hosts }: FleetPlan): string[][] {
@@ -12,7 +12,7 @@ export function relaySetsOf({ hosts }: FleetPlan): string[][] {
 }
 
 export interface GroupOptions {
-  readonly watch: Pick<VoterWatch, "count" | "whileStopping">;
+  readonly quorumGuard: Pick<QuorumGuard, "count" | "whileStopping">;
   readonly relaySets: readonly (readonly string[])[];
   /** Returns whether a host's daemon was running when the run last looked at it. */
   readonly isRunning: (name: string) => boolean;
@@ -34,16 +34,18 @@ export class RestartGroups {
     isSerial: (name: string) => boolean,
     turn: (name: string) => Promise<unknown>,
   ): Promise<void> {
-    const { watch } = this.options;
+    const { quorumGuard } = this.options;
     let waiting = voters;
     while (waiting.length > 0) {
       const candidates = waiting.filter((name) => !isSerial(name));
       const mayGroup = candidates.length > 1 && candidates[0] === waiting[0];
-      const chosen = mayGroup ? this.choose(candidates, await watch.count()) : [];
+      const chosen = mayGroup ? this.choose(candidates, await quorumGuard.count()) : [];
       const group = chosen.length > 0 ? chosen : waiting.slice(0, 1);
       waiting = waiting.filter((name) => !group.includes(name));
       await Promise.all(
-        group.map((name) => this.restart(name, () => watch.whileStopping(name, () => turn(name)))),
+        group.map((name) =>
+          this.restart(name, () => quorumGuard.whileStopping(name, () => turn(name))),
+        ),
       );
     }
   }

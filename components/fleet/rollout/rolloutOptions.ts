@@ -2,13 +2,13 @@ import { type ActivatePresent } from "../../host/spec";
 import { type FleetPolicy } from "../conditions/policy";
 import { type Scope } from "../run/fleetConfig";
 import { type StateFormat } from "../run/previousRun";
-import { type ReleaseWatch } from "../run/releaseWatch";
+import { type RolloutGuard } from "../run/rolloutGuard";
 import { type Runner } from "../run/task";
 import { type RolloutSettings } from "../settings/rollout";
 import { type GroupOptions } from "./groups";
-import { type VoterWatchOptions } from "./voterWatch";
+import { type QuorumGuardOptions } from "./quorumGuard";
 
-export interface RolloutOptions extends VoterWatchOptions, Runner {
+export interface RolloutOptions extends QuorumGuardOptions, Runner {
   /** @default directly below the stack */
   readonly scope?: Scope;
   readonly maxParallel: number;
@@ -34,7 +34,7 @@ export interface RolloutOptions extends VoterWatchOptions, Runner {
   /** When the run started, in ISO 8601. @default unknown */
   readonly runStart?: string;
   /** Stops the rollout if the new code proves bad after the canary, or somebody rolls back. @default nobody looks */
-  readonly watch?: ReleaseWatch;
+  readonly rolloutGuard?: RolloutGuard;
   /** Returns the deploy that a host records with its release. @default none */
   readonly deployOn?: (name: string) => ActivatePresent["deploy"];
   /** @default the newest */

@@ -25,54 +25,54 @@ export class Scheduler {
 
   /** Makes all restarts of a change that needs no steps between the waves. */
   async run(restarts: Restarts, isSerial: (voter: string) => boolean): Promise<void> {
-    await this.wave("starting", restarts.starting, Infinity);
-    const workers = await this.firstWorker(restarts.worker);
+    await this.restartWave("starting", restarts.starting, Infinity);
+    const workers = await this.restartFirstWorker(restarts.worker);
     await Promise.all([
-      this.voters(restarts.voter, isSerial),
-      ...workers.map((name) => this.worker(name)),
+      this.restartVoters(restarts.voter, isSerial),
+      ...workers.map((name) => this.restartWorker(name)),
     ]);
   }
 
-  async take(name: string, wave: Wave): Promise<void> {
+  async giveTurn(name: string, wave: Wave): Promise<void> {
     const isDone = await this.options.turn(name, wave);
     this.hasRestarted ||= isDone && (wave === "canary" || wave === "voter");
   }
 
-  async wave(
+  async restartWave(
     wave: Wave,
     names: readonly string[],
     parallel = this.options.maxParallel,
   ): Promise<void> {
     const limit = pLimit(parallel);
-    await Promise.all(names.map((name) => limit(() => this.take(name, wave))));
+    await Promise.all(names.map((name) => limit(() => this.giveTurn(name, wave))));
   }
 
   /** Restarts workers one at a time until one is healthy, because a bad change does the least harm there. Returns the rest. */
-  async firstWorker(names: readonly string[]): Promise<readonly string[]> {
+  async restartFirstWorker(names: readonly string[]): Promise<readonly string[]> {
     for (const [index, name] of names.entries()) {
       if (this.hasRestarted || this.isStopped) return names.slice(index);
-      await this.take(name, "canary");
+      await this.giveTurn(name, "canary");
     }
     return [];
   }
 
   /** Restarts live voters in their order. They restart in groups only after another host has restarted successfully. */
-  voters(names: readonly string[], isSerial: (name: string) => boolean): Promise<void> {
+  restartVoters(names: readonly string[], isSerial: (name: string) => boolean): Promise<void> {
     const { groups } = this.options;
-    if (!groups) return this.wave("voter", names, 1);
+    if (!groups) return this.restartWave("voter", names, 1);
     const isAlone = (name: string): boolean =>
       !this.hasRestarted || this.isStopped || isSerial(name);
-    return groups.restartVoters(names, isAlone, (name) => this.take(name, "voter"));
+    return groups.restartVoters(names, isAlone, (name) => this.giveTurn(name, "voter"));
   }
 
   /** Restarts a worker as soon as fewer than `maxParallel` others are restarting. */
-  worker(name: string): Promise<void> {
-    return this.limit(() => this.sparingRelays(name, "worker"));
+  restartWorker(name: string): Promise<void> {
+    return this.limit(() => this.restartSparingRelays(name, "worker"));
   }
 
   /** Gives a host its turn once that leaves every node a relay. */
-  sparingRelays(name: string, wave: Wave): Promise<void> {
-    const take = () => this.take(name, wave);
+  restartSparingRelays(name: string, wave: Wave): Promise<void> {
+    const take = () => this.giveTurn(name, wave);
     return this.options.groups?.restart(name, take) ?? take();
   }
 

@@ -15,7 +15,7 @@ import { type ActivatePresent } from "../../host/spec";
 import { matchesLimit } from "../common/limit";
 import { isDeferredAtOnce } from "../run/runningWork";
 import { type Task } from "../run/task";
-import { type Trials } from "../run/trials";
+import { type VerdictTracker } from "../run/verdictTracker";
 import { follows, leads } from "../voters/leadership";
 import { listens, mayBeWorking } from "../voters/quorum";
 import { asksForWork, hasIdleRhythm } from "../work/activity";
@@ -42,19 +42,21 @@ export function restartOf(task: Task, { declared = [], leader }: RolloutOptions)
 export function canaryHosts(
   tasks: readonly Task[],
   options: RolloutOptions,
-  trials: Trials,
+  codeVerdicts: VerdictTracker,
 ): CanaryHost[] {
   const present = tasks.filter(({ activate }) => activate.spec.state === "present");
   return present.map((task) => {
     const { name, facts } = task;
     const restart = restartOf(task, options);
-    const isOrdered = task.handover !== undefined || task.voterStep !== undefined;
+    const hasFixedPlace = task.handover !== undefined || task.voterStep !== undefined;
     return {
       name,
-      role: restart.isLeader ? "leader" : restart.isVoter || isOrdered ? "voter" : "worker",
-      isUnproven: trials.needsCanary(name) && canTry(task, options, trials),
+      role: restart.isLeader ? "leader" : restart.isVoter || hasFixedPlace ? "voter" : "worker",
+      isUnproven: codeVerdicts.needsCanary(name) && canTry(task, options, codeVerdicts),
       rejectedOn:
-        trials.checksToPass(name).length > 0 ? trials.verdictFor(name)?.hosts?.[0] : undefined,
+        codeVerdicts.checksToPass(name).length > 0
+          ? codeVerdicts.verdictFor(name)?.hosts?.[0]
+          : undefined,
       hasFailed: facts !== undefined && hasFailedBefore(task.activate.spec, facts),
       isTroubled: isTroubled(task),
       isProbed: facts !== undefined,
@@ -68,7 +70,7 @@ export function canaryHosts(
       followsLeader: !!facts?.paths && follows(name, facts) === options.leader,
       hasRhythm: hasIdleRhythm(facts),
       hasSwitch: task.hasStagedSwitch,
-      isOrdered,
+      hasFixedPlace,
       obstacle: obstacleOf(task, options),
     };
   });
@@ -108,22 +110,22 @@ function isTroubled({ facts }: Task): boolean {
 }
 
 /** Returns whether the host can be a canary. For rejected code, it has to be able to repeat the checks that failed. */
-export function canTry(task: Task, options: RolloutOptions, trials: Trials): boolean {
+export function canTry(task: Task, options: RolloutOptions, codeVerdicts: VerdictTracker): boolean {
   const { name, facts, prepare, activate } = task;
   if (!facts?.release.good || prepare.spec.state === "absent" || activate.spec.state === "absent")
     return false;
   const { settings, isUnattended, leader } = options;
-  const { state, soakSeconds = 0 } = trials.verdictFor(name) ?? {};
+  const { state, soakSeconds = 0 } = codeVerdicts.verdictFor(name) ?? {};
   if (isUnattended && state === "rejected") return false;
   const isCompared =
     prepare.spec.services.some((service) => service.name === FORWARDER_SERVICE) &&
     Math.max(soakSeconds, settings.soakSeconds) > 0;
   const canRepeat: Record<CanaryCheck, boolean> = {
     health: true,
-    services: settings.skipChecks || trials.canRetryServices(name),
+    services: settings.skipChecks || codeVerdicts.canRetryServices(name),
     claims: isCompared && name !== leader,
     heartbeats: isCompared,
     command: Boolean(settings.canaryCommand),
   };
-  return trials.checksToPass(name).every((check) => canRepeat[check]);
+  return codeVerdicts.checksToPass(name).every((check) => canRepeat[check]);
 }

@@ -8,19 +8,19 @@ import { evaluationsOf, trainingOf } from "../../host/facts/jobs";
 import { bringsNewCode } from "../../host/restart";
 import { type Verdict } from "../../host/verdict";
 import { refusalsOf } from "../conditions/refusals";
-import { isAlive, isWitnessed } from "../voters/quorum";
+import { isAlive, isSeenAlive } from "../voters/quorum";
 import { type ActivateOptions, type Task, type TaskResult } from "./task";
 
 export class Forecast {
   private readonly facts: Map<string, Facts>;
   /** A restarted daemon will meet these self-managed voters, besides the probed hosts. */
-  private readonly witnessed: readonly string[];
+  private readonly liveSelfManaged: readonly string[];
 
   /** @param selfManaged voters that cannot be probed */
   constructor(tasks: readonly Task[], selfManaged: readonly string[] = []) {
     this.facts = new Map(tasks.flatMap(({ name, facts }) => (facts ? [[name, facts]] : [])));
     const ofVoters = new Map(tasks.flatMap((one) => (one.isVoter ? [[one.name, one.facts]] : [])));
-    this.witnessed = selfManaged.filter((name) => isWitnessed(name, ofVoters));
+    this.liveSelfManaged = selfManaged.filter((name) => isSeenAlive(name, ofVoters));
   }
 
   /** Returns the hosts' facts after the activations so far. Daemons that run are assumed to reach each other. */
@@ -44,7 +44,7 @@ export class Forecast {
     if (!endJobs && trainingOf(facts).length > 0) return { ...verdict, outcome: "deferred" };
     if (keepsClaims && evaluationsOf(facts).length > 0)
       return { ...verdict, outcome: "deferred", job: "evaluation" };
-    this.facts.set(name, afterRestart(task, facts, this.witnessed));
+    this.facts.set(name, afterRestart(task, facts, this.liveSelfManaged));
     const soaks = soakSeconds > 0 && bringsNewCode(activate.spec, facts);
     return soaks ? { ...verdict, soaked: soakSeconds } : verdict;
   }

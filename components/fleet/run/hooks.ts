@@ -15,10 +15,10 @@ import { type GoalOptions } from "./goals";
 import { type PartialRun } from "./leftOut";
 import { type FleetOutputs } from "./outputs";
 import { type PreviousRun } from "./previousRun";
-import { type ReleaseWatch } from "./releaseWatch";
+import { type RolloutGuard } from "./rolloutGuard";
 import { type RunDeploy } from "./runDeploy";
 import { type Task, type TaskResult } from "./task";
-import { type Trials } from "./trials";
+import { type VerdictTracker } from "./verdictTracker";
 
 /** Holds what is known before any host is probed. */
 export interface RunStart {
@@ -52,11 +52,11 @@ export interface RunEnd {
   /** @default none */
   readonly members?: Members;
   /** Says which code is proven or rejected. A preview expects its canary to pass. */
-  readonly trials?: Trials;
+  readonly codeVerdicts?: VerdictTracker;
   /** Has what the hosts have shown of new code after the canary. */
-  readonly watch?: ReleaseWatch;
+  readonly rolloutGuard?: RolloutGuard;
   /** Says which deploy the run belongs to. */
-  readonly wish?: RunDeploy;
+  readonly runDeploy?: RunDeploy;
   /** True while our software may still run on a host that is leaving: until a probe finds nothing there. */
   mayStillRun(node: string): boolean;
 }

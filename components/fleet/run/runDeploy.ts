@@ -38,7 +38,7 @@ export interface RunDeploy {
 }
 
 export function deployOf(tasks: readonly Task[], earlier: Deploys, run: RunOfDeploy): RunDeploy {
-  const { fleet, evidence, ofMostVoters } = earlier;
+  const { fleet, hostReports, ofMostVoters } = earlier;
   const { last } = fleet;
   const wanted = last?.to ?? ofMostVoters;
   const digest = shortDigest(tasks.map(releaseOf));
@@ -75,7 +75,7 @@ export function deployOf(tasks: readonly Task[], earlier: Deploys, run: RunOfDep
   const deploy: Deploy = { id, action: "up", ...way, ...about };
   const names = changing.map(({ name }) => name);
   const isOfFleet =
-    hasNewCode || evidence.onMost((_, name) => names.includes(name) || undefined).length > 0;
+    hasNewCode || hostReports.onMost((_, name) => names.includes(name) || undefined).length > 0;
   const deployOn = (name: string) => (isOfFleet || names.includes(name) ? deploy : continued);
   return { earlier, isNew: resumedAt === undefined, deploy, deployOn };
 }
@@ -84,8 +84,8 @@ export function deployOf(tasks: readonly Task[], earlier: Deploys, run: RunOfDep
  * Returns the ID of a deploy that the voters do not have. If a run with a limit has begun it, it keeps its ID, so that the
  * switches which that run has armed stay wanted. A worker can supply nothing but a time since the voters' last deploy.
  */
-function idOf({ fleet, evidence }: Deploys, digest: string, now: string) {
-  const recorded = [...evidence.hosts.values()].flatMap(({ release }) => release.deploys ?? []);
+function idOf({ fleet, hostReports }: Deploys, digest: string, now: string) {
+  const recorded = [...hostReports.hosts.values()].flatMap(({ release }) => release.deploys ?? []);
   let unused = idAfter(fleet.lastAskedAt, now);
   // With a clock that is behind, a trial on a worker may have got this ID already.
   while (recorded.some(({ id }) => id === unused)) unused = idAfter(unused, now);
@@ -105,7 +105,12 @@ function releaseOf({ name, prepare, activate }: Task): unknown[] {
 /** Returns whether a host that has the wanted release would get another. A move of the leader is no release. */
 function getsNewSettings(task: Task, deploys: Deploys, wanted: WantedRelease, run: RunOfDeploy) {
   const { name, facts, activate, handover } = task;
-  if (!facts || !deploys.evidence.hosts.has(name) || activate.spec.state === "absent" || handover)
+  if (
+    !facts ||
+    !deploys.hostReports.hosts.has(name) ||
+    activate.spec.state === "absent" ||
+    handover
+  )
     return false;
   const [history, running] = [deploys.on(name), deploys.releaseOn(name)];
   // A rollback returns a host to what it had before, with or without the settings that it had missed then.

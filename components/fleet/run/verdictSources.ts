@@ -6,13 +6,19 @@
 import { type Facts } from "../../host/facts";
 import { hasSameCode } from "../../host/facts/daemonCode";
 import { type CanaryCheck, type CodeVerdict } from "../../host/facts/verdicts";
-import { type Code, inForce, isDoubted, nextSerial, verdictOn } from "../deploys/verdicts";
+import {
+  type Code,
+  currentVerdicts,
+  isLateFailure,
+  nextSerial,
+  verdictOn,
+} from "../deploys/verdicts";
 import { type VerdictsState } from "../state/verdicts";
-import { type FleetEvidence } from "../voters/fleetEvidence";
+import { type HostReports } from "../voters/hostReports";
 
-const KEPT_ROLLBACKS = 20;
+const MAX_ROLLBACKS = 20;
 
-export interface Witness {
+export interface HostWithCode {
   readonly name: string;
   readonly facts: Facts | undefined;
   /** The code that the host is to run. A host that is leaving has none. */
@@ -20,15 +26,15 @@ export interface Witness {
 }
 
 export interface VerdictSources {
-  readonly hosts: readonly Witness[];
-  readonly evidence: FleetEvidence;
+  readonly hosts: readonly HostWithCode[];
+  readonly hostReports: HostReports;
   /** The digest of `p2p:daemonPaths` in the wanted commit, if a voter or this machine's git knows it. */
   readonly content?: string;
 }
 
 const distinct = <T>(items: readonly T[]): T[] => [...new Set(items)].sort();
 
-export const runtimesOf = (hosts: readonly Pick<Witness, "code">[]): string[] =>
+export const runtimesOf = (hosts: readonly Pick<HostWithCode, "code">[]): string[] =>
   distinct(hosts.flatMap(({ code }) => code?.runtime ?? []));
 
 const recordedOn = ({ release }: Facts): readonly CodeVerdict[] => release.verdicts ?? [];
@@ -65,13 +71,14 @@ export function collectVerdicts(
   stored: VerdictsState | undefined,
   sources: VerdictSources,
 ): VerdictsState {
-  const { evidence } = sources;
+  const { hostReports } = sources;
   const last = stored ?? { code: [], rollbacks: [] };
-  const known = inForce([...last.code, ...evidence.agreed(recordedOn)]);
-  const added = known.length === 0 ? adopted(sources) : withdrawn(known, last, evidence);
-  if (!stored && known.length > 0) added.push(...adoptedAgain(known, sources));
-  const present = evidence.agreed((facts) => rollbacksOn([facts]));
-  const earlier = last.rollbacks.filter((time) => !present.includes(time)).slice(-KEPT_ROLLBACKS);
+  const known = currentVerdicts([...last.code, ...hostReports.agreed(recordedOn)]);
+  const added =
+    known.length === 0 ? inferVerdicts(sources) : untriedAfterRollback(known, last, hostReports);
+  if (!stored && known.length > 0) added.push(...inferAfterDowngrade(known, sources));
+  const present = hostReports.agreed((facts) => rollbacksOn([facts]));
+  const earlier = last.rollbacks.filter((time) => !present.includes(time)).slice(-MAX_ROLLBACKS);
   return {
     code: withEqualCommits([...known, ...added], sources),
     rollbacks: distinct([...earlier, ...present]),
@@ -81,15 +88,15 @@ export function collectVerdicts(
 /** Gives the wanted commit the verdicts on other commits that are the same code for the daemon. */
 export function withEqualCommits(
   verdicts: readonly CodeVerdict[],
-  { hosts, evidence, content }: VerdictSources,
+  { hosts, hostReports, content }: VerdictSources,
 ): CodeVerdict[] {
   const [commit] = hosts.flatMap(({ code }) => code?.commit ?? []);
-  if (!commit || !content) return inForce(verdicts);
-  const running = evidence.agreed((facts) =>
+  if (!commit || !content) return currentVerdicts(verdicts);
+  const running = hostReports.agreed((facts) =>
     hasSameCode(facts) ? [facts.release.goodCommit] : [],
   );
   const shared = verdicts.filter((one) => one.content === content || running.includes(one.commit));
-  return inForce([
+  return currentVerdicts([
     ...shared.flatMap((one) => [
       { ...one, commit, content },
       { ...one, content },
@@ -106,14 +113,17 @@ export function failuresOnWorkers(
   known: readonly CodeVerdict[],
   sources: VerdictSources,
 ): CodeVerdict[] {
-  const { evidence } = sources;
-  const wayBack = evidence.agreed((facts) => [
+  const { hostReports } = sources;
+  const wayBack = hostReports.agreed((facts) => [
     ...(facts.release.goodCommit ? [facts.release.goodCommit] : []),
     ...rollbacksOf(facts).map(({ to }) => to),
   ]);
-  const reported = [...evidence.hosts].flatMap(([name, facts]) => {
-    const failures = [...inForce(recordedOn(facts)), ...unrecordedFailures(facts, known, sources)];
-    const hasFailed = (one: CodeVerdict) => one.state === "rejected" || isDoubted(one);
+  const reported = [...hostReports.hosts].flatMap(([name, facts]) => {
+    const failures = [
+      ...currentVerdicts(recordedOn(facts)),
+      ...unrecordedFailures(facts, known, sources),
+    ];
+    const hasFailed = (one: CodeVerdict) => one.state === "rejected" || isLateFailure(one);
     return failures.filter(hasFailed).map((one) => ({ ...one, hosts: [name] }));
   });
   const counts = ({ commit, state, serial }: CodeVerdict, runtime: string): boolean => {
@@ -142,10 +152,10 @@ function leaves(verdict: CodeVerdict, known: readonly CodeVerdict[], rollback: R
 }
 
 /** Makes proven code untried once the whole fleet, or most voters one by one, have been rolled back from it. */
-function withdrawn(
+function untriedAfterRollback(
   known: readonly CodeVerdict[],
   last: VerdictsState,
-  evidence: FleetEvidence,
+  hostReports: HostReports,
 ): CodeVerdict[] {
   return known.flatMap((verdict): CodeVerdict[] => {
     if (verdict.state !== "proven") return [];
@@ -153,13 +163,15 @@ function withdrawn(
       rollbacksOf(facts).filter((one) => leaves(verdict, known, one));
     const unseen = (facts: Facts) =>
       leaving(facts).filter(({ id }) => !last.rollbacks.includes(id));
-    const ofFleet = evidence.agreed((facts) =>
+    const ofFleet = hostReports.agreed((facts) =>
       unseen(facts).flatMap(({ id, isOfFleet }) => (isOfFleet ? id : [])),
     );
-    const byName = evidence.onMost((facts) => (leaving(facts).length > 0 ? facts : undefined));
+    const byName = hostReports.onMost((facts) => (leaving(facts).length > 0 ? facts : undefined));
     if (ofFleet.length === 0 && byName.flatMap(unseen).length === 0) return [];
     // A killed run may have proven the code again since. That verdict is on other voters, and has a higher serial.
-    const before = evidence.agreed((facts) => (unseen(facts).length > 0 ? recordedOn(facts) : []));
+    const before = hostReports.agreed((facts) =>
+      unseen(facts).length > 0 ? recordedOn(facts) : [],
+    );
     return [{ ...verdict, state: "untried", serial: nextSerial([...last.code, ...before]) }];
   });
 }
@@ -168,13 +180,13 @@ function withdrawn(
  * Gives a fleet that an older version has deployed its first verdicts, from what its voters run and list as failed.
  * @param counts says whether a host's facts are used
  */
-function adopted(
+function inferVerdicts(
   sources: VerdictSources,
   counts: (facts: Facts) => boolean = () => true,
 ): CodeVerdict[] {
-  const { hosts, evidence } = sources;
+  const { hosts, hostReports } = sources;
   const agreed = <Item>(read: (facts: Facts) => Item[]): Item[] =>
-    evidence.agreed((facts) => (counts(facts) ? read(facts) : []));
+    hostReports.agreed((facts) => (counts(facts) ? read(facts) : []));
   // The wanted interpreter and requirements are known to run only where the venv has them already.
   const isSettled = ({ release, jobs }: Facts) => release.good && jobs.changes.length === 0;
   const runtimes = runtimesOf(hosts.filter(({ facts }) => !facts || isSettled(facts)));
@@ -188,7 +200,7 @@ function adopted(
       return { commit, runtimes, serial: 1, state: "proven" };
     const [failure] = agreed((facts) => failureOn(facts, commit, sources));
     // Code that most voters run has passed a canary, wherever else it has failed.
-    const isUsual = evidence.onMost(({ release }) => release.goodCommit === commit || undefined);
+    const isUsual = hostReports.onMost(({ release }) => release.goodCommit === commit || undefined);
     return failure && isUsual.length === 0
       ? failure
       : { commit, runtimes, serial: 1, state: "untried" };
@@ -196,11 +208,14 @@ function adopted(
 }
 
 /** Adds what an older version has done after a downgrade, which drops the stack's verdicts but not the hosts'. */
-function adoptedAgain(known: readonly CodeVerdict[], sources: VerdictSources): CodeVerdict[] {
+function inferAfterDowngrade(
+  known: readonly CodeVerdict[],
+  sources: VerdictSources,
+): CodeVerdict[] {
   // The stack also lacks verdicts if its first run was killed, and a host which that has installed proves nothing.
   const hasSwitched = ({ release: { previous, rolledBackFrom, failed = [] } }: Facts): boolean =>
     Boolean(previous ?? rolledBackFrom) || failed.length > 0;
-  return adopted(sources, hasSwitched)
+  return inferVerdicts(sources, hasSwitched)
     .filter(({ commit, state }) => state === "proven" || !verdictOn({ commit }, known))
     .map((one) => ({ ...one, serial: nextSerial(known) }));
 }

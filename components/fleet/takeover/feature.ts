@@ -10,7 +10,7 @@ import { isActivated, restarts, type Task } from "../run/task";
 import { carriesTransfers } from "../settings/transfersMode";
 import { isUnattended } from "../settings/unattended";
 import { readState } from "../state/read";
-import { isWitnessed } from "../voters/quorum";
+import { isSeenAlive } from "../voters/quorum";
 import { completionNotices, hostsLeft } from "./completion";
 import { withoutCutOff } from "./cutOff";
 import { findHeardDaemons, NONE_HEARD } from "./heardDaemons";
@@ -138,7 +138,7 @@ function whyNoSpareVote(
   // forwarder before the managed hosts, and any other self-managed voter after them.
   const areFirst = dropsLogins && !tasks.some(({ isVoter, facts }) => isVoter && facts?.paths);
   const apart = selfManagedVoters(plan).filter((name) =>
-    name === plan.coordinator ? !isWitnessed(name, seen) : areFirst && isWitnessed(name, seen),
+    name === plan.coordinator ? !isSeenAlive(name, seen) : areFirst && isSeenAlive(name, seen),
   );
   return declared.length - apart.length <= quorum
     ? `until the voters reach ${apart.join(", ")}`

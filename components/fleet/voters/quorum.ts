@@ -88,7 +88,7 @@ export function witnessed(
 }
 
 /** Returns whether some host knows that the node's daemon is up. */
-export function isWitnessed(node: string, facts: ReadonlyMap<string, Facts | undefined>): boolean {
+export function isSeenAlive(node: string, facts: ReadonlyMap<string, Facts | undefined>): boolean {
   return [...facts].some(([witness, found]) => witnessed(witness, found, node) === true);
 }
 
@@ -107,7 +107,7 @@ export function votesOf(
   const witnesses =
     probed.length > 0 ? new Map(probed.map((name) => [name, facts.get(name)])) : facts;
   const alive = voters.filter((name) =>
-    selfManaged.includes(name) ? isWitnessed(name, witnesses) : isAlive(name, facts.get(name)),
+    selfManaged.includes(name) ? isSeenAlive(name, witnesses) : isAlive(name, facts.get(name)),
   );
   const isHeardOf = (name: string) =>
     alive.some((other) => (facts.get(other)?.status?.heard[name] ?? Infinity) <= LATELY);

@@ -1,6 +1,6 @@
 /** Makes the evidence of a stack that has just the given hosts. */
 
-import { FleetEvidence } from "../../../components/fleet/voters/fleetEvidence";
+import { HostReports } from "../../../components/fleet/voters/hostReports";
 import { type StackPlan } from "../../../components/fleet/voters/voterFacts";
 import { type Facts } from "../../../components/host/facts";
 
@@ -8,12 +8,12 @@ import { type Facts } from "../../../components/host/facts";
 export function evidenceOf(
   hosts: Readonly<Record<string, Facts | undefined>>,
   voters: readonly string[],
-): FleetEvidence {
+): HostReports {
   const entries = Object.entries(hosts);
   const plan = {
     hosts: new Map(entries.map(([name]) => [name, { name, action: "deploy" }])),
     voters: { declared: voters },
   };
   const answering = entries.flatMap(([name, facts]) => (facts ? [[name, facts] as const] : []));
-  return new FleetEvidence(plan as unknown as StackPlan, new Map(answering));
+  return new HostReports(plan as unknown as StackPlan, new Map(answering));
 }

@@ -43,7 +43,7 @@ function noticesOf({ tasks, results }: RunEnd, all: readonly string[]): Notice[]
     const command = `npx fleet restart ${shellWord(limitFor(hosts, all) ?? "")} --stack ${shellWord(pulumi.getStack())}`;
     const when = pulumi.runtime.isDryRun() ? " after up" : "";
     const names = hostList(hosts, SHOWN_HOSTS);
-    const found: Notice = { light: "green", reason: `${names}: ${text}`, isAboutRelease: true };
+    const found: Notice = { light: "green", reason: `${names}: ${text}`, isShownByDeploy: true };
     const step = change(
       `To apply the inventory's edit on ${names}${when}, restart the daemon`,
       command,

@@ -42,7 +42,7 @@ export const departuresFeature: Feature = (start) => {
 
 function about(hosts: readonly string[], what: string, advice: string): Notice[] {
   const reason = `${what}: ${hostList(hosts, SHOWN_HOSTS)}. ${advice}`;
-  return hosts.length === 0 ? [] : [{ light: "green", reason, isAboutRelease: true }];
+  return hosts.length === 0 ? [] : [{ light: "green", reason, isShownByDeploy: true }];
 }
 
 function silentHosts(plan: FleetPlan, { tasks }: RunEnd): string[] {
@@ -68,5 +68,5 @@ function relistedHosts({ config, previous }: RunStart, { tasks }: RunEnd): strin
 function pruneNotices(plan: FleetPlan): Notice[] {
   const gone = [...plan.hosts.values()].filter(isGone).length;
   const reason = `the inventory has ${gone} entries of machines that are gone, which slow the leader down; delete these entries with npx fleet prune`;
-  return gone < MANY_GONE ? [] : [{ light: "green", reason, isAboutRelease: true }];
+  return gone < MANY_GONE ? [] : [{ light: "green", reason, isShownByDeploy: true }];
 }

@@ -11,7 +11,7 @@ import { changedInputs, isSinceLastUp } from "../refusal";
 import { type Confirmation, type Inputs, type RepairState, type TimesByHost } from "../state";
 import { countFor, lacksRelease, withinDay } from "./guard";
 
-type End = Pick<RunEnd, "tasks" | "results" | "trials">;
+type End = Pick<RunEnd, "tasks" | "results" | "codeVerdicts">;
 
 export interface AttendedRun {
   readonly inputs: Inputs;
@@ -104,7 +104,7 @@ function mayBeFaultOfRelease(task: Task, end: End): boolean {
   // A first installation may fail for reasons of its own host.
   if (!task.facts?.release.good) return false;
   // Trouble such as local work in one checkout says nothing against proven code.
-  const isProven = end.trials?.verdictFor(task.name)?.state === "proven";
+  const isProven = end.codeVerdicts?.verdictFor(task.name)?.state === "proven";
   return !isProven || failedVerdicts(task, end).some((one) => blameFor(one, false) !== "host");
 }
 

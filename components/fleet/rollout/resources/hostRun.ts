@@ -162,8 +162,9 @@ function runnerOf({ installer }: Task, runner: Runner): Runner {
 
 type LateRefusal = () => Promise<CommandDecision | undefined>;
 
-export const isActing = ({ task }: HostRun): boolean => task.activate.decision.kind === "needed";
+export const needsActivation = ({ task }: HostRun): boolean =>
+  task.activate.decision.kind === "needed";
 
 /** Returns the hosts that have to be activated and have not had their turn. */
 export const pendingOf = (hosts: readonly HostRun[]): HostRun[] =>
-  hosts.filter((host) => isActing(host) && host.result === undefined);
+  hosts.filter((host) => needsActivation(host) && host.result === undefined);

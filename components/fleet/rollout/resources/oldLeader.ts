@@ -10,7 +10,10 @@ import { type Turns } from "./turns";
  * Returns, in their order, the hosts whose restarts end an old leader's kills: voters that are down or have another ID,
  * because each adds a vote, and then that leader. Returns none if the run cannot replace such a leader.
  */
-export function againstKills(hosts: readonly HostRun[], options: RolloutOptions): HostRun[] {
+export function restartsThatEndKills(
+  hosts: readonly HostRun[],
+  options: RolloutOptions,
+): HostRun[] {
   const pending = pendingOf(hosts).filter(({ task }) => !task.voterStep);
   if (!pending.some(({ task }) => task.killsDaemons)) return [];
   const { starting, voter, worker } = orderRestarts(
@@ -24,7 +27,7 @@ export function againstKills(hosts: readonly HostRun[], options: RolloutOptions)
 }
 
 /** Restarts these hosts one at a time, and waits for each one's training as long as the settings allow. */
-export async function inTurn(hosts: readonly HostRun[], turns: Turns): Promise<void> {
+export async function restartOneByOne(hosts: readonly HostRun[], turns: Turns): Promise<void> {
   for (const host of hosts)
     while (!host.result || turns.isDraining(host)) await turns.take(host, turns.turnOf(host));
 }

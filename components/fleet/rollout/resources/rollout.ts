@@ -7,9 +7,9 @@ import { hasWork } from "../../resources/stage";
 import { TOP_LEVEL } from "../../run/fleetConfig";
 import { Forecast } from "../../run/forecast";
 import { type Task, type TaskResult } from "../../run/task";
-import { type Trials } from "../../run/trials";
+import { type VerdictTracker } from "../../run/verdictTracker";
 import { type RolloutOptions } from "../rolloutOptions";
-import { HostRun, isActing } from "./hostRun";
+import { HostRun, needsActivation } from "./hostRun";
 import { previewOptions, PreviewRun } from "./previewRun";
 import { Waves } from "./waves";
 
@@ -20,7 +20,7 @@ import { Waves } from "./waves";
 export async function rollOut(
   tasks: readonly Task[],
   options: RolloutOptions,
-  trials: Trials,
+  codeVerdicts: VerdictTracker,
 ): Promise<ReadonlyMap<string, TaskResult>> {
   runProgress.begin(
     "prepare",
@@ -36,13 +36,17 @@ export async function rollOut(
     const host = [task, shared ?? newParent(task.name), options] as const;
     return forecast ? new PreviewRun(forecast, ...host) : new HostRun(...host);
   });
-  if (hosts.some((host) => isActing(host) && host.task.together === "paths"))
+  if (hosts.some((host) => needsActivation(host) && host.task.together === "paths"))
     void pulumi.log.warn(
       "p2p:paths is off now: all daemons that had a forwarder restart at once, and for those seconds the voters have no quorum",
     );
-  const idle = hosts.filter((host) => !isActing(host));
+  const idle = hosts.filter((host) => !needsActivation(host));
   const settled = idle.map((host) => host.postpone(host.task.activate.decision));
-  const waves = new Waves(hosts, forecast ? previewOptions(options, forecast) : options, trials);
+  const waves = new Waves(
+    hosts,
+    forecast ? previewOptions(options, forecast) : options,
+    codeVerdicts,
+  );
   await Promise.all([...settled, waves.run()]);
   return new Map(
     hosts.flatMap((host) => {

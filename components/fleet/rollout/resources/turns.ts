@@ -16,13 +16,13 @@ import {
 import { runProgress } from "../../resources/progress";
 import { type CommandResult, failureOf } from "../../run/commandResult";
 import { isActivated, type Task } from "../../run/task";
-import { type Trials } from "../../run/trials";
+import { type VerdictTracker } from "../../run/verdictTracker";
 import { whyNotStep } from "../../voters/voterStep";
 import { activateOptions } from "../activateOptions";
 import { type Blame, blameForCanary, blameForTurn, Failures } from "../failures";
+import { QuorumGuard } from "../quorumGuard";
 import { type RolloutOptions } from "../rolloutOptions";
 import { canTry, restartOf } from "../soak";
-import { VoterWatch } from "../voterWatch";
 import { type Wave } from "../waves";
 import { type HostRun, LEFT_OUT } from "./hostRun";
 import { withSoakClock } from "./soakClock";
@@ -59,7 +59,7 @@ export class Turns {
   /** These hosts restart despite an evaluation, because no other canary is left. */
   readonly lastCanaries = new Set<string>();
 
-  readonly voters: VoterWatch;
+  readonly quorumGuard: QuorumGuard;
   /** True if the run replaces a leader that is down. */
   private readonly isFailover: boolean;
   /** Canaries are counted apart, so that those which were replaced do not count against later hosts. */
@@ -73,7 +73,7 @@ export class Turns {
   constructor(
     private readonly tasks: readonly Task[],
     private readonly options: RolloutOptions,
-    private readonly trials: Trials,
+    private readonly codeVerdicts: VerdictTracker,
   ) {
     this.isFailover =
       !options.keepsQuorum &&
@@ -81,7 +81,7 @@ export class Turns {
         ({ handover, activate }) => handover === "to" && activate.decision.kind === "needed",
       ) &&
       !tasks.some(({ handover, isCutOff }) => handover === "from" && !isCutOff);
-    this.voters = new VoterWatch(
+    this.quorumGuard = new QuorumGuard(
       tasks.filter((task) => task.isVoter && !task.isCutOff),
       { ...options, allowQuorumLoss: options.allowQuorumLoss || this.isFailover },
     );
@@ -93,7 +93,7 @@ export class Turns {
     if (refusal !== undefined) return this.turnAway(host, refusal);
     const result = await this.activate(host, wave);
     const turnResult = await this.judge(host, wave, result);
-    if (turnResult === "done") this.noteSwitch(host);
+    if (turnResult === "done") this.recordSwitch(host);
     if (turnResult === "failed") await this.recordFailure(host, wave, result);
     if (turnResult === "deferred" && !this.drainEnds.has(host.name)) this.beginDrain(host);
     if (!this.isDraining(host)) runProgress.finish(host.name);
@@ -102,8 +102,8 @@ export class Turns {
 
   private async turnAway(host: HostRun, refusal: CommandDecision): Promise<ActivationResult> {
     this.drainEnds.delete(host.name);
-    const { watch } = this.options;
-    if (watch?.rolledBackOn ?? watch?.finding) host.endDeferral(refusal);
+    const { rolloutGuard } = this.options;
+    if (rolloutGuard?.rolledBackOn ?? rolloutGuard?.lateFailure) host.endDeferral(refusal);
     await host.postpone(refusal);
     return refusal.kind === "waiting" && refusal.cause === "deferred" ? "deferred" : "held";
   }
@@ -111,26 +111,26 @@ export class Turns {
   /** Runs the host's command, as a canary if its code is unproven, and records what that has shown. */
   private async activate(host: HostRun, wave: Wave): Promise<CommandResult> {
     const { name, task } = host;
-    const { settings, probe, watch } = this.options;
-    const trial = this.trials.needsCanary(name)
-      ? this.trials.trialOn(name, settings.soakSeconds)
+    const { settings, probe, rolloutGuard } = this.options;
+    const trial = this.codeVerdicts.needsCanary(name)
+      ? this.codeVerdicts.trialOn(name, settings.soakSeconds)
       : undefined;
     const soakSeconds = trial?.soakSeconds ?? 0;
     if (soakSeconds > 0 && !host.result)
       host.log("info", `canary: the new release has to stay healthy here for ${soakSeconds} s`);
     const drainSeconds = Math.min(SLICE_SECONDS, this.drainLeft(host));
     const turn = { trial, drainSeconds, isLastCanary: this.lastCanaries.has(name) };
-    const options = activateOptions(task, turn, this.options, this.trials);
+    const options = activateOptions(task, turn, this.options, this.codeVerdicts);
     const soak = soakSeconds > 0 ? `${soakSeconds} s of health` : "a healthy daemon";
     const [step, awaited] =
       task.activate.spec.state === "absent" ? ["uninstall", "the removal"] : [WAVES[wave], soak];
-    watch?.beginTurn(task);
+    rolloutGuard?.beginTurn(task);
     const result = await runProgress.during(
       { host: name, wave: step, what: drainSeconds > 0 ? "training to end" : awaited },
       withSoakClock(task, soakSeconds, probe, host.activate(options, this.lateRefusal(host, wave))),
     );
-    if (trial && result.kind === "verdict") this.trials.conclude(name, trial, result.verdict);
-    watch?.endTurn(task, isActivated(host.result));
+    if (trial && result.kind === "verdict") this.codeVerdicts.conclude(name, trial, result.verdict);
+    rolloutGuard?.endTurn(task, isActivated(host.result));
     return result;
   }
 
@@ -142,9 +142,9 @@ export class Turns {
       (performance.now() - checked > QUORUM_CHECK_MS ? this.checkHosts(host, wave) : undefined);
   }
 
-  private noteSwitch({ name, task }: HostRun): void {
+  private recordSwitch({ name, task }: HostRun): void {
     if (task.keepsRunning || task.activate.spec.state !== "present") return;
-    this.trials.noteStart(name);
+    this.codeVerdicts.recordFirstStart(name);
     this.switched.add(name);
   }
 
@@ -164,8 +164,9 @@ export class Turns {
 
   /** Returns why a host cannot have its code in this run, neither as a canary nor after one. */
   canaryRefusal({ name, task }: HostRun): CommandDecision | undefined {
-    if (!this.trials.needsCanary(name)) return undefined;
-    if (this.withoutCanary || canTry(task, this.options, this.trials)) return this.withoutCanary;
+    if (!this.codeVerdicts.needsCanary(name)) return undefined;
+    if (this.withoutCanary || canTry(task, this.options, this.codeVerdicts))
+      return this.withoutCanary;
     return hold(
       CODE_REJECTED,
       "a canary has rejected this code, and this run cannot repeat the check that failed",
@@ -173,7 +174,7 @@ export class Turns {
   }
 
   private get stopped(): string | undefined {
-    const { kind, host } = this.options.watch?.finding ?? {};
+    const { kind, host } = this.options.rolloutGuard?.lateFailure ?? {};
     const what = kind === "leads" ? "has made itself a second leader" : "refuses every claim";
     if (host !== undefined) this.failures.stopped ??= `with the new code, ${host} ${what}`;
     return this.failures.stopped;
@@ -204,7 +205,7 @@ export class Turns {
     const stop = this.stopRefusal(host, wave);
     if (stop) return stop;
     if (unprepared) {
-      if (unprepared.isFailure && wave === "canary" && this.trials.needsCanary(host.name))
+      if (unprepared.isFailure && wave === "canary" && this.codeVerdicts.needsCanary(host.name))
         this.loseCanary(host, wave, this.mayLose(host) ? "host" : "probably host");
       return hold(UNPREPARED, unprepared.why);
     }
@@ -213,16 +214,16 @@ export class Turns {
 
   /** Checks the quorum, and in parallel probes other hosts for a rollback or a late failure of the new code. */
   private async checkHosts(host: HostRun, wave: Wave): Promise<CommandDecision | undefined> {
-    const look = host.task.keepsRunning ? undefined : this.options.watch?.look();
-    const [refusal] = await Promise.all([this.quorumRefusal(host, wave), look]);
+    const check = host.task.keepsRunning ? undefined : this.options.rolloutGuard?.checkFleet();
+    const [refusal] = await Promise.all([this.quorumRefusal(host, wave), check]);
     return this.stopRefusal(host, wave) ?? refusal;
   }
 
   private stopRefusal({ name }: HostRun, wave: Wave): CommandDecision | undefined {
-    const { rolledBackOn } = this.options.watch ?? {};
+    const { rolledBackOn } = this.options.rolloutGuard ?? {};
     if (rolledBackOn !== undefined)
       return hold(ROLLED_BACK, `${rolledBackOn} has recorded a rollback during this run`);
-    const isHeld = wave !== "paths" || this.trials.needsCanary(name);
+    const isHeld = wave !== "paths" || this.codeVerdicts.needsCanary(name);
     return this.stopped !== undefined && isHeld ? hold(ROLLOUT_STOPPED, this.stopped) : undefined;
   }
 
@@ -247,8 +248,8 @@ export class Turns {
   private async whyNoQuorum(host: HostRun): Promise<string | undefined> {
     const { voterStep } = host.task;
     const refusal = voterStep
-      ? await whyNotStep(await this.voters.withoutSelfManaged(voterStep), this.options.probe)
-      : await this.voters.whyRefused(host.name);
+      ? await whyNotStep(await this.quorumGuard.withoutSelfManaged(voterStep), this.options.probe)
+      : await this.quorumGuard.whyRefused(host.name);
     if (refusal === undefined) return undefined;
     const exception = this.options.allowQuorumLoss
       ? `allowed by p2p:allowQuorumLoss: ${refusal}`
@@ -278,7 +279,7 @@ export class Turns {
     // known route, so no peer can count them.
     if (!this.takesVote(host, wave) || !host.task.isVoter) return "done";
     const wait = { host: host.name, wave: WAVES[wave], what: "its vote to count again" };
-    if (await runProgress.during(wait, this.voters.isCounted(host.name))) return "done";
+    if (await runProgress.during(wait, this.quorumGuard.waitUntilCounted(host.name))) return "done";
     const seconds = this.options.voterReturnMilliseconds / 1000;
     host.log(
       "error",
@@ -291,7 +292,7 @@ export class Turns {
     // An old leader has stopped leading, whatever its services do, so the new one has to start.
     if (host.task.handover === "from" && isActivated(host.result)) return;
     const blame = this.blameOf(host, wave, result);
-    if (!this.trials.needsCanary(host.name)) this.failures.record(host.name, wave, blame);
+    if (!this.codeVerdicts.needsCanary(host.name)) this.failures.record(host.name, wave, blame);
     else
       this.loseCanary(
         host,
@@ -306,8 +307,8 @@ export class Turns {
     if (result.kind !== "verdict") return this.mayLose(host) ? "host" : "change";
     const { name, facts, activate } = host.task;
     const { isAlive, isVoter } = restartOf(host.task, this.options);
-    if (this.trials.needsCanary(name))
-      return blameForCanary(result.verdict, isAlive, this.trials.isLatecomer(name));
+    if (this.codeVerdicts.needsCanary(name))
+      return blameForCanary(result.verdict, isAlive, this.codeVerdicts.isLatecomer(name));
     const getsProvenCode = facts !== undefined && bringsNewCode(activate.spec, facts);
     const hasStarted = this.switched.size > 0;
     const { isFailover } = this;
@@ -320,7 +321,9 @@ export class Turns {
     if (why === undefined) return;
     this.withoutCanary ??= hold(ROLLOUT_STOPPED, why);
     const goesOn = ({ name: other, facts, activate }: Task): boolean =>
-      activate.spec.state === "present" && !!facts?.release.good && !this.trials.needsCanary(other);
+      activate.spec.state === "present" &&
+      !!facts?.release.good &&
+      !this.codeVerdicts.needsCanary(other);
     if (!this.tasks.some(goesOn)) this.failures.stopped ??= why;
   }
 
@@ -341,7 +344,7 @@ export class Turns {
       result?.activate.kind !== "lost" ||
       failureOf(await this.options.connector.runPhase(task.connection, "disarm", nothing)) ===
         undefined;
-    const isBack = hasEnded && (await this.voters.isCounted(name));
-    if (!isBack) this.voters.doubt(name);
+    const isBack = hasEnded && (await this.quorumGuard.waitUntilCounted(name));
+    if (!isBack) this.quorumGuard.stopCounting(name);
   }
 }

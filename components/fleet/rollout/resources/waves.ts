@@ -7,7 +7,7 @@ import { WAITS_FOR_HOST } from "../../conditions/rolloutHolds";
 import { awaitsTakeover } from "../../conditions/succession";
 import { isEvaluating } from "../../run/runningWork";
 import { isActivated, type Task } from "../../run/task";
-import { type Trials } from "../../run/trials";
+import { type VerdictTracker } from "../../run/verdictTracker";
 import { isAlive } from "../../voters/quorum";
 import { byPreference, type CanaryChoice, type CanaryHost, chooseCanary } from "../canary";
 import { RestartGroups } from "../groups";
@@ -16,8 +16,8 @@ import { Scheduler } from "../scheduler";
 import { canaryHosts, restartOf } from "../soak";
 import { orderRestarts } from "../waves";
 import { handOver } from "./handOver";
-import { type HostRun, isActing, pendingOf } from "./hostRun";
-import { againstKills, inTurn, returnsAsLeader } from "./oldLeader";
+import { type HostRun, needsActivation, pendingOf } from "./hostRun";
+import { restartsThatEndKills, restartOneByOne, returnsAsLeader } from "./oldLeader";
 import { Turns } from "./turns";
 import { behind, obstacleOf, waiting } from "./waiting";
 
@@ -34,17 +34,17 @@ export class Waves {
   constructor(
     private readonly hosts: readonly HostRun[],
     private readonly options: RolloutOptions,
-    private readonly trials: Trials,
+    private readonly codeVerdicts: VerdictTracker,
   ) {
     const tasks = hosts.map(({ task }) => task);
-    this.turns = new Turns(tasks, options, trials);
+    this.turns = new Turns(tasks, options, codeVerdicts);
     const groups = new RestartGroups({
-      watch: this.turns.voters,
+      quorumGuard: this.turns.quorumGuard,
       relaySets: options.groups?.relaySets ?? [],
       isRunning: (name) => hosts.some((host) => host.name === name && isRunning(host)),
     });
-    this.acting = new Map(hosts.filter(isActing).map((host) => [host.name, host]));
-    this.candidates = canaryHosts(tasks, options, trials);
+    this.acting = new Map(hosts.filter(needsActivation).map((host) => [host.name, host]));
+    this.candidates = canaryHosts(tasks, options, codeVerdicts);
     this.scheduler = new Scheduler({
       turn: async (name, wave) =>
         (await this.turns.take(this.acting.get(name) as HostRun, wave)) === "done",
@@ -56,29 +56,29 @@ export class Waves {
 
   async run(): Promise<void> {
     await this.changeTogether();
-    await this.endKills();
-    const early = this.ordinary(
-      (name) => !this.trials.needsCanary(name) && !this.isNewWorker(name),
+    await this.replaceKillingLeader();
+    const early = this.pendingByWave(
+      (name) => !this.codeVerdicts.needsCanary(name) && !this.isNewWorker(name),
     );
     await Promise.all([
-      this.scheduler.wave("starting", early.starting, Infinity),
+      this.scheduler.restartWave("starting", early.starting, Infinity),
       this.withoutRestart(early.running),
     ]);
     await this.proveNewCode();
-    await this.scheduler.firstWorker(this.firstWorkers());
+    await this.scheduler.restartFirstWorker(this.firstWorkers());
     await this.waitForOldWorker();
     await handOver(this.hosts, this.turns, this.options);
-    const late = this.ordinary();
-    await this.scheduler.wave("starting", late.starting, Infinity);
+    const late = this.pendingByWave();
+    await this.scheduler.restartWave("starting", late.starting, Infinity);
     await this.changeVoters();
-    const rest = this.ordinary();
+    const rest = this.pendingByWave();
     await Promise.all([
       this.voterWave(rest.voter).then(() => this.drainVoters()),
       this.workerWave([...rest.running, ...rest.worker]),
     ]);
     await this.restartLeader();
     const returning = pendingOf(this.hosts).filter((host) => returnsAsLeader(host, this.options));
-    await inTurn(returning, this.turns);
+    await restartOneByOne(returning, this.turns);
   }
 
   /** Returns whether a worker would begin on code that a canary has yet to try. It starts after that trial. */
@@ -89,14 +89,14 @@ export class Waves {
   }
 
   /** Replaces an old leader that kills daemons, before the other hosts get new ones. */
-  private async endKills(): Promise<void> {
-    const first = againstKills(this.hosts, this.options);
+  private async replaceKillingLeader(): Promise<void> {
+    const first = restartsThatEndKills(this.hosts, this.options);
     const isMove = first.some(({ task }) => task.handover);
     const moving = isMove ? this.hosts.filter(({ task }) => task.handover) : [];
-    if ([...first, ...moving].some(({ name }) => this.trials.needsCanary(name)))
+    if ([...first, ...moving].some(({ name }) => this.codeVerdicts.needsCanary(name)))
       await this.proveNewCode();
     const staying = first.filter(({ task }) => !task.handover);
-    await inTurn(staying, this.turns);
+    await restartOneByOne(staying, this.turns);
     if (isMove) await handOver(this.hosts, this.turns, this.options);
   }
 
@@ -123,7 +123,7 @@ export class Waves {
   }
 
   /** Sorts into waves the pending hosts whose place is not fixed by a change of the leader or the voters. */
-  private ordinary(fits: (name: string) => boolean = () => true) {
+  private pendingByWave(fits: (name: string) => boolean = () => true) {
     const tasks = pendingOf(this.hosts)
       .filter((host) => !returnsAsLeader(host, this.options))
       .map(({ task }) => task);
@@ -136,7 +136,7 @@ export class Waves {
 
   /** Orders the live workers for trying changed settings first. No soak follows, so what it would compare is ignored. */
   private firstWorkers(): string[] {
-    const { worker } = this.ordinary();
+    const { worker } = this.pendingByWave();
     const staying = this.candidates.filter(({ name }) => worker.includes(name));
     const withoutSoak = { hasBaseline: false, followsLeader: false, hasRhythm: false };
     const preferred = byPreference(staying.map((host) => ({ ...host, ...withoutSoak })));
@@ -149,20 +149,20 @@ export class Waves {
       .filter(({ task }) => changesServices(task.activate.spec, task.facts))
       .sort((a, b) => Number(a.task.isVoter) - Number(b.task.isVoter))
       .map(({ name }) => name);
-    await this.scheduler.wave(
+    await this.scheduler.restartWave(
       "running",
       names.filter((name) => !changing.includes(name)),
     );
-    await this.scheduler.wave("services", changing.slice(0, 1));
-    await this.scheduler.wave("services", changing.slice(1));
+    await this.scheduler.restartWave("services", changing.slice(0, 1));
+    await this.scheduler.restartWave("services", changing.slice(1));
   }
 
   /** Restarts the live voters. The leader, a canary, a takeover, an uninstall and a change of roles each go alone. */
   private async voterWave(names: readonly string[]): Promise<void> {
-    const { trials, options } = this;
+    const { codeVerdicts, options } = this;
     const changesRoles = this.hosts.some(({ task }) => task.handover || task.voterStep);
     const mayGroup = options.groups !== undefined && !changesRoles;
-    const ordinary = this.named(names).filter(
+    const groupable = this.named(names).filter(
       ({ task }) =>
         mayGroup &&
         !restartOf(task, options).isLeader &&
@@ -170,10 +170,11 @@ export class Waves {
         task.activate.spec.state === "present",
     );
     // The count of votes would be out of date if a voter of its group were still being prepared.
-    await Promise.all(ordinary.flatMap((host) => (host.hasBegun ? host.whyUnprepared() : [])));
+    await Promise.all(groupable.flatMap((host) => (host.hasBegun ? host.whyUnprepared() : [])));
     const isSerial = (name: string): boolean =>
-      trials.needsCanary(name) || !ordinary.some((host) => host.name === name && host.hasBegun);
-    return this.scheduler.voters(names, isSerial);
+      codeVerdicts.needsCanary(name) ||
+      !groupable.some((host) => host.name === name && host.hasBegun);
+    return this.scheduler.restartVoters(names, isSerial);
   }
 
   /** Restarts the workers. One that waits for its training does not count against `maxParallel`. */
@@ -181,9 +182,9 @@ export class Waves {
     const draining = this.draining().filter((host) => this.turns.turnOf(host) !== "voter");
     await Promise.all(
       [...draining, ...this.named(names)].map(async (host) => {
-        if (!host.result) await this.scheduler.worker(host.name);
+        if (!host.result) await this.scheduler.restartWorker(host.name);
         while (this.turns.isDraining(host))
-          await this.scheduler.sparingRelays(host.name, this.turns.turnOf(host));
+          await this.scheduler.restartSparingRelays(host.name, this.turns.turnOf(host));
       }),
     );
   }
@@ -200,12 +201,12 @@ export class Waves {
   private async drainVoters(): Promise<void> {
     const voters = () => this.draining().filter((host) => this.turns.turnOf(host) === "voter");
     while (voters().length > 0)
-      for (const host of voters()) await this.scheduler.sparingRelays(host.name, "voter");
+      for (const host of voters()) await this.scheduler.restartSparingRelays(host.name, "voter");
   }
 
   private chooseCanary(): CanaryChoice {
     const hosts = this.candidates.map((candidate): CanaryHost => {
-      const isUnproven = candidate.isUnproven && this.trials.needsCanary(candidate.name);
+      const isUnproven = candidate.isUnproven && this.codeVerdicts.needsCanary(candidate.name);
       const result = this.acting.get(candidate.name)?.result;
       return { ...candidate, isUnproven, ...(result ? { obstacle: obstacleOf(result) } : {}) };
     });
@@ -220,14 +221,14 @@ export class Waves {
       const next =
         choice.kind === "host"
           ? this.named([choice.name])
-          : this.draining().filter(({ name }) => this.trials.needsCanary(name));
+          : this.draining().filter(({ name }) => this.codeVerdicts.needsCanary(name));
       if (next.length === 0) next.push(...this.lastCanary());
       if (next.length === 0) {
         if (choice.kind === "wait") turns.withoutCanary = waiting(choice);
         return;
       }
       for (const { name } of next)
-        if (this.trials.needsCanary(name)) await this.scheduler.take(name, "canary");
+        if (this.codeVerdicts.needsCanary(name)) await this.scheduler.giveTurn(name, "canary");
     }
   }
 
@@ -236,7 +237,7 @@ export class Waves {
     const { lastCanaries } = this.turns;
     const host = this.named(byPreference(this.candidates).map(({ name }) => name)).find(
       ({ name, result }) =>
-        isEvaluating(result) && this.trials.needsCanary(name) && !lastCanaries.has(name),
+        isEvaluating(result) && this.codeVerdicts.needsCanary(name) && !lastCanaries.has(name),
     );
     if (!host) return [];
     lastCanaries.add(host.name);
@@ -263,7 +264,9 @@ export class Waves {
     }
     // With new code, the canary is cut off from the others while it soaks.
     if (
-      [...members("token"), ...members("paths")].some(({ name }) => this.trials.needsCanary(name))
+      [...members("token"), ...members("paths")].some(({ name }) =>
+        this.codeVerdicts.needsCanary(name),
+      )
     )
       await this.proveNewCode();
     if (members("token").some((host) => turns.withoutCanary ?? turns.canaryRefusal(host)))
@@ -280,12 +283,12 @@ export class Waves {
       .filter(({ task }) => task.voterStep && task.activate.decision.kind !== "in-order")
       .sort((a, b) => position(a) - position(b));
     for (const step of steps) {
-      const isDue = isActing(step) && step.result === undefined;
+      const isDue = needsActivation(step) && step.result === undefined;
       if (isDue ? (await this.turns.take(step, "voter")) === "done" : isActivated(step.result))
         continue;
       const decision = behind(step, WAITS_FOR_HOST, `the change of voters waits for ${step.name}`);
       const later = pendingOf(this.hosts).filter(({ task }) => task.voterStep);
-      const others = this.named(this.ordinary().voter);
+      const others = this.named(this.pendingByWave().voter);
       await Promise.all([...later, ...others].map((host) => host.postpone(decision)));
       return;
     }
@@ -307,6 +310,6 @@ export class Waves {
           "deferred",
         ),
       );
-    await inTurn([leader], this.turns);
+    await restartOneByOne([leader], this.turns);
   }
 }

@@ -124,5 +124,5 @@ it.each([
 it("ends a deploy with the faults only if they are new", () => {
   const checkouts = new Map([["h1", { commit: null, faults: [WRONG_FILE] }]]);
   const notices = [true, false].flatMap((areNew) => faultNotices(checkouts, areNew));
-  expect(notices.map(({ isAboutRelease }) => isAboutRelease)).toEqual([true, undefined]);
+  expect(notices.map(({ isShownByDeploy }) => isShownByDeploy)).toEqual([true, undefined]);
 });

@@ -4,7 +4,7 @@ import { awaitingFolders } from "../../../../components/features/selfManaged/han
 import { judgeMember, type MemberInput } from "../../../../components/features/selfManaged/member";
 import { type Sighting, sightingOf } from "../../../../components/features/selfManaged/sighting";
 import { runningOf } from "../../../../components/fleet/membership/running";
-import { VoterWatch } from "../../../../components/fleet/rollout/voterWatch";
+import { QuorumGuard } from "../../../../components/fleet/rollout/quorumGuard";
 import { type Task } from "../../../../components/fleet/run/task";
 import { judgeLeadership } from "../../../../components/fleet/voters/leadership";
 import { type Witnesses } from "../../../../components/fleet/voters/witnesses";
@@ -61,7 +61,7 @@ describe("a rollout", () => {
     const probe = jest.fn(() => Promise.resolve(facts));
     const options = { allowQuorumLoss: false, quorum: 2, voterReturnMilliseconds: 0, probe };
     const voters = ["h2", "h3", "studio"].map((name) => ({ name, facts: facts.get(name) }));
-    return { probe, voters: new VoterWatch(voters, { ...options, selfManaged: ["studio"] }) };
+    return { probe, voters: new QuorumGuard(voters, { ...options, selfManaged: ["studio"] }) };
   }
 
   it("counts its vote without probing it", async () => {

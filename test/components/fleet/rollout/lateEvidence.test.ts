@@ -1,4 +1,4 @@
-import { LateEvidence } from "../../../../components/fleet/run/lateEvidence";
+import { LateFailureDetector } from "../../../../components/fleet/run/lateFailure";
 import { type Facts } from "../../../../components/host/facts";
 import { daemon } from "../leader/daemons";
 
@@ -16,8 +16,8 @@ it.each([
     (name) => [name, seesMac(name, name === witness)] as const,
   );
   const before = new Map([...others, ["new", seesMac("new", false)]]);
-  const evidence = new LateEvidence("mac", before, 0, ["voter"]);
-  evidence.switched.set("new", 0);
-  evidence.observe(new Map([...others, ["new", seesMac("new", false, "new")]]), 100);
-  expect(evidence.finding).toEqual(finding);
+  const detector = new LateFailureDetector("mac", before, 0, ["voter"]);
+  detector.switched.set("new", 0);
+  detector.observe(new Map([...others, ["new", seesMac("new", false, "new")]]), 100);
+  expect(detector.lateFailure).toEqual(finding);
 });

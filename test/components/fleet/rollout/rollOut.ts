@@ -3,7 +3,7 @@
 import { rollOut as run } from "../../../../components/fleet/rollout/resources/rollout";
 import { type RolloutOptions } from "../../../../components/fleet/rollout/rolloutOptions";
 import { type Task } from "../../../../components/fleet/run/task";
-import { Trials } from "../../../../components/fleet/run/trials";
+import { VerdictTracker } from "../../../../components/fleet/run/verdictTracker";
 import { evidenceOf } from "../evidence";
 
 export function rollOut(tasks: readonly Task[], options: RolloutOptions): ReturnType<typeof run> {
@@ -12,5 +12,5 @@ export function rollOut(tasks: readonly Task[], options: RolloutOptions): Return
   );
   const voters = tasks.flatMap(({ name, isVoter }) => (isVoter ? name : []));
   const evidence = evidenceOf(Object.fromEntries(installed), voters);
-  return run(tasks, options, new Trials(tasks, evidence, options.settings));
+  return run(tasks, options, new VerdictTracker(tasks, evidence, options.settings));
 }

@@ -7,14 +7,14 @@ import { type Verdict } from "../../host/verdict";
 import {
   type Code,
   codeOf,
-  doubted,
-  inForce,
-  isDoubted,
+  afterLateFailure,
+  currentVerdicts,
+  isLateFailure,
   nextSerial,
   verdictOn,
 } from "../deploys/verdicts";
 import { type VerdictsState } from "../state/verdicts";
-import { type FleetEvidence } from "../voters/fleetEvidence";
+import { type HostReports } from "../voters/hostReports";
 import { isAlive } from "../voters/quorum";
 import { type Task } from "./task";
 import {
@@ -22,15 +22,15 @@ import {
   failuresOnWorkers,
   runtimesOf,
   withEqualCommits,
-  type Witness,
+  type HostWithCode,
 } from "./verdictSources";
 
 /** A host keeps this many verdicts. */
-const ON_HOSTS = 8;
+const MAX_ON_HOST = 8;
 /** A canary makes these checks even if the checks are skipped. */
 export const UNSKIPPABLE: readonly CanaryCheck[] = ["health", "services"];
 
-export interface TrialOptions {
+export interface VerdictOptions {
   readonly stored?: VerdictsState;
   /** The verdicts of the stack with the voters. Its rejections hold here too, but each stack has its own canary. */
   readonly ofVoters?: VerdictsState;
@@ -41,7 +41,7 @@ export interface TrialOptions {
 
 export type Trial = Omit<CodeVerdict, "state">;
 
-interface Host extends Witness {
+interface Host extends HostWithCode {
   /** A first installation replaces no code, so it cannot be a canary. */
   readonly gets: "new code" | "first code" | undefined;
 }
@@ -57,7 +57,7 @@ function hostOf({ name, facts, prepare, activate }: Task): Host {
 const servicesOf = ({ activate: { spec } }: Task): string[] =>
   spec.state === "present" ? (spec.release.services ?? []).map(({ name }) => name) : [];
 
-export class Trials {
+export class VerdictTracker {
   /** The verdicts as the run has found them. */
   readonly atStart: VerdictsState;
   /** An earlier failure of the run's code that only a worker has recorded. The code then needs a new canary. */
@@ -75,14 +75,14 @@ export class Trials {
 
   constructor(
     tasks: readonly Task[],
-    evidence: FleetEvidence,
-    private readonly options: TrialOptions = {},
+    hostReports: HostReports,
+    private readonly options: VerdictOptions = {},
   ) {
     const { stored, ofVoters, content } = options;
     const hosts = tasks.map(hostOf);
     this.hosts = new Map(hosts.map((host) => [host.name, host]));
     this.services = new Map(tasks.map((task) => [task.name, servicesOf(task)]));
-    const sources = { hosts, evidence, content };
+    const sources = { hosts, hostReports, content };
     this.atStart = collectVerdicts(stored, sources);
     this.own = this.atStart.code;
     this.ofWorkers = failuresOnWorkers(this.own, sources);
@@ -105,14 +105,14 @@ export class Trials {
    * to which no rollback may return, and whatever has replaced a failure that the host remembers.
    */
   toRecordOn(name: string): CodeVerdict[] {
-    const remembered = inForce(this.hosts.get(name)?.facts?.release.verdicts ?? []);
+    const remembered = currentVerdicts(this.hosts.get(name)?.facts?.release.verdicts ?? []);
     const clearsFailure = ({ commit, serial }: CodeVerdict): boolean =>
       remembered.some(
         (one) => one.commit === commit && one.state !== "proven" && one.serial < serial,
       );
     const isNeeded = (one: CodeVerdict): boolean =>
-      isDoubted(one) || !this.saved.has(canonicalJson(one)) || clearsFailure(one);
-    return this.own.filter(isNeeded).slice(0, ON_HOSTS);
+      isLateFailure(one) || !this.saved.has(canonicalJson(one)) || clearsFailure(one);
+    return this.own.filter(isNeeded).slice(0, MAX_ON_HOST);
   }
 
   /** Returns the verdict on the code that this host is to run. */
@@ -174,13 +174,13 @@ export class Trials {
    * @param seconds the length of a soak. Rejected code soaks at least as long as it did then.
    */
   trialOn(name: string, seconds: number): Trial {
-    const standing = (host: string): CodeVerdict | undefined => {
+    const decidedFor = (host: string): CodeVerdict | undefined => {
       const verdict = this.verdictFor(host);
       return verdict?.state === "untried" ? undefined : verdict;
     };
-    const last = standing(name);
+    const last = decidedFor(name);
     const { commit } = this.hosts.get(name)?.code as Code;
-    const alike = [...this.hosts.values()].filter((host) => standing(host.name) === last);
+    const alike = [...this.hosts.values()].filter((host) => decidedFor(host.name) === last);
     const { content } = this.options;
     return {
       commit,
@@ -188,7 +188,7 @@ export class Trials {
       runtimes: runtimesOf(alike),
       serial: nextSerial([...this.own, ...this.inherited]),
       checks: last?.checks ?? [],
-      hosts: [...new Set([name, ...(last?.hosts ?? [])])].slice(0, ON_HOSTS),
+      hosts: [...new Set([name, ...(last?.hosts ?? [])])].slice(0, MAX_ON_HOST),
       soakSeconds: Math.max(seconds, this.options.skipChecks ? 0 : (last?.soakSeconds ?? 0)),
     };
   }
@@ -203,22 +203,22 @@ export class Trials {
   }
 
   /** Makes the code that this host has got untried again, for every interpreter that its verdict covers. */
-  doubt(name: string): void {
+  recordLateFailure(name: string): void {
     const verdict = this.verdictFor(name);
     if (verdict?.state === "proven")
-      this.add(doubted(verdict, name, [...this.own, ...this.inherited]));
+      this.add(afterLateFailure(verdict, name, [...this.own, ...this.inherited]));
   }
 
   /** Returns the hosts that still run code which has failed on them after its canary, if this run would spread it. */
-  get doubters(): string[] {
+  get hostsWithLateFailure(): string[] {
     const names = [...this.hosts.keys()].filter((name) => this.needsCanary(name));
-    const verdicts = names.flatMap((name) => this.verdictFor(name) ?? []).filter(isDoubted);
+    const verdicts = names.flatMap((name) => this.verdictFor(name) ?? []).filter(isLateFailure);
     const hosts = new Set(verdicts.flatMap(({ hosts = [] }) => hosts));
     return [...hosts].filter((name) => !this.hosts.get(name)?.gets);
   }
 
   /** Records a new fleet's first code as proven once a host runs it: it is the way back from all later code. */
-  noteStart(name: string): void {
+  recordFirstStart(name: string): void {
     const code = this.hosts.get(name)?.code;
     if (!code || this.own.length > 0) return;
     const hosts = [...this.hosts.values()];
@@ -227,7 +227,7 @@ export class Trials {
   }
 
   private add(verdict: CodeVerdict): void {
-    this.own = inForce([...this.own, verdict]);
+    this.own = currentVerdicts([...this.own, verdict]);
     this.ofWorkers = [];
   }
 }

@@ -7,7 +7,7 @@ import { canonicalJson } from "../../host/digest";
 import { type Facts } from "../../host/facts";
 import { ownVoters, type StackPlan, type VoterFacts, voterFactsOf } from "./voterFacts";
 
-export class FleetEvidence {
+export class HostReports {
   readonly voters: VoterFacts;
   readonly silentVoters: readonly string[];
   /** Counts the hosts that a probe could reach, whether it has or not. */
@@ -32,7 +32,7 @@ export class FleetEvidence {
   /** Returns the items that count, among those that `read` finds on each host. */
   agreed<Item>(read: (facts: Facts, name: string) => readonly Item[]): Item[] {
     const counted = new Map<string, { readonly item: Item; hosts: number }>();
-    for (const [name, facts] of this.witnesses)
+    for (const [name, facts] of this.trustedHosts)
       for (const [key, item] of new Map(read(facts, name).map((one) => [canonicalJson(one), one])))
         counted.set(key, { item, hosts: (counted.get(key)?.hosts ?? 0) + 1 });
     return [...counted.values()].flatMap(({ item, hosts }) =>
@@ -42,13 +42,13 @@ export class FleetEvidence {
 
   /** Returns what `read` finds, but only if it finds something on most voters that answer, or else on most hosts. */
   onMost<Item>(read: (facts: Facts, name: string) => Item | undefined): Item[] {
-    const found = [...this.witnesses]
+    const found = [...this.trustedHosts]
       .map(([name, facts]) => read(facts, name))
       .filter((item) => item !== undefined);
     return found.length * 2 > (this.voters.size || this.stackSize) ? found : [];
   }
 
-  private get witnesses(): ReadonlyMap<string, Facts> {
+  private get trustedHosts(): ReadonlyMap<string, Facts> {
     return this.hasVoters ? this.voters : this.hosts;
   }
 }

@@ -8,51 +8,53 @@ import { type ProbeAgain } from "../../host/probe/types";
 import { bringsNewCode } from "../../host/restart";
 import { type Deploys } from "../deploys/deploys";
 import { leads } from "../voters/leadership";
-import { LateEvidence, type LateFinding } from "./lateEvidence";
+import { LateFailureDetector, type LateFailure } from "./lateFailure";
 import { restarts, type Task } from "./task";
-import { type Trials } from "./trials";
 import { rollbacksOn } from "./verdictSources";
+import { type VerdictTracker } from "./verdictTracker";
 
 /** A look asks the voters and this many of the workers that have switched last. The last look asks more. */
 const WORKERS = 8;
 const WORKERS_AT_END = 64;
 /** A look asks this many voters about a rollback, since that may skip some. Without voters, it asks other hosts. */
-const WITNESSES = 3;
+const ASKED_ABOUT_ROLLBACK = 3;
 /** An answer is good for this many seconds. The probes that check the quorum count too. */
 const VALID_SECONDS = 3;
 
 const seconds = (): number => performance.now() / 1000;
 
-export class ReleaseWatch {
+export class RolloutGuard {
   /** Names a host that has recorded a rollback since the run began, once a look has found one. */
   rolledBackOn: string | undefined;
-  private readonly evidence: LateEvidence | undefined;
-  private readonly witnesses: readonly string[];
+  private readonly detector: LateFailureDetector | undefined;
+  private readonly trustedHosts: readonly string[];
   private readonly knownRollbacks: readonly string[];
   private readonly askedAt = new Map<string, number>();
-  private looking: Promise<unknown> = Promise.resolve();
+  private checking: Promise<unknown> = Promise.resolve();
 
   /** @param leader is undefined if the new code is not to be judged */
   constructor(
     private readonly tasks: readonly Task[],
     private readonly leader: string | undefined,
-    private readonly trials: Trials,
+    private readonly codeVerdicts: VerdictTracker,
     private readonly probeHosts: ProbeAgain,
-    { evidence: { voters, hosts }, fleet }: Deploys,
+    { hostReports: { voters, hosts }, fleet }: Deploys,
   ) {
-    const witnesses = voters.size > 0 ? voters : hosts;
-    this.witnesses = [...witnesses.keys()];
-    this.knownRollbacks = [...rollbacksOn(witnesses.values()), ...fleet.all.map(({ id }) => id)];
+    const trustedHosts = voters.size > 0 ? voters : hosts;
+    this.trustedHosts = [...trustedHosts.keys()];
+    this.knownRollbacks = [...rollbacksOn(trustedHosts.values()), ...fleet.all.map(({ id }) => id)];
     if (leader === undefined) return;
     const before = new Map(tasks.map(({ name, facts }) => [name, facts]));
-    this.evidence = new LateEvidence(leader, before, seconds(), this.witnesses);
+    this.detector = new LateFailureDetector(leader, before, seconds(), this.trustedHosts);
     // The split that has stopped an earlier run stops this one too, for as long as it lasts.
-    const host = trials.doubters.find((name) => name !== leader && leads(name, before.get(name)));
-    if (host !== undefined) this.evidence.finding = { kind: "leads", host };
+    const host = codeVerdicts.hostsWithLateFailure.find(
+      (name) => name !== leader && leads(name, before.get(name)),
+    );
+    if (host !== undefined) this.detector.lateFailure = { kind: "leads", host };
   }
 
-  get finding(): LateFinding | undefined {
-    return this.evidence?.finding;
+  get lateFailure(): LateFailure | undefined {
+    return this.detector?.lateFailure;
   }
 
   /** Probes hosts for any purpose, and takes note of what they show. */
@@ -60,49 +62,50 @@ export class ReleaseWatch {
     const began = seconds();
     const found = await this.probeHosts(names, scope);
     // What a host has shown before its switch says nothing about the new code.
-    const current = names.filter((name) => (this.evidence?.switched.get(name) ?? 0) <= began);
+    const current = names.filter((name) => (this.detector?.switched.get(name) ?? 0) <= began);
     this.observe(new Map(current.map((name) => [name, found.get(name)])));
     return found;
   };
 
   observe(found: ReadonlyMap<string, Facts | undefined>): void {
-    const [{ finding }, now] = [this, seconds()];
+    const [{ lateFailure }, now] = [this, seconds()];
     for (const [name, facts] of found) {
       this.askedAt.set(name, now);
       if (this.hasNewRollback(name, facts)) this.rolledBackOn ??= name;
     }
-    this.evidence?.observe(found, now);
-    if (!finding && this.finding) this.trials.doubt(this.finding.host);
+    this.detector?.observe(found, now);
+    if (!lateFailure && this.lateFailure)
+      this.codeVerdicts.recordLateFailure(this.lateFailure.host);
   }
 
   /** Records that the leader refuses all claims, as the check after its restart has found. */
-  noteRefusals(): void {
-    if (!this.evidence || this.leader === undefined || this.finding) return;
-    this.evidence.finding = { kind: "refuses", host: this.leader };
-    this.trials.doubt(this.leader);
+  recordRefusals(): void {
+    if (!this.detector || this.leader === undefined || this.lateFailure) return;
+    this.detector.lateFailure = { kind: "refuses", host: this.leader };
+    this.codeVerdicts.recordLateFailure(this.leader);
   }
 
   beginTurn(task: Task): void {
     if (task.name === this.leader && restarts(task))
-      this.evidence?.noteLeadersTurn(true, seconds());
+      this.detector?.recordLeadersTurn(true, seconds());
   }
 
   endTurn(task: Task, hasSwitched: boolean): void {
     const { name, facts, activate } = task;
     if (!restarts(task)) return;
-    if (name === this.leader) this.evidence?.noteLeadersTurn(false, seconds());
+    if (name === this.leader) this.detector?.recordLeadersTurn(false, seconds());
     if (!hasSwitched || !facts || !bringsNewCode(activate.spec, facts)) return;
-    this.evidence?.switched.set(name, seconds());
+    this.detector?.switched.set(name, seconds());
     this.askedAt.delete(name);
   }
 
   /** Hosts whose turns come together share one look. A look that fails has found nothing. */
-  async look({ isLast = false } = {}): Promise<void> {
+  async checkFleet({ isLast = false } = {}): Promise<void> {
     const ask = async (): Promise<void> => {
-      const names = this.finding || this.rolledBackOn ? [] : this.dueHosts(isLast);
+      const names = this.lateFailure || this.rolledBackOn ? [] : this.dueHosts(isLast);
       if (names.length > 0) await this.probe(names, "daemon");
     };
-    await (this.looking = this.looking.then(ask).catch(() => undefined));
+    await (this.checking = this.checking.then(ask).catch(() => undefined));
   }
 
   /** Returns the hosts to ask now. The leader is asked together with any host that has the new code. */
@@ -110,7 +113,7 @@ export class ReleaseWatch {
     const now = seconds();
     const isDue = (name: string) => now - (this.askedAt.get(name) ?? -Infinity) > VALID_SECONDS;
     const isVoter = (name: string) => this.tasks.some((one) => one.name === name && one.isVoter);
-    const switched = [...(this.evidence?.switched.keys() ?? [])];
+    const switched = [...(this.detector?.switched.keys() ?? [])];
     const workers = switched.filter((name) => !isVoter(name));
     const withNewCode = [
       ...switched.filter(isVoter),
@@ -119,12 +122,12 @@ export class ReleaseWatch {
     const leader = this.tasks.flatMap(({ name, facts }) =>
       name === this.leader && facts && withNewCode.length > 0 ? name : [],
     );
-    const witnesses = this.witnesses.slice(0, WITNESSES).filter(isDue);
-    return [...new Set([...withNewCode, ...leader, ...witnesses])];
+    const trustedHosts = this.trustedHosts.slice(0, ASKED_ABOUT_ROLLBACK).filter(isDue);
+    return [...new Set([...withNewCode, ...leader, ...trustedHosts])];
   }
 
   private hasNewRollback(name: string, facts: Facts | undefined): boolean {
     const isNew = (id: string): boolean => !this.knownRollbacks.includes(id);
-    return this.witnesses.includes(name) && rollbacksOn([facts]).some(isNew);
+    return this.trustedHosts.includes(name) && rollbacksOn([facts]).some(isNew);
   }
 }

@@ -6,14 +6,14 @@ import {
   counts,
   hasMet,
   isAlive,
-  isWitnessed,
+  isSeenAlive,
   misnamedAmong,
   votesOf,
   whyNotDown,
 } from "../voters/quorum";
 import { type VoterStep } from "../voters/voterStep";
 
-export interface VoterWatchOptions {
+export interface QuorumGuardOptions {
   readonly allowQuorumLoss: boolean;
   /** The number of votes that make a majority: floor(declared / 2) + 1. */
   readonly quorum: number;
@@ -37,7 +37,7 @@ const SHARED_POLL_MS = 100;
 /** A voter may be silent for this long before it counts as down. */
 const TIMEOUT_MS = 30_000;
 
-export class VoterWatch {
+export class QuorumGuard {
   /** The voters that can be probed. */
   private readonly names: readonly string[];
   private readonly selfManaged: readonly string[];
@@ -45,8 +45,8 @@ export class VoterWatch {
    * Voters that the run's own probe did not reach. Dialling a dead host takes seconds before and after every restart,
    * so they are dialled again only if their vote could change the answer.
    */
-  private readonly gone: Set<string>;
-  private readonly doubted = new Set<string>();
+  private readonly unreachable: Set<string>;
+  private readonly uncounted = new Set<string>();
   /** The voters whose turn has begun. A daemon that is stopping still answers, so no other may rely on its vote. */
   private readonly stopping = new Set<string>();
   private pending?: { readonly began: number; readonly facts: ReturnType<ProbeAgain> };
@@ -57,12 +57,12 @@ export class VoterWatch {
    */
   constructor(
     voters: readonly { readonly name: string; readonly facts: Facts | undefined }[],
-    private readonly options: VoterWatchOptions,
+    private readonly options: QuorumGuardOptions,
   ) {
     this.selfManaged = options.selfManaged ?? [];
     const probed = voters.filter(({ name }) => !this.selfManaged.includes(name));
     this.names = probed.map(({ name }) => name);
-    this.gone = new Set(probed.flatMap(({ name, facts }) => (facts ? [] : [name])));
+    this.unreachable = new Set(probed.flatMap(({ name, facts }) => (facts ? [] : [name])));
   }
 
   /**
@@ -74,9 +74,9 @@ export class VoterWatch {
     const { allowQuorumLoss, quorum, voterReturnMilliseconds } = this.options;
     const end =
       performance.now() + (allowQuorumLoss ? 0 : Math.min(TIMEOUT_MS, voterReturnMilliseconds));
-    let skipsGone = this.gone.size > 0;
+    let skipsUnreachable = this.unreachable.size > 0;
     for (;;) {
-      const facts = await (skipsGone || this.gone.size === 0
+      const facts = await (skipsUnreachable || this.unreachable.size === 0
         ? this.sharedPoll()
         : this.poll(false));
       const { alive, silent, unknown } = votesOf(
@@ -87,7 +87,7 @@ export class VoterWatch {
       const isOver = performance.now() >= end;
       const doubtful = new Set([...unknown, ...(isOver ? [] : silent)]);
       const others = [...this.stopping].filter((voter) => voter !== name);
-      const unreliable = [...this.doubted, ...others];
+      const unreliable = [...this.uncounted, ...others];
       const refusal = whyNotDown(name, {
         alive: new Set([...alive].filter((voter) => !unreliable.includes(voter))),
         doubtful: new Set([...doubtful, ...unreliable]),
@@ -95,9 +95,9 @@ export class VoterWatch {
         quorum,
       });
       if (refusal === undefined) return undefined;
-      if (skipsGone) {
+      if (skipsUnreachable) {
         // A voter that returned after the probe counts again.
-        skipsGone = false;
+        skipsUnreachable = false;
         continue;
       }
       if (doubtful.size === 0 || isOver) return refusal;
@@ -109,7 +109,7 @@ export class VoterWatch {
   async count(): Promise<VoterCount> {
     const voters = [...this.names, ...this.selfManaged];
     const votes = votesOf(voters, await this.poll(true), this.selfManaged);
-    const alive = [...votes.alive].filter((voter) => !this.doubted.has(voter));
+    const alive = [...votes.alive].filter((voter) => !this.uncounted.has(voter));
     const missing = voters.filter((voter) => !alive.includes(voter));
     return { alive, missing, spare: alive.length - this.options.quorum };
   }
@@ -125,18 +125,18 @@ export class VoterWatch {
     const unprobed = step.granting.filter((name) => this.selfManaged.includes(name));
     if (unprobed.length === 0) return step;
     const facts = await this.poll(true);
-    const up = unprobed.filter((name) => isWitnessed(name, facts));
+    const up = unprobed.filter((name) => isSeenAlive(name, facts));
     const granting = step.granting.filter((name) => !up.includes(name));
     return { ...step, granting, needed: Math.max(0, step.needed - up.length) };
   }
 
   /** Stops counting a voter's vote, because it may restart at any moment. */
-  doubt(name: string): void {
-    this.doubted.add(name);
+  stopCounting(name: string): void {
+    this.uncounted.add(name);
   }
 
   /** Waits until the node has exchanged heartbeats with every other live voter since its start, and each counts it as alive. */
-  async isCounted(name: string): Promise<boolean> {
+  async waitUntilCounted(name: string): Promise<boolean> {
     const end = performance.now() + this.options.voterReturnMilliseconds;
     for (;;) {
       const facts = await this.poll(true);
@@ -147,7 +147,7 @@ export class VoterWatch {
         (other) => other !== name && isAlive(other, facts.get(other)) && !isApart(other),
       );
       const isBack = (other: string) => hasMet(found, other) && counts(facts.get(other), name);
-      const heard = this.selfManaged.filter((other) => isWitnessed(other, facts));
+      const heard = this.selfManaged.filter((other) => isSeenAlive(other, facts));
       const hasMetAll = others.every(isBack) && heard.every((other) => hasMet(found, other));
       if (isAlive(name, found) && !found?.oldDaemon && hasMetAll) return true;
       if (performance.now() >= end) return false;
@@ -163,10 +163,12 @@ export class VoterWatch {
     return facts;
   }
 
-  private async poll(skipsGone: boolean): Promise<ReadonlyMap<string, Facts>> {
-    const asked = skipsGone ? this.names.filter((name) => !this.gone.has(name)) : this.names;
+  private async poll(skipsUnreachable: boolean): Promise<ReadonlyMap<string, Facts>> {
+    const asked = skipsUnreachable
+      ? this.names.filter((name) => !this.unreachable.has(name))
+      : this.names;
     const facts = await this.options.probe(asked, "daemon");
-    for (const name of facts.keys()) this.gone.delete(name);
+    for (const name of facts.keys()) this.unreachable.delete(name);
     return facts;
   }
 }

@@ -2,19 +2,19 @@
 
 import { type Facts } from "../../host/facts";
 import { follows, leads } from "../voters/leadership";
-import { isAlive, isWitnessed } from "../voters/quorum";
+import { isAlive, isSeenAlive } from "../voters/quorum";
 import { describeRefusals, keepsFailing } from "../work/activity";
 
 /** A good daemon may take the role itself after it has had no leader for this long. */
 const LEADERLESS_SECONDS = 60;
 
-export interface LateFinding {
+export interface LateFailure {
   readonly kind: "leads" | "refuses";
   readonly host: string;
 }
 
-export class LateEvidence {
-  finding: LateFinding | undefined;
+export class LateFailureDetector {
+  lateFailure: LateFailure | undefined;
   /** Says for each host when it got the new code, in the order of their turns. */
   readonly switched = new Map<string, number>();
   /** These hosts were elected while the leader was away. */
@@ -26,19 +26,19 @@ export class LateEvidence {
 
   /**
    * @param before the facts from the start of the run. All times are seconds on one clock.
-   * @param witnesses the hosts whose word counts about a leader that cannot be probed
+   * @param trustedHosts the hosts whose word counts about a leader that cannot be probed
    */
   constructor(
     private readonly leader: string,
     private readonly before: ReadonlyMap<string, Facts | undefined>,
     start: number,
-    private readonly witnesses: readonly string[] = [...before.keys()],
+    private readonly trustedHosts: readonly string[] = [...before.keys()],
   ) {
-    this.noteLeader(before, start);
+    this.recordLeaderState(before, start);
   }
 
   /** The leader counts as away from the start of its turn, until it is seen to lead after that turn. */
-  noteLeadersTurn(isRunning: boolean, now: number): void {
+  recordLeadersTurn(isRunning: boolean, now: number): void {
     this.isLeadersTurn = isRunning;
     this.leaderLeaves(now);
   }
@@ -57,15 +57,15 @@ export class LateEvidence {
       ([, facts]) => (facts?.health?.uptimeSeconds ?? Infinity) >= LEADERLESS_SECONDS,
     );
     const excused = mayBeElected.filter(([name]) => isAway(name));
-    this.noteLeader(found, now);
+    this.recordLeaderState(found, now);
     for (const one of newLeaders) {
       if (excused.includes(one) || (!this.isLeaderUp && mayBeElected.includes(one)))
         this.elected.add(one[0]);
       // One probe of the leader may have failed, so a later look judges this host.
-      else if (this.isLeaderUp) this.finding ??= { kind: "leads", host: one[0] };
+      else if (this.isLeaderUp) this.lateFailure ??= { kind: "leads", host: one[0] };
     }
     if (this.refusesAnew(found.get(this.leader)))
-      this.finding ??= { kind: "refuses", host: this.leader };
+      this.lateFailure ??= { kind: "refuses", host: this.leader };
   }
 
   /** Returns whether a host that followed the leader has the new code, and leads. */
@@ -83,14 +83,14 @@ export class LateEvidence {
     return describeRefusals({ ...facts, refusedWork }) !== undefined;
   }
 
-  private noteLeader(found: ReadonlyMap<string, Facts | undefined>, now: number): void {
+  private recordLeaderState(found: ReadonlyMap<string, Facts | undefined>, now: number): void {
     const { leader } = this;
     if (this.isLeadersTurn) return;
     const own = found.get(leader);
-    const reports = new Map([...found].filter(([name]) => this.witnesses.includes(name)));
+    const reports = new Map([...found].filter(([name]) => this.trustedHosts.includes(name)));
     const isProbed = this.before.get(leader) !== undefined;
     if (isProbed ? !found.has(leader) : ![...reports.values()].some(Boolean)) return;
-    this.isLeaderUp = own ? isAlive(leader, own) : !isProbed && isWitnessed(leader, reports);
+    this.isLeaderUp = own ? isAlive(leader, own) : !isProbed && isSeenAlive(leader, reports);
     const last = this.absences.at(-1);
     if (!this.isLeaderUp || (own && !leads(leader, own))) this.leaderLeaves(now);
     else if (last?.until === Infinity) last.until = now;
