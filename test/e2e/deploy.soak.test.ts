@@ -29,7 +29,7 @@ it("confirms the old pin after a bad commit, also with an encrypted repository",
   stack.simulated.faults.set("g1", "bad release");
   expect(await stack.command("deploy", "--yes", "--stack", "lab")).toMatchObject({
     code: 1,
-    stdout: expect.stringContaining("again, and fleet repair goes on"),
+    stdout: expect.stringContaining("again, and automatic repair goes on"),
   });
   expect(stack.settingsText()).toBe(before);
   const words = ["preview", "--stack", "lab", "--expect-no-changes"];
