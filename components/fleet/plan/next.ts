@@ -38,16 +38,18 @@ export function planSteps(
 }
 
 /** These steps have the run that fits them, or say why none does. */
-const OWN_RUN: readonly string[] = [TOPICS.takeover, TOPICS.wayBack, TOPICS.rejected, TOPICS.wait];
+const OWN_RUN: readonly string[] = [TOPICS.takeover, TOPICS.wayBack, TOPICS.rejected];
 
-/** Returns whether nothing speaks against `up`. Hosts that are busy or away do not, because it leaves them for later. */
-function isReady({ light, conditions = [], groups, steps = [], isRejected }: RunRecap): boolean {
+/** Returns whether nothing speaks against `up`. Hosts that are busy or away do not, because it leaves them for later, unless it needs one as its canary. */
+function isReady(recap: RunRecap): boolean {
+  const { light, conditions = [], groups, steps = [], commits = [], isRejected } = recap;
   const waiting = groups.filter(({ kind }) =>
     ["deferred", "unreachable", "untrusted"].includes(kind),
   );
   return (
     light !== "red" &&
     !isRejected &&
+    !commits.some(({ isBusyCanary }) => isBusyCanary) &&
     conditions.every(({ code }) => waiting.some((group) => group.code === code)) &&
     !steps.some(({ topic = "" }) => OWN_RUN.includes(topic))
   );
