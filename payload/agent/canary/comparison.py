@@ -1,6 +1,10 @@
 """
-Decides whether a new daemon release still sends the two periodic requests that the old one sent:
-claims (requests to the fleet's leader for a job) and heartbeats to its peers.
+A new release may answer its health check, and yet do no work. This decides whether the canary's new
+daemon still sends the two periodic requests that the old one sent: claims (requests to the leader
+for a job) and heartbeats to its peers.
+Example: The old daemon claimed every 10 s. The new one is idle, and past its warm-up, but sends no
+claim for 30 s. It fails. If it had been training, that would have excused it.
+Rules: components/fleet/rollout/README.md
 
 `baseline_of` measures the old daemon's intervals. `Comparison` then receives samples of the new
 daemon during the soak (the observation period), and fails it if either request stays missing

@@ -1,4 +1,9 @@
-"""Has the canary's checks, and says which excuse covers which of them. No excuse covers another."""
+"""
+A good daemon sometimes sends no request, and the canary must not reject its release for that. This
+lists the harmless reasons (excuses), and the checks that each one covers.
+Example: The new daemon has got a job. That excuses its missing claims, but not missing heartbeats.
+Rules: components/fleet/rollout/README.md
+"""
 
 from __future__ import annotations
 
@@ -41,7 +46,7 @@ class Excuses(NamedTuple):
 
 class Excuse(NamedTuple):
     covers: tuple[str, ...]
-    # Returns its words if it holds for the sample.
+    # Returns the reason as a text if it applies to the sample, and otherwise None.
     reason: Callable[[Sample, Excuses], str | None]
 
 
@@ -64,7 +69,7 @@ def _was_dialling(sample: Sample, _: Excuses) -> str | None:
     return "the daemon may have waited for an address that does not answer" if is_waiting else None
 
 
-# The first one that holds is named.
+# If several apply, the result names the first.
 EXCUSES = {
     "other claims": Excuse((CLAIMS,), lambda _, lasting: lasting.claims),
     "other heartbeats": Excuse((HEARTBEATS,), lambda _, lasting: lasting.heartbeats),

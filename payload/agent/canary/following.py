@@ -1,6 +1,10 @@
 """
-Checks that the canary follows the planned leader. A daemon that leads, or knows no leader, asks for
-no work, which excuses its claims. Here only the leader's own absence excuses that.
+Checks that the canary's new daemon follows the planned leader. A daemon that leads, or knows no
+leader, asks for no work, and so would pass the check of its claims (comparison.py). Here, only an
+absence of the planned leader excuses that.
+Example: h1 has led for hours, and the new daemon on w1 names itself as the leader in two samples.
+It fails at once. If h1 had just restarted, the check would be inconclusive.
+Rules: components/fleet/rollout/README.md
 """
 
 from __future__ import annotations
@@ -27,7 +31,7 @@ NO_BASELINE = "the old daemon knew no leader either"
 
 
 class Following:
-    """Passes samples on to a comparison, and tells that whether the daemon has left its leader."""
+    """Adds each sample to a `Comparison`, with whether the daemon has left its leader."""
 
     def __init__(
         self,
@@ -62,7 +66,7 @@ class Following:
         comparison.add(sample)
         if self.has_led or comparison.excuse_for(FOLLOWING, sample):
             return
-        self._note_leader(sample)
+        self._track_leader(sample)
         if sample.leader in (self._planned, self._before):
             self._astray_since, self.finding = None, None
             excuse = NO_BASELINE if sample.leader is None else None
@@ -75,7 +79,7 @@ class Following:
         # An election stays unexplained, also if the daemon has given the role up since.
         comparison.why_not_following = LEADER_AWAY if self._was_elected else excuse
 
-    def _note_leader(self, sample: Sample) -> None:
+    def _track_leader(self, sample: Sample) -> None:
         if self._learns_until is None and sample.heartbeats:
             self._learns_until = sample.heartbeats[0] + LEARN_SECONDS
         is_reachable = self._planned in sample.reachable
@@ -87,14 +91,14 @@ class Following:
             self._was_elected = self._may_be_elected(sample)
             self._has_led_early = sample.uptime < LEADERLESS_SECONDS
         if is_reachable and sample.leader != self._planned:
-            self._watch_leader(sample.at)
+            self._poll_leader(sample.at)
 
     def _may_be_elected(self, sample: Sample) -> bool:
         """Tells whether a good daemon could have been without a leader for long enough."""
         was_away = self._away_at is not None and sample.at - self._away_at < ESTABLISHED_SECONDS
         return was_away and sample.uptime >= LEADERLESS_SECONDS
 
-    def _watch_leader(self, now: float) -> None:
+    def _poll_leader(self, now: float) -> None:
         uptime, leads = self._ask_leader()
         # A busy leader answers late. If it has restarted, its next answer shows that.
         if uptime is not None:
@@ -103,8 +107,10 @@ class Following:
             self._leader_uptime = uptime
 
     def _why_away(self, sample: Sample) -> str | None:
+        """Returns an excuse if the planned leader's own state explains why it is not followed."""
         if sample.leader == self._node:
-            # A leader that is reachable, and only answers late, excuses no claim this early.
+            # A slow leader looks like one that has just started. That must not excuse a daemon
+            # which takes the role in its first minute, as no good one does.
             is_only_slow = self._away_at is None and self._leader_uptime == 0
             is_starting = self._leader_uptime < ROLE_SECONDS
             is_excused = is_starting and not (is_only_slow and self._has_led_early)

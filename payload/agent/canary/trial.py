@@ -2,6 +2,9 @@
 Tests a new release on the canary, the first host that receives it. During the soak (an observation
 period), the new daemon must stay up, and send claims (requests for a job) and heartbeats as the old
 daemon did. Then the user's own test command runs, if one is configured.
+Example: B is healthy on w1, but never asks for work. `Trial.passes` returns False, so w1 returns to
+A, and no other host gets B.
+Rules: components/fleet/rollout/README.md
 """
 
 from __future__ import annotations
@@ -79,7 +82,10 @@ def other_changes(before: Release, after: Release, started: float) -> Excuses:
 
 
 def insist_on(kinds: list[str], baseline: Baseline, excuses: Excuses) -> tuple[Baseline, Excuses]:
-    """Makes these kinds of request due, whatever the old daemon did and whatever else changes."""
+    """
+    Requires the kinds of request for which this code was rejected before. Otherwise it could pass
+    a second test merely because a setting has changed too, or the old daemon sent none.
+    """
     if "claims" in kinds:
         baseline = baseline._replace(claims=baseline.claims or CLAIM_SECONDS)
         excuses = excuses._replace(claims=None)
@@ -108,7 +114,10 @@ class Trial:
         return Observer(self._spec["health"]["address"], self._spec["health"]["port"])
 
     def _following(self, baseline: Baseline) -> Following | None:
-        """An old daemon that neither followed nor claimed may have stored an election already."""
+        """
+        Returns the check that the daemon follows the leader, if it applies. It does not if the old
+        daemon neither followed nor claimed: the new one may inherit its stored self-election.
+        """
         leader = (self._checks or {}).get("leader")
         if leader is None or leader["node"] == self._spec["node"]:
             return None

@@ -1,4 +1,12 @@
-"""Decides what a pending switch does next, from what the host has observed. Pure."""
+"""
+A run has left a busy worker with a pending switch to a new release, and has ended. The agent now
+checks regularly. From what it observes, this decides whether the switch waits, begins or ends, and
+whether the host takes jobs meanwhile. The leader's answer to a ping may veto the switch, because
+only the leader can tell the host that the fleet wants something else by now. Pure.
+Example: w2 waits to switch to B, and misses the deploy of C. The leader reports that later deploy,
+so the state becomes "leader-differs", and w2 takes jobs on its old release.
+Rules: components/features/busy/README.md
+"""
 
 from __future__ import annotations
 
@@ -38,8 +46,8 @@ class Ping(TypedDict, total=False):
 
 class Observed(NamedTuple):
     now: float
-    # The release in use, the staged code and the secret files are as the run has left them.
-    is_as_armed: bool
+    # The release in use, the prepared code and the secret files are as the run has left them.
+    is_unchanged: bool
     # An operator has drained the host, or its daemon does not run.
     is_out_of_service: bool
     # This is the leader's answer to a ping, or None if it gave none.
@@ -50,12 +58,13 @@ class Observed(NamedTuple):
 
 
 def state_of(pending: Pending, seen: Observed) -> str:
-    """Returns the switch's state, given the leader's answer and the earlier ones."""
+    """Returns the switch's next state. components/host/facts/pending.ts explains the states."""
     pending = after_ping(pending, seen)
     if not pending["armedAt"] - CLOCK_SECONDS <= seen.now < pending["expiresAt"]:
         return "expired"
-    if not seen.is_as_armed:
+    if not seen.is_unchanged:
         return "outdated"
+    # The host runs withdrawn code, has nothing to switch to, and is only kept from taking jobs.
     if pending["returnsTo"] == "":
         return "outdated" if pending["veto"] else "run-awaited"
     if seen.is_out_of_service:
@@ -71,7 +80,10 @@ def state_of(pending: Pending, seen: Observed) -> str:
 
 
 def after_ping(pending: Pending, seen: Observed) -> Pending:
-    """Returns the switch with what the leader has answered. Without an answer, a veto stays."""
+    """
+    Returns the switch with what the leader has answered. Without an answer, a veto stays, or a
+    leader's outage would let the host switch to a release that was rolled back.
+    """
     earlier = pending.get("veto")
     veto = earlier if seen.leader is None else veto_of(pending, seen)
     is_up = seen.leader is not None and seen.leader.get("daemon") == "up"
@@ -84,12 +96,14 @@ def after_ping(pending: Pending, seen: Observed) -> Pending:
 
 
 def leader_release(pending: Pending, seen: Observed) -> LeaderRelease | None:
+    """Returns what the leader says of its release, unless it is not the one that the run named."""
     release = seen.leader.get("release") if seen.leader else None
     is_planned = seen.leader is not None and seen.leader.get("node") == pending["leader"]
     return release if is_planned and isinstance(release, dict) else None
 
 
 def has_later_deploy(pending: Pending, release: LeaderRelease) -> bool:
+    # The ID of a deploy is the time at which it began.
     return bool(pending["lastDeploy"]) and release.get("deploy", "") > (pending["lastDeploy"] or "")
 
 
@@ -105,14 +119,16 @@ def has_same_deploy(pending: Pending, release: LeaderRelease) -> bool:
 
 
 def is_superseded(pending: Pending, release: LeaderRelease, now: float) -> bool:
-    """Tells whether the fleet wants something else by now. Only the leader can tell a host that."""
+    """Tells whether the leader has had a deploy or a rollback that replaces this switch."""
     rolled_back_at = now - release.get("rollbackAgeSeconds", math.inf)
     switched_at = now - release.get("switchAgeSeconds", math.inf)
     is_rolled_back = rolled_back_at >= pending["runBeganAt"]
     if has_same_deploy(pending, release):
-        # A rollback to this release has ended with a switch. One away from it is yet to finish.
+        # The leader has our release. If it has switched since a rollback began, that rollback led
+        # to this release. Otherwise the leader is about to leave it, and we must not take it.
         return is_rolled_back and rolled_back_at > switched_at
-    # Older leaders name no deploy, and the last one need not have changed the leader.
+    # Deploy IDs are not enough: an older leader reports none, and a deploy may not have restarted
+    # the leader. So any switch or rollback there since our run counts too.
     has_switched = pending["isLeaderDone"] and switched_at > pending["armedAt"] + DRIFT_SECONDS
     return has_later_deploy(pending, release) or is_rolled_back or has_switched
 
@@ -121,6 +137,7 @@ def veto_of(pending: Pending, seen: Observed) -> str | None:
     """Returns the state in which the leader's answer holds the switch, or None if it does not."""
     release, withdrawn = leader_release(pending, seen), pending["withdrawn"]
     if pending["isWayBack"]:
+        # The leader's own rollback must not keep the host on the code that it is to leave.
         left = withdrawn or (pending["spec"].get("deploy") or {}).get("from", {})
         return "leader-differs" if is_wanted_again(pending, release, left.get("commit")) else None
     if release is None or is_superseded(pending, release, seen.now):
@@ -132,11 +149,12 @@ def veto_of(pending: Pending, seen: Observed) -> str | None:
 def drains(pending: Pending, seen: Observed, is_drained: bool) -> bool:
     """Tells whether the host keeps new jobs away in its present state."""
     if pending["state"] == "leader-silent":
-        # A leader in doubt lets a drain go on for a while, but begins none.
+        # While the leader is switching or refuses claims, a drain goes on for a limited time, and
+        # none begins. Otherwise a leader that stays broken would keep the host idle for hours.
         heard = after_ping(pending, seen)
         is_brief = seen.now - heard["vetoedAt"] < SILENCE_SECONDS
         return heard["veto"] is None or (is_drained and is_brief)
-    # A daemon that comes back, as after a reboot, must not claim before the next look.
+    # A daemon that comes back, as after a reboot, must not claim before the next check.
     return pending["state"] in ("job", "report", "out-of-service", "run-awaited")
 
 

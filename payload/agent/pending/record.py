@@ -1,4 +1,11 @@
-"""Stores the host's pending switch. Only root can read or write it."""
+"""
+Stores the switch that a busy worker is to make after its job, in a file that only root can read. A
+second file, the marker, exists while the switch can still happen, and makes the forwarder start the
+agent regularly.
+Example: w1's training outlasts the switch's 12 hours. The marker and the drain are removed, and the
+record stays so that `fleet status` can say that the switch has expired.
+Rules: components/features/busy/README.md
+"""
 
 from __future__ import annotations
 
@@ -42,7 +49,7 @@ if TYPE_CHECKING:
         silentSince: float | None
         code: str  # This digest also covers the interpreter and the requirements.
         leader: str
-        # The run left this release in use, and this commit and venv staged.
+        # The run left this release in use, and this commit and venv prepared.
         release: str | None
         staged: list[str]
         # The leader had the run's release already, so any switch there belongs to a later run.
@@ -120,12 +127,13 @@ def remove() -> None:
 
 
 def announce(event: str, deploy: str = "") -> None:
-    """Leaves the time of a switch or a rollback to the forwarder. The leader's tells workers."""
+    """Records a switch or a rollback for the forwarder. On the leader, pings report its time."""
     with contextlib.suppress(OSError):
         files.write(f"{forwarder_status.FOLDER}/last-{event}", deploy.encode())
 
 
 def fact() -> dict[str, object] | None:
+    """Describes the switch for a probe, unless the host has got another release since."""
     pending = load()
     if pending is None:
         return None

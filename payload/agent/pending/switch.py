@@ -1,9 +1,13 @@
 """
-Runs the phases of a pending switch, each under the host's lock.
+Carries out a busy worker's pending switch, from the run's request to the restart after its job.
+Example: A run finds w1 training, and sends `arm`, which stores the switch and drains the host.
+Hours later, a check finds the training over, and w1 switches without the run.
+Rules: components/features/busy/README.md
 
 A run arms or cancels the switch with the phase `pending`. The forwarder starts the same phase
 without an action, to check whether the switch is due. If so, the phase `switch` starts in a process
 of its own, checks again, and continues as `activate` or `rollback`. A switch is tried only once.
+Each phase has the host's lock.
 """
 
 from __future__ import annotations
@@ -73,6 +77,7 @@ def perform(run: Run, request: Request) -> None:
 
 
 def hold(request: Request) -> None:
+    """Drains the host during a run or a rollback, and forgets a switch that has ended."""
     last = record.load()
     if last is None or last["state"] in record.ENDED:
         record.remove()
@@ -80,7 +85,7 @@ def hold(request: Request) -> None:
 
 
 def end_hold(rollback: Deploy | None) -> None:
-    """`rollback` is given if the fleet has just gone back to the release of the pending switch."""
+    """Ends that drain. With `rollback`, the fleet has just gone back to the switch's release."""
     if rollback and (pending := record.load()):
         pending.update({"isWayBack": True, "lastDeploy": rollback["id"], "veto": None})
         record.save(pending)
@@ -97,19 +102,21 @@ def cancel() -> None:
 
 
 def check_prepared(request: Request) -> None:
+    """Raises Failed unless the host has just the code that the switch is to install."""
     last = record.load()
     if last and last["state"] == "failed":
         raise Failed(f"it has failed during the run: {last['error']}")
-    # A cancelled switch leaves its commit staged, which a change of settings does not need.
+    # A cancelled switch leaves its commit prepared. A change of settings must not install that.
     if not request["needsCommit"] and not next_source.is_ready(request["commit"] or ""):
         next_source.discard()
-    if any(prepared.staged()) and (prepared.fact() or {}).get("digest") != request["code"]:
+    if any(prepared.commit_and_venv()) and (prepared.fact() or {}).get("digest") != request["code"]:
         raise Failed("other code has been prepared there")
     if request["needsCommit"] and not next_source.is_ready(request["commit"] or ""):
         raise Failed("the commit is not prepared there")
 
 
 def arm(request: Request) -> None:
+    """Stores the switch, drains the host, and has the forwarder begin its regular checks."""
     if not claims.are_tracked() or "claims" not in forwarder_status.summary():
         raise Failed("its forwarder does not answer, or is outdated")
     is_rollback = "returnsTo" in request
@@ -120,7 +127,8 @@ def arm(request: Request) -> None:
     if not is_rollback:
         check_prepared(request)
     deploy, now = request["spec"].get("deploy"), time.time()
-    # The leader may have got a trial that the voters have not. That is older than this run.
+    # Only a deploy that began after this run may veto the switch. The leader may have an older one
+    # that the voters lack, and which this run therefore does not know.
     last_deploy = deploy and max(deploy["id"], request["spec"].get("runStart") or "")
     record.save(
         {
@@ -137,7 +145,7 @@ def arm(request: Request) -> None:
             "vetoedAt": now,
             "silentSince": None,
             "release": release.current(),
-            "staged": prepared.staged(),
+            "staged": prepared.commit_and_venv(),
             "isLeaderDone": request.get("isLeaderDone", False),
             "runBeganAt": now - request.get("runSeconds", 0),
             "armedAt": now,
@@ -154,6 +162,7 @@ def arm(request: Request) -> None:
 
 
 def look() -> None:
+    """Starts the phase `switch` in the background, if the switch is due."""
     if due() is None:
         return
     # The system's folders may have no Python.
@@ -192,7 +201,7 @@ def observe(pending: Pending) -> decision.Observed:
     now, leader, daemon = time.time(), ping_leader(), running_jobs.find_daemon()
     return decision.Observed(
         now=now,
-        is_as_armed=is_as_armed(pending),
+        is_unchanged=is_unchanged(pending),
         is_out_of_service=daemon is None or drain.fact() is not None,
         leader=leader,
         has_job=bool(running_jobs.training() or running_jobs.claimed_job()),
@@ -201,7 +210,7 @@ def observe(pending: Pending) -> decision.Observed:
     )
 
 
-def is_as_armed(pending: Pending) -> bool:
+def is_unchanged(pending: Pending) -> bool:
     """Tells whether the switch would install just what was confirmed, whatever has run since."""
     spec = pending["spec"]
     if release.current() != pending["release"] or machine.is_copy(spec["node"]):
@@ -210,7 +219,7 @@ def is_as_armed(pending: Pending) -> bool:
         previous = versions.fact()["previous"] or {}
         return claims.are_tracked() and pending["returnsTo"] in ("", previous.get("digest"))
     has_secrets = spec["release"]["secrets"].keys() <= state.load()["secrets"].keys()
-    return claims.are_tracked() and has_secrets and prepared.staged() == pending["staged"]
+    return claims.are_tracked() and has_secrets and prepared.commit_and_venv() == pending["staged"]
 
 
 def ping_leader() -> decision.Ping | None:
@@ -234,7 +243,10 @@ def begin(run: Run) -> dict[str, Any] | None:
 
 
 def settle(run: Run, is_unattended: bool) -> None:
-    """Updates the pending switch after a phase `activate` or `rollback`."""
+    """
+    Updates the pending switch after a phase `activate` or `rollback`. `is_unattended` says that the
+    switch itself has started that phase, and no operator's command.
+    """
     pending = record.load()
     if pending and pending["state"] in record.ENDED and not is_unattended:
         pending = None

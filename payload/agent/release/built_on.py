@@ -1,5 +1,8 @@
 """
-Detects changes to the files that the daemon needs to start again, such as a deleted library.
+A running daemon does not notice that a file which it needs to start is gone, until its next restart
+fails. This detects such changes while it still runs.
+Example: Somebody uninstalls aiohttp on w1. `fleet status` reports that a file is gone.
+Rules: payload/README.md
 
 `pulumi up` checks that the daemon's packages and sources can be imported, and records a stamp
 (mode, owner, size, mtime) of each file involved. The read-only probe behind previews and `fleet

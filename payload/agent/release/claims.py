@@ -1,4 +1,9 @@
-"""Reads the forwarder's record of the trainings and evaluations that have not been reported."""
+"""
+Reads the forwarder's record of claims: the trainings and evaluations that the daemon has got from
+the leader, and whose results it has not reported yet. A restart would lose them.
+Example: An evaluation has no process of its own, so only its claim shows that w1 is busy.
+Rules: components/features/busy/README.md
+"""
 
 from __future__ import annotations
 

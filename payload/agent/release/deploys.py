@@ -1,6 +1,8 @@
 """
-Keeps the fleet's latest deploys and rollbacks, as far as they have concerned this host.
-`fleet rollback` puts the hosts' records together. components/host/facts/deploys.ts has the fields.
+Stores the latest deploys and rollbacks that have concerned this host. `fleet rollback` combines the
+hosts' records to find the release before, so it needs no access to the stack's state.
+Example: After the deploy of B, w1 has a record "from A to B". A rollback reads that it leads to A.
+Rules: components/fleet/deploys/README.md
 """
 
 from __future__ import annotations
@@ -17,7 +19,7 @@ if TYPE_CHECKING:
         commit: str | None
 
     class Deploy(TypedDict):
-        """Lists the fields that the agent uses. It passes the others on unchanged."""
+        """Lists the fields that the agent uses. components/host/facts/deploys.ts has all."""
 
         id: str
         action: str
@@ -29,12 +31,13 @@ MAX_DEPLOYS = 10
 
 
 def keep(deploy: Deploy | None) -> None:
+    """Adds a deploy to the record. Of two with the same ID, the higher revision stays."""
     known = state.load().get("deploys", [])
     if deploy is None or deploy in known:
         return
     ordered = sorted([*known, deploy], key=lambda one: (one["id"], one["revision"]))
     latest = list({one["id"]: one for one in ordered}.values())
-    # Rollbacks of trials must not push out the voters' last deploy.
+    # Many records that concern only workers must not push out the last deploy of the whole fleet.
     if len(latest) > MAX_DEPLOYS and all(one.get("ofWorkers") for one in latest[1:]):
         del latest[1]
     try:
@@ -46,8 +49,9 @@ def keep(deploy: Deploy | None) -> None:
 
 def id_after(deploy: Deploy | None, before: str | None) -> str | None:
     """
-    Returns the ID of the deploy to which a new release belongs. A second release under the same ID
-    belongs to none that the run knew of, as when only a Mac's settings have changed.
+    Returns the ID of the deploy to which a new release belongs. `before` is the old release's.
+    If both are equal, as when only a Mac's settings have changed, the new release gets no ID,
+    because one deploy would otherwise name two releases.
     """
     wanted = deploy["to"]["id"] if deploy else None
     return None if wanted == before else wanted

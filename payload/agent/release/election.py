@@ -1,6 +1,8 @@
 """
 Makes a follower forget that it was the leader. The daemon stores a forced self-election in its
 database, so a release that elects itself would otherwise leave a second leader after its rollback.
+Example: B makes w1 lead beside h1, and is rolled back. After this reset, w1 follows h1 again.
+Rules: payload/agent/release/README.md
 """
 
 from __future__ import annotations

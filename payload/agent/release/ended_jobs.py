@@ -1,6 +1,8 @@
 """
-Tells the forwarder which evaluation a stop of the daemon has ended, so that it returns the job to
-the queue (forwarder/jobs/requeue.py).
+A stop of the daemon ends its evaluation, but the leader would wait for the result until the claim
+expires. This tells the forwarder to return the job to the queue (forwarder/jobs/requeue.py).
+Example: A rollback restarts w1 during an evaluation. Another worker can claim it right away.
+Rules: components/features/busy/README.md
 
 Trainings are not returned. The training loop counts each as a failure, and opens its circuit
 breaker at the fifth. That count does not fall with time, so pacing would not help.

@@ -1,4 +1,9 @@
-"""Records the latest attempts to switch this host to another release, the newest first."""
+"""
+Records the latest attempts to switch this host to another release, the newest first, for `fleet
+status --history`.
+Example: B is deferred in three runs, and then installed. That makes two entries.
+Rules: payload/agent/release/README.md
+"""
 
 from __future__ import annotations
 
@@ -52,7 +57,8 @@ def add(switch: dict[str, Any], outcome: str, error: str | None = None) -> None:
         moves = [one for one in entries if one.get("leadershipOnly")]
         entries = [one for one in entries if not any(one is old for old in moves[MAX_MOVES - 1 :])]
     entries.insert(0, entry)
-    # Keep the running release, however many entries follow it: new errors are attributed to it.
+    # Keep the running release's entry, however many failed attempts follow it. Without it, new
+    # errors in the daemon's log could not be attributed to that release.
     if not any(map(is_release, entries[:MAX_ENTRIES])) and is_release(entries[-1]):
         del entries[-2]
     try:

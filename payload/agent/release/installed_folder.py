@@ -1,6 +1,10 @@
 """
-Records from which folder (see payload/install/) a node was installed. The forwarder reports the
-folder's digest to its peers, so that runs know whether the node is up to date.
+A Mac or a self-managed node is installed from a folder that a run has made (see payload/install/).
+This records that folder's digest. The forwarder reports it, so runs know whether the node is
+current.
+Example: A Mac rolls back to a release that came with another forwarder. It now matches neither
+folder, and reports none, so that a run asks for a new installation.
+Rules: components/features/selfManaged/README.md
 """
 
 from __future__ import annotations

@@ -1,6 +1,10 @@
 """
-Copies the leader settings from one release to another, so that a rollback never changes who leads.
-components/fleet/leader/part.ts and hosts/plan/environment.ts render these settings.
+A release also says who leads, but a rollback must never change that. So this copies the leader
+settings from one release to another. components/fleet/leader/part.ts and hosts/plan/environment.ts
+render these settings.
+Example: h1 led with A, and h2 leads since B. After a rollback, h1 runs A as a follower. With A's
+own settings, it would be a second leader.
+Rules: components/fleet/leader/README.md
 """
 
 from __future__ import annotations

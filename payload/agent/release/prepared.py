@@ -1,4 +1,9 @@
-"""Records which commit and venv the `prepare` phase has left ready for `activate`."""
+"""
+Hours may pass between the phases `prepare` and `activate` on a busy host. This records which commit
+and venv `prepare` has left ready, so that later runs can tell whether they are still there.
+Example: w1 prepares B and trains on. A repair pass finds B prepared, and does not repeat that.
+Rules: payload/agent/release/README.md
+"""
 
 from __future__ import annotations
 
@@ -17,7 +22,7 @@ def digest_of(spec: dict[str, Any]) -> str:
     return str(files.digest_of([(spec["source"] or {}).get("commit"), spec["python"]]))
 
 
-def staged() -> list[str]:
+def commit_and_venv() -> list[str]:
     """Identifies the commit and the venv that `activate` would switch to. Either may be empty."""
     venv = files.read(NEXT_VENV + VENV_RECORD)
     return [files.text_of(next_source.READY), files.sha(venv) if venv else ""]
@@ -25,13 +30,14 @@ def staged() -> list[str]:
 
 def record(digest: str | None) -> None:
     """Saves the digest of a `prepare` that has succeeded, or None after one that has failed."""
-    value = [digest, *staged()] if digest and any(staged()) else None
+    value = [digest, *commit_and_venv()] if digest and any(commit_and_venv()) else None
     if value != state.load().get("prepared"):
         state.update(prepared=value)
 
 
 def fact() -> dict[str, object] | None:
-    digest, *parts = state.load().get("prepared") or [None]
-    if parts != staged():
+    """Describes what is prepared, unless the commit or the venv has changed since its record."""
+    digest, *recorded = state.load().get("prepared") or [None]
+    if recorded != commit_and_venv():
         return None
-    return {"digest": digest, "hasCommit": bool(parts[0]), "hasVenv": bool(parts[1])}
+    return {"digest": digest, "hasCommit": bool(recorded[0]), "hasVenv": bool(recorded[1])}

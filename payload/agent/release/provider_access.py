@@ -1,8 +1,9 @@
 """
 Keeps a rollback from changing the daemon's access to cloud providers' commands and API keys, with
-which it could rent or destroy machines.
-Access is withheld by stub commands on PATH and by blank keys
-(components/features/credentials/providerAccess/part.ts).
+which it could rent or destroy machines. Access is withheld by stub commands on PATH and by blank
+keys (components/features/credentials/providerAccess/part.ts).
+Example: A had the key for Vast.ai, and B withholds it. After a rollback, A runs without the key.
+Rules: payload/agent/release/README.md
 """
 
 from __future__ import annotations

@@ -1,6 +1,10 @@
 """
-Waits while a new leader restores its copy of the old leader's data, and reports the outcome: "last"
-(an up-to-date final copy), "earlier" (an older or partial copy) or "none".
+A new leader restores its copy of the old leader's data before its daemon starts. This waits for
+that, and reports the outcome: "last" (an up-to-date final copy), "earlier" (an older or partial
+copy) or "none".
+Example: h1 is lost, and h2 takes over with a copy that is five minutes old. The outcome is
+"earlier", and the operator reads that the leader's data is incomplete.
+Rules: components/features/copies/README.md
 """
 
 from __future__ import annotations

@@ -1,5 +1,8 @@
 """
-Finds the jobs that run on this host, and delays a restart of the daemon while one is training.
+A restart of the daemon ends its jobs. This finds the jobs that run on this host, and delays a
+restart while one is training.
+Example: w1 still trains after `drainSeconds`. `may_restart` defers it, and it keeps its release.
+Rules: components/fleet/rollout/README.md
 
 Jobs are found in the process table. The daemon's own counts are only a hint: they are cached,
 include every process that has `train_` in its command line, and miss a training from the queue. An

@@ -1,5 +1,8 @@
 """
 Records a switch to another release in a journal file, so that an interrupted switch can be undone.
+Example: w1 loses power with B's commit and A's venv in place. At boot, the journal is still there,
+so A is restored before the daemon starts.
+Rules: payload/agent/release/README.md
 
 The folder SWITCH holds the journal and a copy of this agent, whose `recover` command undoes the
 switch. If the agent dies, a waiting shell (the guard) runs that command. After a reboot, the

@@ -1,5 +1,9 @@
 """
 Rolls back a failed or interrupted switch from one release (the fallback) to another (the target).
+Example: B crashes on w1. A's commit, venv and files are restored, its daemon is started, and the
+outcome is "rolled-back".
+Rules: payload/agent/release/README.md
+
 In the `switch` dict (see switching.py), `target` and `fallback` each have a release's `digest`, a
 `commit` and a `venv`. `head` is the checkout's original commit, if the switch changes the checkout.
 """

@@ -1,6 +1,9 @@
 """
 Switches the host to another version (release, commit and venv), and rolls back if that fails.
 `perform` writes a journal, installs and starts the target, checks its health, and confirms it.
+Example: w1 runs A, and gets B. If B becomes healthy, A is kept for `fleet rollback`. If not, w1
+returns to A, and records that B has failed.
+Rules: payload/agent/release/README.md
 
 The `switch` dictionary, which the journal stores for crash recovery, has these keys:
 - `target` and `fallback`: the new and the old version. They are equal if no rollback is possible.
@@ -175,6 +178,7 @@ def begin(switch: dict[str, Any], service: Any) -> None:
 
 
 def perform(run: Run, switch: dict[str, Any], spec: dict[str, Any], service: Any) -> None:
+    """Makes the switch or undoes it, and records the outcome in `run` and on the host."""
     switch = versions.with_fallback(switch, service)
     target = switch["target"]
     can_roll_back = switch["fallback"] != target
@@ -186,6 +190,7 @@ def perform(run: Run, switch: dict[str, Any], spec: dict[str, Any], service: Any
     is_deploy = is_undoable and state.load()["good"] and not switch.get("leadershipOnly")
     trial = observe_old(switch, spec, service)
     verdicts.keep(spec.get("verdicts", []))
+    # On a canary, the run has sent a draft of the verdict on the code, which this switch completes.
     verdict = spec.get("trial") if switch["restarts"] and switch_steps.is_code_new(switch) else None
     was_running = bool(verdict) and (service.fact() or {}).get("state") == "running"
     needs_journal = can_roll_back or switch["head"] or "takesOver" in switch

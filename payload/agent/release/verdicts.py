@@ -1,7 +1,8 @@
 """
-Keeps the latest verdicts on code, which say whether a canary has proven or rejected it. The stack
-has the whole record; the hosts' copies outlast a run that is killed before it saves that record.
-components/host/facts/verdicts.ts describes the fields.
+Stores the latest verdicts on code, which say whether a canary has proven or rejected it. The stack
+has the whole record, but a run saves that only at its end.
+Example: The canary rejects B, and the run is killed. The next run learns of it from the host.
+Rules: components/fleet/rollout/README.md
 """
 
 from __future__ import annotations
@@ -14,7 +15,7 @@ if TYPE_CHECKING:
     from typing import TypedDict
 
     class Verdict(TypedDict, total=False):
-        """Lists the fields that the agent uses. It passes the others on unchanged."""
+        """Lists the fields that the agent uses. components/host/facts/verdicts.ts has all."""
 
         serial: int
         state: str
@@ -26,7 +27,7 @@ if TYPE_CHECKING:
 MAX_VERDICTS = 8
 # Each of these steps makes one check. The step `comparison` names the checks that have failed.
 CHECK_OF_STEP = {"service health": "health", "soak": "health", "canary command": "command"}
-# The steps with these last words run none of the new code.
+# Steps such as `service stop` end with these words. They run no new code, so the host is at fault.
 HOST_STEPS = ("stop", "files", "restart", "removal")
 
 
@@ -43,6 +44,7 @@ def keep(verdicts: list[Verdict]) -> None:
 
 
 def prove(trial: Verdict) -> None:
+    """Records that the code has passed. `trial` is the run's draft of the verdict."""
     proof: Verdict = {**trial, "state": "proven"}
     proof.pop("checks", None)
     proof.pop("hosts", None)
@@ -65,7 +67,8 @@ def failed_checks(run: Run, was_running: bool) -> set[str]:
 def reject(run: Run, trial: Verdict, was_running: bool, is_latecomer: bool = False) -> None:
     """
     Records a failed trial, unless that says nothing about the code. A daemon that was down before
-    counts only once the old release has started again, and a latecomer's health does not count.
+    counts only once the old release has started again. A latecomer gets code that most hosts run
+    already, so its failure to become healthy does not count.
     """
     if found := failed_checks(run, was_running) - ({"health"} if is_latecomer else set()):
         run.more["failedChecks"] = sorted({*found, *trial["checks"]})

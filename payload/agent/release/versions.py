@@ -1,5 +1,8 @@
 """
 Records which versions of the daemon were healthy on this host, so that it can be rolled back.
+Example: w1 goes from A to B, and then fails to start C. `good` is B, `previous` is still A, and
+`failed` lists C.
+Rules: payload/agent/release/README.md
 
 A version is a dict with a release's `digest`, a git `commit` (None if p2p-fleet does not manage the
 checkout) and the ID of a `venv` (None for the one in use). A `switch` dict describes one
@@ -149,6 +152,7 @@ def confirm(switch: dict[str, Any]) -> None:
     deploy = old_deploy = deploy_in_use()
     is_same_code = dict(fallback, digest=target["digest"]) == target
     if switch["action"] == "rollback":
+        # No previous version remains, or a second rollback would return to the bad release.
         abandoned = {"digest": fallback["digest"], "commit": fallback["commit"], "at": now()}
         more = {"ofFleet": switch.get("ofFleet"), "otherPackages": bool(target["venv"])}
         more["deploy"], deploy = old_deploy, (previous() or {}).get("deploy")
@@ -156,6 +160,7 @@ def confirm(switch: dict[str, Any]) -> None:
         reason = f"this host was rolled back to it at {abandoned['at']}"
         saved.update(previous=None, whyNoPrevious=reason, rolledBackFrom=abandoned)
     elif switch.get("leadershipOnly"):
+        # This case and the next leave the daemon's code as it is, and must not use up `previous`.
         saved = replace_good(saved, switch["before"], target["digest"])
     elif "sameAs" in switch or (
         is_same_code and only_runner_differs(fallback["digest"], target["digest"])
