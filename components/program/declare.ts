@@ -21,9 +21,9 @@ import { declaredTailnet, tailnetObjects } from "../features/tailnet/resources/d
 import { deployedHosts } from "../features/tailnet/tags";
 import { tunnelsFeature } from "../features/tunnels/feature";
 import { declaredTunnels, tunnelObjects } from "../features/tunnels/resources/declared";
+import { goalOptions } from "../fleet/converge/converge";
 import { inputsOf } from "../fleet/plan/edits";
 import { readConfig } from "../fleet/resources/config";
-import { goalOptions } from "../fleet/resources/converge";
 import { planInventory } from "../fleet/resources/inventory";
 import { TOP_LEVEL } from "../fleet/run/fleetConfig";
 import { type GoalOptions, presentGoal } from "../fleet/run/goals";
@@ -31,7 +31,7 @@ import { type Feature, Features, type RunStart } from "../fleet/run/hooks";
 import { PartialRun } from "../fleet/run/leftOut";
 import { planOutputs } from "../fleet/run/outputs";
 import { previousRun } from "../fleet/run/previousRun";
-import { shardPlanOf } from "../fleet/shard/parts";
+import { shardPlanOf } from "../fleet/run/shard/parts";
 import { assignLeader } from "../fleet/state/leader";
 import { type Connector } from "../host/connector";
 import { MAC } from "../host/machine";
@@ -96,11 +96,12 @@ async function declarationOf(
     ([, { host = "" }]) => config.cloudflare && config.state === "present" && paused.has(host),
   );
   const installed = [...deployed, ...[...paused.values()].map((host) => host.plan)];
+  const inputs = inputsOf(inventory, config);
   return {
     settings: config,
     plan,
     inventory,
-    inputs: inputsOf(inventory, config),
+    inputs,
     copy: options.inventory,
     hasVoters: !sources.votersStack,
     paused,
@@ -119,6 +120,7 @@ async function declarationOf(
     outputs: {
       ...outputs,
       identity,
+      inputs,
       hosts: Object.fromEntries(installed.map(converged)),
       leader: {
         ...assignLeader(plan.coordinator, previous.leader),
