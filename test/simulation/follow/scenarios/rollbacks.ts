@@ -82,6 +82,9 @@ export const ROLLBACKS: readonly SimulatedScenario[] = [
       await typeAll(world, "rollback", "install h1 --rollback");
       return "rollback";
     },
+    cause: /checkout .*out of date/,
+    // This checkout has made the rollback, so a pull brings nothing.
+    byHand: { asked: /\bpull\b/i, remedy: () => undefined },
     endsOn: 1,
   },
   {
