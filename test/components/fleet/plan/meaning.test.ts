@@ -3,10 +3,10 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { renderPreview } from "../../../../cli/ci/markdown";
-import { ARGUMENTS_VARIABLE } from "../../../../components/fleet/engineCommand";
+import { ARGUMENTS_VARIABLE } from "../../../../components/fleet/common/engineCommand";
+import { recapVariable } from "../../../../components/fleet/common/recapFile";
 import { renderRun } from "../../../../components/fleet/plan/outlook";
 import { type RunRecap } from "../../../../components/fleet/report/commits";
-import { recapVariable } from "../../../../components/fleet/report/recapFile";
 import { SimulatedStack, sourceAt, withoutWaiting } from "../../../simulation/stack";
 import { runCommand } from "../../../simulation/walk/commands";
 import { World } from "../../../simulation/walk/world";
@@ -103,6 +103,13 @@ it("names a host that trains once, in the forecast, and folds its files also in 
   const screen = await terminal(stack);
   expect(screen).toMatch(/^deferred +1 h5$/m);
   expect(screen).not.toMatch(/Warnings:|\.json|\.yaml/);
+});
+
+it("ends with the up of the whole plan, although one host trains and one is away", async () => {
+  const stack = await installed(8);
+  stack.hosts.faults.set("h5", "training").set("h6", "off");
+  stack.settings["env"] = { A: "1" };
+  expect(await terminal(stack)).toMatch(/\nNext:\n.*apply it:\n +pulumi up --stack test\n$/);
 });
 
 it("has its parts in one order", async () => {
