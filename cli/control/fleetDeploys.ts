@@ -1,4 +1,8 @@
-/** Reads the fleet's deploys from a command's probes, and checks a command's `--for` against them. */
+/**
+ * Reads the fleet's deploys from a command's probes, and refuses a command whose `--for` is out of date.
+ * Example: yesterday's screen has printed a rollback for B, and C was deployed since. It is refused, or it would undo C.
+ * Rules: components/fleet/deploys/README.md#what-a-rollback-takes-back
+ */
 
 import { factsOf } from "../../components/fleet/conditions/commandDecision";
 import { Deploys } from "../../components/fleet/deploys/deploys";

@@ -1,4 +1,9 @@
-/** Describes a host's way back. Pure. */
+/**
+ * Each host keeps one previous release. This says what a return to that would change. Pure.
+ * Example: w1's previous release has the same commit and other packages, so it goes "to its previous packages and
+ * settings".
+ * Rules: components/fleet/deploys/README.md#what-a-rollback-takes-back
+ */
 
 import { type HostRecord } from "../../components/fleet/deploys/hostRecord";
 import { shortCommit } from "../../components/fleet/run/versions";

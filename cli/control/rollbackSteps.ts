@@ -1,4 +1,8 @@
-/** Decides what a rollback does on each host. Pure. */
+/**
+ * Once a rollback has its target, this decides for each host whether it returns, needs a run, or stays. Pure.
+ * Example: the fleet goes from C back to B. w1 had B before, and returns. w2 was installed with C, so it needs a run.
+ * Rules: components/fleet/deploys/README.md#what-a-rollback-takes-back
+ */
 
 import { leadsTo } from "../../components/features/busy/awaited";
 import { type Deploys } from "../../components/fleet/deploys/deploys";
@@ -129,7 +133,7 @@ const hasDeployOf = ({ id }: Deploy, history: History): boolean =>
 /** Returns the step of a host that the operator has named. */
 export function stepByName(facts: Facts, history: History): RollbackStep {
   const { pendingSwitch, release } = facts;
-  // The release to take back from such a host is the one that it waits for.
+  // The host still waits to switch, so the rollback cancels that. Going back as well would leave a release that was good.
   if (isArmed(pendingSwitch) && !pendingSwitch?.isRollback)
     return { kind: "stay", why: "it has not switched yet" };
   const [move, previous] = [moveOf(facts), previousOf(facts)];

@@ -1,4 +1,8 @@
-/** Gives hosts their turns in `fleet restart` and `fleet rollback`, when the scheduler of `up` calls for them. */
+/**
+ * Gives hosts their turns in `fleet restart` and `fleet rollback`, in the order and with the quorum checks of `up`.
+ * Example: `fleet restart h2` while h3 is off. Only h1 would be left, so h2 is held.
+ * Rules: components/fleet/rollout/README.md#who-fails-alone
+ */
 
 import { type Blame, Failures } from "../../components/fleet/rollout/failures";
 import { relaySetsOf, RestartGroups } from "../../components/fleet/rollout/groups";

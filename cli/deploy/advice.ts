@@ -1,4 +1,8 @@
-/** Chooses the steps that are left after `fleet deploy`. They depend first of all on which commit is pinned in the end. */
+/**
+ * Chooses the steps that `fleet deploy` prints last. They depend first of all on which commit is pinned in the end.
+ * Example: B has shipped, so the operator is told to push the stack's file. If B was rejected, the step is to ship a fix.
+ * Rules: components/fleet/deploys/README.md#the-pin
+ */
 
 import { matchesLimit } from "../../components/fleet/common/limit";
 import { flagOf } from "../../components/fleet/common/overrides";

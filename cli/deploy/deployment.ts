@@ -1,4 +1,9 @@
-/** Describes what `fleet deploy` is about to do and how it has ended, and makes the decisions between the two. Pure. */
+/**
+ * Has the types of `fleet deploy`, and reads from a run's recap whether the commit has arrived, and what needs consent.
+ * Pure.
+ * Example: the canary has rejected B. The `up` that confirms A would also restart w3, so it is not run unasked.
+ * Rules: components/fleet/deploys/README.md#the-pin
+ */
 
 import { matchesLimit } from "../../components/fleet/common/limit";
 import { isSet, SWITCHES } from "../../components/fleet/common/overrides";

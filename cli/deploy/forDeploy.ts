@@ -1,4 +1,8 @@
-/** Applies the `--for` of `fleet deploy`. */
+/**
+ * A printed `fleet deploy … --for ID` may be run days later. This keeps it from undoing a deploy that came after that ID.
+ * Example: w1 has got C since, so the command leaves w1 out. If the voters have got C, it refuses.
+ * Rules: components/fleet/deploys/README.md#what-a-rollback-takes-back
+ */
 
 import { hostList } from "../../components/shared/hostList";
 import { UsageError } from "../common/usageError";

@@ -1,4 +1,8 @@
-/** Previews a deployment, and prints its plan. */
+/**
+ * Previews the commit of `fleet deploy` without pinning it, prints the plan, and refuses to drop commits unasked.
+ * Example: the hosts run a branch, and the operator names no ref. The head of main lacks its commits, so that is refused.
+ * Rules: docs/operate/releases.md
+ */
 
 import { matchesLimit, uselessPatterns } from "../../components/fleet/common/limit";
 import { wantsDetails } from "../../components/fleet/common/recapFile";

@@ -1,4 +1,8 @@
-/** Runs `fleet deploy`: finds the commit, previews it, asks, waits for a canary if it has to, and ships it. */
+/**
+ * Runs `fleet deploy`: it finds the commit, previews it, asks, waits for a canary if it has to, and ships it.
+ * Example: all workers train. With `--wait-for-canary`, the command waits until w1 is free, and then ships.
+ * Rules: docs/operate/releases.md
+ */
 
 import { withShownInputs } from "../../components/features/confirmation/shownInputs";
 import { splitPatterns } from "../../components/fleet/common/limit";

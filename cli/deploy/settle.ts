@@ -1,4 +1,8 @@
-/** Decides which commit stays pinned after the run of `fleet deploy`, and confirms the old one if that changes nothing. */
+/**
+ * `fleet deploy` writes the new commit into the stack's file before its run. This decides whether it stays there.
+ * Example: A is pinned, the operator deploys B, and the canary rejects it. A is written back.
+ * Rules: components/fleet/deploys/README.md#the-pin
+ */
 
 import { type RunRecap } from "../../components/fleet/report/commits";
 import { type ProgramRun } from "../engine/recapLast";
@@ -32,9 +36,10 @@ export async function settle(
   if (recap && hasArrived(target.commit, recap)) return { pin: "new", result: recap };
 
   tell(`Checking whether a host runs ${short(target.commit)}...`);
-  // Only a run on all hosts confirms.
+  // `fleet repair` stays suspended until a run on all hosts has confirmed the pin, so the runs below ignore the deploy's
+  // limit.
   delete process.env["P2P_LIMIT"];
-  // Pulumi may have written the file too.
+  // Pulumi may have changed the file during the run, so it is read again.
   const pin = readPin(stack);
   const now = await preview(stack, pin.file, withCommit(pin, pinned));
   if (isAborted() || !(now ?? recap)) return { pin: "undecided" };
@@ -45,7 +50,7 @@ export async function settle(
     recap?.isRejected || recap?.isRolledBack ? undefined : lateArrival(target.commit, recap, now);
   if (arrived) return arrived;
   writeCommit(latest, pinned);
-  // A run that has not finished has confirmed nothing.
+  // A run that has not finished has saved no outputs, so the old pin is still the confirmed one.
   return recap
     ? confirmOldPin(settling, recap, now)
     : { pin: "old", result: recap, unconfirmed: null };

@@ -1,4 +1,8 @@
-/** Ships an approved deployment: pins its commit, runs `up`, installs the Macs, and goes back if no host has taken it. */
+/**
+ * The operator has approved the plan of `fleet deploy`. This pins the commit, runs `up`, installs the Macs, and reports.
+ * Example: the inventory was edited after the plan was shown. Nobody has approved that, so nothing is pinned or run.
+ * Rules: components/fleet/deploys/README.md#the-pin
+ */
 
 import { readRefusal, refusalText } from "../../components/features/confirmation/shownInputs";
 import { SECRET_SETTINGS } from "../../components/features/repair/programDigest";
@@ -50,7 +54,7 @@ async function pinAndRun(
   signal: AbortSignal,
 ): Promise<Deployed> {
   const { commit } = deployment.target;
-  // The file may have a new comment by now.
+  // The file is read again, so that a comment which was added since the plan is not overwritten.
   writeCommit(readPin(stack), commit);
   tell(`Deploying ${short(commit)}...`);
   const run = await up(stack, `fleet deploy ${short(commit)}`);
@@ -70,7 +74,7 @@ async function pinAndRun(
     result && macs.some(({ outcome }) => outcome !== "held")
       ? { pin: "new", result }
       : await settle({ stack, deployment, signal, edits }, { ...run, result });
-  // A rollback during the run may have pinned an earlier commit still.
+  // A rollback during the run may have pinned a commit that is older than the one before this deploy.
   const pinned = ending.pin === "old" ? readPin(stack).commit : deployment.pinned;
   const shown = { ...deployment, pinned, waitsNext: deployment.waitsNext && !signal.aborted };
   process.stdout.write(`\n${renderEnding(shown, ending, tableWidth(), macs)}`);

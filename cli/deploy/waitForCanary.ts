@@ -1,4 +1,9 @@
-/** Drains the busy hosts that could be the canary, and waits until one is free. The stack is not locked meanwhile. */
+/**
+ * With a full queue, no worker is ever free to be the canary. This drains the workers, and waits until one has finished.
+ * Example: w1 and w2 train. w1 finishes first and claims nothing new, so the deploy begins. The stack was not locked
+ * meanwhile.
+ * Rules: docs/operate/releases.md#running-jobs
+ */
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { type PendingRequest } from "../../components/features/busy/request";

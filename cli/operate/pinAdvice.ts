@@ -1,4 +1,9 @@
-/** Says how the stack's settings have to change, so that the next `up` keeps a rollback. Pure. */
+/**
+ * A rollback changes hosts, but not the stack's settings. This says what to edit, so that the next `up` does not undo it.
+ * Pure.
+ * Example: the hosts are back on A, and the stack's file still pins B. The step is to pin A, and to push that.
+ * Rules: docs/operate/releases.md#rollback
+ */
 
 import { commandLine } from "../../components/fleet/next/commandLine";
 import { type NextStep } from "../../components/fleet/next/nextStep";

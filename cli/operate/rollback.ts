@@ -1,4 +1,9 @@
-/** `fleet rollback` takes the fleet's last deploy back, or returns named hosts to their previous release. */
+/**
+ * Runs `fleet rollback`: it probes all hosts, chooses the deploy to take back, plans each host's step, asks, and acts.
+ * Example: after a deploy from A to B, all hosts return to A. `fleet rollback w1` returns only w1 to its previous
+ * release.
+ * Rules: components/fleet/deploys/README.md#two-deploys-are-taken-back
+ */
 
 import { factsOf } from "../../components/fleet/conditions/commandDecision";
 import { type Deploys } from "../../components/fleet/deploys/deploys";
@@ -111,7 +116,8 @@ async function afterRun(
   const record = () => withSsh((connector) => switches.record(connector));
   const surveyed = await stopRun(selection, shown.probes, { record, othersWait, signal });
   const probes = afterSwitches(surveyed);
-  // A canary that has failed meanwhile has no deploy, and the one before it must not take its place.
+  // If the canary has failed meanwhile, its deploy has no record. Choosing anew would then take back the good deploy
+  // before it.
   const deploys = deploysIn(selection, probes).after(rollback);
   // A deploy without a record gets its ID only at the end of its switch, and so seems later than the rollback.
   const isRecorded = switching.every(

@@ -1,4 +1,8 @@
-/** Chooses what is left to do after a rollback. Pure. */
+/**
+ * A rollback may leave hosts that have not gone back. This chooses the steps that finish it. Pure.
+ * Example: w2 has no release of A to return to, so the step is a run that gives it A.
+ * Rules: docs/operate/releases.md#rollback
+ */
 
 import { commandLine, type CommandScope } from "../../components/fleet/next/commandLine";
 import { type NextStep } from "../../components/fleet/next/nextStep";

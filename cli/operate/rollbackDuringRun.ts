@@ -1,4 +1,9 @@
-/** Lets a rollback wait for the hosts that a run is switching, such as a canary in its soak. They accept no request meanwhile. */
+/**
+ * A host accepts no request while a run switches it. This lets a rollback stop that run, and wait for such hosts.
+ * Example: w1 is soaking B. The voters record the rollback, which holds the run's other hosts. After the soak, w1 goes
+ * back.
+ * Rules: components/fleet/deploys/README.md#what-a-rollback-takes-back
+ */
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { factsOf } from "../../components/fleet/conditions/commandDecision";

@@ -1,4 +1,9 @@
-/** Refuses a rollback if it is unclear which deploy the operator means. A guess could withdraw a good one. */
+/**
+ * Refuses a rollback if it is unclear which deploy the operator means, because a guess could withdraw a good one.
+ * Example: all hosts run B, and the stack pins C, which a canary has rejected. The operator means C, but B would be
+ * undone.
+ * Rules: components/fleet/deploys/README.md#what-a-rollback-takes-back
+ */
 
 import { type Deploys } from "../../components/fleet/deploys/deploys";
 import { switchOfRun } from "../../components/fleet/deploys/switchUnderWay";

@@ -1,4 +1,9 @@
-/** Does a rollback's work beside the restarts: it tells the voters, drains the workers, and at its end arms their way back. */
+/**
+ * Keeps workers from beginning jobs on the code that a rollback withdraws. Before the restarts, it tells the voters,
+ * cancels pending switches, and drains workers. Afterwards it gives busy workers a pending switch back.
+ * Example: w1 trains on B, which is withdrawn. It claims nothing new, and returns to A by itself after its job.
+ * Rules: docs/operate/releases.md#rollback
+ */
 
 import {
   awaitRun,
@@ -74,7 +79,7 @@ export class RollbackSwitches {
     return { host, outcome: "unchanged", detail };
   }
 
-  /** Runs the restarts between the two parts of this work, and returns the results of both. */
+  /** Records the rollback and drains the workers, runs the restarts, and then gives the remaining workers a way back. */
   readonly around: NonNullable<RestartPlan["around"]> = async (probes, restart, signal) => {
     const connector = sshConnector(this.selection.settings.probeParallel);
     try {
@@ -95,7 +100,10 @@ export class RollbackSwitches {
     }
   };
 
-  /** A colleague's run may have armed further hosts during the question, so these come from the latest probe. */
+  /**
+   * Returns the rollback's hosts as the latest probe has them: a colleague's run may have left further switches during
+   * the question.
+   */
   private hostsIn(probes: Probes): Reached[] {
     const { reached } = partition(this.selection.chosen, probes);
     return reached.filter(({ host }) => this.plan.steps.has(host.name));
@@ -133,7 +141,8 @@ export class RollbackSwitches {
     if (cancelled?.outcome === "failed") return cancelled;
     const isDrained = step?.kind === "return" ? this.isWorker(one) : this.staysDrained(one);
     if (this.leaves(one) && isDrained) await send(one, { action: "hold", deploy }, connector);
-    // The leader's own rollback must not veto a switch that leads to the target.
+    // The leader vetoes a switch that is older than its rollback. This one leads to the target, so it gets the rollback's
+    // record.
     else if (deploy && keepsSwitch(one.facts, deploy))
       await send(one, { action: "release", deploy }, connector);
     if (cancelled && !this.leaves(one) && isDrained)

@@ -1,6 +1,8 @@
 /**
- * Puts the hosts' records together. The fleet's history is the voters'. What another host has recorded is added only to
- * that host's own view of it. Pure.
+ * Every host records deploys, and the records may differ. This builds the fleet's history from those of the voters. A
+ * worker's records are added only to its own history, so that one worker cannot decide what other hosts run. Pure.
+ * Example: B went to all hosts, and C only to w1. The fleet's history ends with B, and w1's with C.
+ * Rules: components/fleet/deploys/README.md#the-record
  */
 
 import { type Facts } from "../../host/facts";
@@ -18,7 +20,7 @@ import { currentVerdicts } from "./verdicts";
 /** A worker's record that is further in the future than this is damaged, and no deploy. */
 const CLOCK_MILLISECONDS = 86_400_000;
 
-/** A run knows more than the hosts do. */
+/** Has what a run knows from its stack. A rollback reads no stack, and has none of this. */
 export interface Knowledge {
   readonly verdicts?: readonly CodeVerdict[];
   /** The run's commit, with which the hosts have compared their code. */
@@ -72,8 +74,8 @@ export class Deploys {
   }
 
   /**
-   * Is the release that most voters run, and so the way back from the next deploy. Without such a majority, or if that
-   * release was withdrawn, it is the one that most voters had last.
+   * Returns the release that most voters run, which a rollback of the next deploy returns to. A trial on a few hosts must
+   * not become that target. Without a majority, or if its release was withdrawn, it is the one that most voters had last.
    */
   get ofMostVoters(): WantedRelease {
     const { fleet, hostReports } = this;
@@ -95,6 +97,7 @@ export class Deploys {
     const [view, facts] = [this.on(name), this.hostReports.hosts.get(name)];
     const own = view.all.filter(({ id, action }) => action === "up" && !this.fleet.find(id)).at(-1);
     if (!facts || !own || own.id <= than) return undefined;
+    // A host that has only got the voters' code has no deploy of its own to take back.
     const isCatchingUp =
       view.changesCode(own) && view.isSameCode(own.to.commit, this.ofMostVoters.commit);
     const awaited = { id: facts.pendingSwitch?.deploy ?? "", commit: null };
@@ -111,7 +114,10 @@ export class Deploys {
     );
   }
 
-  /** A voter that does not answer counts with its stored commit, or else with that of the last deploy that was no trial. */
+  /**
+   * Returns the commit that most voters run. A silent voter counts with its stored commit, or else with that of the last
+   * deploy for all voters. Otherwise one voter with a trial would be the majority while the others are down.
+   */
   private commitOfMost(): string | null | undefined {
     const { hostReports, fleet } = this;
     const likely = hostReports.hasVoters
@@ -202,7 +208,8 @@ export class Deploys {
     const recorded = new History(fleet.all, code).with(
       (facts.release.deploys ?? []).filter(isPlausible),
     );
-    // A later rollback must not hide the change that it has taken back.
+    // A change counts only if it is later than the last record. The rollback that has undone it would hide it, so it is
+    // left out here.
     const earlier = new History(
       recorded.all.filter((one) => !(one.ofWorkers && change && one.id > change.id)),
       recorded.code,

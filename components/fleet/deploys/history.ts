@@ -1,4 +1,9 @@
-/** Answers questions about a sequence of deploys and rollbacks: what is wanted, what is withdrawn, and the way back. Pure. */
+/**
+ * Reads from a list of deploys and rollbacks which release is wanted, which is withdrawn, and where a rollback would go.
+ * Pure.
+ * Example: after a deploy from A to B and its rollback, A is wanted. B is withdrawn until somebody deploys it again.
+ * Rules: components/fleet/deploys/README.md#what-a-rollback-takes-back
+ */
 
 import { askedAt, type Deploy, goesBack, type WantedRelease } from "../../host/facts/deploys";
 import { type CodeVerdict } from "../../host/facts/verdicts";
@@ -31,7 +36,7 @@ export class History {
     return this.all.at(-1);
   }
 
-  /** Whatever is to count as later than this history needs an ID after this one. It is empty without a deploy. */
+  /** Returns when the last deploy was begun or resumed, or an empty text without one. A new ID has to be later than this. */
   get lastAskedAt(): string {
     return this.last ? askedAt(this.last) : "";
   }
@@ -82,7 +87,7 @@ export class History {
     );
   }
 
-  /** Returns the same for a commit, whatever its settings are. */
+  /** Returns whether a commit was taken back, with whichever settings. */
   isWithdrawnCode(commit: string | null): boolean {
     return this.isWithdrawn({ id: "", commit });
   }
@@ -113,7 +118,8 @@ export class History {
   rollback(now: string, operator: string | null): Deploy | undefined {
     const left = this.lastOfVoters;
     if (left?.action !== "up") return left;
-    // The trial that this run has undone is no target, and hosts may still run it.
+    // The last deploy has only undone a trial. Reversing it would bring the trial back, so the rollback finishes it
+    // instead.
     if (goesBack(left)) return this.newRollback({ from: left.from, to: left.to }, now, operator);
     let to: WantedRelease | undefined = left.from;
     while (to && !this.mayReturnTo(to, left)) to = this.before(to);

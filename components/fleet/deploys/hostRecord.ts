@@ -1,4 +1,8 @@
-/** Reads from a host's facts which release of the fleet it runs. Pure. */
+/**
+ * Has the small readers that the history of deploys is built with: a host's commit, equal commits, and the next ID. Pure.
+ * Example: the last ID is 12:00:00.000, and this machine's clock says 11:58. The next ID is 12:00:00.001.
+ * Rules: components/fleet/deploys/README.md#the-record
+ */
 
 import { type Facts } from "../../host/facts";
 

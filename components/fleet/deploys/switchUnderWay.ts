@@ -1,4 +1,8 @@
-/** Lets a rollback count the release that a run is trying on a host, which the host records only after its soak. Pure. */
+/**
+ * A host records a deploy only after its soak. This lets a rollback that comes earlier count that deploy already. Pure.
+ * Example: all hosts run B, and w1 is soaking C. The rollback takes back C. Without this, it would take back B.
+ * Rules: components/fleet/deploys/README.md#what-a-rollback-takes-back
+ */
 
 import { type Facts } from "../../host/facts";
 import { type HistoryEntry } from "../../host/facts/history";

@@ -1,6 +1,8 @@
 /**
- * Finds deploys that have left no record, from the hosts' own histories. Older versions record none. Neither does the
- * plugin with a saved plan, whose runs have a nonce for a name. Pure.
+ * Some runs record no deploy: those of older versions, and those of the plugin with a saved plan. This reconstructs their
+ * deploys from the hosts' own lists of releases. Pure.
+ * Example: version 0.10.0 has moved the voters from A to B. That counts as a deploy, so a rollback returns to A.
+ * Rules: components/fleet/deploys/README.md#changes-without-a-record
  */
 
 import { releasesIn } from "../../host/facts/history";
@@ -28,6 +30,8 @@ export function unrecordedChanges(
     const { previous, rolledBackFrom: left, deploy } = facts.release;
     const [last, before] = releasesIn(facts.history);
     const isUndone = last?.action === "rollback";
+    // This is the history's entry for the change. There is none if a deploy was recorded for it, or it was a first
+    // installation.
     const entry = isUndone ? left && !left.deploy && before : previous && !deploy && last;
     if (!entry) continue;
     const run = entry.run ?? entry.at;

@@ -1,4 +1,8 @@
-/** Reads whether code is untried, proven or rejected, from the recorded verdicts. Pure. */
+/**
+ * The stack and the hosts may have several verdicts on the same code. This finds the one that counts. Pure.
+ * Example: B was rejected with serial 3, and proven with serial 4. It is proven. With other requirements, it is untried.
+ * Rules: components/fleet/rollout/README.md#the-verdict-on-code
+ */
 
 import { canonicalJson, shortDigest } from "../../host/digest";
 import { type Facts } from "../../host/facts";
@@ -51,6 +55,7 @@ export function afterLateFailure(
   return { ...proof, state: "untried", hosts: [host], serial: nextSerial(known) };
 }
 
+/** Returns whether the code has failed after its canary. Code that a rollback has made untried names no host. */
 export const isLateFailure = ({ state, hosts = [] }: CodeVerdict): boolean =>
   state === "untried" && hosts.length > 0;
 

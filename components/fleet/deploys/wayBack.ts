@@ -1,4 +1,8 @@
-/** Decides what `fleet rollback` takes back. Pure. */
+/**
+ * The operator types `fleet rollback`. This decides which deploy that takes back, and to which release. Pure.
+ * Example: B went to all hosts, and then C only to w1. The rollback takes back C, and the other hosts stay on B.
+ * Rules: components/fleet/deploys/README.md#what-a-rollback-takes-back
+ */
 
 import { type Facts } from "../../host/facts";
 import { askedAt, type Deploy } from "../../host/facts/deploys";
@@ -30,7 +34,8 @@ export function chooseRollback(deploys: Deploys, request: RollbackRequest): Depl
   const newest = deploysOfWorkers(deploys, deployId).at(-1);
   if (newest) return narrowedTo(newest, deploys, request);
   const { last, lastOfVoters } = fleet;
-  // A run may have brought the deploy to a voter just before it noticed the rollback of the workers.
+  // The last record may be a rollback of workers, which a repeat only finishes. But the voters' deploy is meant if
+  // `--for` names it, or if a run has brought the same deploy to a voter just before it noticed that rollback.
   const isForVoters =
     (deployId !== undefined && deployId <= (lastOfVoters?.id ?? "")) ||
     last?.from.id === lastOfVoters?.id;
@@ -46,8 +51,9 @@ export function deploysOfWorkers(deploys: Deploys, upTo: string | undefined): De
 }
 
 /**
- * Returns the rollback of a deploy that only workers have. A commit in the voters' record is withdrawn from every host, so
- * it names theirs only if the stack does too or a run is trying it now, and the voters have never had it.
+ * Returns the rollback of a deploy that only workers have. A commit that its record names is withdrawn from every host,
+ * so a worker's word must not be enough: the stack has to pin it or a run has to be trying it, and the voters must never
+ * have had it.
  */
 function narrowedTo({ to: left }: Deploy, deploys: Deploys, request: RollbackRequest): Deploy {
   const { pin, now, operator } = request;

@@ -1,4 +1,9 @@
-/** Decides what a host's `activate` is told beside its spec. Pure. */
+/**
+ * When a host's turn comes, its `activate` gets options that depend on how the run has gone so far. This chooses them.
+ * Pure.
+ * Example: w1 is the canary, and is told to soak for 60 s. w2 comes later, so it gets no soak, and records w1's verdict.
+ * Rules: components/fleet/rollout/README.md#the-verdict-on-code
+ */
 
 import { hasSameCode } from "../../host/facts/daemonCode";
 import { type ActivateOptions, type Task } from "../run/task";

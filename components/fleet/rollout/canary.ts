@@ -1,4 +1,9 @@
-/** Chooses the host that tries new code, packages or a new interpreter before all others. Pure. */
+/**
+ * New code, packages or a new interpreter go to one host first, the canary. This chooses it, or says why all must wait.
+ * Pure.
+ * Example: w1 trains and w2 is idle, so w2 is chosen. If both train, the voters wait, and do not try the code themselves.
+ * Rules: components/fleet/rollout/README.md#which-host-is-the-canary
+ */
 
 /** The canary is chosen in this order: the hosts whose loss does the least harm come first. */
 const ROLES = ["worker", "voter", "leader"] as const;
@@ -18,7 +23,10 @@ export interface CanaryHost {
   readonly isAlive: boolean;
   /** True if it trains or evaluates. */
   readonly isTraining: boolean;
-  /** True if the leader answers its claims and its settings stay, so that the soak can compare. @default false */
+  /**
+   * True if the leader answers its claims and its settings stay, so that missing claims would be the new code's fault.
+   * @default false
+   */
   readonly hasBaseline?: boolean;
   /** True if it follows the planned leader, so that the soak can see it leave. @default false */
   readonly followsLeader?: boolean;
@@ -52,7 +60,8 @@ export function chooseCanary(hosts: readonly CanaryHost[], hasOtherWorkers = fal
     return held(
       `the release failed on ${failed}, and has to be tried on a worker: give this stack one in p2p:shard.stacks`,
     );
-  // What an unreachable worker runs is unknown, so it only counts if no other worker answers.
+  // An unreachable worker may lack the code. If no worker answers, the voters wait for one, rather than try it
+  // themselves.
   const unknown = workers.some(({ isProbed }) => isProbed) ? [] : workers;
   // With p2p:limit the operator chooses the canary, but not for a release that has failed.
   const eligible = [...unproven, ...unknown].filter(
@@ -73,6 +82,7 @@ export function chooseCanary(hosts: readonly CanaryHost[], hasOtherWorkers = fal
  */
 export function byPreference(hosts: readonly CanaryHost[]): CanaryHost[] {
   const hasFailedTwice = hosts.filter(({ hasFailed }) => hasFailed).length > 1;
+  // Each drawback is one digit, the worst first, so the text with the fewest early ones sorts first.
   const drawbacks = (host: CanaryHost) =>
     [
       host.isTraining,

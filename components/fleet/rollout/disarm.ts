@@ -1,6 +1,7 @@
 /**
- * Connects again after a command that may have cut off the controller, and stops the host's timer, which would
- * otherwise undo the change.
+ * Before a change that may lock us out, a host starts a timer that undoes it. This logs in anew, and stops that timer.
+ * Example: new firewall rules on w1 block SSH. The login fails, so the timer restores the old rules, and w1 has failed.
+ * Rules: payload/agent/README.md#the-dead-man-timer
  */
 
 import { type Connection } from "../../../hosts/plan/types";

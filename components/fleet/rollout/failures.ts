@@ -1,4 +1,8 @@
-/** Decides whether a host's failure stops the restarts of the others. If it does not, the host "fails alone". Pure. */
+/**
+ * A host has failed in its turn. This decides whether the hosts after it are held, or go on ("it fails alone"). Pure.
+ * Example: w1 is healthy on the new release, and w2 rolls back from it. That is probably w2's fault, so w3 goes on.
+ * Rules: components/fleet/rollout/README.md#who-fails-alone
+ */
 
 import { type Verdict } from "../../host/verdict";
 import { type Wave } from "./waves";
@@ -15,7 +19,7 @@ const CHECKS_HOST = [
   "previous release",
   "secret files",
 ];
-/** These steps of a switch come before anything of the new release runs. */
+/** These steps of a switch come before anything of the new release runs, so the release is unlikely to be at fault. */
 const CHANGES_HOST = ["service stop", "owners", "checkout", "venv"];
 
 /** Says whose fault a failure is: certainly the host's, probably the host's, or possibly that of the change. */
@@ -32,6 +36,7 @@ export function blameFor({ steps, outcome }: Verdict, worksElsewhere: boolean): 
 /** @param isLatecomer true if most hosts run the canary's code already */
 export function blameForCanary(verdict: Verdict, wasAlive: boolean, isLatecomer: boolean): Blame {
   if (verdict.failedChecks) return blameFor(verdict, false);
+  // A daemon that was down, and does not start on its old release either, says nothing about the new one.
   const staysDown = !wasAlive && verdict.rollback?.ok === false;
   return staysDown ? "host" : blameFor(verdict, isLatecomer);
 }

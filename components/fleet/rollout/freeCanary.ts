@@ -1,4 +1,8 @@
-/** Lets a preview treat a busy canary as idle, to show what `fleet deploy` will do once it has waited for that host. */
+/**
+ * While all workers train, `fleet deploy` offers to wait for a canary. Its plan has to show the run after that wait.
+ * Example: w1 and w2 train. The preview hides w1's job, so the plan has w1 as the canary, and the voters' restarts.
+ * Rules: components/fleet/rollout/README.md#which-host-is-the-canary
+ */
 
 import { type ProbeResult } from "../../host/probe/types";
 

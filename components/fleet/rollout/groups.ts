@@ -1,4 +1,8 @@
-/** Restarts voters in groups (`p2p:voterRestarts`). A majority plus one stays up, and so does a relay for every node. */
+/**
+ * With `p2p:voterRestarts: groups`, several voters restart at once. This forms the groups, and spares every node a relay.
+ * Example: of nine live voters, five are the quorum and one is a reserve, so three restart together.
+ * Rules: components/fleet/rollout/README.md#quorum
+ */
 
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { type VoterCount, type QuorumGuard } from "./quorumGuard";

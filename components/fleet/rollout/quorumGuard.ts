@@ -1,4 +1,8 @@
-/** Watches the live voters during a rollout: whether one may be restarted now, and whether it has returned. */
+/**
+ * Keeps the quorum during restarts: it says whether a voter may be stopped now, and waits until it has returned.
+ * Example: h3 is off, so h2 may not restart, because only h1 of three voters would be left.
+ * Rules: components/fleet/rollout/README.md#when-a-voter-counts
+ */
 
 import { type Facts } from "../../host/facts";
 import { type ProbeAgain } from "../../host/probe/types";
@@ -130,7 +134,7 @@ export class QuorumGuard {
     return { ...step, granting, needed: Math.max(0, step.needed - up.length) };
   }
 
-  /** Stops counting a voter's vote, because it may restart at any moment. */
+  /** Stops counting a voter whose turn has failed. Its agent may still restart it, just when another voter is down. */
   stopCounting(name: string): void {
     this.uncounted.add(name);
   }

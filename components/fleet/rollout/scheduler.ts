@@ -1,4 +1,8 @@
-/** Schedules daemons' restarts for `up`, `fleet restart` and `fleet rollback`. The caller supplies the restart itself. */
+/**
+ * Decides which restarts may overlap, for `up`, `fleet restart` and `fleet rollback`. The caller makes each restart.
+ * Example: w1 restarts alone. Once it is healthy, w2 and w3 restart in parallel, while h2, h3 and h1 take turns.
+ * Rules: components/fleet/rollout/README.md#a-bad-commit-then-a-good-one
+ */
 
 import pLimit from "p-limit";
 import { type Failures } from "./failures";

@@ -1,4 +1,8 @@
-/** Describes hosts for the choice of a canary and the order of restarts, from their tasks. Pure. */
+/**
+ * Reads from each host's task what the choice of a canary and the order of restarts depend on. Pure.
+ * Example: a canary has rejected B because it asked for no work. The leader never asks, so it cannot be B's next canary.
+ * Rules: components/fleet/rollout/README.md#which-host-is-the-canary
+ */
 
 import { evaluationsOf, trainingOf } from "../../host/facts/jobs";
 import { type CanaryCheck } from "../../host/facts/verdicts";
@@ -98,7 +102,7 @@ function obstacleOf(task: Task, { limit = [], settings }: RolloutOptions): Canar
   const { name, activate, facts, hasStagedSwitch } = task;
   if (!matchesLimit(name, limit)) return { cause: "limited", why: "outside p2p:limit" };
   if (activate.decision.kind === "waiting") return activate.decision;
-  // Its turn would cost it the pending switch, and prove nothing.
+  // A host that trains could prove nothing, and its turn would discard the code that its pending switch needs.
   const staysBusy = hasStagedSwitch && isDeferredAtOnce(facts, settings);
   return staysBusy ? { cause: "deferred", why: "it trains" } : undefined;
 }

@@ -1,4 +1,8 @@
-/** Decides the order in which hosts are restarted. */
+/**
+ * Sorts the hosts that have to change into waves, by what their restart puts at risk.
+ * Example: h3 is down, so it starts first. Then h2 restarts before the leader h1, and w1 is in the workers' wave.
+ * Rules: components/fleet/rollout/README.md#a-bad-commit-then-a-good-one
+ */
 
 export interface Restart {
   readonly name: string;
@@ -9,9 +13,12 @@ export interface Restart {
   readonly keepsRunning: boolean;
   /** @default false */
   readonly isLeader?: boolean;
-  /** True for an old daemon with another ID. It goes first, because its restart adds a vote. @default false */
+  /**
+   * True for a daemon of the team's own scripts that has a wrong node ID. It goes first, because its restart adds a vote.
+   * @default false
+   */
   readonly isMisnamed?: boolean;
-  /** True for an old leader that would kill the new daemons. It goes next. @default false */
+  /** True for a leader of the team's own scripts that would kill the new daemons. It goes next. @default false */
   readonly killsDaemons?: boolean;
 }
 

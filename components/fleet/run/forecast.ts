@@ -1,6 +1,8 @@
 /**
- * Predicts from the probe's facts what the hosts would answer in a rollout. A preview runs the rollout against these
- * answers. A command succeeds unless the facts show that it cannot. Pure.
+ * A preview runs the real rollout, but may not touch a host. This predicts each host's answer from the probe's facts.
+ * Pure.
+ * Example: w1 trains, so its `activate` answers "deferred". w2 is idle, so it answers "ok", and then counts as running.
+ * Rules: components/fleet/rollout/README.md#what-a-preview-predicts
  */
 
 import { type Facts } from "../../host/facts";
@@ -13,7 +15,7 @@ import { type ActivateOptions, type Task, type TaskResult } from "./task";
 
 export class Forecast {
   private readonly facts: Map<string, Facts>;
-  /** A restarted daemon will meet these self-managed voters, besides the probed hosts. */
+  /** These self-managed voters are alive, so a restarted daemon will exchange heartbeats with them too. */
   private readonly liveSelfManaged: readonly string[];
 
   /** @param selfManaged voters that cannot be probed */
@@ -55,6 +57,7 @@ export function prepareFailure(task: Task): Verdict | undefined {
   const { prepare, facts } = task;
   if (prepare.decision.kind !== "needed") return undefined;
   const movesCheckout = prepare.decision.drift.some(({ kind }) => kind === "commit");
+  // An obstacle that only may stop the checkout counts as certain if it has stopped the last run.
   const obstacles = (movesCheckout ? (facts?.obstacles ?? []) : []).flatMap(
     ({ text, isCertain }) => (isCertain || facts?.lastRun?.error?.includes(text) ? [text] : []),
   );

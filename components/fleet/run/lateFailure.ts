@@ -1,4 +1,10 @@
-/** Detects new code that fails after its canary: a follower begins to lead, or the leader refuses all claims. Pure. */
+/**
+ * New code can pass its canary and still fail later: a follower makes itself leader, or the leader refuses all claims.
+ * This finds such a late failure in the probes of a run. Pure.
+ * Example: h2 gets the new code and begins to lead, while h1 still does. Had h1 been down for a minute, it would be
+ * excused.
+ * Rules: components/fleet/rollout/README.md#failures-after-the-canary
+ */
 
 import { type Facts } from "../../host/facts";
 import { follows, leads } from "../voters/leadership";
@@ -17,9 +23,9 @@ export class LateFailureDetector {
   lateFailure: LateFailure | undefined;
   /** Says for each host when it got the new code, in the order of their turns. */
   readonly switched = new Map<string, number>();
-  /** These hosts were elected while the leader was away. */
+  /** These hosts were elected while the leader was away, so their leading is no fault of the code. */
   private readonly elected = new Set<string>();
-  /** Has the times in which the planned leader did not lead, or is not known to have. */
+  /** Has the periods in which the planned leader did not lead, or is not known to have. An open one ends at Infinity. */
   private readonly absences: { from: number; until: number }[] = [];
   private isLeaderUp = true;
   private isLeadersTurn = false;
@@ -49,7 +55,7 @@ export class LateFailureDetector {
   }
 
   observe(found: ReadonlyMap<string, Facts | undefined>, now: number): void {
-    // A second leader may have deposed the first, so its absence is judged as it was before this sighting.
+    // A second leader may have deposed the first. If the absence that this probe shows counted, it would excuse itself.
     const isAway = (name: string) =>
       this.longestAbsence(this.switched.get(name) ?? now, now) >= LEADERLESS_SECONDS;
     const newLeaders = [...found].filter(([name, facts]) => this.hasBegunToLead(name, facts));
@@ -61,7 +67,7 @@ export class LateFailureDetector {
     for (const one of newLeaders) {
       if (excused.includes(one) || (!this.isLeaderUp && mayBeElected.includes(one)))
         this.elected.add(one[0]);
-      // One probe of the leader may have failed, so a later look judges this host.
+      // If the leader seems down, only its probe may have failed. A later check then judges this host.
       else if (this.isLeaderUp) this.lateFailure ??= { kind: "leads", host: one[0] };
     }
     if (this.refusesAnew(found.get(this.leader)))
@@ -74,6 +80,10 @@ export class LateFailureDetector {
     return follows(name, this.before.get(name)) === this.leader && leads(name, facts);
   }
 
+  /**
+   * Returns whether the leader refuses all claims since it has the new code. Refusals from before are not that code's
+   * fault.
+   */
   private refusesAnew(facts: Facts | undefined): boolean {
     const earlier = this.before.get(this.leader)?.paths?.activity?.claims;
     if (!facts || !this.switched.has(this.leader) || (earlier && keepsFailing(earlier)))

@@ -1,6 +1,8 @@
 /**
- * Looks at the fleet before each further restart of a run, and at its end. A look finds new code that has proved bad
- * after the canary, and a `fleet rollback`, which needs no lock and so can come at any time.
+ * Two things stop a rollout from outside: new code that fails after its canary, and a `fleet rollback`, which takes no
+ * lock. This probes some hosts for both, before each restart and at the end of the run.
+ * Example: a colleague rolls back while w1 soaks. Before w2 restarts, a voter shows that rollback, and w2 is held.
+ * Rules: components/fleet/rollout/README.md#failures-after-the-canary
  */
 
 import { type Facts } from "../../host/facts";
@@ -13,10 +15,10 @@ import { restarts, type Task } from "./task";
 import { rollbacksOn } from "./verdictSources";
 import { type VerdictTracker } from "./verdictTracker";
 
-/** A look asks the voters and this many of the workers that have switched last. The last look asks more. */
+/** A check asks the voters with the new code, and this many of the workers that got it last. The final check asks more. */
 const WORKERS = 8;
 const WORKERS_AT_END = 64;
-/** A look asks this many voters about a rollback, since that may skip some. Without voters, it asks other hosts. */
+/** A check asks this many voters about a rollback, which may have missed one. Without voters, it asks other hosts. */
 const ASKED_ABOUT_ROLLBACK = 3;
 /** An answer is good for this many seconds. The probes that check the quorum count too. */
 const VALID_SECONDS = 3;
@@ -24,7 +26,7 @@ const VALID_SECONDS = 3;
 const seconds = (): number => performance.now() / 1000;
 
 export class RolloutGuard {
-  /** Names a host that has recorded a rollback since the run began, once a look has found one. */
+  /** Names a host that has recorded a rollback since the run began, once a check has found one. */
   rolledBackOn: string | undefined;
   private readonly detector: LateFailureDetector | undefined;
   private readonly trustedHosts: readonly string[];
@@ -46,7 +48,8 @@ export class RolloutGuard {
     if (leader === undefined) return;
     const before = new Map(tasks.map(({ name, facts }) => [name, facts]));
     this.detector = new LateFailureDetector(leader, before, seconds(), this.trustedHosts);
-    // The split that has stopped an earlier run stops this one too, for as long as it lasts.
+    // A second leader that has stopped an earlier run stops this one too while it leads. Otherwise a retry would spread
+    // the code.
     const host = codeVerdicts.hostsWithLateFailure.find(
       (name) => name !== leader && leads(name, before.get(name)),
     );
@@ -57,7 +60,7 @@ export class RolloutGuard {
     return this.detector?.lateFailure;
   }
 
-  /** Probes hosts for any purpose, and takes note of what they show. */
+  /** Probes hosts for any caller, and also examines the answers, which saves probes of its own. */
   readonly probe: ProbeAgain = async (names, scope) => {
     const began = seconds();
     const found = await this.probeHosts(names, scope);
@@ -99,7 +102,7 @@ export class RolloutGuard {
     this.askedAt.delete(name);
   }
 
-  /** Hosts whose turns come together share one look. A look that fails has found nothing. */
+  /** Probes the hosts that are due. Hosts whose turns come together share one check, and a check that fails stops nothing. */
   async checkFleet({ isLast = false } = {}): Promise<void> {
     const ask = async (): Promise<void> => {
       const names = this.lateFailure || this.rolledBackOn ? [] : this.dueHosts(isLast);

@@ -1,4 +1,9 @@
-/** Decides which deploy a run belongs to: a new one, or an earlier one, which it brings to more hosts. Pure. */
+/**
+ * A rollback takes back a deploy, and not a run. This decides whether a run begins a new deploy, or continues one. Pure.
+ * Example: an `up` ships B while w2 is off. The `up` that later gives w2 B continues that deploy, so one rollback undoes
+ * both.
+ * Rules: components/fleet/deploys/README.md#the-record
+ */
 
 import { changesServices } from "../../host/compareServices";
 import { shortDigest } from "../../host/digest";
@@ -47,6 +52,7 @@ export function deployOf(tasks: readonly Task[], earlier: Deploys, run: RunOfDep
   const changing = tasks.filter(
     (task) => mayHaveNewSettings && getsNewSettings(task, earlier, wanted, run),
   );
+  // After a rollback, a limited run for the hosts that could not go back belongs to that rollback.
   const finishesRollback = last?.action === "rollback" && changing.every(isOutsideLimit);
   const continued = last && withCommit(last, run.commit);
   if (!hasNewCode && (changing.length === 0 || finishesRollback)) {
@@ -61,6 +67,7 @@ export function deployOf(tasks: readonly Task[], earlier: Deploys, run: RunOfDep
   }
 
   const { id, resumedAt } = idOf(earlier, digest, run.now);
+  // C was tried on one voter, and this run ships B, which most voters still run. A rollback of that must not lead to C.
   const undoesTrial =
     last?.action === "up" &&
     hasNewCode &&
@@ -74,6 +81,8 @@ export function deployOf(tasks: readonly Task[], earlier: Deploys, run: RunOfDep
   const about = { operator: run.operator, revision: 0, digest, isTrial, resumedAt };
   const deploy: Deploy = { id, action: "up", ...way, ...about };
   const names = changing.map(({ name }) => name);
+  // New settings of a few workers must not become the fleet's last deploy, which a rollback would then take for the bad
+  // one.
   const isOfFleet =
     hasNewCode || hostReports.onMost((_, name) => names.includes(name) || undefined).length > 0;
   const deployOn = (name: string) => (isOfFleet || names.includes(name) ? deploy : continued);
@@ -81,8 +90,8 @@ export function deployOf(tasks: readonly Task[], earlier: Deploys, run: RunOfDep
 }
 
 /**
- * Returns the ID of a deploy that the voters do not have. If a run with a limit has begun it, it keeps its ID, so that the
- * switches which that run has armed stay wanted. A worker can supply nothing but a time since the voters' last deploy.
+ * Returns the ID of a deploy that the voters do not have. If a run on some workers has begun it, it keeps its ID: a new
+ * one would cancel their pending switches. Only an ID between the voters' last one and now is taken from a worker.
  */
 function idOf({ fleet, hostReports }: Deploys, digest: string, now: string) {
   const recorded = [...hostReports.hosts.values()].flatMap(({ release }) => release.deploys ?? []);

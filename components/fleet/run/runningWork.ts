@@ -1,4 +1,9 @@
-/** Decides what a run does about the jobs that its restarts would end, and what it says about them. Pure. */
+/**
+ * A restart ends the daemon's jobs. Before the rollout, this defers the hosts that train, and lists the jobs that will
+ * end. Pure.
+ * Example: w1 trains and w2 plays games. w1 is deferred, and the plan says that w2's restart ends its selfplay.
+ * Rules: components/fleet/rollout/README.md#waiting-for-training
+ */
 
 import { describeJobs, evaluationsOf, interruptedJobs, trainingOf } from "../../host/facts/jobs";
 import { undoesRollback } from "../../host/restart";
@@ -107,7 +112,10 @@ function leaderNotes(task: Task, tasks: readonly Task[]): string[] {
   ];
 }
 
-/** The commit that a worker names goes into no command, because the stack would give it to every host. */
+/**
+ * Warns that a restart would undo a rollback. Only a voter's commit goes into the command, because a pin reaches every
+ * host.
+ */
 function rollbackNotes({ activate, prepare, facts, isVoter }: Task): string[] {
   if (!facts || !undoesRollback(activate.spec, facts)) return [];
   const running = facts.source?.commit;

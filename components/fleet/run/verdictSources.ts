@@ -1,6 +1,8 @@
 /**
- * Collects the verdicts that a run starts from: the stack's, the voters', and those that follow from rollbacks. What only
- * a worker remembers is kept apart, because it may call for a canary, but proves nothing and is never stored. Pure.
+ * Collects the verdicts on code that a run starts from: the stack's, the voters', and those that follow from rollbacks.
+ * What only a worker remembers is separate: it may call for a canary, but proves nothing and is never stored. Pure.
+ * Example: the stack has B as proven, but the voters have since recorded a rollback from B. B is untried again.
+ * Rules: components/fleet/rollout/README.md#the-verdict-on-code
  */
 
 import { type Facts } from "../../host/facts";
@@ -77,6 +79,7 @@ export function collectVerdicts(
   const added =
     known.length === 0 ? inferVerdicts(sources) : untriedAfterRollback(known, last, hostReports);
   if (!stored && known.length > 0) added.push(...inferAfterDowngrade(known, sources));
+  // The IDs of rollbacks are stored, or every run would make the code untried again, even after a new canary.
   const present = hostReports.agreed((facts) => rollbacksOn([facts]));
   const earlier = last.rollbacks.filter((time) => !present.includes(time)).slice(-MAX_ROLLBACKS);
   return {
@@ -146,7 +149,7 @@ function leaves(verdict: CodeVerdict, known: readonly CodeVerdict[], rollback: R
     (one) => one.commit === to && one.content && one.content === verdict.content,
   );
   if (from !== to && !isEqual) return true;
-  // The sources have stayed, so the host has left the packages that were proven last with them.
+  // The commit has stayed, so the rollback was about packages: it has left those that were proven last with this commit.
   const [newest, before] = known.filter((one) => one.commit === from && one.state === "proven");
   return otherPackages === true && before !== undefined && verdict === newest;
 }

@@ -1,4 +1,8 @@
-/** Keeps the verdicts on code during one run: who waits for a canary, what that has to show, and what it has shown. */
+/**
+ * Tracks during one run whether its code is untried, proven or rejected, and so which hosts have to wait for a canary.
+ * Example: B is untried, so every host needs a canary. w1 passes its soak, B is proven, and w2 no longer needs one.
+ * Rules: components/fleet/rollout/README.md#the-verdict-on-code
+ */
 
 import { canonicalJson } from "../../host/digest";
 import { type CanaryCheck, type CodeVerdict } from "../../host/facts/verdicts";
@@ -25,7 +29,7 @@ import {
   type HostWithCode,
 } from "./verdictSources";
 
-/** A host keeps this many verdicts. */
+/** A host records at most this many verdicts, and a verdict names at most this many hosts. */
 const MAX_ON_HOST = 8;
 /** A canary makes these checks even if the checks are skipped. */
 export const UNSKIPPABLE: readonly CanaryCheck[] = ["health", "services"];
@@ -142,7 +146,10 @@ export class VerdictTracker {
     return gets === "new code" || (!this.options.skipChecks && this.rejection() !== undefined);
   }
 
-  /** Returns whether most hosts run this host's code already. A daemon that does not start with it is then no evidence. */
+  /**
+   * Returns whether most hosts run this host's code already. If it does not start here, this host is at fault, and not
+   * the code.
+   */
   isLatecomer(name: string): boolean {
     const { runtime } = this.hosts.get(name)?.code ?? {};
     const installed = [...this.hosts.values()].filter(
@@ -198,11 +205,15 @@ export class VerdictTracker {
     const { commit, content, runtimes, serial, soakSeconds } = trial;
     if (failedChecks) return this.add({ ...trial, state: "rejected", checks: failedChecks });
     if (outcome !== "ok" && !switched) return;
+    // The host has skipped the soak because its code turned out to be the same, so it has proven nothing.
     if (soaked === undefined && soakSeconds !== 0) this.unchanged.add(name);
     else this.add({ commit, ...(content && { content }), runtimes, serial, state: "proven" });
   }
 
-  /** Makes the code that this host has got untried again, for every interpreter that its verdict covers. */
+  /**
+   * Makes this host's code untried again after a failure that its canary has missed, so that the next run does not spread
+   * it.
+   */
   recordLateFailure(name: string): void {
     const verdict = this.verdictFor(name);
     if (verdict?.state === "proven")

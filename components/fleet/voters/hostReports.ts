@@ -1,6 +1,8 @@
 /**
- * Says what counts as known about the whole fleet. That is what a voter reports. If no voter exists or answers, it is
- * what more than half of the stack's hosts report alike. Pure.
+ * Hosts may disagree about the fleet, and one worker must not decide for all. So a fact counts if a voter reports it. If
+ * no voter exists or answers, more than half of the stack's hosts have to report it alike. Pure.
+ * Example: only w1 reports a rollback, so it does not count. If the voter h2 reports it, it does.
+ * Rules: components/fleet/deploys/README.md#the-record
  */
 
 import { canonicalJson } from "../../host/digest";

@@ -1,4 +1,9 @@
-/** Moves the leader, as one step of a rollout. */
+/**
+ * The inventory names another leader. This orders the two restarts, so that there are never two leaders, nor none for
+ * long.
+ * Example: h1 hands over to h2. h2 fetches the data, h1 restarts as a follower, and only then h2 restarts as the leader.
+ * Rules: components/fleet/leader/README.md
+ */
 
 import { trainingOf } from "../../../host/facts/jobs";
 import { hold } from "../../conditions/hold";

@@ -1,4 +1,9 @@
-/** Registers one host's commands in a rollout, and keeps their results. */
+/**
+ * Registers one host's commands with Pulumi, and holds their results. Most begin at once; `activate` waits for its turn.
+ * Example: w2 is prepared while the canary soaks. The canary fails, so w2's `activate` is registered as held, and not
+ * run.
+ * Rules: components/fleet/rollout/README.md#a-bad-commit-then-a-good-one
+ */
 
 import * as pulumi from "@pulumi/pulumi";
 import { type CommandDecision } from "../../conditions/commandDecision";
@@ -27,8 +32,8 @@ export class HostRun {
   private earlier: Promise<Preparation> | undefined;
 
   /**
-   * Registers every command but `activate`. They are put off until the host's turn if its daemon is to be replaced and
-   * must not be disturbed before then, or if they would cancel its pending switch.
+   * Registers every command but `activate`. In two cases they wait for the host's turn: they would disturb a daemon that
+   * is yet to be taken over, or they would cancel the host's pending switch.
    */
   constructor(
     readonly task: Task,

@@ -1,4 +1,9 @@
-/** Orders the team's old leader, which kills other daemons: a takeover replaces it first, an uninstall restores it last. */
+/**
+ * A leader that the team's own scripts have started may kill the daemons on other hosts. This gives it its place in a
+ * run.
+ * Example: a takeover replaces h1's old daemon before w1's, which it would kill. An uninstall restores h1's last.
+ * Rules: docs/start/takeover.md
+ */
 
 import { type RolloutOptions } from "../rolloutOptions";
 import { restartOf } from "../soak";

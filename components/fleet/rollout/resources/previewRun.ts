@@ -1,4 +1,8 @@
-/** Simulates a host in a preview: it registers what `up` would register, and takes the results from the forecast. */
+/**
+ * Stands for a host in a preview: it registers what `up` would register, and takes the results from the forecast.
+ * Example: w1's disk is full. Its `prepare` is not run, but counts as failed, so the preview takes w2 as the canary.
+ * Rules: components/fleet/rollout/README.md#what-a-preview-predicts
+ */
 
 import { type CommandResult } from "../../run/commandResult";
 import { type Forecast, prepareFailure } from "../../run/forecast";

@@ -1,4 +1,8 @@
-/** Registers every host's resources, and starts the waves of restarts. */
+/**
+ * Begins a rollout: it registers every host's resources, and starts the waves of restarts.
+ * Example: h1 is in order, and w1 and w2 get new code. Both are prepared at once, and each then waits for its turn.
+ * Rules: components/fleet/rollout/README.md#a-bad-commit-then-a-good-one
+ */
 
 import * as pulumi from "@pulumi/pulumi";
 import { HostParent } from "../../resources/p2pHost";

@@ -1,4 +1,9 @@
-/** Finds the digest of the daemon's files (`p2p:daemonPaths`) in the wanted commit. If it stays, no restart is needed. */
+/**
+ * A commit that changes nothing in `p2p:daemonPaths` needs no restart. This finds the digest of those paths in the
+ * commit.
+ * Example: B changes only a README. Its digest equals that of A, so hosts move their checkouts, and the daemons run on.
+ * Rules: components/fleet/rollout/README.md#the-verdict-on-code
+ */
 
 import * as pulumi from "@pulumi/pulumi";
 import { packAgent } from "../../../host/agent";

@@ -1,5 +1,8 @@
 /**
- * Gives each host its turn in a rollout: decides whether it may restart now, and what its result means for the others.
+ * Gives a host its turn: it checks that the host may restart now, runs `activate`, and judges what that means for the
+ * rest.
+ * Example: voter h2 restarts once a vote is spare. If the other voters then do not count it again, h3 and h1 are held.
+ * Rules: components/fleet/rollout/README.md#who-fails-alone
  */
 
 import { bringsNewCode } from "../../../host/restart";
@@ -192,6 +195,10 @@ export class Turns {
     if (drainSeconds > 0) host.log("info", `waiting up to ${drainSeconds} s for its training`);
   }
 
+  /**
+   * Returns why the host may not restart now. The checks repeat, because another host may fail while this one is
+   * prepared.
+   */
   private async refusal(host: HostRun, wave: Wave): Promise<CommandDecision | undefined> {
     if (!host.hasBegun) {
       const early =
@@ -238,6 +245,7 @@ export class Turns {
       : hold(why === this.stopped ? ROLLOUT_STOPPED : VOTE_NEEDED, why);
   }
 
+  /** Returns whether this turn stops a voter that is alive, and so has to check the quorum first. */
   private takesVote({ task }: HostRun, wave: Wave): boolean {
     if (task.isCutOff) return false;
     if (wave !== "canary" || task.together !== undefined) return wave === "voter";

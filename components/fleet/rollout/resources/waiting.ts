@@ -1,4 +1,8 @@
-/** Decides whether a host that waits for another is held or deferred. Pure. */
+/**
+ * A host that waits for another is deferred if only a job is in the way, and otherwise held. This decides which. Pure.
+ * Example: the change of voters waits for h2. If h2 trains, h3 is deferred too. If h2 has failed, h3 is held.
+ * Rules: components/fleet/rollout/README.md#waiting-for-training
+ */
 
 import { type Hold, hold, type Waiting } from "../../conditions/hold";
 import { NO_CANARY } from "../../conditions/rolloutHolds";

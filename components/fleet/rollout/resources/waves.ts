@@ -1,4 +1,8 @@
-/** Restarts daemons in waves: a canary first, and the leader as the last voter. */
+/**
+ * Orders all restarts of an `up`. `run` lists the steps, and a step with no host to restart does nothing.
+ * Example: for new code, the canary w1 soaks. Then w2 and w3 restart, while h2, h3 and the leader h1 take turns.
+ * Rules: components/fleet/rollout/README.md#a-bad-commit-then-a-good-one
+ */
 
 import { changesServices } from "../../../host/compareServices";
 import { matchesLimit } from "../../common/limit";
@@ -57,6 +61,7 @@ export class Waves {
   async run(): Promise<void> {
     await this.changeTogether();
     await this.replaceKillingLeader();
+    // Hosts that need no canary and interrupt no daemon go first: voters that were down then count for the quorum.
     const early = this.pendingByWave(
       (name) => !this.codeVerdicts.needsCanary(name) && !this.isNewWorker(name),
     );
@@ -68,6 +73,7 @@ export class Waves {
     await this.scheduler.restartFirstWorker(this.firstWorkers());
     await this.waitForOldWorker();
     await handOver(this.hosts, this.turns, this.options);
+    // The canary has passed, or the others are held by now. Daemons that were down and waited for it start next.
     const late = this.pendingByWave();
     await this.scheduler.restartWave("starting", late.starting, Infinity);
     await this.changeVoters();
