@@ -21,7 +21,7 @@ import { declaredTailnet, tailnetObjects } from "../features/tailnet/resources/d
 import { deployedHosts } from "../features/tailnet/tags";
 import { tunnelsFeature } from "../features/tunnels/feature";
 import { declaredTunnels, tunnelObjects } from "../features/tunnels/resources/declared";
-import { goalOptions } from "../fleet/converge/converge";
+import { goalOptions } from "../fleet/converge/makeTasks";
 import { inputsOf } from "../fleet/plan/edits";
 import { readConfig } from "../fleet/resources/config";
 import { planInventory } from "../fleet/resources/inventory";

@@ -6,9 +6,13 @@ export type Light = "green" | "yellow" | "red";
 
 /**
  * A remark about the whole fleet, which the recap prints. Its light is the best that the run can still get. A green one
- * is only a note, and every other has the code of a condition.
+ * is only a note, and every other has the code of a condition. Most need no more than `notice()`; the other fields are
+ * for the commands that repeat it.
  */
-export type Notice = Remark &
+export type Notice = ForRecap &
+  ForDeploy &
+  ForRepair &
+  ForDestroy &
   (
     | { readonly light: "green"; readonly code?: string }
     | { readonly light: Light; readonly code: string }
@@ -45,34 +49,43 @@ export const nextNotice = (step: RunStep, text = `${step.advice}:`): Notice => (
   step: { urgency: "code", isDecisive: true, isAlwaysShown: true, ...step },
 });
 
-/**
- * The recap prints every notice. The flags say who else repeats it: `fleet deploy` in its last lines, or `fleet repair`
- * in its report and the chat. `isBackground` applies to green notices, as it does to a note about one host.
- */
-interface Remark extends Omit<Note, "text"> {
+/** Has what the recap needs. `isBackground` applies to green notices, as it does to a note about one host. */
+interface ForRecap extends Omit<Note, "text"> {
+  /** The text that is printed. */
   readonly reason: string;
-  /** Says whether a background notice is old. @default true if the last `up` had the same text */
-  readonly wasShown?: boolean;
-  /** `fleet deploy` ends with this green notice too. */
-  readonly isShownByDeploy?: true;
-  /** The notice says that these hosts switch by themselves, so they need no further run. */
-  readonly pendingHosts?: readonly string[];
-  /** It says what busy hosts wait for, which a later run decides anew. */
-  readonly isAboutSwitch?: true;
-  /** Its advice holds only while the stack's file pins the run's commit. */
-  readonly needsNewPin?: true;
-  /** No run can mend it, so `fleet repair` reports it, also to the chat. */
-  readonly isForOperator?: true;
-  /** A pass of `fleet repair` reports it also when the run is not red. */
-  readonly isNews?: true;
   /** Says what to do about it; null if nothing. @default the step of its condition, and none if it is green */
   readonly step?: RunStep | null;
-  /** The notice says only what its step does. It is no note, but `recap.next`. */
+  /** The notice only describes its step. It goes into `recap.next`, and is not printed as a note. */
   readonly isNext?: true;
-  /** It asks a person to renew a credential. A pass of `fleet repair` tells the chat of it. */
+  /** Says whether a background notice is old, and so left out. @default true if the last `up` had the same text */
+  readonly wasShown?: boolean;
+  /** These busy hosts switch by themselves after their jobs, so no step asks for another run on them. */
+  readonly pendingHosts?: readonly string[];
+}
+
+/** `fleet deploy` prints its own ending in place of the recap. These flags say which green notices that has. */
+interface ForDeploy {
+  readonly isShownByDeploy?: true;
+  /** It says what busy hosts wait for. If a second run confirms the old pin, that run's notice replaces it. */
+  readonly isAboutSwitch?: true;
+  /** Its advice is wrong once the old commit is pinned again, so it is then left out. */
+  readonly needsNewPin?: true;
+}
+
+/** Nobody reads the recap of a pass of `fleet repair`. These flags say what it reports even if the run is not red. */
+interface ForRepair {
+  /** No run can mend it, such as a bad disk. The recap's JSON lists it too. */
+  readonly isForOperator?: true;
+  /** The operator should hear of it soon, such as a service that keeps crashing. */
+  readonly isNews?: true;
+  /** It asks a person to renew a credential. */
   readonly isRenewal?: true;
-  /** It names what an uninstall leaves: on purpose, or because a step has failed. `fleet destroy` ends with these. */
+}
+
+/** `fleet destroy` ends with what the uninstall has left. */
+interface ForDestroy {
+  /** Says whether the thing is left on purpose, or because a step has failed. */
   readonly leftover?: "stays" | "failed";
-  /** Only `fleet destroy` shows this leftover, because its advice is wrong while the stack may be used again. */
+  /** The recap leaves it out, because its advice is wrong while the stack may be used again. */
   readonly isOnlyForDestroy?: true;
 }
