@@ -2,7 +2,13 @@
 
 import { filesIn, read } from "../../docs/pages";
 
-const READMES = ["components/fleet/rollout/README.md", "components/fleet/deploys/README.md"];
+const READMES = [
+  "components/fleet/rollout/README.md",
+  "components/fleet/deploys/README.md",
+  "components/features/busy/README.md",
+  "payload/agent/release/README.md",
+  "components/features/repair/README.md",
+];
 const MOST_LINES = 15;
 
 const tests = filesIn("test/simulation/stories", ".test.ts").map(read).join("\n");
