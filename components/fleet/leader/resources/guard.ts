@@ -3,18 +3,19 @@
 import * as pulumi from "@pulumi/pulumi";
 import { type Finding } from "../../../../hosts/finding";
 import { locateReport } from "../../../../hosts/inventory";
+import { findingLine } from "../../common/findings";
 import { condition } from "../../conditions/catalogue";
+import { notice } from "../../conditions/notice";
 import { NO_SINGLE_LEADER } from "../../conditions/run";
 import { look } from "../../conditions/step";
-import { wasDeployed } from "../../membership/dropped";
 import { isFirstRun } from "../../membership/owner";
 import { commandLine } from "../../next/commandLine";
 import { type NextStep } from "../../next/nextStep";
 import { asText, renderNext } from "../../next/render";
-import { findingLine } from "../../report/findings";
-import { notice } from "../../report/notice";
 import { InventoryRunError } from "../../resources/inventory";
+import { wasDeployed } from "../../run/dropped";
 import { type Feature, type RunStart } from "../../run/hooks";
+import { readState } from "../../state/read";
 import { leaderMistakes } from "../mistakes";
 
 const NO_LEADER_NAMED = condition({
@@ -60,7 +61,8 @@ function mistakesAgainst(leader: string, start: RunStart): Finding[] {
   const { fleet, findings } = start.inventory;
   if (!fleet) return [];
   const failover = previous.leader?.failover;
-  return leaderMistakes({ leader, failover, fleet, plan, findings }).map((one) =>
+  const lastInventory = readState(config.scope.lastOutputs, "inputs").inputs?.inventory;
+  return leaderMistakes({ leader, failover, lastInventory, fleet, plan, findings }).map((one) =>
     "line" in one ? one : locateReport(one, text, config.inventory),
   );
 }
