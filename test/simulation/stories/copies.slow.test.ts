@@ -54,12 +54,12 @@ it("hub-2 outlives the data of hub-1", async () => {
   await refuses(`${ELO} has 0 rows at the leader, and 10 in the copy`);
   expect((await worker.problem("leader")).error).toContain("it has lost its data");
   leader.write(MODEL, "untrained");
-  await worker.rounds();
-  expect(fs.readFileSync(worker.path(MODEL), "utf8")).toBe(`promoted ${MODEL}`);
+  await eventually(async () => standby.fact()?.rules[0]?.behindFiles === 1 || undefined);
 
   // 4. Fewer than half of the ratings do not end the loss.
   add(leader, 4);
   await refuses(`${ELO} has 4 rows at the leader, and 10 in the copy`);
+  expect(fs.readFileSync(worker.path(MODEL), "utf8")).toBe(`promoted ${MODEL}`);
 
   // 5. The standby restores its copy before its daemon starts.
   await leader.forwarder.kill("SIGKILL");

@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { NOTES_FOLDER } from "../../../components/features/repair/notes";
-import { REPAIR_VARIABLE } from "../../../components/fleet/unattended";
+import { REPAIR_VARIABLE } from "../../../components/fleet/settings/unattended";
 import { NODES } from "../../../components/host/forwarderNames";
 import { projectRoot } from "../../../components/shared/projectRoot";
 import { leads } from "../../../lab/simulation/host";
