@@ -8,6 +8,9 @@ const READMES = [
   "components/features/busy/README.md",
   "payload/agent/release/README.md",
   "components/features/repair/README.md",
+  "components/fleet/leader/README.md",
+  "components/features/copies/README.md",
+  "components/features/tailnet/ownership/README.md",
 ];
 const MOST_LINES = 15;
 
