@@ -1,21 +1,29 @@
 /** Pauses the passes of all machines, by a note on the hosts. */
 
-import { keepersOf, readNotes, timeAfter, writeNote } from "../../components/features/repair/notes";
+import {
+  recordHostsOf,
+  readRecords,
+  timeAfter,
+  writeRecord,
+} from "../../components/features/repair/records";
 import { operatorName } from "../../components/fleet/settings/operator";
 import { NETWORK } from "../stack/mistakes";
 import { HostSelection } from "./hostSelection";
 import { type RepairOptions } from "./repairOptions";
 
-export const keepersIn = ({ shardPlan, settings }: HostSelection) =>
-  keepersOf(shardPlan, settings.monitoring?.hosts);
+export const recordHostsIn = ({ shardPlan, settings }: HostSelection) =>
+  recordHostsOf(shardPlan, settings.monitoring?.hosts);
 
 export async function setPause({ stack, json, pause = false }: RepairOptions): Promise<void> {
   const fleet = HostSelection.open([], { stack }, NETWORK);
   if (!fleet) return;
-  const keepers = keepersIn(fleet);
-  const former = (await readNotes(keepers))?.pause;
-  const note = { at: timeAfter(former), operator: operatorName(), isPaused: pause };
-  const { hosts, missed, isRecorded } = await writeNote(keepers, { kind: "pause", ...note });
+  const recordHosts = recordHostsIn(fleet);
+  const former = (await readRecords(recordHosts))?.pause;
+  const record = { at: timeAfter(former), operator: operatorName(), isPaused: pause };
+  const { hosts, missed, isRecorded } = await writeRecord(recordHosts, {
+    kind: "pause",
+    ...record,
+  });
   const paused = isRecorded ? pause : !pause && former?.isPaused === true;
   const done = pause
     ? "Repair is paused; a pass that has begun finishes. To go on: npx fleet repair --resume"
@@ -31,10 +39,10 @@ export async function setPause({ stack, json, pause = false }: RepairOptions): P
 
 /** Pauses repair before the first host is rolled back, so that no pass works against it. A failure stops no rollback. */
 export async function pauseForRollback(fleet: HostSelection): Promise<void> {
-  const keepers = keepersIn(fleet);
-  const at = timeAfter((await readNotes(keepers))?.rollback);
-  const note = { kind: "rollback", at, operator: operatorName() } as const;
-  const { missed, isRecorded } = await writeNote(keepers, note);
+  const recordHosts = recordHostsIn(fleet);
+  const at = timeAfter((await readRecords(recordHosts))?.rollback);
+  const record = { kind: "rollback", at, operator: operatorName() } as const;
+  const { missed, isRecorded } = await writeRecord(recordHosts, record);
   process.stderr.write(
     isRecorded
       ? "fleet repair is paused until the next confirmed up\n"

@@ -14,7 +14,7 @@ import { shortCommit } from "../../components/fleet/run/versions";
 import { operatorName } from "../../components/fleet/settings/operator";
 import { type Facts } from "../../components/host/facts";
 import { type Deploy, type WantedRelease } from "../../components/host/facts/deploys";
-import { isArmed } from "../../components/host/facts/pending";
+import { isStillPending } from "../../components/host/facts/pending";
 import { hostList } from "../../components/shared/hostList";
 import { singleLine } from "../../components/shared/untrusted";
 import { type Reached } from "./hostSelection";
@@ -104,7 +104,7 @@ export function stepInRollback(
 
   const hasCode = history.isSameCode(running.commit, to.commit);
   // Its switch to the withdrawn release would also have brought what it lacks of the target.
-  const losesSwitch = isArmed(pendingSwitch) && !keepsSwitch(facts, rollback);
+  const losesSwitch = isStillPending(pendingSwitch) && !keepsSwitch(facts, rollback);
   if (losesSwitch && (!hasCode || deploys.hasMissed(name, to))) return { kind: "run" };
   const isBehind = !hasCode || history.mayLackSettings(running, to);
   const { rolledBackFrom, previous } = facts.release;
@@ -134,7 +134,7 @@ const hasDeployOf = ({ id }: Deploy, history: History): boolean =>
 export function stepByName(facts: Facts, history: History): RollbackStep {
   const { pendingSwitch, release } = facts;
   // The host still waits to switch, so the rollback cancels that. Going back as well would leave a release that was good.
-  if (isArmed(pendingSwitch) && !pendingSwitch?.isRollback)
+  if (isStillPending(pendingSwitch) && !pendingSwitch?.isRollback)
     return { kind: "stay", why: "it has not switched yet" };
   const [move, previous] = [moveOf(facts), previousOf(facts)];
   if (!move) return release.rolledBackFrom ? ROLLED_BACK : { kind: "refuse", why: NO_PREVIOUS };

@@ -1,6 +1,6 @@
 /** What is known of the stack's last runs. */
 
-import { lastSignOfLife, readNotes } from "../../components/features/repair/notes";
+import { lastSignOfLife, readRecords } from "../../components/features/repair/records";
 import { type Outputs } from "../../components/fleet/common/record";
 import { type Connector } from "../../components/host/connector";
 import { type DeployHostPlan } from "../../hosts/plan/types";
@@ -20,12 +20,15 @@ export async function lastOutputs(
 
 /** Returns when `fleet repair` last ran. It asks hosts, because a pass without work leaves nothing in Pulumi's backend. */
 export async function askOfPasses(
-  keepers: readonly DeployHostPlan[],
+  recordHosts: readonly DeployHostPlan[],
   connector?: Connector,
 ): Promise<Pick<ProductionStack, "passMinutes" | "notes">> {
-  const notes = await readNotes(keepers, connector);
-  if (!notes) return { passMinutes: undefined };
-  const at = lastSignOfLife(notes);
-  if (at === null) return { notes, passMinutes: null };
-  return { notes, passMinutes: Math.max(0, Math.floor((Date.now() - Date.parse(at)) / 60_000)) };
+  const records = await readRecords(recordHosts, connector);
+  if (!records) return { passMinutes: undefined };
+  const at = lastSignOfLife(records);
+  if (at === null) return { notes: records, passMinutes: null };
+  return {
+    notes: records,
+    passMinutes: Math.max(0, Math.floor((Date.now() - Date.parse(at)) / 60_000)),
+  };
 }

@@ -5,7 +5,7 @@ import {
   REQUIRE_CERTIFICATES,
   stepsToOpenRelay,
 } from "../../components/features/paths/firewall/droppedPaths";
-import { type Notes } from "../../components/features/repair/notes";
+import { type RepairRecords } from "../../components/features/repair/records";
 import { brokerOf } from "../../components/fleet/settings/features/relay";
 import { whyNoStandby } from "../../components/fleet/settings/features/standby";
 import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
@@ -32,8 +32,8 @@ export interface ProductionStack {
   readonly outputs: Partial<PlainOutputs>;
   /** Minutes since the last pass that could have acted; null if there was none, and undefined if no host has told. */
   readonly passMinutes: number | null | undefined;
-  /** The passes' notes. They are missing if no host has told. */
-  readonly notes?: Notes;
+  /** The passes' records. They are missing if no host has told. */
+  readonly notes?: RepairRecords;
 }
 
 const PAGE = "docs/start/production.md";

@@ -1,6 +1,6 @@
 /** Runs every check that the earlier ones leave possible, and prints each as it is known. */
 
-import { keepersOf } from "../../components/features/repair/notes";
+import { recordHostsOf } from "../../components/features/repair/records";
 import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
 import { readState } from "../../components/fleet/state/read";
 import { type CheckedInventory } from "../../hosts/checkedInventory";
@@ -119,8 +119,8 @@ async function withLastRuns(
     return [failed("production", reasonOf(error), `see: pulumi stack export --stack ${stack}`)];
   }
   const isAsked = !offline && settings.repair && "repair" in outputs;
-  const keepers = isAsked ? keepersOf(plan, settings.monitoring?.hosts) : [];
-  return checkProduction({ ...known, outputs, ...(await askOfPasses(keepers)) });
+  const recordHosts = isAsked ? recordHostsOf(plan, settings.monitoring?.hosts) : [];
+  return checkProduction({ ...known, outputs, ...(await askOfPasses(recordHosts)) });
 }
 
 /** Starts the checks of all APIs at once. */

@@ -4,7 +4,7 @@ import { type Deploys } from "../../components/fleet/deploys/deploys";
 import { shortCommit } from "../../components/fleet/run/versions";
 import { type StackPlan } from "../../components/fleet/voters/voterFacts";
 import { type Problem } from "../../components/fleet/work/types";
-import { isArmed } from "../../components/host/facts/pending";
+import { isStillPending } from "../../components/host/facts/pending";
 import { type ProbeResult } from "../../components/host/probe/types";
 import { type FleetPlan } from "../../hosts/plan/types";
 import { deploysIn } from "../control/fleetDeploys";
@@ -66,7 +66,7 @@ export function withdrawnProblems(
   return [...deploys.hostReports.hosts].flatMap(([host, facts]): Problem[] => {
     const planned = plan.hosts.get(host);
     const isMac = planned?.action === "deploy" && planned.byInstaller;
-    const counts = (isMac || host === plan.coordinator) && !isArmed(facts.pendingSwitch);
+    const counts = (isMac || host === plan.coordinator) && !isStillPending(facts.pendingSwitch);
     if (!counts || !deploys.runsWithdrawnCode(host)) return [];
     const commit = shortCommit(deploys.releaseOn(host).commit ?? "");
     const text = `it still runs commit ${commit}, which a rollback has withdrawn`;

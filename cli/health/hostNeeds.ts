@@ -1,7 +1,7 @@
 /** Decides whether a host needs a run or a person, or will get what it lacks by itself. Pure. */
 
 import { type Facts } from "../../components/host/facts";
-import { awaitsRun, isArmed, type PendingSwitch } from "../../components/host/facts/pending";
+import { awaitsRun, isStillPending, type PendingSwitch } from "../../components/host/facts/pending";
 import { type StorageProblem } from "../../components/host/facts/storage";
 import { uncheckedTorch } from "../../components/host/notes/jobs";
 import { startWarnings } from "../../components/host/notes/start";
@@ -15,7 +15,7 @@ const EXPIRY_WARNING_SECONDS = 3600;
 
 /** Returns whether the host will make its pending switch without help. */
 export function switchesByItself(pending: PendingSwitch | undefined): boolean {
-  if (!pending || !isArmed(pending) || pending.error !== null) return false;
+  if (!pending || !isStillPending(pending) || pending.error !== null) return false;
   const needsRun = awaitsRun(pending) || pending.state === "leader-differs";
   const hasTime = pending.state === "switching" || pending.secondsLeft > EXPIRY_WARNING_SECONDS;
   return !needsRun && hasTime;
@@ -27,7 +27,7 @@ export function codeNeedOf(
   code: FleetCode | undefined,
 ): "step" | "itself" | undefined {
   if (switching || switchesByItself(pendingSwitch)) return "itself";
-  if (isArmed(pendingSwitch)) return "step";
+  if (isStillPending(pendingSwitch)) return "step";
   if (!code?.pin || commit === undefined) return undefined;
   // A canary is ahead of the voters.
   const isAhead = code.pinState === "new" && code.deploys.fleet.isSameCode(commit, code.pin);

@@ -1,6 +1,10 @@
-/** Judges the last pass of `fleet repair` by the notes that the hosts keep. Pure. */
+/** Judges the last pass of `fleet repair` by the records that the hosts keep. Pure. */
 
-import { type Hindrance, lastSignOfLife, type Notes } from "../../components/features/repair/notes";
+import {
+  type Hindrance,
+  lastSignOfLife,
+  type RepairRecords,
+} from "../../components/features/repair/records";
 import { minute } from "../../components/fleet/report/text";
 import { type RepairSettings } from "../../components/fleet/settings/features/repair";
 import { describeAge } from "../../components/shared/age";
@@ -30,13 +34,13 @@ export interface Suspension extends Hindrance {
 }
 
 /** Returns what keeps the passes from acting. A pause counts at once, before a pass has met it. */
-export function suspensionOf({ pass, pause, rollback }: Notes): Suspension | undefined {
+export function suspensionOf({ pass, pause, rollback }: RepairRecords): Suspension | undefined {
   const machine = pass?.machine ?? null;
   const paused = (why: string): Suspension => ({ outcome: "paused", why, machine });
   if (pause?.isPaused) return paused(`${pause.operator} paused it at ${minute(pause.at)}`);
   if (!pass) return undefined;
-  const isAfter = (note: { readonly at: string } | undefined, time: string | null): boolean =>
-    note !== undefined && (time === null || Date.parse(note.at) > Date.parse(time));
+  const isAfter = (record: { readonly at: string } | undefined, time: string | null): boolean =>
+    record !== undefined && (time === null || Date.parse(record.at) > Date.parse(time));
   const isResumed = pass.hindrance?.outcome === "paused" && isAfter(pause, pass.at);
   if (pass.hindrance && !isResumed) return { ...pass.hindrance, machine };
   if (rollback && isAfter(rollback, lastSignOfLife({ pass })))
@@ -74,12 +78,12 @@ export function remedyFor(
 }
 
 export function repairStatus(
-  notes: Notes,
+  records: RepairRecords,
   { silentMinutes }: Pick<RepairSettings, "silentMinutes">,
   now: Date,
 ): RepairStatus {
-  const { pass, pause } = notes;
-  const suspension = suspensionOf(notes);
+  const { pass, pause } = records;
+  const suspension = suspensionOf(records);
   const lastPass = pass && {
     at: pass.at,
     ageSeconds: Math.max(0, Math.floor((now.getTime() - Date.parse(pass.at)) / 1000)),

@@ -9,7 +9,7 @@ import { hungTraining } from "../../components/fleet/work/idleTraining";
 import { type NoWorkCause, type Problem } from "../../components/fleet/work/types";
 import { type Facts } from "../../components/host/facts";
 import { describeJobs } from "../../components/host/facts/jobs";
-import { isArmed } from "../../components/host/facts/pending";
+import { isStillPending } from "../../components/host/facts/pending";
 import { describeStorage } from "../../components/host/facts/storage";
 import { type ProbeResult } from "../../components/host/probe/types";
 import { lockedFacts } from "../../components/host/sudoPassword";
@@ -156,7 +156,7 @@ function describeHang({ work, pendingSwitch }: HostStatus, facts: Facts | undefi
   if (idle.length === 0) return [];
   return [
     `its GPU is idle, and no candidate was saved lately, so this job seems to hang: ${describeJobs(idle)}`,
-    ...(isArmed(pendingSwitch) ? ["its switch to another release waits for that job"] : []),
+    ...(isStillPending(pendingSwitch) ? ["its switch to another release waits for that job"] : []),
   ];
 }
 

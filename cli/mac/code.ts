@@ -8,7 +8,7 @@ import { readState } from "../../components/fleet/state/read";
 import { HostReports } from "../../components/fleet/voters/hostReports";
 import { leads } from "../../components/fleet/voters/leadership";
 import { type Deploy } from "../../components/host/facts/deploys";
-import { awaitsRun, isArmed } from "../../components/host/facts/pending";
+import { awaitsRun, isStillPending } from "../../components/host/facts/pending";
 import { type CodeVerdict } from "../../components/host/facts/verdicts";
 import { type PreparePresent } from "../../components/host/spec";
 import { type FleetPlan } from "../../hosts/plan/types";
@@ -89,7 +89,7 @@ export function hostsLeftBehind(evidence: FolderEvidence): string[] {
     const hasCode = deploys.on(name).isSameCode(release.goodCommit ?? null, commit);
     // A leader with a later deploy keeps a switch from happening.
     const isWanted = (pendingSwitch?.deploy ?? id) >= id;
-    const switches = isWanted && isArmed(pendingSwitch) && !awaitsRun(pendingSwitch);
+    const switches = isWanted && isStillPending(pendingSwitch) && !awaitsRun(pendingSwitch);
     return hasCode || isBack || switches ? [] : name;
   });
 }

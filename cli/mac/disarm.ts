@@ -3,7 +3,7 @@
 import { awaitRun, PENDING_HOURS } from "../../components/features/busy/request";
 import { type NodeFolder } from "../../components/features/selfManaged/packedFolder";
 import { factsIn } from "../../components/fleet/conditions/commandDecision";
-import { isArmed } from "../../components/host/facts/pending";
+import { isStillPending } from "../../components/host/facts/pending";
 import { withSsh } from "../../components/host/sshConnector";
 import { hostList } from "../../components/shared/hostList";
 import { deploysIn } from "../control/fleetDeploys";
@@ -26,7 +26,7 @@ export async function disarmWorkers(
     host.action === "deploy" && !host.selfManaged && probes.has(host.name) ? host : [],
   );
   const awaitsIt = ({ facts: { pendingSwitch } }: Reached): boolean =>
-    isArmed(pendingSwitch) &&
+    isStillPending(pendingSwitch) &&
     !pendingSwitch?.isRollback &&
     pendingSwitch?.commit === commitIn(folder);
   const hosts = partition(managed, probes).reached.filter((one) => awaitsIt(one) || one.host.voter);

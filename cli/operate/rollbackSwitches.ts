@@ -11,7 +11,7 @@ import {
   type PendingRequest,
 } from "../../components/features/busy/request";
 import { type Connector } from "../../components/host/connector";
-import { awaitsRun, isArmed, targetOf } from "../../components/host/facts/pending";
+import { awaitsRun, isStillPending, targetOf } from "../../components/host/facts/pending";
 import { sshConnector } from "../../components/host/sshConnector";
 import { hostList } from "../../components/shared/hostList";
 import {
@@ -51,7 +51,10 @@ export class RollbackSwitches {
   /** Returns whether the rollback ends what the host waits for. A drain on withdrawn code stays. */
   private losesSwitch(one: Reached): boolean {
     const { pendingSwitch } = one.facts;
-    if (!isArmed(pendingSwitch) || ["leave", "refuse"].includes(this.stepOf(one)?.kind ?? ""))
+    if (
+      !isStillPending(pendingSwitch) ||
+      ["leave", "refuse"].includes(this.stepOf(one)?.kind ?? "")
+    )
       return false;
     return awaitsRun(pendingSwitch)
       ? !this.staysDrained(one)
@@ -281,7 +284,7 @@ export function unseenSwitches(
   );
   const outside = answering.flatMap(([name, { pendingSwitch }]) => {
     const awaited = { id: pendingSwitch?.deploy ?? "", commit: pendingSwitch?.commit ?? null };
-    const awaitsIt = isArmed(pendingSwitch) && deploys.on(name).isWithdrawn(awaited);
+    const awaitsIt = isStillPending(pendingSwitch) && deploys.on(name).isWithdrawn(awaited);
     return awaitsIt && !steps.has(name) ? name : [];
   });
   const say = (names: readonly string[], why: string): string[] =>

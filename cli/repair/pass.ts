@@ -2,14 +2,14 @@
 
 import { hostname } from "node:os";
 import { dirname } from "node:path";
+import { PROGRAM, programDigest } from "../../components/features/repair/programDigest";
 import {
   lastSignOfLife,
-  type Notes,
-  readNotes,
+  type RepairRecords,
+  readRecords,
   timeAfter,
-  writeNote,
-} from "../../components/features/repair/notes";
-import { PROGRAM, programDigest } from "../../components/features/repair/programDigest";
+  writeRecord,
+} from "../../components/features/repair/records";
 import { NOT_CONFIRMED, unconfirmed, whyPaused } from "../../components/features/repair/refusal";
 import {
   type PassRefusal,
@@ -24,7 +24,7 @@ import { UsageError } from "../common/usageError";
 import { interruptibly } from "../control/approval";
 import { HostSelection } from "../control/hostSelection";
 import { type RepairOptions } from "../control/repairOptions";
-import { keepersIn } from "../control/repairPause";
+import { recordHostsIn } from "../control/repairPause";
 import { tellMonitors } from "../monitors/tell";
 import { readStackConfig } from "../stack/config";
 import { recordedOutputs } from "../stack/fleetOutputs";
@@ -70,22 +70,22 @@ export async function runPass(options: RepairOptions): Promise<void> {
   const outputs = update?.outputs ?? lastOutputs(stack);
   // An address that nobody has confirmed is not dialled.
   const known = readState(outputs, "sshHosts").sshHosts ?? {};
-  const keepers = keepersIn(fleet).filter(
+  const recordHosts = recordHostsIn(fleet).filter(
     ({ name, connection }) => known[name] === connection.host.toLowerCase(),
   );
-  const notes = await readNotes(keepers);
-  const refusal = whyNoRun(repairStateIn(outputs), notes);
+  const records = await readRecords(recordHosts);
+  const refusal = whyNoRun(repairStateIn(outputs), records);
   const first: Ended = refusal
     ? { report: withoutRun(refusal.outcome, refusal.why) }
     : await run(
         (signal) => (dryRun ? runUnattended(stack, "preview") : runIfNeeded(stack, signal)),
         repair,
-        notes,
+        records,
       );
   // The run that decides on a failover only records it, so that the stack knows before any host does.
   const ended =
     first.report.movedLeader && !dryRun
-      ? after(first, await run(() => runUnattended(stack, "up"), repair, notes))
+      ? after(first, await run(() => runUnattended(stack, "up"), repair, records))
       : first;
   const report = update?.fetched ? withFetched(ended.report, update.fetched) : ended.report;
   process.stdout.write(
@@ -96,16 +96,16 @@ export async function runPass(options: RepairOptions): Promise<void> {
   process.exitCode = exitCodeOf(report);
   if (dryRun || report.outcome === "interrupted") return;
 
-  const told = await announce(stack, report, notes, fleet);
-  const at = timeAfter(notes?.pass);
-  await writeNote(keepers, {
+  const told = await announce(stack, report, records, fleet);
+  const at = timeAfter(records?.pass);
+  await writeRecord(recordHosts, {
     kind: "pass",
     at,
     told,
     machine: hostname(),
-    hindrance: hindranceOf(report, notes?.pass?.hindrance),
+    hindrance: hindranceOf(report, records?.pass?.hindrance),
     lockedSince: ended.lockedSince ?? null,
-    ...(!couldAct(report) && { actedAt: lastSignOfLife(notes) }),
+    ...(!couldAct(report) && { actedAt: lastSignOfLife(records) }),
   });
 }
 
@@ -129,18 +129,21 @@ function lastOutputs(stack: string): Readonly<Record<string, unknown>> {
 }
 
 /** A program that nobody has confirmed is not even started. */
-function whyNoRun({ confirmed }: RepairState, notes: Notes | undefined): PassRefusal | undefined {
+function whyNoRun(
+  { confirmed }: RepairState,
+  records: RepairRecords | undefined,
+): PassRefusal | undefined {
   if (!confirmed) return NOT_CONFIRMED;
   const root = dirname(findProjectFile(process.cwd()) ?? "Pulumi.yaml");
   if (programDigest(root) !== confirmed.inputs[PROGRAM]) return unconfirmed([PROGRAM]);
   // If none answers, the run says why: it may be an edit of their entries.
-  return notes ? whyPaused(notes, confirmed) : undefined;
+  return records ? whyPaused(records, confirmed) : undefined;
 }
 
 async function run(
   start: (signal: AbortSignal) => Promise<EngineRun>,
   { lockMinutes }: RepairSettings,
-  notes: Notes | undefined,
+  records: RepairRecords | undefined,
 ): Promise<Ended> {
   const { code, output, recap, result, isInterrupted } = await interruptibly(
     "hosts that have begun finish, and no other begins",
@@ -159,7 +162,7 @@ async function run(
   if (lock) {
     const { owner } = lock;
     const now = new Date();
-    const since = lockedSince(owner, notes?.pass?.lockedSince ?? null, now);
+    const since = lockedSince(owner, records?.pass?.lockedSince ?? null, now);
     const isOld = now.getTime() - Date.parse(since) >= lockMinutes * 60_000;
     const stays = isOld || (owner !== undefined && isStale(owner));
     const who = owner ? `${owner.username}@${owner.hostname} (pid ${owner.pid})` : "another run";
@@ -179,10 +182,10 @@ async function run(
 async function announce(
   stack: string,
   report: PassReport,
-  notes: Notes | undefined,
+  records: RepairRecords | undefined,
   { settings }: HostSelection,
 ): Promise<string[]> {
-  const news = newsOf(report, notes?.pass?.told ?? []);
+  const news = newsOf(report, records?.pass?.told ?? []);
   const isLocked = report.outcome === "locked" && report.needsPerson;
   const failures: string[] = [];
   let arrived = 0;
@@ -199,7 +202,7 @@ async function announce(
     if (!(error instanceof UsageError)) throw error;
     failures.push(error.message);
   }
-  if (isLocked || notes?.pass?.lockedSince)
+  if (isLocked || records?.pass?.lockedSince)
     failures.push(...(await tellOfLock(stack, isLocked ? report.reasons.join("; ") : null)));
   for (const failure of failures) process.stderr.write(`warning: not reported: ${failure}\n`);
   return toldAfter(news, arrived);

@@ -1,6 +1,6 @@
 /** What a pass did, and what it leaves to a person. Pure. */
 
-import { type Hindrance } from "../../components/features/repair/notes";
+import { type Hindrance } from "../../components/features/repair/records";
 import { type FinishedPass } from "../../components/features/repair/state";
 import { type OutcomeKind, allReasons } from "../../components/fleet/conditions/outcome";
 import { HOST_KEY_CHANGED } from "../../components/fleet/conditions/probe";

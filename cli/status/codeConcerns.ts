@@ -3,7 +3,7 @@
 import { type NextStep } from "../../components/fleet/next/nextStep";
 import { shortCommit } from "../../components/fleet/run/versions";
 import { hungTraining } from "../../components/fleet/work/idleTraining";
-import { awaitsRun, describePending, isArmed } from "../../components/host/facts/pending";
+import { awaitsRun, describePending, isStillPending } from "../../components/host/facts/pending";
 import { alike } from "../health/alike";
 import { type FleetCode, type PinState } from "../health/code";
 import { type Concern } from "../health/concern";
@@ -34,13 +34,13 @@ function lackingHosts(
       one.state === "HEALTHY" &&
       !withdrawn.has(one.host) &&
       // A voter of another stack has that stack's deploys.
-      (isArmed(one.pendingSwitch) || code?.deploys.hostReports.hosts.has(one.host)) &&
+      (isStillPending(one.pendingSwitch) || code?.deploys.hostReports.hosts.has(one.host)) &&
       codeNeedOf(one, code) === "step",
   );
 }
 
 function describeLack({ commit, pendingSwitch }: HostStatus, code: FleetCode | undefined): string {
-  if (pendingSwitch && isArmed(pendingSwitch)) {
+  if (pendingSwitch && isStillPending(pendingSwitch)) {
     const { error, state } = pendingSwitch;
     const expires = error === null && state !== "leader-differs" && !awaitsRun(pendingSwitch);
     return `${expires ? "its pending switch is about to expire: " : ""}it ${describePending(pendingSwitch)}`;

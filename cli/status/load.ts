@@ -1,6 +1,6 @@
 /** Reads the inventory and the stack, and asks the hosts for everything that `fleet status` shows. */
 
-import { keepersOf, readNotes } from "../../components/features/repair/notes";
+import { recordHostsOf, readRecords } from "../../components/features/repair/records";
 import { findOpenNames } from "../../components/features/tunnels/openNames";
 import { type Connector } from "../../components/host/connector";
 import { loadInventory } from "../../hosts/inventory";
@@ -83,7 +83,7 @@ export async function loadStatus(
 }
 
 /**
- * Reads the notes of `fleet repair`, only from hosts that have just answered, so that nobody waits twice for a dead
+ * Reads the records of `fleet repair`, only from hosts that have just answered, so that nobody waits twice for a dead
  * one.
  */
 async function askOfRepair(
@@ -92,9 +92,11 @@ async function askOfRepair(
   { facts }: FleetObservation,
 ): Promise<RepairStatus | undefined> {
   if (!repair) return undefined;
-  const keepers = keepersOf(shardPlan, monitoring?.hosts).filter(({ name }) => facts.get(name));
-  const notes = await readNotes(keepers);
-  return notes && repairStatus(notes, repair, new Date());
+  const recordHosts = recordHostsOf(shardPlan, monitoring?.hosts).filter(({ name }) =>
+    facts.get(name),
+  );
+  const records = await readRecords(recordHosts);
+  return records && repairStatus(records, repair, new Date());
 }
 
 /**

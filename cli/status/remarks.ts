@@ -8,7 +8,7 @@ import { refusalOf } from "../../components/fleet/run/work";
 import { isBroken } from "../../components/fleet/voters/leadership";
 import { linkNotes } from "../../components/fleet/work/links";
 import { workRemark } from "../../components/fleet/work/text";
-import { describePending, isArmed } from "../../components/host/facts/pending";
+import { describePending, isStillPending } from "../../components/host/facts/pending";
 import { describeStorage } from "../../components/host/facts/storage";
 import { type ProbeResult } from "../../components/host/probe/types";
 import { lockedFacts } from "../../components/host/sudoPassword";
@@ -72,7 +72,8 @@ function otherDetail(
     selfManaged ? detail.split("; ", 2).join("; ") : "",
     (facts && refusalOf(facts)) ?? "",
     probe?.class === "degraded" && lockedFacts(probe) ? probe.reason : "",
-    ...(pendingSwitch && (isArmed(pendingSwitch) || (rollout?.pending.includes(host) ?? false))
+    ...(pendingSwitch &&
+    (isStillPending(pendingSwitch) || (rollout?.pending.includes(host) ?? false))
       ? [describePending(pendingSwitch)]
       : []),
     ...problems.flatMap((problem) => (problem.host === host ? problem.text : [])),

@@ -1,7 +1,7 @@
 /** Chooses the next step for a host, for `fleet why` and for `fleet status`. Pure. */
 
 import { type Urgency } from "../../components/fleet/next/nextStep";
-import { isArmed } from "../../components/host/facts/pending";
+import { isStillPending } from "../../components/host/facts/pending";
 import { LOOP_NAME } from "../../components/ringrift/loop";
 import { type Topic } from "../health/concern";
 import { type Explanation } from "../health/explain";
@@ -149,7 +149,7 @@ function quietStep(explanation: Explanation, context: StepContext): DraftStep {
       onHost(context, "logs"),
     );
   // It is idle on purpose until it has switched.
-  if (isArmed(status?.pendingSwitch)) return watch;
+  if (isStillPending(status?.pendingSwitch)) return watch;
   if (status?.work?.idle && lostClaims)
     return optional(
       look(

@@ -7,7 +7,7 @@ import time
 
 from agent.paths import BASE
 
-# `fleet repair` writes this file on the host (components/features/repair/notes.ts).
+# `fleet repair` writes this file on the host (components/features/repair/records.ts).
 NOTE = BASE + "/repair/pass.json"
 
 

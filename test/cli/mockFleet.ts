@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { type ServerChannel } from "ssh2";
 import { stringify } from "yaml";
-import { type PassRecord, NOTES_FOLDER } from "../../components/features/repair/notes";
+import { type RepairRecord, RECORDS_FOLDER } from "../../components/features/repair/records";
 import { packAgent } from "../../components/host/agent";
 import { type Facts } from "../../components/host/facts";
 import { type ActivatePresent, type PreparePresent } from "../../components/host/spec";
@@ -46,7 +46,7 @@ export class MockFleet {
   /** Hosts on which no command answers. */
   broken = new Set<string>();
   /** The notes of `fleet repair` that every host keeps. */
-  notes: PassRecord[] = [];
+  notes: RepairRecord[] = [];
   /** Fields of a phase's verdict, other than those of a success. */
   onPhase: (host: string) => Promise<object> | object = () => ({});
   /** Where the gateway forwards to: a host's `address:port` → that of its server here. */
@@ -161,7 +161,7 @@ export class MockFleet {
     if (command.endsWith(" -IB -"))
       return execFileSync("python3", ["-IB", "-"], { input }).toString();
     if (/" facts\b/.test(command)) return `${JSON.stringify(this.probe(host, input))}\n`;
-    if (command.includes(`cat ${NOTES_FOLDER}/`))
+    if (command.includes(`cat ${RECORDS_FOLDER}/`))
       return [...this.notes.map((note) => JSON.stringify(note)), "notes-done\n"].join("\n");
     if (command.includes("copier.py accept"))
       return this.facts[host]?.transfers.loss ? `accepted: ${host}\n` : "error: no loss\n";

@@ -5,7 +5,7 @@ import { json } from "node:stream/consumers";
 import { tellChat } from "../../cli/repair/chat";
 import { lockedSince, lockIn } from "../../cli/repair/lock";
 import { exitCodeOf, newsOf, type PassReport, withoutRun } from "../../cli/repair/report";
-import { newestNotes, timeAfter } from "../../components/features/repair/notes";
+import { newestRecords, timeAfter } from "../../components/features/repair/records";
 import { readEngineCommand } from "../../components/fleet/common/engineCommand";
 import { readSettings } from "../../components/fleet/settings/fleetSettings";
 
@@ -102,7 +102,7 @@ it("a resume outweighs the pause on a host that missed it, also by a clock that 
   const pause = { kind: "pause", at, operator: "ops", isPaused: true } as const;
   const resume = { ...pause, at: timeAfter(pause, Date.parse(at) - 60_000), isPaused: false };
   const outputs = [JSON.stringify(resume), `{"kind": "pau\n${JSON.stringify(pause)}`];
-  expect(newestNotes(outputs)).toEqual({ pause: resume });
+  expect(newestRecords(outputs)).toEqual({ pause: resume });
 });
 
 it.each([

@@ -9,8 +9,8 @@ import { json } from "node:stream/consumers";
 import { repairStatus } from "../../cli/health/lastPass";
 import { takeConfirmedFiles } from "../../cli/repair/fetch";
 import { runPass } from "../../cli/repair/pass";
-import { newestNotes } from "../../components/features/repair/notes";
 import { PROGRAM } from "../../components/features/repair/programDigest";
+import { newestRecords } from "../../components/features/repair/records";
 import { recapVariable } from "../../components/fleet/common/recapFile";
 import { LOCK_TEST_VARIABLE, REPAIR_VARIABLE } from "../../components/fleet/settings/unattended";
 
@@ -155,7 +155,7 @@ it("goes on if --fetch fails, and tells why only if the pass is then refused", a
   expect([await fetching(), chat]).toEqual(["done", []]);
   endings["look"] = REFUSED;
   expect([await fetching(), chat]).toEqual(["refused", [expect.stringContaining("no remote")]]);
-  expect(newestNotes(Object.values(files)).pass?.hindrance?.why).toBe(
+  expect(newestRecords(Object.values(files)).pass?.hindrance?.why).toBe(
     "the inventory has changed; --fetch: no remote",
   );
 });
@@ -174,7 +174,7 @@ describe("a sign of life", () => {
     const old = `${JSON.stringify({ ...JSON.parse(files["pass.json"] ?? ""), at })}\n`;
     files["pass.json"] = old;
     const status = () =>
-      repairStatus(newestNotes(Object.values(files)), { silentMinutes: 60 }, new Date());
+      repairStatus(newestRecords(Object.values(files)), { silentMinutes: 60 }, new Date());
 
     hinder();
     for (let count = 0; count < 2; count++) expect([await pass(), pings]).toEqual([outcome, 0]);

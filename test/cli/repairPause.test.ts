@@ -2,7 +2,7 @@
 
 import { type HostSelection } from "../../cli/control/hostSelection";
 import { pauseForRollback, setPause } from "../../cli/control/repairPause";
-import { keepersOf, readNotes } from "../../components/features/repair/notes";
+import { recordHostsOf, readRecords } from "../../components/features/repair/records";
 
 const NAMES = ["h1", "h2", "h3", "w1", "w2"];
 const hosts = NAMES.map((name) => {
@@ -81,7 +81,7 @@ describe("with one voter and four workers", () => {
     off = ["h1", "h2"];
     expect((await printed(() => setPause({ pause: true }))).code).toBe(0);
     off = [];
-    expect((await readNotes(keepersOf(fleet.shardPlan)))?.pause?.isPaused).toBe(true);
+    expect((await readRecords(recordHostsOf(fleet.shardPlan)))?.pause?.isPaused).toBe(true);
   });
 
   it("does not count them while the voter answers", async () => {

@@ -2,7 +2,7 @@
 
 import { isRefusal } from "../../cli/deploy/gitToken";
 import { CATEGORY_NAMES } from "../../components/features/copies/standbyCopy";
-import { NOTES_FOLDER } from "../../components/features/repair/notes";
+import { RECORDS_FOLDER } from "../../components/features/repair/records";
 import { codeDigest } from "../../components/host/facts/prepared";
 import { AWS_FOLDERS } from "../../components/host/facts/programs";
 import { mirrorWithLogin } from "../../components/host/installPython";
@@ -142,7 +142,7 @@ export const SHARED: Record<string, Record<string, unknown>> = {
     GROUP_BY: jsonIn("features/monitoring/alertmanager.ts", /group_by: (.*),/),
     LATE_LABEL: { ending: jsonIn("features/monitoring/alertmanager.ts", /'ending!=(.*)'/) },
   },
-  "exporter.repair_watch": { "NOTE.rpartition('/')[0]": NOTES_FOLDER },
+  "exporter.repair_watch": { "NOTE.rpartition('/')[0]": RECORDS_FOLDER },
   "exporter.trouble": { [`plain(${JSON.stringify(`a${MARKUP_CHARACTERS}`)})`]: "a" },
   "forwarder.auth.guests": { LARGEST_NUMBER, ...results("number_of", hashNumber, NODES) },
   "forwarder.join.join_rules": { NO_EXPIRY: jsonIn("rentals/startKey.ts", /NEVER = (.*);/) },

@@ -1,7 +1,7 @@
 /** Says what a busy worker waits for at the end of a run. Pure. */
 
 import { type WantedRelease } from "../../host/facts/deploys";
-import { awaitsRun, isArmed, type PendingSwitch } from "../../host/facts/pending";
+import { awaitsRun, isStillPending, type PendingSwitch } from "../../host/facts/pending";
 
 export interface BusyWorker {
   readonly runsWanted: boolean;
@@ -38,7 +38,7 @@ export function leadsTo(
   pending: BusyWorker["pending"],
   wanted: WantedRelease | undefined,
 ): boolean {
-  if (!pending || !isArmed(pending) || awaitsRun(pending)) return false;
+  if (!pending || !isStillPending(pending) || awaitsRun(pending)) return false;
   const { isRollback, deploy, commit } = pending;
   return !!isRollback || (deploy === undefined ? commit === wanted?.commit : deploy === wanted?.id);
 }

@@ -4,7 +4,7 @@ import { TRAINS } from "../../fleet/conditions/rolloutHolds";
 import { type Deploys } from "../../fleet/deploys/deploys";
 import { failureOf } from "../../fleet/run/commandResult";
 import { restarts, type Task, type TaskResult } from "../../fleet/run/task";
-import { isArmed } from "../../host/facts/pending";
+import { isStillPending } from "../../host/facts/pending";
 import { codeDigest } from "../../host/facts/prepared";
 import { type BusyWorker } from "./awaited";
 
@@ -36,9 +36,10 @@ export function hasSameSwitch({ prepare, activate, facts }: Task): boolean {
 }
 
 /** Returns whether the host has an armed switch whose code this run's `prepare` would replace. */
-export function hasStagedSwitch({ prepare: { spec }, facts }: Task): boolean {
+export function hasSwitchToOtherCode({ prepare: { spec }, facts }: Task): boolean {
   const pending = facts?.pendingSwitch;
-  if (!pending || !isArmed(pending) || pending.isRollback || spec.state === "absent") return false;
+  if (!pending || !isStillPending(pending) || pending.isRollback || spec.state === "absent")
+    return false;
   return pending.code !== codeDigest(spec);
 }
 
@@ -47,16 +48,16 @@ const needsNoRestart = ({ activate, keepsRunning }: Task): boolean =>
   activate.decision.kind === "in-order" || keepsRunning === true;
 
 /** Returns whether a pass of `fleet repair` leaves the host's switch as it is, armed or ended. */
-export const isLeftByPass = (task: Task, { isPass }: Rules): boolean =>
+export const isUntouchedByPass = (task: Task, { isPass }: Rules): boolean =>
   isPass && (hasSameSwitch(task) || !!task.facts?.pendingSwitch?.isRollback);
 
 /** Returns the request that a host gets before the rollout, so that it begins no job on a release that it is leaving. */
 export function beforeRollout(task: Task, rules: Rules): "hold" | "cancel" | undefined {
   const { facts } = task;
-  if (isLeftByPass(task, rules)) return undefined;
+  if (isUntouchedByPass(task, rules)) return undefined;
   if (!maySwitchAlone(task, rules) || needsNoRestart(task))
     return facts?.pendingSwitch || (facts?.hasDrainLease && !restarts(task)) ? "cancel" : undefined;
-  const isDrained = hasSameSwitch(task) && isArmed(facts?.pendingSwitch);
+  const isDrained = hasSameSwitch(task) && isStillPending(facts?.pendingSwitch);
   return restarts(task) && !isDrained ? "hold" : undefined;
 }
 
@@ -78,7 +79,7 @@ export function workerAfter(
 ): BusyWorker {
   // The agent removes a pending switch whenever it tries another release.
   const hasTried = result.activate.kind === "verdict" && !waitsForJob(result);
-  const hasLostCode = hasTried || (hasStagedSwitch(task) && !result.keepsStaged);
+  const hasLostCode = hasTried || (hasSwitchToOtherCode(task) && !result.keepsPreparedCode);
   return {
     runsWanted: needsNoRestart(task),
     runsWithdrawnCode: deploys?.runsWithdrawnCode(task.name) ?? false,

@@ -11,7 +11,7 @@ import { isDeployed } from "../../fleet/run/runDeploy";
 import { isActivated, type Task, type TaskResult } from "../../fleet/run/task";
 import { isUnattended } from "../../fleet/settings/unattended";
 import { packAgent } from "../../host/agent";
-import { awaitsRun, isArmed } from "../../host/facts/pending";
+import { awaitsRun, isStillPending } from "../../host/facts/pending";
 import { stageScript } from "../../host/remoteText";
 import { whyDowngrade } from "../../shared/version";
 import { releaseChecksFeature } from "../releaseChecks/feature";
@@ -20,8 +20,8 @@ import { type Awaited, awaitedBy } from "./awaited";
 import {
   beforeRollout,
   hasSameSwitch,
-  hasStagedSwitch,
-  isLeftByPass,
+  hasSwitchToOtherCode,
+  isUntouchedByPass,
   maySwitchAlone,
   type Rules,
   waitsForJob,
@@ -45,7 +45,7 @@ class BusyRun implements FeatureRun {
   private readonly awaited = new Map<string, Awaited>();
   private readonly withAgent = new Set<string>();
   private readonly failures = new Map<string, string>();
-  private said: Notice[] = [];
+  private finalNotices: Notice[] = [];
 
   constructor(
     private readonly start: RunStart,
@@ -71,7 +71,7 @@ class BusyRun implements FeatureRun {
     );
     return tasks.map((task) =>
       maySwitchAlone(task, this.rules)
-        ? { ...task, finishesJobs: true, hasStagedSwitch: hasStagedSwitch(task) }
+        ? { ...task, finishesJobs: true, hasSwitchToOtherCode: hasSwitchToOtherCode(task) }
         : task,
     );
   }
@@ -80,7 +80,8 @@ class BusyRun implements FeatureRun {
     if (end.rolloutGuard?.rolledBackOn !== undefined) return this.endOwnDrains(end);
     const checks = this.checks.flatMap((run) => run.notices?.() ?? []);
     const distrust = whyDistrusted(end, checks);
-    const isTaken = !!end.runDeploy && isDeployed(end.runDeploy, end.tasks.values(), end.results);
+    const isOnAnyHost =
+      !!end.runDeploy && isDeployed(end.runDeploy, end.tasks.values(), end.results);
     await Promise.all(
       this.tasks.map(async (task) => {
         const result = end.results.get(task.name);
@@ -91,16 +92,16 @@ class BusyRun implements FeatureRun {
         )
           return;
         // A request that failed before the rollout is settled below, unless a restart has replaced the pending switch.
-        const isUnsettled = this.failures.delete(task.name);
-        if ((isActivated(result) || isPlanned(result)) && !(isUnsettled && task.keepsRunning))
+        const hasFailedRequest = this.failures.delete(task.name);
+        if ((isActivated(result) || isPlanned(result)) && !(hasFailedRequest && task.keepsRunning))
           return;
         const isTrusted = distrust === undefined && !end.codeVerdicts?.needsCanary(task.name);
-        const awaited = this.decide(task, result, end, { isTrusted, isTaken });
-        await this.apply(task, result, end, awaited, isUnsettled);
+        const awaited = this.decide(task, result, end, { isTrusted, isOnAnyHost });
+        await this.apply(task, result, end, awaited, hasFailedRequest);
         await this.endWithdrawal(task, end);
       }),
     );
-    this.said = this.noticesAfter(end, distrust);
+    this.finalNotices = this.noticesAfter(end, distrust);
   }
 
   /** Ends only this run's drains, after a rollback during the run. Pending switches are then the rollback's, and stay. */
@@ -136,20 +137,23 @@ class BusyRun implements FeatureRun {
     task: Task,
     result: TaskResult,
     { runDeploy, rolloutGuard }: RunEnd,
-    { isTrusted, isTaken }: { readonly isTrusted: boolean; readonly isTaken: boolean },
+    { isTrusted, isOnAnyHost }: { readonly isTrusted: boolean; readonly isOnAnyHost: boolean },
   ): Awaited {
     const { rules } = this;
     if (!maySwitchAlone(task, rules)) return "nothing";
-    const isLeft = isLeftByPass(task, rules);
-    const worker = workerAfter(task, result, isTrusted && !isLeft, runDeploy?.earlier);
-    if (isLeft && ((isTrusted && isArmed(worker.pending)) || worker.pending?.isRollback))
+    const isUntouched = isUntouchedByPass(task, rules);
+    const worker = workerAfter(task, result, isTrusted && !isUntouched, runDeploy?.earlier);
+    if (
+      isUntouched &&
+      ((isTrusted && isStillPending(worker.pending)) || worker.pending?.isRollback)
+    )
       return "earlier switch";
     const commit = this.start.config.source?.commit ?? null;
     const own = runDeploy?.deployOn(task.name)?.to ?? { id: "", commit };
     // After an attempt that no host has taken, or that has proved bad, the release before is the newest proven one.
-    const unchanged = isTaken ? undefined : runDeploy?.earlier.on(task.name).last?.to;
+    const unchanged = isOnAnyHost ? undefined : runDeploy?.earlier.on(task.name).last?.to;
     const earlier = rolloutGuard?.lateFailure ? runDeploy?.deploy?.from : unchanged;
-    const wanted = isTrusted && (isTaken || worker.isReady) ? own : earlier;
+    const wanted = isTrusted && (isOnAnyHost || worker.isReady) ? own : earlier;
     // A pass of `fleet repair` begins no drain.
     const runsWithdrawnCode = worker.runsWithdrawnCode && !rules.isPass;
     return awaitedBy({ ...worker, runsWithdrawnCode }, wanted);
@@ -161,7 +165,7 @@ class BusyRun implements FeatureRun {
     result: TaskResult,
     end: RunEnd,
     awaited: Awaited,
-    isUnsettled: boolean,
+    hasFailedRequest: boolean,
   ): Promise<void> {
     const { name, facts } = task;
     const before = beforeRollout(task, this.rules);
@@ -171,20 +175,21 @@ class BusyRun implements FeatureRun {
         : awaited === "run" &&
           end.runDeploy &&
           awaitRun(name, end.runDeploy.earlier, this.start.shardPlan);
-    const isKept = awaited === "earlier switch";
-    if (isKept && before === "hold") await this.send(task, { action: "release" });
-    if (isKept || (request && (await this.send(task, request))))
+    const keepsEarlierSwitch = awaited === "earlier switch";
+    if (keepsEarlierSwitch && before === "hold") await this.send(task, { action: "release" });
+    if (keepsEarlierSwitch || (request && (await this.send(task, request))))
       return void this.awaited.set(name, awaited);
-    const isArmedStill = before === undefined && isArmed(facts?.pendingSwitch);
+    const hasUntouchedSwitch = before === undefined && isStillPending(facts?.pendingSwitch);
     // A pass keeps the record of a switch that has ended, or the next pass would arm it again.
-    const action = isLeftByPass(task, this.rules) && !isArmedStill ? "release" : "cancel";
-    if (isUnsettled || request || this.hasDrained(task, result) || isArmedStill)
+    const action =
+      isUntouchedByPass(task, this.rules) && !hasUntouchedSwitch ? "release" : "cancel";
+    if (hasFailedRequest || request || this.hasDrained(task, result) || hasUntouchedSwitch)
       await this.send(task, { action });
     this.awaited.set(name, "nothing");
   }
 
   notices(): readonly Notice[] {
-    return this.said;
+    return this.finalNotices;
   }
 
   private includes({ name }: Task): boolean {
@@ -193,11 +198,14 @@ class BusyRun implements FeatureRun {
 
   /** Sends a request, and returns whether it was carried out. A preview assumes that it would be. */
   private async send(task: Task, request: PendingRequest): Promise<boolean> {
-    const [arms, wasArmed] = [request.action === "arm", isArmed(task.facts?.pendingSwitch)];
-    if (wasArmed) noteOwnWork();
+    const [arms, wasPending] = [
+      request.action === "arm",
+      isStillPending(task.facts?.pendingSwitch),
+    ];
+    if (wasPending) noteOwnWork();
     const failure = pulumi.runtime.isDryRun() ? undefined : await this.deliver(task, request);
     const what = arms ? "armed" : request.action === "cancel" ? "cancelled" : "checked";
-    if (failure !== undefined && (arms || wasArmed) && !this.failures.has(task.name))
+    if (failure !== undefined && (arms || wasPending) && !this.failures.has(task.name))
       this.failures.set(task.name, `its switch could not be ${what}: ${failure}`);
     return failure === undefined;
   }
@@ -226,7 +234,7 @@ class BusyRun implements FeatureRun {
       this.tasks.filter(({ name }) => this.awaited.get(name) === what && !this.failures.has(name));
     const namesOf = (tasks: readonly Task[]): string[] => tasks.map(({ name }) => name).sort();
     const earlier = awaiting("earlier switch");
-    const kept = earlier.filter(({ facts }) => !awaitsRun(facts?.pendingSwitch));
+    const earlierSwitches = earlier.filter(({ facts }) => !awaitsRun(facts?.pendingSwitch));
     const pending = namesOf(awaiting("wanted release"));
     const deferred = [...end.results].flatMap(([name, one]) => (waitsForJob(one) ? name : []));
     const isSettled = (name: string): boolean =>
@@ -238,13 +246,18 @@ class BusyRun implements FeatureRun {
     const waiting = canWait ? deferred.filter((name) => !isSettled(name)).sort() : [];
     const hosts = {
       pending,
-      kept: new Map(
-        kept.flatMap(({ name, facts }) =>
+      earlierSwitches: new Map(
+        earlierSwitches.flatMap(({ name, facts }) =>
           facts?.pendingSwitch ? [[name, facts.pendingSwitch]] : [],
         ),
       ),
-      needRun: namesOf([...awaiting("run"), ...earlier.filter((task) => !kept.includes(task))]),
-      cancelled: namesOf(awaiting("nothing").filter(({ facts }) => isArmed(facts?.pendingSwitch))),
+      needRun: namesOf([
+        ...awaiting("run"),
+        ...earlier.filter((task) => !earlierSwitches.includes(task)),
+      ]),
+      cancelled: namesOf(
+        awaiting("nothing").filter(({ facts }) => isStillPending(facts?.pendingSwitch)),
+      ),
       waiting,
       overdue: namesOf(
         this.tasks.filter(({ name, facts }) => deferred.includes(name) && isOverdue(facts)),

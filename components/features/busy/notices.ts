@@ -29,7 +29,7 @@ export interface BusyHosts {
   /** These hosts switch by themselves. */
   readonly pending: readonly string[];
   /** These hosts keep the switch that an earlier command has armed. */
-  readonly kept: ReadonlyMap<string, PendingSwitch>;
+  readonly earlierSwitches: ReadonlyMap<string, PendingSwitch>;
   /** These hosts run withdrawn code, and are drained until another run gives them the wanted release. */
   readonly needRun: readonly string[];
   readonly cancelled: readonly string[];
@@ -72,7 +72,7 @@ export function busyNotices(hosts: BusyHosts, stack: string, limit: readonly str
       `claims nothing new, and switches by itself once its job has ended; this expires after ${PENDING_HOURS} hours`,
     ).map((one) => ({ ...one, pendingHosts: hosts.pending })),
     ...groupBy(
-      [...hosts.kept],
+      [...hosts.earlierSwitches],
       ([, pending]) => targetOf(pending),
       ([[, pending]], alike) =>
         about(

@@ -165,8 +165,8 @@ export function rolledBackNotices(host: string, stack: string): Notice[] {
  */
 export function wayBackFor(deploy: Deploy | undefined, after: Facts | undefined, stack: string) {
   const commit = deploy?.action === "up" ? deploy.from.commit : null;
-  const isKept = !after || after.release.previous;
-  const words = isKept || !isCommitId(commit) ? "rollback" : `deploy ${commit} --skip-checks`;
+  const hasPrevious = !after || after.release.previous;
+  const words = hasPrevious || !isCommitId(commit) ? "rollback" : `deploy ${commit} --skip-checks`;
   const { P2P_ALLOW_QUORUM_LOSS } = process.env;
   const command = `npx fleet ${words}${forFlag(deploy?.id)} --stack ${shellWord(stack)}`;
   return withOverrides(command, { P2P_ALLOW_QUORUM_LOSS });

@@ -24,7 +24,7 @@ import { isUnattended, LOCK_TEST_VARIABLE, REPAIR_VARIABLE } from "../../fleet/s
 import { type StackPlan, voterFactsOf } from "../../fleet/voters/voterFacts";
 import { type Facts } from "../../host/facts";
 import { allowsDowngrade, DOWNGRADE_VARIABLE } from "../../shared/version";
-import { keepersOf, type Notes, readNotes } from "./notes";
+import { recordHostsOf, type RepairRecords, readRecords } from "./records";
 import {
   changedInputs,
   NOT_CONFIRMED,
@@ -58,7 +58,7 @@ export const repairFeature: Feature = async (start) => {
   if (!confirmed) return refuse(NOT_CONFIRMED);
   const changed = changedInputs(confirmed.inputs, await inputsOf(start));
   if (changed.length > 0 || !config.repair) return refuse(unconfirmed(changed));
-  const refusal = whyNotNow(start) ?? whyPaused(await notesOf(start), confirmed);
+  const refusal = whyNotNow(start) ?? whyPaused(await recordsOf(start), confirmed);
   if (refusal) return refuse(refusal);
   const { maxPerDay } = config.repair;
   return new Pass({ state, maxPerDay, now, leader: plan.coordinator }, confirmed, start.shardPlan);
@@ -93,8 +93,8 @@ class Pass implements FeatureRun {
     const voters = voterFactsOf(this.plan, seen);
     const hosts = [...seen.keys()].filter((name) => wasRolledBack(seen.get(name), this.confirmed));
     const isMost = voters.size === 0 && hosts.length > seen.size / 2;
-    const witness = hosts.find((name) => isMost || voters.has(name));
-    if (witness !== undefined) refuse(rolledBack(`on ${witness}`));
+    const reporter = hosts.find((name) => isMost || voters.has(name));
+    if (reporter !== undefined) refuse(rolledBack(`on ${reporter}`));
     return Promise.resolve();
   }
 
@@ -138,13 +138,13 @@ async function endPass(
 function confirming(start: RunStart, inputs: Inputs): FeatureRun {
   const { config, now } = start;
   const stackFile = stackFileDigest();
-  const notes = config.probe ? notesOf(start) : undefined;
+  const records = config.probe ? recordsOf(start) : undefined;
   let repair = repairStateIn(config.scope.lastOutputs);
   let steps: RunStep[] = [];
   return {
     async finish(end) {
       const rollbacks = [
-        (await notes)?.rollback?.at,
+        (await records)?.rollback?.at,
         ...[...end.tasks.values()].map(({ facts }) => facts?.release.rolledBackFrom?.at),
       ].filter((at) => at !== undefined);
       const isPartial =
@@ -154,7 +154,7 @@ function confirming(start: RunStart, inputs: Inputs): FeatureRun {
       const hasSource = config.source !== null;
       const run = { inputs, stackFile, now, isPartial, hasSource, rollbacks };
       repair = afterUp(repair, end, run);
-      const pause = (await notes)?.pause;
+      const pause = (await records)?.pause;
       if (config.state === "present")
         steps = suspensionSteps(repair.confirmed, rollbacks, pause, stackName());
     },
@@ -163,8 +163,8 @@ function confirming(start: RunStart, inputs: Inputs): FeatureRun {
   };
 }
 
-function notesOf({ shardPlan, config, connector }: RunStart): Promise<Notes | undefined> {
-  return readNotes(keepersOf(shardPlan, config.monitoring?.hosts), connector);
+function recordsOf({ shardPlan, config, connector }: RunStart): Promise<RepairRecords | undefined> {
+  return readRecords(recordHostsOf(shardPlan, config.monitoring?.hosts), connector);
 }
 
 function writePassResult(result: PassResult): void {

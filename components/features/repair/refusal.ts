@@ -1,7 +1,7 @@
 /** Whether a pass may run at all. Pure. */
 
 import { type Facts } from "../../host/facts";
-import { type Notes } from "./notes";
+import { type RepairRecords } from "./records";
 import { type Confirmation, type Inputs, type PassRefusal } from "./state";
 
 export const refused = (why: string): PassRefusal => ({ outcome: "refused", why });
@@ -43,14 +43,14 @@ export function rolledBack(detail: string): PassRefusal {
   };
 }
 
-/** @param notes undefined if no host has answered */
+/** @param records undefined if no host has answered */
 export function whyPaused(
-  notes: Notes | undefined,
+  records: RepairRecords | undefined,
   confirmed: Confirmation,
 ): PassRefusal | undefined {
-  if (!notes)
+  if (!records)
     return refused("none of the hosts that record a pause answers, or only a few workers");
-  const { pause, rollback } = notes;
+  const { pause, rollback } = records;
   if (pause?.isPaused)
     return {
       outcome: "paused",

@@ -2,7 +2,7 @@
 
 import { ALL_HOSTS, change, type RunStep, TOPICS } from "../../fleet/conditions/step";
 import { commandLine } from "../../fleet/next/commandLine";
-import { type Notes } from "./notes";
+import { type RepairRecords } from "./records";
 import { isSinceLastUp } from "./refusal";
 import { type Confirmation } from "./state";
 
@@ -14,7 +14,7 @@ import { type Confirmation } from "./state";
 export function suspensionSteps(
   confirmed: Confirmation | null,
   rollbacks: readonly string[],
-  pause: Notes["pause"],
+  pause: RepairRecords["pause"],
   stack: string,
 ): RunStep[] {
   const isUnconfirmed = !confirmed || rollbacks.some((at) => isSinceLastUp(at, confirmed));

@@ -6,7 +6,7 @@
 
 import { type Facts } from "../../host/facts";
 import { askedAt, type Deploy } from "../../host/facts/deploys";
-import { isArmed } from "../../host/facts/pending";
+import { isStillPending } from "../../host/facts/pending";
 import { compareText } from "../../shared/order";
 import { type Deploys } from "./deploys";
 import { type History } from "./history";
@@ -104,7 +104,10 @@ export function wasDeployed(deploys: Deploys, commit: string): boolean {
     commits.some((one) => one && history.isSameCode(commit, one));
   const isOn = ([name, facts]: readonly [string, Facts]): boolean => {
     const [view, { pendingSwitch }] = [deploys.on(name), facts];
-    const own = [runningCommit(facts), isArmed(pendingSwitch) ? pendingSwitch?.commit : null];
+    const own = [
+      runningCommit(facts),
+      isStillPending(pendingSwitch) ? pendingSwitch?.commit : null,
+    ];
     return isAmong(own, view) && isAmong(commitsIn(view), view);
   };
   return isAmong(ofVoters, fleet) || [...hostReports.hosts].some(isOn);

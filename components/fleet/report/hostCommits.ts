@@ -2,7 +2,7 @@
 
 import { type Facts } from "../../host/facts";
 import { describeJobs, evaluationsOf, trainingOf } from "../../host/facts/jobs";
-import { isArmed } from "../../host/facts/pending";
+import { isStillPending } from "../../host/facts/pending";
 import { commitOf } from "../../host/restart";
 import { type Notice } from "../conditions/notice";
 import { type Outcome } from "../conditions/outcome";
@@ -61,7 +61,7 @@ function switchInProgress(
   return {
     ...(source && source.commit !== commit && { checkout: source.commit }),
     ...(release.unfinished && { isSwitching: true }),
-    ...(isArmed(pendingSwitch) && { awaits: pendingSwitch?.digest }),
+    ...(isStillPending(pendingSwitch) && { awaits: pendingSwitch?.digest }),
   };
 }
 

@@ -119,19 +119,19 @@ export class P2pHost {
   /**
    * Installs everything that needs no restart of the daemon.
    * @param logins go to the host beside the spec, and are neither in the state nor in a diff
-   * @param keepsStaged leaves the commit and the venv that an earlier run has staged, in place of the spec's
+   * @param keepsPreparedCode leaves the commit and the venv that an earlier run has prepared, in place of the spec's
    */
   prepare(
     { spec, decision, inTurn }: PlannedCommand<PrepareSpec>,
     confirm?: Call["confirm"],
     logins?: readonly SettingLogin[],
-    keepsStaged = false,
+    keepsPreparedCode = false,
   ): Promise<CommandResult> {
     const stdin = stdinOf(briefOf(spec).spec, decision);
     const hasLogins = logins !== undefined && logins.length > 0 && spec.state === "present";
-    const extra = { ...(hasLogins && { logins }), ...(keepsStaged && { keepsStaged }) };
+    const extra = { ...(hasLogins && { logins }), ...(keepsPreparedCode && { keepsStaged: true }) };
     // The program always runs such a command itself, because the plugin would store the values in the state.
-    const beside = hasLogins || keepsStaged ? { extra, isByPlugin: false } : {};
+    const beside = hasLogins || keepsPreparedCode ? { extra, isByPlugin: false } : {};
     return this.run({ ...this.call("prepare", stdin), confirm, inTurn, ...beside }, decision);
   }
 

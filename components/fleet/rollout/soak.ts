@@ -73,7 +73,7 @@ export function canaryHosts(
         !facts?.staleKeys?.afterPrepare.some((key) => key.startsWith(`hosts.${name}.`)),
       followsLeader: !!facts?.paths && follows(name, facts) === options.leader,
       hasRhythm: hasIdleRhythm(facts),
-      hasSwitch: task.hasStagedSwitch,
+      hasSwitch: task.hasSwitchToOtherCode,
       hasFixedPlace,
       obstacle: obstacleOf(task, options),
     };
@@ -99,11 +99,11 @@ export function checksOf({ settings, leaderAt }: RolloutOptions): ActivatePresen
 }
 
 function obstacleOf(task: Task, { limit = [], settings }: RolloutOptions): CanaryHost["obstacle"] {
-  const { name, activate, facts, hasStagedSwitch } = task;
+  const { name, activate, facts, hasSwitchToOtherCode } = task;
   if (!matchesLimit(name, limit)) return { cause: "limited", why: "outside p2p:limit" };
   if (activate.decision.kind === "waiting") return activate.decision;
   // A host that trains could prove nothing, and its turn would discard the code that its pending switch needs.
-  const staysBusy = hasStagedSwitch && isDeferredAtOnce(facts, settings);
+  const staysBusy = hasSwitchToOtherCode && isDeferredAtOnce(facts, settings);
   return staysBusy ? { cause: "deferred", why: "it trains" } : undefined;
 }
 

@@ -71,8 +71,8 @@ interface RestartRules {
   readonly together?: "token" | "paths";
   /** True if an evaluation defers the restart too, and the host may switch by itself after its job. @default false */
   readonly finishesJobs?: boolean;
-  /** True if a pending switch needs the code that is staged there. Only the host's turn replaces that. @default false */
-  readonly hasStagedSwitch?: boolean;
+  /** True if a pending switch needs other code than this run would prepare. Only the host's turn replaces that. @default false */
+  readonly hasSwitchToOtherCode?: boolean;
   /** Says when the host restarts during a change of voters. */
   readonly voterStep?: VoterStep;
   /**
@@ -118,7 +118,7 @@ export interface TaskResult {
   readonly activate: CommandResult;
   readonly activateDecision: CommandDecision;
   /** True if the host has had no turn, so that it still has the code for its pending switch. @default false */
-  readonly keepsStaged?: boolean;
+  readonly keepsPreparedCode?: boolean;
 }
 
 /** Returns whether the host runs the wanted release because of this run. */

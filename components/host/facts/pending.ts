@@ -47,7 +47,7 @@ export type PendingSwitch = z.infer<typeof pendingSwitch>;
 const isEnding = (state: State): state is keyof typeof ENDINGS => state in ENDINGS;
 
 /** Returns whether the host may still make this switch. */
-export const isArmed = (pending: PendingSwitch | null | undefined): boolean =>
+export const isStillPending = (pending: PendingSwitch | null | undefined): boolean =>
   !!pending && !isEnding(pending.state);
 
 /** Returns whether the host is only drained, and has nothing to switch to. */

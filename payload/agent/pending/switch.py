@@ -4,7 +4,7 @@ Example: A run finds w1 training, and sends `arm`, which stores the switch and d
 Hours later, a check finds the training over, and w1 switches without the run.
 Rules: components/features/busy/README.md
 
-A run arms or cancels the switch with the phase `pending`. The forwarder starts the same phase
+A run arms or cancels the switch with the phase `pending`. The forwarder starts that phase
 without an action, to check whether the switch is due. If so, the phase `switch` starts in a process
 of its own, checks again, and continues as `activate` or `rollback`. A switch is tried only once.
 Each phase has the host's lock.

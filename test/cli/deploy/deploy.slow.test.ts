@@ -8,7 +8,7 @@ import { parse } from "yaml";
 import { canAsk, confirm } from "../../../cli/common/confirm";
 import { deploy, type DeployOptions } from "../../../cli/deploy/run";
 import { launchProgram } from "../../../cli/engine/runProgram";
-import { NOTES_FOLDER } from "../../../components/features/repair/notes";
+import { RECORDS_FOLDER } from "../../../components/features/repair/records";
 import { repairStateIn } from "../../../components/features/repair/state";
 import { recapVariable } from "../../../components/fleet/common/recapFile";
 import { type RunRecap } from "../../../components/fleet/report/commits";
@@ -167,7 +167,7 @@ describe("while the question waits", () => {
     const { code } = await answerAfter(async () => {
       stack.hosts.faults.set("h4", "stopped");
       stack.hosts.handlers.push((_, { command }) =>
-        command.includes(NOTES_FOLDER) ? "notes-done" : undefined,
+        command.includes(RECORDS_FOLDER) ? "notes-done" : undefined,
       );
       process.env["P2P_REPAIR_RESULT"] = "pass.json";
       await simulate("up", []);

@@ -10,7 +10,7 @@ import { adviserFor } from "../../../cli/status/adviser";
 import { renderPage } from "../../../cli/status/page";
 import { renderScreen } from "../../../cli/status/screen";
 import { fleetCost, priceOf } from "../../../components/features/monitoring/cost/cost";
-import { type Notes } from "../../../components/features/repair/notes";
+import { type RepairRecords } from "../../../components/features/repair/records";
 import { factsOf } from "../../../components/fleet/conditions/commandDecision";
 import { type Facts } from "../../../components/host/facts";
 import { type ProbeResult } from "../../../components/host/probe/types";
@@ -36,7 +36,7 @@ export const PASS = {
   at: "2026-12-01T09:26:00Z",
   told: [],
   lockedSince: null,
-} satisfies Notes["pass"];
+} satisfies RepairRecords["pass"];
 const workOf = (host: string) => EXAMPLE_HOSTS.find((one) => one.host === host)?.work;
 
 export type Change = Partial<Facts> | ProbeResult;
@@ -62,7 +62,7 @@ export interface Situation {
   readonly changes?: Readonly<Record<string, Change>>;
   /** Hosts whose disk is over the daemon's limit. */
   readonly full?: readonly string[];
-  readonly notes?: Notes;
+  readonly notes?: RepairRecords;
   readonly more?: Partial<FleetStatus>;
   readonly width?: number;
 }

@@ -3,7 +3,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { NOTES_FOLDER } from "../../../components/features/repair/notes";
+import { RECORDS_FOLDER } from "../../../components/features/repair/records";
 import { REPAIR_VARIABLE } from "../../../components/fleet/settings/unattended";
 import { withoutWaiting } from "../stack";
 import { ReleasingFleet } from "../walk/releases/fleet";
@@ -27,7 +27,7 @@ it("A pass restores only what a person has confirmed", async () => {
   const { hosts } = fleet;
   // Nobody has paused the passes.
   hosts.handlers.push((_, { command }) =>
-    command.includes(`cat ${NOTES_FOLDER}/`) ? "notes-done" : undefined,
+    command.includes(`cat ${RECORDS_FOLDER}/`) ? "notes-done" : undefined,
   );
   const pass = () => {
     fleet.wait(15);

@@ -44,7 +44,7 @@ export class HostRun {
     const args = { connection, runner: runnerOf(task, runner), replacesInputs, enclosed };
     this.host = new P2pHost(name, args, { parent });
     for (const warning of task.warnings) this.log("warn", warning);
-    if (!isReplaced(task.facts) && !task.hasStagedSwitch) this.earlier = this.prepare(task);
+    if (!isReplaced(task.facts) && !task.hasSwitchToOtherCode) this.earlier = this.prepare(task);
   }
 
   /** True once the commands before `activate` are registered. */
@@ -56,13 +56,13 @@ export class HostRun {
     return (this.earlier ??= this.prepare(this.task));
   }
 
-  private prepare(task: Task, keepsStaged = false): Promise<Preparation> {
+  private prepare(task: Task, keepsPreparedCode = false): Promise<Preparation> {
     const { host, runner } = this;
     const guarded = mayCutOff(task.prepare.spec);
     const confirm = (result: CommandResult) =>
       confirmReachable(runner.connector, task, result, guarded);
     const before = Promise.all([
-      host.prepare(task.prepare, confirm, task.logins, keepsStaged),
+      host.prepare(task.prepare, confirm, task.logins, keepsPreparedCode),
       task.secrets ? host.secrets(task.secrets, confirm) : NOT_RUN,
       task.join ? host.join(task.join, task.join.key) : NOT_RUN,
     ]).then(([prepare, secrets, join]) => ({ prepare, secrets, join }));
@@ -133,8 +133,11 @@ export class HostRun {
     lateRefusal?: LateRefusal,
   ): Promise<TaskResult> {
     const isHeld = decision.kind === "waiting";
-    const keepsStaged = isHeld && !this.hasBegun && this.task.hasStagedSwitch === true;
-    this.earlier ??= this.prepare(isHeld ? holdTask(this.task, decision) : this.task, keepsStaged);
+    const keepsPreparedCode = isHeld && !this.hasBegun && this.task.hasSwitchToOtherCode === true;
+    this.earlier ??= this.prepare(
+      isHeld ? holdTask(this.task, decision) : this.task,
+      keepsPreparedCode,
+    );
     let decided = decision;
     const whyNot = async (): Promise<string | undefined> => {
       decided = (await lateRefusal?.()) ?? decision;
@@ -150,7 +153,7 @@ export class HostRun {
       ...(await this.before),
       activate,
       activateDecision: isLeftOut ? LEFT_OUT : decided,
-      ...(keepsStaged && { keepsStaged }),
+      ...(keepsPreparedCode && { keepsPreparedCode }),
     };
     return this.result;
   }

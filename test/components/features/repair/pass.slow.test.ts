@@ -3,7 +3,7 @@
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type Notes, NOTES_FOLDER } from "../../../../components/features/repair/notes";
+import { type RepairRecords, RECORDS_FOLDER } from "../../../../components/features/repair/records";
 import { type FinishedPass, type RepairState } from "../../../../components/features/repair/state";
 import { type Recap } from "../../../../components/fleet/report/report";
 import {
@@ -23,7 +23,7 @@ jest.mock("../../../../components/features/repair/programDigest", () => ({
 let stack: SimulatedStack;
 let hosts: SimulatedHosts;
 /** What the hosts have noted; undefined if none of them answers. */
-let notes: Notes | undefined;
+let notes: RepairRecords | undefined;
 let moreFacts: Record<string, (facts: Facts) => Partial<Facts>>;
 
 const folder = mkdtempSync(join(tmpdir(), "repair-"));
@@ -55,7 +55,7 @@ beforeEach(async () => {
   [hosts, notes, moreFacts, outputs] = [stack.hosts, {}, {}, {}];
   hosts.moreFacts = (name, facts) => moreFacts[name]?.(facts) ?? {};
   hosts.handlers.push((_, { command }) => {
-    if (!notes || !command.includes(`cat ${NOTES_FOLDER}/`)) return undefined;
+    if (!notes || !command.includes(`cat ${RECORDS_FOLDER}/`)) return undefined;
     return [...Object.values(notes).map((note) => JSON.stringify(note)), "notes-done"].join("\n");
   });
   settings = { repair: { maxPerDay: 2 }, source: source(1), slackWebhook: "https://example.com/a" };

@@ -1,6 +1,6 @@
 /** Has scenarios for the paths between hosts, and for the unattended repair. */
 
-import { NOTES_FOLDER } from "../../../../components/features/repair/notes";
+import { RECORDS_FOLDER } from "../../../../components/features/repair/records";
 import { type Facts } from "../../../../components/host/facts";
 import { inPaths } from "../workFacts";
 import { type SimulatedScenario, type SimulatedWorld } from "../world";
@@ -20,7 +20,7 @@ function withRepair(world: SimulatedWorld, minutesSincePass: number): Map<string
   world.configure({ repair: true });
   const notes = new Map([["pass", passOf(minutesSincePass)]]);
   world.fleet.hosts.handlers.push((_, { command, stdin }) => {
-    if (!command.includes(NOTES_FOLDER)) return undefined;
+    if (!command.includes(RECORDS_FOLDER)) return undefined;
     if (stdin) notes.set((JSON.parse(stdin) as { kind: string }).kind, stdin.trim());
     return [...(stdin ? [] : notes.values()), "notes-done\n"].join("\n");
   });

@@ -1,4 +1,4 @@
-import { keepersOf, readNotes } from "../../../../components/features/repair/notes";
+import { recordHostsOf, readRecords } from "../../../../components/features/repair/records";
 import { loadInventory } from "../../../../hosts/inventory";
 import { SimulatedStack } from "../../../simulation/stack";
 
@@ -23,7 +23,7 @@ async function stateOf({ voters, paused, off = [], monitors }: Fleet): Promise<s
   });
   await stack.preview();
   const plan = loadInventory(stack.inventoryText(), "hosts.yaml").plan!;
-  const notes = await readNotes(keepersOf(plan, monitors), stack.hosts);
+  const notes = await readRecords(recordHostsOf(plan, monitors), stack.hosts);
   return notes ? (notes.pause ? "paused" : "not paused") : "unknown";
 }
 

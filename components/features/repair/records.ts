@@ -13,14 +13,14 @@ import { withSsh } from "../../host/sshConnector";
 import { list, text } from "../../shared/untrusted";
 
 /** payload/exporter/repair_watch.py has the same path. */
-export const NOTES_FOLDER = `${BASE}/repair`;
-const KEEPERS = 5;
+export const RECORDS_FOLDER = `${BASE}/repair`;
+const MIN_HOSTS = 5;
 const SECONDS = 20;
 /** Printed last, so that a failed command does not look like a host without notes. */
 const DONE = "notes-done";
 
 const at = z.iso.datetime();
-const note = z.discriminatedUnion("kind", [
+const recordSchema = z.discriminatedUnion("kind", [
   z.object({ kind: z.literal("pause"), at, operator: text(128), isPaused: z.boolean() }),
   z.object({ kind: z.literal("rollback"), at, operator: text(128) }),
   z.object({
@@ -41,20 +41,25 @@ const note = z.discriminatedUnion("kind", [
   }),
 ]);
 
-export type PassRecord = z.infer<typeof note>;
-export type Hindrance = NonNullable<Extract<PassRecord, { kind: "pass" }>["hindrance"]>;
-export type Notes = { readonly [Kind in PassRecord["kind"]]?: Extract<PassRecord, { kind: Kind }> };
+export type RepairRecord = z.infer<typeof recordSchema>;
+export type Hindrance = NonNullable<Extract<RepairRecord, { kind: "pass" }>["hindrance"]>;
+export type RepairRecords = {
+  readonly [Kind in RepairRecord["kind"]]?: Extract<RepairRecord, { kind: Kind }>;
+};
 
-export interface Keeper extends DeployHostPlan {
+export interface RecordHost extends DeployHostPlan {
   /** True for a worker in a stack with voters. Its disk may be stale or cloned, so its notes do not count alone. */
-  readonly needsSupport?: boolean;
+  readonly needsMajority?: boolean;
 }
 
 /**
  * Returns the hosts that keep the notes: the voters, the leader and the monitors, and workers if those are few.
  * @param monitors `p2p:monitoring.hosts`
  */
-export function keepersOf(shardPlan: FleetPlan, monitors: readonly string[] = []): Keeper[] {
+export function recordHostsOf(
+  shardPlan: FleetPlan,
+  monitors: readonly string[] = [],
+): RecordHost[] {
   const hosts = [...shardPlan.hosts.values()]
     .filter((host): host is DeployHostPlan => host.action === "deploy" && !host.selfManaged)
     .sort((a, b) => Number(b.voter) - Number(a.voter) || (a.name < b.name ? -1 : 1));
@@ -62,32 +67,32 @@ export function keepersOf(shardPlan: FleetPlan, monitors: readonly string[] = []
   return hosts.flatMap((host, index) => {
     const isCore =
       host.voter || host.name === shardPlan.coordinator || monitors.includes(host.name);
-    return isCore || index < KEEPERS ? [{ ...host, needsSupport: hasVoters && !isCore }] : [];
+    return isCore || index < MIN_HOSTS ? [{ ...host, needsMajority: hasVoters && !isCore }] : [];
   });
 }
 
 /** @param outputs of the hosts, with a note in each line; other lines are ignored */
-export function newestNotes(outputs: readonly string[]): Notes {
-  const found = outputs.flatMap((output) => output.split("\n").flatMap(parseNote));
+export function newestRecords(outputs: readonly string[]): RepairRecords {
+  const found = outputs.flatMap((output) => output.split("\n").flatMap(parseRecord));
   found.sort((a, b) => Date.parse(a.at) - Date.parse(b.at));
   return Object.fromEntries(found.map((one) => [one.kind, one]));
 }
 
-function parseNote(line: string): PassRecord[] {
+function parseRecord(line: string): RepairRecord[] {
   try {
-    return [note.parse(JSON.parse(line))];
+    return [recordSchema.parse(JSON.parse(line))];
   } catch {
     return [];
   }
 }
 
 /** Returns the time of the last pass that could have acted; null if there was none. */
-export function lastSignOfLife({ pass }: Notes = {}): string | null {
+export function lastSignOfLife({ pass }: RepairRecords = {}): string | null {
   return pass?.actedAt === undefined ? (pass?.at ?? null) : pass.actedAt;
 }
 
 /** The time for a note that replaces another, even if that one's clock was ahead. */
-export function timeAfter(former: PassRecord | undefined, now = Date.now()): string {
+export function timeAfter(former: RepairRecord | undefined, now = Date.now()): string {
   return new Date(Math.max(now, former ? Date.parse(former.at) + 1 : 0)).toISOString();
 }
 
@@ -96,28 +101,28 @@ export function timeAfter(former: PassRecord | undefined, now = Date.now()): str
  * The latter keep a pause that was set while the voters were out of reach.
  * @returns undefined if nobody answers, or only a minority of workers
  */
-export async function readNotes(
-  keepers: readonly Keeper[],
+export async function readRecords(
+  recordHosts: readonly RecordHost[],
   connector?: Connector,
-): Promise<Notes | undefined> {
-  const { outputs } = await onKeepers(
+): Promise<RepairRecords | undefined> {
+  const { outputs } = await runOnAll(
     connector,
-    keepers,
-    `cat ${NOTES_FOLDER}/*.json 2>/dev/null; true`,
+    recordHosts,
+    `cat ${RECORDS_FOLDER}/*.json 2>/dev/null; true`,
   );
   const isMost = (count: number, all: number): boolean => count >= 2 && count > all / 2;
-  const trusted = keepers.flatMap(({ name, needsSupport }) =>
-    needsSupport ? [] : (outputs.get(name) ?? []),
+  const trusted = recordHosts.flatMap(({ name, needsMajority }) =>
+    needsMajority ? [] : (outputs.get(name) ?? []),
   );
-  if (trusted.length === 0 && !isMost(outputs.size, keepers.length)) return undefined;
+  if (trusted.length === 0 && !isMost(outputs.size, recordHosts.length)) return undefined;
   const linesByHost = [...outputs.values()].map((output) => new Set(output.split("\n")));
   const shared = linesByHost
     .flatMap((lines) => [...lines])
     .filter((line) => isMost(linesByHost.filter((lines) => lines.has(line)).length, outputs.size));
-  return newestNotes([...trusted, ...shared]);
+  return newestRecords([...trusted, ...shared]);
 }
 
-export interface WrittenNote {
+export interface WrittenRecord {
   /** These hosts have the note now. A host without our software gets none. */
   readonly hosts: readonly string[];
   readonly missed: readonly string[];
@@ -129,23 +134,23 @@ export interface WrittenNote {
  * Writes a note to all keepers. It is recorded if most of the voters among them have it or, while no voter answers, most
  * of the keepers. Workers cannot stand in for a voter that answers, because a pass that hears it may miss them.
  */
-export async function writeNote(
-  keepers: readonly DeployHostPlan[],
-  one: PassRecord,
+export async function writeRecord(
+  recordHosts: readonly DeployHostPlan[],
+  one: RepairRecord,
   connector?: Connector,
-): Promise<WrittenNote> {
+): Promise<WrittenRecord> {
   // The monitors take the time of pass.json for a sign of life.
   const name = one.kind === "pass" && one.actedAt !== undefined ? "hindered-pass" : one.kind;
-  const file = `${NOTES_FOLDER}/${name}.json`;
+  const file = `${RECORDS_FOLDER}/${name}.json`;
   // sh expands $$ to the login's process, so that two writers do not share a temporary file.
-  const script = `umask 022 && [ -d ${BASE} ] && mkdir -p ${NOTES_FOLDER} && cat > ${file}.$$ && [ -s ${file}.$$ ] && mv ${file}.$$ ${file}`;
+  const script = `umask 022 && [ -d ${BASE} ] && mkdir -p ${RECORDS_FOLDER} && cat > ${file}.$$ && [ -s ${file}.$$ ] && mv ${file}.$$ ${file}`;
   const input = `${JSON.stringify(one)}\n`;
-  const { outputs, answered } = await onKeepers(connector, keepers, script, input);
-  const voters = keepers.filter(({ voter }) => voter);
-  const deciding = voters.some(({ name }) => answered.has(name)) ? voters : keepers;
+  const { outputs, answered } = await runOnAll(connector, recordHosts, script, input);
+  const voters = recordHosts.filter(({ voter }) => voter);
+  const deciding = voters.some(({ name }) => answered.has(name)) ? voters : recordHosts;
   return {
     hosts: [...outputs.keys()],
-    missed: keepers.flatMap(({ name }) => (outputs.has(name) ? [] : name)),
+    missed: recordHosts.flatMap(({ name }) => (outputs.has(name) ? [] : name)),
     isRecorded: deciding.filter(({ name }) => outputs.has(name)).length > deciding.length / 2,
   };
 }
@@ -157,19 +162,19 @@ interface Answers {
   readonly answered: ReadonlySet<string>;
 }
 
-async function onKeepers(
+async function runOnAll(
   connector: Connector | undefined,
-  keepers: readonly DeployHostPlan[],
+  recordHosts: readonly DeployHostPlan[],
   script: string,
   stdin = "",
 ): Promise<Answers> {
-  if (!connector) return withSsh((ssh) => onKeepers(ssh, keepers, script, stdin));
+  if (!connector) return withSsh((ssh) => runOnAll(ssh, recordHosts, script, stdin));
   const command = throughSh([
     ...elevated("notes", SECONDS),
     `"$@" sh -c "${script}" && echo ${DONE}`,
   ]);
   const results = await Promise.all(
-    keepers.map(async ({ name, connection }) => {
+    recordHosts.map(async ({ name, connection }) => {
       const request = { command, stdin, deadline: SECONDS * 1000 };
       const result = await connector.run(connection, request);
       return result.ok ? [[name, result.stdout] as const] : [];
