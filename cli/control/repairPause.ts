@@ -1,4 +1,9 @@
-/** Pauses the passes of all machines, by a note on the hosts. */
+/**
+ * Pauses and resumes `fleet repair` on all machines that run it, by a record on the hosts.
+ * Example: Before working on w1 by hand, an operator runs `fleet repair --pause`. Two of three voters store the record,
+ * which is enough. With only one, the command fails, because a pass might not see the pause.
+ * Rules: components/features/repair/README.md
+ */
 
 import {
   recordHostsOf,

@@ -1,4 +1,6 @@
-/** Messages of a pass to Slack and Discord, and its sign of life to a dead man's switch. */
+/**
+ * Posts the messages of `fleet repair` to Slack and Discord, and calls `p2p:watchdogUrl` to show that passes still run.
+ */
 
 import { sendRequest } from "../../components/shared/http";
 import { whyNoAnswer } from "../../components/shared/httpErrors";

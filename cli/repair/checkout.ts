@@ -1,4 +1,9 @@
-/** Reads and takes single files of the branch that a checkout follows. It checks nothing out, and runs no hook. */
+/**
+ * Gives `fleet repair --fetch` single files from the remote branch that a checkout follows. It checks nothing out and
+ * runs no hook, because a pass must not run code that nobody has confirmed.
+ * Example: `find` gets the inventory with the confirmed digest from origin/main, and `take` writes only that file.
+ * Rules: components/features/repair/README.md
+ */
 
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, statSync } from "node:fs";

@@ -1,4 +1,4 @@
-/** `fleet repair`: one unattended pass. */
+/** Defines the command `fleet repair`, which makes one unattended run, called a pass. */
 
 import { Command, Option } from "commander";
 import { notes } from "../common/helpText";

@@ -1,4 +1,10 @@
-/** The runs of a pass: an ordinary `up` or preview, whose program knows that it is unattended. */
+/**
+ * Runs Pulumi for a pass of `fleet repair`. These are ordinary previews and updates, but a variable tells the program
+ * that nobody attends, and names the file for its result.
+ * Example: All hosts are in order. A preview finds no work, an `up` that ends at once shows that the stack is not
+ * locked, and nothing is stored.
+ * Rules: components/features/repair/README.md
+ */
 
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -17,7 +23,7 @@ import { lockIn } from "./lock";
 
 /** The team's own resources do not wait for the fleet's check of the inputs, so they are no targets. */
 const FLEET_ONLY = ["--target", "**p2p:components:**"];
-/** Its embedded engine has no `--target`. */
+/** The lab's embedded engine has no `--target`. */
 const LAB_LAUNCHER = join("lab", "bin", "pulumi");
 
 export interface EngineRun {

@@ -1,4 +1,10 @@
-/** `fleet repair --fetch` takes the stack file and the inventory of the last confirmed `up` from the project's branch. */
+/**
+ * The machine that runs passes has its own checkout, which falls behind with each deploy from elsewhere. So `fleet
+ * repair --fetch` takes the stack file and the inventory of the last confirmed `up` from the project's branch.
+ * Example: An operator deploys B and pushes, and a colleague pushes an edit that is not deployed yet. The pass takes
+ * the files of B, because they have the confirmed digests.
+ * Rules: components/features/repair/README.md
+ */
 
 import { existsSync, realpathSync } from "node:fs";
 import { relative, resolve } from "node:path";

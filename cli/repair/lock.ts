@@ -1,4 +1,9 @@
-/** Recognizes Pulumi's refusal of a locked stack. Pure. */
+/**
+ * A pass of `fleet repair` may start while another run has the stack's lock. This recognizes that in Pulumi's output,
+ * and says who has had the lock since when. Pure.
+ * Example: An operator's `up` was killed, and has left its lock. Passes report that, and after `lockMinutes` alert.
+ * Rules: components/features/repair/README.md
+ */
 
 import { type LockOwner } from "../../components/shared/pulumiFiles/locks";
 

@@ -1,4 +1,9 @@
-/** One pass: the checks that need no run, the run, and the messages. The program makes every check again under the lock. */
+/**
+ * Makes one pass of `fleet repair`: it checks what needs no run of Pulumi, runs Pulumi, prints the report, posts it to
+ * the chat, and records the pass on the hosts. The Pulumi program repeats the checks under the stack's lock.
+ * Example: A voter has the record of a pause. The pass starts no run, and exits with 3.
+ * Rules: components/features/repair/README.md
+ */
 
 import { hostname } from "node:os";
 import { dirname } from "node:path";
@@ -68,7 +73,7 @@ export async function runPass(options: RepairOptions): Promise<void> {
   const fleet = HostSelection.open([], { stack });
   if (!fleet) return;
   const outputs = update?.outputs ?? lastOutputs(stack);
-  // An address that nobody has confirmed is not dialled.
+  // The inventory may have an edit that nobody has confirmed, so only addresses of the last run are dialled.
   const known = readState(outputs, "sshHosts").sshHosts ?? {};
   const recordHosts = recordHostsIn(fleet).filter(
     ({ name, connection }) => known[name] === connection.host.toLowerCase(),
@@ -116,6 +121,7 @@ function updateFiles(stack: string, isDryRun: boolean) {
   return { outputs, fetched: confirmed && takeConfirmedFiles(stack, confirmed, isDryRun) };
 }
 
+/** Combines the reports of the two runs of a failover. */
 function after({ report: first }: Ended, second: Ended): Ended {
   const repaired = [...first.repaired, ...second.report.repaired];
   return { ...second, report: { ...second.report, repaired, movedLeader: first.movedLeader } };
@@ -128,7 +134,7 @@ function lastOutputs(stack: string): Readonly<Record<string, unknown>> {
   return [...fleets.values()][0] ?? {};
 }
 
-/** A program that nobody has confirmed is not even started. */
+/** Returns why Pulumi must not even start. A changed program could not be trusted to refuse by itself. */
 function whyNoRun(
   { confirmed }: RepairState,
   records: RepairRecords | undefined,
@@ -136,7 +142,7 @@ function whyNoRun(
   if (!confirmed) return NOT_CONFIRMED;
   const root = dirname(findProjectFile(process.cwd()) ?? "Pulumi.yaml");
   if (programDigest(root) !== confirmed.inputs[PROGRAM]) return unconfirmed([PROGRAM]);
-  // If none answers, the run says why: it may be an edit of their entries.
+  // If no host with records answers, their entries may have been edited. The run then gives that better reason.
   return records ? whyPaused(records, confirmed) : undefined;
 }
 
@@ -178,7 +184,10 @@ async function run(
   return { report: { ...failed, repaired } };
 }
 
-/** @returns digests of the problems that the chat now knows of */
+/**
+ * Posts what is new to the chat, and tells the monitors of a lock that stays.
+ * @returns digests of the problems that have been posted, by this pass or an earlier one
+ */
 async function announce(
   stack: string,
   report: PassReport,

@@ -1,4 +1,9 @@
-/** What a pass did, and what it leaves to a person. Pure. */
+/**
+ * Turns the result of a pass of `fleet repair` into its report and exit code, and decides what is new for the chat.
+ * Pure.
+ * Example: Every pass finds w1 held by a local edit, prints that, and exits with 1. Only the first posts it.
+ * Rules: components/features/repair/README.md
+ */
 
 import { type Hindrance } from "../../components/features/repair/records";
 import { type FinishedPass } from "../../components/features/repair/state";
@@ -137,7 +142,7 @@ export interface News {
 }
 
 /**
- * What the chat is told: every repair, and a problem only when it begins.
+ * Returns what is posted to the chat: every repair, and a problem only when it begins.
  * @param told digests of the problems that it knows of
  */
 export function newsOf(report: PassReport, told: readonly string[]): News {
@@ -153,7 +158,7 @@ export function newsOf(report: PassReport, told: readonly string[]): News {
     .filter(({ hosts }) => hosts.length > 0);
   const reasons = [
     ...reasonLines(report).map((line) => ({ line, keys: [shortDigest(steady(line))] })),
-    // Its day tells one credential from the next.
+    // These keep their date in the digest, or the expiry of the next credential would look like this one's.
     ...(report.renewals ?? []).map((line) => ({ line, keys: [shortDigest(line)] })),
   ];
   // A pass that could not act does not know whether a problem is over.
@@ -179,6 +184,6 @@ export function toldAfter({ keys, told }: News, arrived: number): string[] {
   return told.filter((key) => !missing.has(key));
 }
 
-/** Times, ages and counts change while the problem stays the same. The number in a name such as `gpu-7` does not. */
+/** Removes times, ages and counts, with which every pass would post a problem again. A name such as `gpu-7` stays. */
 const steady = (text: string): string =>
   text.replace(/(?<![a-z][\w.-]*)\d[\d.:TZ-]*( (s|min|h|d)\b)?/gi, "");

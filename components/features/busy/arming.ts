@@ -1,4 +1,9 @@
-/** Makes the request that arms a worker's switch to a run's release. Pure. */
+/**
+ * At the end of a run, a worker still has a job, and so lacks the run's release. This makes the request `arm`, which
+ * stores a pending switch on that host, with all that it needs to switch without the run. Pure.
+ * Example: w1 has prepared B, and trains. The request has B's specification, the leader's name, and 12 hours.
+ * Rules: components/features/busy/README.md
+ */
 
 import { isPlanned } from "../../fleet/run/forecast";
 import { type RunEnd, type RunStart } from "../../fleet/run/hooks";

@@ -1,4 +1,10 @@
-/** Decides which workers are drained during a run, and describes them for `awaitedBy` at its end. Pure. */
+/**
+ * A worker that takes one job after another would never be free for a restart. This decides which workers a run drains
+ * before its rollout, and describes their state for `awaitedBy` at its end. Pure.
+ * Example: B is deployed while the worker w1 and the voter h2 train. Only w1 is drained and may switch by itself,
+ * because nobody would check the quorum before h2's restart.
+ * Rules: components/features/busy/README.md
+ */
 
 import { TRAINS } from "../../fleet/conditions/rolloutHolds";
 import { type Deploys } from "../../fleet/deploys/deploys";
@@ -17,7 +23,10 @@ export interface Rules {
   readonly voters: readonly string[];
 }
 
-/** Returns whether the host can restart at any time without a controller. A Mac needs its installer. */
+/**
+ * Returns whether the host may restart later, without a run. A voter could break the quorum, a Mac needs its installer,
+ * and a host needs a healthy release to return to, and a forwarder to start the agent.
+ */
 export function maySwitchAlone(task: Task, { isOn, voters }: Rules): boolean {
   const { name, facts, activate, installer, together, handover, voterStep } = task;
   if (!isOn || voters.includes(name) || installer || together || handover || voterStep)
@@ -26,7 +35,7 @@ export function maySwitchAlone(task: Task, { isOn, voters }: Rules): boolean {
   return activate.spec.state === "present" && canRollBack && !!facts.paths;
 }
 
-/** Returns whether the host has a switch, armed or ended, to the release that this run wants. */
+/** Returns whether the host has a switch, pending or ended, to the release that this run wants. */
 export function hasSameSwitch({ prepare, activate, facts }: Task): boolean {
   const pending = facts?.pendingSwitch;
   if (!pending || prepare.spec.state === "absent" || activate.spec.state === "absent") return false;
@@ -35,7 +44,7 @@ export function hasSameSwitch({ prepare, activate, facts }: Task): boolean {
   return isSame && activate.decision.kind !== "in-order";
 }
 
-/** Returns whether the host has an armed switch whose code this run's `prepare` would replace. */
+/** Returns whether the host has a pending switch, whose code this run's `prepare` would replace. */
 export function hasSwitchToOtherCode({ prepare: { spec }, facts }: Task): boolean {
   const pending = facts?.pendingSwitch;
   if (!pending || !isStillPending(pending) || pending.isRollback || spec.state === "absent")
@@ -47,11 +56,14 @@ export function hasSwitchToOtherCode({ prepare: { spec }, facts }: Task): boolea
 const needsNoRestart = ({ activate, keepsRunning }: Task): boolean =>
   activate.decision.kind === "in-order" || keepsRunning === true;
 
-/** Returns whether a pass of `fleet repair` leaves the host's switch as it is, armed or ended. */
+/** Returns whether a pass of `fleet repair` leaves the host's switch as it is, so that it can expire, and is not repeated. */
 export const isUntouchedByPass = (task: Task, { isPass }: Rules): boolean =>
   isPass && (hasSameSwitch(task) || !!task.facts?.pendingSwitch?.isRollback);
 
-/** Returns the request that a host gets before the rollout, so that it begins no job on a release that it is leaving. */
+/**
+ * Returns the request that a host gets before the rollout. `hold` drains it, so that it begins no job on a release that
+ * it is leaving. `cancel` ends a switch or a drain that an earlier command has left, and that it no longer needs.
+ */
 export function beforeRollout(task: Task, rules: Rules): "hold" | "cancel" | undefined {
   const { facts } = task;
   if (isUntouchedByPass(task, rules)) return undefined;

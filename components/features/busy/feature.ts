@@ -1,4 +1,10 @@
-/** Implements `p2p:busyWorkers`: a busy worker is drained, and switches to the new release once its job has ended. */
+/**
+ * Implements `p2p:busyWorkers` in a run. Before the rollout, `register` drains the workers that will restart.
+ * Afterwards, `finish` leaves a pending switch on each one that is still busy, or ends its drain.
+ * Example: w1 trains during the deploy of B. If the canary proves B, w1 stays drained, and switches after its job. If
+ * the canary rejects B, w1 takes jobs again on A.
+ * Rules: components/features/busy/README.md
+ */
 
 import * as pulumi from "@pulumi/pulumi";
 import { matchesLimit } from "../../fleet/common/limit";
@@ -43,6 +49,7 @@ class BusyRun implements FeatureRun {
   private tasks: readonly Task[] = [];
   /** Says what each host waits for after the run. */
   private readonly awaited = new Map<string, Awaited>();
+  /** This run has copied its agent to these hosts. */
   private readonly withAgent = new Set<string>();
   private readonly failures = new Map<string, string>();
   private finalNotices: Notice[] = [];
@@ -130,8 +137,8 @@ class BusyRun implements FeatureRun {
   }
 
   /**
-   * Returns what a host waits for.
-   * @param release says whether hosts may take the run's release by themselves, and whether any has taken it
+   * Returns what a host waits for. `isTrusted` says that hosts may take the run's release by themselves, and
+   * `isOnAnyHost` that one has got it.
    */
   private decide(
     task: Task,
@@ -150,7 +157,8 @@ class BusyRun implements FeatureRun {
       return "earlier switch";
     const commit = this.start.config.source?.commit ?? null;
     const own = runDeploy?.deployOn(task.name)?.to ?? { id: "", commit };
-    // After an attempt that no host has taken, or that has proved bad, the release before is the newest proven one.
+    // If no host has got this run's release, or it has proved bad, the fleet still wants the release before. A failed
+    // deploy of C must not cancel a worker's switch to B.
     const unchanged = isOnAnyHost ? undefined : runDeploy?.earlier.on(task.name).last?.to;
     const earlier = rolloutGuard?.lateFailure ? runDeploy?.deploy?.from : unchanged;
     const wanted = isTrusted && (isOnAnyHost || worker.isReady) ? own : earlier;
@@ -159,7 +167,7 @@ class BusyRun implements FeatureRun {
     return awaitedBy({ ...worker, runsWithdrawnCode }, wanted);
   }
 
-  /** Arms what the host waits for, or else ends its switch and the drains of this run. */
+  /** Stores on the host what it waits for, or else ends its switch and the drains of this run. */
   private async apply(
     task: Task,
     result: TaskResult,
@@ -192,6 +200,7 @@ class BusyRun implements FeatureRun {
     return this.finalNotices;
   }
 
+  /** Returns whether `--limit` and `--target` include the host. */
   private includes({ name }: Task): boolean {
     return matchesLimit(name, this.start.config.limit) && !this.start.partial.leavesOut(name);
   }

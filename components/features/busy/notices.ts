@@ -28,7 +28,7 @@ const SHOWN_HOSTS = 6;
 export interface BusyHosts {
   /** These hosts switch by themselves. */
   readonly pending: readonly string[];
-  /** These hosts keep the switch that an earlier command has armed. */
+  /** These hosts keep the switch that an earlier command has left. */
   readonly earlierSwitches: ReadonlyMap<string, PendingSwitch>;
   /** These hosts run withdrawn code, and are drained until another run gives them the wanted release. */
   readonly needRun: readonly string[];

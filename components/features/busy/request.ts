@@ -1,4 +1,10 @@
-/** Defines the requests of the agent's phase `pending` (payload/agent/pending/switch.py). */
+/**
+ * Defines what a run or a rollback asks of a busy worker, in the agent's phase `pending`
+ * (payload/agent/pending/switch.py). To arm a switch is to store it on the host, which then makes it after its job.
+ * Example: A run sends `hold` to w1 before its rollout. At its end, it sends `arm` if the new release is proven, and
+ * otherwise `cancel`.
+ * Rules: components/features/busy/README.md
+ */
 
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { type Deploys } from "../../fleet/deploys/deploys";

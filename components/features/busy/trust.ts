@@ -1,4 +1,10 @@
-/** Decides whether a release is safe enough for hosts to take it while nobody watches. Pure. */
+/**
+ * A busy worker switches hours after the run, when nobody watches. This decides whether the run's release is safe
+ * enough for that. Pure.
+ * Example: B passes the canary, but then crashes on h5, which was healthy before. No worker gets a pending switch. If
+ * h5 had only been held by a local edit, they would.
+ * Rules: components/features/busy/README.md
+ */
 
 import { type Notice } from "../../fleet/conditions/notice";
 import { blameFor } from "../../fleet/rollout/failures";
@@ -18,7 +24,7 @@ export function whyDistrusted(
   { tasks, results, codeVerdicts, rolloutGuard, runDeploy }: RunEnd,
   checks: readonly Notice[],
 ): string | undefined {
-  // What only a worker remembers never blocks the way back.
+  // One worker's record of an old failure must not keep all busy workers on the code that a rollback leaves.
   const isWayBack = runDeploy?.deploy?.action === "rollback";
   const failed = [...tasks.values()].find((task) =>
     hasFailed(task, results.get(task.name), codeVerdicts, task.isVoter || !isWayBack),
@@ -32,7 +38,10 @@ export function whyDistrusted(
 const getsRelease = (result: TaskResult | undefined): boolean =>
   isActivated(result) || isPlanned(result);
 
-/** A first installation, a repair, a daemon that was down or a host's own trouble says nothing about the release. */
+/**
+ * Returns whether the release has failed on this host, in this run or an earlier one. A failure of a first installation,
+ * a repair or a daemon that was down, or by the host's own fault, says nothing about the release.
+ */
 function hasFailed(
   task: Task,
   result: TaskResult | undefined,

@@ -1,4 +1,10 @@
-/** Reports what the canary has shown of a release, and checks the leader, whose code no worker can try. */
+/**
+ * A release can pass its canary and still break the fleet, because a worker never runs the leader's part of the code.
+ * At the end of a run, this checks the leader, and reports that together with the canary's results.
+ * Example: B passes on w1, but with it the leader h1 refuses every claim for work. The run is red, and prints the
+ * command that rolls back.
+ * Rules: components/fleet/rollout/README.md
+ */
 
 import { setTimeout as sleep } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
@@ -38,7 +44,7 @@ import {
 
 const SKIPPED = "the checks of the release are skipped: nothing shows that the work goes on";
 
-/** If more hosts than this were asking for work, one of them is taken to be free still. */
+/** Up to this many hosts that were asking for work are probed again. Of more, one is assumed to be still without a job. */
 const FEW_ASKERS = 16;
 
 export const releaseChecksFeature: Feature = (start) => {
@@ -111,7 +117,10 @@ async function lateNotices({ rolloutGuard, tasks, runDeploy }: RunEnd): Promise<
   return splitNotices(host, wayBackFor(runDeploy?.deploy, after, pulumi.getStack()));
 }
 
-/** Judges a leader that gets no new code, so that repeating a red run does not end green. */
+/**
+ * Judges a leader that gets no new code in this run. Otherwise a run that was red, because the leader refused claims,
+ * would end green when it is repeated.
+ */
 function unwatchedLeader(name: string, end: RunEnd, hasShipped: boolean): Notice[] {
   if (
     end.members?.has(name) &&

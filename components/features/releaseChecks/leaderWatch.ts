@@ -1,4 +1,10 @@
-/** Watches a leader with new code until it serves a worker's claim. It never claims itself, which would take a job. */
+/**
+ * The leader has just restarted with new code. This polls it until it has served a worker's claim (a request for a
+ * job), and otherwise decides whether the release is at fault. It never claims itself, which would take a job.
+ * Example: h1 served claims before the run, and now answers each with HTTP 500: the result is `refuses`. If all workers
+ * are training, none asks, and the result is `inconclusive`.
+ * Rules: components/fleet/rollout/README.md
+ */
 
 import { isRecent, isSinceStart, keepsFailing, LEADER_SECONDS } from "../../fleet/work/activity";
 import { FAILURES_IN_A_ROW } from "../../fleet/work/problems";

@@ -1,4 +1,10 @@
-/** Implements `p2p:repair`: an ordinary `up` records the state that a person confirmed, and a pass restores only that. */
+/**
+ * Implements `p2p:repair`. An ordinary `up` records the inputs that a person has confirmed. A pass, which is an
+ * unattended run by `fleet repair`, restores only that state.
+ * Example: w1's daemon dies at night, and the next pass starts it. If somebody has edited the inventory since the last
+ * `up`, the pass refuses instead.
+ * Rules: components/features/repair/README.md
+ */
 
 import { writeFileSync } from "node:fs";
 import * as pulumi from "@pulumi/pulumi";
@@ -53,6 +59,7 @@ export const repairFeature: Feature = async (start) => {
   const { config, plan, now } = start;
   const state = repairStateIn(config.scope.lastOutputs);
   if (!isUnattended()) return config.repair ? confirming(start, await inputsOf(start)) : {};
+  // This run only tests whether the stack is locked. It fails here, so that Pulumi stores nothing.
   if (process.env[LOCK_TEST_VARIABLE]) throw new pulumi.RunError("fleet repair has nothing to do");
   const { confirmed } = state;
   if (!confirmed) return refuse(NOT_CONFIRMED);
@@ -86,7 +93,7 @@ class Pass implements FeatureRun {
   ) {}
 
   /**
-   * Pauses the pass for a rollback that has left no note, because it ran with settings that lack `p2p:repair`. It is
+   * Pauses the pass for a rollback that has left no record, because it ran with settings that lack `p2p:repair`. It is
    * enough that one voter reports such a rollback. If no voter answers, more than half of the hosts have to report it.
    */
   publish(seen: ReadonlyMap<string, Facts | undefined>): Promise<void> {
@@ -120,9 +127,9 @@ async function endPass(
   { leader, recap }: CommonOutputs,
   features: readonly FeatureRun[],
 ): Promise<{ readonly repair: RepairState }> {
-  const kept = await pendingDeletions(config.scope);
+  const undeleted = await pendingDeletions(config.scope);
   // A pass must not delete these resources, and only a failed run keeps the engine from doing so.
-  if (kept.length > 0 && !pulumi.runtime.isDryRun()) failRun();
+  if (undeleted.length > 0 && !pulumi.runtime.isDryRun()) failRun();
   const [from, to] = [previous.leader?.node, leader?.node];
   const movedLeader = from && to && from !== to ? { from, to } : null;
   const hasWork = stackRun().hasOwnWork || recap.groups.some(({ kind }) => kind === "planned");
@@ -130,7 +137,15 @@ async function endPass(
   const renewals = notices.flatMap(({ reason, isRenewal }) => (isRenewal ? [reason] : []));
   const news = notices.flatMap(({ reason, isNews }) => (isNews ? [reason] : []));
   const hasFailed = hasRunFailed();
-  writePassResult({ outcome: "finished", hasFailed, hasWork, kept, renewals, news, movedLeader });
+  writePassResult({
+    outcome: "finished",
+    hasFailed,
+    hasWork,
+    kept: undeleted,
+    renewals,
+    news,
+    movedLeader,
+  });
   return { repair: afterPass(repairStateIn(config.scope.lastOutputs), end, now) };
 }
 

@@ -1,4 +1,10 @@
-/** Keeps a pass from preparing a host again and again while its restart waits. Pure. */
+/**
+ * A host that waits for its restart still differs from the wanted state, although it has prepared everything. This
+ * keeps each pass of `fleet repair` from preparing it again. Pure.
+ * Example: w1 has fetched B, and trains for six hours. Passes run no command there, and so do not use up its daily
+ * limit of repairs.
+ * Rules: components/features/repair/README.md
+ */
 
 import { type PlannedCommand, restarts, type Task } from "../../fleet/run/task";
 import { type Drift } from "../../host/drift";

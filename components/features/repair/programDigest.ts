@@ -1,4 +1,9 @@
-/** A digest of a project's program: its manifests, its main file, and the files that this imports by relative paths. */
+/**
+ * A pass of `fleet repair` must not run a Pulumi program that no person has confirmed. This computes the digest by
+ * which it notices a change: of the manifests, the main file, and what that imports by relative paths.
+ * Example: A colleague edits a file that index.ts imports. The digest changes, and passes refuse until an `up`.
+ * Rules: components/features/repair/README.md
+ */
 
 import { readFileSync, statSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";

@@ -1,6 +1,9 @@
 /**
- * What `fleet repair` keeps on a few hosts instead of in the stack, which can only be written by a run with the lock.
- * Of each kind, the newest credible note counts.
+ * Reads and writes what `fleet repair` records on a few hosts: a pause, a rollback, and the last pass. The stack cannot
+ * hold these, because only a run with its lock can write there. Of each kind, the newest credible record counts.
+ * Example: An operator pauses repair from a laptop, which writes to the voters. The timer on another machine reads the
+ * pause there. An old pause that only one worker still has is ignored.
+ * Rules: components/features/repair/README.md
  */
 
 import * as z from "zod";
@@ -16,7 +19,7 @@ import { list, text } from "../../shared/untrusted";
 export const RECORDS_FOLDER = `${BASE}/repair`;
 const MIN_HOSTS = 5;
 const SECONDS = 20;
-/** Printed last, so that a failed command does not look like a host without notes. */
+/** Printed last, so that a failed command does not look like a host without records. */
 const DONE = "notes-done";
 
 const at = z.iso.datetime();
@@ -26,9 +29,9 @@ const recordSchema = z.discriminatedUnion("kind", [
   z.object({
     kind: z.literal("pass"),
     at,
-    /** Digests of the problems that the chat knows of. */
+    /** These are digests of the problems that passes have posted to the chat already. */
     told: list(text(16), 10_000),
-    /** The first of the last passes, if they all met a lock. */
+    /** Since this time, every pass has found the stack locked. It is null if this one has not. */
     lockedSince: at.nullable(),
     /** Only after a pass that could not act: the time of the last one that could; null if there was none. */
     actedAt: at.nullable().optional(),
@@ -48,12 +51,12 @@ export type RepairRecords = {
 };
 
 export interface RecordHost extends DeployHostPlan {
-  /** True for a worker in a stack with voters. Its disk may be stale or cloned, so its notes do not count alone. */
+  /** True for a worker in a stack with voters. Its disk may be stale or cloned, so its records do not count alone. */
   readonly needsMajority?: boolean;
 }
 
 /**
- * Returns the hosts that keep the notes: the voters, the leader and the monitors, and workers if those are few.
+ * Returns the hosts that keep the records: the voters, the leader and the monitors, and workers if those are few.
  * @param monitors `p2p:monitoring.hosts`
  */
 export function recordHostsOf(
@@ -71,7 +74,7 @@ export function recordHostsOf(
   });
 }
 
-/** @param outputs of the hosts, with a note in each line; other lines are ignored */
+/** @param outputs of the hosts, with a record in each line; other lines are ignored */
 export function newestRecords(outputs: readonly string[]): RepairRecords {
   const found = outputs.flatMap((output) => output.split("\n").flatMap(parseRecord));
   found.sort((a, b) => Date.parse(a.at) - Date.parse(b.at));
@@ -91,13 +94,13 @@ export function lastSignOfLife({ pass }: RepairRecords = {}): string | null {
   return pass?.actedAt === undefined ? (pass?.at ?? null) : pass.actedAt;
 }
 
-/** The time for a note that replaces another, even if that one's clock was ahead. */
+/** Returns a time after the former record's. Otherwise `--resume` could not end a pause from a clock that is ahead. */
 export function timeAfter(former: RepairRecord | undefined, now = Date.now()): string {
   return new Date(Math.max(now, former ? Date.parse(former.at) + 1 : 0)).toISOString();
 }
 
 /**
- * Reads the credible notes: those of voters, the leader and monitors, and those that most of the answering hosts have.
+ * Reads the credible records: those of voters, the leader and monitors, and those that most of the answering hosts have.
  * The latter keep a pause that was set while the voters were out of reach.
  * @returns undefined if nobody answers, or only a minority of workers
  */
@@ -123,23 +126,23 @@ export async function readRecords(
 }
 
 export interface WrittenRecord {
-  /** These hosts have the note now. A host without our software gets none. */
+  /** These hosts have the record now. A host without our software gets none. */
   readonly hosts: readonly string[];
   readonly missed: readonly string[];
-  /** A pass will see the note, although it may reach other hosts than this machine does. */
+  /** A pass will see the record, although it may reach other hosts than this machine does. */
   readonly isRecorded: boolean;
 }
 
 /**
- * Writes a note to all keepers. It is recorded if most of the voters among them have it or, while no voter answers, most
- * of the keepers. Workers cannot stand in for a voter that answers, because a pass that hears it may miss them.
+ * Writes a record to all these hosts. That succeeds if most of their voters have it or, while no voter answers, most of
+ * the hosts. Workers cannot make up for a voter that answers: a pass might reach only that voter, and miss the pause.
  */
 export async function writeRecord(
   recordHosts: readonly DeployHostPlan[],
   one: RepairRecord,
   connector?: Connector,
 ): Promise<WrittenRecord> {
-  // The monitors take the time of pass.json for a sign of life.
+  // The monitors alert when pass.json gets old. A pass that could not act must not renew it, and so silence them.
   const name = one.kind === "pass" && one.actedAt !== undefined ? "hindered-pass" : one.kind;
   const file = `${RECORDS_FOLDER}/${name}.json`;
   // sh expands $$ to the login's process, so that two writers do not share a temporary file.

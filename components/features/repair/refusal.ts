@@ -1,4 +1,10 @@
-/** Whether a pass may run at all. Pure. */
+/**
+ * A timer has started a pass of `fleet repair`. This decides whether it may run at all, and words the reason if not.
+ * Pure.
+ * Example: An operator rolls back from B to A, and the stack still pins B. A pass would deploy B again, so passes are
+ * paused until the next `up`.
+ * Rules: components/features/repair/README.md
+ */
 
 import { type Facts } from "../../host/facts";
 import { type RepairRecords } from "./records";
@@ -26,6 +32,7 @@ export function unconfirmed(changed: readonly string[]): PassRefusal {
  * @param at the time of the rollback
  */
 export function isSinceLastUp(at: string, confirmed: Confirmation): boolean {
+  // A rollback's clock may be ahead. So `up` lists those that it has seen, or they would pause passes after it too.
   return Date.parse(at) > Date.parse(confirmed.at) && !confirmed.rollbacks.includes(at);
 }
 

@@ -1,4 +1,4 @@
-/** What the stack keeps for `fleet repair`, and what a pass tells the command. */
+/** Describes what the stack stores for `fleet repair`, and the result that a pass's program hands to that command. */
 
 import { readState } from "../../fleet/state/read";
 import { type Confirmation, type RepairState } from "../../fleet/state/repair";

@@ -1,4 +1,9 @@
-/** Says at the end of a run that `fleet repair` will not act, and how to end that. Pure. */
+/**
+ * An operator's run can end green while `fleet repair` remains suspended. This adds the next step that resumes it.
+ * Pure.
+ * Example: New settings reach only w1, by `--limit w1`. The recap says that repair needs a run on all hosts.
+ * Rules: components/features/repair/README.md
+ */
 
 import { ALL_HOSTS, change, type RunStep, TOPICS } from "../../fleet/conditions/step";
 import { commandLine } from "../../fleet/next/commandLine";

@@ -1,4 +1,9 @@
-/** Finds the fleet's resources that the engine would delete at the end of this run. */
+/**
+ * Pulumi deletes the resources that a run no longer registers, but a pass of `fleet repair` must delete none. This
+ * finds them, so that the pass can fail its run, which makes Pulumi keep them.
+ * Example: An `up` has failed before it deleted a removed host's tunnel. A pass names it, and leaves it to an `up`.
+ * Rules: components/features/repair/README.md
+ */
 
 import type * as pulumi from "@pulumi/pulumi";
 import { pathInFleet, resourcesOf } from "../../../fleet/common/placement";

@@ -1,4 +1,10 @@
-/** Decides which hosts a pass of `fleet repair` leaves alone. Pure. */
+/**
+ * A pass of `fleet repair` has found hosts that differ from the confirmed state. This decides which of them it must
+ * leave to a person, and holds their commands. Pure.
+ * Example: The daemons on w1 and w2 are down, and an operator has drained w2. Only w1 is started, unless it has reached
+ * `maxPerDay`.
+ * Rules: components/features/repair/README.md
+ */
 
 import { condition } from "../../../fleet/conditions/catalogue";
 import { hold, type Waiting } from "../../../fleet/conditions/hold";
@@ -65,12 +71,15 @@ export function withinDay(times: readonly string[] | undefined, now: string): st
   return (times ?? []).filter((at) => Date.parse(now) - Date.parse(at) < DAY_MS);
 }
 
-/** Returns which daily limit a repair counts against. Starts of a dead daemon have their own, so drift cannot use it up. */
+/**
+ * Returns which daily limit a repair counts against. Starting a dead daemon has a limit of its own. Otherwise a file that
+ * keeps changing could use up the day's repairs, and a crashed daemon would stay down.
+ */
 export function countFor({ name, facts }: Task): "passes" | "starts" {
   return isAlive(name, facts) ? "passes" : "starts";
 }
 
-/** Whether the host was last healthy on another release than the wanted one, or on none. */
+/** Returns whether the host was last healthy on another release than the wanted one, or on none. */
 export function lacksRelease({ activate: { spec }, facts }: Task): boolean {
   if (spec.state === "absent") return false;
   return !facts || facts.release.good !== spec.digest || bringsNewCode(spec, facts);
@@ -78,7 +87,7 @@ export function lacksRelease({ activate: { spec }, facts }: Task): boolean {
 
 export function guardTasks(tasks: readonly Task[], rules: GuardRules, voters: VoterFacts): Task[] {
   const failedCommits = failedCommitsOf(tasks, voters);
-  // The limit must not leave the fleet with two leaders or none.
+  // While the leader moves, voters have no daily limit. Stopping halfway would leave two leaders, or none.
   const isMoving = tasks.some(
     (task) => (task.isVoter || task.name === rules.leader) && changesRole(task, rules.leader),
   );

@@ -1,4 +1,9 @@
-/** Computes digests of a run's inputs (program, inventory, settings), to detect a change since a person confirmed them. */
+/**
+ * Computes a digest of each input of a run: the program, the inventory and the settings. An `up` stores them, and a
+ * pass of `fleet repair` compares them, so that it never applies an edit that no person has confirmed.
+ * Example: `p2p:source` names a new commit. Only that digest differs, and the pass's refusal names the setting.
+ * Rules: components/features/repair/README.md
+ */
 
 import { existsSync, readFileSync } from "node:fs";
 import { resolve } from "node:path";

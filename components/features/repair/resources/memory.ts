@@ -1,6 +1,10 @@
 /**
  * Works out what a run stores in the stack for the next pass of `fleet repair`: the inputs that a person has confirmed,
- * how often each host was repaired, and the hosts from which the wanted release is withheld because it has failed. Pure.
+ * how often each host was repaired, and the hosts from which the wanted release is withheld because it has failed.
+ * Pure.
+ * Example: An `up` of B ends red, because B crashes on the canary. Its inputs are confirmed, but B is withheld from
+ * every host that lacks it, so no pass tries it again.
+ * Rules: components/features/repair/README.md
  */
 
 import { blameFor } from "../../../fleet/rollout/failures";
