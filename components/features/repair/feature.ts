@@ -1,4 +1,10 @@
-/** Implements `p2p:repair`: an ordinary `up` records the state that a person confirmed, and a pass restores only that. */
+/**
+ * Implements `p2p:repair`. An ordinary `up` records the inputs that a person has confirmed. A pass, which is an
+ * unattended run by `fleet repair`, restores only that state.
+ * Example: w1's daemon dies at night, and the next pass starts it. If somebody has edited the inventory since the last
+ * `up`, the pass refuses instead.
+ * Rules: components/features/repair/README.md
+ */
 
 import { writeFileSync } from "node:fs";
 import * as pulumi from "@pulumi/pulumi";
@@ -24,7 +30,7 @@ import { isUnattended, LOCK_TEST_VARIABLE, REPAIR_VARIABLE } from "../../fleet/s
 import { type StackPlan, voterFactsOf } from "../../fleet/voters/voterFacts";
 import { type Facts } from "../../host/facts";
 import { allowsDowngrade, DOWNGRADE_VARIABLE } from "../../shared/version";
-import { keepersOf, type Notes, readNotes } from "./notes";
+import { recordHostsOf, type RepairRecords, readRecords } from "./records";
 import {
   changedInputs,
   NOT_CONFIRMED,
@@ -53,12 +59,13 @@ export const repairFeature: Feature = async (start) => {
   const { config, plan, now } = start;
   const state = repairStateIn(config.scope.lastOutputs);
   if (!isUnattended()) return config.repair ? confirming(start, await inputsOf(start)) : {};
+  // This run only tests whether the stack is locked. It fails here, so that Pulumi stores nothing.
   if (process.env[LOCK_TEST_VARIABLE]) throw new pulumi.RunError("fleet repair has nothing to do");
   const { confirmed } = state;
   if (!confirmed) return refuse(NOT_CONFIRMED);
   const changed = changedInputs(confirmed.inputs, await inputsOf(start));
   if (changed.length > 0 || !config.repair) return refuse(unconfirmed(changed));
-  const refusal = whyNotNow(start) ?? whyPaused(await notesOf(start), confirmed);
+  const refusal = whyNotNow(start) ?? whyPaused(await recordsOf(start), confirmed);
   if (refusal) return refuse(refusal);
   const { maxPerDay } = config.repair;
   return new Pass({ state, maxPerDay, now, leader: plan.coordinator }, confirmed, start.shardPlan);
@@ -86,15 +93,15 @@ class Pass implements FeatureRun {
   ) {}
 
   /**
-   * Pauses the pass for a rollback that has left no note, because it ran with settings that lack `p2p:repair`. It is
+   * Pauses the pass for a rollback that has left no record, because it ran with settings that lack `p2p:repair`. It is
    * enough that one voter reports such a rollback. If no voter answers, more than half of the hosts have to report it.
    */
   publish(seen: ReadonlyMap<string, Facts | undefined>): Promise<void> {
     const voters = voterFactsOf(this.plan, seen);
     const hosts = [...seen.keys()].filter((name) => wasRolledBack(seen.get(name), this.confirmed));
     const isMost = voters.size === 0 && hosts.length > seen.size / 2;
-    const witness = hosts.find((name) => isMost || voters.has(name));
-    if (witness !== undefined) refuse(rolledBack(`on ${witness}`));
+    const reporter = hosts.find((name) => isMost || voters.has(name));
+    if (reporter !== undefined) refuse(rolledBack(`on ${reporter}`));
     return Promise.resolve();
   }
 
@@ -120,9 +127,9 @@ async function endPass(
   { leader, recap }: CommonOutputs,
   features: readonly FeatureRun[],
 ): Promise<{ readonly repair: RepairState }> {
-  const kept = await pendingDeletions(config.scope);
+  const undeleted = await pendingDeletions(config.scope);
   // A pass must not delete these resources, and only a failed run keeps the engine from doing so.
-  if (kept.length > 0 && !pulumi.runtime.isDryRun()) failRun();
+  if (undeleted.length > 0 && !pulumi.runtime.isDryRun()) failRun();
   const [from, to] = [previous.leader?.node, leader?.node];
   const movedLeader = from && to && from !== to ? { from, to } : null;
   const hasWork = stackRun().hasOwnWork || recap.groups.some(({ kind }) => kind === "planned");
@@ -130,7 +137,15 @@ async function endPass(
   const renewals = notices.flatMap(({ reason, isRenewal }) => (isRenewal ? [reason] : []));
   const news = notices.flatMap(({ reason, isNews }) => (isNews ? [reason] : []));
   const hasFailed = hasRunFailed();
-  writePassResult({ outcome: "finished", hasFailed, hasWork, kept, renewals, news, movedLeader });
+  writePassResult({
+    outcome: "finished",
+    hasFailed,
+    hasWork,
+    kept: undeleted,
+    renewals,
+    news,
+    movedLeader,
+  });
   return { repair: afterPass(repairStateIn(config.scope.lastOutputs), end, now) };
 }
 
@@ -138,13 +153,13 @@ async function endPass(
 function confirming(start: RunStart, inputs: Inputs): FeatureRun {
   const { config, now } = start;
   const stackFile = stackFileDigest();
-  const notes = config.probe ? notesOf(start) : undefined;
+  const records = config.probe ? recordsOf(start) : undefined;
   let repair = repairStateIn(config.scope.lastOutputs);
   let steps: RunStep[] = [];
   return {
     async finish(end) {
       const rollbacks = [
-        (await notes)?.rollback?.at,
+        (await records)?.rollback?.at,
         ...[...end.tasks.values()].map(({ facts }) => facts?.release.rolledBackFrom?.at),
       ].filter((at) => at !== undefined);
       const isPartial =
@@ -154,7 +169,7 @@ function confirming(start: RunStart, inputs: Inputs): FeatureRun {
       const hasSource = config.source !== null;
       const run = { inputs, stackFile, now, isPartial, hasSource, rollbacks };
       repair = afterUp(repair, end, run);
-      const pause = (await notes)?.pause;
+      const pause = (await records)?.pause;
       if (config.state === "present")
         steps = suspensionSteps(repair.confirmed, rollbacks, pause, stackName());
     },
@@ -163,8 +178,8 @@ function confirming(start: RunStart, inputs: Inputs): FeatureRun {
   };
 }
 
-function notesOf({ shardPlan, config, connector }: RunStart): Promise<Notes | undefined> {
-  return readNotes(keepersOf(shardPlan, config.monitoring?.hosts), connector);
+function recordsOf({ shardPlan, config, connector }: RunStart): Promise<RepairRecords | undefined> {
+  return readRecords(recordHostsOf(shardPlan, config.monitoring?.hosts), connector);
 }
 
 function writePassResult(result: PassResult): void {

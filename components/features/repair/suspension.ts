@@ -1,8 +1,13 @@
-/** Says at the end of a run that `fleet repair` will not act, and how to end that. Pure. */
+/**
+ * An operator's run can end green while `fleet repair` remains suspended. This adds the next step that resumes it.
+ * Pure.
+ * Example: New settings reach only w1, by `--limit w1`. The recap says that repair needs a run on all hosts.
+ * Rules: components/features/repair/README.md
+ */
 
 import { ALL_HOSTS, change, type RunStep, TOPICS } from "../../fleet/conditions/step";
 import { commandLine } from "../../fleet/next/commandLine";
-import { type Notes } from "./notes";
+import { type RepairRecords } from "./records";
 import { isSinceLastUp } from "./refusal";
 import { type Confirmation } from "./state";
 
@@ -14,7 +19,7 @@ import { type Confirmation } from "./state";
 export function suspensionSteps(
   confirmed: Confirmation | null,
   rollbacks: readonly string[],
-  pause: Notes["pause"],
+  pause: RepairRecords["pause"],
   stack: string,
 ): RunStep[] {
   const isUnconfirmed = !confirmed || rollbacks.some((at) => isSinceLastUp(at, confirmed));
