@@ -1,6 +1,9 @@
 """
-Backs up a local file before a download from the leader overwrites it, if the local file may hold
-data that the leader lacks. A term is the number of a period of leadership.
+A worker downloads the leader's files over its own. This backs up the worker's file first, if it may
+hold data that the leader lacks. A term is the number of a period of leadership.
+Example: gpu-1 has a model from term 1, which the leader of term 2 never got. Before that leader's
+older model replaces it, it is saved in `data/displaced/models/term-1/`.
+Rules: components/features/copies/README.md
 """
 
 from __future__ import annotations
@@ -21,8 +24,7 @@ from copies.standby_store import remove
 from forwarder import atomic
 from forwarder.transfers.transfer_listing import COMPANIONS, Entry, log_of
 
-# Backups go to this folder, which neither the daemon nor the training loop reads. Keep it in sync
-# with payload/agent/facts/copy_status.py and payload/drain/data_files.py.
+# Files in these folders are models. Their backups get the term in their path.
 MODELS = ("models/", "data/models/")
 
 
@@ -64,14 +66,14 @@ def back_up_if_newer(host: Host, entry: Entry, term: int, target: str, download:
     if landing.pending_logs(target):
         landing.require_closed(target)
         landing.recover(target)
-    kept = landing.destination(host.access(), None, backup)
-    os.makedirs(os.path.dirname(kept), exist_ok=True)
-    with staging(host.state, os.path.dirname(kept)) as stage:
+    backup_file = landing.destination(host.access(), None, backup)
+    os.makedirs(os.path.dirname(backup_file), exist_ok=True)
+    with staging(host.state, os.path.dirname(backup_file)) as stage:
         link_or_copy_within_cap(host, target, stage + "/part")
         for suffix in COMPANIONS:
-            remove(kept + suffix)
-        os.replace(stage + "/part", kept)
-    atomic.flush_name(kept)
+            remove(backup_file + suffix)
+        os.replace(stage + "/part", backup_file)
+    atomic.flush_name(backup_file)
     log(f"{entry.path} may be newer here than on the leader, and is kept as {backup}")
 
 

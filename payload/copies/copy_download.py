@@ -1,4 +1,10 @@
-"""Downloads files from another node to temporary paths, and verifies them."""
+"""
+Downloads a file from another node to a temporary path, and verifies it. The source may be writing
+to that file, or may have a damaged one.
+Example: a database changes between its listing and its download, so this asks again for a snapshot.
+A truncated model is refused, and not fetched again until it changes.
+Rules: components/features/copies/README.md
+"""
 
 from __future__ import annotations
 
@@ -41,30 +47,30 @@ class Downloader:
                     return False
                 raise
 
-    def download(self, entry: Entry, max_bytes: int, staged: str, target: str) -> None:
-        """Downloads a file to `staged`. A database is transferred as a delta against `target`."""
+    def download(self, entry: Entry, max_bytes: int, temp_path: str, target: str) -> None:
+        """Downloads a file to `temp_path`. A database travels as a delta against `target`."""
         if entry.is_database and os.path.isfile(target) and not os.path.islink(target):
-            # The link is safe, because rsync writes a new file and renames it to `staged`.
+            # The link is safe, because rsync writes a new file and renames it to `temp_path`.
             with contextlib.suppress(OSError):
-                os.link(target, staged)
+                os.link(target, temp_path)
         # Create the file first, or rsync would create a folder if the source sent several files.
-        os.close(os.open(staged, os.O_RDONLY | os.O_CREAT, 0o600))
+        os.close(os.open(temp_path, os.O_RDONLY | os.O_CREAT, 0o600))
         try:
-            self._source.fetch(self._request(entry), max_bytes, staged)
+            self._source.fetch(self._request(entry), max_bytes, temp_path)
         except CopyError as error:
             if not entry.is_database or error.kind != "changing":
                 raise
             snapshot = entry._replace(version=FORCE_SNAPSHOT)
-            self._source.fetch(self._request(snapshot), max_bytes, staged)
+            self._source.fetch(self._request(snapshot), max_bytes, temp_path)
 
-    def verify(self, entry: Entry, staged: str) -> None:
+    def verify(self, entry: Entry, temp_path: str) -> None:
         """Raises CopyError for a truncated archive, and remembers not to download it again."""
         # copy_landing.land rejects a symbolic link or a missing file with a more precise error.
-        if os.path.islink(staged) or not os.path.exists(staged):
+        if os.path.islink(temp_path) or not os.path.exists(temp_path):
             return
         try:
-            if os.path.getsize(staged) == entry.size:
-                landing.require_intact(staged, entry.path)
+            if os.path.getsize(temp_path) == entry.size:
+                landing.require_intact(temp_path, entry.path)
         except CopyError as error:
             self._damaged[entry.path] = entry.version, str(error)
             raise

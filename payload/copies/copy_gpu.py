@@ -11,7 +11,7 @@ from agent.facts import gpu
 RETRY_SECONDS = 300
 
 
-class GpuWatch:
+class GpuDetector:
     """Looks for a GPU until it finds one. Like the daemon, it then never checks again."""
 
     def __init__(self) -> None:

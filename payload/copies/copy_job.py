@@ -3,6 +3,9 @@ Replicates one rule's files from one source node to this host. Each sync lists t
 compares them with the receipts (records of received versions), and fetches those that differ.
 A rule copies either from the leader to a worker or, if `rule.into` names a folder, from a worker
 into that folder on the leader. `service` is the daemon's folder, to which all paths are relative.
+Example: the leader lists two models, and gpu-1 has a receipt for the listed version of one. It
+fetches the other, and only then that model's `.sha256` file.
+Rules: components/features/copies/README.md
 """
 
 from __future__ import annotations
@@ -121,8 +124,8 @@ class Job:
             one.path: (one.size, self.behind.get(one.path, (0, self.checked_at))[1])
             for one in lacking
         }
-        kept = {WHOLE_SOURCE, *self.behind} if listing.problems else set(self.behind)
-        self.failures = {path: one for path, one in self.failures.items() if path in kept}
+        still_relevant = {WHOLE_SOURCE, *self.behind} if listing.problems else set(self.behind)
+        self.failures = {path: one for path, one in self.failures.items() if path in still_relevant}
         if listing.problems:
             self.record_failure(WHOLE_SOURCE, CopyError("error", "; ".join(listing.problems)))
         return lacking
@@ -261,24 +264,24 @@ class Job:
         with reserve(self.host, target, limit, needed, max_bytes - entry.size) as growth:
             os.makedirs(folder, exist_ok=True)
             with staging(self.host.state, folder) as stage:
-                staged, max_bytes = stage + "/part", entry.size + growth
+                temp_path, max_bytes = stage + "/part", entry.size + growth
                 try:
-                    self._download(entry, max_bytes, staged, target)
+                    self._download(entry, max_bytes, temp_path, target)
                 except CopyError as failure:
                     raise too_large if failure.kind == "size" else failure from None
                 if self.is_cancelled:
                     raise CopyError("leader", "the leader or the rule changed during the copy")
                 # From a host that is being retired, even a truncated file is better than none.
                 if not self.rule.is_one_off or os.path.exists(target):
-                    self._downloader.verify(entry, staged)
+                    self._downloader.verify(entry, temp_path)
                 if self.target_folder is None:
-                    back_up_if_newer(self.host, entry, self.position.term, target, staged)
-                size = landing.land(staged, target, entry, max_bytes)
+                    back_up_if_newer(self.host, entry, self.position.term, target, temp_path)
+                size = landing.land(temp_path, target, entry, max_bytes)
         self.quota.charge(entry, size, old_size)
         return size
 
-    def _download(self, entry: Entry, max_bytes: int, staged: str, target: str) -> None:
-        self._downloader.download(entry, max_bytes, staged, target)
+    def _download(self, entry: Entry, max_bytes: int, temp_path: str, target: str) -> None:
+        self._downloader.download(entry, max_bytes, temp_path, target)
 
     def _needed_bytes(self, entry: Entry) -> int:
         return entry.size

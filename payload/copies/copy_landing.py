@@ -1,4 +1,10 @@
-"""Validates a downloaded file and its destination, and moves it into place atomically."""
+"""
+A download has arrived in a temporary folder. This checks it and its destination, and renames it
+into place, so that readers see either the old file or the whole new one.
+Example: a new `games.db` arrives while a program has the old one open. The download is refused, and
+a later sync tries again.
+Rules: components/features/copies/README.md
+"""
 
 from __future__ import annotations
 
@@ -88,29 +94,29 @@ def require_closed(target: str) -> None:
         raise CopyError("open", "the database is open here, and is not replaced until it is closed")
 
 
-def land(staged: str, target: str, entry: Entry, max_bytes: int) -> int:
+def land(temp_path: str, target: str, entry: Entry, max_bytes: int) -> int:
     """Checks a download, and renames it to `target`. Returns its size. Raises CopyError."""
-    info = os.lstat(staged) if os.path.lexists(staged) else None
+    info = os.lstat(temp_path) if os.path.lexists(temp_path) else None
     if info is None or not stat.S_ISREG(info.st_mode):
         raise CopyError("error", "the source sent no regular file")
     if info.st_size > max_bytes or (not entry.is_database and info.st_size != entry.size):
         raise CopyError("error", f"the source announced {entry.size} bytes and sent {info.st_size}")
     with _database_lock:
-        if is_database(staged) != entry.is_database:
+        if is_database(temp_path) != entry.is_database:
             raise CopyError("error", "the source sent another kind of file than it announced")
-    os.chmod(staged, 0o644)
-    os.utime(staged, (time.time(), max(0.0, min(entry.modified, time.time()))))
-    atomic.flush(staged)
+    os.chmod(temp_path, 0o644)
+    os.utime(temp_path, (time.time(), max(0.0, min(entry.modified, time.time()))))
+    atomic.flush(temp_path)
     with _database_lock:
         if entry.is_database or is_database(target):
-            replace_database(staged, target)
+            replace_database(temp_path, target)
         else:
-            os.replace(staged, target)
+            os.replace(temp_path, target)
     atomic.flush_name(target)
     return info.st_size
 
 
-def replace_database(staged: str, target: str) -> None:
+def replace_database(temp_path: str, target: str) -> None:
     """Replaces a closed database, and removes its old WAL and journal. Raises CopyError."""
     with contextlib.ExitStack() as stack:
         if os.path.isfile(target):
@@ -128,7 +134,7 @@ def replace_database(staged: str, target: str) -> None:
         for suffix in COMPANIONS:
             with contextlib.suppress(FileNotFoundError):
                 os.unlink(target + suffix)
-        os.replace(staged, target)
+        os.replace(temp_path, target)
 
 
 def pending_logs(database: str) -> list[str]:

@@ -1,4 +1,10 @@
-"""Limits the size of each download by its listed size, `maxDatabase` and the worker's quota."""
+"""
+Limits the size of each download, so that one node cannot fill another's disk. The limits are the
+size in the source's listing, the rule's `maxDatabase`, and the quota for one worker's files.
+Example: gpu-1's folder on the leader has 1 GiB of its quota left. A new file of 2 GiB is refused,
+while the other workers' files still arrive.
+Rules: components/features/copies/README.md
+"""
 
 from __future__ import annotations
 

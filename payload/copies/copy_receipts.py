@@ -1,4 +1,10 @@
-"""Records the version of each received file in a receipt, so unchanged files need no checksum."""
+"""
+Each sync has to know which files it already has. A receipt records the source's version of a
+received file, and the local file's size and mtime, so that unchanged files need no checksum.
+Example: somebody overwrites a received model on gpu-1. It no longer matches its receipt, so the
+next sync fetches it again.
+Rules: components/features/copies/README.md
+"""
 
 from __future__ import annotations
 

@@ -2,6 +2,9 @@
 Runs the file replication service. A rule says which files to copy and how often. Each pair of rule
 and source node gets a job, which runs in a thread when due; status.json sums up the results. The
 standby, the host that keeps a replica of the leader's data, has extra rules for that replica.
+Example: the lead moves from hub-1 to hub-2. gpu-1 cancels its job that fetches models from hub-1,
+and starts one for hub-2.
+Rules: components/features/copies/README.md
 """
 
 from __future__ import annotations
@@ -17,7 +20,7 @@ import traceback
 from typing import Tuple
 
 from agent.facts import copy_status
-from copies.copy_gpu import GpuWatch
+from copies.copy_gpu import GpuDetector
 from copies.copy_host import Host
 from copies.copy_job import Failure, Job
 from copies.copy_rules import WHOLE_SOURCE, Rule, SourceBusy, Standby, parse_rules, parse_standby
@@ -111,7 +114,7 @@ class Schedule:
         self._finished: queue.SimpleQueue[tuple[Job, float]] = queue.SimpleQueue()
         self._idle: dict[str, Failure] = {}  # For each rule without a source node, the reason.
         self._mtimes: list[int] = []
-        self._gpu = GpuWatch()
+        self._gpu = GpuDetector()
         self._awaits_gpu = False  # If true, some rules are skipped for lack of a GPU.
 
     def run(self) -> None:

@@ -1,4 +1,10 @@
-"""Sends a file, or a database snapshot, to another node. The forwarder runs it to wrap rsync."""
+"""
+Runs on the source of a copy, where the forwarder starts it in place of rsync. It makes sure that
+the receiver gets a consistent file, even while programs here write to it.
+Example: the standby asks for the ratings database, which is in use, and gets a snapshot. A model
+that changes while it is sent ends with an error, so the receiver discards it.
+Rules: components/features/copies/README.md
+"""
 
 from __future__ import annotations
 

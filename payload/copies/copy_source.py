@@ -1,4 +1,9 @@
-"""Lists and fetches the files of another node. Nothing that it says or sends is trusted."""
+"""
+Lists and fetches the files of another node. That may be a stranger's rented machine, so nothing
+that it says or sends is trusted.
+Example: a rule asks gpu-1 for games, and gpu-1 also lists a model. The whole listing is refused.
+Rules: components/features/copies/README.md
+"""
 
 from __future__ import annotations
 

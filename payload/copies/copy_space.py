@@ -4,6 +4,10 @@ Enforces the disk limits for copies, and reserves space so that parallel copies 
 There are two thresholds. At the configurable job limit, the daemon stops giving a node jobs. The
 cap is a fixed margin below the usage at which the daemon's clean-up starts to delete game data.
 The standby is the host that keeps a replica of the leader's data, in a folder called the store.
+
+Example: a disk is 80 % full, and the job limit is 70 %. Ordinary copies are refused, but the
+standby's go on up to the cap of 85 %.
+Rules: components/features/copies/README.md
 """
 
 from __future__ import annotations
@@ -67,8 +71,8 @@ def bounds(host: Host, path: str, limit: Limit) -> Iterator[tuple[int, str]]:
     total, used, available = disk_usage(path)
     disk = f"the disk of {host.name}"
     if limit is Limit.FREE_SPACE:
-        kept = min(RESERVE, total // 20)
-        yield available - kept, f"leave less than {size_text(kept)} free on {disk}; free some space"
+        free = min(RESERVE, total // 20)
+        yield available - free, f"leave less than {size_text(free)} free on {disk}; free some space"
         return
     if limit is not Limit.JOBS:
         yield (
@@ -107,8 +111,8 @@ def free_space(host: Host, path: str, limit: Limit, needed: int) -> dict[str, in
     # Once the standby has become the leader, also purge at the job limit, which blocks new games.
     if is_at_cap or store.is_restored:
         trash.free_space(shortfall, is_at_cap)
-    kept = {DELETED: sum({one.sha256: one.size for one in trash.files}.values())}
-    return {**kept, **{name: bytes_in(trash.path_of(name)) for name in (MOVES, REPLACED)}}
+    retained = {DELETED: sum({one.sha256: one.size for one in trash.files}.values())}
+    return {**retained, **{name: bytes_in(trash.path_of(name)) for name in (MOVES, REPLACED)}}
 
 
 def describe_holders(host: Host, path: str, in_store: dict[str, int]) -> str:
@@ -116,8 +120,8 @@ def describe_holders(host: Host, path: str, in_store: dict[str, int]) -> str:
     sizes = {f"{STORE}/{name}": size for name, size in in_store.items() if size}
     sizes.update(copy_folders.sizes_on(host, os.stat(nearest_existing(path)).st_dev))
     largest = sorted(sizes, key=lambda folder: -sizes[folder])
-    notes = [f"{folder} keeps {size_text(sizes[folder])}" for folder in largest]
-    return f" ({', '.join(notes)})" if notes else ""
+    lines = [f"{folder} keeps {size_text(sizes[folder])}" for folder in largest]
+    return f" ({', '.join(lines)})" if lines else ""
 
 
 def bytes_in(folder: str) -> int:
@@ -156,10 +160,10 @@ def reserve(host: Host, path: str, limit: Limit, needed: int, extra: int = 0) ->
     with contextlib.ExitStack() as stack:
         with locked(host.state + "/room.lock"):
             taken = reserved_bytes(host.state, limit) + needed
-            kept = free_space(host, path, limit, taken)
+            retained = free_space(host, path, limit, taken)
             for space, consequence in bounds(host, path, limit):
                 if space < taken:
-                    hint = describe_holders(host, path, kept)
+                    hint = describe_holders(host, path, retained)
                     raise CopyError("disk", f"{size_text(needed)} more would {consequence}{hint}")
                 extra = min(extra, space - taken)
             file = f"{host.state}/{RESERVATION}{limit.name}-{needed + extra}-{os.urandom(8).hex()}"

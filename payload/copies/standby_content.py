@@ -1,4 +1,11 @@
-"""Measures a file's content. Its length is not enough: SQLite does not shrink on a DELETE."""
+"""
+The standby may discard an old version of a file only if the new one has at least half as much
+content. This measures that content. A file's length is not enough: SQLite does not shrink on a
+DELETE.
+Example: 900 of a database's 1,000 games are deleted. Its length is the same, but `may_replace`
+returns False, so the old version is retained.
+Rules: components/features/copies/README.md
+"""
 
 from __future__ import annotations
 

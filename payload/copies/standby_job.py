@@ -9,6 +9,10 @@ Replicates the leader's data to the standby, the host that can replace it. A syn
 A move is a handover of leadership to this host. Permanent databases hold ratings and history, and
 never shrink in normal use, so one that is emptied indicates data loss. Replication then stops until
 the data is back, or an operator accepts the loss. The store is the folder that holds the replica.
+
+Example: the copy has ten ratings, and the leader's database suddenly has none. The sync stops at
+step 2, and so does every later one until at least five are back.
+Rules: components/features/copies/README.md
 """
 
 from __future__ import annotations
@@ -176,7 +180,8 @@ class StandbyJob(StoreJob):
         if self._is_superseded():
             return True
         error = self.failures[min(self.failures)].error if self.failures else None
-        # The very first sync is not confirmed while some of its files are still pending.
+        # The very first sync is not confirmed while some of its files are still pending, or a
+        # failover would take a fresh copy without models for a complete one.
         if checked_dbs is not None and self._can_confirm() and (on_time or store.age() is not None):
             self._confirm(store, checked_dbs, began, error)
         elif error:
@@ -191,6 +196,7 @@ class StandbyJob(StoreJob):
         job = StandbyJob(self.host, self.standby._replace(rule=rule), self.source)
         job._categories = ["ratings"]
 
+        # Otherwise an hour's download would make the copy stale, and so prevent a failover.
         def refresh() -> None:
             while not has_ended.wait(self.standby.max_age / 4) and not self.is_cancelled:
                 has_refreshed.set()
@@ -293,7 +299,8 @@ class StandbyJob(StoreJob):
             store.update({"isEmptied": True, "loss": loss})
             self.record_failure(WHOLE_SOURCE, CopyError("emptied", loss))
             return None
-        # After an accepted loss or a change of data set, mark all old files to be retained.
+        # After an accepted loss or a change of data set, a new file may have an old one's name
+        # without being its successor. So mark all old files to be retained when they are replaced.
         if is_accepted or (ids and store.ids and ids[0] != store.ids[0]):
             manifest = Manifest(store)
             manifest.lost = dict.fromkeys(manifest.files, is_accepted)

@@ -1,4 +1,10 @@
-"""Tracks how long each file of the standby's replica has lagged behind the leader's version."""
+"""
+The standby's copy counts as fresh even if one file keeps failing. This tracks how long each file
+has lagged behind the leader's version, so that status can name such a file.
+Example: with a limit of 600 s, a model whose download has made progress for an hour is not overdue.
+A database whose copy has been failing for 11 minutes is.
+Rules: components/features/copies/README.md
+"""
 
 from __future__ import annotations
 

@@ -6,6 +6,10 @@ replica. When the standby becomes the leader, it restores the listed files into 
 what the last completed sync confirmed. A version that leaves the manifest without an adequate
 replacement goes to the trash. There, a suspicious deletion is "unaccepted": it does not expire
 until an operator accepts it.
+
+Example: the leader deletes a promoted model. The next sync drops it from the manifest, so a restore
+does not bring it back, and keeps it in the trash as unaccepted.
+Rules: components/features/copies/README.md
 """
 
 from __future__ import annotations

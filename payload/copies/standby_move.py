@@ -2,6 +2,9 @@
 Hands the leader's data over to this host when it becomes the leader (a "move"). `prefetch` copies
 the data into the local replica store while the old leader still runs. `take_over` syncs once more
 after the old leader has stopped, and restores the replica. A term numbers a period of leadership.
+Example: the lead moves from hub-1 to hub-2. hub-2 fetches 50 GB while hub-1 still leads, so after
+hub-1 has stopped, only the last minute's changes remain to be fetched.
+Rules: components/features/copies/README.md
 """
 
 from __future__ import annotations
@@ -129,7 +132,8 @@ def final_sync(host: Host, standby: Standby, store: Store, old: OldLeader) -> li
     job = StandbyJob(host, standby, old.source, is_move=True)
     obstacle = sync_with_retries(job, store)
     age = store.age(name)
-    # Missing ratings databases block the move, unless this host is the configured backup host.
+    # Without ratings databases, this host would lead with no ratings. That blocks the move, unless
+    # it is the configured standby, in which case no other host has a better copy.
     lacks_ratings = host.name != standby.host and job.lacks_permanent(store)
     if obstacle is not None and (age is None or age > standby.max_age or lacks_ratings):
         raise CopyError(

@@ -7,6 +7,10 @@ Restores the replica of the old leader's data into this host's live folders, bef
 
 Versions are compared by (term, order): the number of a period of leadership, and a sequence number
 within it. A restore is safe to repeat after a crash.
+
+Example: hub-2 has three ratings of its own, and its replica has ten. It leads with the ten, and its
+own database is kept in `replaced/`.
+Rules: components/features/copies/README.md
 """
 
 from __future__ import annotations
@@ -144,15 +148,17 @@ class Restore:
                 unique_files.append((path, f"{latest}/{path}"))
         with Trash(self._store).editing() as trash:
             for path, file in unique_files:
-                kept = trash.keep(path, file, hash_of(file), self._permanent, time.time())
-                trash.set_unaccepted([kept], kept.irreplaceable)
+                retained = trash.keep(path, file, hash_of(file), self._permanent, time.time())
+                trash.set_unaccepted([retained], retained.irreplaceable)
 
     def vanished(self) -> list[str]:
         """Lists the leader's deletions that are recent, or that await an operator's approval."""
         since = (self.manifest.confirmed_at or time.time()) - DAY
-        kept = [one for one in Trash(self._store).files if one.unaccepted or one.vanished > since]
-        kept.sort(key=lambda one: (not one.irreplaceable, -one.vanished, one.path))
-        return list(dict.fromkeys(one.path for one in kept if one.path not in self.own_games))
+        retained = [
+            one for one in Trash(self._store).files if one.unaccepted or one.vanished > since
+        ]
+        retained.sort(key=lambda one: (not one.irreplaceable, -one.vanished, one.path))
+        return list(dict.fromkeys(one.path for one in retained if one.path not in self.own_games))
 
     def _live_path(self, path: str) -> str:
         return os.path.join(self._service, path)
@@ -231,15 +237,15 @@ class Restore:
         folder = os.path.dirname(target)
         os.makedirs(folder, exist_ok=True)
         with staging(self._host.state, folder) as stage:
-            staged = stage + "/part"
+            temp_path = stage + "/part"
             # Copy a file that a backup shares, since writes through a hard link would change both.
             if self._small_dbs.matches(path) or self._has_other_links(source, path):
-                shutil.copy2(source, staged)
-                atomic.flush(staged)
+                shutil.copy2(source, temp_path)
+                atomic.flush(temp_path)
             else:
-                link_or_copy(source, staged)
+                link_or_copy(source, temp_path)
             self._back_up_live_file(target, path)
-            os.replace(staged, target)
+            os.replace(temp_path, target)
         atomic.flush_name(target)
 
     def _has_other_links(self, source: str, path: str) -> bool:

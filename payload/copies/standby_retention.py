@@ -1,4 +1,10 @@
-"""Decides when the standby (the leader's backup host) may discard an old or deleted file."""
+"""
+The leader replaces and deletes files, sometimes by mistake. This decides when the standby (its
+backup host) may discard the old version.
+Example: a clean-up deletes an old training file, whose backup expires after `keepDays`. The backup
+of a deleted champion stays until an operator accepts that deletion.
+Rules: components/features/copies/README.md
+"""
 
 from __future__ import annotations
 

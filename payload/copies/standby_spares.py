@@ -2,6 +2,9 @@
 Finds redundant ("spare") backups on the standby, which are removed first when disk space is short.
 A backup is spare if this host also has a valid newer or identical version. Backups are in
 `previous/` (prior versions), `replaced/` (overwritten by a restore) and `moves/` (leader changes).
+Example: `previous/` has last week's model, and `latest/` an intact successor of similar size, so
+the old one is spare. It is not if the successor is truncated.
+Rules: components/features/copies/README.md
 """
 
 from __future__ import annotations

@@ -2,6 +2,9 @@
 Stores the standby's copy of the leader's data in `data/standby`. Downloads arrive in `latest/`.
 Each folder in `generations/` is a set of checked database snapshots, and `copy.json` (the record)
 names the current one. A term is the number of a period of leadership.
+Example: the ratings change every minute. Each sync publishes a generation, and by default only the
+last one of each of 24 hours stays, besides the pinned ones.
+Rules: components/features/copies/README.md
 """
 
 from __future__ import annotations
@@ -105,8 +108,8 @@ def link_or_copy(source: str, target: str) -> None:
 def outdated(names: list[str], keep: int) -> list[str]:
     """Returns the expired generations: all but the newest of each of the last `keep` hours."""
     last_of_hour = {name.split("-")[1][:HOUR_LENGTH]: name for name in names}
-    kept = sorted(last_of_hour.values())[-keep:]
-    return [name for name in names if name not in kept]
+    newest = sorted(last_of_hour.values())[-keep:]
+    return [name for name in names if name not in newest]
 
 
 class Store:
@@ -207,16 +210,16 @@ class Store:
             self.pin()
         number = max([int(name.split("-")[0]) for name in self._names()], default=0) + 1
         name = f"{number:09}-{time.strftime('%Y%m%dT%H%M%SZ', time.gmtime())}-{source}"
-        staged = os.path.join(self.generations, ".part")
-        shutil.rmtree(staged, ignore_errors=True)
-        os.mkdir(staged)
+        temp_path = os.path.join(self.generations, ".part")
+        shutil.rmtree(temp_path, ignore_errors=True)
+        os.mkdir(temp_path)
         for path, database in databases.items():
             latest = os.path.join(self.latest, path)
             origin = latest if stamp_of(latest) == database.stamp else self.current(path)
-            link_or_copy(origin, os.path.join(staged, path))
-        for folder, _, _ in os.walk(staged):
+            link_or_copy(origin, os.path.join(temp_path, path))
+        for folder, _, _ in os.walk(temp_path):
             atomic.flush(folder)
-        os.rename(staged, os.path.join(self.generations, name))
+        os.rename(temp_path, os.path.join(self.generations, name))
         atomic.flush(self.generations)
         self.update(
             {
@@ -233,12 +236,12 @@ class Store:
 
     def has_hard_links(self) -> bool:
         """Tests whether the store's file system supports hard links."""
-        trial = f"{self.folder}/.link-{os.urandom(8).hex()}"
+        test_link = f"{self.folder}/.link-{os.urandom(8).hex()}"
         try:
-            os.link(self.folder + "/.lock", trial)
+            os.link(self.folder + "/.lock", test_link)
         except OSError:
             return False
-        os.unlink(trial)
+        os.unlink(test_link)
         return True
 
     def pin(self) -> None:

@@ -2,6 +2,9 @@
 Retains the files that the leader has deleted, as `deleted/TIME/PATH` on the standby (backup host).
 `deleted.json` is their index, and standby_retention.py decides when they expire. A file that is
 marked `unaccepted` does not expire until an operator has accepted its deletion.
+Example: the disk reaches its cap, and the trash has a training file and a champion. The training
+file is purged early if that makes enough room. The champion never is.
+Rules: components/features/copies/README.md
 """
 
 from __future__ import annotations
@@ -81,11 +84,11 @@ class Trash:
     ) -> RetainedFile:
         info = os.stat(self.path_of(file))
         irreplaceable = permanent.matches(path) or retention.is_game_or_champion(path)
-        kept = RetainedFile(
+        retained = RetainedFile(
             path, file, sha256, info.st_size, info.st_mtime, now, irreplaceable, False
         )
-        self.files.append(kept)
-        return kept
+        self.files.append(retained)
+        return retained
 
     def adopt(self, current: Iterable[str], permanent: Patterns) -> None:
         """Indexes unlisted files, including deleted ones that version 0.5.0 left in `previous/`."""
@@ -93,8 +96,8 @@ class Trash:
         for name in files_in(self.path_of(DELETED)):
             file, path = os.path.join(DELETED, name), name.partition("/")[2]
             if path and file not in listed:
-                kept = self._add(path, file, hash_of(self.path_of(file)), permanent, now)
-                self.set_unaccepted([kept], kept.irreplaceable)
+                retained = self._add(path, file, hash_of(self.path_of(file)), permanent, now)
+                self.set_unaccepted([retained], retained.irreplaceable)
         known = {*current, *(one.path for one in self.files)}
         for path in sorted(set(files_in(self.path_of(PREVIOUS))) - known):
             previous = self.path_of(PREVIOUS, path)

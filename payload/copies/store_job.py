@@ -3,6 +3,9 @@ Provides the base class of the jobs that replicate the leader's data to the stan
 The store is the replica's folder. Its manifest lists the files to restore if this host becomes the
 leader, and its trash retains the files that the leader deleted. Every file counts as "large",
 except the small databases such as the ratings, which are exempt from the cap on disk usage.
+Example: the store has data of term 2, and the leader of term 1 returns. Its listing is refused, so
+that it cannot overwrite the newer data.
+Rules: components/features/copies/README.md
 """
 
 from __future__ import annotations
@@ -140,9 +143,9 @@ class StoreJob(Job):
                 self._downloader.has_same_checksum(entry, self.store().folder + "/.lock")
         return super()._fetch(entry, target)
 
-    def _download(self, entry: Entry, max_bytes: int, staged: str, target: str) -> None:
-        with self._lag.transferring(entry.path, os.path.dirname(staged)):
-            super()._download(entry, max_bytes, staged, target)
+    def _download(self, entry: Entry, max_bytes: int, temp_path: str, target: str) -> None:
+        with self._lag.transferring(entry.path, os.path.dirname(temp_path)):
+            super()._download(entry, max_bytes, temp_path, target)
 
     def record_arrivals(self, manifest: Manifest, paths: set[str]) -> None:
         """Adds each of `paths` to the manifest, if its latest version has been downloaded."""
@@ -181,9 +184,11 @@ class StoreJob(Job):
 
     def _reuse_retained_file(self, access: Access, entry: Entry, local_path: str) -> None:
         """Hard-links a trashed file that is back on the leader, since a download may not fit."""
-        for kept in Trash(self.store()).files:
-            file = f"{STORE}/{kept.file}"
-            is_likely = kept.path == entry.path or (kept.irreplaceable and kept.unaccepted)
+        for retained in Trash(self.store()).files:
+            file = f"{STORE}/{retained.file}"
+            is_likely = retained.path == entry.path or (
+                retained.irreplaceable and retained.unaccepted
+            )
             if is_likely and self._is_same(access, entry, file):
                 replace_with_link(f"{access.service}/{file}", f"{access.service}/{local_path}")
                 self._receipts.pop(entry.path, None)

@@ -1,4 +1,10 @@
-"""Measures how long the leader's daemon has been unreachable, to decide on a failover."""
+"""
+Each voter counts how long it has not reached the leader's daemon. `fleet repair` reads these
+counts, and replaces the leader once a quorum of them is high enough.
+Example: hub-3 has missed hub-1 for 600 s, and is then switched off for an hour. Its count starts
+again at 0, because hub-1 may have been up meanwhile.
+Rules: components/fleet/leader/README.md
+"""
 
 from __future__ import annotations
 

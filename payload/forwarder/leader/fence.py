@@ -4,6 +4,10 @@ Stops an isolated leader's services before a failover can replace the leader (`p
 The leader's forwarder renews a lease while voters answer its pings. services/runner.py stops the
 services when the lease expires, which also happens if the forwarder dies. The expiry time is stored
 as the mtime of an empty file, which can be set even on a full disk.
+
+Example: a failover needs 900 s without the leader. hub-1 is cut off, so its lease ends after 840 s,
+and its training loop has stopped before hub-2 starts one.
+Rules: components/fleet/leader/README.md
 """
 
 from __future__ import annotations

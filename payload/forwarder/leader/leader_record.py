@@ -4,6 +4,10 @@ Stores who this host believes is the leader. The forwarder writes it, and leader
 `pulumi up` assigns a leader in the list of nodes, with a term number that rises with each change.
 The assignment is confirmed once that host's daemon runs as the coordinator. Only a confirmed leader
 deposes another, so a change of leader that stops halfway leaves the old one in place.
+
+Example: hub-1 leads in term 1. A voter names hub-2 in term 2, unconfirmed, and nothing changes.
+Once a voter reports that term as confirmed, the record deposes hub-1.
+Rules: components/fleet/leader/README.md
 """
 
 from __future__ import annotations
@@ -31,12 +35,13 @@ class Record(NamedTuple):
     leader: Assignment
     confirmed: bool
     deployed: Assignment  # The host's own list of nodes had this assignment; `leader` may be newer.
-    # This is set while only workers vouch for `leader`, and holds the assignment known before.
-    before_hearsay: Assignment | None = None
+    # This is set while `leader` comes only from a poll of the workers (worker_poll.py). It holds
+    # the earlier assignment, so that a voter's answer can undo a wrong result of that poll.
+    before_poll: Assignment | None = None
 
-    def without_hearsay(self) -> Record:
+    def without_poll_result(self) -> Record:
         """Returns what the host knows from its list of nodes and from voters."""
-        return Record(self.before_hearsay, False, self.deployed) if self.before_hearsay else self
+        return Record(self.before_poll, False, self.deployed) if self.before_poll else self
 
     def deposes(self, node: str) -> bool:
         return self.confirmed and self.leader.node != node
@@ -65,15 +70,16 @@ def after_deployment(record: Record | None, deployed: Assignment, own_name: str)
         return Record(deployed, False, deployed)
     if record.deployed == deployed:
         return record
-    if record.before_hearsay:
-        updated = after_deployment(record.without_hearsay(), deployed, own_name)
-        return updated if deployed.node == own_name else with_hearsay(updated, record.leader)
+    if record.before_poll:
+        updated = after_deployment(record.without_poll_result(), deployed, own_name)
+        return updated if deployed.node == own_name else with_poll_result(updated, record.leader)
     known = record.leader
     if known.node == deployed.node:
         return Record(
             known._replace(term=max(known.term, deployed.term)), record.confirmed, deployed
         )
-    # A deposed leader stays deposed unless it is itself chosen again.
+    # A deposed leader stays deposed unless it is itself chosen again. Its release may still have
+    # the flag, so an unconfirmed record would let it start as a second leader.
     if record.deposes(own_name) and record.deployed.node == own_name != deployed.node:
         return record._replace(deployed=deployed)
     # Always raise the term: a Pulumi stack with new or restored state may assign too low a one.
@@ -82,16 +88,18 @@ def after_deployment(record: Record | None, deployed: Assignment, own_name: str)
 
 def after_hearing(record: Record, heard: Assignment, confirmed: bool, own_name: str) -> Record:
     """Returns the record, updated for an assignment that a voter has reported."""
-    if record.before_hearsay:
-        updated = after_hearing(record.without_hearsay(), heard, confirmed, own_name)
+    if record.before_poll:
+        updated = after_hearing(record.without_poll_result(), heard, confirmed, own_name)
         is_settled = updated.deposes(own_name) or heard.node == own_name
-        return updated if is_settled else with_hearsay(updated, record.leader)
+        return updated if is_settled else with_poll_result(updated, record.leader)
     known = record.leader
-    # A disk from another fleet or an earlier stack can have a higher term than any voter's. An
-    # answer from before the list's term says nothing about this assignment.
+    # A disk from another fleet or an earlier stack can have a higher term than any voter's, and
+    # would then never see its leader confirmed. So a lower term counts if it names the leader in
+    # this host's list of nodes, and is not older than that list.
     is_listed = own_name != heard.node == known.node == record.deployed.node
     if heard == known or (is_listed and record.deployed.term <= heard.term < known.term):
         return record._replace(confirmed=record.confirmed or confirmed)
+    # Ignore an unconfirmed new leader: its move may stop halfway, and then nobody would lead.
     is_credible = confirmed or heard.node in (known.node, own_name)
     if heard.term <= known.term or not is_credible:
         return record
@@ -99,9 +107,9 @@ def after_hearing(record: Record, heard: Assignment, confirmed: bool, own_name: 
     return Record(heard, confirmed or was_confirmed, record.deployed)
 
 
-def with_hearsay(record: Record, successor: Assignment) -> Record:
+def with_poll_result(record: Record, successor: Assignment) -> Record:
     """Returns the record of a leader that steps down on the workers' word alone."""
-    return Record(successor, True, record.deployed, before_hearsay=record.leader)
+    return Record(successor, True, record.deployed, before_poll=record.leader)
 
 
 def read_json(path: str) -> object:
@@ -143,8 +151,8 @@ def load(state: str) -> Record | None:
     leader, deployed = assignment_in(stored), parse_assignment(stored.get("deployed"))
     if leader is None or deployed is None:
         return None
-    before_hearsay = parse_assignment(stored.get("beforeHearsay"))
-    return Record(leader, stored.get("confirmed") is True, deployed, before_hearsay)
+    before_poll = parse_assignment(stored.get("beforeHearsay"))
+    return Record(leader, stored.get("confirmed") is True, deployed, before_poll)
 
 
 def encode(record: Record) -> bytes:
@@ -153,6 +161,6 @@ def encode(record: Record) -> bytes:
         "confirmed": record.confirmed,
         "deployed": record.deployed._asdict(),
     }
-    if record.before_hearsay:
-        stored["beforeHearsay"] = record.before_hearsay._asdict()
+    if record.before_poll:
+        stored["beforeHearsay"] = record.before_poll._asdict()
     return json.dumps(stored).encode() + b"\n"

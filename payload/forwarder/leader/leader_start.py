@@ -7,6 +7,10 @@ data), a new leader first restores the data. A term is the number of one period 
 
 Arguments: NODE NODES_FILE STATE_FOLDER INVENTORY_COPY COMMAND...
 INVENTORY_COPY is the path of the daemon's inventory file, or empty if p2p-fleet does not manage it.
+
+Example: hub-1 was replaced while it was cut off, and reboots. Its release still has the flag, but
+its record names hub-2, so its daemon starts as a follower.
+Rules: components/fleet/leader/README.md
 """
 
 from __future__ import annotations

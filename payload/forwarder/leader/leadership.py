@@ -5,6 +5,10 @@ Each ping response names the leader that its sender knows, with a term number th
 change. That leader is "confirmed" once its daemon runs with the coordinator flag. When the old
 leader's forwarder learns of a confirmed successor, it stops its daemon, which restarts as a
 follower. The same responses renew the lease that the leader's services need to run (fence.py).
+
+Example: hub-1 returns after a failover, and pings hub-3. The response says that hub-2 leads in term
+2, so hub-1's forwarder saves that, and sends SIGTERM to its own daemon.
+Rules: components/fleet/leader/README.md
 """
 
 from __future__ import annotations
@@ -65,7 +69,7 @@ class Leadership:
     def for_ping(self, asker: str | None = None) -> dict[str, object]:
         """Returns the leader fields of a ping response to `asker`, which may be the old leader."""
         # Peers take this host for a voter, so it must not repeat what only workers have told it.
-        if self._record is None or not self._is_assigned or self._record.before_hearsay:
+        if self._record is None or not self._is_assigned or self._record.before_poll:
             return {}
         leader, confirmed = self._record.leader, self._record.confirmed
         is_unstarted = leader.node == self._own_name and not confirmed
@@ -135,16 +139,16 @@ class Leadership:
             # Earlier answers were compared with another assignment.
             self._poll = WorkerPoll()
         if self._is_alone() and (successor := self._poll.successor()):
-            record = leader_record.with_hearsay(record, successor)
+            record = leader_record.with_poll_result(record, successor)
         self._record = record
-        # Save before stopping the daemon, so that it restarts as a follower.
+        # Save before stopping the daemon, or its supervisor could restart it as the leader.
         self._save(self._state, record)
         if pid is not None:
-            self._note_term(self._state, pid, record.without_hearsay())
+            self._record_term(self._state, pid, record.without_poll_result())
             if record.deposes(own_name):
                 self._stop(pid, record)
         if self._peer_named_leader and (self._leads or record.leader.node == own_name):
-            tenure.note_heard(self._state)
+            tenure.record_heard(self._state)
         self._peer_named_leader = False
 
     def keep_lease(self, terms: fence.Terms | None) -> None:
@@ -171,10 +175,10 @@ class Leadership:
         Tells whether an assignment replaces this node. An unconfirmed one counts too, because the
         successor's services may start at any moment.
         """
-        known = self._record and self._record.without_hearsay().leader
+        known = self._record and self._record.without_poll_result().leader
         return known is not None and heard.node != self._own_name and heard.term >= known.term
 
-    def _note_term(self, state: str, pid: int, record: Record) -> None:
+    def _record_term(self, state: str, pid: int, record: Record) -> None:
         """Saves the term in which this host leads, which can rise while the daemon runs."""
         node, term = record.leader
         # Check the process ID again, in case leader_start.py has just exited on a failed restore.

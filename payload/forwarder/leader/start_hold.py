@@ -5,6 +5,10 @@ The old leader's services run under a lease (fence.py). The old leader pings the
 the lease for CONTACT_SECONDS whenever the reply is "I have not started yet". That reply is thus a
 promise to wait. Before sending it, the new leader saves a "hold" in its state folder (`state`): the
 time until which its own services must not start.
+
+Example: a move to hub-2 is held, and hub-2 answers "not started" at 12:00:00. If its daemon starts
+a second later, its training loop still waits until 12:00:38.
+Rules: components/fleet/leader/README.md
 """
 
 from __future__ import annotations

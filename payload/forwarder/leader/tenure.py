@@ -1,6 +1,11 @@
 """
-Records in which term (numbered period of leadership) this host last led, and whether it still
-writes to the leader's data. `state` is the forwarder's state folder, which holds the files below.
+When the leader changes, the new one has to know whose data is newest, and whether the old one still
+writes to it. This records the term (numbered period of leadership) in which this host last led, and
+reads the locks of its daemon and services. `state` is the forwarder's state folder, which holds the
+files below.
+Example: hub-2 is assigned term 2, but has never led, so it restores the standby's copy first. It
+takes its last copy from hub-1 once that host reports `stopped`.
+Rules: components/fleet/leader/README.md
 """
 
 from __future__ import annotations
@@ -106,7 +111,7 @@ def is_held(state: str, name: str) -> bool:
     return False
 
 
-def note_heard(state: str) -> None:
+def record_heard(state: str) -> None:
     path = os.path.join(state, HEARD_FILE)
     with contextlib.suppress(OSError), open(path, "ab"):
         os.utime(path)

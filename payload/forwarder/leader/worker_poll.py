@@ -3,6 +3,10 @@ Finds out from the workers whether a leader that hears no voter has been replace
 
 A worker's record may come from a stale or cloned disk. So at least two workers have to name the
 same successor, and they have to be more than half of those that answer.
+
+Example: all voters were replaced while hub-1 was away. Three of its four workers name hub-4, so
+hub-1 steps down. Two of four would not be enough.
+Rules: components/fleet/leader/README.md
 """
 
 from __future__ import annotations
@@ -19,7 +23,7 @@ SAMPLE_SIZE = 2
 # A worker that has not answered after this long is taken to be out of reach.
 REPLY_SECONDS = 15.0
 # Answers and questions are forgotten after this long.
-KEPT_SECONDS = 60.0
+MAX_AGE_SECONDS = 60.0
 
 
 class WorkerPoll:
@@ -44,8 +48,10 @@ class WorkerPoll:
     def successor(self) -> Assignment | None:
         """Returns the successor that has a majority, whatever the outstanding answers will say."""
         now = time.monotonic()
-        self._asked_at = {k: at for k, at in self._asked_at.items() if now - at < KEPT_SECONDS}
-        self._answers = {k: one for k, one in self._answers.items() if now - one[0] < KEPT_SECONDS}
+        self._asked_at = {k: at for k, at in self._asked_at.items() if now - at < MAX_AGE_SECONDS}
+        self._answers = {
+            k: one for k, one in self._answers.items() if now - one[0] < MAX_AGE_SECONDS
+        }
         agreeing = self._agreeing()
         has_majority = 2 * len(agreeing) > len(self._answers) + len(self._awaited())
         return min(agreeing) if has_majority else None

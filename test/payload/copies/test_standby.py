@@ -259,7 +259,7 @@ class Services(OnStandby):
     def test_wait_for_the_restore_and_after_a_reboot_for_a_peer(self):
         self.assertEqual(self.why(), "the leader's data is not restored yet")
         tenure.save_led(str(self.state), 2)
-        tenure.note_heard(str(self.state))
+        tenure.record_heard(str(self.state))
         self.assertIsNone(self.why())
         os.utime(self.state / tenure.HEARD_FILE, (1000, 1000))
         self.assertEqual(self.why(), "no other node has said yet who leads")
