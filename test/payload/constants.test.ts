@@ -45,7 +45,7 @@ function uncompared(file: string, source: string): string[] {
   return [...source.matchAll(COMMENT)].flatMap(([, comment = "", constant]) => {
     const named = SAYS_EQUAL.test(comment) ? pathsInComments(comment) : [];
     const others = named.filter((path) =>
-      (isPython ? /^(components|hosts|cli)\/|\.ts$/ : /^payload\/.*\.py$/).test(path),
+      (isPython ? /^(components|hosts|cli)\/(?!.*\.md$)|\.ts$/ : /^payload\/.*\.py$/).test(path),
     );
     const isCompared = (module: string): boolean => {
       if (!constant || comment.startsWith('"""'))
