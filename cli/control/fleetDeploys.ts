@@ -1,10 +1,14 @@
-/** Reads the fleet's deploys from a command's probes, and checks a command's `--for` against them. */
+/**
+ * Reads the fleet's deploys from a command's probes, and refuses a command whose `--for` is out of date.
+ * Example: yesterday's screen has printed a rollback for B, and C was deployed since. It is refused, or it would undo C.
+ * Rules: components/fleet/deploys/README.md#what-a-rollback-takes-back
+ */
 
 import { factsOf } from "../../components/fleet/conditions/commandDecision";
 import { Deploys } from "../../components/fleet/deploys/deploys";
 import { overtakenBy } from "../../components/fleet/deploys/wayBack";
 import { minute } from "../../components/fleet/report/text";
-import { FleetEvidence } from "../../components/fleet/voters/fleetEvidence";
+import { HostReports } from "../../components/fleet/voters/hostReports";
 import { type StackPlan } from "../../components/fleet/voters/voterFacts";
 import { askedAt } from "../../components/host/facts/deploys";
 import { lockedFacts } from "../../components/host/sudoPassword";
@@ -22,7 +26,7 @@ export function deploysIn(
     const facts = factsOf(probe) ?? lockedFacts(probe);
     return facts?.release.current && shardPlan.hosts.has(name) ? [[name, facts] as const] : [];
   });
-  return new Deploys(new FleetEvidence(shardPlan, new Map(installed)));
+  return new Deploys(new HostReports(shardPlan, new Map(installed)));
 }
 
 /**

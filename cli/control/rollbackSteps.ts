@@ -1,4 +1,8 @@
-/** Decides what a rollback does on each host. Pure. */
+/**
+ * Once a rollback has its target, this decides for each host whether it returns, needs a run, or stays. Pure.
+ * Example: the fleet goes from C back to B. w1 had B before, and returns. w2 was installed with C, so it needs a run.
+ * Rules: components/fleet/deploys/README.md#what-a-rollback-takes-back
+ */
 
 import { leadsTo } from "../../components/features/busy/awaited";
 import { type Deploys } from "../../components/fleet/deploys/deploys";
@@ -10,7 +14,7 @@ import { shortCommit } from "../../components/fleet/run/versions";
 import { operatorName } from "../../components/fleet/settings/operator";
 import { type Facts } from "../../components/host/facts";
 import { type Deploy, type WantedRelease } from "../../components/host/facts/deploys";
-import { isArmed } from "../../components/host/facts/pending";
+import { isStillPending } from "../../components/host/facts/pending";
 import { hostList } from "../../components/shared/hostList";
 import { singleLine } from "../../components/shared/untrusted";
 import { type Reached } from "./hostSelection";
@@ -100,7 +104,7 @@ export function stepInRollback(
 
   const hasCode = history.isSameCode(running.commit, to.commit);
   // Its switch to the withdrawn release would also have brought what it lacks of the target.
-  const losesSwitch = isArmed(pendingSwitch) && !keepsSwitch(facts, rollback);
+  const losesSwitch = isStillPending(pendingSwitch) && !keepsSwitch(facts, rollback);
   if (losesSwitch && (!hasCode || deploys.hasMissed(name, to))) return { kind: "run" };
   const isBehind = !hasCode || history.mayLackSettings(running, to);
   const { rolledBackFrom, previous } = facts.release;
@@ -129,8 +133,8 @@ const hasDeployOf = ({ id }: Deploy, history: History): boolean =>
 /** Returns the step of a host that the operator has named. */
 export function stepByName(facts: Facts, history: History): RollbackStep {
   const { pendingSwitch, release } = facts;
-  // The release to take back from such a host is the one that it waits for.
-  if (isArmed(pendingSwitch) && !pendingSwitch?.isRollback)
+  // The host still waits to switch, so the rollback cancels that. Going back as well would leave a release that was good.
+  if (isStillPending(pendingSwitch) && !pendingSwitch?.isRollback)
     return { kind: "stay", why: "it has not switched yet" };
   const [move, previous] = [moveOf(facts), previousOf(facts)];
   if (!move) return release.rolledBackFrom ? ROLLED_BACK : { kind: "refuse", why: NO_PREVIOUS };
@@ -162,7 +166,8 @@ function stepWithoutDeploy(
   return { kind: "refuse", why };
 }
 
-const hasNoRecord = ({ evidence, fleet }: Deploys): boolean => !evidence.hasVoters && !fleet.last;
+const hasNoRecord = ({ hostReports, fleet }: Deploys): boolean =>
+  !hostReports.hasVoters && !fleet.last;
 
 /**
  * Returns whether a host's armed switch stays. One that an older version has armed cannot learn of the rollback.
@@ -178,7 +183,7 @@ export const nameOf = ({ commit }: WantedRelease): string =>
 
 /** Returns whether the rollback takes other code back from any host, and not only settings. */
 export function takesCodeBack({ deploys, rollback }: RollbackPlan): boolean {
-  const views = [...deploys.evidence.hosts.keys()].map((name) => deploys.on(name));
+  const views = [...deploys.hostReports.hosts.keys()].map((name) => deploys.on(name));
   return [deploys.fleet, ...(rollback?.ofWorkers ? views : [])].some((history) => {
     const own = rollback && history.find(rollback.id);
     return own !== undefined && history.changesCode(own);

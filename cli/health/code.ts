@@ -4,7 +4,7 @@ import { type Deploys } from "../../components/fleet/deploys/deploys";
 import { shortCommit } from "../../components/fleet/run/versions";
 import { type StackPlan } from "../../components/fleet/voters/voterFacts";
 import { type Problem } from "../../components/fleet/work/types";
-import { isArmed } from "../../components/host/facts/pending";
+import { isStillPending } from "../../components/host/facts/pending";
 import { type ProbeResult } from "../../components/host/probe/types";
 import { type FleetPlan } from "../../hosts/plan/types";
 import { deploysIn } from "../control/fleetDeploys";
@@ -38,8 +38,8 @@ export function judgeCode(shardPlan: StackPlan, probes: Probes, pin?: string): F
 }
 
 function stateOfOther(pin: string, deploys: Deploys): PinState {
-  const { fleet, evidence } = deploys;
-  const names = [...evidence.hosts.keys()];
+  const { fleet, hostReports } = deploys;
+  const names = [...hostReports.hosts.keys()];
   // Only the workers know of a trial that has failed, or that was taken back before the voters got it.
   const runsNowhere = names.every((name) => deploys.releaseOn(name).commit !== pin);
   const views = [fleet, ...(runsNowhere ? names.map((name) => deploys.on(name)) : [])];
@@ -63,10 +63,10 @@ export function withdrawnProblems(
   probes: Probes,
 ): Problem[] {
   const deploys = deploysIn({ shardPlan: plan }, probes);
-  return [...deploys.evidence.hosts].flatMap(([host, facts]): Problem[] => {
+  return [...deploys.hostReports.hosts].flatMap(([host, facts]): Problem[] => {
     const planned = plan.hosts.get(host);
     const isMac = planned?.action === "deploy" && planned.byInstaller;
-    const counts = (isMac || host === plan.coordinator) && !isArmed(facts.pendingSwitch);
+    const counts = (isMac || host === plan.coordinator) && !isStillPending(facts.pendingSwitch);
     if (!counts || !deploys.runsWithdrawnCode(host)) return [];
     const commit = shortCommit(deploys.releaseOn(host).commit ?? "");
     const text = `it still runs commit ${commit}, which a rollback has withdrawn`;

@@ -1,4 +1,9 @@
-/** Refuses a rollback if it is unclear which deploy the operator means. A guess could withdraw a good one. */
+/**
+ * Refuses a rollback if it is unclear which deploy the operator means, because a guess could withdraw a good one.
+ * Example: all hosts run B, and the stack pins C, which a canary has rejected. The operator means C, but B would be
+ * undone.
+ * Rules: components/fleet/deploys/README.md#what-a-rollback-takes-back
+ */
 
 import { type Deploys } from "../../components/fleet/deploys/deploys";
 import { switchOfRun } from "../../components/fleet/deploys/switchUnderWay";
@@ -68,7 +73,7 @@ export function refuseIfUnclear(
 
 /** Returns whether a run is trying code on a host that no deploy has brought anywhere yet. */
 function hasCanary(deploys: Deploys): boolean {
-  return [...deploys.evidence.hosts.values()].some((facts) => {
+  return [...deploys.hostReports.hosts.values()].some((facts) => {
     const commit = switchOfRun(facts)?.commit;
     return commit && !wasDeployed(deploys, commit);
   });
@@ -104,9 +109,9 @@ function choiceOf(
 }
 
 /** Returns the hosts that do not answer, and those that have left the inventory since the voters' last run. */
-function missingHosts({ plan }: HostSelection, probes: Probes, { evidence }: Deploys): string[] {
+function missingHosts({ plan }: HostSelection, probes: Probes, { hostReports }: Deploys): string[] {
   const silent = [...probes].flatMap(([name, probe]) => ("facts" in probe ? [] : name));
-  const listed = evidence.agreed(({ listedNodes = [] }) => listedNodes);
+  const listed = hostReports.agreed(({ listedNodes = [] }) => listedNodes);
   // Only a forwarder has a list of nodes.
   const left =
     listed.length > 0

@@ -1,4 +1,9 @@
-/** Does a rollback's work beside the restarts: it tells the voters, drains the workers, and at its end arms their way back. */
+/**
+ * Keeps workers from beginning jobs on the code that a rollback withdraws. Before the restarts, it tells the voters,
+ * cancels pending switches, and drains workers. Afterwards it gives busy workers a pending switch back.
+ * Example: w1 trains on B, which is withdrawn. It claims nothing new, and returns to A by itself after its job.
+ * Rules: docs/operate/releases.md#rollback
+ */
 
 import {
   awaitRun,
@@ -6,7 +11,7 @@ import {
   type PendingRequest,
 } from "../../components/features/busy/request";
 import { type Connector } from "../../components/host/connector";
-import { awaitsRun, isArmed, targetOf } from "../../components/host/facts/pending";
+import { awaitsRun, isStillPending, targetOf } from "../../components/host/facts/pending";
 import { sshConnector } from "../../components/host/sshConnector";
 import { hostList } from "../../components/shared/hostList";
 import {
@@ -46,7 +51,10 @@ export class RollbackSwitches {
   /** Returns whether the rollback ends what the host waits for. A drain on withdrawn code stays. */
   private losesSwitch(one: Reached): boolean {
     const { pendingSwitch } = one.facts;
-    if (!isArmed(pendingSwitch) || ["leave", "refuse"].includes(this.stepOf(one)?.kind ?? ""))
+    if (
+      !isStillPending(pendingSwitch) ||
+      ["leave", "refuse"].includes(this.stepOf(one)?.kind ?? "")
+    )
       return false;
     return awaitsRun(pendingSwitch)
       ? !this.staysDrained(one)
@@ -74,7 +82,7 @@ export class RollbackSwitches {
     return { host, outcome: "unchanged", detail };
   }
 
-  /** Runs the restarts between the two parts of this work, and returns the results of both. */
+  /** Records the rollback and drains the workers, runs the restarts, and then gives the remaining workers a way back. */
   readonly around: NonNullable<RestartPlan["around"]> = async (probes, restart, signal) => {
     const connector = sshConnector(this.selection.settings.probeParallel);
     try {
@@ -95,7 +103,10 @@ export class RollbackSwitches {
     }
   };
 
-  /** A colleague's run may have armed further hosts during the question, so these come from the latest probe. */
+  /**
+   * Returns the rollback's hosts as the latest probe has them: a colleague's run may have left further switches during
+   * the question.
+   */
   private hostsIn(probes: Probes): Reached[] {
     const { reached } = partition(this.selection.chosen, probes);
     return reached.filter(({ host }) => this.plan.steps.has(host.name));
@@ -108,13 +119,13 @@ export class RollbackSwitches {
   async record(connector: Connector): Promise<boolean> {
     const { rollback: deploy, deploys } = this.plan;
     if (!deploy) return true;
-    const { voters, hosts, hasVoters } = deploys.evidence;
-    const keepers = [...this.selection.shardPlan.hosts.values()].flatMap((host) => {
+    const { voters, hosts, hasVoters } = deploys.hostReports;
+    const recipients = [...this.selection.shardPlan.hosts.values()].flatMap((host) => {
       const known = (hasVoters ? voters : hosts).get(host.name)?.release;
       const lacksIt = known && !known.deploys?.some(({ id }) => id === deploy.id);
       return host.action === "deploy" && lacksIt ? host : [];
     });
-    const sent = partition(keepers, this.surveyed).reached.map(async (one) => {
+    const sent = partition(recipients, this.surveyed).reached.map(async (one) => {
       const { outcome, detail } = await send(one, { action: "record", deploy }, connector);
       if (outcome !== "done") tell(one.host.name, `the rollback could not be recorded: ${detail}`);
       return outcome === "done";
@@ -133,7 +144,8 @@ export class RollbackSwitches {
     if (cancelled?.outcome === "failed") return cancelled;
     const isDrained = step?.kind === "return" ? this.isWorker(one) : this.staysDrained(one);
     if (this.leaves(one) && isDrained) await send(one, { action: "hold", deploy }, connector);
-    // The leader's own rollback must not veto a switch that leads to the target.
+    // The leader vetoes a switch that is older than its rollback. This one leads to the target, so it gets the rollback's
+    // record.
     else if (deploy && keepsSwitch(one.facts, deploy))
       await send(one, { action: "release", deploy }, connector);
     if (cancelled && !this.leaves(one) && isDrained)
@@ -265,14 +277,14 @@ export function unseenSwitches(
   { deploys, steps }: RollbackPlan,
   unusable: readonly HostResult[],
 ): string[] {
-  const answering = [...deploys.evidence.hosts];
+  const answering = [...deploys.hostReports.hosts];
   if (settings.busyWorkers !== "drain" && !answering.some(([, one]) => one.tracksJobs)) return [];
   const silent = unusable.flatMap(({ host, outcome }) =>
     outcome === "unreachable" && !plan.voters.declared.includes(host) ? host : [],
   );
   const outside = answering.flatMap(([name, { pendingSwitch }]) => {
     const awaited = { id: pendingSwitch?.deploy ?? "", commit: pendingSwitch?.commit ?? null };
-    const awaitsIt = isArmed(pendingSwitch) && deploys.on(name).isWithdrawn(awaited);
+    const awaitsIt = isStillPending(pendingSwitch) && deploys.on(name).isWithdrawn(awaited);
     return awaitsIt && !steps.has(name) ? name : [];
   });
   const say = (names: readonly string[], why: string): string[] =>

@@ -11,7 +11,7 @@ import { isDeployed } from "../../fleet/run/runDeploy";
 import { isActivated, type Task, type TaskResult } from "../../fleet/run/task";
 import { isUnattended } from "../../fleet/settings/unattended";
 import { packAgent } from "../../host/agent";
-import { awaitsRun, isArmed } from "../../host/facts/pending";
+import { awaitsRun, isStillPending } from "../../host/facts/pending";
 import { stageScript } from "../../host/remoteText";
 import { whyDowngrade } from "../../shared/version";
 import { releaseChecksFeature } from "../releaseChecks/feature";
@@ -20,8 +20,8 @@ import { type Awaited, awaitedBy } from "./awaited";
 import {
   beforeRollout,
   hasSameSwitch,
-  hasStagedSwitch,
-  isLeftByPass,
+  hasSwitchToOtherCode,
+  isUntouchedByPass,
   maySwitchAlone,
   type Rules,
   waitsForJob,
@@ -45,7 +45,7 @@ class BusyRun implements FeatureRun {
   private readonly awaited = new Map<string, Awaited>();
   private readonly withAgent = new Set<string>();
   private readonly failures = new Map<string, string>();
-  private said: Notice[] = [];
+  private finalNotices: Notice[] = [];
 
   constructor(
     private readonly start: RunStart,
@@ -71,33 +71,37 @@ class BusyRun implements FeatureRun {
     );
     return tasks.map((task) =>
       maySwitchAlone(task, this.rules)
-        ? { ...task, finishesJobs: true, hasStagedSwitch: hasStagedSwitch(task) }
+        ? { ...task, finishesJobs: true, hasSwitchToOtherCode: hasSwitchToOtherCode(task) }
         : task,
     );
   }
 
   async finish(end: RunEnd): Promise<void> {
-    if (end.watch?.rolledBackOn !== undefined) return this.endOwnDrains(end);
+    if (end.rolloutGuard?.rolledBackOn !== undefined) return this.endOwnDrains(end);
     const checks = this.checks.flatMap((run) => run.notices?.() ?? []);
     const distrust = whyDistrusted(end, checks);
-    const isTaken = !!end.wish && isDeployed(end.wish, end.tasks.values(), end.results);
+    const isOnAnyHost =
+      !!end.runDeploy && isDeployed(end.runDeploy, end.tasks.values(), end.results);
     await Promise.all(
       this.tasks.map(async (task) => {
         const result = end.results.get(task.name);
         // Hosts outside the limit are skipped, unless their pending switch leads to code that has proved bad.
-        if (!result || !(this.includes(task) || (end.watch?.finding && hasSameSwitch(task))))
+        if (
+          !result ||
+          !(this.includes(task) || (end.rolloutGuard?.lateFailure && hasSameSwitch(task)))
+        )
           return;
         // A request that failed before the rollout is settled below, unless a restart has replaced the pending switch.
-        const isUnsettled = this.failures.delete(task.name);
-        if ((isActivated(result) || isPlanned(result)) && !(isUnsettled && task.keepsRunning))
+        const hasFailedRequest = this.failures.delete(task.name);
+        if ((isActivated(result) || isPlanned(result)) && !(hasFailedRequest && task.keepsRunning))
           return;
-        const isTrusted = distrust === undefined && !end.trials?.needsCanary(task.name);
-        const awaited = this.decide(task, result, end, { isTrusted, isTaken });
-        await this.apply(task, result, end, awaited, isUnsettled);
+        const isTrusted = distrust === undefined && !end.codeVerdicts?.needsCanary(task.name);
+        const awaited = this.decide(task, result, end, { isTrusted, isOnAnyHost });
+        await this.apply(task, result, end, awaited, hasFailedRequest);
         await this.endWithdrawal(task, end);
       }),
     );
-    this.said = this.noticesAfter(end, distrust);
+    this.finalNotices = this.noticesAfter(end, distrust);
   }
 
   /** Ends only this run's drains, after a rollback during the run. Pending switches are then the rollback's, and stay. */
@@ -118,8 +122,9 @@ class BusyRun implements FeatureRun {
 
   /** Records the deploy on a voter whose withdrawn code is wanted again. It needs no restart, so nothing else would. */
   private async endWithdrawal(task: Task, end: RunEnd): Promise<void> {
-    const { deploy, earlier } = end.wish ?? {};
-    const isAskedAgain = task.activate.decision.kind === "in-order" && !end.trials?.rejection();
+    const { deploy, earlier } = end.runDeploy ?? {};
+    const isAskedAgain =
+      task.activate.decision.kind === "in-order" && !end.codeVerdicts?.rejection();
     if (deploy && isAskedAgain && task.isVoter && earlier?.runsWithdrawnCode(task.name))
       await this.send(task, { action: "record", deploy });
   }
@@ -131,21 +136,24 @@ class BusyRun implements FeatureRun {
   private decide(
     task: Task,
     result: TaskResult,
-    { wish, watch }: RunEnd,
-    { isTrusted, isTaken }: { readonly isTrusted: boolean; readonly isTaken: boolean },
+    { runDeploy, rolloutGuard }: RunEnd,
+    { isTrusted, isOnAnyHost }: { readonly isTrusted: boolean; readonly isOnAnyHost: boolean },
   ): Awaited {
     const { rules } = this;
     if (!maySwitchAlone(task, rules)) return "nothing";
-    const isLeft = isLeftByPass(task, rules);
-    const worker = workerAfter(task, result, isTrusted && !isLeft, wish?.earlier);
-    if (isLeft && ((isTrusted && isArmed(worker.pending)) || worker.pending?.isRollback))
+    const isUntouched = isUntouchedByPass(task, rules);
+    const worker = workerAfter(task, result, isTrusted && !isUntouched, runDeploy?.earlier);
+    if (
+      isUntouched &&
+      ((isTrusted && isStillPending(worker.pending)) || worker.pending?.isRollback)
+    )
       return "earlier switch";
     const commit = this.start.config.source?.commit ?? null;
-    const own = wish?.deployOn(task.name)?.to ?? { id: "", commit };
+    const own = runDeploy?.deployOn(task.name)?.to ?? { id: "", commit };
     // After an attempt that no host has taken, or that has proved bad, the release before is the newest proven one.
-    const unchanged = isTaken ? undefined : wish?.earlier.on(task.name).last?.to;
-    const earlier = watch?.finding ? wish?.deploy?.from : unchanged;
-    const wanted = isTrusted && (isTaken || worker.isReady) ? own : earlier;
+    const unchanged = isOnAnyHost ? undefined : runDeploy?.earlier.on(task.name).last?.to;
+    const earlier = rolloutGuard?.lateFailure ? runDeploy?.deploy?.from : unchanged;
+    const wanted = isTrusted && (isOnAnyHost || worker.isReady) ? own : earlier;
     // A pass of `fleet repair` begins no drain.
     const runsWithdrawnCode = worker.runsWithdrawnCode && !rules.isPass;
     return awaitedBy({ ...worker, runsWithdrawnCode }, wanted);
@@ -157,28 +165,31 @@ class BusyRun implements FeatureRun {
     result: TaskResult,
     end: RunEnd,
     awaited: Awaited,
-    isUnsettled: boolean,
+    hasFailedRequest: boolean,
   ): Promise<void> {
     const { name, facts } = task;
     const before = beforeRollout(task, this.rules);
     const request =
       awaited === "wanted release"
         ? armRequest(task, this.start, end)
-        : awaited === "run" && end.wish && awaitRun(name, end.wish.earlier, this.start.shardPlan);
-    const isKept = awaited === "earlier switch";
-    if (isKept && before === "hold") await this.send(task, { action: "release" });
-    if (isKept || (request && (await this.send(task, request))))
+        : awaited === "run" &&
+          end.runDeploy &&
+          awaitRun(name, end.runDeploy.earlier, this.start.shardPlan);
+    const keepsEarlierSwitch = awaited === "earlier switch";
+    if (keepsEarlierSwitch && before === "hold") await this.send(task, { action: "release" });
+    if (keepsEarlierSwitch || (request && (await this.send(task, request))))
       return void this.awaited.set(name, awaited);
-    const isArmedStill = before === undefined && isArmed(facts?.pendingSwitch);
+    const hasUntouchedSwitch = before === undefined && isStillPending(facts?.pendingSwitch);
     // A pass keeps the record of a switch that has ended, or the next pass would arm it again.
-    const action = isLeftByPass(task, this.rules) && !isArmedStill ? "release" : "cancel";
-    if (isUnsettled || request || this.hasDrained(task, result) || isArmedStill)
+    const action =
+      isUntouchedByPass(task, this.rules) && !hasUntouchedSwitch ? "release" : "cancel";
+    if (hasFailedRequest || request || this.hasDrained(task, result) || hasUntouchedSwitch)
       await this.send(task, { action });
     this.awaited.set(name, "nothing");
   }
 
   notices(): readonly Notice[] {
-    return this.said;
+    return this.finalNotices;
   }
 
   private includes({ name }: Task): boolean {
@@ -187,11 +198,14 @@ class BusyRun implements FeatureRun {
 
   /** Sends a request, and returns whether it was carried out. A preview assumes that it would be. */
   private async send(task: Task, request: PendingRequest): Promise<boolean> {
-    const [arms, wasArmed] = [request.action === "arm", isArmed(task.facts?.pendingSwitch)];
-    if (wasArmed) noteOwnWork();
+    const [arms, wasPending] = [
+      request.action === "arm",
+      isStillPending(task.facts?.pendingSwitch),
+    ];
+    if (wasPending) noteOwnWork();
     const failure = pulumi.runtime.isDryRun() ? undefined : await this.deliver(task, request);
     const what = arms ? "armed" : request.action === "cancel" ? "cancelled" : "checked";
-    if (failure !== undefined && (arms || wasArmed) && !this.failures.has(task.name))
+    if (failure !== undefined && (arms || wasPending) && !this.failures.has(task.name))
       this.failures.set(task.name, `its switch could not be ${what}: ${failure}`);
     return failure === undefined;
   }
@@ -220,7 +234,7 @@ class BusyRun implements FeatureRun {
       this.tasks.filter(({ name }) => this.awaited.get(name) === what && !this.failures.has(name));
     const namesOf = (tasks: readonly Task[]): string[] => tasks.map(({ name }) => name).sort();
     const earlier = awaiting("earlier switch");
-    const kept = earlier.filter(({ facts }) => !awaitsRun(facts?.pendingSwitch));
+    const earlierSwitches = earlier.filter(({ facts }) => !awaitsRun(facts?.pendingSwitch));
     const pending = namesOf(awaiting("wanted release"));
     const deferred = [...end.results].flatMap(([name, one]) => (waitsForJob(one) ? name : []));
     const isSettled = (name: string): boolean =>
@@ -228,17 +242,22 @@ class BusyRun implements FeatureRun {
     // The plugin runs each command once, and so cannot wait.
     const mayWait = config.busyWorkers === "drain" && config.commandRunner === "program";
     // Nobody is to wait for code that has proved bad.
-    const canWait = mayWait && !end.watch?.finding;
+    const canWait = mayWait && !end.rolloutGuard?.lateFailure;
     const waiting = canWait ? deferred.filter((name) => !isSettled(name)).sort() : [];
     const hosts = {
       pending,
-      kept: new Map(
-        kept.flatMap(({ name, facts }) =>
+      earlierSwitches: new Map(
+        earlierSwitches.flatMap(({ name, facts }) =>
           facts?.pendingSwitch ? [[name, facts.pendingSwitch]] : [],
         ),
       ),
-      needRun: namesOf([...awaiting("run"), ...earlier.filter((task) => !kept.includes(task))]),
-      cancelled: namesOf(awaiting("nothing").filter(({ facts }) => isArmed(facts?.pendingSwitch))),
+      needRun: namesOf([
+        ...awaiting("run"),
+        ...earlier.filter((task) => !earlierSwitches.includes(task)),
+      ]),
+      cancelled: namesOf(
+        awaiting("nothing").filter(({ facts }) => isStillPending(facts?.pendingSwitch)),
+      ),
       waiting,
       overdue: namesOf(
         this.tasks.filter(({ name, facts }) => deferred.includes(name) && isOverdue(facts)),

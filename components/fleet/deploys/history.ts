@@ -1,10 +1,15 @@
-/** Answers questions about a sequence of deploys and rollbacks: what is wanted, what is withdrawn, and the way back. Pure. */
+/**
+ * Reads from a list of deploys and rollbacks which release is wanted, which is withdrawn, and where a rollback would go.
+ * Pure.
+ * Example: after a deploy from A to B and its rollback, A is wanted. B is withdrawn until somebody deploys it again.
+ * Rules: components/fleet/deploys/README.md#what-a-rollback-takes-back
+ */
 
 import { askedAt, type Deploy, goesBack, type WantedRelease } from "../../host/facts/deploys";
 import { type CodeVerdict } from "../../host/facts/verdicts";
 import { compareText } from "../../shared/order";
 import { equalCommits, idAfter } from "./hostRecord";
-import { isDoubted } from "./verdicts";
+import { isLateFailure } from "./verdicts";
 
 /** Says which code has failed, and which commits are the same code for the daemon. */
 export interface KnownCode {
@@ -31,7 +36,7 @@ export class History {
     return this.all.at(-1);
   }
 
-  /** Whatever is to count as later than this history needs an ID after this one. It is empty without a deploy. */
+  /** Returns when the last deploy was begun or resumed, or an empty text without one. A new ID has to be later than this. */
   get lastAskedAt(): string {
     return this.last ? askedAt(this.last) : "";
   }
@@ -65,7 +70,7 @@ export class History {
   }
 
   /** Returns whether a release has what this deploy has brought, or what this rollback has taken back. */
-  isConcerned({ id, commit }: WantedRelease, deploy: Deploy): boolean {
+  isAffectedBy({ id, commit }: WantedRelease, deploy: Deploy): boolean {
     const brought = deploy.action === "up" ? deploy.to : deploy.from;
     if (!this.changesCode(deploy)) return id !== "" && id === brought.id;
     return commit !== null && this.isSameCode(commit, brought.commit);
@@ -77,12 +82,12 @@ export class History {
     return this.all.some(
       (one, index) =>
         one.action === "rollback" &&
-        this.isConcerned(release, one) &&
+        this.isAffectedBy(release, one) &&
         !(this.changesCode(one) && this.all.slice(index + 1).some(isAskedFor)),
     );
   }
 
-  /** Returns the same for a commit, whatever its settings are. */
+  /** Returns whether a commit was taken back, with whichever settings. */
   isWithdrawnCode(commit: string | null): boolean {
     return this.isWithdrawn({ id: "", commit });
   }
@@ -90,7 +95,7 @@ export class History {
   /** Returns whether the commit has failed on a canary, or after it. One that is proven with some packages has not. */
   isRejected(commit: string | null): boolean {
     const own = this.code.verdicts.filter((one) => commit !== null && one.commit === commit);
-    const hasFailed = own.some((one) => one.state === "rejected" || isDoubted(one));
+    const hasFailed = own.some((one) => one.state === "rejected" || isLateFailure(one));
     return hasFailed && !own.some(({ state }) => state === "proven");
   }
 
@@ -113,7 +118,8 @@ export class History {
   rollback(now: string, operator: string | null): Deploy | undefined {
     const left = this.lastOfVoters;
     if (left?.action !== "up") return left;
-    // The trial that this run has undone is no target, and hosts may still run it.
+    // The last deploy has only undone a trial. Reversing it would bring the trial back, so the rollback finishes it
+    // instead.
     if (goesBack(left)) return this.newRollback({ from: left.from, to: left.to }, now, operator);
     let to: WantedRelease | undefined = left.from;
     while (to && !this.mayReturnTo(to, left)) to = this.before(to);

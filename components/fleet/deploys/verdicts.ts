@@ -1,4 +1,8 @@
-/** Reads whether code is untried, proven or rejected, from the recorded verdicts. Pure. */
+/**
+ * The stack and the hosts may have several verdicts on the same code. This finds the one that counts. Pure.
+ * Example: B was rejected with serial 3, and proven with serial 4. It is proven. With other requirements, it is untried.
+ * Rules: components/fleet/rollout/README.md#the-verdict-on-code
+ */
 
 import { canonicalJson, shortDigest } from "../../host/digest";
 import { type Facts } from "../../host/facts";
@@ -6,7 +10,7 @@ import { type CodeVerdict, verdictState } from "../../host/facts/verdicts";
 import { type PreparePresent } from "../../host/spec";
 
 /** The stack keeps this many verdicts of each state. Older code counts as untried again. */
-const KEPT = 50;
+const MAX_PER_STATE = 50;
 
 export interface Code {
   readonly commit: string | null;
@@ -43,7 +47,7 @@ export const nextSerial = (verdicts: readonly CodeVerdict[]): number =>
   verdicts.reduce((highest, { serial }) => Math.max(highest, serial), 0) + 1;
 
 /** Returns a verdict that makes proven code untried again, because it has failed on this host after its canary. */
-export function doubted(
+export function afterLateFailure(
   proof: CodeVerdict,
   host: string,
   known: readonly CodeVerdict[],
@@ -51,11 +55,12 @@ export function doubted(
   return { ...proof, state: "untried", hosts: [host], serial: nextSerial(known) };
 }
 
-export const isDoubted = ({ state, hosts = [] }: CodeVerdict): boolean =>
+/** Returns whether the code has failed after its canary. Code that a rollback has made untried names no host. */
+export const isLateFailure = ({ state, hosts = [] }: CodeVerdict): boolean =>
   state === "untried" && hosts.length > 0;
 
 /** Returns the verdicts that no newer one has replaced, the newest first. */
-export function inForce(verdicts: readonly CodeVerdict[]): CodeVerdict[] {
+export function currentVerdicts(verdicts: readonly CodeVerdict[]): CodeVerdict[] {
   const distinct = [...new Map(verdicts.map((one) => [canonicalJson(one), one])).values()];
   const deciding = distinct
     .filter((one) =>
@@ -63,6 +68,6 @@ export function inForce(verdicts: readonly CodeVerdict[]): CodeVerdict[] {
     )
     .sort(newestFirst);
   return verdictState.options
-    .flatMap((state) => deciding.filter((one) => one.state === state).slice(0, KEPT))
+    .flatMap((state) => deciding.filter((one) => one.state === state).slice(0, MAX_PER_STATE))
     .sort(newestFirst);
 }

@@ -1,14 +1,18 @@
-/** Decides what `fleet rollback` takes back. Pure. */
+/**
+ * The operator types `fleet rollback`. This decides which deploy that takes back, and to which release. Pure.
+ * Example: B went to all hosts, and then C only to w1. The rollback takes back C, and the other hosts stay on B.
+ * Rules: components/fleet/deploys/README.md#what-a-rollback-takes-back
+ */
 
 import { type Facts } from "../../host/facts";
 import { askedAt, type Deploy } from "../../host/facts/deploys";
-import { isArmed } from "../../host/facts/pending";
+import { isStillPending } from "../../host/facts/pending";
 import { compareText } from "../../shared/order";
 import { type Deploys } from "./deploys";
 import { type History } from "./history";
 import { idAfter, runningCommit } from "./hostRecord";
 import { switchOfRun } from "./switchUnderWay";
-import { isDoubted } from "./verdicts";
+import { isLateFailure } from "./verdicts";
 
 export interface RollbackRequest {
   readonly now: string;
@@ -24,13 +28,14 @@ export interface RollbackRequest {
  * @returns undefined if no deploy is known, or no release before it may run
  */
 export function chooseRollback(deploys: Deploys, request: RollbackRequest): Deploy | undefined {
-  const { fleet, evidence } = deploys;
+  const { fleet, hostReports } = deploys;
   const { now, operator, deployId } = request;
-  if (!evidence.hasVoters && !fleet.last) return undefined;
+  if (!hostReports.hasVoters && !fleet.last) return undefined;
   const newest = deploysOfWorkers(deploys, deployId).at(-1);
   if (newest) return narrowedTo(newest, deploys, request);
   const { last, lastOfVoters } = fleet;
-  // A run may have brought the deploy to a voter just before it noticed the rollback of the workers.
+  // The last record may be a rollback of workers, which a repeat only finishes. But the voters' deploy is meant if
+  // `--for` names it, or if a run has brought the same deploy to a voter just before it noticed that rollback.
   const isForVoters =
     (deployId !== undefined && deployId <= (lastOfVoters?.id ?? "")) ||
     last?.from.id === lastOfVoters?.id;
@@ -39,20 +44,21 @@ export function chooseRollback(deploys: Deploys, request: RollbackRequest): Depl
 
 /** Returns the deploys that only workers have, from the voters' last record up to the given ID. The oldest comes first. */
 export function deploysOfWorkers(deploys: Deploys, upTo: string | undefined): Deploy[] {
-  return [...deploys.evidence.hosts.keys()]
+  return [...deploys.hostReports.hosts.keys()]
     .flatMap((name) => deploys.laterDeployOn(name, deploys.fleet.lastAskedAt) ?? [])
     .filter(({ id }) => upTo === undefined || id <= upTo)
     .sort((a, b) => compareText(a.id, b.id));
 }
 
 /**
- * Returns the rollback of a deploy that only workers have. A commit in the voters' record is withdrawn from every host, so
- * it names theirs only if the stack does too or a run is trying it now, and the voters have never had it.
+ * Returns the rollback of a deploy that only workers have. A commit that its record names is withdrawn from every host,
+ * so a worker's word must not be enough: the stack has to pin it or a run has to be trying it, and the voters must never
+ * have had it.
  */
 function narrowedTo({ to: left }: Deploy, deploys: Deploys, request: RollbackRequest): Deploy {
   const { pin, now, operator } = request;
   const { id, commit } = left;
-  const isTried = [...deploys.evidence.hosts.values()].some(
+  const isTried = [...deploys.hostReports.hosts.values()].some(
     (facts) => switchOfRun(facts)?.commit === commit,
   );
   const isNamed = commit !== null && (commit === pin || isTried) && !deploys.fleet.knows(commit);
@@ -68,8 +74,11 @@ export function overtakenBy({ fleet }: Deploys, deployId: string): Deploy | unde
 }
 
 /** Returns whether this is the ID of a rollback of the voters' last deploy, which only other hosts have recorded. */
-export function isRollbackWithoutVoters({ fleet, evidence }: Deploys, deployId: string): boolean {
-  return [...evidence.hosts.values()]
+export function isRollbackWithoutVoters(
+  { fleet, hostReports }: Deploys,
+  deployId: string,
+): boolean {
+  return [...hostReports.hosts.values()]
     .flatMap(({ release }) => release.deploys ?? [])
     .some(
       ({ id, action, from }) =>
@@ -82,23 +91,26 @@ export function isRollbackWithoutVoters({ fleet, evidence }: Deploys, deployId: 
  * host runs or awaits it. A first installation is no deploy.
  */
 export function wasDeployed(deploys: Deploys, commit: string): boolean {
-  const { fleet, evidence } = deploys;
+  const { fleet, hostReports } = deploys;
   const ofVoters = [
     ...commitsIn(fleet),
-    ...evidence.agreed((facts) => [
+    ...hostReports.agreed((facts) => [
       runningCommit(facts),
       ...(facts.history ?? []).flatMap((one) => (one.outcome === "ok" ? one.commit : [])),
     ]),
-    ...fleet.code.verdicts.filter(isDoubted).map((one) => one.commit),
+    ...fleet.code.verdicts.filter(isLateFailure).map((one) => one.commit),
   ];
   const isAmong = (commits: readonly (string | null | undefined)[], history: History): boolean =>
     commits.some((one) => one && history.isSameCode(commit, one));
   const isOn = ([name, facts]: readonly [string, Facts]): boolean => {
     const [view, { pendingSwitch }] = [deploys.on(name), facts];
-    const own = [runningCommit(facts), isArmed(pendingSwitch) ? pendingSwitch?.commit : null];
+    const own = [
+      runningCommit(facts),
+      isStillPending(pendingSwitch) ? pendingSwitch?.commit : null,
+    ];
     return isAmong(own, view) && isAmong(commitsIn(view), view);
   };
-  return isAmong(ofVoters, fleet) || [...evidence.hosts].some(isOn);
+  return isAmong(ofVoters, fleet) || [...hostReports.hosts].some(isOn);
 }
 
 const commitsIn = ({ all }: History): (string | null)[] =>

@@ -1,8 +1,13 @@
-/** Decides what a host's `activate` is told beside its spec. Pure. */
+/**
+ * When a host's turn comes, its `activate` gets options that depend on how the run has gone so far. This chooses them.
+ * Pure.
+ * Example: w1 is the canary, and is told to soak for 60 s. w2 comes later, so it gets no soak, and records w1's verdict.
+ * Rules: components/fleet/rollout/README.md#the-verdict-on-code
+ */
 
 import { hasSameCode } from "../../host/facts/daemonCode";
 import { type ActivateOptions, type Task } from "../run/task";
-import { type Trial, type Trials } from "../run/trials";
+import { type Trial, type VerdictTracker } from "../run/verdictTracker";
 import { type RolloutOptions } from "./rolloutOptions";
 import { checksOf } from "./soak";
 
@@ -18,12 +23,12 @@ export function activateOptions(
   { name, facts, activate, keepsRunning, finishesJobs }: Task,
   { trial, drainSeconds, isLastCanary }: Turn,
   rollout: RolloutOptions,
-  trials: Trials,
+  codeVerdicts: VerdictTracker,
 ): ActivateOptions {
   const { settings, operator, runStart } = rollout;
   const deploy = rollout.deployOn?.(name);
   const isStaying = activate.spec.state === "present";
-  const verdicts = isStaying ? trials.toRecordOn(name) : [];
+  const verdicts = isStaying ? codeVerdicts.toRecordOn(name) : [];
   return {
     soakSeconds: trial?.soakSeconds ?? 0,
     drainSeconds,
@@ -31,7 +36,7 @@ export function activateOptions(
     operator,
     runStart,
     ...(deploy && isStaying && { deploy }),
-    ...(trial && trials.isLatecomer(name) && { isLatecomer: true }),
+    ...(trial && codeVerdicts.isLatecomer(name) && { isLatecomer: true }),
     ...(finishesJobs && { keepsClaims: !isLastCanary }),
     ...(trial && { trial, checks: checksOf(rollout) }),
     ...(keepsRunning && facts && hasSameCode(facts) && { expectsSameCode: true }),

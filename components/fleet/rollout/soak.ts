@@ -1,4 +1,8 @@
-/** Describes hosts for the choice of a canary and the order of restarts, from their tasks. Pure. */
+/**
+ * Reads from each host's task what the choice of a canary and the order of restarts depend on. Pure.
+ * Example: a canary has rejected B because it asked for no work. The leader never asks, so it cannot be B's next canary.
+ * Rules: components/fleet/rollout/README.md#which-host-is-the-canary
+ */
 
 import { evaluationsOf, trainingOf } from "../../host/facts/jobs";
 import { type CanaryCheck } from "../../host/facts/verdicts";
@@ -15,7 +19,7 @@ import { type ActivatePresent } from "../../host/spec";
 import { matchesLimit } from "../common/limit";
 import { isDeferredAtOnce } from "../run/runningWork";
 import { type Task } from "../run/task";
-import { type Trials } from "../run/trials";
+import { type VerdictTracker } from "../run/verdictTracker";
 import { follows, leads } from "../voters/leadership";
 import { listens, mayBeWorking } from "../voters/quorum";
 import { asksForWork, hasIdleRhythm } from "../work/activity";
@@ -42,19 +46,21 @@ export function restartOf(task: Task, { declared = [], leader }: RolloutOptions)
 export function canaryHosts(
   tasks: readonly Task[],
   options: RolloutOptions,
-  trials: Trials,
+  codeVerdicts: VerdictTracker,
 ): CanaryHost[] {
   const present = tasks.filter(({ activate }) => activate.spec.state === "present");
   return present.map((task) => {
     const { name, facts } = task;
     const restart = restartOf(task, options);
-    const isOrdered = task.handover !== undefined || task.voterStep !== undefined;
+    const hasFixedPlace = task.handover !== undefined || task.voterStep !== undefined;
     return {
       name,
-      role: restart.isLeader ? "leader" : restart.isVoter || isOrdered ? "voter" : "worker",
-      isUnproven: trials.needsCanary(name) && canTry(task, options, trials),
+      role: restart.isLeader ? "leader" : restart.isVoter || hasFixedPlace ? "voter" : "worker",
+      isUnproven: codeVerdicts.needsCanary(name) && canTry(task, options, codeVerdicts),
       rejectedOn:
-        trials.checksToPass(name).length > 0 ? trials.verdictFor(name)?.hosts?.[0] : undefined,
+        codeVerdicts.checksToPass(name).length > 0
+          ? codeVerdicts.verdictFor(name)?.hosts?.[0]
+          : undefined,
       hasFailed: facts !== undefined && hasFailedBefore(task.activate.spec, facts),
       isTroubled: isTroubled(task),
       isProbed: facts !== undefined,
@@ -67,8 +73,8 @@ export function canaryHosts(
         !facts?.staleKeys?.afterPrepare.some((key) => key.startsWith(`hosts.${name}.`)),
       followsLeader: !!facts?.paths && follows(name, facts) === options.leader,
       hasRhythm: hasIdleRhythm(facts),
-      hasSwitch: task.hasStagedSwitch,
-      isOrdered,
+      hasSwitch: task.hasSwitchToOtherCode,
+      hasFixedPlace,
       obstacle: obstacleOf(task, options),
     };
   });
@@ -93,11 +99,11 @@ export function checksOf({ settings, leaderAt }: RolloutOptions): ActivatePresen
 }
 
 function obstacleOf(task: Task, { limit = [], settings }: RolloutOptions): CanaryHost["obstacle"] {
-  const { name, activate, facts, hasStagedSwitch } = task;
+  const { name, activate, facts, hasSwitchToOtherCode } = task;
   if (!matchesLimit(name, limit)) return { cause: "limited", why: "outside p2p:limit" };
   if (activate.decision.kind === "waiting") return activate.decision;
-  // Its turn would cost it the pending switch, and prove nothing.
-  const staysBusy = hasStagedSwitch && isDeferredAtOnce(facts, settings);
+  // A host that trains could prove nothing, and its turn would discard the code that its pending switch needs.
+  const staysBusy = hasSwitchToOtherCode && isDeferredAtOnce(facts, settings);
   return staysBusy ? { cause: "deferred", why: "it trains" } : undefined;
 }
 
@@ -108,22 +114,22 @@ function isTroubled({ facts }: Task): boolean {
 }
 
 /** Returns whether the host can be a canary. For rejected code, it has to be able to repeat the checks that failed. */
-export function canTry(task: Task, options: RolloutOptions, trials: Trials): boolean {
+export function canTry(task: Task, options: RolloutOptions, codeVerdicts: VerdictTracker): boolean {
   const { name, facts, prepare, activate } = task;
   if (!facts?.release.good || prepare.spec.state === "absent" || activate.spec.state === "absent")
     return false;
   const { settings, isUnattended, leader } = options;
-  const { state, soakSeconds = 0 } = trials.verdictFor(name) ?? {};
+  const { state, soakSeconds = 0 } = codeVerdicts.verdictFor(name) ?? {};
   if (isUnattended && state === "rejected") return false;
   const isCompared =
     prepare.spec.services.some((service) => service.name === FORWARDER_SERVICE) &&
     Math.max(soakSeconds, settings.soakSeconds) > 0;
   const canRepeat: Record<CanaryCheck, boolean> = {
     health: true,
-    services: settings.skipChecks || trials.canRetryServices(name),
+    services: settings.skipChecks || codeVerdicts.canRetryServices(name),
     claims: isCompared && name !== leader,
     heartbeats: isCompared,
     command: Boolean(settings.canaryCommand),
   };
-  return trials.checksToPass(name).every((check) => canRepeat[check]);
+  return codeVerdicts.checksToPass(name).every((check) => canRepeat[check]);
 }

@@ -1,6 +1,8 @@
 /**
- * Predicts from the probe's facts what the hosts would answer in a rollout. A preview runs the rollout against these
- * answers. A command succeeds unless the facts show that it cannot. Pure.
+ * A preview runs the real rollout, but may not touch a host. This predicts each host's answer from the probe's facts.
+ * Pure.
+ * Example: w1 trains, so its `activate` answers "deferred". w2 is idle, so it answers "ok", and then counts as running.
+ * Rules: components/fleet/rollout/README.md#what-a-preview-predicts
  */
 
 import { type Facts } from "../../host/facts";
@@ -8,19 +10,19 @@ import { evaluationsOf, trainingOf } from "../../host/facts/jobs";
 import { bringsNewCode } from "../../host/restart";
 import { type Verdict } from "../../host/verdict";
 import { refusalsOf } from "../conditions/refusals";
-import { isAlive, isWitnessed } from "../voters/quorum";
+import { isAlive, isSeenAlive } from "../voters/quorum";
 import { type ActivateOptions, type Task, type TaskResult } from "./task";
 
 export class Forecast {
   private readonly facts: Map<string, Facts>;
-  /** A restarted daemon will meet these self-managed voters, besides the probed hosts. */
-  private readonly witnessed: readonly string[];
+  /** These self-managed voters are alive, so a restarted daemon will exchange heartbeats with them too. */
+  private readonly liveSelfManaged: readonly string[];
 
   /** @param selfManaged voters that cannot be probed */
   constructor(tasks: readonly Task[], selfManaged: readonly string[] = []) {
     this.facts = new Map(tasks.flatMap(({ name, facts }) => (facts ? [[name, facts]] : [])));
     const ofVoters = new Map(tasks.flatMap((one) => (one.isVoter ? [[one.name, one.facts]] : [])));
-    this.witnessed = selfManaged.filter((name) => isWitnessed(name, ofVoters));
+    this.liveSelfManaged = selfManaged.filter((name) => isSeenAlive(name, ofVoters));
   }
 
   /** Returns the hosts' facts after the activations so far. Daemons that run are assumed to reach each other. */
@@ -44,7 +46,7 @@ export class Forecast {
     if (!endJobs && trainingOf(facts).length > 0) return { ...verdict, outcome: "deferred" };
     if (keepsClaims && evaluationsOf(facts).length > 0)
       return { ...verdict, outcome: "deferred", job: "evaluation" };
-    this.facts.set(name, afterRestart(task, facts, this.witnessed));
+    this.facts.set(name, afterRestart(task, facts, this.liveSelfManaged));
     const soaks = soakSeconds > 0 && bringsNewCode(activate.spec, facts);
     return soaks ? { ...verdict, soaked: soakSeconds } : verdict;
   }
@@ -55,6 +57,7 @@ export function prepareFailure(task: Task): Verdict | undefined {
   const { prepare, facts } = task;
   if (prepare.decision.kind !== "needed") return undefined;
   const movesCheckout = prepare.decision.drift.some(({ kind }) => kind === "commit");
+  // An obstacle that only may stop the checkout counts as certain if it has stopped the last run.
   const obstacles = (movesCheckout ? (facts?.obstacles ?? []) : []).flatMap(
     ({ text, isCertain }) => (isCertain || facts?.lastRun?.error?.includes(text) ? [text] : []),
   );

@@ -1,4 +1,9 @@
-/** Decides which deploy a run belongs to: a new one, or an earlier one, which it brings to more hosts. Pure. */
+/**
+ * A rollback takes back a deploy, and not a run. This decides whether a run begins a new deploy, or continues one. Pure.
+ * Example: an `up` ships B while w2 is off. The `up` that later gives w2 B continues that deploy, so one rollback undoes
+ * both.
+ * Rules: components/fleet/deploys/README.md#the-record
+ */
 
 import { changesServices } from "../../host/compareServices";
 import { shortDigest } from "../../host/digest";
@@ -38,7 +43,7 @@ export interface RunDeploy {
 }
 
 export function deployOf(tasks: readonly Task[], earlier: Deploys, run: RunOfDeploy): RunDeploy {
-  const { fleet, evidence, ofMostVoters } = earlier;
+  const { fleet, hostReports, ofMostVoters } = earlier;
   const { last } = fleet;
   const wanted = last?.to ?? ofMostVoters;
   const digest = shortDigest(tasks.map(releaseOf));
@@ -47,6 +52,7 @@ export function deployOf(tasks: readonly Task[], earlier: Deploys, run: RunOfDep
   const changing = tasks.filter(
     (task) => mayHaveNewSettings && getsNewSettings(task, earlier, wanted, run),
   );
+  // After a rollback, a limited run for the hosts that could not go back belongs to that rollback.
   const finishesRollback = last?.action === "rollback" && changing.every(isOutsideLimit);
   const continued = last && withCommit(last, run.commit);
   if (!hasNewCode && (changing.length === 0 || finishesRollback)) {
@@ -61,6 +67,7 @@ export function deployOf(tasks: readonly Task[], earlier: Deploys, run: RunOfDep
   }
 
   const { id, resumedAt } = idOf(earlier, digest, run.now);
+  // C was tried on one voter, and this run ships B, which most voters still run. A rollback of that must not lead to C.
   const undoesTrial =
     last?.action === "up" &&
     hasNewCode &&
@@ -74,18 +81,20 @@ export function deployOf(tasks: readonly Task[], earlier: Deploys, run: RunOfDep
   const about = { operator: run.operator, revision: 0, digest, isTrial, resumedAt };
   const deploy: Deploy = { id, action: "up", ...way, ...about };
   const names = changing.map(({ name }) => name);
+  // New settings of a few workers must not become the fleet's last deploy, which a rollback would then take for the bad
+  // one.
   const isOfFleet =
-    hasNewCode || evidence.onMost((_, name) => names.includes(name) || undefined).length > 0;
+    hasNewCode || hostReports.onMost((_, name) => names.includes(name) || undefined).length > 0;
   const deployOn = (name: string) => (isOfFleet || names.includes(name) ? deploy : continued);
   return { earlier, isNew: resumedAt === undefined, deploy, deployOn };
 }
 
 /**
- * Returns the ID of a deploy that the voters do not have. If a run with a limit has begun it, it keeps its ID, so that the
- * switches which that run has armed stay wanted. A worker can supply nothing but a time since the voters' last deploy.
+ * Returns the ID of a deploy that the voters do not have. If a run on some workers has begun it, it keeps its ID: a new
+ * one would cancel their pending switches. Only an ID between the voters' last one and now is taken from a worker.
  */
-function idOf({ fleet, evidence }: Deploys, digest: string, now: string) {
-  const recorded = [...evidence.hosts.values()].flatMap(({ release }) => release.deploys ?? []);
+function idOf({ fleet, hostReports }: Deploys, digest: string, now: string) {
+  const recorded = [...hostReports.hosts.values()].flatMap(({ release }) => release.deploys ?? []);
   let unused = idAfter(fleet.lastAskedAt, now);
   // With a clock that is behind, a trial on a worker may have got this ID already.
   while (recorded.some(({ id }) => id === unused)) unused = idAfter(unused, now);
@@ -105,7 +114,12 @@ function releaseOf({ name, prepare, activate }: Task): unknown[] {
 /** Returns whether a host that has the wanted release would get another. A move of the leader is no release. */
 function getsNewSettings(task: Task, deploys: Deploys, wanted: WantedRelease, run: RunOfDeploy) {
   const { name, facts, activate, handover } = task;
-  if (!facts || !deploys.evidence.hosts.has(name) || activate.spec.state === "absent" || handover)
+  if (
+    !facts ||
+    !deploys.hostReports.hosts.has(name) ||
+    activate.spec.state === "absent" ||
+    handover
+  )
     return false;
   const [history, running] = [deploys.on(name), deploys.releaseOn(name)];
   // A rollback returns a host to what it had before, with or without the settings that it had missed then.

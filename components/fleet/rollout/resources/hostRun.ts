@@ -1,4 +1,9 @@
-/** Registers one host's commands in a rollout, and keeps their results. */
+/**
+ * Registers one host's commands with Pulumi, and holds their results. Most begin at once; `activate` waits for its turn.
+ * Example: w2 is prepared while the canary soaks. The canary fails, so w2's `activate` is registered as held, and not
+ * run.
+ * Rules: components/fleet/rollout/README.md#a-bad-commit-then-a-good-one
+ */
 
 import * as pulumi from "@pulumi/pulumi";
 import { type CommandDecision } from "../../conditions/commandDecision";
@@ -27,8 +32,8 @@ export class HostRun {
   private earlier: Promise<Preparation> | undefined;
 
   /**
-   * Registers every command but `activate`. They are put off until the host's turn if its daemon is to be replaced and
-   * must not be disturbed before then, or if they would cancel its pending switch.
+   * Registers every command but `activate`. In two cases they wait for the host's turn: they would disturb a daemon that
+   * is yet to be taken over, or they would cancel the host's pending switch.
    */
   constructor(
     readonly task: Task,
@@ -39,7 +44,7 @@ export class HostRun {
     const args = { connection, runner: runnerOf(task, runner), replacesInputs, enclosed };
     this.host = new P2pHost(name, args, { parent });
     for (const warning of task.warnings) this.log("warn", warning);
-    if (!isReplaced(task.facts) && !task.hasStagedSwitch) this.earlier = this.prepare(task);
+    if (!isReplaced(task.facts) && !task.hasSwitchToOtherCode) this.earlier = this.prepare(task);
   }
 
   /** True once the commands before `activate` are registered. */
@@ -51,13 +56,13 @@ export class HostRun {
     return (this.earlier ??= this.prepare(this.task));
   }
 
-  private prepare(task: Task, keepsStaged = false): Promise<Preparation> {
+  private prepare(task: Task, keepsPreparedCode = false): Promise<Preparation> {
     const { host, runner } = this;
     const guarded = mayCutOff(task.prepare.spec);
     const confirm = (result: CommandResult) =>
       confirmReachable(runner.connector, task, result, guarded);
     const before = Promise.all([
-      host.prepare(task.prepare, confirm, task.logins, keepsStaged),
+      host.prepare(task.prepare, confirm, task.logins, keepsPreparedCode),
       task.secrets ? host.secrets(task.secrets, confirm) : NOT_RUN,
       task.join ? host.join(task.join, task.join.key) : NOT_RUN,
     ]).then(([prepare, secrets, join]) => ({ prepare, secrets, join }));
@@ -128,8 +133,11 @@ export class HostRun {
     lateRefusal?: LateRefusal,
   ): Promise<TaskResult> {
     const isHeld = decision.kind === "waiting";
-    const keepsStaged = isHeld && !this.hasBegun && this.task.hasStagedSwitch === true;
-    this.earlier ??= this.prepare(isHeld ? holdTask(this.task, decision) : this.task, keepsStaged);
+    const keepsPreparedCode = isHeld && !this.hasBegun && this.task.hasSwitchToOtherCode === true;
+    this.earlier ??= this.prepare(
+      isHeld ? holdTask(this.task, decision) : this.task,
+      keepsPreparedCode,
+    );
     let decided = decision;
     const whyNot = async (): Promise<string | undefined> => {
       decided = (await lateRefusal?.()) ?? decision;
@@ -145,7 +153,7 @@ export class HostRun {
       ...(await this.before),
       activate,
       activateDecision: isLeftOut ? LEFT_OUT : decided,
-      ...(keepsStaged && { keepsStaged }),
+      ...(keepsPreparedCode && { keepsPreparedCode }),
     };
     return this.result;
   }
@@ -162,8 +170,9 @@ function runnerOf({ installer }: Task, runner: Runner): Runner {
 
 type LateRefusal = () => Promise<CommandDecision | undefined>;
 
-export const isActing = ({ task }: HostRun): boolean => task.activate.decision.kind === "needed";
+export const needsActivation = ({ task }: HostRun): boolean =>
+  task.activate.decision.kind === "needed";
 
 /** Returns the hosts that have to be activated and have not had their turn. */
 export const pendingOf = (hosts: readonly HostRun[]): HostRun[] =>
-  hosts.filter((host) => isActing(host) && host.result === undefined);
+  hosts.filter((host) => needsActivation(host) && host.result === undefined);
