@@ -8,7 +8,7 @@ import {
   describeCopy,
   describeDeletion,
   isFresh,
-  diskSpaceNotes,
+  diskSpaceRemarks,
 } from "../../components/features/copies/standbyCopy";
 import { judgeServices, type ServiceStatus } from "../../components/features/services/status";
 import { counted, plural, size } from "../../components/fleet/common/amounts";
@@ -199,7 +199,7 @@ export function standbyLine(
   const keeps = kept
     ? `; it keeps ${plural(kept.files, "deleted file")} (${size(kept.bytes)})`
     : "";
-  const remarks = diskSpaceNotes(standby).map((text) => `; it ${text}`);
+  const remarks = diskSpaceRemarks(standby).map((text) => `; it ${text}`);
   return { text: `${host}: ${describeCoverage(standby)}${keeps}${remarks.join("")}`, isStale };
 }
 

@@ -2,7 +2,7 @@
 
 import { type AuthKey, type Device, type TailnetApi } from "../../components/features/tailnet/api";
 import { fleetsIn } from "../../components/features/tailnet/otherFleets";
-import { mayBeMissed } from "../../components/features/tailnet/ownership/departures";
+import { mayBeNeededAgain } from "../../components/features/tailnet/ownership/departures";
 import {
   examineEntries,
   needsHosts,
@@ -81,7 +81,7 @@ export async function tailnetOrphans(
     previous: lastDevices(readState(stack.outputs ?? {})),
     classes: Object.keys(settings.tailnet?.classes ?? {}),
     fleets: fleetsIn({ policy }),
-    seen: new Map(),
+    hostReports: new Map(),
     operator: [],
   };
   const managesPolicy = settings.tailnet?.policy.manage === true;
@@ -107,7 +107,7 @@ export async function tailnetOrphans(
     ...marks,
     hosts: new Map(staying.map(({ name }) => [name, writtenAddress(name, evidence) ?? null])),
     known,
-    spared: known.filter((one) => mayBeMissed(one, evidence)).map(({ device }) => device),
+    spared: known.filter((one) => mayBeNeededAgain(one, evidence)).map(({ device }) => device),
     isPolicyUnread: "why" in policy && (managesPolicy || Boolean(settings.shard?.voters)),
     managed: stack.managed,
     now,
@@ -150,7 +150,7 @@ export function deviceOrphans(devices: readonly Device[], scope: TailnetScope): 
 
 /** Returns whether a host has used another device since. The state alone does not show that, because it may be outdated. */
 function isReplaced(
-  { host, device, isFormer, tie }: KnownDevice,
+  { host, device, isFormer, matchedBy }: KnownDevice,
   known: readonly KnownDevice[],
 ): boolean {
   const isNewer = (other: Device): boolean =>
@@ -158,7 +158,7 @@ function isReplaced(
     Date.parse(other.lastSeen ?? "") > Date.parse(device.lastSeen ?? "");
   const successors = known.filter((other) => other.host === host && isNewer(other.device));
   return (
-    tie !== "report" &&
+    matchedBy !== "report" &&
     successors.some(
       (other) => (isFormer && !other.isFormer) || other.device.hostname === device.hostname,
     )

@@ -4,24 +4,24 @@ import { type Notice } from "../../fleet/conditions/notice";
 import { type Feature, type FeatureRun, type RunEnd } from "../../fleet/run/hooks";
 import { carriesTransfers } from "../../fleet/settings/transfersMode";
 import { assignLeader } from "../../fleet/state/leader";
-import { witnessesAmong } from "../../fleet/voters/witnesses";
+import { trustedFactsAmong } from "../../fleet/voters/trustedFacts";
 import { sha256 } from "../../host/digest";
 import { copiesNotices } from "./notices";
 import { copierProgram, copiesPart } from "./part";
-import { aboutCopies, aboutData, restoreNotices, withPrefetch } from "./resources";
+import { copyRuleNotices, leaderDataNotices, restoreNotices, withPrefetch } from "./resources";
 import { standbyRules } from "./standbyRules";
 import { uncoveredStorage } from "./uncovered";
 
 export const copiesFeature: Feature = (start): Promise<FeatureRun> => {
   const { config, connector, plan, previous } = start;
-  const said =
+  const warnings =
     config.state === "present" ? copiesNotices(config, plan, previous.knowsCopies === true) : [];
-  const notices = said.map((reason): Notice => ({ light: "green", reason }));
+  const notices = warnings.map((reason): Notice => ({ light: "green", reason }));
   if (config.state === "present")
     notices.push(...uncoveredStorage(start.text, start.shardPlan, config));
   const finish = async (end: RunEnd): Promise<void> => {
-    const ofCopies = await aboutCopies(end, start);
-    notices.push(...aboutData(end, start), ...ofCopies, ...restoreNotices(end));
+    const ofCopies = await copyRuleNotices(end, start);
+    notices.push(...leaderDataNotices(end, start), ...ofCopies, ...restoreNotices(end));
   };
   if (!carriesTransfers(config)) return Promise.resolve({ finish, notices: () => notices });
   const former = assignLeader(plan.coordinator, previous.leader).movedFrom.map(({ host }) => host);
@@ -34,8 +34,8 @@ export const copiesFeature: Feature = (start): Promise<FeatureRun> => {
     register: (tasks) => {
       if (!standby) return Promise.resolve(tasks);
       const isFailover = plan.failover !== undefined;
-      const witnesses = witnessesAmong(start.shardPlan, tasks);
-      return Promise.resolve(withPrefetch(tasks, former, connector, isFailover, witnesses));
+      const trustedFacts = trustedFactsAmong(start.shardPlan, tasks);
+      return Promise.resolve(withPrefetch(tasks, former, connector, isFailover, trustedFacts));
     },
     finish,
     notices: () => notices,

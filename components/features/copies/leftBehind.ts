@@ -67,7 +67,7 @@ function spaceWarnings(
   needed?: StandbyCopy,
 ): string[] {
   const large = (needed?.parts ?? []).filter(({ kind }) => kind !== "ratings");
-  const bytes = large.reduce((sum, part) => sum + part.bytes, 0);
+  const bytes = large.reduce((sum, category) => sum + category.bytes, 0);
   const kinds = standby?.games ? "models, training files and games" : "models and training files";
   if (space <= 0)
     return [

@@ -16,7 +16,7 @@ import {
   describeDeletion,
   isFresh,
   findCopy,
-  diskSpaceNotes,
+  diskSpaceRemarks,
 } from "./standbyCopy";
 
 type Settings = Pick<FleetSettings, "copies" | "transfers" | "paths" | "inventoryCopy"> &
@@ -69,7 +69,7 @@ export function dataNotices(
     ...fault(STANDBY_BEHIND, describeBehind(copy)),
     ...fault(LARGE_DELETION, deletion && `${deletion}; ${DELETION_REMEDY}`),
   ];
-  const remarks = diskSpaceNotes(copy).map((text): Notice => ({
+  const remarks = diskSpaceRemarks(copy).map((text): Notice => ({
     light: "green",
     reason: `the standby ${standby} ${text}`,
   }));

@@ -11,8 +11,8 @@ import { type Task } from "../../fleet/run/task";
 import { carriesTransfers } from "../../fleet/settings/transfersMode";
 import { isFlagged } from "../../fleet/state/leader";
 import { assignLeader } from "../../fleet/state/leader";
-import { areGone, isWitnessedLeading } from "../../fleet/voters/leadership";
-import { type Witnesses } from "../../fleet/voters/witnesses";
+import { areGone, isSeenLeading } from "../../fleet/voters/leadership";
+import { type TrustedFacts } from "../../fleet/voters/trustedFacts";
 import { type Connector } from "../../host/connector";
 import { VENV_PYTHON } from "../../host/names";
 import { askHosts } from "../../host/probe/askHosts";
@@ -45,13 +45,13 @@ export function withPrefetch(
   former: readonly string[],
   connector: Connector,
   isFailover: boolean,
-  witnesses: Witnesses,
+  trustedFacts: TrustedFacts,
 ): readonly Task[] {
   const seen = new Map(tasks.map(({ name, facts }) => [name, facts]));
   const living = former.filter((name) =>
     tasks.some((task) => task.name === name && task.handover === "from")
       ? true
-      : isWitnessedLeading(name, witnesses, seen.get(name)),
+      : isSeenLeading(name, trustedFacts, seen.get(name)),
   );
   if (living.length === 0 || pulumi.runtime.isDryRun()) return tasks;
   const voters = tasks.flatMap(({ name, isVoter, facts }) =>
@@ -104,7 +104,7 @@ export function restoreNotices({ results }: Pick<RunEnd, "results">): Notice[] {
  * Returns the notices about the leader's data. The facts are from before the run, so they say nothing about the data
  * after a move. The plan of a move gets what would stay behind instead.
  */
-export function aboutData(
+export function leaderDataNotices(
   { tasks, results }: RunEnd,
   { config, plan, shardPlan, previous }: RunStart,
 ): Notice[] {
@@ -127,7 +127,7 @@ export function aboutData(
 }
 
 /** Returns the notices about the rules of `p2p:copies`. The standby's copy has its own. */
-export async function aboutCopies({ tasks }: RunEnd, start: RunStart): Promise<Notice[]> {
+export async function copyRuleNotices({ tasks }: RunEnd, start: RunStart): Promise<Notice[]> {
   const { config, connector, plan, shardPlan } = start;
   if (!carriesTransfers(config) || !config.probe || config.state === "absent") return [];
   const hosts = [...shardPlan.hosts.values()].filter((host) => host.action === "deploy");

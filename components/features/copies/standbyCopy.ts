@@ -94,7 +94,7 @@ export function describeCoverage(copy: StandbyCopy): string {
 }
 
 /** Describes the side effects of the copy's disk use. They are not faults; each text follows "the standby". */
-export function diskSpaceNotes({ purged, passedLimit }: StandbyCopy): string[] {
+export function diskSpaceRemarks({ purged, passedLimit }: StandbyCopy): string[] {
   return [
     purged &&
       `dropped its copies of deleted training files early, to stay below ${CAP_PERCENT} % disk: ${namePaths(purged)}`,

@@ -11,7 +11,7 @@ import { describeAge } from "../../shared/age";
 import { describeCopy, isFresh, standbyCopyOf } from "../copies/standbyCopy";
 
 /** What a run has done about a host's daemon. `waiting`: it has work that was held or deferred. `failed`: also if it has had all its starts. */
-export type Treatment = "none" | "started" | "failed" | "waiting";
+export type RepairOutcome = "none" | "started" | "failed" | "waiting";
 
 export interface FailoverSituation {
   readonly plan: FleetPlan;
@@ -20,7 +20,7 @@ export interface FailoverSituation {
   readonly afterSeconds: number;
   /** undefined for a host that could not be probed. */
   readonly facts: (host: string) => Facts | undefined;
-  readonly treatment: (host: string) => Treatment;
+  readonly outcome: (host: string) => RepairOutcome;
 }
 
 export type FailoverDecision =
@@ -43,15 +43,15 @@ export function decideFailover(situation: FailoverSituation): FailoverDecision {
   if (missed < Math.min(afterSeconds, NOTABLE_SECONDS)) return { kind: "none" };
 
   const absent = `most voters have missed the leader ${leader} for ${describeAge(missed)}`;
-  const hindered = (kind: "wait" | "refuse", reason: string): FailoverDecision => ({
+  const blocked = (kind: "wait" | "refuse", reason: string): FailoverDecision => ({
     kind,
     why: `${absent}, but ${reason}`,
   });
-  if (missed < afterSeconds) return hindered("wait", `the limit is ${describeAge(afterSeconds)}`);
-  const hope = whyLeaderReturns(leader, situation);
-  if (hope !== undefined) return hindered("wait", hope);
+  if (missed < afterSeconds) return blocked("wait", `the limit is ${describeAge(afterSeconds)}`);
+  const whyWait = whyLeaderReturns(leader, situation);
+  if (whyWait !== undefined) return blocked("wait", whyWait);
   const unfit = whyNoFailover(plan, standby);
-  if (unfit !== undefined || standby === undefined) return hindered("refuse", unfit ?? NO_STANDBY);
+  if (unfit !== undefined || standby === undefined) return blocked("refuse", unfit ?? NO_STANDBY);
   // The latest contact of any voter: the standby may have lost the leader, and its copies, long before the others.
   const heard = absences.flatMap(({ heardSecondsAgo }) => heardSecondsAgo ?? []);
   const unready = whyUnready(
@@ -60,7 +60,7 @@ export function decideFailover(situation: FailoverSituation): FailoverDecision {
     heard.length > 0 ? Math.min(...heard) : missed,
     situation,
   );
-  if (unready !== undefined) return hindered("refuse", `the standby ${standby} ${unready}`);
+  if (unready !== undefined) return blocked("refuse", `the standby ${standby} ${unready}`);
   return { kind: "promote", from: leader, to: standby, why: absent };
 }
 
@@ -78,14 +78,14 @@ export function whyNoFailover(plan: FleetPlan, standby: string | undefined): str
   if (host.relay) return `the standby ${standby} is in relay mode, so it cannot lead`;
   if (!host.forwarded) return "without p2p:paths no voter keeps track of the leader";
   const { quorum } = plan.voters;
-  const witnesses = witnessesOf(plan).length;
-  return witnesses < quorum
-    ? `${quorum} voters have to miss the leader, and a run can ask only ${witnesses}; add voters`
+  const askable = votersToAsk(plan).length;
+  return askable < quorum
+    ? `${quorum} voters have to miss the leader, and a run can ask only ${askable}; add voters`
     : undefined;
 }
 
 /** Returns the voters that a run can ask whether they miss the leader. */
-export function witnessesOf(plan: FleetPlan): string[] {
+export function votersToAsk(plan: FleetPlan): string[] {
   return plan.voters.effective
     .filter((name) => name !== plan.coordinator && probed(plan, name))
     .sort();
@@ -99,12 +99,12 @@ function probed(plan: FleetPlan, name: string): DeployHostPlan | undefined {
 /** A leader that a start brings back has all its data, so that comes first. */
 function whyLeaderReturns(leader: string, situation: FailoverSituation): string | undefined {
   const facts = situation.facts(leader);
-  const treatment = situation.treatment(leader);
-  if (treatment === "started") return "this pass has started its daemon";
+  const outcome = situation.outcome(leader);
+  if (outcome === "started") return "this pass has started its daemon";
   const unmounted = facts && findStorageProblem(facts, "unmounted");
   if (unmounted !== undefined) return `its daemon waits, because ${unmounted}`;
   const service = facts?.service;
-  if (!facts || !service || treatment === "failed") return undefined;
+  if (!facts || !service || outcome === "failed") return undefined;
   if (service.state === "stopped") return STOPPED;
   if (service.restarts >= CRASH_LOOP && !isAlive(leader, facts)) return undefined;
   // A daemon that is killed because it stops too slowly counts as failed.
@@ -118,11 +118,11 @@ function whyUnready(
   standby: string,
   leader: string,
   goneSeconds: number,
-  { facts, treatment }: FailoverSituation,
+  { facts, outcome }: FailoverSituation,
 ): string | undefined {
   const found = facts(standby);
   if (!found) return "cannot be reached";
-  if (["failed", "waiting"].includes(treatment(standby))) return "needs a repair itself";
+  if (["failed", "waiting"].includes(outcome(standby))) return "needs a repair itself";
   const copy = standbyCopyOf(found);
   if (isFresh(copy, leader, goneSeconds)) return undefined;
   return `has no fresh copy${copy ? ` (${describeCopy(copy)})` : ""}; fleet leader ${standby} --write and fleet up move the leader all the same`;

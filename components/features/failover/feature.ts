@@ -16,10 +16,15 @@ import { isActivated, type Task } from "../../fleet/run/task";
 import { isUnattended } from "../../fleet/settings/unattended";
 import { assignLeader } from "../../fleet/state/leader";
 import { isSeenAlive } from "../../fleet/voters/quorum";
-import { witnessesAmong } from "../../fleet/voters/witnesses";
+import { trustedFactsAmong } from "../../fleet/voters/trustedFacts";
 import { type Facts } from "../../host/facts";
 import { withoutGpuCheck } from "../../host/probe/types";
-import { type FailoverDecision, decideFailover, type Treatment, whyNoFailover } from "./decision";
+import {
+  type FailoverDecision,
+  decideFailover,
+  type RepairOutcome,
+  whyNoFailover,
+} from "./decision";
 import { failoverSeconds } from "./fence";
 import { describeFailover, failoverFact } from "./text";
 
@@ -60,7 +65,7 @@ export const failoverFeature: Feature = (start) => {
       failover = { from: decision.from, to: decision.to, at };
     },
     notices: () =>
-      [...decisionNotices(decision), ...standingNotices(start, failover)].map((notice) => ({
+      [...decisionNotices(decision), ...settingNotices(start, failover)].map((notice) => ({
         ...notice,
         isNews: true,
       })),
@@ -77,9 +82,9 @@ export const failoverFeature: Feature = (start) => {
 
 /** Marks an old leader that no voter hears. Otherwise nobody would lead while the run waits in vain for its vote. */
 function withCutOff(tasks: readonly Task[], { shardPlan }: RunStart): readonly Task[] {
-  const witnesses = witnessesAmong(shardPlan, tasks);
+  const trustedFacts = trustedFactsAmong(shardPlan, tasks);
   return tasks.map((task) =>
-    task.handover === "from" && !isSeenAlive(task.name, witnesses)
+    task.handover === "from" && !isSeenAlive(task.name, trustedFacts)
       ? { ...task, isCutOff: true }
       : task,
   );
@@ -97,7 +102,7 @@ async function decide(
       standby: start.config.standby?.host,
       afterSeconds,
       facts,
-      treatment: (host) => treatmentOf(host, end),
+      outcome: (host) => repairOutcomeOf(host, end),
     });
   const first = decideFrom((host) => end.tasks.get(host)?.facts);
   if (first.kind !== "promote" || pulumi.runtime.isDryRun()) return first;
@@ -109,7 +114,7 @@ async function decide(
   return decideFrom((host) => factsOf(probes.get(host)));
 }
 
-function treatmentOf(host: string, { tasks, results }: RunEnd): Treatment {
+function repairOutcomeOf(host: string, { tasks, results }: RunEnd): RepairOutcome {
   const [task, result] = [tasks.get(host), results.get(host)];
   if (!task?.facts || !result || task.activate.decision.kind === "in-order") return "none";
   // A command that changes only files says nothing about the daemon.
@@ -147,7 +152,7 @@ function overruledNotice(failover: Failover): Notice {
   };
 }
 
-function standingNotices({ config, plan }: RunStart, failover: Failover | undefined): Notice[] {
+function settingNotices({ config, plan }: RunStart, failover: Failover | undefined): Notice[] {
   if (failover) return [overruledNotice(failover)];
   if (!config.failover) return [];
   const why = config.repair

@@ -4,7 +4,7 @@ import { type FleetPlan } from "../../../hosts/plan/types";
 import { type FailoverSettings } from "../../fleet/settings/features/failover";
 import { type FleetSettings } from "../../fleet/settings/fleetSettings";
 import { type Fence } from "../../fleet/state/nodes/list";
-import { whyNoFailover, witnessesOf } from "./decision";
+import { whyNoFailover, votersToAsk } from "./decision";
 
 /** How much earlier than a failover the services begin to stop. The limits in their runner add up to 20 s. */
 const LEAD_SECONDS = 60;
@@ -27,7 +27,7 @@ export function fenceOf(
   return {
     seconds: after - Math.min(LEAD_SECONDS, after / 2),
     standby: standby.host,
-    witnesses: witnessesOf(plan),
+    witnesses: votersToAsk(plan),
     quorum: plan.voters.quorum,
   };
 }

@@ -14,8 +14,8 @@ import { type GoalOptions, presentGoal } from "../../fleet/run/goals";
 import { type Feature, type FeatureRun, type RunStart } from "../../fleet/run/hooks";
 import { isDeployed } from "../../fleet/run/runDeploy";
 import { type Task } from "../../fleet/run/task";
-import { witnessed } from "../../fleet/voters/quorum";
-import { witnessesAmong, witnessesOf } from "../../fleet/voters/witnesses";
+import { seesAlive } from "../../fleet/voters/quorum";
+import { trustedFactsAmong, trustedFactsOf } from "../../fleet/voters/trustedFacts";
 import { describeWitnessedRefusals } from "../../fleet/work/activity";
 import { CLAIMS_REFUSED } from "../../fleet/work/conditions";
 import { type Facts } from "../../host/facts";
@@ -74,9 +74,9 @@ export const selfManagedFeature: Feature = (start): Promise<FeatureRun> => {
       return members;
     },
     register(tasks) {
-      const witnesses = witnessesAmong(shardPlan, tasks);
+      const trustedFacts = trustedFactsAmong(shardPlan, tasks);
       return withInstallers(
-        awaitingFolders(tasks, members, plan.coordinator, paths !== null, witnesses),
+        awaitingFolders(tasks, members, plan.coordinator, paths !== null, trustedFacts),
       );
     },
     finish(end) {
@@ -141,14 +141,14 @@ function judgeBySightings(
 ): Member {
   const probed = [...seen.values()].flatMap((facts) => facts ?? []);
   const isForwarded = config.paths !== null;
-  const witnesses = witnessesOf(shardPlan, seen);
-  const canTell = [...witnesses].some(([witness, facts]) =>
-    isForwarded ? facts?.paths : witnessed(witness, facts, name) !== undefined,
+  const trustedFacts = trustedFactsOf(shardPlan, seen);
+  const canTell = [...trustedFacts].some(([witness, facts]) =>
+    isForwarded ? facts?.paths : seesAlive(witness, facts, name) !== undefined,
   );
   const member = judgeMember({
     name,
     digest,
-    sighting: sightingOf(name, canTell ? witnesses : seen),
+    sighting: sightingOf(name, canTell ? trustedFacts : seen),
     isForwarded,
     last: previous.hosts[name]?.folder,
     wasSeen: wasDeployed(previous.hosts[name]),

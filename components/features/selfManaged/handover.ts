@@ -5,8 +5,8 @@ import { type Member } from "../../fleet/conditions/member";
 import { NEW_LEADER_WAITS, OLD_LEADER_WAITS } from "../../fleet/conditions/rolloutHolds";
 import { holdTask } from "../../fleet/run/holdTask";
 import { type Task } from "../../fleet/run/task";
-import { isWitnessedLeading, leads } from "../../fleet/voters/leadership";
-import { type Witnesses } from "../../fleet/voters/witnesses";
+import { isSeenLeading, leads } from "../../fleet/voters/leadership";
+import { type TrustedFacts } from "../../fleet/voters/trustedFacts";
 
 /** @param isForwarded path forwarders make an old leader step down as soon as the new one leads */
 export function awaitingFolders(
@@ -14,7 +14,7 @@ export function awaitingFolders(
   members: ReadonlyMap<string, Pick<Member, "isCurrent">>,
   planned: string | null,
   isForwarded: boolean,
-  witnesses: Witnesses,
+  trustedFacts: TrustedFacts,
 ): readonly Task[] {
   if (planned === null) return tasks;
   if (members.has(planned)) {
@@ -27,7 +27,7 @@ export function awaitingFolders(
     );
   }
   const [old] =
-    [...members].find(([name, one]) => !one.isCurrent && isWitnessedLeading(name, witnesses)) ?? [];
+    [...members].find(([name, one]) => !one.isCurrent && isSeenLeading(name, trustedFacts)) ?? [];
   if (isForwarded || old === undefined) return tasks;
   const why = `the old leader ${old} has to install its new folder first`;
   return tasks.map((task) =>

@@ -1,7 +1,7 @@
 /** What the other nodes know about a self-managed one: the one judgement behind the recap and `fleet status`. Pure. */
 
 import { type NodeStatus } from "../../fleet/report/state";
-import { witnessed } from "../../fleet/voters/quorum";
+import { seesAlive } from "../../fleet/voters/quorum";
 import { type Facts } from "../../host/facts";
 import { diskWarnings } from "../../host/notes/disk";
 import { hostList } from "../../shared/hostList";
@@ -20,7 +20,7 @@ export interface Sighting {
 }
 
 export function sightingOf(node: string, facts: ReadonlyMap<string, Facts | undefined>): Sighting {
-  const reports = [...facts].map(([name, found]) => ({ name, isUp: witnessed(name, found, node) }));
+  const reports = [...facts].map(([name, found]) => ({ name, isUp: seesAlive(name, found, node) }));
   const witnesses = reports.flatMap(({ name, isUp }) => (isUp ? [name] : [])).sort();
   const reached = [...facts.values()].flatMap((found) => {
     const peer = found?.paths?.watched[node];

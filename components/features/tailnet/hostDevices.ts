@@ -32,7 +32,7 @@ interface Report {
 }
 
 export interface DeviceSources extends TailnetEvidence {
-  readonly seen: ReadonlyMap<string, Facts | undefined>;
+  readonly hostReports: ReadonlyMap<string, Facts | undefined>;
   readonly known: readonly KnownDevice[];
   /** The tags that the policy is to admit. */
   readonly fleetTags: readonly string[];
@@ -59,7 +59,7 @@ export type HostDevices = ReadonlyMap<string, HostDevice>;
 
 /** Returns the devices of the nodes that stay, also of skipped hosts whose daemon runs or has run. */
 export function findHostDevices(sources: DeviceSources): HostDevices {
-  const { plan, seen, previous } = sources;
+  const { plan, hostReports, previous } = sources;
   const entries = markedEntries(sources);
   const admitted = entries ? selectorsOf(entries) : [];
   const isNode = ({ name, action }: HostPlan): boolean =>
@@ -67,7 +67,7 @@ export function findHostDevices(sources: DeviceSources): HostDevices {
     Boolean(previous.tailnet.teamDevices?.[name] ?? previous.devices[name]) ||
     // After a lost state, only the policy remembers a stopped host.
     admitted.includes(writtenAddress(name, sources) ?? "") ||
-    [...seen.values()].some((facts) => counts(facts, name));
+    [...hostReports.values()].some((facts) => counts(facts, name));
   return new Map(
     [...plan.hosts.values()]
       .filter((host) => !isGone(host) && isNode(host))
@@ -80,8 +80,8 @@ export function findHostDevices(sources: DeviceSources): HostDevices {
 
 function deviceOf(host: HostPlan, sources: DeviceSources): HostDevice | undefined {
   const { name } = host;
-  const { seen, previous, devices, known } = sources;
-  const facts = seen.get(name);
+  const { hostReports, previous, devices, known } = sources;
+  const facts = hostReports.get(name);
   const machine = facts ? machineOf(facts, previous.machines[name]) : previous.machines[name];
   // A probe does not ask a Mac's Tailscale.
   const mayRunOwnTailscaled = !facts || facts.init === "launchd" || isForeign(machine);
@@ -105,10 +105,10 @@ function deviceOf(host: HostPlan, sources: DeviceSources): HostDevice | undefine
 /** Returns whether the team has set its device up as a run would, as far as is known. Its tags then admit it. */
 function followsFleet(
   { name, tags }: Peer,
-  { plan, seen, fleetTags, tagsOnTakeover }: DeviceSources,
+  { plan, hostReports, fleetTags, tagsOnTakeover }: DeviceSources,
 ): boolean {
   if (!sharesAny(tags, fleetTags)) return false;
-  const hostname = seen.get(name)?.tailnet?.hostname;
+  const hostname = hostReports.get(name)?.tailnet?.hostname;
   if (tagsOnTakeover || !hostname) return true;
   return (
     hostname === deviceName(name, plan.fleetId) && tags.every((tag) => fleetTags.includes(tag))
@@ -143,7 +143,7 @@ function fromApi(
     verifiedReportedDevice ??
     deviceForPolicy ??
     reportedDevice ??
-    (sources.seen.get(name) ? undefined : deviceByName);
+    (sources.hostReports.get(name) ? undefined : deviceByName);
   if (!device) return undefined;
   return {
     peer: { ...peerOf(device), name },

@@ -32,7 +32,7 @@ export async function gatherEvidence(
   const fromApi = { ...known, secrets, held: new Map<string, string[]>() };
   const hosts = hostsToAsk(fromApi);
   if (!askHosts || hosts.length === 0) return fromApi;
-  return { ...fromApi, held: tokenDigestsByHost(await askHosts(hosts)) };
+  return { ...fromApi, tokenDigests: tokenDigestsByHost(await askHosts(hosts)) };
 }
 
 /**

@@ -29,7 +29,7 @@ export interface TunnelEvidence extends MarkedFleet {
   /** The secrets that the API has shown, by tunnel ID. */
   readonly secrets: ReadonlyMap<string, string>;
   /** The digests of the tunnel tokens on each host that has answered. */
-  readonly held: ReadonlyMap<string, readonly string[]>;
+  readonly tokenDigests: ReadonlyMap<string, readonly string[]>;
   /** True in a shard that takes its secret from the stack with the voters, and so is no copy. @default false */
   readonly isShard?: boolean;
   /** True if the operator says that this stack replaces a lost one. @default false */
@@ -71,8 +71,9 @@ export function decideOwners(evidence: TunnelEvidence): Owners {
   const disputed =
     isEstablished || isClaimed ? [] : all.filter((one) => raisesDoubt(one, evidence));
   // Beside a stack with the same marks, a mark says nothing.
-  const hasTwin = !isProven && !evidence.isShard && all.some(({ runs }) => runs === "elsewhere");
-  const isDoubtful = disputed.length > 0 || hasTwin;
+  const hasStackWithSameMarks =
+    !isProven && !evidence.isShard && all.some(({ runs }) => runs === "elsewhere");
+  const isDoubtful = disputed.length > 0 || hasStackWithSameMarks;
 
   const ofMarked = (tunnel: UnstoredTunnel | undefined): Owner => {
     if (isClaimed || tunnel?.runs === "here") return "ours";
@@ -130,7 +131,7 @@ function raisesDoubt(tunnel: UnstoredTunnel, { plan }: TunnelEvidence): boolean 
 function readTunnels(evidence: TunnelEvidence) {
   const { survey, stored, secrets } = evidence;
   const keys = keysByName(evidence);
-  const held = new Set([...evidence.held.values()].flat());
+  const tokenDigests = new Set([...evidence.tokenDigests.values()].flat());
   const marks = new Map<string, Mark>();
   const unstored = new Map<string, UnstoredTunnel>();
   for (const tunnel of survey.tunnels.filter(({ id }) => !stored.has(id))) {
@@ -144,25 +145,26 @@ function readTunnels(evidence: TunnelEvidence) {
     else if (key !== undefined) marks.set(id, "this-fleet");
     else if (ofRecord !== "none" || secret !== undefined) marks.set(id, ofRecord);
     if (marks.get(id) === "this-fleet")
-      unstored.set(id, locate(tunnel, key ?? keys.get(name), held, evidence));
+      unstored.set(id, locate(tunnel, key ?? keys.get(name), tokenDigests, evidence));
   }
   return { marks, unstored };
 }
 
-/** @param held the digests of the tokens on all hosts */
+/** @param tokenDigests the digests of the tokens on all hosts */
 function locate(
   tunnel: FoundTunnel,
   key: string | undefined,
-  held: ReadonlySet<string>,
+  tokenDigests: ReadonlySet<string>,
   evidence: TunnelEvidence,
 ): UnstoredTunnel {
   const { plan, secret, settings } = evidence;
   const candidates = key === ENTRY_KEY ? (plan?.entry ?? []) : [nodeOfKey(key ?? "") ?? ""];
   const servers = candidates.filter((host) => plan?.hosts.get(host)?.action === "deploy");
   const isHere = (key === undefined ? [] : secretsOf(key, evidence)).some((one) =>
-    held.has(contentDigest(secret, tunnelToken(settings.accountId, tunnel.id, one))),
+    tokenDigests.has(contentDigest(secret, tunnelToken(settings.accountId, tunnel.id, one))),
   );
-  const haveAnswered = servers.length > 0 && servers.every((host) => evidence.held.has(host));
+  const haveAnswered =
+    servers.length > 0 && servers.every((host) => evidence.tokenDigests.has(host));
   const otherwise = haveAnswered && hasConnector(tunnel) ? "elsewhere" : "unknown";
   return { ...tunnel, key, servers, runs: isHere ? "here" : otherwise };
 }

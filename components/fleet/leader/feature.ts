@@ -24,7 +24,7 @@ import {
   type UnknownHosts,
 } from "../state/leader";
 import { type Handover, planHandover } from "../voters/handover";
-import { witnessesAmong } from "../voters/witnesses";
+import { trustedFactsAmong } from "../voters/trustedFacts";
 import { formerLeaderWarning } from "./leadershipText";
 import { leaderPart, starterProgram } from "./part";
 import { endQueueRestart, planQueueRestart, type QueueRestart } from "./queueRestart";
@@ -47,10 +47,10 @@ const QUEUE_REFUSES = condition({
 export const leaderFeature: Feature = (start) => {
   const { config, plan, previous } = start;
   const assigned = assignLeader(plan.coordinator, previous.leader);
-  const hasCopy = config.inventoryCopy !== "none";
+  const hasInventoryCopy = config.inventoryCopy !== "none";
   // Of several stacks, only the one with the voters remembers the leader.
-  const keepsState = config.state === "present" && (config.shard?.voters ?? null) === null;
-  const formerLeaders = keepsState ? assigned.pending : [];
+  const storesLeader = config.state === "present" && (config.shard?.voters ?? null) === null;
+  const formerLeaders = storesLeader ? assigned.pending : [];
   // `register` plans whether the leader restarts to learn of new hosts, and the later hooks ask what came of that.
   let queueRestart: QueueRestart = { tasks: [], unknown: {}, asking: [] };
   const queueAfter = (end: RunEnd) =>
@@ -60,7 +60,12 @@ export const leaderFeature: Feature = (start) => {
     staged: new Map(config.paths ? [[sha256(starterProgram()), starterProgram()]] : []),
     // Only a host that gets copies can be spared a restart in a move. The guests' placeholder host gets none.
     part: (host) =>
-      leaderPart(host, assigned, hasCopy, plan.hosts.has(host.name) && isSpared(host, config)),
+      leaderPart(
+        host,
+        assigned,
+        hasInventoryCopy,
+        plan.hosts.has(host.name) && isSpared(host, config),
+      ),
     register(tasks) {
       queueRestart = planQueueRestart(withHandover(tasks, start, formerLeaders), start);
       return Promise.resolve(queueRestart.tasks);
@@ -79,7 +84,7 @@ export const leaderFeature: Feature = (start) => {
     notices: () => notices,
     outputs(end) {
       const leader = stateForNextRun(start, assigned, queueAfter(end).unknown, end);
-      return Promise.resolve(keepsState ? { leader } : {});
+      return Promise.resolve(storesLeader ? { leader } : {});
     },
   });
 };
@@ -97,7 +102,12 @@ function withHandover(
     isLeaving: activate.spec.state === "absent",
   }));
   const names = former.map(({ host }) => host);
-  const handover = planHandover(hosts, plan.coordinator, names, witnessesAmong(shardPlan, tasks));
+  const handover = planHandover(
+    hosts,
+    plan.coordinator,
+    names,
+    trustedFactsAmong(shardPlan, tasks),
+  );
   return handover ? tasks.map((task) => inHandover(task, handover)) : tasks;
 }
 

@@ -31,13 +31,13 @@ export function leaderMistakes(change: LeaderEdit): LeaderMistake[] {
   const host = fleet.hosts.get(leader);
   const misspelt = host ? misspeltRole(host, change) : [];
   const hasOtherRole = host !== undefined && host.role !== "coordinator" && misspelt.length === 0;
-  const stepsAside = hasOtherRole && hasHeir(change);
+  const stepsAside = hasOtherRole && hasReplacement(change);
   // A standby that has taken over has never needed the role, so lacking it shows no intention.
   if (stepsAside && !change.failover) return [];
   const refusals = fleet.refused.has(leader) ? errorsOf(leader, change.findings) : [];
   if (refusals.length > 0 && !stepsAside) return refusals;
   if (misspelt.length > 0) return misspelt;
-  if (host && (hasOtherRole || relayReason(host) !== null) && !hasHeir(change))
+  if (host && (hasOtherRole || relayReason(host) !== null) && !hasReplacement(change))
     return [lostRole(host, change)];
   const ofVoters = misspeltVoter(change);
   return ofVoters.length > 0 ? ofVoters : misspeltChoice(change);
@@ -64,7 +64,7 @@ function namesSuccessor({ fleet, plan, failover, lastInventory }: LeaderEdit): b
 }
 
 /** Returns whether a voter with the role would lead, and nothing in the file still asks for the old leader. */
-function hasHeir({ leader, fleet, plan }: LeaderEdit): boolean {
+function hasReplacement({ leader, fleet, plan }: LeaderEdit): boolean {
   return plan.voters.declared.includes(plan.coordinator ?? "") && fleet.preferredLeader !== leader;
 }
 

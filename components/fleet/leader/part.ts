@@ -25,23 +25,23 @@ export const starterProgram = onePythonFile(
 
 /**
  * Returns a host's part. payload/agent/release/leadership.py knows what it adds to a release.
- * @param hasCopy whether the stack manages the daemon's copy of the inventory
+ * @param hasInventoryCopy whether the stack manages the daemon's copy of the inventory
  * @param isSpared the host gets its training files without the daemon's help
  */
 export function leaderPart(
   host: DeployHostPlan,
   state: LeaderState,
-  hasCopy: boolean,
+  hasInventoryCopy: boolean,
   isSpared = false,
 ): HostPart {
   const { node } = state;
-  const copy = hasCopy ? `${host.aiServicePath}/config/distributed_hosts.yaml` : "";
+  const copy = hasInventoryCopy ? `${host.aiServicePath}/config/distributed_hosts.yaml` : "";
   return {
     ...EMPTY_PART,
     // The starter is on every host, because a former leader needs it until its release has changed.
     files: [...(host.forwarded ? [starterFile()] : []), ...formerLeadersFile(host, state)],
     // The daemon reads `preferred_leader` once, and fetches training data from that host. So a move restarts it.
-    environment: hasCopy && !isSpared && node !== null ? { P2P_FLEET_LEADER: node } : {},
+    environment: hasInventoryCopy && !isSpared && node !== null ? { P2P_FLEET_LEADER: node } : {},
     ...(host.coordinator && host.forwarded ? { starter: starterCommand(host.name, copy) } : {}),
   };
 }

@@ -37,10 +37,10 @@ export function planQueueRestart(tasks: readonly Task[], start: RunStart): Queue
     const task = tasks.find((one) => one.name === name);
     return task ? willRun(task) : leader.facts?.refusedWork.includes(name);
   });
-  const isFree =
+  const mayRestart =
     matchesLimit(leader.name, config.limit) &&
     [leader.prepare, leader.activate].every(({ decision }) => decision.kind !== "waiting");
-  if (asking.length === 0 || !isFree) return { tasks, unknown, asking };
+  if (asking.length === 0 || !mayRestart) return { tasks, unknown, asking };
   const restarted = withRestart(leader, asking, now);
   return { tasks: tasks.map((task) => (task === leader ? restarted : task)), unknown, asking };
 }
@@ -98,7 +98,7 @@ export function endQueueRestart(
     const text = `${verb} the leader ${task.name} last, so that its queue gives work to ${hosts}`;
     return { unknown: {}, notices: task.restartsFor ? [text] : [] };
   }
-  const hasCopy =
+  const hasInventoryCopy =
     task.prepare.decision.kind === "in-order" ||
     (result?.prepare.kind === "verdict" && result.prepare.verdict.ok);
   const text = `the leader ${task.name} gives no training to ${hosts} until a later up restarts it`;
@@ -108,7 +108,7 @@ export function endQueueRestart(
   const byHand = `the leader ${task.name} gives no training to ${hostList(refused, SHOWN_HOSTS)} until it restarts`;
   const notices = asking.length > 0 ? [text] : refused.length > 0 ? [byHand] : [];
   return {
-    unknown: hasCopy && task.facts ? inCopySince(unknown, task.facts) : unknown,
+    unknown: hasInventoryCopy && task.facts ? inCopySince(unknown, task.facts) : unknown,
     notices,
     ...(notices.length > 0 ? { isRefusing: true } : {}),
     ...(asking.length === 0 && refused.length > 0 && { toRestart: task.name }),

@@ -6,9 +6,9 @@ import { type Facts } from "../../host/facts";
 import { NODE_CONF } from "../../host/names";
 import { renderVoterFile, voterFilePath } from "../../host/voterFile";
 import { awaitsTakeover } from "../conditions/succession";
-import { isWitnessedLeading, leads } from "../voters/leadership";
+import { isSeenLeading, leads } from "../voters/leadership";
 import { isAlive, isSilent, isSeenAlive } from "../voters/quorum";
-import { witnessesOf } from "../voters/witnesses";
+import { trustedFactsOf } from "../voters/trustedFacts";
 import { type Running } from "./voterChange";
 
 /** A peer counts as heard for four heartbeats. Daemons themselves list a dead one as alive for minutes. */
@@ -44,7 +44,7 @@ export function runningOf(
     const facts = seen.get(name);
     if (isProbed(name, plan, seen)) {
       if (isUp(name, plan, seen)) lists.set(name, listOf(facts, plan) ?? assumed);
-    } else if (installed.includes(name) && isSeenAlive(name, witnessesOf(plan, seen)))
+    } else if (installed.includes(name) && isSeenAlive(name, trustedFactsOf(plan, seen)))
       lists.set(name, plan.voters.declared);
     else if (own.includes(name) && isHeard(name, plan, seen)) lists.set(name, own);
   }
@@ -70,8 +70,8 @@ function findLeader(plan: FleetPlan, seen: Seen): string | undefined {
   // An unreachable leader that the inventory replaces counts as down.
   const candidates = [...named].filter((name) => name === planned || !isProbed(name, plan, seen));
   const probed = new Map([...seen].filter(([name]) => isProbed(name, plan, seen)));
-  const witnesses = witnessesOf(plan, probed);
-  const unseen = candidates.find((name) => isWitnessedLeading(name, witnesses, probed.get(name)));
+  const trustedFacts = trustedFactsOf(plan, probed);
+  const unseen = candidates.find((name) => isSeenLeading(name, trustedFacts, probed.get(name)));
   // A coordinator that has just started, or is busy, does not claim the role yet.
   return unseen ?? (planned !== null && isUp(planned, plan, seen) ? planned : undefined);
 }
@@ -88,7 +88,7 @@ function listOf(facts: Facts | undefined, plan: FleetPlan): readonly string[] | 
 }
 
 function isHeard(name: string, plan: FleetPlan, seen: Seen): boolean {
-  return [...witnessesOf(plan, seen).values()].some(
+  return [...trustedFactsOf(plan, seen).values()].some(
     (facts) =>
       (facts?.status?.heard[name] ?? Infinity) <= RECENT_SECONDS &&
       facts?.paths?.watched[name]?.up.length !== 0,

@@ -3,7 +3,7 @@
 import { type VoterPlan } from "../../../hosts/plan/types";
 import { SERVICE_RESTART } from "../../host/restart";
 import { type Light } from "../conditions/notice";
-import { isAlive, witnessed } from "../voters/quorum";
+import { isAlive, seesAlive } from "../voters/quorum";
 import { isPlanned } from "./forecast";
 import { type RunEnd } from "./hooks";
 import { isActivated, oldDaemonAnswers, type Task, type TaskResult } from "./task";
@@ -22,7 +22,7 @@ export function votersAlive({ effective }: VoterPlan, end: End): number | undefi
     if (task?.activate.spec.state === "absent") return runsAfterUninstall(task, results.get(name));
     if (task) return runsAfter(task, results.get(name));
     if (member) return member.outcome.kind === "member";
-    const seen = [...tasks.values()].map((other) => witnessed(other.name, other.facts, name));
+    const seen = [...tasks.values()].map((other) => seesAlive(other.name, other.facts, name));
     return seen.includes(true) || seen.find((one) => one !== undefined);
   });
   return states.includes(undefined) ? undefined : states.filter(Boolean).length;

@@ -9,7 +9,7 @@ import { holdTask } from "../run/holdTask";
 import { type RunStart } from "../run/hooks";
 import { keepRunningWork } from "../run/runningWork";
 import { type Task } from "../run/task";
-import { judgeLeadership, leadsUnseen } from "../voters/leadership";
+import { judgeLeadership, isNamedByFollowers } from "../voters/leadership";
 import { mayBeWorking } from "../voters/quorum";
 import { findHeardDaemons, toKeep } from "./heardDaemons";
 import { oldDaemonsOf } from "./heardNotices";
@@ -131,7 +131,7 @@ function byForwarders(
     const facts = new Map(hosts.map((task) => [task.name, task.facts]));
     if (!judgeLeadership({ planned: leader, facts }).leaders.includes(leader)) return undefined;
     const witnesses = hosts.filter((task) =>
-      leadsUnseen(leader, new Map([[task.name, task.facts]])),
+      isNamedByFollowers(leader, new Map([[task.name, task.facts]])),
     );
     const remedy = [
       "If that is self-managed, install its new folder, and run up a minute later",

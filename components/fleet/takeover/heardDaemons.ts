@@ -10,7 +10,7 @@ import { type Task } from "../run/task";
 import { type PlainOutputs } from "../state/outputs";
 import { readState } from "../state/read";
 import { GRACE_SECONDS } from "../voters/leadership";
-import { witnessed } from "../voters/quorum";
+import { seesAlive } from "../voters/quorum";
 
 export interface HeardDaemon {
   /** This is its host's name, or else its node ID. */
@@ -83,7 +83,7 @@ function selfManagedHosts({ plan }: RunStart): string[] {
 
 /** Returns the IDs of the nodes that the host's daemon is in contact with. */
 function idsHeardBy({ name, facts }: Task): string[] {
-  return (facts?.status?.alive ?? []).filter((id) => witnessed(name, facts, id));
+  return (facts?.status?.alive ?? []).filter((id) => seesAlive(name, facts, id));
 }
 
 /**

@@ -4,9 +4,9 @@ import { type Facts } from "../../host/facts";
 import { NODE_CONF } from "../../host/names";
 import { type CommandDecision } from "../conditions/commandDecision";
 import { isFlagged } from "../state/leader";
-import { isWitnessedLeading, leads } from "./leadership";
+import { isSeenLeading, leads } from "./leadership";
 import { mayBeWorking } from "./quorum";
-import { type Witnesses } from "./witnesses";
+import { type TrustedFacts } from "./trustedFacts";
 
 export interface HandoverHost {
   readonly name: string;
@@ -33,10 +33,10 @@ export function planHandover(
   hosts: readonly HandoverHost[],
   planned: string | null,
   former: readonly string[],
-  witnesses: Witnesses,
+  trustedFacts: TrustedFacts,
 ): Handover | undefined {
   const next = hosts.find(({ name }) => name === planned);
-  if (!next || next.isLeaving || hasTakenOver(next, witnesses)) return undefined;
+  if (!next || next.isLeaving || hasTakenOver(next, trustedFacts)) return undefined;
   const old = hosts.filter((host) => host !== next && isOldLeader(host, former));
   // The node.conf of an old daemon differs from ours in any case.
   const isPromoted = !next.facts?.oldDaemon && next.facts?.files[NODE_CONF]?.text !== undefined;
@@ -44,10 +44,10 @@ export function planHandover(
   return { to: next.name, from: old.map(({ name }) => name), held: holds(next, old) };
 }
 
-function hasTakenOver({ name, facts }: HandoverHost, witnesses: Witnesses): boolean {
+function hasTakenOver({ name, facts }: HandoverHost, trustedFacts: TrustedFacts): boolean {
   if (facts?.oldDaemon && leads(name, facts)) return true;
   if (facts) return isFlagged(facts, true);
-  return isWitnessedLeading(name, witnesses);
+  return isSeenLeading(name, trustedFacts);
 }
 
 /**

@@ -4,7 +4,7 @@ import { type Facts } from "../../host/facts";
 import { formerId } from "../../host/oldDaemon";
 import { type LeadershipState } from "../state/recapWords";
 import { CRASH_LOOP, hasDaemon, isAlive } from "./quorum";
-import { type Witnesses } from "./witnesses";
+import { type TrustedFacts } from "./trustedFacts";
 
 export type { LeadershipState };
 
@@ -55,7 +55,7 @@ export function judgeLeadership(observation: LeaderObservation): Leadership {
   const isSettling = [planned, ...direct].some((node) => isStarting(node, observation));
   const indirect = named.filter(
     (node): node is string =>
-      node !== null && (node === planned || !isSettling) && leadsUnseen(node, facts),
+      node !== null && (node === planned || !isSettling) && isNamedByFollowers(node, facts),
   );
   const leaders = [...direct, ...indirect].sort();
   const answered = new Set(reports.map(({ node }) => node));
@@ -91,7 +91,7 @@ export function follows(node: string, facts: Facts | undefined): string | null {
 /**
  * Returns true for a node that could not be asked, while a daemon names it as its leader and has just heard from it.
  */
-export function leadsUnseen(node: string, facts: LeaderObservation["facts"]): boolean {
+export function isNamedByFollowers(node: string, facts: LeaderObservation["facts"]): boolean {
   const own = facts.get(node);
   if (reportOf(node, own) || (own && !hasDaemon(own))) return false;
   return [...facts].some(
@@ -100,11 +100,11 @@ export function leadsUnseen(node: string, facts: LeaderObservation["facts"]): bo
 }
 
 /**
- * Does the same as `leadsUnseen` for decisions that change hosts, in which a worker's word must not count.
+ * Does the same as `isNamedByFollowers` for decisions that change hosts, in which a worker's word must not count.
  * @param own the node's own facts, if it was probed
  */
-export function isWitnessedLeading(node: string, witnesses: Witnesses, own?: Facts): boolean {
-  return leadsUnseen(node, new Map([...witnesses, [node, own]]));
+export function isSeenLeading(node: string, trustedFacts: TrustedFacts, own?: Facts): boolean {
+  return isNamedByFollowers(node, new Map([...trustedFacts, [node, own]]));
 }
 
 /** Returns whether all of these voters answer, and none of them hears one of the leaders. */
@@ -114,7 +114,7 @@ export function areGone(
   found: ReadonlyMap<string, Facts>,
 ): boolean {
   const haveAnswered = voters.length > 0 && voters.every((name) => found.get(name)?.status);
-  return haveAnswered && !leaders.some((name) => leadsUnseen(name, found));
+  return haveAnswered && !leaders.some((name) => isNamedByFollowers(name, found));
 }
 
 function reportOf(node: string, facts: Facts | undefined): Report | undefined {

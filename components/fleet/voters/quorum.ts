@@ -74,12 +74,12 @@ const LATELY = 60;
  * Returns whether a host knows that another node's daemon is up, or undefined if its own daemon is down. The
  * forwarder's word comes first, because it notices a change within seconds.
  */
-export function witnessed(
-  witness: string,
+export function seesAlive(
+  observer: string,
   facts: Facts | undefined,
   node: string,
 ): boolean | undefined {
-  if (!facts || !isAlive(formerId(witness, facts) ?? witness, facts)) return undefined;
+  if (!facts || !isAlive(formerId(observer, facts) ?? observer, facts)) return undefined;
   const peer = facts.paths?.watched[node];
   if (peer?.up.length === 0) return false;
   if (peer && peer.daemon !== null && peer.daemon !== "unknown") return peer.daemon === "up";
@@ -89,7 +89,7 @@ export function witnessed(
 
 /** Returns whether some host knows that the node's daemon is up. */
 export function isSeenAlive(node: string, facts: ReadonlyMap<string, Facts | undefined>): boolean {
-  return [...facts].some(([witness, found]) => witnessed(witness, found, node) === true);
+  return [...facts].some(([observer, found]) => seesAlive(observer, found, node) === true);
 }
 
 /**

@@ -24,11 +24,11 @@ export function fateOf(
   const { owner, record, hasLeft } = known;
   if (record.isLoggedOut && mayDelete(owner, record)) return { kind: "deleted" };
   if (!record.isLoggedOut && (!hasLeft || revocation === "later")) return { kind: "unchanged" };
-  const why = whyKept(known, revocation, evidence);
+  const why = whyNotDeleted(known, revocation, evidence);
   return why === undefined ? { kind: "deleted" } : { kind: "kept", why };
 }
 
-function whyKept(
+function whyNotDeleted(
   { host, device, owner, record }: KnownDevice,
   revocation: Revocation,
   evidence: TailnetEvidence,
@@ -50,7 +50,7 @@ const isOnlyWayBack = (host: string, { plan, previous }: TailnetEvidence): boole
   !plan.hosts.has(host) && Boolean(previous.tailnet.sshHosts?.includes(host));
 
 /** Returns whether the host's entry may be missing by mistake, and no run could restore this device. */
-export function mayBeMissed(
+export function mayBeNeededAgain(
   { host, owner, record }: KnownDevice,
   evidence: TailnetEvidence,
 ): boolean {
@@ -67,8 +67,8 @@ export function recordsToKeep(
   evidence: TailnetEvidence,
 ): DeviceRecord[] {
   const { areAmbiguous } = fleetMarks(evidence);
-  const isLeftBehind = ({ host, tie, device }: KnownDevice): boolean =>
-    tie === "name" && hadLeft(host, evidence) && !device.connectedToControl && !areAmbiguous;
+  const isLeftBehind = ({ host, matchedBy, device }: KnownDevice): boolean =>
+    matchedBy === "name" && hadLeft(host, evidence) && !device.connectedToControl && !areAmbiguous;
   return known
     .filter((one) => !isLeftBehind(one))
     .map(({ record }) => record)
@@ -108,12 +108,12 @@ export function strayDevices(evidence: TailnetEvidence, isUninstall = false): De
 export function leftOverNotices(
   known: readonly KnownDevice[],
   strays: readonly Device[],
-  { plan, seen }: TailnetEvidence,
+  { plan, hostReports }: TailnetEvidence,
   isLeftAlone: (host: string) => boolean = () => false,
 ): Notice[] {
   const left = known.filter(({ hasLeft }) => hasLeft);
   const former = known.filter(
-    ({ host, hasLeft, isFormer }) => !hasLeft && isFormer && seen.get(host),
+    ({ host, hasLeft, isFormer }) => !hasLeft && isFormer && hostReports.get(host),
   );
   const inUse = known.filter(
     (one) => isLeftAlone(one.host) && !one.hasLeft && one.owner !== "team",

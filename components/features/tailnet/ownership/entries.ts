@@ -126,10 +126,10 @@ function withRecord({ evidence, change, known, admitted }: Situation): EntriesFi
 /** The stack is new, has lost its state, or turns the tailnet on. Two inventories may use the same names. */
 function withoutRecord(situation: Situation): EntriesFinding | undefined {
   const { evidence, change, known, admitted } = situation;
-  const { plan, seen, devices } = evidence;
+  const { plan, hostReports, devices } = evidence;
   const servesOurHosts = known.some(
-    ({ device, tie, owner }) =>
-      tie === "report" && (owner === "ours" || sharesAny(device.addresses, admitted)),
+    ({ device, matchedBy, owner }) =>
+      matchedBy === "report" && (owner === "ours" || sharesAny(device.addresses, admitted)),
   );
   if (devices === null)
     return admitted.length === 0 || (servesOurHosts && !change)
@@ -137,7 +137,8 @@ function withoutRecord(situation: Situation): EntriesFinding | undefined {
       : { ...NO_SIGN, doubt: "the tailnet's devices cannot be read" };
   // A probe does not ask a Mac's Tailscale, so a Mac's answer rules no device out.
   const possible = known.filter(
-    ({ host, tie }) => tie === "report" || !seen.get(host) || seen.get(host)?.init === "launchd",
+    ({ host, matchedBy }) =>
+      matchedBy === "report" || !hostReports.get(host) || hostReports.get(host)?.init === "launchd",
   );
   if (servesOurHosts) {
     const marks = fleetMarks(evidence);
@@ -154,9 +155,11 @@ function withoutRecord(situation: Situation): EntriesFinding | undefined {
     return harmTo(devicesExcept(possible, evidence).filter(isConnected), situation);
   }
 
-  const awaited = possible.filter(({ host, tie }) => {
+  const awaited = possible.filter(({ host, matchedBy }) => {
     const planned = plan.hosts.get(host);
-    return ["name", "record"].includes(tie) && planned?.action === "deploy" && !hasFolder(planned);
+    return (
+      ["name", "record"].includes(matchedBy) && planned?.action === "deploy" && !hasFolder(planned)
+    );
   });
   const doubt = `no answer came from ${[...new Set(awaited.map(({ host }) => host))].join(", ")}`;
   return (

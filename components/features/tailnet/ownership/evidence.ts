@@ -30,7 +30,7 @@ export interface TailnetEvidence {
   /** The names of the key classes. */
   readonly classes: readonly string[];
   /** The facts of the hosts that have answered. */
-  readonly seen: ReadonlyMap<string, HostReport | undefined>;
+  readonly hostReports: ReadonlyMap<string, HostReport | undefined>;
   /** The API's list; null if it cannot be read. */
   readonly devices: readonly Device[] | null;
   /** The fleets that have entries in the policy; none if it cannot be read. */
@@ -87,8 +87,8 @@ export const hasJoinedDevices = (evidence: TailnetEvidence): boolean =>
 
 /** Returns whether a host reports this device, and the device is not known to belong to another machine. */
 export function mayClaim(host: string, device: Device, evidence: TailnetEvidence): boolean {
-  const { seen, inventory, operator } = evidence;
-  const { nodeId, addresses } = seen.get(host)?.tailnet ?? {};
+  const { hostReports, inventory, operator } = evidence;
+  const { nodeId, addresses } = hostReports.get(host)?.tailnet ?? {};
   if (nodeId ? nodeId !== idOf(device) : !sharesAny(device.addresses, addresses)) return false;
   if (device.addresses.includes(writtenAddress(host, evidence) ?? "")) return true;
   const written = [...(inventory?.hosts.values() ?? [])].flatMap((one) => one.tailnetAddress ?? []);
@@ -143,8 +143,8 @@ export function withJoin(
   host: string,
   joined: NonNullable<Verdict["tailnet"]>,
 ): TailnetEvidence {
-  const { seen, devices } = evidence;
-  const facts = seen.get(host);
+  const { hostReports, devices } = evidence;
+  const facts = hostReports.get(host);
   if (!facts) return evidence;
   const listed = devices?.find(({ addresses }) => sharesAny(addresses, joined.addresses));
   const nodeId = joined.nodeId ?? (listed ? idOf(listed) : "");
@@ -165,7 +165,7 @@ export function withJoin(
   const isItsOwn = !listed || idOf(listed) === before?.nodeId;
   return {
     ...evidence,
-    seen: new Map([...seen, [host, { ...facts, tailnet }]]),
+    hostReports: new Map([...hostReports, [host, { ...facts, tailnet }]]),
     devices: devices && isItsOwn ? [...devices.filter((one) => one !== listed), device] : devices,
   };
 }

@@ -21,12 +21,12 @@ import {
 import { type DeviceEvidence, type FleetMarks, looksSelfJoined, ownerOf, sharesAny } from "./owner";
 
 /** Says what ties a device to its host. */
-type Tie = "report" | "inventory" | "record" | "name";
+type MatchSource = "report" | "inventory" | "record" | "name";
 
 export interface KnownDevice {
   readonly host: string;
   readonly device: Device;
-  readonly tie: Tie;
+  readonly matchedBy: MatchSource;
   readonly owner: Owner;
   readonly hasLeft: boolean;
   /** True if its host is known to have another device now. */
@@ -55,7 +55,7 @@ export function knownDevices(
   evidence: TailnetEvidence,
   options: KnownDeviceOptions = {},
 ): KnownDevice[] {
-  const { plan, seen, previous } = evidence;
+  const { plan, hostReports, previous } = evidence;
   const { marks = fleetMarks(evidence), leftEarlier = [] } = options;
   const records = recordedDevices(evidence);
   const recordsOf = indexOf(records, ({ id, address }) => [id, address]);
@@ -64,30 +64,31 @@ export function knownDevices(
     const recorded = recordsOf(device).find((record) => isRecordOf(record, device));
     const found = findHost(device, recorded);
     if (!found) return [];
-    const { host, tie } = found;
+    const { host, matchedBy } = found;
     const hasLeft = isGone(plan.hosts.get(host));
     const reported = reportedOwner(host, { device, recorded }, evidence, marks);
-    const sighting = { device, reported, recorded };
+    const reports = { device, reported, recorded };
     const areAmbiguous =
-      marks.areAmbiguous || leftEarlier.includes(host) || mayBeNamesake(host, sighting, evidence);
+      marks.areAmbiguous || leftEarlier.includes(host) || mayBeNamesake(host, reports, evidence);
     const owner = ownerOf(
-      { kind: "device", ...sighting, isInUse: !hasLeft },
+      { kind: "device", ...reports, isInUse: !hasLeft },
       { ...marks, areAmbiguous },
     );
     const record: DeviceRecord = {
       host,
       ...(idOf(device) && { id: idOf(device) }),
       address: device.addresses[0] ?? "",
-      ...ownerToRecord(owner, sighting, marks),
-      ...flagsToRecord(host, sighting, evidence, options),
+      ...ownerToRecord(owner, reports, marks),
+      ...flagsToRecord(host, reports, evidence, options),
     };
-    const current = seen.get(host)?.tailnet?.addresses[0] ?? previous.devices[host]?.addresses[0];
+    const current =
+      hostReports.get(host)?.tailnet?.addresses[0] ?? previous.devices[host]?.addresses[0];
     const isFormer = current !== undefined && !device.addresses.includes(current);
-    return { host, device, tie, owner, hasLeft, isFormer, record };
+    return { host, device, matchedBy, owner, hasLeft, isFormer, record };
   });
 }
 
-type Sighting = Pick<DeviceEvidence, "reported" | "recorded"> & { readonly device: Device };
+type DeviceReports = Pick<DeviceEvidence, "reported" | "recorded"> & { readonly device: Device };
 
 export const devicesExcept = (
   known: readonly KnownDevice[],
@@ -98,8 +99,11 @@ const isRecordOf = ({ id, address }: DeviceRecord, device: Device): boolean =>
   id && idOf(device) ? id === idOf(device) : device.addresses.includes(address);
 
 /** Stands in for the API's list with what the hosts report and the stack remembers. */
-function assumedDevices(records: readonly DeviceRecord[], { seen }: TailnetEvidence): Device[] {
-  const reported = [...seen.values()].flatMap((facts): Device[] => {
+function assumedDevices(
+  records: readonly DeviceRecord[],
+  { hostReports }: TailnetEvidence,
+): Device[] {
+  const reported = [...hostReports.values()].flatMap((facts): Device[] => {
     if (!facts?.tailnet || !(facts.tailnet.nodeId || facts.tailnet.addresses[0])) return [];
     const { nodeId, name, hostname, addresses, tags } = facts.tailnet;
     // A tailscaled that is down or logged out reports only its ID, so the record knows more.
@@ -126,7 +130,7 @@ function assumedDevices(records: readonly DeviceRecord[], { seen }: TailnetEvide
  * another's device with it. Names come last, because a device chooses its own.
  */
 function hostFinder(evidence: TailnetEvidence, marks: FleetMarks) {
-  const { plan, seen, previous } = evidence;
+  const { plan, hostReports, previous } = evidence;
   const hosts = [...new Set([...plan.hosts.keys(), ...Object.keys(previous.hosts)])];
   const left = hosts.filter((host) => isGone(plan.hosts.get(host)));
   const staying = hosts.filter((host) => !left.includes(host));
@@ -135,7 +139,7 @@ function hostFinder(evidence: TailnetEvidence, marks: FleetMarks) {
   );
 
   const reportedBy = (host: string) => {
-    const { nodeId, addresses = [] } = seen.get(host)?.tailnet ?? {};
+    const { nodeId, addresses = [] } = hostReports.get(host)?.tailnet ?? {};
     return [nodeId, ...addresses];
   };
   const writtenFor = (host: string) => [writtenAddress(host, evidence)];
@@ -147,7 +151,7 @@ function hostFinder(evidence: TailnetEvidence, marks: FleetMarks) {
     const named = sharesAny(device.tags, marks.tags)
       ? byName.get(device.hostname.toLowerCase())
       : undefined;
-    const candidates: [Tie, string | undefined][] = [
+    const candidates: [MatchSource, string | undefined][] = [
       ["report", reporting(device).find((host) => mayClaim(host, device, evidence))],
       ["inventory", listing(device)[0]],
       ["record", havingHad(device)[0]],
@@ -157,7 +161,9 @@ function hostFinder(evidence: TailnetEvidence, marks: FleetMarks) {
       ["inventory", listingLeft(device)[0]],
       ["name", named],
     ];
-    return candidates.flatMap(([tie, host]) => (host === undefined ? [] : { tie, host }))[0];
+    return candidates.flatMap(([matchedBy, host]) =>
+      host === undefined ? [] : { matchedBy, host },
+    )[0];
   };
 }
 
@@ -175,12 +181,12 @@ function indexOf<Item>(
 /** Returns who has logged a device in, if its host has answered and has this device. */
 function reportedOwner(
   host: string,
-  { device, recorded }: Sighting,
+  { device, recorded }: DeviceReports,
   evidence: TailnetEvidence,
   marks: FleetMarks,
 ): DeviceEvidence["reported"] {
-  const { plan, seen, previous } = evidence;
-  const login = seen.get(host)?.tailnet;
+  const { plan, hostReports, previous } = evidence;
+  const login = hostReports.get(host)?.tailnet;
   if (!login || !mayClaim(host, device, evidence)) return undefined;
   if (login.ours) return "ours";
   // A run may log an expired device of the team in again. That makes it ours only for the logout when its host leaves.
@@ -188,7 +194,7 @@ function reportedOwner(
   const hasLeft = isGone(plan.hosts.get(host));
   if (login.loggedIn) return wasTeams && !hasLeft ? "team" : "ours";
   // An uninstall removes the host's own records.
-  if (hasLeft && !seen.get(host)?.release.current) return recorded ? undefined : "team";
+  if (hasLeft && !hostReports.get(host)?.release.current) return recorded ? undefined : "team";
   const hasOnlyOurTags =
     device.tags.length > 0 && device.tags.every((tag) => marks.tags.includes(tag));
   const isSelfJoined = login.fromStartScript ?? looksSelfJoined(device, marks);
@@ -198,15 +204,16 @@ function reportedOwner(
 /** Returns whether there is a sign that somebody else has given a device the name of this host. */
 function mayBeNamesake(
   host: string,
-  { device, recorded }: Sighting,
-  { plan, seen, previous }: TailnetEvidence,
+  { device, recorded }: DeviceReports,
+  { plan, hostReports, previous }: TailnetEvidence,
 ): boolean {
   const planned = plan.hosts.get(host);
   if (planned?.action === "deploy" && hasFolder(planned)) return true;
   if (isForeign(previous.machines[host]) && !findProvider(planned?.provider ?? "")?.container)
     return true;
   return (
-    device.connectedToControl === true && (seen.get(host) !== undefined || recorded !== undefined)
+    device.connectedToControl === true &&
+    (hostReports.get(host) !== undefined || recorded !== undefined)
   );
 }
 
@@ -230,7 +237,7 @@ function isRentedDevice(host: string, device: Device, evidence: TailnetEvidence)
 /** Only the host's own word changes what the stack has once established about a device. */
 function ownerToRecord(
   owner: Owner,
-  { device, reported, recorded }: Sighting,
+  { device, reported, recorded }: DeviceReports,
   marks: FleetMarks,
 ): Pick<DeviceRecord, "owner" | "tags"> {
   if (recorded && recorded.owner !== "unknown" && !reported)
@@ -243,12 +250,13 @@ function ownerToRecord(
 
 function flagsToRecord(
   host: string,
-  { device, reported, recorded }: Sighting,
+  { device, reported, recorded }: DeviceReports,
   evidence: TailnetEvidence,
   { deployed = [], loggedOut = [], uninstalled = [], moved = [] }: KnownDeviceOptions,
 ): Pick<DeviceRecord, "isRental" | "isLoggedOut"> {
   const last = recorded?.host === host ? recorded : undefined;
-  const isDeployed = Boolean(evidence.seen.get(host)?.release.good) || deployed.includes(host);
+  const isDeployed =
+    Boolean(evidence.hostReports.get(host)?.release.good) || deployed.includes(host);
   const isRental =
     last?.isRental || (reported === "team" && isDeployed && isRentedDevice(host, device, evidence));
   const isAbandoned = uninstalled.includes(host) && (reported ?? last?.owner) === "ours";

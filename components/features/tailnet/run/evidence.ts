@@ -11,13 +11,13 @@ import { type TailnetSurvey } from "../survey";
 export function evidenceOf(
   start: RunStart,
   survey: TailnetSurvey | null,
-  seen: TailnetEvidence["seen"] = new Map(),
+  seen: TailnetEvidence["hostReports"] = new Map(),
 ): TailnetEvidence {
   const { config, plan, inventory, previous } = start;
   return {
     plan,
     previous,
-    seen,
+    hostReports,
     inventory: inventory.fleet,
     classes: Object.keys(config.tailnet?.classes ?? {}),
     devices: survey && "value" in survey.devices ? survey.devices.value : null,
@@ -27,7 +27,7 @@ export function evidenceOf(
 }
 
 /** Returns this machine's own tailnet addresses, and those from which hosts see it log in. */
-function controllerAddresses({ plan }: RunStart, seen: TailnetEvidence["seen"]): string[] {
+function controllerAddresses({ plan }: RunStart, seen: TailnetEvidence["hostReports"]): string[] {
   const local = Object.values(networkInterfaces()).flatMap((entries = []) =>
     entries.map(({ address }) => address),
   );

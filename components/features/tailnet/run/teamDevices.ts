@@ -56,11 +56,12 @@ export class TeamDevices {
     const marks = fleetMarks(evidence);
     const mayUse = (device: Device): boolean =>
       ownerOf({ kind: "device", device, isInUse: true }, marks) !== "other-stack" ||
-      (isSet(CLAIM_HOSTS) && known.some((one) => one.device === device && one.tie === "report"));
+      (isSet(CLAIM_HOSTS) &&
+        known.some((one) => one.device === device && one.matchedBy === "report"));
     this.hosts = findHostDevices({
       ...evidence,
       known,
-      seen: factsByHost,
+      hostReports: factsByHost,
       devices: evidence.devices?.filter(mayUse) ?? null,
       fleetTags: [...this.tags, ...this.tagsInUse],
       tagsOnTakeover: this.tagsOnTakeover,

@@ -43,7 +43,7 @@ export async function leaveCloudflare(
       survey,
       stored,
       secrets: new Map(),
-      held: new Map(),
+      tokenDigests: new Map(),
     });
     if (pulumi.runtime.isDryRun()) return;
     const idsOf = (isConnected: boolean): string[] =>

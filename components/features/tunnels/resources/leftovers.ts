@@ -16,12 +16,12 @@ import { type TunnelOwnership } from "./ownership";
 /**
  * Deletes those whose host the inventory retires. The others are only named, because a missing entry may be an
  * oversight, or another shard may still have their IDs.
- * @param isKept whether this run has to leave a node's tunnel alone
+ * @param mustStay whether this run has to leave a node's tunnel alone
  */
 export async function closeLeftovers(
   args: TunnelsArgs,
   ownership: TunnelOwnership,
-  isKept: (node: string) => boolean,
+  mustStay: (node: string) => boolean,
 ): Promise<Notice[]> {
   const { api, plan, others, settings, partial, limit = [], isRemoval } = args;
   const { survey, owners } = ownership;
@@ -36,7 +36,10 @@ export async function closeLeftovers(
     return others?.accessToken === undefined && !others?.plan.hosts.has(nodeOf(tunnel));
   };
   const isDue = (node: string): boolean =>
-    plan.hosts.has(node) && matchesLimit(node, limit) && !partial.leavesOut(node) && !isKept(node);
+    plan.hosts.has(node) &&
+    matchesLimit(node, limit) &&
+    !partial.leavesOut(node) &&
+    !mustStay(node);
   const leftovers = [...owners.unstored.values()].filter(isLeftOver);
   const due = leftovers.filter(
     (tunnel) => owners.ownerOf({ tunnel }) === "ours" && isDue(nodeOf(tunnel)),

@@ -1,7 +1,7 @@
 import {
   decideFailover,
   type FailoverSituation,
-  type Treatment,
+  type RepairOutcome,
   whyNoFailover,
 } from "../../../../components/features/failover/decision";
 import { readSettings } from "../../../../components/fleet/settings/fleetSettings";
@@ -37,7 +37,7 @@ const LOST = { missed: 900 };
 
 function decide(
   changed: Record<string, Facts | undefined> = {},
-  treatments: Record<string, Treatment> = {},
+  treatments: Record<string, RepairOutcome> = {},
   more: Partial<FailoverSituation> = {},
 ): string {
   const facts: typeof changed = {
@@ -51,7 +51,7 @@ function decide(
     standby: "b",
     afterSeconds: 900,
     facts: (host) => facts[host],
-    treatment: (host) => treatments[host] ?? "none",
+    outcome: (host) => treatments[host] ?? "none",
     ...more,
   });
   if (decision.kind === "none") return "none";

@@ -7,7 +7,7 @@ import { runningOf } from "../../../../components/fleet/membership/running";
 import { QuorumGuard } from "../../../../components/fleet/rollout/quorumGuard";
 import { type Task } from "../../../../components/fleet/run/task";
 import { judgeLeadership } from "../../../../components/fleet/voters/leadership";
-import { type Witnesses } from "../../../../components/fleet/voters/witnesses";
+import { type TrustedFacts } from "../../../../components/fleet/voters/trustedFacts";
 import { type Facts } from "../../../../components/host/facts";
 import { loadInventory } from "../../../../hosts/inventory";
 import { type FleetPlan } from "../../../../hosts/plan/types";
@@ -148,7 +148,7 @@ describe("a move of the leader", () => {
     const task = { name: "h2", facts, prepare: step, activate: step } as unknown as Task;
     const members = new Map([["studio", { isCurrent }]]);
     const seen: ReadonlyMap<string, Facts | undefined> = new Map([["h2", facts]]);
-    return awaitingFolders([task], members, planned, isForwarded, seen as Witnesses)[0]?.activate
+    return awaitingFolders([task], members, planned, isForwarded, seen as TrustedFacts)[0]?.activate
       .decision;
   }
 

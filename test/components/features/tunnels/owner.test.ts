@@ -53,7 +53,7 @@ const decide = (more: Partial<TunnelEvidence>) =>
     survey: { tunnels, records },
     stored: new Set(),
     secrets: new Map(),
-    held: new Map(),
+    tokenDigests: new Map(),
     ...more,
   });
 

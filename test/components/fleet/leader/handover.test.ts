@@ -1,7 +1,7 @@
 import { type CommandDecision } from "../../../../components/fleet/conditions/commandDecision";
 import { assignLeader, leaderStateFromNodeConf } from "../../../../components/fleet/state/leader";
 import { type HandoverHost, planHandover } from "../../../../components/fleet/voters/handover";
-import { type Witnesses } from "../../../../components/fleet/voters/witnesses";
+import { type TrustedFacts } from "../../../../components/fleet/voters/trustedFacts";
 import { type Facts } from "../../../../components/host/facts";
 import { hold, waiting } from "../decisions";
 import { daemon, stopped } from "./daemons";
@@ -22,7 +22,7 @@ function plan(hosts: HandoverHost[], planned: string, former: string[]) {
   const seen: ReadonlyMap<string, Facts | undefined> = new Map(
     hosts.map(({ name, facts }) => [name, facts]),
   );
-  return planHandover(hosts, planned, former, seen as Witnesses);
+  return planHandover(hosts, planned, former, seen as TrustedFacts);
 }
 
 describe("a handover", () => {

@@ -73,7 +73,7 @@ function evidenceOf({ w1 = {}, outputs = {}, seen = {}, ...more }: Situation): T
     plan,
     inventory,
     previous: previousRun(outputs),
-    seen: new Map(Object.entries(seen)) as never,
+    hostReports: new Map(Object.entries(seen)) as never,
     classes: [],
     devices: [],
     fleets: [fleet([TAG, VOTER])],

@@ -3,21 +3,21 @@
 import { type Facts } from "../../host/facts";
 import { ownVoters, type StackPlan, voterFactsOf } from "./voterFacts";
 
-declare const ofWitnesses: unique symbol;
+declare const isTrusted: unique symbol;
 
 /** Has the facts of the voters that answer. Only in a stack without voters of its own does it have those of all hosts. */
-export type Witnesses = ReadonlyMap<string, Facts | undefined> & { readonly [ofWitnesses]: true };
+export type TrustedFacts = ReadonlyMap<string, Facts | undefined> & { readonly [isTrusted]: true };
 
-export function witnessesOf(
+export function trustedFactsOf(
   plan: StackPlan,
   seen: ReadonlyMap<string, Facts | undefined>,
-): Witnesses {
-  return (ownVoters(plan).length > 0 ? voterFactsOf(plan, seen) : seen) as Witnesses;
+): TrustedFacts {
+  return (ownVoters(plan).length > 0 ? voterFactsOf(plan, seen) : seen) as TrustedFacts;
 }
 
-export function witnessesAmong(
+export function trustedFactsAmong(
   plan: StackPlan,
   hosts: readonly { readonly name: string; readonly facts?: Facts | undefined }[],
-): Witnesses {
-  return witnessesOf(plan, new Map(hosts.map(({ name, facts }) => [name, facts])));
+): TrustedFacts {
+  return trustedFactsOf(plan, new Map(hosts.map(({ name, facts }) => [name, facts])));
 }
