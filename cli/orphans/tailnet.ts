@@ -88,7 +88,10 @@ export async function tailnetOrphans(
   const hosts = deployedHosts(plan).filter(({ selfManaged }) => !selfManaged);
   const evidence =
     settings.probe && needsHosts(unasked, managesPolicy)
-      ? { ...unasked, seen: await withSsh((connector) => askHosts(hosts, connector, settings)) }
+      ? {
+          ...unasked,
+          hostReports: await withSsh((connector) => askHosts(hosts, connector, settings)),
+        }
       : unasked;
   const assumed = fleetMarks(evidence);
   const areAmbiguous = ownerOf(examineEntries(evidence, managesPolicy), assumed) !== "ours";

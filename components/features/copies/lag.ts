@@ -1,4 +1,9 @@
-/** Sums up a receiver's replication lag, and the copies that keep failing. Pure. */
+/**
+ * Sums up how far a host's copies are behind their sources, and tells lasting failures from those that a retry may
+ * resolve. Pure.
+ * Example: a source that has been unreachable for a minute is listed in `waiting`. A full disk is in `failing` at once.
+ * Rules: components/features/copies/README.md
+ */
 
 import { plural, size } from "../../fleet/common/amounts";
 import { type CopiesFact } from "../../host/facts/transfers";

@@ -1,4 +1,10 @@
-/** Says what a move of the leader would leave behind, for the plan and for `fleet leader`. Pure. */
+/**
+ * Before the leader moves, this says which of its data the new leader would not get, for the plan and for `fleet
+ * leader`. Pure.
+ * Example: hub-1 is dead, and the operator chooses hub-3, although hub-2 is the standby. The warning says that the
+ * ratings, models and games stay behind, and that only hub-2 has a copy.
+ * Rules: components/features/copies/README.md
+ */
 
 import { size } from "../../fleet/common/amounts";
 import { isSeenAlive } from "../../fleet/voters/quorum";

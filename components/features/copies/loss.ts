@@ -1,4 +1,9 @@
-/** Describes a loss of data that the leader or its standby has detected. Pure. */
+/**
+ * The leader's ratings or data folder may vanish, for example with a replaced disk. This collects what the leader and
+ * its standby report about such a loss. Pure.
+ * Example: hub-1's ratings database exists, but is empty. Only the standby notices, and its report is returned.
+ * Rules: components/features/copies/README.md
+ */
 
 import { type Facts } from "../../host/facts";
 import { standbyCopyOf } from "./standbyCopy";

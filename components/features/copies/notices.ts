@@ -1,4 +1,9 @@
-/** Builds a run's notices about copies and the standby. Pure. */
+/**
+ * Decides what a run says about copies and the standby. Pure.
+ * Example: the standby's copy is 20 minutes old, so the run is yellow. A first copy that is still under way gets no
+ * notice.
+ * Rules: components/features/copies/README.md
+ */
 
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { type Condition } from "../../fleet/conditions/catalogue";

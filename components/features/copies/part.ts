@@ -1,4 +1,10 @@
-/** Declares a host's files for copies: the copier, and on a receiver its rules and its service. Pure. */
+/**
+ * Decides which rules of `p2p:copies` a host gets, and declares its files: the copier, and on a receiver its rules and
+ * its service. Pure.
+ * Example: for a rule from the leader to the workers, gpu-1 gets the rule and pulls the files. The leader gets only the
+ * program, with which it sends them.
+ * Rules: components/features/copies/README.md
+ */
 
 import { acceptsTraining } from "../../../hosts/plan/training";
 import { type DeployHostPlan } from "../../../hosts/plan/types";

@@ -1,4 +1,10 @@
-/** Prefetches the data to a new leader before the old one stops, and reports how the restore went. */
+/**
+ * When a run moves the leader, this has the new one fetch the data while the old one still leads. It also collects the
+ * run's notices about that data.
+ * Example: the lead moves from hub-1 to hub-2, whose fetch fails. Both hosts are held, and hub-1 keeps leading. In a
+ * failover, the move goes ahead with the copy that hub-2 has.
+ * Rules: components/features/copies/README.md
+ */
 
 import * as pulumi from "@pulumi/pulumi";
 import * as z from "zod";
@@ -37,6 +43,7 @@ const DEADLINE_MILLISECONDS = 24 * 3600 * 1000;
 const answer = z.object({ obstacle: text(800).nullable() });
 
 /**
+ * Adds the fetch to the new leader's task, if an old leader is alive to fetch from.
  * @param former the leaders before this move; a self-managed one has no task
  * @param isFailover the standby's copy was fresh and the old leader has failed, so no file holds the move
  */

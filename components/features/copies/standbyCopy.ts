@@ -1,4 +1,9 @@
-/** Decides whether the standby's copy of the leader's data is fresh, and describes it. Pure. */
+/**
+ * Decides whether the standby's copy of the leader's data is fresh enough for a failover, and describes it. Pure.
+ * Example: `maxAge` is 10 minutes, and the copy is 16 minutes old. It is fresh if the leader has been gone for 15 of
+ * them, and stale if the leader runs.
+ * Rules: components/features/copies/README.md
+ */
 
 import { plural, size } from "../../fleet/common/amounts";
 import { type Facts } from "../../host/facts";

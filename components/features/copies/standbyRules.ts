@@ -1,4 +1,9 @@
-/** Builds the standby's replication rules. Pure. */
+/**
+ * Turns `p2p:standby` into the rules by which the standby copies the leader's data. Pure.
+ * Example: `{host: hub-2, games: true}` gives one rule for databases, models and training files every minute, and one
+ * for games every hour.
+ * Rules: components/features/copies/README.md
+ */
 
 import { type StandbySettings } from "../../fleet/settings/features/standby";
 import { STANDBY_FILES } from "../../ringrift/copies";

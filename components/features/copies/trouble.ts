@@ -1,4 +1,9 @@
-/** Reports in a run the copies that keep failing, and the quotas that are nearly full. Pure. */
+/**
+ * Decides which failing copies and nearly full quotas a run reports. Pure.
+ * Example: the games of gpu-1 have not reached the leader for two hours, so the recap names that copy. It does not if
+ * gpu-1 is paused, or if the failure is ten minutes old.
+ * Rules: components/features/copies/README.md
+ */
 
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { type Notice, notice } from "../../fleet/conditions/notice";

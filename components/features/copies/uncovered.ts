@@ -1,4 +1,9 @@
-/** Warns of the folders in `storage_paths` that no copy covers. Pure. */
+/**
+ * A host's `storage_paths` may put its data outside the folders that copies read. This warns of such folders. Pure.
+ * Example: the leader keeps its models in `/mnt/big/models`, which the standby never sees. The run is yellow, because a
+ * failover would lose them.
+ * Rules: components/features/copies/README.md
+ */
 
 import { posix } from "node:path";
 import { type FleetPlan } from "../../../hosts/plan/types";

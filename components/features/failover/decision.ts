@@ -1,4 +1,9 @@
-/** Whether the standby replaces the leader. Pure. */
+/**
+ * `fleet repair` has probed the fleet, and the leader may be lost. This decides whether the standby replaces it. Pure.
+ * Example: two of three voters have missed hub-1 for 15 minutes, and hub-2's copy was a minute old when they last heard
+ * it, so hub-2 is promoted. At 10 minutes the answer is `wait`; with a stale copy it is `refuse`.
+ * Rules: components/fleet/leader/README.md
+ */
 
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
 import { NOTABLE_SECONDS } from "../../fleet/checks/leaderContact";
@@ -10,7 +15,10 @@ import { findStorageProblem } from "../../host/facts/storage";
 import { describeAge } from "../../shared/age";
 import { describeCopy, isFresh, standbyCopyOf } from "../copies/standbyCopy";
 
-/** What a run has done about a host's daemon. `waiting`: it has work that was held or deferred. `failed`: also if it has had all its starts. */
+/**
+ * Says what this pass has done about a host's daemon. `waiting` means that its repair was held or deferred. `failed`
+ * includes a daemon that has used up its starts for the day.
+ */
 export type RepairOutcome = "none" | "started" | "failed" | "waiting";
 
 export interface FailoverSituation {
@@ -29,7 +37,7 @@ export type FailoverDecision =
   | { readonly kind: "wait" | "refuse"; readonly why: string }
   | { readonly kind: "promote"; readonly from: string; readonly to: string; readonly why: string };
 
-/** Only the voters' word counts. That the controller cannot reach the leader proves nothing. */
+/** Only the voters' reports count. Otherwise a fault in the controller's own network would replace a working leader. */
 export function decideFailover(situation: FailoverSituation): FailoverDecision {
   const { plan, standby, afterSeconds, facts } = situation;
   const leader = plan.coordinator;
@@ -39,6 +47,7 @@ export function decideFailover(situation: FailoverSituation): FailoverDecision {
     return absence?.leader === leader ? [absence] : [];
   });
   const longestFirst = absences.map(({ missedSeconds }) => missedSeconds).sort((a, b) => b - a);
+  // A quorum has missed the leader for at least this long, so one voter with a broken path cannot replace it.
   const missed = longestFirst[plan.voters.quorum - 1] ?? 0;
   if (missed < Math.min(afterSeconds, NOTABLE_SECONDS)) return { kind: "none" };
 
@@ -52,7 +61,8 @@ export function decideFailover(situation: FailoverSituation): FailoverDecision {
   if (whyWait !== undefined) return blocked("wait", whyWait);
   const unfit = whyNoFailover(plan, standby);
   if (unfit !== undefined || standby === undefined) return blocked("refuse", unfit ?? NO_STANDBY);
-  // The latest contact of any voter: the standby may have lost the leader, and its copies, long before the others.
+  // The copy's age counts up to the latest contact of any voter. If it counted up to the standby's own, a standby that
+  // lost the leader a day before the others would pass with a copy that is a day old.
   const heard = absences.flatMap(({ heardSecondsAgo }) => heardSecondsAgo ?? []);
   const unready = whyUnready(
     standby,
@@ -96,7 +106,10 @@ function probed(plan: FleetPlan, name: string): DeployHostPlan | undefined {
   return host?.action === "deploy" && !host.selfManaged ? host : undefined;
 }
 
-/** A leader that a start brings back has all its data, so that comes first. */
+/**
+ * Returns why the leader may come back by itself or by a start of its daemon. Waiting for that is better than a
+ * failover, which loses whatever the leader wrote after the standby's last copy.
+ */
 function whyLeaderReturns(leader: string, situation: FailoverSituation): string | undefined {
   const facts = situation.facts(leader);
   const outcome = situation.outcome(leader);
@@ -114,6 +127,7 @@ function whyLeaderReturns(leader: string, situation: FailoverSituation): string 
   return uptime < GRACE_SECONDS ? "its daemon has just started" : undefined;
 }
 
+/** @param goneSeconds how long ago any voter last heard the leader */
 function whyUnready(
   standby: string,
   leader: string,

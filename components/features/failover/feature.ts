@@ -1,6 +1,9 @@
 /**
  * Failover, the last step of an unattended run. It changes no host: it only records the new leader and its term in the
  * stack, and the next run makes the move. So no host knows of a failover that the stack could forget.
+ * Example: a pass of `fleet repair` finds hub-1 lost, and stores hub-2 and term 2 in the output `leader`. If it is
+ * killed then, the next pass or `up` still moves the leader to hub-2.
+ * Rules: components/fleet/leader/README.md
  */
 
 import * as pulumi from "@pulumi/pulumi";

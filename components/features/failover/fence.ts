@@ -1,4 +1,9 @@
-/** `p2p:failover.fence`: what the leader has to know to stop its services in time. Pure. */
+/**
+ * A leader that is cut off goes on running its training loop while a failover starts a second one. With
+ * `p2p:failover.fence`, this computes when it has to stop its services to prevent that. Pure.
+ * Example: with `afterSeconds: 900`, they stop after 840 s without the voters. With 60, they stop after 30 s.
+ * Rules: components/fleet/leader/README.md
+ */
 
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { type FailoverSettings } from "../../fleet/settings/features/failover";

@@ -1,6 +1,9 @@
 /**
  * Matches each node to the device that it uses now, and decides whether runs leave that device as it is. A host could
  * lie about its device, so its report is checked against the API and the inventory. Pure.
+ * Example: gpu-1's entry has `tailscale_ip: 100.64.0.7`, but the host reports another device. The policy admits the
+ * inventory's address.
+ * Rules: components/features/tailnet/README.md
  */
 
 import { isGone } from "../../../hosts/plan/action";

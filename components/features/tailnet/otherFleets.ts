@@ -1,4 +1,10 @@
-/** Sorts the entries of a policy by their owner: this fleet, other fleets, or the team. Pure. */
+/**
+ * Several fleets and the team share one policy. This sorts its entries by their owner, so that a run changes only its
+ * own. Pure.
+ * Example: prod writes the policy from `policy.base`. The entries marked `// p2p-fleet[staging]` are carried over,
+ * although that file lacks them.
+ * Rules: components/features/tailnet/ownership/README.md
+ */
 
 import { type FleetId, tagOf } from "../../../hosts/plan/fleetId";
 import { stringsIn } from "./access/selectors";

@@ -1,5 +1,8 @@
 /**
  * Revokes the access of hosts that have left the fleet, even while all other changes to the policy have to wait. Pure.
+ * Example: the policy is held because a change would cut the run's SSH, and gpu-1 is retired. The run writes the live
+ * policy with only gpu-1's address taken out.
+ * Rules: components/features/tailnet/README.md
  */
 
 import { isPolicyRange } from "./access/ranges";

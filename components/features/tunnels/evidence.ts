@@ -1,6 +1,9 @@
 /**
  * Collects the evidence by which `owner.ts` decides whose a tunnel is, if the stack has not stored its ID. The tunnel's
  * secret shows whether a stack with our settings has made it, and the tokens on our hosts show whether we run it.
+ * Example: prod has lost its state, and finds gpu-1's tunnel connected. This reads that tunnel's secret from the API,
+ * and asks the hosts for the digests of their tokens.
+ * Rules: components/features/tailnet/ownership/README.md
  */
 
 import { type DeployHostPlan } from "../../../hosts/plan/types";
@@ -20,7 +23,7 @@ export type AskHosts = (hosts: readonly DeployHostPlan[]) => Promise<ReadonlyMap
  */
 export async function gatherEvidence(
   api: CloudflareApi,
-  known: Omit<TunnelEvidence, "secrets" | "held">,
+  known: Omit<TunnelEvidence, "secrets" | "tokenDigests">,
   tunnels: readonly FoundTunnel[],
   askHosts?: AskHosts,
 ): Promise<TunnelEvidence> {
@@ -29,7 +32,7 @@ export async function gatherEvidence(
   const secrets = await readEach(ids, async (id) =>
     secretInToken(await api.tunnelToken(known.settings.accountId, id)),
   );
-  const fromApi = { ...known, secrets, held: new Map<string, string[]>() };
+  const fromApi = { ...known, secrets, tokenDigests: new Map<string, string[]>() };
   const hosts = hostsToAsk(fromApi);
   if (!askHosts || hosts.length === 0) return fromApi;
   return { ...fromApi, tokenDigests: tokenDigestsByHost(await askHosts(hosts)) };

@@ -1,6 +1,9 @@
 /**
- * Decides which tunnels are kept although their host is not deployed, and which have to be deleted while still
- * connected.
+ * Decides what becomes of the tunnel of a host that is not deployed: it stays unchanged, or it has to be deleted while
+ * its connector still runs.
+ * Example: gpu-1 is stopped, so its tunnel stays for its return. A dropped host is not visited, so nobody stops its
+ * connector, and its tunnel has to be deleted while connected.
+ * Rules: components/features/tunnels/README.md
  */
 
 import { isGone } from "../../../hosts/plan/action";

@@ -1,6 +1,9 @@
 /**
  * Reads the marks that runs leave on their objects. A mark proves the fleet's secret and ID, but not the stack, because
  * settings can be copied. `owner.ts` decides that. Pure.
+ * Example: the record `gpu-1.example.com` has a comment that is derived from our secret, so its mark is `this-fleet`. A
+ * record that the team has made has `none`.
+ * Rules: components/features/tailnet/ownership/README.md
  */
 
 import { entryHostname, tunnelHostname } from "../../../hosts/plan/tunnelNames";

@@ -3,6 +3,10 @@
  *
  * A stored ID settles it. Otherwise the object needs the fleet's mark, and the stack has to be the one that runs the
  * marked tunnels, and not a copy of its settings. The tokens on its hosts show that.
+ *
+ * Example: prod has lost its state. The tunnel of gpu-1 has the fleet's mark, and gpu-1 has its token, so it is `ours`.
+ * To a copy of prod whose own gpu-1 lacks that token, it is `other-stack`.
+ * Rules: components/features/tailnet/ownership/README.md
  */
 
 import { isInZone } from "../../../hosts/plan/tunnelNames";
@@ -70,7 +74,8 @@ export function decideOwners(evidence: TunnelEvidence): Owners {
   const isClaimed = !isEstablished && evidence.isClaimed === true;
   const disputed =
     isEstablished || isClaimed ? [] : all.filter((one) => raisesDoubt(one, evidence));
-  // Beside a stack with the same marks, a mark says nothing.
+  // If a marked tunnel runs on somebody else's hosts, a second stack makes the same marks. An idle marked tunnel may
+  // then be that stack's too, so a mark alone must not permit its deletion.
   const hasStackWithSameMarks =
     !isProven && !evidence.isShard && all.some(({ runs }) => runs === "elsewhere");
   const isDoubtful = disputed.length > 0 || hasStackWithSameMarks;
@@ -109,7 +114,11 @@ export const isKnownInZone = ({ isShard, survey, stored, settings }: TunnelEvide
   isShard === true ||
   survey.tunnels.some(({ id, name }) => stored.has(id) && isInZone(name, settings.zone));
 
-/** A single machine may have moved to a copy with its token, so it proves less than the voters' entry does. */
+/**
+ * Returns whether the hosts' tokens show that this stack runs the marked tunnels. The token of the voters' shared tunnel
+ * settles it. One host's own token counts only if nothing contradicts it, or a machine that has moved to a copied stack
+ * would let that stack take the whole fleet's tunnels.
+ */
 function isProvenByHosts(tunnels: readonly UnstoredTunnel[], evidence: TunnelEvidence): boolean {
   const here = tunnels.filter(({ runs }) => runs === "here");
   if (here.some(({ key }) => key === ENTRY_KEY)) return true;
@@ -121,7 +130,10 @@ function isProvenByHosts(tunnels: readonly UnstoredTunnel[], evidence: TunnelEvi
   return here.length > 0 && !tunnels.some(contradicts);
 }
 
-/** A stopped or retired host is not asked, and may well still run its connector. */
+/**
+ * Returns whether a connected tunnel suggests that this stack is a copy. That of a stopped or retired host does not:
+ * the host is not asked for its token, and may well still run its connector.
+ */
 function raisesDoubt(tunnel: UnstoredTunnel, { plan }: TunnelEvidence): boolean {
   const host = plan?.hosts.get(nodeOfKey(tunnel.key ?? "") ?? "");
   return hasConnector(tunnel) && tunnel.runs !== "here" && (!host || host.action === "deploy");

@@ -1,4 +1,9 @@
-/** Decides which changes to tunnels and Access have to wait when a run leaves hosts or resources out. */
+/**
+ * Decides which changes to tunnels and Access have to wait when a run leaves hosts or resources out.
+ * Example: a run with `--limit gpu-1` rotates the service token. The old token stays valid, because the other hosts do
+ * not get the new one.
+ * Rules: components/features/tunnels/README.md
+ */
 
 import { isDeepStrictEqual } from "node:util";
 import { type AccessSettings } from "../../fleet/settings/features/tunnels";

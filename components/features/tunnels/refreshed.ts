@@ -1,4 +1,9 @@
-/** Recognizes a tunnel whose token somebody has refreshed at Cloudflare. Its old secret may have leaked. Pure. */
+/**
+ * Recognizes a tunnel whose token somebody has refreshed at Cloudflare. Its old secret may have leaked. Pure.
+ * Example: an administrator refreshes gpu-1's token in the dashboard. The run does not restore the old secret as it
+ * would other drift, but asks for a higher `tokenGeneration`.
+ * Rules: components/features/tunnels/README.md
+ */
 
 import { type RememberedTunnel } from "../../fleet/state/tunnels";
 import { type FoundTunnel } from "./api";

@@ -1,5 +1,8 @@
 /**
  * Explains that somebody else's object already uses a tunnel's DNS name, and suggests the remedies that are safe. Pure.
+ * Example: the team has a CNAME record `gpu-1.example.com`. The run leaves it, and suggests `p2p_url:
+ * https://gpu-1-tunnel.example.com`, or adopting the record.
+ * Rules: components/features/tailnet/ownership/README.md
  */
 
 import { nodeOfKey } from "../../fleet/state/tunnels";

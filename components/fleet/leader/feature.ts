@@ -1,6 +1,9 @@
 /**
- * Keeps exactly one leader: adds its part to the hosts, orders a move, and has the stack remember it. A daemon leads if
- * its release has the coordinator flag, `RINGRIFT_IS_COORDINATOR=true`, so a former leader matters until it loses that.
+ * Keeps exactly one leader when the inventory names a new one. A daemon leads if its release has the coordinator flag,
+ * `RINGRIFT_IS_COORDINATOR=true`, so the stack remembers each former leader until it has lost that flag.
+ * Example: the lead moves from hub-1, which is unreachable, to hub-2. The run starts hub-2 with the flag, raises the
+ * term, and lists hub-1 in the output `leader.pending` until a later run reaches it.
+ * Rules: components/fleet/leader/README.md
  */
 
 import * as pulumi from "@pulumi/pulumi";

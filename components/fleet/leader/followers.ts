@@ -1,4 +1,9 @@
-/** Finds the daemons that get no jobs because of who leads. Pure. */
+/**
+ * Finds the daemons that get no jobs because of who leads, so that status can name them. Pure.
+ * Example: after a move to hub-2, hub-1 still has `role: coordinator`, which gets no jobs, and gpu-1 still follows
+ * hub-1 until gossip reaches it.
+ * Rules: components/fleet/leader/README.md
+ */
 
 import { type CheckedInventory } from "../../../hosts/checkedInventory";
 import { type FleetPlan } from "../../../hosts/plan/types";

@@ -1,4 +1,10 @@
-/** Finds the mistakes in the inventory that would take the lead from the host that has it. Pure. */
+/**
+ * An edit of the inventory would take the lead from the host that has it. This decides whether the edit is a mistake,
+ * and finds the line. Pure.
+ * Example: hub-1 leads, and its role becomes `cordinator`. That line is returned, and the run is refused. An edit that
+ * sets `preferred_leader: hub-2` is deliberate, so it passes.
+ * Rules: components/fleet/leader/README.md
+ */
 
 import { type CheckedInventory, type Host } from "../../../hosts/checkedInventory";
 import { type Finding, formatPath, type Path, quote, type Report } from "../../../hosts/finding";

@@ -1,4 +1,10 @@
-/** Tracks the hosts that the leader's queue refuses, because it reads the inventory only once after its start. Pure. */
+/**
+ * The leader's daemon reads the inventory only at its start, and its queue refuses hosts that were added later. This
+ * tracks those hosts from run to run. Pure.
+ * Example: the leader started at 9:00, and its inventory got gpu-9 at 10:00. gpu-9 counts as unknown until the leader's
+ * daemon has started again.
+ * Rules: components/fleet/leader/README.md
+ */
 
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { type Facts } from "../../host/facts";

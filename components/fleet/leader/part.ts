@@ -1,4 +1,10 @@
-/** Adds to a host the leader's name, and what a replaced leader needs to step down. Pure. */
+/**
+ * Builds what leadership adds to a host: the leader's name, and the starter, a program in front of the leader's daemon
+ * that checks whether it has been replaced. Pure.
+ * Example: hub-1 leads, so its daemon's command begins with the starter. If hub-2 takes over while hub-1 is cut off,
+ * the starter later runs that same release as a follower.
+ * Rules: components/fleet/leader/README.md
+ */
 
 import { type DeployHostPlan } from "../../../hosts/plan/types";
 import { sha256 } from "../../host/digest";

@@ -1,4 +1,10 @@
-/** Restarts the leader so that new hosts get work, with `p2p:onboarding: automatic` or on a Mac. Pure. */
+/**
+ * The leader's queue refuses hosts that were added after its daemon started. This decides whether the run restarts the
+ * leader for them, which it does with `p2p:onboarding: automatic` or on a Mac. Pure.
+ * Example: a run adds gpu-9, and restarts the leader last. If the leader is outside `--limit`, the recap says that
+ * gpu-9 gets no training, and a later run restarts it.
+ * Rules: components/fleet/leader/README.md
+ */
 
 import { restartDrift } from "../../host/restart";
 import { hostList } from "../../shared/hostList";

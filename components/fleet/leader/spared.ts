@@ -1,4 +1,10 @@
-/** Decides which daemons keep running when the leader moves. Pure. */
+/**
+ * A daemon reads the leader's name only at its start, so a move of the leader would restart all of them. This decides
+ * which workers are spared that restart, because copies bring them their training files. Pure.
+ * Example: a rule of `p2p:copies` sends `data/training/*.npz` to the trainers. The lead moves, and gpu-1 goes on
+ * training. Without that rule, its daemon restarts.
+ * Rules: components/fleet/leader/README.md
+ */
 
 import { type DeployHostPlan } from "../../../hosts/plan/types";
 import { matchesLimit } from "../common/limit";

@@ -1,4 +1,10 @@
-/** Decides whether a run moves the leader, and which hosts must wait for each other. Pure. */
+/**
+ * The inventory names a leader that does not lead yet. This decides which daemons have to stop leading first, and holds
+ * either side if the other cannot change, because half a move leaves two leaders or none. Pure.
+ * Example: the lead moves from hub-1 to hub-2, but hub-2 is unreachable. hub-1 is held, and keeps leading. If instead
+ * hub-1 is unreachable, hub-2 does not wait for it.
+ * Rules: components/fleet/leader/README.md
+ */
 
 import { type Facts } from "../../host/facts";
 import { NODE_CONF } from "../../host/names";

@@ -1,4 +1,9 @@
-/** Judges who leads and who follows whom, for the recap, `fleet status` and `fleet leader` alike. Pure. */
+/**
+ * Works out who leads now from what the daemons report, for the recap, `fleet status` and `fleet leader` alike. Pure.
+ * Example: SSH does not reach hub-1, but hub-2 follows it, and heard from it 10 s ago. The state is `one`, with hub-1
+ * as an `indirect` leader. After a minute of silence it is `none`.
+ * Rules: components/fleet/leader/README.md
+ */
 
 import { type Facts } from "../../host/facts";
 import { formerId } from "../../host/oldDaemon";

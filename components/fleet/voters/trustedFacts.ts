@@ -1,4 +1,9 @@
-/** Chooses the hosts that are trusted to report on a node that cannot be probed, such as a Mac. Pure. */
+/**
+ * Some nodes cannot be probed, such as a Mac, so a run has to ask other hosts whether they are alive or lead. This
+ * chooses whose answers count: the voters', because a worker may be a stranger's machine. Pure.
+ * Example: the rented gpu-1 says that the old leader still runs, and no voter does. The run ignores it.
+ * Rules: components/fleet/leader/README.md
+ */
 
 import { type Facts } from "../../host/facts";
 import { ownVoters, type StackPlan, voterFactsOf } from "./voterFacts";

@@ -4,7 +4,7 @@ import { execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { NOTES_FOLDER } from "../../../components/features/repair/notes";
+import { RECORDS_FOLDER } from "../../../components/features/repair/records";
 import { REPAIR_VARIABLE } from "../../../components/fleet/settings/unattended";
 import { NODES } from "../../../components/host/forwarderNames";
 import { projectRoot } from "../../../components/shared/projectRoot";
@@ -25,7 +25,7 @@ const stack = new SimulatedStack(["hub-1", "hub-2", "hub-3"]);
 const { hosts } = stack;
 // No host has a record of a pause.
 hosts.handlers.push((_, { command }) =>
-  command.includes(`cat ${NOTES_FOLDER}/`) ? "notes-done" : undefined,
+  command.includes(`cat ${RECORDS_FOLDER}/`) ? "notes-done" : undefined,
 );
 
 const repair = () => stack.up({ [REPAIR_VARIABLE]: join(folder, "result.json") });

@@ -1,4 +1,10 @@
-/** Decides what becomes of the devices that no host of the fleet uses any more. Pure. */
+/**
+ * A host has left the fleet, or has logged out. This decides whether the run deletes its tailnet device, and names the
+ * devices that stay. Pure.
+ * Example: gpu-1 and gpu-2 are retired. A run joined gpu-2, so its device is deleted. The team logged gpu-1 in, so its
+ * device stays, and every run names it.
+ * Rules: components/features/tailnet/ownership/README.md
+ */
 
 import { isGone } from "../../../../hosts/plan/action";
 import { type Notice } from "../../../fleet/conditions/notice";

@@ -1,4 +1,10 @@
-/** Looks for signs that another stack with the same fleet ID depends on the policy's entries and tags. Pure. */
+/**
+ * Two stacks with the same fleet ID would overwrite each other's entries in the tailnet's policy. This looks for
+ * strangers: devices that depend on those entries, but belong to none of this stack's hosts. Pure.
+ * Example: somebody copies prod's settings for other machines. prod's running voters are strangers to the copy, so its
+ * run is refused. If prod only loses its state, its hosts report those devices, and its run goes on.
+ * Rules: components/features/tailnet/ownership/README.md
+ */
 
 import { voterTag } from "../../../../hosts/plan/fleetId";
 import { hasFolder } from "../../../../hosts/plan/selfManaged";

@@ -1,4 +1,10 @@
-/** Collects what the inventory, the stack's state, the hosts and the API say about the tailnet. Pure. */
+/**
+ * Defines the evidence from which a run tells whose a device is: the inventory, the stack's state, the hosts' reports
+ * and the API's list. It also derives the names and tags that mark this fleet. Pure.
+ * Example: the rented gpu-1 reports the operator's laptop as its device. `mayClaim` refuses that, because the run logs
+ * in from that device's address.
+ * Rules: components/features/tailnet/ownership/README.md
+ */
 
 import { type CheckedInventory } from "../../../../hosts/checkedInventory";
 import { providerTag, tagOf, voterTag } from "../../../../hosts/plan/fleetId";

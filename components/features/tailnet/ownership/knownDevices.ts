@@ -1,4 +1,10 @@
-/** Finds every device that a host of the fleet has or has had, and asks whose it is. Pure. */
+/**
+ * Matches the tailnet's devices to the hosts that have or have had them, and finds each one's owner. The result is
+ * stored, so that a later run can still delete the device of a host that no longer answers. Pure.
+ * Example: gpu-2 is rebuilt, and joins again. Its new device is matched by the host's report. The old one is matched by
+ * the stack's record, and has `isFormer`.
+ * Rules: components/features/tailnet/ownership/README.md
+ */
 
 import { isGone } from "../../../../hosts/plan/action";
 import { deviceName } from "../../../../hosts/plan/deviceName";

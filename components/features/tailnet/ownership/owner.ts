@@ -1,4 +1,10 @@
-/** Says whose an object in the tailnet is. Runs and `fleet orphans` ask this before they write or delete. Pure. */
+/**
+ * A tailnet also has the team's devices, and perhaps other fleets. This says whose an object in it is. Runs and `fleet
+ * orphans` ask before they write or delete. Pure.
+ * Example: the stack has recorded gpu-2's device, which has the fleet's tag, so it is `ours`. If somebody removes that
+ * tag, it becomes `unknown`, and no run deletes it.
+ * Rules: components/features/tailnet/ownership/README.md
+ */
 
 import { deviceName } from "../../../../hosts/plan/deviceName";
 import { type FleetId, inFleet, providerTag } from "../../../../hosts/plan/fleetId";
@@ -80,7 +86,10 @@ export function ownerOf(
 export const sharesAny = (some: readonly string[], others: readonly string[] = []): boolean =>
   some.some((one) => others.includes(one));
 
-/** A host's word counts before the stack's record, and that before a name. The API's tags have to agree with each. */
+/**
+ * A host's report counts before the stack's record, and that before a name. The API's tags have to agree with each, or
+ * a host that reports somebody else's device could have it deleted.
+ */
 function ownerOfDevice(
   { device, reported, recorded, isInUse }: DeviceEvidence,
   marks: FleetMarks,

@@ -1,4 +1,9 @@
-/** At the end of a run, deletes the devices of hosts that have left, names those that stay, and records all of them. */
+/**
+ * At the end of a run, deletes the devices of hosts that have left, names those that stay, and records all of them.
+ * Example: gpu-2 is retired while the API is down. Its device stays in the output `tailnet.devices`, and the next run
+ * deletes it.
+ * Rules: components/features/tailnet/ownership/README.md
+ */
 
 import * as pulumi from "@pulumi/pulumi";
 import pLimit from "p-limit";

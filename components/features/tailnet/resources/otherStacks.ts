@@ -1,4 +1,10 @@
-/** Keeps a run from writing the policy entries, keys and settings of another stack. */
+/**
+ * Several stacks may share one tailnet. This keeps a run from writing another stack's policy entries, keys and
+ * settings.
+ * Example: a stack has lost its state, and none of its hosts answers. The entries with its fleet ID may be another
+ * stack's, so the run writes neither the policy nor keys.
+ * Rules: components/features/tailnet/ownership/README.md
+ */
 
 import * as pulumi from "@pulumi/pulumi";
 import { ALLOW_CUT_OFF, isSet } from "../../../fleet/common/overrides";

@@ -11,7 +11,7 @@ import { type TailnetSurvey } from "../survey";
 export function evidenceOf(
   start: RunStart,
   survey: TailnetSurvey | null,
-  seen: TailnetEvidence["hostReports"] = new Map(),
+  hostReports: TailnetEvidence["hostReports"] = new Map(),
 ): TailnetEvidence {
   const { config, plan, inventory, previous } = start;
   return {
@@ -22,16 +22,19 @@ export function evidenceOf(
     classes: Object.keys(config.tailnet?.classes ?? {}),
     devices: survey && "value" in survey.devices ? survey.devices.value : null,
     fleets: survey ? fleetsIn(survey) : [],
-    operator: controllerAddresses(start, seen),
+    operator: controllerAddresses(start, hostReports),
   };
 }
 
 /** Returns this machine's own tailnet addresses, and those from which hosts see it log in. */
-function controllerAddresses({ plan }: RunStart, seen: TailnetEvidence["hostReports"]): string[] {
+function controllerAddresses(
+  { plan }: RunStart,
+  hostReports: TailnetEvidence["hostReports"],
+): string[] {
   const local = Object.values(networkInterfaces()).flatMap((entries = []) =>
     entries.map(({ address }) => address),
   );
-  const reported = [...seen].flatMap(([name, facts]) =>
+  const reported = [...hostReports].flatMap(([name, facts]) =>
     plan.hosts.get(name)?.connection?.jump ? [] : (facts?.sshSession?.tailnetPeer ?? []),
   );
   return [...new Set([...reported, ...local.filter(isTailnetIPv4)])];

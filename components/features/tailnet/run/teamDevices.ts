@@ -1,6 +1,9 @@
 /**
  * Handles the devices that the team has added to the tailnet itself. It decides which of them get the fleet's tags,
  * which the policy admits by address, and what the next run has to remember about them.
+ * Example: the team has logged gpu-1 in, so it keeps its login, and the policy admits its address. With `tagHosts:
+ * gpu-*`, the run logs it in again with the fleet's tags.
+ * Rules: components/features/tailnet/README.md
  */
 
 import { isGone } from "../../../../hosts/plan/action";

@@ -1,4 +1,9 @@
-/** Stops a stack with copied settings, which would take a running fleet's tunnels and replace its service token. */
+/**
+ * Stops a stack with copied settings, which would take a running fleet's tunnels and replace its service token.
+ * Example: somebody copies prod's settings for other machines. prod's tunnels have the copy's mark too, but none of its
+ * hosts has their tokens, so its run ends with an error that asks for a `p2p:fleetId`.
+ * Rules: components/features/tailnet/ownership/README.md
+ */
 
 import * as pulumi from "@pulumi/pulumi";
 import { copiedSettingsText } from "../../../fleet/membership/owner";

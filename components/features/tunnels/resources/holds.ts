@@ -1,4 +1,9 @@
-/** Holds hosts that would lose a working tunnel or service token because this run could not check it at Cloudflare. */
+/**
+ * Holds hosts that would lose a working tunnel or service token because this run could not check it at Cloudflare.
+ * Example: the stack has lost its state while Cloudflare is down. gpu-1 has a tunnel token that the run cannot confirm
+ * and would remove, so gpu-1 is held.
+ * Rules: components/features/tailnet/ownership/README.md
+ */
 
 import * as pulumi from "@pulumi/pulumi";
 import { ALLOW_CUT_OFF, CUT_OFF_OVERRIDE, isSet } from "../../../fleet/common/overrides";

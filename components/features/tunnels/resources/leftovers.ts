@@ -1,4 +1,9 @@
-/** Handles our tunnels that no state has and no host needs, which a killed run or a lost state leaves behind. */
+/**
+ * Handles our tunnels that no state has and no host needs, which a killed run or a lost state leaves behind.
+ * Example: a run is killed after it has made gpu-7's tunnel. If gpu-7 is then retired, the next run deletes the tunnel.
+ * If its entry is deleted instead, the run only names the tunnel.
+ * Rules: components/features/tailnet/ownership/README.md
+ */
 
 import * as pulumi from "@pulumi/pulumi";
 import { isGone } from "../../../../hosts/plan/action";

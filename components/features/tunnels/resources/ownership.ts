@@ -1,4 +1,10 @@
-/** Holds what a run knows about the objects at Cloudflare, and says which tunnels it may register. */
+/**
+ * Before a run registers a tunnel, this reads the Cloudflare account, finds the owner of each object, and says which
+ * names the run may use.
+ * Example: the team has its own record for gpu-1's name. `whyNot` returns that conflict, so gpu-1 gets no tunnel, and
+ * the other hosts get theirs.
+ * Rules: components/features/tailnet/ownership/README.md
+ */
 
 import * as pulumi from "@pulumi/pulumi";
 import { DEFAULT_PORT } from "../../../../hosts/checkedInventory";

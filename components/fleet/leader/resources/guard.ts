@@ -1,4 +1,9 @@
-/** Refuses a run in which a mistake in the inventory would take the lead from the stack's leader. */
+/**
+ * Refuses a run in which a mistake in the inventory would take the lead from the stack's leader.
+ * Example: a typo in the role of the leader hub-1 would make hub-2 lead, without hub-1's data. The run is red, names
+ * the line, and changes no host.
+ * Rules: components/fleet/leader/README.md
+ */
 
 import * as pulumi from "@pulumi/pulumi";
 import { type Finding } from "../../../../hosts/finding";

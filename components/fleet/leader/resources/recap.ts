@@ -1,4 +1,10 @@
-/** Judges leadership for the recap: as it is after `up`, or as a preview finds it. */
+/**
+ * Writes the recap's line about the leader. After `up` it asks the restarted daemons again; a preview says what the run
+ * would change.
+ * Example: nobody leads, which is red. But a preview that would start hub-1 says "none now; up makes hub-1 the leader",
+ * and is not red for it.
+ * Rules: components/fleet/leader/README.md
+ */
 
 import * as pulumi from "@pulumi/pulumi";
 import { type Facts } from "../../../host/facts";

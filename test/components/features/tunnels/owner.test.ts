@@ -43,7 +43,7 @@ const access = { id: "app", name: `p2p example.com 1 ${ownerMark(SECRET, "access
 const secretOf = (id: string) => tunnelSecret(SECRET, id === "p2p" ? "entry" : `node:${id}`, 1);
 const digestOf = (id: string) => contentDigest(SECRET, tunnelToken("a", id, secretOf(id)));
 const holding = (h1: string[], w2: string[]) => ({
-  held: new Map(Object.entries({ h1: h1.map(digestOf), w2: w2.map(digestOf) })),
+  tokenDigests: new Map(Object.entries({ h1: h1.map(digestOf), w2: w2.map(digestOf) })),
 });
 const decide = (more: Partial<TunnelEvidence>) =>
   decideOwners({
