@@ -1,4 +1,9 @@
-/** Builds a run's notices about copies and the standby. Pure. */
+/**
+ * Decides what a run says about copies and the standby. Pure.
+ * Example: the standby's copy is 20 minutes old, so the run is yellow. A first copy that is still under way gets no
+ * notice.
+ * Rules: components/features/copies/README.md
+ */
 
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { type Condition } from "../../fleet/conditions/catalogue";
@@ -16,7 +21,7 @@ import {
   describeDeletion,
   isFresh,
   findCopy,
-  diskSpaceNotes,
+  diskSpaceRemarks,
 } from "./standbyCopy";
 
 type Settings = Pick<FleetSettings, "copies" | "transfers" | "paths" | "inventoryCopy"> &
@@ -69,7 +74,7 @@ export function dataNotices(
     ...fault(STANDBY_BEHIND, describeBehind(copy)),
     ...fault(LARGE_DELETION, deletion && `${deletion}; ${DELETION_REMEDY}`),
   ];
-  const remarks = diskSpaceNotes(copy).map((text): Notice => ({
+  const remarks = diskSpaceRemarks(copy).map((text): Notice => ({
     light: "green",
     reason: `the standby ${standby} ${text}`,
   }));

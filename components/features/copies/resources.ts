@@ -1,4 +1,10 @@
-/** Prefetches the data to a new leader before the old one stops, and reports how the restore went. */
+/**
+ * When a run moves the leader, this has the new one fetch the data while the old one still leads. It also collects the
+ * run's notices about that data.
+ * Example: the lead moves from hub-1 to hub-2, whose fetch fails. Both hosts are held, and hub-1 keeps leading. In a
+ * failover, the move goes ahead with the copy that hub-2 has.
+ * Rules: components/features/copies/README.md
+ */
 
 import * as pulumi from "@pulumi/pulumi";
 import * as z from "zod";
@@ -11,8 +17,8 @@ import { type Task } from "../../fleet/run/task";
 import { carriesTransfers } from "../../fleet/settings/transfersMode";
 import { isFlagged } from "../../fleet/state/leader";
 import { assignLeader } from "../../fleet/state/leader";
-import { areGone, isWitnessedLeading } from "../../fleet/voters/leadership";
-import { type Witnesses } from "../../fleet/voters/witnesses";
+import { areGone, isSeenLeading } from "../../fleet/voters/leadership";
+import { type TrustedFacts } from "../../fleet/voters/trustedFacts";
 import { type Connector } from "../../host/connector";
 import { VENV_PYTHON } from "../../host/names";
 import { askHosts } from "../../host/probe/askHosts";
@@ -37,6 +43,7 @@ const DEADLINE_MILLISECONDS = 24 * 3600 * 1000;
 const answer = z.object({ obstacle: text(800).nullable() });
 
 /**
+ * Adds the fetch to the new leader's task, if an old leader is alive to fetch from.
  * @param former the leaders before this move; a self-managed one has no task
  * @param isFailover the standby's copy was fresh and the old leader has failed, so no file holds the move
  */
@@ -45,13 +52,13 @@ export function withPrefetch(
   former: readonly string[],
   connector: Connector,
   isFailover: boolean,
-  witnesses: Witnesses,
+  trustedFacts: TrustedFacts,
 ): readonly Task[] {
   const seen = new Map(tasks.map(({ name, facts }) => [name, facts]));
   const living = former.filter((name) =>
     tasks.some((task) => task.name === name && task.handover === "from")
       ? true
-      : isWitnessedLeading(name, witnesses, seen.get(name)),
+      : isSeenLeading(name, trustedFacts, seen.get(name)),
   );
   if (living.length === 0 || pulumi.runtime.isDryRun()) return tasks;
   const voters = tasks.flatMap(({ name, isVoter, facts }) =>
@@ -104,7 +111,7 @@ export function restoreNotices({ results }: Pick<RunEnd, "results">): Notice[] {
  * Returns the notices about the leader's data. The facts are from before the run, so they say nothing about the data
  * after a move. The plan of a move gets what would stay behind instead.
  */
-export function aboutData(
+export function leaderDataNotices(
   { tasks, results }: RunEnd,
   { config, plan, shardPlan, previous }: RunStart,
 ): Notice[] {
@@ -127,7 +134,7 @@ export function aboutData(
 }
 
 /** Returns the notices about the rules of `p2p:copies`. The standby's copy has its own. */
-export async function aboutCopies({ tasks }: RunEnd, start: RunStart): Promise<Notice[]> {
+export async function copyRuleNotices({ tasks }: RunEnd, start: RunStart): Promise<Notice[]> {
   const { config, connector, plan, shardPlan } = start;
   if (!carriesTransfers(config) || !config.probe || config.state === "absent") return [];
   const hosts = [...shardPlan.hosts.values()].filter((host) => host.action === "deploy");

@@ -1,10 +1,15 @@
-/** `p2p:failover.fence`: what the leader has to know to stop its services in time. Pure. */
+/**
+ * A leader that is cut off goes on running its training loop while a failover starts a second one. With
+ * `p2p:failover.fence`, this computes when it has to stop its services to prevent that. Pure.
+ * Example: with `afterSeconds: 900`, they stop after 840 s without the voters. With 60, they stop after 30 s.
+ * Rules: components/fleet/leader/README.md
+ */
 
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { type FailoverSettings } from "../../fleet/settings/features/failover";
 import { type FleetSettings } from "../../fleet/settings/fleetSettings";
 import { type Fence } from "../../fleet/state/nodes/list";
-import { whyNoFailover, witnessesOf } from "./decision";
+import { whyNoFailover, votersToAsk } from "./decision";
 
 /** How much earlier than a failover the services begin to stop. The limits in their runner add up to 20 s. */
 const LEAD_SECONDS = 60;
@@ -27,7 +32,7 @@ export function fenceOf(
   return {
     seconds: after - Math.min(LEAD_SECONDS, after / 2),
     standby: standby.host,
-    witnesses: witnessesOf(plan),
+    witnesses: votersToAsk(plan),
     quorum: plan.voters.quorum,
   };
 }

@@ -3,6 +3,10 @@
  *
  * A stored ID settles it. Otherwise the object needs the fleet's mark, and the stack has to be the one that runs the
  * marked tunnels, and not a copy of its settings. The tokens on its hosts show that.
+ *
+ * Example: prod has lost its state. The tunnel of gpu-1 has the fleet's mark, and gpu-1 has its token, so it is `ours`.
+ * To a copy of prod whose own gpu-1 lacks that token, it is `other-stack`.
+ * Rules: components/features/tailnet/ownership/README.md
  */
 
 import { isInZone } from "../../../hosts/plan/tunnelNames";
@@ -29,7 +33,7 @@ export interface TunnelEvidence extends MarkedFleet {
   /** The secrets that the API has shown, by tunnel ID. */
   readonly secrets: ReadonlyMap<string, string>;
   /** The digests of the tunnel tokens on each host that has answered. */
-  readonly held: ReadonlyMap<string, readonly string[]>;
+  readonly tokenDigests: ReadonlyMap<string, readonly string[]>;
   /** True in a shard that takes its secret from the stack with the voters, and so is no copy. @default false */
   readonly isShard?: boolean;
   /** True if the operator says that this stack replaces a lost one. @default false */
@@ -70,9 +74,11 @@ export function decideOwners(evidence: TunnelEvidence): Owners {
   const isClaimed = !isEstablished && evidence.isClaimed === true;
   const disputed =
     isEstablished || isClaimed ? [] : all.filter((one) => raisesDoubt(one, evidence));
-  // Beside a stack with the same marks, a mark says nothing.
-  const hasTwin = !isProven && !evidence.isShard && all.some(({ runs }) => runs === "elsewhere");
-  const isDoubtful = disputed.length > 0 || hasTwin;
+  // If a marked tunnel runs on somebody else's hosts, a second stack makes the same marks. An idle marked tunnel may
+  // then be that stack's too, so a mark alone must not permit its deletion.
+  const hasStackWithSameMarks =
+    !isProven && !evidence.isShard && all.some(({ runs }) => runs === "elsewhere");
+  const isDoubtful = disputed.length > 0 || hasStackWithSameMarks;
 
   const ofMarked = (tunnel: UnstoredTunnel | undefined): Owner => {
     if (isClaimed || tunnel?.runs === "here") return "ours";
@@ -108,7 +114,11 @@ export const isKnownInZone = ({ isShard, survey, stored, settings }: TunnelEvide
   isShard === true ||
   survey.tunnels.some(({ id, name }) => stored.has(id) && isInZone(name, settings.zone));
 
-/** A single machine may have moved to a copy with its token, so it proves less than the voters' entry does. */
+/**
+ * Returns whether the hosts' tokens show that this stack runs the marked tunnels. The token of the voters' shared tunnel
+ * settles it. One host's own token counts only if nothing contradicts it, or a machine that has moved to a copied stack
+ * would let that stack take the whole fleet's tunnels.
+ */
 function isProvenByHosts(tunnels: readonly UnstoredTunnel[], evidence: TunnelEvidence): boolean {
   const here = tunnels.filter(({ runs }) => runs === "here");
   if (here.some(({ key }) => key === ENTRY_KEY)) return true;
@@ -120,7 +130,10 @@ function isProvenByHosts(tunnels: readonly UnstoredTunnel[], evidence: TunnelEvi
   return here.length > 0 && !tunnels.some(contradicts);
 }
 
-/** A stopped or retired host is not asked, and may well still run its connector. */
+/**
+ * Returns whether a connected tunnel suggests that this stack is a copy. That of a stopped or retired host does not:
+ * the host is not asked for its token, and may well still run its connector.
+ */
 function raisesDoubt(tunnel: UnstoredTunnel, { plan }: TunnelEvidence): boolean {
   const host = plan?.hosts.get(nodeOfKey(tunnel.key ?? "") ?? "");
   return hasConnector(tunnel) && tunnel.runs !== "here" && (!host || host.action === "deploy");
@@ -130,7 +143,7 @@ function raisesDoubt(tunnel: UnstoredTunnel, { plan }: TunnelEvidence): boolean 
 function readTunnels(evidence: TunnelEvidence) {
   const { survey, stored, secrets } = evidence;
   const keys = keysByName(evidence);
-  const held = new Set([...evidence.held.values()].flat());
+  const tokenDigests = new Set([...evidence.tokenDigests.values()].flat());
   const marks = new Map<string, Mark>();
   const unstored = new Map<string, UnstoredTunnel>();
   for (const tunnel of survey.tunnels.filter(({ id }) => !stored.has(id))) {
@@ -144,25 +157,26 @@ function readTunnels(evidence: TunnelEvidence) {
     else if (key !== undefined) marks.set(id, "this-fleet");
     else if (ofRecord !== "none" || secret !== undefined) marks.set(id, ofRecord);
     if (marks.get(id) === "this-fleet")
-      unstored.set(id, locate(tunnel, key ?? keys.get(name), held, evidence));
+      unstored.set(id, locate(tunnel, key ?? keys.get(name), tokenDigests, evidence));
   }
   return { marks, unstored };
 }
 
-/** @param held the digests of the tokens on all hosts */
+/** @param tokenDigests the digests of the tokens on all hosts */
 function locate(
   tunnel: FoundTunnel,
   key: string | undefined,
-  held: ReadonlySet<string>,
+  tokenDigests: ReadonlySet<string>,
   evidence: TunnelEvidence,
 ): UnstoredTunnel {
   const { plan, secret, settings } = evidence;
   const candidates = key === ENTRY_KEY ? (plan?.entry ?? []) : [nodeOfKey(key ?? "") ?? ""];
   const servers = candidates.filter((host) => plan?.hosts.get(host)?.action === "deploy");
   const isHere = (key === undefined ? [] : secretsOf(key, evidence)).some((one) =>
-    held.has(contentDigest(secret, tunnelToken(settings.accountId, tunnel.id, one))),
+    tokenDigests.has(contentDigest(secret, tunnelToken(settings.accountId, tunnel.id, one))),
   );
-  const haveAnswered = servers.length > 0 && servers.every((host) => evidence.held.has(host));
+  const haveAnswered =
+    servers.length > 0 && servers.every((host) => evidence.tokenDigests.has(host));
   const otherwise = haveAnswered && hasConnector(tunnel) ? "elsewhere" : "unknown";
   return { ...tunnel, key, servers, runs: isHere ? "here" : otherwise };
 }

@@ -1,6 +1,9 @@
 /**
- * Keeps exactly one leader: adds its part to the hosts, orders a move, and has the stack remember it. A daemon leads if
- * its release has the coordinator flag, `RINGRIFT_IS_COORDINATOR=true`, so a former leader matters until it loses that.
+ * Keeps exactly one leader when the inventory names a new one. A daemon leads if its release has the coordinator flag,
+ * `RINGRIFT_IS_COORDINATOR=true`, so the stack remembers each former leader until it has lost that flag.
+ * Example: the lead moves from hub-1, which is unreachable, to hub-2. The run starts hub-2 with the flag, raises the
+ * term, and lists hub-1 in the output `leader.pending` until a later run reaches it.
+ * Rules: components/fleet/leader/README.md
  */
 
 import * as pulumi from "@pulumi/pulumi";
@@ -24,7 +27,7 @@ import {
   type UnknownHosts,
 } from "../state/leader";
 import { type Handover, planHandover } from "../voters/handover";
-import { witnessesAmong } from "../voters/witnesses";
+import { trustedFactsAmong } from "../voters/trustedFacts";
 import { formerLeaderWarning } from "./leadershipText";
 import { leaderPart, starterProgram } from "./part";
 import { endQueueRestart, planQueueRestart, type QueueRestart } from "./queueRestart";
@@ -47,10 +50,10 @@ const QUEUE_REFUSES = condition({
 export const leaderFeature: Feature = (start) => {
   const { config, plan, previous } = start;
   const assigned = assignLeader(plan.coordinator, previous.leader);
-  const hasCopy = config.inventoryCopy !== "none";
+  const hasInventoryCopy = config.inventoryCopy !== "none";
   // Of several stacks, only the one with the voters remembers the leader.
-  const keepsState = config.state === "present" && (config.shard?.voters ?? null) === null;
-  const formerLeaders = keepsState ? assigned.pending : [];
+  const storesLeader = config.state === "present" && (config.shard?.voters ?? null) === null;
+  const formerLeaders = storesLeader ? assigned.pending : [];
   // `register` plans whether the leader restarts to learn of new hosts, and the later hooks ask what came of that.
   let queueRestart: QueueRestart = { tasks: [], unknown: {}, asking: [] };
   const queueAfter = (end: RunEnd) =>
@@ -60,7 +63,12 @@ export const leaderFeature: Feature = (start) => {
     staged: new Map(config.paths ? [[sha256(starterProgram()), starterProgram()]] : []),
     // Only a host that gets copies can be spared a restart in a move. The guests' placeholder host gets none.
     part: (host) =>
-      leaderPart(host, assigned, hasCopy, plan.hosts.has(host.name) && isSpared(host, config)),
+      leaderPart(
+        host,
+        assigned,
+        hasInventoryCopy,
+        plan.hosts.has(host.name) && isSpared(host, config),
+      ),
     register(tasks) {
       queueRestart = planQueueRestart(withHandover(tasks, start, formerLeaders), start);
       return Promise.resolve(queueRestart.tasks);
@@ -79,7 +87,7 @@ export const leaderFeature: Feature = (start) => {
     notices: () => notices,
     outputs(end) {
       const leader = stateForNextRun(start, assigned, queueAfter(end).unknown, end);
-      return Promise.resolve(keepsState ? { leader } : {});
+      return Promise.resolve(storesLeader ? { leader } : {});
     },
   });
 };
@@ -97,7 +105,12 @@ function withHandover(
     isLeaving: activate.spec.state === "absent",
   }));
   const names = former.map(({ host }) => host);
-  const handover = planHandover(hosts, plan.coordinator, names, witnessesAmong(shardPlan, tasks));
+  const handover = planHandover(
+    hosts,
+    plan.coordinator,
+    names,
+    trustedFactsAmong(shardPlan, tasks),
+  );
   return handover ? tasks.map((task) => inHandover(task, handover)) : tasks;
 }
 

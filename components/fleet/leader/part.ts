@@ -1,4 +1,10 @@
-/** Adds to a host the leader's name, and what a replaced leader needs to step down. Pure. */
+/**
+ * Builds what leadership adds to a host: the leader's name, and the starter, a program in front of the leader's daemon
+ * that checks whether it has been replaced. Pure.
+ * Example: hub-1 leads, so its daemon's command begins with the starter. If hub-2 takes over while hub-1 is cut off,
+ * the starter later runs that same release as a follower.
+ * Rules: components/fleet/leader/README.md
+ */
 
 import { type DeployHostPlan } from "../../../hosts/plan/types";
 import { sha256 } from "../../host/digest";
@@ -25,23 +31,23 @@ export const starterProgram = onePythonFile(
 
 /**
  * Returns a host's part. payload/agent/release/leadership.py knows what it adds to a release.
- * @param hasCopy whether the stack manages the daemon's copy of the inventory
+ * @param hasInventoryCopy whether the stack manages the daemon's copy of the inventory
  * @param isSpared the host gets its training files without the daemon's help
  */
 export function leaderPart(
   host: DeployHostPlan,
   state: LeaderState,
-  hasCopy: boolean,
+  hasInventoryCopy: boolean,
   isSpared = false,
 ): HostPart {
   const { node } = state;
-  const copy = hasCopy ? `${host.aiServicePath}/config/distributed_hosts.yaml` : "";
+  const copy = hasInventoryCopy ? `${host.aiServicePath}/config/distributed_hosts.yaml` : "";
   return {
     ...EMPTY_PART,
     // The starter is on every host, because a former leader needs it until its release has changed.
     files: [...(host.forwarded ? [starterFile()] : []), ...formerLeadersFile(host, state)],
     // The daemon reads `preferred_leader` once, and fetches training data from that host. So a move restarts it.
-    environment: hasCopy && !isSpared && node !== null ? { P2P_FLEET_LEADER: node } : {},
+    environment: hasInventoryCopy && !isSpared && node !== null ? { P2P_FLEET_LEADER: node } : {},
     ...(host.coordinator && host.forwarded ? { starter: starterCommand(host.name, copy) } : {}),
   };
 }

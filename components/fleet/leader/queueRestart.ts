@@ -1,4 +1,10 @@
-/** Restarts the leader so that new hosts get work, with `p2p:onboarding: automatic` or on a Mac. Pure. */
+/**
+ * The leader's queue refuses hosts that were added after its daemon started. This decides whether the run restarts the
+ * leader for them, which it does with `p2p:onboarding: automatic` or on a Mac. Pure.
+ * Example: a run adds gpu-9, and restarts the leader last. If the leader is outside `--limit`, the recap says that
+ * gpu-9 gets no training, and a later run restarts it.
+ * Rules: components/fleet/leader/README.md
+ */
 
 import { restartDrift } from "../../host/restart";
 import { hostList } from "../../shared/hostList";
@@ -37,10 +43,10 @@ export function planQueueRestart(tasks: readonly Task[], start: RunStart): Queue
     const task = tasks.find((one) => one.name === name);
     return task ? willRun(task) : leader.facts?.refusedWork.includes(name);
   });
-  const isFree =
+  const mayRestart =
     matchesLimit(leader.name, config.limit) &&
     [leader.prepare, leader.activate].every(({ decision }) => decision.kind !== "waiting");
-  if (asking.length === 0 || !isFree) return { tasks, unknown, asking };
+  if (asking.length === 0 || !mayRestart) return { tasks, unknown, asking };
   const restarted = withRestart(leader, asking, now);
   return { tasks: tasks.map((task) => (task === leader ? restarted : task)), unknown, asking };
 }
@@ -98,7 +104,7 @@ export function endQueueRestart(
     const text = `${verb} the leader ${task.name} last, so that its queue gives work to ${hosts}`;
     return { unknown: {}, notices: task.restartsFor ? [text] : [] };
   }
-  const hasCopy =
+  const hasInventoryCopy =
     task.prepare.decision.kind === "in-order" ||
     (result?.prepare.kind === "verdict" && result.prepare.verdict.ok);
   const text = `the leader ${task.name} gives no training to ${hosts} until a later up restarts it`;
@@ -108,7 +114,7 @@ export function endQueueRestart(
   const byHand = `the leader ${task.name} gives no training to ${hostList(refused, SHOWN_HOSTS)} until it restarts`;
   const notices = asking.length > 0 ? [text] : refused.length > 0 ? [byHand] : [];
   return {
-    unknown: hasCopy && task.facts ? inCopySince(unknown, task.facts) : unknown,
+    unknown: hasInventoryCopy && task.facts ? inCopySince(unknown, task.facts) : unknown,
     notices,
     ...(notices.length > 0 ? { isRefusing: true } : {}),
     ...(asking.length === 0 && refused.length > 0 && { toRestart: task.name }),

@@ -1,4 +1,10 @@
-/** Collects what the inventory, the stack's state, the hosts and the API say about the tailnet. Pure. */
+/**
+ * Defines the evidence from which a run tells whose a device is: the inventory, the stack's state, the hosts' reports
+ * and the API's list. It also derives the names and tags that mark this fleet. Pure.
+ * Example: the rented gpu-1 reports the operator's laptop as its device. `mayClaim` refuses that, because the run logs
+ * in from that device's address.
+ * Rules: components/features/tailnet/ownership/README.md
+ */
 
 import { type CheckedInventory } from "../../../../hosts/checkedInventory";
 import { providerTag, tagOf, voterTag } from "../../../../hosts/plan/fleetId";
@@ -30,7 +36,7 @@ export interface TailnetEvidence {
   /** The names of the key classes. */
   readonly classes: readonly string[];
   /** The facts of the hosts that have answered. */
-  readonly seen: ReadonlyMap<string, HostReport | undefined>;
+  readonly hostReports: ReadonlyMap<string, HostReport | undefined>;
   /** The API's list; null if it cannot be read. */
   readonly devices: readonly Device[] | null;
   /** The fleets that have entries in the policy; none if it cannot be read. */
@@ -87,8 +93,8 @@ export const hasJoinedDevices = (evidence: TailnetEvidence): boolean =>
 
 /** Returns whether a host reports this device, and the device is not known to belong to another machine. */
 export function mayClaim(host: string, device: Device, evidence: TailnetEvidence): boolean {
-  const { seen, inventory, operator } = evidence;
-  const { nodeId, addresses } = seen.get(host)?.tailnet ?? {};
+  const { hostReports, inventory, operator } = evidence;
+  const { nodeId, addresses } = hostReports.get(host)?.tailnet ?? {};
   if (nodeId ? nodeId !== idOf(device) : !sharesAny(device.addresses, addresses)) return false;
   if (device.addresses.includes(writtenAddress(host, evidence) ?? "")) return true;
   const written = [...(inventory?.hosts.values() ?? [])].flatMap((one) => one.tailnetAddress ?? []);
@@ -143,8 +149,8 @@ export function withJoin(
   host: string,
   joined: NonNullable<Verdict["tailnet"]>,
 ): TailnetEvidence {
-  const { seen, devices } = evidence;
-  const facts = seen.get(host);
+  const { hostReports, devices } = evidence;
+  const facts = hostReports.get(host);
   if (!facts) return evidence;
   const listed = devices?.find(({ addresses }) => sharesAny(addresses, joined.addresses));
   const nodeId = joined.nodeId ?? (listed ? idOf(listed) : "");
@@ -165,7 +171,7 @@ export function withJoin(
   const isItsOwn = !listed || idOf(listed) === before?.nodeId;
   return {
     ...evidence,
-    seen: new Map([...seen, [host, { ...facts, tailnet }]]),
+    hostReports: new Map([...hostReports, [host, { ...facts, tailnet }]]),
     devices: devices && isItsOwn ? [...devices.filter((one) => one !== listed), device] : devices,
   };
 }

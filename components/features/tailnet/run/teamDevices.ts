@@ -1,6 +1,9 @@
 /**
  * Handles the devices that the team has added to the tailnet itself. It decides which of them get the fleet's tags,
  * which the policy admits by address, and what the next run has to remember about them.
+ * Example: the team has logged gpu-1 in, so it keeps its login, and the policy admits its address. With `tagHosts:
+ * gpu-*`, the run logs it in again with the fleet's tags.
+ * Rules: components/features/tailnet/README.md
  */
 
 import { isGone } from "../../../../hosts/plan/action";
@@ -56,11 +59,12 @@ export class TeamDevices {
     const marks = fleetMarks(evidence);
     const mayUse = (device: Device): boolean =>
       ownerOf({ kind: "device", device, isInUse: true }, marks) !== "other-stack" ||
-      (isSet(CLAIM_HOSTS) && known.some((one) => one.device === device && one.tie === "report"));
+      (isSet(CLAIM_HOSTS) &&
+        known.some((one) => one.device === device && one.matchedBy === "report"));
     this.hosts = findHostDevices({
       ...evidence,
       known,
-      seen: factsByHost,
+      hostReports: factsByHost,
       devices: evidence.devices?.filter(mayUse) ?? null,
       fleetTags: [...this.tags, ...this.tagsInUse],
       tagsOnTakeover: this.tagsOnTakeover,

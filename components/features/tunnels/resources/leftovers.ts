@@ -1,4 +1,9 @@
-/** Handles our tunnels that no state has and no host needs, which a killed run or a lost state leaves behind. */
+/**
+ * Handles our tunnels that no state has and no host needs, which a killed run or a lost state leaves behind.
+ * Example: a run is killed after it has made gpu-7's tunnel. If gpu-7 is then retired, the next run deletes the tunnel.
+ * If its entry is deleted instead, the run only names the tunnel.
+ * Rules: components/features/tailnet/ownership/README.md
+ */
 
 import * as pulumi from "@pulumi/pulumi";
 import { isGone } from "../../../../hosts/plan/action";
@@ -16,12 +21,12 @@ import { type TunnelOwnership } from "./ownership";
 /**
  * Deletes those whose host the inventory retires. The others are only named, because a missing entry may be an
  * oversight, or another shard may still have their IDs.
- * @param isKept whether this run has to leave a node's tunnel alone
+ * @param mustStay whether this run has to leave a node's tunnel alone
  */
 export async function closeLeftovers(
   args: TunnelsArgs,
   ownership: TunnelOwnership,
-  isKept: (node: string) => boolean,
+  mustStay: (node: string) => boolean,
 ): Promise<Notice[]> {
   const { api, plan, others, settings, partial, limit = [], isRemoval } = args;
   const { survey, owners } = ownership;
@@ -36,7 +41,10 @@ export async function closeLeftovers(
     return others?.accessToken === undefined && !others?.plan.hosts.has(nodeOf(tunnel));
   };
   const isDue = (node: string): boolean =>
-    plan.hosts.has(node) && matchesLimit(node, limit) && !partial.leavesOut(node) && !isKept(node);
+    plan.hosts.has(node) &&
+    matchesLimit(node, limit) &&
+    !partial.leavesOut(node) &&
+    !mustStay(node);
   const leftovers = [...owners.unstored.values()].filter(isLeftOver);
   const due = leftovers.filter(
     (tunnel) => owners.ownerOf({ tunnel }) === "ours" && isDue(nodeOf(tunnel)),
