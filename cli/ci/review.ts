@@ -41,7 +41,11 @@ function contentOf({ groups }: RunRecap, { entries }: ChangePlan): Content {
   const outcomes = groups
     .filter(({ kind }) => !QUIET.includes(kind))
     .map(({ kind, detail, hosts }) => ({ hosts, text: withoutDigests(`${kind}, ${detail}`) }));
-  const changes = entries.map(({ hosts, name, text, lines = [] }) => ({
+  // A review is about the effects of the edits. Where the plan does not show them in full, `unshown` covers the edits.
+  const effects = entries.filter(
+    ({ section }) => section !== "inventory" && section !== "settings",
+  );
+  const changes = effects.map(({ hosts, name, text, lines = [] }) => ({
     hosts,
     text: [name === undefined ? text : `${name}: ${text}`, ...lines].map(singleLine).join("\n    "),
   }));
