@@ -5,7 +5,7 @@ hosts that they log in to (components/features/jobs/programs/notes.ts).
 
 from __future__ import annotations
 
-from typing import Any, Iterator
+from typing import Any, Iterator, Mapping
 
 from node_folder import NodeFolder
 
@@ -19,7 +19,9 @@ AT_EACH_START = (
 )
 
 
-def missing(folder: NodeFolder, old_daemon: dict[str, Any] | None = None) -> dict[str, Any]:
+def missing(
+    folder: NodeFolder, old_daemon: Mapping[str, Any] | None = None
+) -> programs.MissingPrograms | None:
     python = folder.prepare["python"]
     request = {
         "user": python["user"],
@@ -27,12 +29,12 @@ def missing(folder: NodeFolder, old_daemon: dict[str, Any] | None = None) -> dic
         "aiServicePath": folder.prepare["aiServicePath"],
         "daemonVariables": folder.activate["release"]["launch"]["environment"],
     }
-    return programs.fact(request, old_daemon) or {}
+    return programs.fact(request, old_daemon)
 
 
 def about_aws(folder: NodeFolder) -> Iterator[str]:
     found = missing(folder)
-    if not found.get("awsFolder"):
+    if not found or not found["awsFolder"]:
         return
     path, sudo = found["awsFolder"] + "/aws", "sudo " if found["needsSudo"] else ""
     yield (
@@ -43,7 +45,8 @@ def about_aws(folder: NodeFolder) -> Iterator[str]:
 
 
 def about_old_daemon(folder: NodeFolder) -> Iterator[str]:
-    paths = missing(folder, succession.first_daemon()).get("lost")
+    found = missing(folder, succession.first_daemon())
+    paths = found["lost"] if found else []
     if not paths:
         return
     warning = f". {AT_EACH_START}" if any(path.endswith("/aws") for path in paths) else ""

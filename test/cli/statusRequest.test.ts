@@ -11,6 +11,7 @@ describe("the probe of fleet status", () => {
     const options = { inventory: null, clusterToken: null };
     const whole = factsRequest(renderPrepare(host, options), renderActivate(host, options), null);
     const nothing = { files: [], imports: [], service: null, release: null, python: undefined };
-    expect(requestOf(host)).toEqual({ ...whole, ...nothing });
+    // Without the wanted variables, the agent looks for programs with those of the installed release.
+    expect(requestOf(host)).toEqual({ ...whole, ...nothing, daemonVariables: undefined });
   });
 });

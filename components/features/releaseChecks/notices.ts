@@ -90,7 +90,7 @@ export function rejectionStep(
   const advice =
     commit === null
       ? `The release has failed on ${where}. Fix or revert the change`
-      : `Commit ${commit.slice(0, 7)} failed on ${where}. Fix or revert it, and set p2p:source to that commit`;
+      : `Commit ${commit.slice(0, 7)} failed on ${where}. Fix or revert it, and set p2p:source to the new commit`;
   return {
     ...fixThenUp(advice, ALL_HOSTS),
     urgency: "code",

@@ -83,6 +83,9 @@ function renderedOn(
   return [...new Set([...wanted, ...last.filter((mark) => found.includes(mark))])];
 }
 
+/** Matches the login in an address, also a token without a user, and a password with a space or a slash. */
+const LOGIN = /https?:\/\/[^/]*@|:\/\/[^/]*:(?!\d+\/).*@/is;
+
 /** Returns a copy that survives JSON, with a mask in place of each value that may be a secret. */
 function masked(value: unknown, key: string, mask: (secret: string) => string): unknown {
   if (Array.isArray(value)) return value.map((item) => masked(item, key, mask));
@@ -94,7 +97,7 @@ function masked(value: unknown, key: string, mask: (secret: string) => string): 
     );
   if (value === null) return null;
   const text = typeof value === "string" ? value : JSON.stringify(value);
-  return shownValue(key, text) === HIDDEN ? mask(text) : text;
+  return shownValue(key, text) === HIDDEN || LOGIN.test(text) ? mask(text) : text;
 }
 
 export function editsBetween(before: LastInputs, after: LastInputs): InputEdit[] {

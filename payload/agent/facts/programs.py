@@ -17,7 +17,13 @@ from agent.takeover import old_processes
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from typing import Any, Iterable, Mapping
+    from typing import Any, Iterable, Mapping, TypedDict
+
+    class MissingPrograms(TypedDict):
+        awsFolder: str | None
+        lost: list[str]
+        needsSudo: bool
+
 
 # RingRift's daemon and training loop call these programs by a bare name, and `npx` calls `node`.
 # They also call Python, which our venv has, and Tailscale's programs, which the forwarders replace.
@@ -89,7 +95,9 @@ def installed_variables() -> dict[str, str]:
     return {"PATH": f"{VENV}/bin:{shell.PATH}", **given}
 
 
-def fact(request: Mapping[str, Any], old_daemon: Mapping[str, Any] | None) -> dict[str, Any] | None:
+def fact(
+    request: Mapping[str, Any], old_daemon: Mapping[str, Any] | None
+) -> MissingPrograms | None:
     """
     Reports an `aws` in a usual folder that the daemon does not find, and what it would lose by
     replacing `old_daemon`. A run asks about the release that it wants, and other commands about the
@@ -114,5 +122,6 @@ def fact(request: Mapping[str, Any], old_daemon: Mapping[str, Any] | None) -> di
         # An `aws` that has its own report is not named twice.
         named = expand(aws_folder, account.pw_dir) + "/aws"
         lost = [path for path in lost if path != named]
-    found = {"awsFolder": aws_folder, "lost": lost, "needsSudo": account.pw_uid != 0}
-    return found if aws_folder or lost else None
+    if not aws_folder and not lost:
+        return None
+    return {"awsFolder": aws_folder, "lost": lost, "needsSudo": account.pw_uid != 0}

@@ -59,7 +59,7 @@ class SecondTrial(unittest.TestCase):
             time=mock.Mock(monotonic=lambda: 0),
             forwarder_status=mock.Mock(),
         ):
-            trial.Trial({}, {}, spec, mock.Mock(fact=dict)).passes(run)
+            trial.Trial({}, {}, spec, mock.Mock(last_fact=None, fact=dict)).passes(run)
         return run.error, run.more.get("failedChecks")
 
     def test_missing_evidence_passes_only_untried_code(self):
@@ -91,7 +91,9 @@ class TrialAfterRollback(unittest.TestCase):
             forwarder_status=mock.Mock(),
             new_errors=mock.Mock(),
         ):
-            trial.Trial({}, {}, spec, mock.Mock(fact=lambda: {"startedAt": 1})).passes(run)
+            trial.Trial(
+                {}, {}, spec, mock.Mock(last_fact=None, fact=lambda: {"startedAt": 1})
+            ).passes(run)
         return run.more.get("failedChecks")
 
     def test_a_fix_has_to_follow_the_leader_that_the_restarted_daemon_has_yet_to_find(self):

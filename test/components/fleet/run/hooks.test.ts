@@ -101,9 +101,10 @@ describe("Features", () => {
       needs.some((needed) => !FEATURES.slice(0, index).includes(needed)),
     );
     expect(unmet).toEqual([]);
-    expect(FEATURES.slice(-2).map(({ name }) => name)).toEqual([
+    expect(FEATURES.slice(-3).map(({ name }) => name)).toEqual([
       "selfManagedFeature",
       "busyFeature",
+      "programsFeature",
     ]);
   });
 

@@ -58,7 +58,11 @@ describe("a login in the address of a setting", () => {
   });
 
   it("is in no resource and no output", async () => {
-    const all = { ...SETTINGS, env: JSON.stringify({ HF_ENDPOINT: ADDRESS, PLAIN: "1" }) };
+    const all = {
+      ...SETTINGS,
+      aptMirror: "https://planted@example.org/debian",
+      env: JSON.stringify({ HF_ENDPOINT: ADDRESS, PLAIN: "1" }),
+    };
     const settings = Object.fromEntries(
       Object.entries(all).map(([key, text]) => [`p2p:${key}`, text]),
     );
