@@ -135,9 +135,22 @@ export function compareFirewall(
 /** Drift names at most this many addresses, because the state keeps the text, and each host has those of all others. */
 const NAMED = 10;
 
+const isNetwork = (address: string): boolean =>
+  address.includes("/") && !address.endsWith(address.includes(":") ? "/128" : "/32");
+
+/** A network admits many addresses, so it is never counted as one of them. */
+function countAddresses(addresses: readonly string[]): string[] {
+  const networks = addresses.filter(isNetwork);
+  const singles = addresses.filter((address) => !isNetwork(address));
+  return [
+    ...(networks.length > NAMED ? [`${networks.length} networks`] : networks),
+    ...(singles.length > 1 ? [`${singles.length} addresses`] : singles),
+  ];
+}
+
 function describeOpenings({ ports, interfaces, ipv4, ipv6, openPort }: FirewallSpec): string {
   const addresses = [...ipv4, ...ipv6];
-  const told = addresses.length > NAMED ? [`${addresses.length} addresses`] : addresses;
+  const told = addresses.length > NAMED ? countAddresses(addresses) : addresses;
   const closed = ports.filter((port) => port !== openPort);
   const open = openPort
     ? `the relay's port ${openPort} open to any address (p2p:relay.open); `

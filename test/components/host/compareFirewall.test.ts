@@ -57,7 +57,16 @@ describe("compareFirewall", () => {
   it("counts the addresses of a large fleet, because the state keeps what it says", () => {
     const ipv4 = Array.from({ length: 300 }, (_, index) => `192.0.2.${index}`);
     const large = renderPrepare(planOf(), { ...options, firewall: { ...firewall, ipv4 } });
-    expect(drift(null, large)[0]?.want).toBe("ports 8770, 8771 open to lo, 301 addresses alone");
+    expect(drift(null, large)[0]?.want).toBe(
+      "ports 8770, 8771 open to lo, 2001:db8::/32, 300 addresses alone",
+    );
+  });
+
+  it("counts many networks apart from single addresses", () => {
+    const networks = Array.from({ length: 11 }, (_, index) => `10.${index}.0.0/16`);
+    const ipv4 = [...networks, "192.0.2.1/32", "192.0.2.2"];
+    const large = renderPrepare(planOf(), { ...options, firewall: { ...firewall, ipv4 } });
+    expect(drift(null, large)[0]?.want).toContain("lo, 12 networks, 2 addresses alone");
   });
 
   it("shows rules that are not restored at boot", () => {
