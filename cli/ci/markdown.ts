@@ -121,7 +121,7 @@ function nextLines(kind: "preview" | "drift", recap: RunRecap, stack: string): s
   const advice =
     kind === "drift"
       ? "Bring the hosts back to what the inventory says"
-      : "After the merge, approve the workflow's job up, or apply the plan yourself";
+      : 'After the merge, approve the job named "up" in the workflow, or apply the plan yourself';
   const lines = renderNext(planSteps(recap, { by: "fleet", stack }, advice), asMarkdown);
   return lines.length === 0 ? [] : [...lines.map(withoutDigests), ""];
 }

@@ -26,7 +26,7 @@ import { type ProbeAgain } from "../../host/probe/types";
 import { withoutFatalWords } from "../../ringrift/fatalWords";
 import { parseOutput, singleLine, text } from "../../shared/untrusted";
 import { leftBehind } from "./leftBehind";
-import { dataNotices, gamesWarning } from "./notices";
+import { dataNotices, gamesPrecaution, gamesWarning } from "./notices";
 import { COPIER, RULES } from "./part";
 import { troubleNotices } from "./trouble";
 
@@ -128,8 +128,8 @@ export function leaderDataNotices(
   if (!pulumi.runtime.isDryRun() || !moves) return [];
   const standby = hasCopies ? config.standby : null;
   const games = hasCopies ? gamesWarning(to, standby) : undefined;
-  for (const text of leftBehind({ from, to, standby }, facts).concat(games ?? []))
-    announce(text, "irreversible", [to]);
+  for (const text of leftBehind({ from, to, standby }, facts)) announce(text, "irreversible", [to]);
+  if (games) announce(games, "irreversible", [to], gamesPrecaution(to, standby !== null));
   return [];
 }
 

@@ -16,6 +16,8 @@ export interface Change {
   readonly shownIn?: Heading | undefined;
   /** A person has made it, in the inventory, the settings or on the host. So every host's own is shown. */
   readonly isEdit?: true | undefined;
+  /** Says how to avoid its harm. It becomes a step before the one that applies the plan. */
+  readonly precaution?: string | undefined;
 }
 
 /** Has a change with all hosts that get it. A change that concerns no particular host has none. */

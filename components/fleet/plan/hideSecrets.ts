@@ -1,6 +1,7 @@
 /** Hides values that may be secrets, because more people can read a comment than the hosts' files. */
 
 import { SECRET_VALUE } from "../../../hosts/rules/secrets";
+import { NO_KEY_FOR_LOOP } from "../../ringrift/providers";
 
 const NAME = /pass(word|wd|phrase)|secret|token|credential|webhook|private|key$/i;
 /** Matches a password in an address, and addresses that are secret themselves. */
@@ -19,6 +20,8 @@ export const HIDDEN = "(hidden)";
 
 /** Returns a setting's value, or the placeholder if it may be a secret. */
 export function shownValue(name: string, value: string): string {
+  // Hiding this stand-in would make it look as if a service got a real key.
+  if (value === NO_KEY_FOR_LOOP) return value;
   const isSecret = (NAME.test(name) && !HARMLESS.test(value)) || isSecretText(value);
   return isSecret ? HIDDEN : value;
 }

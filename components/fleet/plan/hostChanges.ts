@@ -72,9 +72,13 @@ export function hostChanges(task: Task, facts: Facts, reading: HostReading): Hos
       : [];
   const deleted = driftOf(prepare, secrets, activate)
     .filter((drift) => isDeletion(drift) && !hasSuccessor(drift, task))
-    .map((drift) =>
-      detailIf(isExplained(drift, facts, reading), { ...driftChange(drift), text: "removed" }),
-    );
+    .map((drift): Change => {
+      const change = { ...driftChange(drift), text: "removed" };
+      // What goes with a role comes back with it, so its removal can be undone.
+      return isExplained(drift, facts, reading)
+        ? { ...change, isDetail: true, shownIn: "values" }
+        : change;
+    });
   return {
     irreversible: [...deleted, ...jobs],
     installs: summaryIn("installs"),

@@ -34,8 +34,13 @@ export function planSteps(
   const apply = { advice, up: { stack, limit }, effect: "changes", urgency: "code" } as const;
   // What the hosts that have to wait need afterwards, the recap of that `up` says.
   const others = steps.filter(({ up }) => !up);
-  return stepsOf({ ...recap, steps: [...others, apply] }, caller);
+  return stepsOf({ ...recap, steps: [...precautionSteps(plan), ...others, apply] }, caller);
 }
+
+const precautionSteps = ({ entries }: ChangePlan) =>
+  entries.flatMap(({ precaution }) =>
+    precaution ? ({ advice: precaution, effect: "manual", urgency: "fleet" } as const) : [],
+  );
 
 /** These steps have the run that fits them, or say why none does. */
 const OWN_RUN: readonly string[] = [TOPICS.takeover, TOPICS.wayBack, TOPICS.rejected];

@@ -17,6 +17,9 @@ export interface RoleChanges {
   readonly movedVoters: readonly string[];
 }
 
+/** Names the change of the leader among a plan's entries. */
+export const LEADER = "leader";
+
 export const roleOf = ({ coordinator, voter }: DeployHostPlan): string =>
   coordinator ? "the leader" : voter ? "a voter" : "a worker";
 
@@ -30,7 +33,7 @@ export function roleChanges(before: Roles, after: Roles): RoleChanges {
   const signed = [...gone.map((name) => `-${name}`), ...added.map((name) => `+${name}`)];
   const text = `${old ?? "(not set)"} → ${now ?? "(not set)"}`;
   return {
-    leader: old === now ? undefined : { name: "leader", text, short: leaderSentence(old, now) },
+    leader: old === now ? undefined : { name: LEADER, text, short: leaderSentence(old, now) },
     voters:
       signed.length === 0
         ? undefined

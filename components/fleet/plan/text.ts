@@ -14,6 +14,7 @@ import {
 } from "../common/planTypes";
 import { mergeEntries } from "./entries";
 import { withHostNames } from "./loopbacks";
+import { LEADER } from "./roles";
 
 const SHOWN_HOSTS = 6;
 /** Without `--details`, a change has at most this many further lines, and a line at most this many columns. */
@@ -58,9 +59,11 @@ export function summarizePlan(plan: ChangePlan): string | undefined {
   // These are not counted, because only a preview sees the keys and rules that a change needs, and `fleet diff` does not.
   const changesNetwork = entries.some((one) => headingOf(one) === "outside" && !one.isDetail);
   const deletes = entries.some(({ section, hosts }) => section === "irreversible" && !hosts.length);
+  const movesLeader = entries.some(({ section, name }) => section === "members" && name === LEADER);
   const parts = [
     changing.length > 0 && `${counted(changing.length, "host")} to change`,
     leaving.length > 0 && `${counted(leaving.length, "host")} to leave`,
+    changing.length > 0 && movesLeader && "the leader to change",
     changesNetwork && "network access to change",
     (countIn("resources") > 0 || (deletes && !changesNetwork && leaving.length === 0)) &&
       "other resources to change",

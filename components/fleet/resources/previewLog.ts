@@ -73,9 +73,10 @@ export function announce(
   text: string,
   section: "outside" | "irreversible" = "outside",
   hosts: readonly string[] = [],
+  precaution?: string,
 ): void {
   const log = logs.getStore();
-  if (log) log.entries.push({ section, hosts, text });
+  if (log) log.entries.push({ section, hosts, text, ...(precaution && { precaution }) });
   else void pulumi.log.warn(hosts.length === 0 ? text : `${hosts.join(", ")}: ${text}`);
 }
 

@@ -6,6 +6,7 @@ import { renderPreview } from "../../../../cli/ci/markdown";
 import { ARGUMENTS_VARIABLE } from "../../../../components/fleet/common/engineCommand";
 import { recapVariable } from "../../../../components/fleet/common/recapFile";
 import { renderRun } from "../../../../components/fleet/plan/outlook";
+import { differences } from "../../../../components/fleet/plan/values";
 import { type RunRecap } from "../../../../components/fleet/report/commits";
 import { SimulatedStack, sourceAt, withoutWaiting } from "../../../simulation/stack";
 import { runCommand } from "../../../simulation/walk/commands";
@@ -70,7 +71,29 @@ describe("a replaced voter on four hosts with a tailnet and tunnels", () => {
     const comment = renderPreview("preview", { stack: "prod", code: 0, recap, output: "" });
     const [open, folded] = comment.split("<details><summary>The plan in detail");
     expect([peers.test(open!), peers.test(folded!)]).toEqual([false, true]);
+    expect(folded).toMatch(/Changed values:\n[^]*service entry: removed/);
+    expect(folded).not.toContain("Cannot be undone");
   });
+});
+
+it("says in its total that the leader changes, and asks first for the games to be taken along", async () => {
+  const stack = await installed(4, ({ settings }) => (settings["ringrift"] = true));
+  stack.leader = "h2";
+  const { comment } = screensOf(await recapOf(stack, "preview"));
+  expect(comment).toMatch(/^### .* hosts to change, the leader to change\n/);
+  expect(comment).toMatch(
+    /\n1\. Unless .* set host: h2 and games: true in .*\n\n2\. After the merge/,
+  );
+  stack.settings["standby"] = { host: "h2", games: true };
+  expect(await terminal(stack)).toMatch(/\nNext:\n {2}1\. If this plan is what you want/);
+});
+
+it("shows the stand-in for a provider's key, and hides a real one", () => {
+  const after = { HCLOUD_TOKEN: "withheld-by-p2p-fleet", VAST_API_KEY: "hunter2-hunter2" };
+  expect(differences({}, after).map(({ text }) => text)).toEqual([
+    "(not set) → withheld-by-p2p-fleet",
+    "(not set) → (hidden)",
+  ]);
 });
 
 it("folds no file if the stack does not know its last inventory", async () => {
