@@ -158,7 +158,7 @@ function forMac(
 
 function pushNewPin(deployment: Deployment): RecapStep[] {
   if (!hasNewCommit(deployment)) return [];
-  const advice = `Commit and push ${deployment.file}. Until then, other checkouts still pin ${short(deployment.pinned)}, and an up from there ships it again`;
+  const advice = `Commit and push ${deployment.file}. Until then, other checkouts still pin ${short(deployment.pinned)}, and an up from there ships ${short(deployment.pinned)} again`;
   return [{ advice, effect: "manual", urgency: "later", isAlwaysShown: true }];
 }
 

@@ -244,7 +244,7 @@ function probedStatus(
   const electorate = { self: name, voters: voters.effective, quorum: voters.quorum };
   const paths = pathsOf(facts ?? undefined, electorate);
   const work = judgeWork(facts, limits);
-  const state = stateOf(name, probe, work);
+  const state = stateOf(name, probe, work, port);
   const fault = isolated.has(name) ? ALONE : facts && lacksStartFiles(facts) ? FRAGILE : null;
   const shown = fault && state.state === "HEALTHY" ? withRemarks(fault, facts) : state;
   const started = shown.state === "HEALTHY" ? facts?.service?.startedAt : undefined;

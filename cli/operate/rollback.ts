@@ -30,6 +30,10 @@ import { endRollback } from "./rollbackEnding";
 import { refuseIfUnclear } from "./rollbackRefusals";
 import { RollbackSwitches, unseenSwitches } from "./rollbackSwitches";
 
+/** The heading has the time of the deploy, so another time in a command would look like a mistake. */
+const ABOUT_FOR =
+  "The time after --for is that of this rollback. It keeps a command from undoing a later deploy.";
+
 export async function rollback(
   patterns: readonly string[],
   options: RollbackOptions,
@@ -61,7 +65,11 @@ export async function rollback(
   const ofOthers = await applyChange(selection, probes, { ...shown.change, revise }, options);
   const { plan, macs, hosts, unusable } = work;
   const report = await withMacsRolledBack(selection, macs, ofOthers, plan, options);
-  const notes = unseenSwitches(selection, plan, unusable);
+  const isUnfinished = report.hosts.some(
+    (one) => !["done", "unchanged"].includes(one.outcome) && !one.isArmed,
+  );
+  const explainsFor = plan.rollback && report.confirmed && isUnfinished && !options.json;
+  const notes = [...unseenSwitches(selection, plan, unusable), ...(explainsFor ? [ABOUT_FOR] : [])];
   await endRollback({ selection, probes: work.probes, plan, hosts, notes }, report, options);
 }
 

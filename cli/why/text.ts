@@ -95,7 +95,9 @@ export function renderWhy(
 
 function headline(explanation: Explanation, hasStep: boolean): string {
   const { host, provider, plan, status, ok, obstacles, problems } = explanation;
-  const name = `${colour.bold(singleLine(host))} (${singleLine(provider)})`;
+  // Beside the name, `(unknown)` would be read as the host's state.
+  const where = provider === "unknown" ? "" : ` (${singleLine(provider)})`;
+  const name = colour.bold(singleLine(host)) + where;
   if (status === null)
     return `${name}: ${plan.action === "refused" ? colour.red("REFUSED") : "SKIPPED"}`;
   const isHealthy = status.state === "HEALTHY";

@@ -97,7 +97,7 @@ describe("its argument", () => {
   it("explains a host, also if a folder has its name", async () => {
     mkdirSync(path, { recursive: true });
     const { code, stdout } = await status("w1");
-    expect([code, stdout]).toEqual([0, expect.stringMatching(/^w1 \(\w+\): HEALTHY/)]);
+    expect([code, stdout]).toEqual([0, expect.stringMatching(/^w1: HEALTHY/)]);
   });
 
   it("is an inventory if such a file exists", async () => {

@@ -126,7 +126,7 @@ describe("a host with a login", () => {
     expect(stdout.split("\n").length).toBeLessThanOrEqual(24);
     // The mock's hosts share a key, which is a warning about the entry.
     expect(flat(stdout).replace(/entry warning.*the other /, "")).toBe(
-      flat(`w1 (unknown): HEALTHY since 1970-01-01 00:00 UTC, but it cannot work: disk 72 % full (limit 70 %)
+      flat(`w1: HEALTHY since 1970-01-01 00:00 UTC, but it cannot work: disk 72 % full (limit 70 %)
 plan     the inventory makes it a worker
 login    root@192.0.2.4:22 through gateway: ok
 service  systemd: active (running)

@@ -152,7 +152,7 @@ function gapNotices(
   if (unknown.includes(leader.name))
     return [
       background(
-        `${SETTING}: this run cannot see the code of ${leader.name}, which withholds the evaluations by itself while it has the fault ${WRONG_FILE}`,
+        `${SETTING}: this run cannot see the code on ${leader.name}, so that host checks it itself, and sends workers no evaluations if they would test the wrong model (${WRONG_FILE} in ${FAULTS_PAGE})`,
       ),
     ];
   return [

@@ -41,8 +41,13 @@ export interface NodeStatus {
 /**
  * Returns the host's state from the probe's facts. `healthy: false` from the daemon is HEALTHY; `work` has its cause.
  */
-export function stateOf(node: string, probe: ProbeResult, work?: WorkStatus): NodeStatus {
-  return withRemarks(daemonState(node, probe, work), "facts" in probe ? probe.facts : null);
+export function stateOf(
+  node: string,
+  probe: ProbeResult,
+  work?: WorkStatus,
+  port?: number,
+): NodeStatus {
+  return withRemarks(daemonState(node, probe, work, port), "facts" in probe ? probe.facts : null);
 }
 
 /** Adds what holds in any state: restarts by the watchdog, jobs that the daemon does not count, and a pending switch. */
@@ -54,7 +59,12 @@ export function withRemarks(
   return { state, detail: [detail, ...remarks].filter(Boolean).join("; ") };
 }
 
-function daemonState(node: string, probe: ProbeResult, work?: WorkStatus): NodeStatus {
+function daemonState(
+  node: string,
+  probe: ProbeResult,
+  work?: WorkStatus,
+  port?: number,
+): NodeStatus {
   if (probe.class === "unreachable") return { state: "UNREACHABLE", detail: probe.reason };
   if (probe.class === "untrusted") return { state: "UNTRUSTED", detail: probe.reason };
   if (probe.class === "slow") return { state: "SLOW", detail: probe.reason };
@@ -65,8 +75,10 @@ function daemonState(node: string, probe: ProbeResult, work?: WorkStatus): NodeS
   // Only root can see which process holds the port.
   const foreign = facts.elevated ? facts.port.find((owner) => !owner.ours) : undefined;
   const isOld = facts.oldDaemon && facts.health?.status === 200;
-  const old = isOld ? `, an old daemon that ${answered(facts.health?.nodeId)}` : "";
-  if (foreign) return { state: "BLOCKED", detail: `blocked by ${foreign.name}${old}` };
+  const what = isOld
+    ? `an old daemon that ${answered(facts.health?.nodeId)}`
+    : `another program on the daemon's port${port === undefined ? "" : ` ${port}`}`;
+  if (foreign) return { state: "BLOCKED", detail: `blocked by ${foreign.name}, ${what}` };
   if (service === null || service.state === "absent")
     return { state: "NOT STARTED", detail: reason || "the service is not installed" };
   if (service.state === "failed" || service.state === "restarting")

@@ -49,7 +49,9 @@ describe("the loop's evaluations", () => {
   it("are left to a leader whose code the run cannot see", () => {
     const leader = planOf({ name: "mac", coordinator: true, selfManaged: true });
     expect(noticesFor(leader, false, ["mac"])).toEqual([
-      expect.stringContaining("mac, which withholds the evaluations by itself"),
+      expect.stringContaining(
+        "mac, so that host checks it itself, and sends workers no evaluations",
+      ),
     ]);
   });
 });

@@ -33,6 +33,16 @@ describe("stateOf", () => {
     });
   });
 
+  it("names the port that another program has", () => {
+    const facts = {
+      ...running,
+      port: [{ pid: 9, ours: false, name: "pid 9 (nc)" }],
+    } as unknown as Facts;
+    expect(stateOf("h1", { class: "ready", facts, milliseconds: 1 }, undefined, 8780).detail).toBe(
+      "blocked by pid 9 (nc), another program on the daemon's port 8780",
+    );
+  });
+
   const unseen = [{ pid: null, ours: false, name: "a process that is not visible from here" }];
 
   it.each([
@@ -48,9 +58,14 @@ describe("stateOf", () => {
       "somebody else's",
       { port: [{ pid: 9, ours: false, name: "pid 9" }] },
       "BLOCKED",
-      "blocked by pid 9",
+      "blocked by pid 9, another program on the daemon's port",
     ],
-    ["not visible to root", { port: unseen }, "BLOCKED", `blocked by ${unseen[0]?.name}`],
+    [
+      "not visible to root",
+      { port: unseen },
+      "BLOCKED",
+      `blocked by ${unseen[0]?.name}, another program on the daemon's port`,
+    ],
   ])("%s", (_case, facts, state, detail) => {
     expect(stateWith(facts)).toEqual({ state, detail });
   });

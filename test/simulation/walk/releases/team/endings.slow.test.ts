@@ -75,6 +75,11 @@ describe("a rollback", () => {
     expect(back.text).toMatch(/h1 was rolled back from commit 2aaaaaa to 1aaaaaa\. Next: .*push/);
   });
 
+  it("says that the time after --for is the rollback's", async () => {
+    const { text } = await run("rollback --yes");
+    expect(text).toMatch(/Note: The time after --for is that of this rollback\..* Next: .* --for /);
+  });
+
   it("keeps the entries of its advice in JSON", async () => {
     operator.fleet.hosts.faults.set("w3", "off");
     const { text } = await operator.project.run(["rollback", "--yes", "--json"]);
