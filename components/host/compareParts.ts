@@ -110,6 +110,12 @@ function editedText(
 ): Drift {
   if (!file) return missing(subject, what, "present");
   const detail = file.text === undefined ? {} : { detail: lineDiff(file.text, service) };
+  // A unit that is as a run has written it differs because the settings or our version have changed.
+  if (file.digest !== null && file.digest === file.madeFrom)
+    return {
+      ...differs(subject, what, sha256(service).slice(0, 12), `older: ${file.digest.slice(0, 12)}`),
+      ...detail,
+    };
   return { ...damaged(subject, what, "present", "edited"), ...detail };
 }
 

@@ -139,6 +139,12 @@ function unit({ service }: { readonly service: string }, wanted: string | null |
   return { kind: "file", digest, mode: "0644", owner: "root", ...text } as const;
 }
 
+/** With the text of a service's unit comes the digest of what a run has written. */
+function serviceUnit(service: { readonly service: string }, wanted: string | undefined) {
+  const file = unit(service, wanted);
+  return "text" in file ? { ...file, madeFrom: file.digest } : file;
+}
+
 const running = (service: Pick<RenderedService, "digest" | "service">, wanted?: string) => ({
   state: "running",
   enabled: true,
@@ -147,7 +153,7 @@ const running = (service: Pick<RenderedService, "digest" | "service">, wanted?: 
   restarts: 0,
   detail: "running",
   digest: service.digest,
-  file: unit(service, wanted),
+  file: serviceUnit(service, wanted),
   ready: true,
   lastError: null,
 });

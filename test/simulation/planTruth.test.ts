@@ -22,6 +22,9 @@ it("plans the restart of a service whose unit alone changes", async () => {
   const plan = await planned();
   expect(plan).toContain("Restarts:\n  w1: restart the service loop\n");
   expect(plan).toMatch(/loop file: new content\s+-MemoryMax=8G\s+\+MemoryMax=16G/);
+  const { said } = await stack.up();
+  expect(said).toMatch(/services.* updated/);
+  expect(said).not.toContain("repaired");
 });
 
 it("plans the removal of a retired host that trains", async () => {

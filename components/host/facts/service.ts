@@ -10,7 +10,7 @@ export const fileFact = z.object({
   owner: text(64),
   /** The file's text is reported only if it differs from the wanted one, to show manual edits. */
   text: lines(8192).optional(),
-  /** If a staged file differs, this is the digest of the content that we last made it from. */
+  /** If a staged file or a service's unit differs, this is the digest of the content that we last made it from. */
   madeFrom: text(64).optional(),
   /** These lines of a staged file were edited since we made it. */
   edits: lines(16384).optional(),

@@ -290,6 +290,8 @@ def facts(manager, start_script, requests, names=None):
         fact["digest"] = started(name) if spec and not altered else None
         # No request has the wanted digest of a team's service, so its unit's text is always reported.
         fact["file"] = service.look(request.get("service") if names is None else "unknown")
+        if fact["file"] and "text" in fact["file"] and "service" in spec:
+            fact["file"]["madeFrom"] = files.sha(spec["service"].encode())
         fact["lastError"] = why or (None if fact["state"] == "running" else services.why_ended(service))
         found[name] = fact
     return found

@@ -1,6 +1,7 @@
 import { comparePrepare } from "../../../components/host/compare";
+import { compareInstalled } from "../../../components/host/compareParts";
 import { sha256 } from "../../../components/host/digest";
-import { type SupportFact, type ToolFact } from "../../../components/host/facts";
+import { type Facts, type SupportFact, type ToolFact } from "../../../components/host/facts";
 import { EMPTY_PART } from "../../../components/host/hostPart";
 import { renderActivate, renderPrepare } from "../../../components/host/render";
 import {
@@ -96,6 +97,19 @@ describe("tools and support services", () => {
     const services: Record<string, SupportFact> =
       name === "absent" ? {} : { web: { ...supportFact, ...changes } };
     expect(drift({ t: toolFact }, services)).toEqual([{ what, want, is }]);
+  });
+
+  it("tell a unit that was edited on the host from one that a run has written", () => {
+    const file = { kind: "file", digest: "a".repeat(64), mode: "0644", owner: "root" } as const;
+    const isDamage = (madeFrom: string) =>
+      compareInstalled(
+        { kind: "other" },
+        "web",
+        rendered,
+        { ...supportFact, file: { ...file, madeFrom } },
+        { init: "systemd" } as Facts,
+      ).map((one) => one.isDamage === true);
+    expect([isDamage(file.digest), isDamage("b".repeat(64))]).toEqual([[false], [true]]);
   });
 
   it("show changes beside the service file, and a file that the manager has not read", () => {

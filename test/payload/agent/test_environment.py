@@ -1,5 +1,6 @@
 """The environment of services, and which answers count as ready."""
 import base64
+import hashlib
 import http.server
 import json
 import os
@@ -18,6 +19,15 @@ from agent.system import contents, files
 ME = pwd.getpwuid(os.geteuid()).pw_name
 OWNERS = {"TUNNEL_TOKEN": "t", "TS_AUTHKEY": "k", "http_proxy": "http://192.0.2.1:1", "PYTHONPATH": "/nowhere", "LD_PRELOAD": "", "PATH": "/bin:/usr/bin"}
 MINE, THEIRS = "11111111-aaaa-4aaa-8aaa-111111111111", "22222222-aaaa-4aaa-8aaa-222222222222"
+
+
+class UnitOfAService(unittest.TestCase):
+    def test_comes_with_the_digest_of_what_a_run_has_written(self):
+        spec = {"name": "web", "user": ME, "environment": {}, "argv": ["/bin/true"], "service": "[Service]\n"}
+        service = mock.Mock(**{"fact.return_value": None, "look.return_value": {"digest": "edited", "text": ""}})
+        with mock.patch.object(support, "load", return_value=spec), mock.patch.multiple(support.services, of=lambda *_: service, why_ended=lambda _: None):
+            found = support.facts("systemd", None, [], ["web"])
+        self.assertEqual(found["web"]["file"]["madeFrom"], hashlib.sha256(b"[Service]\n").hexdigest())
 
 
 class Environment(unittest.TestCase):
